@@ -2,7 +2,7 @@
 # Each target is a script of the same name in scripts/, or one line here.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: build demo test bench picture packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
+.PHONY: build demo test test-kubernetes bench picture packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
 
 help: ## what can be made
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' Makefile | expand -t 24
@@ -18,6 +18,10 @@ demo: build ## leaders killed under a stream of events, watched from the outside
 
 test: build ## every check and every test, with one line of totals at the end
 	@scripts/test.sh
+
+test-kubernetes: build ## elections on a real API server, beside client-go; builds both, once
+	@scripts/go.sh tests/kubernetes/programs
+	@scripts/test.sh kubernetes
 
 bench: build ## fail-over times and costs, beside other packages
 	@scripts/bootstrap.sh iproute2

@@ -65,7 +65,7 @@ def bring_third_party() -> None:
         subprocess.run(["bash", script], env=settings, stdout=sys.stderr, check=True)
     except (OSError, subprocess.CalledProcessError) as error:
         sys.exit(
-            "interrex: hiredis, libev, llhttp and yyjson, which are compiled in, could not be "
+            "interrex: hiredis, libev and the others, which are compiled in, could not be "
             f"fetched into {ROOT / 'third_party'} ({error}). `make bootstrap` there brings them "
             "in, and what fetches them."
         )

@@ -24,8 +24,8 @@ control() {
         printf 'Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\n\n'
         printf 'Files: *\nCopyright: the authors of Interrex\nLicense: Expat\n'
         sed -e '1,2d' -e 's/^$/./' -e 's/^/ /' LICENSE
-        for part in hiredis/COPYING libev/LICENSE llhttp/LICENSE yyjson/LICENSE; do
-            case $part in llhttp/* | yyjson/*) kind=MIT ;; *) kind=BSD ;; esac
+        for part in hiredis/COPYING libev/LICENSE llhttp/LICENSE yyjson/LICENSE libyaml/LICENSE; do
+            case $part in llhttp/* | yyjson/* | libyaml/*) kind=MIT ;; *) kind=BSD ;; esac
             printf '\nFiles: third_party/%s/*\nCopyright: as its licence names\nLicense: %s-%s\n' "${part%/*}" "$kind" "${part%/*}"
             sed -e 's/^$/./' -e 's/^/ /' "third_party/$part"
         done

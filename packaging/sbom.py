@@ -19,7 +19,7 @@ PINS = {
     for script in ("scripts/third-party.sh", "packaging/sources.sh")
     for name, value in re.findall(r"^(\w+)=(\S+)", (ROOT / script).read_text("utf-8"), re.MULTILINE)
 }
-REGISTRIES = dict.fromkeys(("libev", "llhttp", "yyjson"), "pypi")  # the others are in npm's
+REGISTRIES = dict.fromkeys(("libev", "llhttp", "yyjson", "libyaml"), "pypi")  # else npm
 REGISTRIES |= dict.fromkeys(("openssl", "libpq"), "cargo")
 PARTS = ("MAJOR", "MINOR", "PATCH")
 ZIG = re.search(r"ziglang==(\S+)", (ROOT / "packaging/zig.lock").read_text("utf-8"))
@@ -56,6 +56,7 @@ def main(version: str) -> None:
     libev = defined("third_party/libev/ev.h", "EV_VERSION_MAJOR", "EV_VERSION_MINOR")
     llhttp = defined("third_party/llhttp/llhttp.h", *(f"LLHTTP_VERSION_{part}" for part in PARTS))
     yyjson = defined("third_party/yyjson/yyjson.h", *(f"YYJSON_VERSION_{part}" for part in PARTS))
+    libyaml = defined("third_party/libyaml/config.h", *(f"YAML_VERSION_{part}" for part in PARTS))
     openssl = defined(".toolchain/openssl/VERSION.dat", *PARTS)
     manifest = (ROOT / ".toolchain/libpq/Cargo.toml").read_text("utf-8")
     libpq = re.search(r"\+libpq-([\d.]+)", manifest)[1]
@@ -65,6 +66,7 @@ def main(version: str) -> None:
         library("libev", libev, "BSD-2-Clause", "libev"),
         library("llhttp", llhttp, "MIT", "llhttp"),
         library("yyjson", yyjson, "MIT", "yyjson"),
+        library("libyaml", libyaml, "MIT", "libyaml"),
         library("openssl", openssl, "Apache-2.0", "openssl"),
         library("libpq", libpq, "PostgreSQL", "libpq"),
         library("node-addon-api", node_addon_api, "MIT", "node_addon_api"),

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs every check and every test, shows them as they go, and ends with one line of totals:
 #   N passed, N failed
-# Arguments name suites to run alone: lint c node types python cli nest package. The exit status is zero
+# Arguments name suites to run alone: lint c node types python cli nest package kubernetes. The exit status is zero
 # only if nothing failed. A suite without files is not run, and said not to be. Node, types, Python, the
 # command line and Nest wait more than they work: they run side by side, each line under its suite's name.
 set -uo pipefail
@@ -105,6 +105,17 @@ suite_cli() {
     counted 'tests of the command' $? pytest "$logs/cli.xml"
 }
 
+suite_kubernetes() {
+    heading 'Kubernetes tests'
+    pytest -v --junitxml="$logs/kubernetes.xml" tests/kubernetes
+    counted 'Kubernetes tests' $? pytest "$logs/kubernetes.xml"
+}
+
+# An API server takes minutes to build, so its tests are only counted here.
+suite_elsewhere() {
+    heading "$(pytest -q --collect-only tests/kubernetes | grep -c ::) Kubernetes tests are not run: make test-kubernetes"
+}
+
 suite_nest() {
     [ -n "$(files tests/nestjs nestjs-module/test -name '*.test.*' -o -name '*.spec.*')" ] ||
         { absent 'Nest tests'; return; }
@@ -149,7 +160,7 @@ collect() {
 }
 
 started=$SECONDS
-[ $# -gt 0 ] || set -- lint c node types python cli nest package
+[ $# -gt 0 ] || set -- lint c node types python cli nest package elsewhere
 for suite in "$@"; do
     case $suite in
         node | types | python | cli | nest)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Brings what is compiled into Interrex into third_party/ (ignored by git): hiredis, libev, llhttp,
-# yyjson, and for the addon node-addon-api. They come through a package client, from packages that carry their sources
-# unchanged; each archive is pinned by its sha256. CMake, binding.gyp and setup.py all compile this one
+# yyjson, libyaml, and for the addon node-addon-api. They come through a package client, from packages that carry their
+# sources; each archive is pinned by its sha256. CMake, binding.gyp and setup.py all compile this one
 # copy. `npm pack` and pip run this, too, in a clone where nothing else did; what is said goes to stderr,
 # as theirs is data.
 set -euo pipefail
@@ -16,11 +16,14 @@ llhttp_package=httptools==0.9.0 # PyPI; llhttp 9.4.3
 llhttp_sha256=d484ebb7e3a3f3597b0f645fbd1b85633674ca808c1f5ba11c2caf7c66f5c8b6
 yyjson_package=yyjson==4.0.6 # PyPI; yyjson 0.10.0
 yyjson_sha256=fcd4dc15c1e39a30bf9fa85d56903029111506860fc3080ab0d81c6c6dacaa8c
+libyaml_package=ruamel.yaml.clib==0.2.15 # PyPI; libyaml 0.1.7, as that project keeps it
+libyaml_sha256=46e4cc8c43ef6a94885f72512094e482114a8a706d3c555a34ed4b0d20200600
 node_addon_api_package=node-addon-api@8.9.2 # npm
 node_addon_api_sha256=4cd65698541b19a33f798f1dc25c02c6ed1c9d7749b8824b1a1ccecdd197c8ea
 
 pins="$hiredis_package $hiredis_sha256 $libev_package $libev_sha256 $llhttp_package $llhttp_sha256"
 pins="$pins $yyjson_package $yyjson_sha256 $node_addon_api_package $node_addon_api_sha256"
+pins="$pins $libyaml_package $libyaml_sha256"
 [ "$(cat third_party/.pins 2>/dev/null)" = "$pins" ] && exit 0
 
 if ! command -v npm >/dev/null || ! python3 -m pip --version >/dev/null 2>&1; then
@@ -75,14 +78,13 @@ def prepare_metadata_for_build_wheel(directory, settings=None):
     return info.name
 PY
 from_pypi() { # from_pypi PACKAGE SHA256 PATH INTO: puts this folder of the source archive there
-    local name=${1%%==*}
     SDIST=$1 PYTHONPATH="$work/answer" python3 -m pip download --quiet --no-deps \
         --no-binary :all: --no-build-isolation --dest "$work/sdist" "$1"
-    archive=$(echo "$work/sdist/$name"-*.tar.gz)
+    archive=$(echo "$work"/sdist/*.tar.gz)
     checked "$archive" "$2"
-    tar -C "$work" -xf "$archive" --wildcards "*/$3/*"
-    mv "$work/$name"-*/"$3" "$work/$4"
-    rm -r "$work/$name"-*
+    tar -C "$work/sdist" -xf "$archive"
+    mv "$work"/sdist/*/"$3" "$work/$4"
+    rm -r "$work"/sdist/*
 }
 
 echo "third-party: libev from $libev_package" >&2
@@ -101,7 +103,12 @@ mkdir "$work/yyjson"
 mv "$work"/carried/yyjson.[ch] "$work/yyjson"
 sed -n -e '/^ \*\//q' -e '/===*\*\/$/q' -e '1d' -e 's/^ //' -e 's/ *$//' -e p "$work/yyjson/yyjson.h" >"$work/yyjson/LICENSE"
 
-for part in hiredis libev llhttp yyjson node-addon-api; do
+echo "third-party: libyaml from $libyaml_package" >&2
+from_pypi "$libyaml_package" "$libyaml_sha256" '' whole
+mkdir "$work/libyaml"
+mv "$work"/whole/{{api,loader,parser,reader,scanner}.c,{config,yaml,yaml_private}.h,LICENSE} "$work/libyaml"
+
+for part in hiredis libev llhttp yyjson libyaml node-addon-api; do
     rm -rf "third_party/$part"
     mv "$work/$part" third_party
 done

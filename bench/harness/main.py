@@ -6,12 +6,22 @@ import os
 import signal
 import time
 
-from harness import command, cost, failover, load, machines, peers, postgres_load, reconnect
+from harness import (
+    command,
+    cost,
+    failover,
+    kubernetes,
+    load,
+    machines,
+    peers,
+    postgres_load,
+    reconnect,
+)
 from harness.failover import BENCH
 from harness.results import Results
 
 SECTIONS = (
-    *("cost", "command", "kills", "machines", "deployments"),
+    *("cost", "command", "kills", "machines", "deployments", "kubernetes"),
     *("peers", "stops", "steady", "scale", "wear"),
 )
 
@@ -44,6 +54,8 @@ def main(sections: list[str], quick: bool) -> None:
         heading = "Redis by TLS, behind Sentinel, in a cluster: signal to the next leader, ms"
         failover.run(failover.DEPLOYMENTS, heading, quick, results)
         failover.primaries(quick, results)
+    if "kubernetes" in wanted:
+        kubernetes.run(quick, results)
 
     # A time-out of seconds and counters of a server of its own do not mind company.
     def beside() -> None:

@@ -337,6 +337,7 @@ export const versions: {
   readonly libev: string;
   readonly llhttp: string;
   readonly yyjson: string;
+  readonly libyaml: string;
   /** What talks to PostgreSQL. Where that is this machine's, null until an election has used it. */
   readonly libpq: string | null;
   /** What TLS to Redis is done with, not Node's own. Where that is this machine's, null until an election has used it. */

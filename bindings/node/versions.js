@@ -10,6 +10,7 @@ const versions = {
   libev: native.componentVersion('libev'),
   llhttp: native.componentVersion('llhttp'),
   yyjson: native.componentVersion('yyjson'),
+  libyaml: native.componentVersion('libyaml'),
   /** Known once an election was opened on PostgreSQL, which is what loads it. */
   get libpq() {
     return native.componentVersion('libpq');

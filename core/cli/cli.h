@@ -128,6 +128,8 @@ irx_election *cli_open(cli_arguments *arguments, bool hidden, int *exit_status);
 irx_election *cli_look(cli_arguments *arguments, int *exit_status);
 /* Waits until the leader was heard of anew, or not for so long that nobody leads. */
 void cli_look_again(irx_election *election, irx_status *status);
+/* Has the medium a slower pace of its own, as Kubernetes has? */
+bool cli_is_unhurried(const cli_arguments *arguments);
 /* Finds a member by its label, its id or how that begins; tells why there is none. */
 bool cli_find_member(irx_election *election, const char *word, irx_member_info *found);
 

@@ -71,8 +71,9 @@ static const char *mend_server(int code)
     case IRX_EUNREACHABLE:
         return "start the server, or correct host and port in the URL; a firewall may be between";
     case IRX_EAUTH:
-        return "give the user that right, or the URL another user: \"Rights\" in docs/redis.md and "
-               "docs/postgres.md has all that is needed";
+        return "give the user that right, or the URL another user: \"Rights\" on the store's page "
+               "in "
+               "docs/ has all that is needed";
     case IRX_EUNAVAILABLE:
         return "name the server that takes writes, where this one is a copy; else see its log";
     case IRX_EFOREIGN: return "use another --namespace, or see what it is and move it away";
@@ -136,6 +137,7 @@ static void examine(doctor *d, const irx_medium_class *class, const irx_url *url
 {
     const char *medium = class->schemes[0];
     d->safe = class->guarantee_safe;
+    d->pace = irx__default_pace(class);
     if (class->kernel) {
         doctor_local(d, url);
         doctor_tell_guarantee(d, class, NULL);
@@ -145,6 +147,8 @@ static void examine(doctor *d, const irx_medium_class *class, const irx_url *url
         doctor_redis(d, url);
     } else if (class == &irx__medium_etcd) {
         doctor_etcd(d, url);
+    } else if (class == &irx__medium_kubernetes) {
+        doctor_kubernetes(d, url);
     } else if (class->receive) {
         doctor_tell(d, "connection", DOCTOR_WARNING, "look at `connected` there",
                     "the application carries what members say, and only it can tell what arrives");

@@ -22,6 +22,7 @@ typedef struct doctor {
     int exit_status;
     struct ev_loop *loop;
     /* ---- of the medium that is open */
+    irx__pace pace;        /* of elections there, by default */
     bool answered[2];      /* by irx_channel: it is up, or was refused */
     irx_error refusals[2]; /* why; code 0: it is up */
     bool lost;             /* the connection that questions are asked on: no answer will come */
@@ -66,5 +67,6 @@ bool doctor_redis_part(doctor *d, const irx_url *url);
 void doctor_several(doctor *d, const irx_medium_class *class, const irx_url *url);
 void doctor_postgres(doctor *d, const irx_url *url);
 void doctor_etcd(doctor *d, const irx_url *url);
+void doctor_kubernetes(doctor *d, const irx_url *url);
 
 #endif

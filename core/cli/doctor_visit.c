@@ -13,8 +13,7 @@ enum {
     LIMIT_MS = 5000,
     ATTEMPTS = 3,
     ROUNDS = 20,
-    PAUSE_MS = 50, /* so that they take a second, over which a clock's rate can be told */
-    OPERATION_US = IRX__TIMEOUT_MS * 1000 / 3 /* after that an election gives a connection up */
+    PAUSE_MS = 50 /* so that they take a second, over which a clock's rate can be told */
 };
 
 /* ---- the loop -------------------------------------------------------------------------------- */
@@ -107,12 +106,25 @@ static bool comes_up(doctor *d, const irx_medium_class *class, irx_medium *mediu
     return !why->code;
 }
 
-bool doctor_read_url(const cli_arguments *arguments, irx_url *url, const irx_medium_class **class)
+static const char *url_of(const cli_arguments *arguments)
 {
     const char *given = arguments->given[CLI_URL], *inherited = getenv("INTERREX_URL");
-    const char *text = given ? given : inherited ? inherited : IRX_URL_DEFAULT;
+    return given ? given : inherited ? inherited : IRX_URL_DEFAULT;
+}
+
+bool cli_is_unhurried(const cli_arguments *arguments)
+{
+    const irx_medium_class *class;
+    irx_url url;
     irx_error error;
-    if (irx__medium_read_url(text, url, class, &error) != 0) {
+    return irx__medium_read_url(url_of(arguments), &url, &class, &error) == 0 &&
+           class->timeout_ms > 0;
+}
+
+bool doctor_read_url(const cli_arguments *arguments, irx_url *url, const irx_medium_class **class)
+{
+    irx_error error;
+    if (irx__medium_read_url(url_of(arguments), url, class, &error) != 0) {
         cli_say_error(&error);
         return false;
     }
@@ -143,7 +155,7 @@ irx_medium *doctor_open(doctor *d, const irx_medium_class *class, const irx_url 
     if (class->open(&config, &medium, &d->refusals[IRX_CHANNEL_COMMAND]) != 0) {
         return NULL;
     }
-    if (comes_up(d, class, medium, IRX_CHANNEL_COMMAND)) {
+    if (comes_up(d, class, medium, IRX_CHANNEL_COMMAND) && class->has_presence) {
         comes_up(d, class, medium, IRX_CHANNEL_PRESENCE);
     }
     return medium;
@@ -193,9 +205,10 @@ static void tell_round_trips(doctor *d, const sample samples[ROUNDS])
     qsort(took_us, ROUNDS, sizeof *took_us, compare);
     int64_t median = (took_us[ROUNDS / 2 - 1] + took_us[ROUNDS / 2]) / 2;
     int64_t largest = took_us[ROUNDS - 1];
-    doctor_state state = median > OPERATION_US / 2                ? DOCTOR_PROBLEM
-                         : largest > IRX__HEARTBEAT_MS * 1000 / 2 ? DOCTOR_WARNING
-                                                                  : DOCTOR_OK;
+    int64_t operation_us = d->pace.timeout_ms * 1000 / 3; /* then a connection is given up */
+    doctor_state state = median > operation_us / 2                   ? DOCTOR_PROBLEM
+                         : largest > d->pace.heartbeat_ms * 1000 / 2 ? DOCTOR_WARNING
+                                                                     : DOCTOR_OK;
     doctor_tell(
         d, "round trip", state,
         state == DOCTOR_OK ? NULL
@@ -203,7 +216,8 @@ static void tell_round_trips(doctor *d, const sample samples[ROUNDS])
                              "members; or a store that is nearer",
         "median %.1f ms, largest %.1f ms of %d; by default a leader renews every %d ms, and "
         "is succeeded after %d ms",
-        (double)median / 1e3, (double)largest / 1e3, ROUNDS, IRX__HEARTBEAT_MS, IRX__TIMEOUT_MS);
+        (double)median / 1e3, (double)largest / 1e3, ROUNDS, (int)d->pace.heartbeat_ms,
+        (int)d->pace.timeout_ms);
 }
 
 static const sample *quickest(const sample *samples, int count)

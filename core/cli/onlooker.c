@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "cli/cli.h"
 #include "cli/doctor.h"
+#include "runtime/state.h"
 
 #include <string.h>
 
@@ -47,6 +48,9 @@ irx_election *cli_open(cli_arguments *arguments, bool hidden, int *exit_status)
 {
     irx_options_set(arguments->options, "hidden", hidden ? "true" : "false");
     irx_options_set(arguments->options, "profile", "swift");
+    if (cli_is_unhurried(arguments) && arguments->options->settings.timeout_ms == 0) {
+        irx_options_set(arguments->options, "timeout_ms", "6000");
+    }
     irx_options_set(arguments->options, "create_table", "false");
     irx_options_set(arguments->options, "start_timeout_ms", "10000");
     irx_election *election;
@@ -92,42 +96,23 @@ irx_election *cli_look(cli_arguments *arguments, int *exit_status)
     return election;
 }
 
-/* How long ago the leader was heard of; -1: it has no row. */
-static int64_t silence_ms(irx_election *election, irx_id leader)
-{
-    irx_member_info *members;
-    size_t count;
-    int64_t silence = -1;
-    if (irx_election_members(election, &members, &count) != 0) {
-        return -1;
-    }
-    for (size_t i = 0; i < count; i++) {
-        if (irx_id_equal(members[i].session, leader)) {
-            silence = members[i].last_seen_ms;
-        }
-    }
-    irx_members_free(members);
-    return silence;
-}
-
 /* What the first reading shows may be what a dead leader left. */
 void cli_look_again(irx_election *election, irx_status *status)
 {
     irx_election_status(election, status);
     irx_leader first = status->leader;
-    int64_t before_ms = silence_ms(election, first.session);
+    const int64_t first_ns = irx__state_renewed_ns(election);
     while (status->guarantee != IRX_GUARANTEE_KERNEL && !irx_id_none(status->leader.session) &&
            status->leader.term == first.term) {
         irx_event *event;
         if (irx_election_next_event(election, &event, LOOK_MS) == 0) {
             irx_event_free(event);
         }
-        int64_t now_ms = silence_ms(election, first.session);
+        const bool renewed = irx__state_renewed_ns(election) != first_ns;
         irx_election_status(election, status);
-        if (now_ms >= 0 && now_ms < before_ms) {
+        if (renewed) {
             return;
         }
-        before_ms = now_ms;
     }
 }
 

@@ -231,9 +231,7 @@ int cli_read(int count, char **words, const cli_verb *verb, cli_arguments *argum
 {
     known all;
     list(&all, verb);
-    if (verb->bit == CLI_RUN) { /* a command takes longer to end than a function */
-        irx_options_set(arguments->options, "profile", "wide");
-    }
+    bool has_profile = false;
     opterr = 0;
     int value;
     while ((value = getopt_long(count, words, all.letters, all.rows, NULL)) != -1) {
@@ -253,11 +251,16 @@ int cli_read(int count, char **words, const cli_verb *verb, cli_arguments *argum
             return CLI_USAGE;
         }
         all.seen[row] = true;
+        has_profile = has_profile || strcmp(all.rows[row].name, "profile") == 0;
         if (value >= OF_LIBRARY) {
             set(arguments->options, irx_option_at((size_t)(value - OF_LIBRARY)), optarg);
         } else {
             arguments->given[value] = optarg ? optarg : "";
         }
+    }
+    /* A command takes longer to end than a function. */
+    if (verb->bit == CLI_RUN && !has_profile && !cli_is_unhurried(arguments)) {
+        irx_options_set(arguments->options, "profile", "wide");
     }
     arguments->rest = words + optind;
     arguments->rest_count = count - optind;

@@ -293,6 +293,10 @@ int cli_purge(cli_arguments *arguments)
     if (!doctor_read_url(arguments, &url, &class)) {
         return CLI_USAGE;
     }
+    if (class == &irx__medium_kubernetes) {
+        cli_say("kubectl does that there: kubectl delete leases -l interrex/election=NAME");
+        return CLI_USAGE;
+    }
     if (class != &irx__medium_redis && class != &irx__medium_postgres &&
         class != &irx__medium_etcd) {
         cli_say(

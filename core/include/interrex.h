@@ -37,7 +37,7 @@ extern "C" {
 
 #define IRX_VERSION "0.1.0"
 
-/* What this library is made of: "hiredis", "libev", "llhttp" or "yyjson"; "libpq" and "openssl",
+/* What this library is made of: "hiredis", "libev", "llhttp", "yyjson" or "libyaml"; "libpq" and "openssl",
  * which are loaded when the first postgres:// or rediss:// election is opened. Null for what is not
  * there, or not yet. The text lives as long as the process. */
 IRX_API const char *irx_component_version(const char *name);

@@ -19,7 +19,7 @@ static void hold(irx__shared_text *text)
     }
 }
 
-static void drop(irx__shared_text **text)
+void irx__shared_text_drop(irx__shared_text **text)
 {
     if (*text && atomic_fetch_sub(&(*text)->holders, 1) == 1) {
         free(*text);
@@ -46,7 +46,7 @@ bool irx__shared_text_set(irx__shared_text **to, const char *text)
     }
     atomic_init(&made->holders, 1);
     memcpy(made->text, text, size);
-    drop(to);
+    irx__shared_text_drop(to);
     *to = made;
     return true;
 }
@@ -66,8 +66,8 @@ bool irx__login_set(irx__login *login, const char *username, const char *passwor
 
 void irx__login_drop(irx__login *login)
 {
-    drop(&login->username);
-    drop(&login->password);
+    irx__shared_text_drop(&login->username);
+    irx__shared_text_drop(&login->password);
 }
 
 const char *irx__access_tls_option(const irx__access *access)
@@ -90,9 +90,9 @@ void irx__access_hold(const irx__access *access)
 
 void irx__access_drop(irx__access *access)
 {
-    drop(&access->tls_ca);
-    drop(&access->tls_cert);
-    drop(&access->tls_key);
+    irx__shared_text_drop(&access->tls_ca);
+    irx__shared_text_drop(&access->tls_cert);
+    irx__shared_text_drop(&access->tls_key);
 }
 
 bool irx__access_equal(const irx__access *one, const irx__access *other)

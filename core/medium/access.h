@@ -50,5 +50,7 @@ bool irx__access_equal(const irx__access *one, const irx__access *other);
 const char *irx__shared_text_read(const irx__shared_text *text);
 /* Puts a copy of `text` in the place of *to, which may be null; false without memory. */
 bool irx__shared_text_set(irx__shared_text **to, const char *text);
+/* Leaves null in *text, which may be null before. */
+void irx__shared_text_drop(irx__shared_text **text);
 
 #endif

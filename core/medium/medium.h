@@ -24,8 +24,9 @@ typedef struct irx_medium irx_medium;
 typedef struct irx_seat {
     char name[IRX_NAME_MAX + 1];
     char label[IRX_LABEL_MAX + 1];
-    void *owner; /* the runtime's */
-    void *data;  /* the medium's */
+    int64_t timeout_ns; /* of its election */
+    void *owner;        /* the runtime's */
+    void *data;         /* the medium's */
     irx_member *members;
     size_t member_count;
     bool members_changed;
@@ -120,6 +121,8 @@ typedef struct irx_medium_class {
     irx_guarantee guarantee_fast; /* reported under takeover: fast, and safe */
     irx_guarantee guarantee_safe; /* until the medium has looked and told a better one */
     size_t message_max;           /* bytes of a message's data; 0: IRX_MESSAGE_MAX */
+    int64_t heartbeat_ms;         /* of the default profile here; 0: as everywhere */
+    int64_t timeout_ms;           /* likewise */
 
     /* 0 with *medium, or a negative IRX_E… with *error. Opens no connection. */
     int (*open)(const irx_medium_config *config, irx_medium **medium, irx_error *error);

@@ -6,9 +6,9 @@
 
 /* Adding a medium is a name here: its class is irx__medium_<name>. The order is the one in which
  * people are told of them. The first ones keep a ledger, and tests/medium holds each of them against the
- * contract; the others are made of several of those. */
+ * contract; kubernetes has tests/kubernetes, and the others are made of several ledgers. */
 #define IRX_LEDGER_MAP(X) X(local) X(memory) X(redis) X(postgres) X(etcd)
-#define IRX_MEDIUM_MAP(X) IRX_LEDGER_MAP(X) X(redis_quorum) X(peers) X(host)
+#define IRX_MEDIUM_MAP(X) IRX_LEDGER_MAP(X) X(kubernetes) X(redis_quorum) X(peers) X(host)
 
 #define IRX__MEDIUM_DECLARE(name) extern const irx_medium_class irx__medium_##name;
 IRX_MEDIUM_MAP(IRX__MEDIUM_DECLARE)

@@ -52,9 +52,8 @@ static const irx__option_row table[] = {
     TIME(timeout, IRX_TIMEOUT_LEAST_MS, IRX_TIMEOUT_MOST_MS, DIGITS(IRX__TIMEOUT_MS),
          "how long a leadership lives unrenewed; at least three heartbeats"),
     WORD(profile, profile, "default",
-         "heartbeat and timeout at once, where they are not given: 300 ms and 1.5 s; swift: 50 and "
-         "250 ms; "
-         "wide: 1 and 6 s",
+         "heartbeat and timeout at once, where they are not given: 300 ms and 1.5 s, on Kubernetes "
+         "2 and 10 s; swift: 50 and 250 ms; wide: 1 and 6 s",
          "default", "swift", "wide"),
     WORD(takeover, takeover, NULL,
          "fast: as soon as the store sees that the leader's process has ended, which is the "

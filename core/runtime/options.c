@@ -48,14 +48,27 @@ void irx_options_free(irx_options *options)
     free(options);
 }
 
-static const struct {
-    int64_t heartbeat_ms;
-    int64_t timeout_ms;
-} profiles[] = {
-    [1] = {IRX__HEARTBEAT_MS, IRX__TIMEOUT_MS},
-    [2] = {50, 250},
-    [3] = {1000, 6000},
-};
+irx__pace irx__default_pace(const irx_medium_class *medium)
+{
+    return medium->timeout_ms ? (irx__pace){medium->heartbeat_ms, medium->timeout_ms}
+                              : (irx__pace){IRX__HEARTBEAT_MS, IRX__TIMEOUT_MS};
+}
+
+static irx__pace pace_of(const irx__settings *settings, const irx_medium_class *medium)
+{
+    const irx__pace profiles[] = {
+        [1] = irx__default_pace(medium), [2] = {50, 250}, [3] = {1000, 6000}};
+    irx__pace pace = profiles[settings->profile];
+    if (settings->timeout_ms) {
+        pace.timeout_ms = settings->timeout_ms;
+    }
+    if (settings->heartbeat_ms) {
+        pace.heartbeat_ms = settings->heartbeat_ms;
+    } else if (medium->timeout_ms && pace.heartbeat_ms > pace.timeout_ms / 5) {
+        pace.heartbeat_ms = pace.timeout_ms / 5; /* a time-out that does elsewhere does here, too */
+    }
+    return pace;
+}
 
 static bool has_fast(const irx_medium_class *medium)
 {
@@ -113,15 +126,12 @@ int irx__options_resolve(const irx__settings *settings, const irx_medium_class *
     if (settings->takeover) {
         takeover = settings->takeover;
     }
-    int64_t heartbeat_ms =
-        settings->heartbeat_ms ? settings->heartbeat_ms : profiles[settings->profile].heartbeat_ms;
-    int64_t timeout_ms =
-        settings->timeout_ms ? settings->timeout_ms : profiles[settings->profile].timeout_ms;
+    const irx__pace pace = pace_of(settings, medium);
     *options = (irx_engine_options){
         .protocol = (irx_protocol)settings->protocol,
         .takeover = (irx_takeover)takeover,
-        .heartbeat_ns = heartbeat_ms * MILLISECOND_NS,
-        .timeout_ns = timeout_ms * MILLISECOND_NS,
+        .heartbeat_ns = pace.heartbeat_ms * MILLISECOND_NS,
+        .timeout_ns = pace.timeout_ms * MILLISECOND_NS,
         .probe_ns = settings->probe_ms * MILLISECOND_NS,
         .drain_limit_ns = settings->drain_limit_ms * MILLISECOND_NS,
         .stall_limit_ns = settings->stall_limit_ms * MILLISECOND_NS,

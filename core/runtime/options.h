@@ -10,6 +10,14 @@
 #define IRX__HEARTBEAT_MS 300
 #define IRX__TIMEOUT_MS 1500
 
+typedef struct irx__pace {
+    int64_t heartbeat_ms;
+    int64_t timeout_ms;
+} irx__pace;
+
+/* What the default profile is at this medium. */
+irx__pace irx__default_pace(const irx_medium_class *medium);
+
 typedef struct irx__settings {
     char name[IRX_NAME_MAX + 1]; /* empty: not given, which open refuses */
     char namespace_name[IRX_NAMESPACE_MAX + 1];

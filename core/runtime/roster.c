@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "engine/member.h"
 #include "runtime/election.h"
+#include "runtime/state.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -119,6 +120,14 @@ static int64_t seen_ns(const irx_election *e, size_t which)
     int64_t shown_ns = holds ? roster->holder_news_ns : roster->read_ns;
     int64_t heard_ns = roster->heard_ns[which];
     return heard_ns > shown_ns ? heard_ns : shown_ns;
+}
+
+int64_t irx__state_renewed_ns(irx_election *e)
+{
+    pthread_mutex_lock(&e->lock);
+    const int64_t renewed_ns = e->roster.holder_news_ns;
+    pthread_mutex_unlock(&e->lock);
+    return renewed_ns;
 }
 
 static void describe(const irx_election *e, size_t which, int64_t now_ns, irx_member_info *info)

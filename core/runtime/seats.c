@@ -103,6 +103,7 @@ int irx__hub_join(irx_election *e, irx_error *error)
     if (failed) {
         return failed;
     }
+    e->seat.timeout_ns = e->options.timeout_ns;
     failed = hub->class->attach(hub->medium, &e->seat, error);
     if (failed) {
         end_if_empty(hub);

@@ -10,4 +10,7 @@
 void irx__state_leader(FILE *to, const irx_leader *leader);
 void irx__state_member(FILE *to, const irx_member_info *member);
 
+/* When the leader was last seen to renew, by the boot clock. It need not have a row for that. */
+int64_t irx__state_renewed_ns(irx_election *election);
+
 #endif

@@ -5,6 +5,7 @@
 
 #include <ev.h>
 #include <hiredis/hiredis.h>
+#include <libyaml/yaml.h>
 #include <llhttp/llhttp.h>
 #include <stdio.h>
 #include <string.h>
@@ -27,6 +28,9 @@ const char *irx_component_version(const char *name)
     }
     if (strcmp(name, "yyjson") == 0) {
         return YYJSON_VERSION_STRING;
+    }
+    if (strcmp(name, "libyaml") == 0) {
+        return yaml_get_version_string();
     }
     if (strcmp(name, "openssl") == 0) {
         return irx__openssl_version();

@@ -11,7 +11,7 @@ for file in bindings/node/index.js bindings/node/index.mjs bindings/node/index.d
     bindings/node/index.d.mts bindings/node/interrex.bin bindings/node/schema.js bindings/node/compat/node-raft-redis.js \
     bindings/node/compat/node-raft-redis.mjs bindings/node/compat/node-raft-redis.d.ts \
     bindings/node/compat/node-raft-redis.d.mts bindings/node/compat/raftq.js bindings/node/fence.mjs bindings/node/fence/http.js core/fence/fence_mysql.sql bindings/node/binding.gyp core/medium/registry.c core/flags.txt core/medium/postgres/sql/schema.sql \
-    third_party/libev/ev.c third_party/libev/LICENSE third_party/hiredis/COPYING third_party/llhttp/llhttp.c third_party/yyjson/LICENSE LICENSE THIRD_PARTY.md README.md; do
+    third_party/libev/ev.c third_party/libev/LICENSE third_party/hiredis/COPYING third_party/llhttp/llhttp.c third_party/yyjson/LICENSE third_party/libyaml/config.h LICENSE THIRD_PARTY.md README.md; do
     claim "the package has $file" grep -qx "package/$file" <<<"$listing"
 done
 claim 'it has no tests and no built files' bash -c '! grep -E "^package/(tests|build|nestjs)" <<<"$1"' \

@@ -8,7 +8,7 @@ claim 'the source archive' bash -c '
     python -c "import setuptools.build_meta as b, sys; b.build_sdist(sys.argv[1])" "$1"' - "$work"
 archive=$(find "$work" -name 'interrex-*.tar.gz')
 listing=$(tar -tf "$archive")
-for file in core/medium/registry.c core/flags.txt third_party/libev/ev.c third_party/hiredis/COPYING third_party/llhttp/llhttp.h third_party/yyjson/yyjson.c scripts/embed.py \
+for file in core/medium/registry.c core/flags.txt third_party/libev/ev.c third_party/hiredis/COPYING third_party/llhttp/llhttp.h third_party/yyjson/yyjson.c third_party/libyaml/config.h scripts/embed.py \
     core/medium/postgres/sql/schema.sql bindings/python/interrex/py.typed; do
     claim "it has $file" grep -qE "^interrex-[^/]+/$file\$" <<<"$listing"
 done

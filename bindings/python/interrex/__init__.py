@@ -69,7 +69,7 @@ def __getattr__(name: str) -> object:
     if name == "versions":  # some are known only once they were loaded
         from interrex._interrex import __file__, component_version
 
-        names = ("hiredis", "libev", "llhttp", "yyjson", "libpq", "openssl")
+        names = ("hiredis", "libev", "llhttp", "yyjson", "libyaml", "libpq", "openssl")
         parts = {part: component_version(part) for part in names}
         return {"interrex": __version__, **parts, "extension": __file__}
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -181,7 +181,7 @@ static PyMethodDef functions[] = {
     {"samples", samples, METH_NOARGS, "What the elections of this process tell of themselves."},
     {"shown", shown, METH_O, "A URL with its credentials as ***."},
     {"component_version", component_version, METH_O,
-     "Of hiredis, libev, llhttp, yyjson, libpq or openssl, or None."},
+     "Of hiredis, libev, llhttp, yyjson, libyaml, libpq or openssl, or None."},
     {"fence", fence, METH_O, "The text that a resource fences itself with, or None."},
     {"status_page", status_page, METH_NOARGS, "The HTML of the status page."},
     {"schema", schema, METH_VARARGS, "The SQL that a postgres:// election's table is made by."},

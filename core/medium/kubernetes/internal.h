@@ -1,0 +1,164 @@
+/* The parts of the Kubernetes medium: what they share. A file calls only those that stand above it
+ * here. */
+#ifndef IRX_KUBE_INTERNAL_H
+#define IRX_KUBE_INTERNAL_H
+
+#include "medium/http/http.h"
+#include "medium/inprocess/calls.h"
+#include "medium/kubernetes/answer.h"
+#include "medium/kubernetes/cluster.h"
+#include "medium/kubernetes/lease.h"
+#include "medium/kubernetes/rows.h"
+#include "medium/server/server.h"
+
+/* An API server works on one request of a connection at a time. So requests have several connections,
+ * which are opened as they are needed. */
+enum { IRX__KUBE_LANES = 16 };
+
+enum {
+    IRX__KUBE_NAMED_MAX = 32, /* with more elections than this, all of the namespace are watched */
+    IRX__KUBE_SELECTOR_MAX = (IRX__KUBE_NAMED_MAX + 1) * (IRX__KUBE_LABEL_MAX + 1),
+    IRX__KUBE_PATH_MAX = 512,
+    IRX__KUBE_WATCH_PATH_MAX = IRX__KUBE_PATH_MAX + IRX__KUBE_SELECTOR_MAX
+};
+
+typedef struct irx__kube_request irx__kube_request;
+
+/* A connection to the API server. */
+typedef struct irx__kube_lane {
+    irx_medium *medium;
+    irx__http *http;
+    irx__resolver *resolver;    /* null: it is closed */
+    bool is_busy;               /* it is being opened, or awaits an answer */
+    irx__kube_request *request; /* whose answer that is; null: nobody cares any more */
+} irx__kube_lane;
+
+typedef enum irx__kube_verb {
+    IRX_KUBE_GET,
+    IRX_KUBE_CREATE,
+    IRX_KUBE_UPDATE, /* only the version that the body names */
+    IRX_KUBE_APPLY,  /* creates or changes, whatever is there */
+    IRX_KUBE_PATCH,  /* changes, and never creates */
+    IRX_KUBE_DELETE
+} irx__kube_verb;
+
+typedef void irx__kube_answered(void *owner, irx__kube_answer *answer);
+
+/* Its owner keeps it, and may use it for one request after the other. */
+struct irx__kube_request {
+    void *owner;
+    int64_t latest_ns;   /* it is given up if it still waits for a lane then */
+    int64_t deadline_ns; /* of its answer */
+    bool is_urgent;      /* a leadership depends on it */
+    /* ---- the pool's own */
+    irx__kube_answered *answered; /* null: it is not under way */
+    irx__kube_verb verb;
+    char path[IRX__KUBE_PATH_MAX];
+    char *body;
+    irx__kube_lane *lane; /* null: it waits for one */
+    irx__kube_request *next;
+    irx__kube_request *previous;
+};
+
+/* seat->data: what we know of its election, and what is under way there. */
+typedef struct irx__kube_seat {
+    irx_medium *medium;
+    irx__kube_names names;
+
+    irx__calls calls;
+    irx__kube_request request; /* of the first call */
+    irx_outcome outcome;       /* of that call, while it only has to remove our row */
+    yyjson_doc *document;      /* that `lease` refers to */
+    irx__kube_lease lease;     /* as it was read or written last */
+    uint64_t highest_term;
+    int64_t booted_ns; /* Unix time less the boot clock's, at our last claim */
+
+    irx__kube_rows rows;
+    irx__kube_request chore; /* keeps the rows up to date, beside the calls */
+    irx_id struck;           /* whose Lease that deletes */
+    irx_id session;          /* ours; none: we only look on */
+    int64_t listed_ns;       /* when the last list was asked for */
+    bool has_list;
+
+    bool is_watched;
+    ev_timer watch; /* for the silence of the holder */
+} irx__kube_seat;
+
+struct irx_medium {
+    irx__server server;
+    irx__kube_cluster cluster;
+    char place[352];      /* "kubernetes://namespace at host:port" */
+    char leases[128];     /* the path of that namespace's Leases */
+    irx__tls_client *tls; /* null: plain */
+    irx__kube_lane lanes[IRX__KUBE_LANES];
+    IRX__QUEUE(irx__kube_request) waiting;
+    irx__kube_request greeting;
+    bool is_failing; /* the channel's end is about to be told */
+
+    irx__kube_lane news; /* has the watch */
+    int64_t opened_ns;   /* when that was opened last */
+    int64_t heard_ns;    /* when it told something last */
+    bool watches_all;    /* of the namespace's elections */
+    bool has_warned;     /* that the watch is refused */
+    char selector[IRX__KUBE_SELECTOR_MAX];
+};
+
+/* ---- lane.c: one connection ------------------------------------------------------------------ */
+
+/* The request that callbacks of a lane's connection are given. */
+typedef struct irx__kube_sent {
+    irx__http_request base;
+    irx__kube_lane *lane;
+} irx__kube_sent;
+
+/* The hooks' owner is the medium. False without memory. */
+bool irx__kube_lane_init(irx__kube_lane *lane, irx_medium *medium, const irx__http_hooks *hooks);
+void irx__kube_lane_open(irx__kube_lane *lane);
+/* `how` is copied. Whatever goes wrong is told by the hook, later. */
+void irx__kube_lane_send(irx__kube_lane *lane, const irx__http_request *how, irx__kube_verb verb,
+                         const char *path, const char *body);
+void irx__kube_lane_close(irx__kube_lane *lane);
+
+/* ---- pool.c: requests, on whichever lane is free --------------------------------------------- */
+
+/* Takes the body, which is null for a GET, or where memory was out. `answered` is called once and
+ * later, unless the request is cancelled or the channel ends. */
+void irx__kube_ask(irx_medium *medium, irx__kube_request *request, irx__kube_answered *answered,
+                   irx__kube_verb verb, char *body, const char *path_format, ...)
+    __attribute__((format(printf, 6, 7)));
+void irx__kube_cancel(irx_medium *medium, irx__kube_request *request);
+/* Has the channel end soon, by the hook of a lane. Null: memory is out. */
+void irx__kube_fail(irx_medium *medium, const irx_error *why);
+
+/* For the hooks of the lanes. The second is false where the channel goes on without that lane. */
+void irx__kube_pool_opened(void *medium, irx__http *http);
+bool irx__kube_pool_suffers(irx_medium *medium, irx__http *http);
+
+/* ---- members.c: the member table ------------------------------------------------------------- */
+
+/* Each asks by the seat's `request`. The answers to the first two go to the functions behind them. */
+void irx__kube_list(irx_seat *seat, irx__kube_answered *answered);
+void irx__kube_join(irx_seat *seat, const irx_op *op, irx__kube_answered *answered);
+void irx__kube_leave(irx_seat *seat, const irx_op *op, irx__kube_answered *answered);
+void irx__kube_take_list(irx_seat *seat, yyjson_val *list);
+void irx__kube_take_own(irx_seat *seat, yyjson_val *object);
+
+/* The watch told of an object that may be a member's Lease. The seat may be gone afterwards. */
+void irx__kube_member_heard(irx_seat *seat, yyjson_val *object, bool is_deleted);
+/* Since that time it has told of all members that there are. Likewise. */
+void irx__kube_members_heard(irx_seat *seat, int64_t since_ns);
+/* Begins a chore, if one is due. */
+void irx__kube_tend(irx_seat *seat);
+
+/* ---- watch.c: reasons to look ---------------------------------------------------------------- */
+
+extern const irx__http_hooks irx__kube_watch_hooks;
+void irx__kube_watch_init(irx_seat *seat);
+/* Begins a watch, unless one stands that tells of this seat's election. */
+void irx__kube_watch_keep(irx_seat *seat);
+
+/* ---- operation.c ----------------------------------------------------------------------------- */
+
+void irx__kube_submit(irx_medium *medium, irx_seat *seat, const irx_op *op);
+
+#endif

@@ -1,0 +1,84 @@
+/* Decides how a member lies in a Lease, and from when it counts as dead. Pure. The table gives the
+ * order of claims and is shown to people; who may lead never depends on it. */
+#include "medium/kubernetes/rows.h"
+
+#include "medium/document/document.h"
+
+#define MEMBER IRX__KUBE_NOTE("member")
+
+bool irx__kube_row_read(yyjson_val *object, const irx__kube_names *names, irx__table *one)
+{
+    char name[IRX__KUBE_NAME_MAX + 1];
+    return irx__document_read_table(irx__kube_text(object, MEMBER), one) == 0 && one->count == 1 &&
+           irx__span_is(irx__kube_text(object, IRX__KUBE_NAME),
+                        irx__kube_name_member(names, one->rows->session, name));
+}
+
+char *irx__kube_row_print(const irx__table *one, const irx__kube_names *names, int64_t timeout_ns,
+                          int64_t unix_ns)
+{
+    char name[IRX__KUBE_NAME_MAX + 1];
+    size_t length;
+    char *row = irx__document_print_table(one, &length);
+    irx__kube_draft draft = irx__kube_draft_of(NULL);
+    irx__kube_put_lease(&draft, irx__kube_name_member(names, one->rows->session, name), names);
+    irx__kube_put_text(&draft, MEMBER, row);
+    irx__kube_put_text(&draft, IRX__KUBE_HOLDER, one->rows->label);
+    irx__kube_put_number(&draft, IRX__KUBE_DURATION,
+                         IRX__KUBE_DEAD_TIMEOUTS * timeout_ns / IRX__KUBE_SECOND_NS + 1);
+    irx__kube_put_time(&draft, IRX__KUBE_RENEWED, unix_ns);
+    free(row);
+    return irx__kube_print(&draft);
+}
+
+irx__kube_sight *irx__kube_rows_find(const irx__kube_rows *rows, irx_id session)
+{
+    for (size_t i = 0; i < rows->table.count; i++) {
+        if (irx_id_equal(rows->sights[i].session, session)) {
+            return &rows->sights[i];
+        }
+    }
+    return NULL;
+}
+
+void irx__kube_rows_put(irx__kube_rows *rows, const irx__table *one, yyjson_val *object,
+                        int64_t now_ns)
+{
+    const irx_member *row = one->rows;
+    const irx__span version = irx__kube_text(object, IRX__KUBE_VERSION);
+    irx__kube_sight *sight = irx__kube_rows_find(rows, row->session);
+    if (!sight) {
+        irx__kube_sight *more = realloc(rows->sights, (rows->table.count + 1) * sizeof *more);
+        if (!more) {
+            return;
+        }
+        rows->sights = more;
+        sight = &more[rows->table.count];
+        *sight = (irx__kube_sight){.session = row->session};
+    }
+    if (irx__table_put(&rows->table, row, one->metas, NULL) != 0) {
+        return;
+    }
+    sight->seen_ns = now_ns;
+    if (!irx__span_is(version, sight->version)) {
+        snprintf(sight->version, sizeof sight->version, "%s", version.text);
+        sight->dead_ns =
+            now_ns + irx__kube_number(object, IRX__KUBE_DURATION) * IRX__KUBE_SECOND_NS;
+    }
+}
+
+void irx__kube_rows_remove(irx__kube_rows *rows, irx_id session)
+{
+    irx__kube_sight *sight = irx__kube_rows_find(rows, session);
+    if (sight) {
+        *sight = rows->sights[rows->table.count - 1];
+        irx__table_remove(&rows->table, session);
+    }
+}
+
+void irx__kube_rows_free(irx__kube_rows *rows)
+{
+    irx__table_free(&rows->table);
+    free(rows->sights);
+    rows->sights = NULL;
+}

@@ -1,0 +1,40 @@
+/* The member table, made of Leases: each member has a small one of its own. So members come and go
+ * without a write to the election's Lease, which would make its holder's next renewal fail. */
+#ifndef IRX_KUBE_ROWS_H
+#define IRX_KUBE_ROWS_H
+
+#include "ledger/table.h"
+#include "medium/kubernetes/object.h"
+
+/* A member renews its Lease after so many time-outs, and counts as dead after so many without that. */
+enum { IRX__KUBE_RENEW_TIMEOUTS = 2, IRX__KUBE_DEAD_TIMEOUTS = 6 };
+
+/* A member's Lease as it was seen last. Times are by our boot clock. */
+typedef struct irx__kube_sight {
+    irx_id session;
+    char version[40];
+    int64_t seen_ns;
+    int64_t dead_ns; /* unless there is another version by then */
+} irx__kube_sight;
+
+/* All zero is an empty one. */
+typedef struct irx__kube_rows {
+    irx__table table;
+    irx__kube_sight *sights; /* one for each row, in any order */
+} irx__kube_rows;
+
+/* Reads a member's Lease into an empty table, which is to be freed. False for any other object. */
+bool irx__kube_row_read(yyjson_val *object, const irx__kube_names *names, irx__table *one);
+/* The Lease of the one member in this table: the caller's to free, and null without memory. */
+char *irx__kube_row_print(const irx__table *one, const irx__kube_names *names, int64_t timeout_ns,
+                          int64_t unix_ns);
+
+/* Adds or replaces the row that was read from `object`. Without memory all stays as it was. */
+void irx__kube_rows_put(irx__kube_rows *rows, const irx__table *one, yyjson_val *object,
+                        int64_t now_ns);
+void irx__kube_rows_remove(irx__kube_rows *rows, irx_id session);
+/* Null where that member has no row. */
+irx__kube_sight *irx__kube_rows_find(const irx__kube_rows *rows, irx_id session);
+void irx__kube_rows_free(irx__kube_rows *rows);
+
+#endif

@@ -1,0 +1,225 @@
+/* One watch for the Leases of all seats. Decides what is a reason to look: a Lease that has another
+ * holder or value, and a holder that falls silent. Nothing that it hears reaches the engine as a record,
+ * so a watch that is lost, late or refused costs time and never a leadership. */
+#include "base/clock.h"
+#include "base/error.h"
+#include "medium/kubernetes/internal.h"
+
+#include <inttypes.h>
+
+/* The server sends a bookmark every minute. */
+#define DEAF_NS (90 * IRX__KUBE_SECOND_NS)
+
+/* ---- what is heard --------------------------------------------------------------------------- */
+
+/* A hold counts from the reading that shows the last renewal. Without this the next poll would be that
+ * reading, up to a time-out later. */
+static void on_silence(struct ev_loop *loop, ev_timer *watch, int events)
+{
+    irx_seat *seat = watch->data;
+    irx_medium *medium = ((irx__kube_seat *)seat->data)->medium;
+    (void)events;
+    ev_timer_stop(loop, watch);
+    irx__server_enter(medium);
+    irx__server_hear(medium, seat, NULL, 0);
+    irx__server_leave(medium);
+}
+
+static bool is_renewal(const irx__ledger *known, const irx_record *heard)
+{
+    return known->has_record && known->record.term == heard->term &&
+           irx_id_equal(known->record.session, heard->session) &&
+           !irx__version_is_newer(heard->value, known->record.value);
+}
+
+static void lease_heard(irx_seat *seat, yyjson_val *object, bool is_deleted)
+{
+    irx__kube_seat *mine = seat->data;
+    irx__kube_lease heard;
+    if (is_deleted || irx__kube_lease_read(object, 0, &heard)) {
+        irx__server_hear(mine->medium, seat, NULL, 0);
+        return;
+    }
+    const irx_record *record = &heard.ledger.record;
+    if (!irx_id_none(record->session) && irx_id_equal(record->session, mine->session)) {
+        return; /* our own write */
+    }
+    ev_timer_again(mine->medium->server.config.loop, &mine->watch);
+    if (!is_renewal(&mine->lease.ledger, record)) {
+        irx__server_hear(mine->medium, seat, NULL, 0);
+    }
+}
+
+static void tell_seats(irx_medium *medium, yyjson_val *object, bool is_deleted)
+{
+    const irx__span label = irx__kube_text(object, IRX__KUBE_LABEL);
+    const irx__span name = irx__kube_text(object, IRX__KUBE_NAME);
+    for (irx_seat *seat = irx__server_first(medium); seat && medium->news.is_busy;
+         seat = irx__server_next(medium)) {
+        const irx__kube_seat *mine = seat->data;
+        if (strcmp(label.text, mine->names.label) != 0) {
+            continue;
+        }
+        if (irx__span_is(name, mine->names.lease)) {
+            lease_heard(seat, object, is_deleted);
+        } else {
+            irx__kube_member_heard(seat, object, is_deleted);
+        }
+    }
+}
+
+/* ---- its end --------------------------------------------------------------------------------- */
+
+static void begin(irx_medium *medium)
+{
+    medium->opened_ns = medium->heard_ns = irx__clock_boot_ns();
+    irx__kube_lane_close(&medium->news);
+    irx__kube_lane_open(&medium->news);
+}
+
+static bool has_rested(const irx_medium *medium)
+{
+    return irx__clock_boot_ns() - medium->opened_ns >= medium->server.config.heartbeat_ns;
+}
+
+/* The server ends every watch some time, and one that stood is followed by the next at once. The end of
+ * any other is a silence: the seats will look, and that begins one. */
+static void end(irx_medium *medium)
+{
+    irx__kube_lane_close(&medium->news);
+    for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
+        ev_timer_again(medium->server.config.loop, &((irx__kube_seat *)seat->data)->watch);
+    }
+    if (medium->heard_ns != medium->opened_ns && has_rested(medium)) {
+        begin(medium);
+    }
+}
+
+static void ended(void *owner, irx__http_request *sent, unsigned status, const char *body,
+                  size_t length)
+{
+    irx_medium *medium = owner;
+    const irx_sink *sink = &medium->server.config.sink;
+    const irx__kube_answer answer =
+        irx__kube_answer_read("without a watch hand-overs are slow", status, body, length);
+    (void)sent;
+    yyjson_doc_free(answer.document);
+    end(medium);
+    if (status == 403 && !medium->has_warned) {
+        medium->has_warned = true;
+        sink->warning(sink->owner, &answer.why);
+    }
+}
+
+static void failed(void *medium, irx__http *http, const irx_error *why)
+{
+    (void)http;
+    (void)why; /* operations meet the same trouble, and tell it */
+    end(medium);
+}
+
+/* ---- a list, and all that follows it --------------------------------------------------------- */
+
+/* Bookmarks and errors (410 Gone) have no label, and the server ends the watch after an error. */
+static void heard(void *owner, irx__http_request *sent, const char *line, size_t length)
+{
+    irx_medium *medium = owner;
+    yyjson_doc *document = yyjson_read(line, length, 0);
+    yyjson_val *event = yyjson_doc_get_root(document);
+    (void)sent;
+    medium->heard_ns = irx__clock_boot_ns();
+    medium->has_warned = false;
+    tell_seats(medium, yyjson_obj_get(event, "object"),
+               irx__span_is(irx__kube_text(event, "type"), "DELETED"));
+    yyjson_doc_free(document);
+}
+
+static void tell_list(irx_medium *medium, yyjson_val *list)
+{
+    const int64_t asked_ns = medium->opened_ns;
+    yyjson_arr_iter items = yyjson_arr_iter_with(yyjson_obj_get(list, "items"));
+    for (yyjson_val *object; (object = yyjson_arr_iter_next(&items));) {
+        tell_seats(medium, object, false);
+    }
+    for (irx_seat *seat = irx__server_first(medium); seat && medium->news.is_busy;
+         seat = irx__server_next(medium)) {
+        if (((irx__kube_seat *)seat->data)->is_watched) {
+            irx__kube_members_heard(seat, asked_ns);
+        }
+    }
+}
+
+/* A watch without a version would tell the same, but Kubernetes 1.34 refuses that on older etcds. */
+static void listed(void *owner, irx__http_request *sent, unsigned status, const char *body,
+                   size_t length)
+{
+    static const irx__http_request how = {.answer = ended, .line = heard};
+    irx_medium *medium = owner;
+    yyjson_doc *document = yyjson_read(body, length, 0);
+    yyjson_val *list = yyjson_doc_get_root(document);
+    char path[IRX__KUBE_WATCH_PATH_MAX];
+    uint64_t version;
+    if (irx__read_number(irx__kube_text(list, IRX__KUBE_VERSION), UINT64_MAX, &version)) {
+        snprintf(path, sizeof path,
+                 "%s?%s&watch=1&allowWatchBookmarks=true&resourceVersion=%" PRIu64, medium->leases,
+                 medium->selector, version);
+        irx__kube_lane_send(&medium->news, &how, IRX_KUBE_GET, path, NULL);
+        tell_list(medium, list);
+    } else {
+        ended(medium, sent, status, body, length);
+    }
+    yyjson_doc_free(document);
+}
+
+static void select_seats(irx_medium *medium)
+{
+    char *const names = stpcpy(medium->selector, "labelSelector=" IRX__KUBE_ELECTION);
+    char *at = names;
+    size_t count = 0;
+    for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
+        irx__kube_seat *mine = seat->data;
+        mine->is_watched = true;
+        if (++count <= IRX__KUBE_NAMED_MAX) {
+            at = stpcpy(stpcpy(at, count == 1 ? "+in+(" : ","), mine->names.label);
+        }
+    }
+    strcpy(at, ")");
+    medium->watches_all = count > IRX__KUBE_NAMED_MAX;
+    if (medium->watches_all) {
+        *names = '\0';
+    }
+}
+
+static void opened(void *owner, irx__http *http)
+{
+    static const irx__http_request how = {.answer = listed};
+    irx_medium *medium = owner;
+    char path[IRX__KUBE_WATCH_PATH_MAX];
+    (void)http;
+    select_seats(medium);
+    snprintf(path, sizeof path, "%s?%s&resourceVersion=0", medium->leases, medium->selector);
+    irx__kube_lane_send(&medium->news, &how, IRX_KUBE_GET, path, NULL);
+}
+
+const irx__http_hooks irx__kube_watch_hooks = {
+    .opened = opened, .failed = failed, .enter = irx__server_enter, .leave = irx__server_leave};
+
+void irx__kube_watch_keep(irx_seat *seat)
+{
+    const irx__kube_seat *mine = seat->data;
+    irx_medium *medium = mine->medium;
+    const bool will_do = (mine->is_watched || medium->watches_all) &&
+                         irx__clock_boot_ns() - medium->heard_ns < DEAF_NS;
+    if (irx__http_is_open(medium->news.http) ? !will_do
+                                             : !medium->news.is_busy && has_rested(medium)) {
+        begin(medium);
+    }
+}
+
+void irx__kube_watch_init(irx_seat *seat)
+{
+    irx__kube_seat *mine = seat->data;
+    const double heartbeat_s = (double)mine->medium->server.config.heartbeat_ns * 1e-9;
+    ev_timer_init(&mine->watch, on_silence, 0.0, 1.25 * heartbeat_s);
+    mine->watch.data = seat;
+}

@@ -1,0 +1,1 @@
+"""Elections on a real API server: `make test-kubernetes`."""

@@ -37,7 +37,10 @@ static void back_off(irx_engine *e, const char *how, int code)
 
 static void answered(irx_engine *e, const irx_result *result)
 {
-    e->failures = 0;
+    /* The READ that follows an UNKNOWN does not show that the store takes writes again. */
+    if (e->flight.op.kind != IRX_OP_READ || !e->must_read) {
+        e->failures = 0;
+    }
     e->retry_at_ns = 0;
     irx__trouble_answered(e, e->flight.op.kind, e->flight.sent_ns);
     if (e->flight.op.kind == IRX_OP_LEAVE || e->flight.op.kind == IRX_OP_FORGET) {

@@ -42,6 +42,21 @@ static void after_unknown_comes_a_read(void **state)
     assert_true(driver_asks(d, IRX_OP_READ));
 }
 
+/* A store may answer every READ and fail at every write, as an API server with a broken webhook does. */
+static void the_read_after_unknown_ends_no_back_off(void **state)
+{
+    (void)state;
+    irx_record record = vacant(7);
+    unsigned claims = 0;
+    driver_join(d, &record);
+    for (const int64_t end_ns = d->now_ns + 3000 * MS; d->now_ns < end_ns; claims++) {
+        assert_true(driver_asks(d, IRX_OP_CLAIM));
+        driver_fail(d, IRX_RESULT_UNKNOWN, IRX_EUNAVAILABLE);
+        driver_wait(d, 2000, &record);
+    }
+    assert_in_range(claims, 5, 20);
+}
+
 /* A reply to an operation that was given up changes nothing. */
 static void a_stale_reply_changes_nothing(void **state)
 {
@@ -167,6 +182,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(after_unknown_comes_a_read),
+        TEST(the_read_after_unknown_ends_no_back_off),
         TEST(a_stale_reply_changes_nothing),
         SAFE(a_hint_causes_a_read),
         TEST(a_refusal_backs_off),

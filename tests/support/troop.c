@@ -146,7 +146,7 @@ static troop *map(int fd)
 
 void troop_main(int argc, char **argv)
 {
-    if (argc < 4 || strcmp(argv[0], MEMBER) != 0) {
+    if (argc < 3 || strcmp(argv[0], MEMBER) != 0) {
         return;
     }
     troop *t = map(MEMORY_FD);

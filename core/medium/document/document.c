@@ -128,7 +128,7 @@ char *irx__document_print_table(const irx__table *table, size_t *length)
 static irx__span text_of(yyjson_val *object, const char *name)
 {
     yyjson_val *found = yyjson_obj_get(object, name);
-    return (irx__span){yyjson_get_str(found), yyjson_get_len(found)};
+    return (irx__span){yyjson_get_str(found), yyjson_is_str(found) ? yyjson_get_len(found) : 0};
 }
 
 static yyjson_doc *parse(irx__span text)

@@ -33,7 +33,7 @@ static void take_status(void *to, const irx__etcd_answer *answer)
         doctor_tell(d, "alarm", DOCTOR_PROBLEM,
                     "see etcdctl alarm list and etcdctl endpoint status; after a NOSPACE compact, "
                     "defragment, and disarm the alarm",
-                    "%s", yyjson_get_str(error));
+                    "%s", yyjson_is_str(error) ? yyjson_get_str(error) : "?");
     }
 }
 
@@ -53,7 +53,6 @@ static int64_t ask(doctor *d, void *whom)
         return -1;
     }
     irx__etcd_key(medium, "epoch", "", key);
-    irx__etcd_if_never(&txn, key);
     irx__etcd_get(&txn, key, 0);
     char *body = irx__etcd_txn_end(&txn) ? txn.text : NULL;
     return cli_ask_etcd(d, medium, "/v3/kv/txn", body, pass, NULL) ? 0 : -1;

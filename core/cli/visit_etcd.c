@@ -65,7 +65,6 @@ bool cli_names_etcd(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to
         return false;
     }
     irx__etcd_key(medium, "members/", "", key); /* somebody has joined each */
-    irx__etcd_if_never(&txn, key);
     irx__etcd_list(&txn, key);
     listing names = {tell, to, strlen(key)};
     char *body = irx__etcd_txn_end(&txn) ? txn.text : NULL;

@@ -92,6 +92,7 @@ typedef struct irx_medium_config {
     unsigned part;              /* of its elections, as the class says */
     const irx_id *process;      /* what its next presence is called; null: a new id each time */
     int64_t heartbeat_ns;       /* the smallest of its elections' */
+    int64_t timeout_ns;         /* of its elections, where the class `leases_presence`; else 0 */
     uint32_t max_members;       /* bound of a member table */
     bool create_table;          /* may the medium create what it needs in the store? */
     struct ev_loop *loop;
@@ -111,6 +112,7 @@ typedef struct irx_medium_class {
      * Null: all of a URL. */
     unsigned (*part)(const irx_url *url, const char *name);
     bool has_presence;
+    bool leases_presence;         /* a presence runs out with time, so it has to know the timeout */
     bool has_value;               /* it keeps a published value */
     bool kernel;                  /* the kernel excludes a second leader */
     bool forgets;                 /* option ephemeral: FORGET removes what is kept */

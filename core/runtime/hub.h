@@ -30,7 +30,7 @@ typedef struct irx__asking {
 } irx__asking;
 
 /* Elections share it where URL, access, part, namespace, heartbeat, max_members and create_table are the
- * same. */
+ * same, and the timeout where presence is a lease. */
 typedef struct irx__hub {
     struct irx__hub *next;
     irx__loop *loop;
@@ -39,6 +39,7 @@ typedef struct irx__hub {
     irx__asking asking; /* who connects */
     char namespace_name[IRX_NAMESPACE_MAX + 1];
     int64_t heartbeat_ns;
+    int64_t timeout_ns;
     uint32_t max_members;
     bool create_table;
     const irx_medium_class *class;

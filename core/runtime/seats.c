@@ -20,15 +20,21 @@ static unsigned part_of(const irx_election *e)
     return e->class->part ? e->class->part(&e->url, e->seat.name) : 0;
 }
 
+static int64_t timeout_of(const irx_election *e)
+{
+    return e->class->leases_presence ? e->options.timeout_ns : 0;
+}
+
 static irx__hub *find_hub(const irx_election *e)
 {
     irx__hub *hub = e->class->receive ? NULL : e->loop->hubs;
     unsigned part = part_of(e);
-    while (hub && !(same_place(hub, e) && hub->part == part &&
-                    strcmp(hub->namespace_name, e->settings.namespace_name) == 0 &&
-                    hub->heartbeat_ns == e->options.heartbeat_ns &&
-                    hub->max_members == e->settings.max_members &&
-                    hub->create_table == e->settings.create_table)) {
+    while (hub &&
+           !(same_place(hub, e) && hub->part == part &&
+             strcmp(hub->namespace_name, e->settings.namespace_name) == 0 &&
+             hub->heartbeat_ns == e->options.heartbeat_ns && hub->timeout_ns == timeout_of(e) &&
+             hub->max_members == e->settings.max_members &&
+             hub->create_table == e->settings.create_table)) {
         hub = hub->next;
     }
     return hub;
@@ -53,6 +59,7 @@ static int make_hub(const irx_election *e, irx__hub **hub, irx_error *error)
     irx__access_hold(&made->access);
     memcpy(made->namespace_name, e->settings.namespace_name, sizeof made->namespace_name);
     made->heartbeat_ns = e->options.heartbeat_ns;
+    made->timeout_ns = timeout_of(e);
     made->max_members = e->settings.max_members;
     made->create_table = e->settings.create_table;
     made->promised = e->class->guarantee_safe;
@@ -66,6 +73,7 @@ static int make_hub(const irx_election *e, irx__hub **hub, irx_error *error)
         .namespace_name = made->namespace_name,
         .part = made->part,
         .heartbeat_ns = made->heartbeat_ns,
+        .timeout_ns = made->timeout_ns,
         .max_members = made->max_members,
         .create_table = made->create_table,
         .loop = e->loop->ev,

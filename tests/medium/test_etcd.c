@@ -11,7 +11,8 @@ static etcd_server *server;
 static int start(void **state)
 {
     (void)state;
-    server = etcd_server_start_tls(NULL);
+    server = etcd_server_start_tls((const char *[]){
+        "--bcrypt-cost=4", "--auth-token=jwt,priv-key=key.pem,sign-method=HS256,ttl=2s", NULL});
     etcd_server_add_users(server, "interrex/");
     return 0;
 }
@@ -74,12 +75,39 @@ static void it_speaks_tls(void **state)
     leads(url, "tls_ca", ca);
 }
 
+static void publishes(irx_election *election)
+{
+    uint64_t ticket = 0;
+    assert_int_equal(irx_election_publish(election, "x", 1, &ticket), 0);
+    assert_int_equal(await_settled(election, ticket, NULL), 0);
+}
+
+/* A token ends with its lifetime, and with any change of users or roles. */
+static void a_leader_outlives_its_tokens_and_hears_nothing_of_it(void **state)
+{
+    (void)state;
+    irx_election *election =
+        open_election(as("plain:secret"), "lasting", "timeout_ms", "9000", NULL);
+    assert_int_equal(irx_election_start(election), 0);
+    expect_event(election, IRX_ELECTED);
+    etcd_server_say(server, "role add another");
+    sleep_ms(3500); /* its lease is renewed after three seconds */
+    for (irx_event *event; irx_election_next_event(election, &event, 0) == 0;) {
+        assert_string_equal(event->error.text, "");
+        assert_int_not_equal(event->kind, IRX_DEFEATED);
+        irx_event_free(event);
+    }
+    publishes(election);
+    irx_election_close(election);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_user_leads_within_its_rights),
         cmocka_unit_test(who_is_nobody_is_told_so),
         cmocka_unit_test(it_speaks_tls),
+        cmocka_unit_test(a_leader_outlives_its_tokens_and_hears_nothing_of_it),
     };
     return cmocka_run_group_tests(tests, start, stop);
 }

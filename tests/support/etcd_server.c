@@ -363,12 +363,18 @@ void etcd_server_save(etcd_server *server)
 
 void etcd_server_restore(etcd_server *server)
 {
-    etcd_server_kill(server);
     server->epoch++;
-    temp_shell(
-        "cd '%s' && rm -rf data && etcdctl snapshot restore snapshot --data-dir data --name m0 "
-        "--initial-cluster %s --initial-advertise-peer-urls http://127.0.0.1:%d "
-        "--initial-cluster-token epoch-%d >>log 2>&1",
-        server->directory, server->members, server->peer_port, server->epoch);
+    etcd_server_restore_as_it_was(server);
+}
+
+/* From 3.6 on only etcdutl restores, which 3.4 does not have. */
+void etcd_server_restore_as_it_was(etcd_server *server)
+{
+    etcd_server_kill(server);
+    temp_shell("cd '%s' && rm -rf data && $(command -v etcdutl || echo etcdctl) "
+               "snapshot restore snapshot --data-dir data --name m0 "
+               "--initial-cluster %s --initial-advertise-peer-urls http://127.0.0.1:%d "
+               "--initial-cluster-token epoch-%d >>log 2>&1",
+               server->directory, server->members, server->peer_port, server->epoch);
     etcd_server_restart(server, true);
 }

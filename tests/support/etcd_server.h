@@ -42,6 +42,8 @@ void etcd_server_save(etcd_server *server);
 /* Kills it and starts it from the snapshot, as an operator does: what came later is forgotten, and it
  * has another cluster_id. Not for a member of a cluster. */
 void etcd_server_restore(etcd_server *server);
+/* Likewise, with the cluster_id that it had. */
+void etcd_server_restore_as_it_was(etcd_server *server);
 
 /* Ends it and removes its directory. Null is fine. */
 void etcd_server_stop(etcd_server *server);

@@ -23,34 +23,46 @@ static const struct {
     {"revision of auth store is old", IRX_ETCD_LOGIN, IRX_EAUTH, "users or roles have changed; the login begins anew"},
     {"permission denied", IRX_ETCD_REFUSED, IRX_EAUTH, "the user lacks a right; docs/etcd.md has the role that suffices"},
     {"authentication is not enabled", IRX_ETCD_REFUSED, IRX_EAUTH, "it has no users, yet a password is given"},
-    {"mvcc: database space exceeded", IRX_ETCD_REFUSED, IRX_EFULL, "its quota is used up: compact and defragment it, then disarm the alarm"},
+    {"CommonName of client", IRX_ETCD_REFUSED, IRX_EAUTH, "where there are users, its JSON gateway takes only client certificates without a common name"},
+    {"too many operations", IRX_ETCD_TOO_MANY, IRX_EFULL, "it takes too few operations at once (--max-txn-ops)"},
+    /* The transaction that crosses the quota may be applied, and is answered so all the same. */
+    {"mvcc: database space exceeded", IRX_ETCD_UNCLEAR, IRX_EFULL, "its quota is used up: compact and defragment it, then disarm the alarm"},
     {"request is too large", IRX_ETCD_REFUSED, IRX_EFULL, "this is more than it takes at once (--max-request-bytes)"},
     {"too many requests", IRX_ETCD_REFUSED, IRX_EUNAVAILABLE, "it has too much to do"},
     {"requested lease not found", IRX_ETCD_REFUSED, IRX_EUNAVAILABLE, "it took this process for dead"},
 };
 /* clang-format on */
 
-static int explain(const char *shown, unsigned status, const irx__etcd_answer *answer,
-                   irx__etcd_meaning *meaning, irx_error *error)
+static int explain(const char *shown, unsigned status, irx__span body,
+                   const irx__etcd_answer *answer, irx__etcd_meaning *meaning, irx_error *error)
 {
     static const char prefix[] = "etcdserver: ";
     const size_t cut = sizeof prefix - 1;
     yyjson_val *streamed = yyjson_obj_get(answer->root, "error"); /* there it is an object */
     yyjson_val *root = yyjson_is_obj(streamed) ? streamed : answer->root;
-    irx__span said = irx__etcd_text(root, "message");
+    irx__span said = root ? irx__etcd_text(root, "message") : body;
     char words[IRX__SHOWN_MAX];
     if (said.length > cut && memcmp(said.text, prefix, cut) == 0) {
         said = (irx__span){said.text + cut, said.length - cut};
     }
     irx__show(said, words);
     for (size_t i = 0; i < sizeof refusals / sizeof *refusals; i++) {
-        if (said.text && strncmp(said.text, refusals[i].text, strlen(refusals[i].text)) == 0) {
+        const size_t length = strlen(refusals[i].text);
+        if (said.length >= length && memcmp(said.text, refusals[i].text, length) == 0) {
             *meaning = refusals[i].meaning;
             return irx__error_set(error, refusals[i].code, "%.160s: %s (etcd: %s)", shown,
                                   refusals[i].story, words);
         }
     }
-    const bool ails = status >= 500; /* no leader, no quorum, or too late for us to know */
+    if (status == 404) {
+        *meaning = IRX_ETCD_REFUSED;
+        return irx__error_set(error, IRX_EPROTOCOL,
+                              "%.160s has no JSON gateway: it needs etcd 3.4 or newer, with "
+                              "enable-grpc-gateway (HTTP 404)",
+                              shown);
+    }
+    /* No leader, no quorum, or too late for us to know. A stream has said 200 before it fails. */
+    const bool ails = status >= 500 || status == 200;
     *meaning = ails ? IRX_ETCD_AILING : IRX_ETCD_UNCLEAR;
     return irx__error_set(error, ails ? IRX_EUNAVAILABLE : IRX_EPROTOCOL,
                           "%.160s answered an error: %s (HTTP %u)", shown, words, status);
@@ -62,8 +74,8 @@ int irx__etcd_read(const char *shown, unsigned status, const char *body, size_t 
     int code = 0;
     *answer = (irx__etcd_answer){.document = yyjson_read(body, length, 0)};
     answer->root = yyjson_doc_get_root(answer->document);
-    if (status != 200) {
-        code = explain(shown, status, answer, meaning, error);
+    if (status != 200 || yyjson_obj_get(answer->root, "error")) {
+        code = explain(shown, status, (irx__span){body, length}, answer, meaning, error);
     } else if (!yyjson_is_obj(answer->root)) {
         *meaning = IRX_ETCD_UNCLEAR;
         code = irx__error_set(error, IRX_EPROTOCOL, "%.160s does not answer as etcd 3.4 or newer",
@@ -90,7 +102,7 @@ void irx__etcd_answer_free(irx__etcd_answer *answer)
 irx__span irx__etcd_text(yyjson_val *object, const char *name)
 {
     yyjson_val *found = yyjson_obj_get(object, name);
-    return (irx__span){yyjson_get_str(found), yyjson_get_len(found)};
+    return (irx__span){yyjson_get_str(found), yyjson_is_str(found) ? yyjson_get_len(found) : 0};
 }
 
 int64_t irx__etcd_number(yyjson_val *object, const char *name)
@@ -120,10 +132,27 @@ bool irx__etcd_succeeded(const irx__etcd_answer *answer)
     return yyjson_get_bool(yyjson_obj_get(answer->root, "succeeded"));
 }
 
+static yyjson_val *item_of(const irx__etcd_answer *answer, size_t index, const char *kind)
+{
+    yyjson_val *items = yyjson_obj_get(answer->root, "responses");
+    yyjson_val *item = yyjson_obj_get(yyjson_arr_get(items, answer->first + index), kind);
+    return yyjson_is_obj(item) ? item : NULL;
+}
+
 static yyjson_val *range_of(const irx__etcd_answer *answer, size_t index)
 {
-    yyjson_val *answers = yyjson_obj_get(answer->root, "responses");
-    return yyjson_obj_get(yyjson_arr_get(answers, index), "response_range");
+    return item_of(answer, index, "response_range");
+}
+
+irx__etcd_answer irx__etcd_nested(const irx__etcd_answer *answer)
+{
+    return (irx__etcd_answer){.root = item_of(answer, 0, "response_txn"),
+                              .revision = answer->revision};
+}
+
+size_t irx__etcd_listed(const irx__etcd_answer *answer, size_t index)
+{
+    return yyjson_arr_size(yyjson_obj_get(range_of(answer, index), "kvs"));
 }
 
 bool irx__etcd_find(const irx__etcd_answer *answer, size_t index, irx__etcd_found *found)
@@ -142,15 +171,16 @@ bool irx__etcd_each(const irx__etcd_answer *answer, size_t index, size_t prefix_
                     void (*each)(void *owner, irx__span rest), void *owner)
 {
     yyjson_val *range = range_of(answer, index), *kv;
-    size_t i, count;
+    size_t i, count, read = 0;
     yyjson_arr_foreach(yyjson_obj_get(range, "kvs"), i, count, kv)
     {
         size_t length = 0;
         char *key = irx__etcd_bytes_of(irx__etcd_text(kv, "key"), &length);
         if (key && length >= prefix_length) {
             each(owner, (irx__span){key + prefix_length, length - prefix_length});
+            read++;
         }
         free(key);
     }
-    return range;
+    return range && read == count && read == (size_t)irx__etcd_number(range, "count");
 }

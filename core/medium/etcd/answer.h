@@ -8,10 +8,11 @@
 
 /* An error: what it means for the request that it answers. */
 typedef enum irx__etcd_meaning {
-    IRX_ETCD_REFUSED, /* surely nothing was applied */
-    IRX_ETCD_UNCLEAR, /* it may have been */
-    IRX_ETCD_LOGIN,   /* REFUSED, and whom we logged in as counts no longer */
-    IRX_ETCD_AILING   /* UNCLEAR, and another member of the cluster may do better */
+    IRX_ETCD_REFUSED,  /* surely nothing was applied */
+    IRX_ETCD_UNCLEAR,  /* it may have been */
+    IRX_ETCD_LOGIN,    /* REFUSED, and whom we logged in as counts no longer */
+    IRX_ETCD_TOO_MANY, /* REFUSED, and a transaction of fewer items may do better */
+    IRX_ETCD_AILING    /* UNCLEAR, and another member of the cluster may do better */
 } irx__etcd_meaning;
 
 typedef struct irx__etcd_answer {
@@ -19,6 +20,7 @@ typedef struct irx__etcd_answer {
     yyjson_val *root;
     irx_id cluster;   /* as every answer says it; none: this one does not */
     int64_t revision; /* of the store, likewise; 0 */
+    size_t first;     /* the item of a transaction from which questions are counted */
 } irx__etcd_answer;
 
 /* A value with its revision, as one of a transaction's questions was answered. */
@@ -42,10 +44,15 @@ int64_t irx__etcd_number(yyjson_val *object, const char *name);
 
 /* Were the conditions of the transaction met? */
 bool irx__etcd_succeeded(const irx__etcd_answer *answer);
+/* The answer to the nested transaction that is its first item; without a root where that is none. It
+ * is not to be freed. */
+irx__etcd_answer irx__etcd_nested(const irx__etcd_answer *answer);
 /* What its question number `index` found; false where it did not ask one. */
 bool irx__etcd_find(const irx__etcd_answer *answer, size_t index, irx__etcd_found *found);
-/* The keys that question number `index` lists: calls `each` with all that follows the prefix. False
- * where it did not ask one. */
+/* How many keys question number `index` lists. */
+size_t irx__etcd_listed(const irx__etcd_answer *answer, size_t index);
+/* Calls `each` with what follows the prefix in each of them. False where any is missing or could not
+ * be read. */
 bool irx__etcd_each(const irx__etcd_answer *answer, size_t index, size_t prefix_length,
                     void (*each)(void *owner, irx__span rest), void *owner);
 

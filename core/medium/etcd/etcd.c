@@ -56,9 +56,18 @@ static void close_channel(irx_medium *medium, irx_channel channel)
     }
     medium->is_up = medium->is_looking = false;
     for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
-        irx__etcd_drop(seat);
+        irx__etcd_drop(medium, seat->data);
     }
+    irx__etcd_batch_end(medium);
     close_lane(&medium->lanes[IRX_ETCD_COMMAND]);
+}
+
+/* The next attempt is another member's, unless another lane has seen to that. */
+static void pass_over(irx_medium *medium, const irx__etcd_lane *lane)
+{
+    if (lane->member == medium->member) {
+        medium->member++;
+    }
 }
 
 static void failed(void *owner, irx__http *http, const irx_error *why)
@@ -67,9 +76,7 @@ static void failed(void *owner, irx__http *http, const irx_error *why)
     const irx__etcd_lane *lane = lane_of(medium, http);
     const irx_channel channel =
         lane == &medium->lanes[IRX_ETCD_COMMAND] ? IRX_CHANNEL_COMMAND : IRX_CHANNEL_PRESENCE;
-    if (lane->member == medium->member) {
-        medium->member++; /* the next attempt is another member's */
-    }
+    pass_over(medium, lane);
     close_channel(medium, channel);
     irx__server_down(medium, channel, why);
 }
@@ -112,6 +119,9 @@ static void open_lane(irx__etcd_lane *lane)
 
 static void etcd_disconnect(irx_medium *medium, irx_channel channel)
 {
+    if (channel == IRX_CHANNEL_COMMAND && medium->batch.is_sent) { /* it owes us an answer */
+        pass_over(medium, &medium->lanes[IRX_ETCD_COMMAND]);
+    }
     close_channel(medium, channel);
 }
 
@@ -136,8 +146,8 @@ static void release(irx_medium *medium)
         irx__resolver_free(lane->resolver);
         irx__http_free(lane->http);
         irx__tls_client_close(lane->tls);
+        free(lane->login);
     }
-    free(medium->login);
     free(medium);
 }
 
@@ -184,6 +194,8 @@ static int etcd_open(const irx_medium_config *config, irx_medium **to, irx_error
         release(medium);
         return code;
     }
+    irx__etcd_operations_init(medium);
+    irx__etcd_batch_init(medium);
     irx__etcd_presence_init(medium);
     irx__etcd_watch_init(medium);
     *to = medium;
@@ -195,6 +207,7 @@ static void etcd_close(irx_medium *medium)
     close_channel(medium, IRX_CHANNEL_PRESENCE);
     close_channel(medium, IRX_CHANNEL_COMMAND);
     ev_timer_stop(medium->server.config.loop, &medium->watch);
+    ev_timer_stop(medium->server.config.loop, &medium->deadline);
     irx__server_close(medium);
 }
 
@@ -214,15 +227,14 @@ static int etcd_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
     if (!mine) {
         return IRX_ENOMEM;
     }
+    mine->seat = seat;
     mine->id = irx__random_id();
     return 0;
 }
 
 static void etcd_detach(irx_medium *medium, irx_seat *seat)
 {
-    irx__etcd_seat *mine = seat->data;
-    irx__etcd_drop(seat);
-    free(mine->present);
+    irx__etcd_drop(medium, seat->data);
     irx__server_detach(medium, seat);
 }
 
@@ -231,6 +243,7 @@ const irx_medium_class irx__medium_etcd = {
     .forms = irx__etcd_forms,
     .read_url = irx__etcd_read_url,
     .has_presence = true,
+    .leases_presence = true,
     .has_value = true,
     .forgets = true,
     .has_quorum = true,

@@ -3,6 +3,7 @@
  * another one, and one that was restored under another cluster token. One that went back to an
  * earlier state without that is found by its revision, which never falls, and gets a new epoch from
  * whoever notices. It must never show a credential. */
+#include "base/clock.h"
 #include "base/error.h"
 #include "medium/etcd/internal.h"
 #include "medium/etcd/target.h"
@@ -10,36 +11,57 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { ONLY_READ = -1 };
+
+/* Reads the epoch's key. Before that it writes a new one, if the key still has this revision. */
+static void ask_epoch(irx_medium *medium, int64_t revision);
+
 /* ---- who we are ------------------------------------------------------------------------------ */
 
 static void ready(irx__etcd_lane *lane)
 {
     irx_medium *medium = lane->medium;
     lane->is_ready = true;
-    if (lane == &medium->lanes[IRX_ETCD_COMMAND]) {
-        irx__etcd_ask_epoch(medium);
-    } else {
+    if (lane != &medium->lanes[IRX_ETCD_COMMAND]) {
         irx__etcd_appear(medium);
+    } else if (medium->is_up) {
+        medium->is_looking = false;
+        irx__etcd_flush_soon(medium);
+    } else {
+        ask_epoch(medium, ONLY_READ);
     }
+}
+
+char *irx__etcd_login_of(const irx__etcd_answer *answer)
+{
+    const irx__span token = irx__etcd_text(answer->root, "token");
+    const size_t room = token.length + sizeof IRX__ETCD_NEEDS_LEADER "Authorization: \r\n";
+    for (size_t i = 0; i < token.length; i++) {
+        if (token.text[i] <= ' ' || token.text[i] > '~') {
+            return NULL;
+        }
+    }
+    char *headers = token.length > 0 ? malloc(room) : NULL;
+    if (headers) {
+        snprintf(headers, room, IRX__ETCD_NEEDS_LEADER "Authorization: %s\r\n", token.text);
+    }
+    return headers;
 }
 
 static void logged_in(irx_medium *medium, irx__etcd_question *question,
                       const irx__etcd_answer *answer)
 {
-    const irx__span token = irx__etcd_text(answer->root, "token");
-    const size_t room = token.length + sizeof IRX__ETCD_HEADERS "Authorization: \r\n";
-    char *line = token.length > 0 ? malloc(room) : NULL;
-    if (!line || memchr(token.text, '\n', token.length)) {
-        free(line);
-        irx__etcd_fail(question->lane, IRX_EPROTOCOL, "it gave no token to log in with");
-        return;
+    irx__etcd_lane *lane = question->lane;
+    (void)medium;
+    lane->login = irx__etcd_login_of(answer);
+    if (lane->login) {
+        ready(lane);
+    } else {
+        irx__etcd_fail(lane, IRX_EPROTOCOL, "it gave no token to log in with");
     }
-    snprintf(line, room, IRX__ETCD_HEADERS "Authorization: %s\r\n", token.text);
-    free(medium->login);
-    medium->login = line;
-    ready(question->lane);
 }
 
+/* Each connection logs in anew: a member forgets a token that was only used at the others. */
 void irx__etcd_greet(irx__etcd_lane *lane)
 {
     irx_medium *medium = lane->medium;
@@ -50,8 +72,10 @@ void irx__etcd_greet(irx__etcd_lane *lane)
         given && login->username ? irx__shared_text_read(login->username) : url->user;
     const char *password = given ? irx__shared_text_read(login->password) : url->password;
     size_t length = 0;
-    const unsigned logins = login ? login->count : 0;
-    if ((medium->login && medium->logins == logins) || user[0] == '\0') {
+    free(lane->login);
+    lane->login = NULL;
+    lane->is_ready = false;
+    if (user[0] == '\0' || lane == &medium->lanes[IRX_ETCD_NEWS]) {
         ready(lane);
         return;
     }
@@ -63,7 +87,6 @@ void irx__etcd_greet(irx__etcd_lane *lane)
                        yyjson_mut_obj_add_str(document, root, "password", password);
     char *body = whole ? yyjson_mut_write(document, 0, &length) : NULL;
     yyjson_mut_doc_free(document);
-    medium->logins = logins;
     if (question) {
         question->answered = logged_in;
     }
@@ -74,29 +97,27 @@ void irx__etcd_greet(irx__etcd_lane *lane)
 
 bool irx__etcd_is_same(irx_medium *medium, const irx__etcd_answer *answer)
 {
-    if (irx_id_equal(answer->cluster, medium->cluster) && answer->revision >= medium->revision) {
+    /* The readings that follow a failed batch of renewals tell whether it was the epoch. */
+    const bool same_epoch = irx__etcd_succeeded(answer) || medium->batch.is_routine;
+    if (same_epoch && irx_id_equal(answer->cluster, medium->cluster) &&
+        answer->revision >= medium->revision) {
         medium->revision = answer->revision;
         return true;
     }
     irx__etcd_fail(&medium->lanes[IRX_ETCD_COMMAND], IRX_EUNAVAILABLE,
-                   "another cluster answers there now, or this one went back to an earlier state");
+                   "another cluster answers there now, or this one was emptied or restored");
     return false;
 }
-
-/* The epoch's key, as it is or as it is after this; `revision`: it is that old, and to be replaced. */
-static void ask_epoch(irx_medium *medium, int64_t revision);
 
 static void told_epoch(irx_medium *medium, irx__etcd_question *question,
                        const irx__etcd_answer *answer)
 {
     irx__etcd_found found;
     irx_id id;
-    if (irx__etcd_succeeded(answer)) {
-        medium->revision = 0; /* of that epoch nothing is known */
+    if (irx__etcd_find(answer, 0, &found) && !found.told) {
         ask_epoch(medium, 0);
         return;
     }
-    irx__etcd_find(answer, 0, &found);
     const bool ours =
         found.value && irx__read_id((irx__span){found.value, found.length}, false, &id);
     free(found.value);
@@ -105,17 +126,32 @@ static void told_epoch(irx_medium *medium, irx__etcd_question *question,
                        "the key of our epoch says something else: use another namespace");
         return;
     }
-    if (irx_id_equal(answer->cluster, medium->cluster) && answer->revision < medium->revision) {
+    id.lo ^= answer->cluster.lo;
+    if (irx_id_equal(id, medium->epoch) && answer->revision < medium->revision) {
         ask_epoch(medium, found.revision);
         return;
     }
-    id.lo ^= answer->cluster.lo;
     medium->epoch = id;
     medium->epoch_revision = found.revision;
     medium->cluster = answer->cluster;
     medium->revision = answer->revision;
     medium->is_up = true;
     irx__server_up(medium, IRX_CHANNEL_COMMAND, id);
+}
+
+static void wrote_epoch(irx_medium *medium, irx__etcd_question *question,
+                        const irx__etcd_answer *answer)
+{
+    (void)question;
+    (void)answer; /* whether ours or somebody else's, it is a new one */
+    ask_epoch(medium, ONLY_READ);
+}
+
+/* A member that takes longer than an operation may is of no use, and the next one might be. */
+static int64_t reading_limit_ns(const irx_medium *medium)
+{
+    const int64_t limit_ns = medium->server.config.timeout_ns / 3;
+    return limit_ns > 0 && limit_ns < IRX_CONNECT_LIMIT_NS ? limit_ns : IRX_CONNECT_LIMIT_NS;
 }
 
 static void ask_epoch(irx_medium *medium, int64_t revision)
@@ -129,16 +165,16 @@ static void ask_epoch(irx_medium *medium, int64_t revision)
         irx__etcd_fail(lane, IRX_ENOMEM, "out of memory");
         return;
     }
-    irx_id_print(irx__random_id(), digits);
     irx__etcd_key(medium, "epoch", "", key);
-    irx__etcd_if_revision(&txn, key, revision);
-    irx__etcd_put(&txn, key, (irx__etcd_bytes){digits, 32}, 0);
-    irx__etcd_get(&txn, key, 0);
-    question->answered = told_epoch;
+    if (revision == ONLY_READ) {
+        irx__etcd_get(&txn, key, 0);
+        question->answered = told_epoch;
+        question->base.deadline_ns = irx__clock_boot_ns() + reading_limit_ns(medium);
+    } else {
+        irx_id_print(irx__random_id(), digits);
+        irx__etcd_if_revision(&txn, key, revision);
+        irx__etcd_put(&txn, key, (irx__etcd_bytes){digits, 32}, 0);
+        question->answered = wrote_epoch;
+    }
     irx__etcd_ask_txn(lane, question, &txn);
-}
-
-void irx__etcd_ask_epoch(irx_medium *medium)
-{
-    ask_epoch(medium, 0);
 }

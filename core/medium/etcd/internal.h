@@ -22,44 +22,94 @@ typedef struct irx__etcd_lane {
     unsigned member; /* of the URL's list */
     irx__url_server server;
     char named[264]; /* "host:port" */
-    bool is_ready;   /* open, and logged in */
+    bool is_ready;   /* open, logged in, and not failing */
+    char *login;     /* all headers, with its token; null: none. The watch uses the lease's */
 } irx__etcd_lane;
 
-/* Said with every request: a member without a leader is to say so at once. */
-#define IRX__ETCD_HEADERS "Grpc-Metadata-hasleader: true\r\n"
+/* The header by which a member without a leader says so at once. */
+#define IRX__ETCD_NEEDS_LEADER "Grpc-Metadata-hasleader: true\r\n"
 
-typedef struct irx__etcd_work irx__etcd_work;
+enum {
+    IRX__ETCD_ITEMS_MAX = 128, /* of a transaction: etcd's default for --max-txn-ops */
+    IRX__ETCD_CALL_ITEMS = 4   /* the most that one call reads, or has in a nested transaction */
+};
+
+typedef struct irx__etcd_seat irx__etcd_seat;
+
+/* A call's place in the batch that is under way. */
+typedef struct irx__etcd_part {
+    irx__etcd_seat *mine; /* null: answered, expired or detached */
+    size_t first;         /* of its items */
+} irx__etcd_part;
 
 /* seat->data: what we know of its election, and what waits to be done there. */
-typedef struct irx__etcd_seat {
+struct irx__etcd_seat {
+    irx_seat *seat;
     irx_id id; /* in news */
     irx__calls calls;
-    irx__etcd_work *work; /* what is under way for the first of them */
-    bool is_known;        /* as follows, at these revisions; else it is to be read */
+    /* The first call waits for a batch, or is a part of one. */
+    bool is_waiting;
+    irx__etcd_seat *next;
+    irx__etcd_seat *previous;
+    irx__etcd_part *part;
+    /* The election, as it was at these revisions. */
+    bool is_known;
+    bool is_hinted;  /* somebody has changed it since the table was asked for */
+    bool asks_value; /* its record has named one, which most never do */
     irx__kept kept;
     int64_t record_revision;
     int64_t table_revision;
     int64_t value_revision;
-    bool is_present; /* our own process, in the store's eyes */
-    bool is_listed;  /* so are these: all who are present, which the first call has to know */
-    irx_id *present;
-    size_t present_count;
-} irx__etcd_seat;
+    irx_id absent; /* a presence of ours that the store did not have */
+    /* The first call, as it was carried out on that. */
+    bool is_guess;    /* it has changed `kept`, which etcd is yet to confirm */
+    bool checks_self; /* it follows from whether its sender is present */
+    bool is_routine;  /* a renewal that nothing speaks against */
+    irx_result result;
+    irx_error why;
+    irx__kept_effect effect;
+};
+
+typedef struct irx__etcd_batch {
+    IRX__QUEUE(irx__etcd_seat) waiting; /* for the next one */
+    ev_timer flush;   /* fed, never started: runs once the loop's present round is over */
+    size_t items_max; /* halved whenever etcd finds them too many */
+    bool is_sent;     /* and not answered */
+    bool is_routine;  /* so are all of its parts, which are not nested then */
+    irx__etcd_part parts[IRX__ETCD_ITEMS_MAX];
+    size_t count;
+    size_t items; /* of all parts */
+    bool lists;   /* the presences are asked for, behind the parts */
+} irx__etcd_batch;
+
+typedef struct irx__etcd_lease {
+    int64_t id;        /* 0: none */
+    bool is_up;        /* the key of our presence hangs on it */
+    int64_t asked_ns;  /* when its grant or its last renewal was sent */
+    int64_t until_ns;  /* etcd does not let it run out before */
+    ev_timer deadline; /* by which it is renewed */
+} irx__etcd_lease;
+
+/* All processes that are present in a namespace. */
+typedef struct irx__etcd_presences {
+    irx_id *all;
+    size_t count;
+} irx__etcd_presences;
 
 struct irx_medium {
     irx__server server;
     irx__etcd_lane lanes[IRX_ETCD_LANES];
     unsigned member; /* which one to try next */
-    unsigned logins; /* how many there were when we said who we are */
-    char *login;     /* all headers with who we are; null: nobody yet */
     bool is_up;      /* the command channel */
     irx_id epoch;
     int64_t epoch_revision;
     irx_id cluster;   /* whose epoch that is */
     int64_t revision; /* the highest that we have seen of it */
-    irx_id process;   /* what our presence is called; none: there is none */
-    int64_t lease;
-    ev_timer deadline; /* of our lease, by which it is renewed */
+    irx__etcd_batch batch;
+    ev_timer deadline; /* of the operation that expires first, or earlier */
+    int64_t earliest_ns;
+    irx_id process; /* what our presence is called; none: there is none */
+    irx__etcd_lease lease;
     ev_timer watch;
     bool is_looking;
 };
@@ -77,6 +127,7 @@ void irx__etcd_process_key(const irx_medium *medium, irx_id process, char *key);
 typedef struct irx__etcd_question {
     irx__http_request base;
     irx__etcd_lane *lane;
+    bool recurs; /* it is asked again anyway, so a refused token only costs a new login */
     void (*answered)(irx_medium *medium, struct irx__etcd_question *question,
                      const irx__etcd_answer *answer);
 } irx__etcd_question;
@@ -89,17 +140,18 @@ void irx__etcd_ask_txn(irx__etcd_lane *lane, irx__etcd_question *question, irx__
 void irx__etcd_send(irx__etcd_lane *lane, irx__http_request *request, const char *path, char *body,
                     size_t length);
 void irx__etcd_fail(irx__etcd_lane *lane, int code, const char *what);
-/* An error was answered: ends the lane where another member or another login may do better. */
+void irx__etcd_fail_for(irx__etcd_lane *lane, const irx_error *why);
+/* An error was answered: sees to another member, a new login or smaller batches, where those help. */
 void irx__etcd_suffer(irx__etcd_lane *lane, irx__etcd_meaning meaning, const irx_error *why);
 
 /* ---- greeting.c: from an open connection to a channel that is up ----------------------------- */
 
-/* Logs in where that has to be; irx__etcd_ready follows. */
+/* Logs in where that has to be, then goes on with what the lane is for. */
 void irx__etcd_greet(irx__etcd_lane *lane);
-/* Asks which store it is, and tells that the command channel is up. */
-void irx__etcd_ask_epoch(irx_medium *medium);
-/* False where the answer comes from another store than the one that we greeted, or from an earlier
- * state of it: the command lane fails. */
+/* The headers for the token in this answer, which the caller frees; null where it has no fit one. */
+char *irx__etcd_login_of(const irx__etcd_answer *answer);
+/* False where the answer to a batch comes from another store than the one that we greeted, or from an
+ * earlier state of it: the command lane fails. */
 bool irx__etcd_is_same(irx_medium *medium, const irx__etcd_answer *answer);
 
 /* ---- operation.c ----------------------------------------------------------------------------- */
@@ -108,23 +160,55 @@ void irx__etcd_submit(irx_medium *medium, irx_seat *seat, const irx_op *op);
 void irx__etcd_send_message(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
                             uint64_t ticket, const void *bytes, size_t length);
 /* All that is under way or waits for this seat is told to nobody. */
-void irx__etcd_drop(irx_seat *seat);
+void irx__etcd_drop(irx_medium *medium, irx__etcd_seat *mine);
+void irx__etcd_operations_init(irx_medium *medium);
+
+/* A seat's first call as a part of a batch, and what came of it. The seat may be gone after either of
+ * the last two. */
+void irx__etcd_write_call(const irx_medium *medium, irx__etcd_seat *mine, irx__etcd_txn *txn);
+void irx__etcd_call_answered(irx_medium *medium, irx__etcd_seat *mine,
+                             const irx__etcd_answer *answer, const irx__etcd_presences *present);
+void irx__etcd_call_failed(irx_medium *medium, irx__etcd_seat *mine, irx__etcd_meaning meaning,
+                           const irx_error *why);
+
+/* ---- batch.c: the calls of many seats in one transaction ------------------------------------- */
+
+/* The seat's first call goes with a batch, behind those that wait or `ahead` of them. */
+void irx__etcd_enqueue(irx_medium *medium, irx__etcd_seat *mine, bool ahead);
+/* It waits no longer, neither for a batch nor for an answer. */
+void irx__etcd_dequeue(irx_medium *medium, irx__etcd_seat *mine);
+void irx__etcd_flush_soon(irx_medium *medium);
+void irx__etcd_batch_init(irx_medium *medium);
+/* Its connection has ended, and all seats were dropped. */
+void irx__etcd_batch_end(irx_medium *medium);
 
 /* ---- known.c: what a seat knows of its election ---------------------------------------------- */
 
 void irx__etcd_forget(irx__etcd_seat *mine);
-/* Writes the conditions and changes of an operation that is carried out on what is known. */
-void irx__etcd_guess(irx_medium *medium, irx_seat *seat, const irx_op *op, irx__etcd_txn *txn,
-                     irx_result *result, irx__kept_effect *effect, irx_error *why);
-/* The guess was right: what it changed has this revision. */
-void irx__etcd_settle(irx__etcd_seat *mine, const irx_op *op, const irx__kept_effect *effect,
-                      int64_t revision);
-/* Asks for all that is not known, or no longer after such an effect. */
-void irx__etcd_inquire(const irx_medium *medium, const irx_seat *seat, const irx_op *op,
-                       const irx__kept_effect *effect, irx__etcd_txn *txn);
-/* Takes what was answered to that. IRX_EFOREIGN, IRX_ENOMEM: nothing is known. */
-int irx__etcd_learn(irx_medium *medium, irx_seat *seat, const irx__etcd_answer *answer,
-                    irx_error *error);
+/* Asks for all that an operation has to know, as far as it has changed. */
+void irx__etcd_inquire(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                       irx__etcd_txn *txn);
+/* Takes what was answered to that; `is_known` says whether it was enough. IRX_EFOREIGN,
+ * IRX_EPROTOCOL, IRX_ENOMEM: nothing is known. */
+int irx__etcd_learn(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                    const irx__etcd_answer *answer, irx_error *error);
+/* The list that is item `index`, which the caller frees. False unless all of it was read: whoever is
+ * not in it counts as gone. */
+bool irx__etcd_learn_presences(const irx_medium *medium, const irx__etcd_answer *answer,
+                               size_t index, irx__etcd_presences *present);
+/* Carries an operation out on what is known. `present` is null unless it asks for the others. */
+void irx__etcd_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                     const irx__etcd_presences *present);
+/* Writes what a guess follows from, and what it changes. */
+void irx__etcd_write_conditions(const irx_medium *medium, const irx__etcd_seat *mine,
+                                const irx_op *op, irx__etcd_txn *txn);
+void irx__etcd_write_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                           irx__etcd_txn *txn);
+/* The guess was right. Errors as those of irx__etcd_learn. */
+int irx__etcd_settle(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                     const irx__etcd_answer *answer, irx_error *error);
+/* The guess was wrong. */
+void irx__etcd_take_back(irx__etcd_seat *mine, const irx_op *op);
 /* Has this operation to know who is present, beside its sender? */
 bool irx__etcd_asks_others(const irx_op *op);
 

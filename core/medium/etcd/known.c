@@ -5,17 +5,18 @@
 #include "base/error.h"
 #include "medium/document/document.h"
 #include "medium/etcd/internal.h"
+#include "medium/server/answer.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* The questions of irx__etcd_inquire, in their order. */
-enum { ASKS_EPOCH, ASKS_RECORD, ASKS_TABLE, ASKS_VALUE, ASKS_SELF, ASKS_OTHERS };
+enum { ASKS_RECORD, ASKS_TABLE, ASKS_VALUE, ASKS_SELF };
 
 void irx__etcd_forget(irx__etcd_seat *mine)
 {
     irx__kept_free(&mine->kept);
-    mine->is_known = mine->is_present = mine->is_listed = false;
+    mine->is_known = mine->is_guess = mine->is_routine = false;
     mine->record_revision = mine->table_revision = mine->value_revision = 0;
 }
 
@@ -27,6 +28,14 @@ static bool is_about_record(const irx_op *op)
     return op->kind == IRX_OP_RENEW || op->kind == IRX_OP_PUBLISH;
 }
 
+/* These write down whether the store sees their sender's presence. */
+static bool asks_self(const irx_op *op)
+{
+    return (op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE ||
+            op->kind == IRX_OP_RENEW) &&
+           !irx_id_none(op->process);
+}
+
 bool irx__etcd_asks_others(const irx_op *op)
 {
     return op->kind == IRX_OP_STRIKE || op->kind == IRX_OP_CLAIM_IF_GONE;
@@ -35,8 +44,8 @@ bool irx__etcd_asks_others(const irx_op *op)
 /* ---- guessing -------------------------------------------------------------------------------- */
 
 typedef struct view {
-    const irx__etcd_seat *mine;
-    irx_id self;
+    const irx__etcd_presences *present; /* null: everybody but `absent` */
+    irx_id absent;
 } view;
 
 /* Who was not there when the others were read never comes back: each presence has a name of its
@@ -44,16 +53,32 @@ typedef struct view {
 static bool is_present(void *store, irx_id process)
 {
     const view *seen = store;
-    const irx__etcd_seat *mine = seen->mine;
-    if (irx_id_equal(process, seen->self)) {
-        return mine->is_present;
+    if (!seen->present) {
+        return !irx_id_equal(process, seen->absent);
     }
-    for (size_t i = 0; i < mine->present_count; i++) {
-        if (irx_id_equal(mine->present[i], process)) {
+    for (size_t i = 0; i < seen->present->count; i++) {
+        if (irx_id_equal(seen->present->all[i], process)) {
             return true;
         }
     }
-    return !mine->is_listed;
+    return false;
+}
+
+void irx__etcd_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                     const irx__etcd_presences *present)
+{
+    const irx_record *record = &mine->kept.ledger.record;
+    view seen = {present, mine->absent};
+    const irx__kept_store store = {.epoch = medium->epoch,
+                                   .max_members = medium->server.config.max_members,
+                                   .is_present = is_present,
+                                   .store = &seen};
+    const bool stays_seen = op->kind == IRX_OP_RENEW && record->presence_seen &&
+                            irx_id_equal(record->process, op->process);
+    mine->checks_self = asks_self(op) && !stays_seen;
+    irx__kept_operate(&mine->kept, mine->seat, op, &store, &mine->result, &mine->effect,
+                      &mine->why);
+    mine->is_guess = mine->effect.record || mine->effect.rows;
 }
 
 static void put_text(irx__etcd_txn *txn, const char *key, char *text, size_t length)
@@ -103,87 +128,73 @@ static void write_changes(const irx_medium *medium, const irx_seat *seat, const 
     }
 }
 
-void irx__etcd_guess(irx_medium *medium, irx_seat *seat, const irx_op *op, irx__etcd_txn *txn,
-                     irx_result *result, irx__kept_effect *effect, irx_error *why)
+void irx__etcd_write_conditions(const irx_medium *medium, const irx__etcd_seat *mine,
+                                const irx_op *op, irx__etcd_txn *txn)
 {
-    irx__etcd_seat *mine = seat->data;
     char key[IRX__ETCD_KEY_MAX];
-    view seen = {mine, op->process};
-    const irx__kept_store store = {.epoch = medium->epoch,
-                                   .max_members = medium->server.config.max_members,
-                                   .is_present = is_present,
-                                   .store = &seen};
-    irx__kept_operate(&mine->kept, seat, op, &store, result, effect, why);
-
-    irx__etcd_key(medium, "epoch", "", key);
-    irx__etcd_if_revision(txn, key, medium->epoch_revision);
-    irx__etcd_key(medium, "record/", seat->name, key);
+    irx__etcd_key(medium, "record/", mine->seat->name, key);
     irx__etcd_if_revision(txn, key, mine->record_revision);
+    if (mine->checks_self) {
+        irx__etcd_process_key(medium, op->process, key);
+        irx__etcd_if_exists(txn, key, !irx_id_equal(op->process, mine->absent));
+    }
     if (!is_about_record(op)) {
-        irx__etcd_key(medium, "members/", seat->name, key);
+        irx__etcd_key(medium, "members/", mine->seat->name, key);
         irx__etcd_if_revision(txn, key, mine->table_revision);
     }
-    if (!irx_id_none(op->process)) {
-        irx__etcd_process_key(medium, op->process, key);
-        irx__etcd_if_exists(txn, key, mine->is_present);
-    }
-    write_changes(medium, seat, op, effect, txn);
 }
 
-void irx__etcd_settle(irx__etcd_seat *mine, const irx_op *op, const irx__kept_effect *effect,
-                      int64_t revision)
+/* The engine takes any result for the look that a hint asks for, so the table comes with it then. */
+void irx__etcd_write_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                           irx__etcd_txn *txn)
 {
-    if (op->kind == IRX_OP_FORGET && effect->record) {
-        irx__etcd_forget(mine);
-        mine->is_known = true;
-        return;
+    char key[IRX__ETCD_KEY_MAX];
+    if (is_about_record(op) && mine->is_hinted) {
+        irx__etcd_key(medium, "members/", mine->seat->name, key);
+        irx__etcd_get(txn, key, mine->table_revision);
     }
-    mine->record_revision = effect->record ? revision : mine->record_revision;
-    mine->table_revision = effect->rows ? revision : mine->table_revision;
-    if (op->kind == IRX_OP_PUBLISH && effect->record) {
+    mine->is_hinted = false;
+    write_changes(medium, mine->seat, op, &mine->effect, txn);
+}
+
+/* What a guess has changed is at this revision; 0: it has to be read. */
+static void set_revisions(irx__etcd_seat *mine, const irx_op *op, int64_t revision)
+{
+    mine->is_guess = mine->is_routine = false;
+    mine->record_revision = mine->effect.record ? revision : mine->record_revision;
+    mine->table_revision = mine->effect.rows ? revision : mine->table_revision;
+    if (op->kind == IRX_OP_PUBLISH) {
         mine->value_revision = revision;
+    } else if (op->kind == IRX_OP_FORGET) {
+        irx__etcd_forget(mine);
     }
+}
+
+void irx__etcd_take_back(irx__etcd_seat *mine, const irx_op *op)
+{
+    set_revisions(mine, op, 0);
+    mine->is_known = false;
 }
 
 /* ---- learning -------------------------------------------------------------------------------- */
 
-void irx__etcd_inquire(const irx_medium *medium, const irx_seat *seat, const irx_op *op,
-                       const irx__kept_effect *effect, irx__etcd_txn *txn)
+void irx__etcd_inquire(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                       irx__etcd_txn *txn)
 {
-    const irx__etcd_seat *mine = seat->data;
-    const bool all = op->kind == IRX_OP_FORGET && effect->record;
-    const bool published = op->kind == IRX_OP_PUBLISH && effect->record;
     char key[IRX__ETCD_KEY_MAX];
-    irx__etcd_key(medium, "epoch", "", key);
-    irx__etcd_get(txn, key, 0);
-    irx__etcd_key(medium, "record/", seat->name, key);
-    irx__etcd_get(txn, key, effect->record ? 0 : mine->record_revision);
-    irx__etcd_key(medium, "members/", seat->name, key);
-    irx__etcd_get(txn, key, all || effect->rows ? 0 : mine->table_revision);
-    irx__etcd_key(medium, "value/", seat->name, key);
-    irx__etcd_get(txn, key, all || published ? 0 : mine->value_revision);
-    irx__etcd_process_key(medium, op->process, key);
-    irx__etcd_get(txn, key, 0);
-    if (irx__etcd_asks_others(op)) {
-        irx__etcd_key(medium, "news/process/", "", key);
-        irx__etcd_list(txn, key);
+    irx__etcd_key(medium, "record/", mine->seat->name, key);
+    irx__etcd_get(txn, key, mine->record_revision);
+    irx__etcd_key(medium, "members/", mine->seat->name, key);
+    irx__etcd_get(txn, key, mine->table_revision);
+    if (mine->asks_value) {
+        irx__etcd_key(medium, "value/", mine->seat->name, key);
+        irx__etcd_get(txn, key, mine->value_revision);
     }
-}
-
-/* Somebody has found that the store went back, and gave it another one. */
-static void learn_epoch(irx_medium *medium, const irx__etcd_answer *answer)
-{
-    irx__etcd_found found;
-    irx_id id;
-    irx__etcd_find(answer, ASKS_EPOCH, &found);
-    if (found.value && irx__read_id((irx__span){found.value, found.length}, false, &id)) {
-        id.lo ^= answer->cluster.lo;
-        medium->epoch = id;
-    } else {
-        medium->epoch = (irx_id){0, 0}; /* it was deleted */
+    if (asks_self(op)) {
+        irx__etcd_process_key(medium, op->process, key);
+        irx__etcd_get(txn, key, 0);
     }
-    medium->epoch_revision = found.revision;
-    free(found.value);
+    mine->is_hinted = false;
 }
 
 static int learn_record(irx__etcd_seat *mine, irx__etcd_found *found)
@@ -223,6 +234,9 @@ static int learn_value(irx__etcd_seat *mine, irx__etcd_found *found)
     if (found->count > 0 && !found->told) {
         return 0;
     }
+    if (found->length > IRX_VALUE_MAX) {
+        return IRX_EFOREIGN;
+    }
     free(mine->kept.value);
     mine->kept.value = found->value;
     mine->kept.value_length = found->length;
@@ -231,48 +245,77 @@ static int learn_value(irx__etcd_seat *mine, irx__etcd_found *found)
     return found->count > 0 && !mine->kept.value ? IRX_ENOMEM : 0;
 }
 
-static void add_present(void *owner, irx__span digits)
+/* Takes what was found of one of the first three questions, and frees it. */
+static int learn(const irx_medium *medium, irx__etcd_seat *mine, size_t asked,
+                 irx__etcd_found *found, irx_error *error)
 {
-    irx__etcd_seat *mine = owner;
-    irx_id *more = realloc(mine->present, (mine->present_count + 1) * sizeof *more);
-    irx_id process;
-    if (more) {
-        mine->present = more;
-    }
-    if (more && irx__read_id(digits, false, &process)) {
-        more[mine->present_count++] = process;
-    }
-}
-
-int irx__etcd_learn(irx_medium *medium, irx_seat *seat, const irx__etcd_answer *answer,
-                    irx_error *error)
-{
-    static int (*const learn[])(irx__etcd_seat *mine, irx__etcd_found *found) = {
+    static int (*const learners[])(irx__etcd_seat *mine, irx__etcd_found *found) = {
         [ASKS_RECORD] = learn_record, [ASKS_TABLE] = learn_table, [ASKS_VALUE] = learn_value};
     static const char *const kinds[] = {
         [ASKS_RECORD] = "record", [ASKS_TABLE] = "members", [ASKS_VALUE] = "value"};
-    irx__etcd_seat *mine = seat->data;
+    const int code = learners[asked](mine, found);
+    free(found->value);
+    if (code != 0) {
+        irx__error_set(error, code, "%.160s: %s '%s/%s/%s'", medium->server.config.url->shown,
+                       code == IRX_ENOMEM ? "out of memory for" : "something else wrote",
+                       medium->server.config.namespace_name, kinds[asked], mine->seat->name);
+    }
+    return code;
+}
+
+int irx__etcd_learn(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                    const irx__etcd_answer *answer, irx_error *error)
+{
+    const size_t last = asks_self(op) ? ASKS_SELF : ASKS_VALUE;
     irx__etcd_found found;
-    char key[IRX__ETCD_KEY_MAX];
     int code = 0;
-    mine->is_known = false;
-    for (size_t i = ASKS_RECORD; i <= ASKS_VALUE && code == 0; i++) {
-        irx__etcd_find(answer, i, &found);
-        code = learn[i](mine, &found);
-        free(found.value);
-        if (code != 0) {
-            irx__error_set(error, code, "%.160s: %s '%s/%s/%s'", medium->server.config.url->shown,
-                           code == IRX_ENOMEM ? "out of memory for" : "something else wrote",
-                           medium->server.config.namespace_name, kinds[i], seat->name);
+    for (size_t i = 0, item = 0; i <= last && code == 0; i++) {
+        if (i == ASKS_VALUE && !mine->asks_value) {
+            continue;
+        }
+        if (!irx__etcd_find(answer, item++, &found)) {
+            code = irx__answer_senseless(error, "a transaction without its parts");
+        } else if (i == ASKS_SELF) {
+            mine->absent = found.count == 0 ? op->process : (irx_id){0, 0};
+            free(found.value);
+        } else {
+            code = learn(medium, mine, i, &found, error);
         }
     }
-    learn_epoch(medium, answer);
-    irx__etcd_find(answer, ASKS_SELF, &found);
-    mine->is_present = found.count > 0;
-    free(found.value);
-    mine->present_count = 0;
-    irx__etcd_key(medium, "news/process/", "", key);
-    mine->is_listed = irx__etcd_each(answer, ASKS_OTHERS, strlen(key), add_present, mine);
-    mine->is_known = code == 0;
+    const irx__ledger *ledger = &mine->kept.ledger;
+    const bool has_value = ledger->has_record && ledger->record.value.term > 0;
+    mine->is_known = code == 0 && (mine->asks_value || !has_value);
+    mine->asks_value = mine->asks_value || has_value;
     return code;
+}
+
+int irx__etcd_settle(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                     const irx__etcd_answer *answer, irx_error *error)
+{
+    irx__etcd_found found;
+    set_revisions(mine, op, answer->revision);
+    return irx__etcd_find(answer, 0, &found) ? learn(medium, mine, ASKS_TABLE, &found, error) : 0;
+}
+
+/* A key that is no id is nobody's presence. */
+static void add_present(void *owner, irx__span digits)
+{
+    irx__etcd_presences *present = owner;
+    if (irx__read_id(digits, false, &present->all[present->count])) {
+        present->count++;
+    }
+}
+
+bool irx__etcd_learn_presences(const irx_medium *medium, const irx__etcd_answer *answer,
+                               size_t index, irx__etcd_presences *present)
+{
+    char key[IRX__ETCD_KEY_MAX];
+    irx__etcd_key(medium, "news/process/", "", key);
+    *present =
+        (irx__etcd_presences){.all = calloc(irx__etcd_listed(answer, index) + 1, sizeof(irx_id))};
+    if (present->all && irx__etcd_each(answer, index, strlen(key), add_present, present)) {
+        return true;
+    }
+    free(present->all);
+    return false;
 }

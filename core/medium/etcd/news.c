@@ -34,9 +34,10 @@ static void tell_seats(irx_medium *medium, const char *name, irx_id from, const 
                        size_t length)
 {
     for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
-        const irx__etcd_seat *mine = seat->data;
+        irx__etcd_seat *mine = seat->data;
         const bool own_hint = length == 0 && irx_id_equal(mine->id, from);
         if (strcmp(seat->name, name) == 0 && !own_hint && (length > 0 || medium->is_up)) {
+            mine->is_hinted = mine->is_hinted || length == 0;
             irx__server_hear(medium, seat, bytes, length);
         }
     }
@@ -56,6 +57,16 @@ static void take_note(irx_medium *medium, const char *name, const char *bytes, s
         tell_seats(medium, name, from, bytes, length);
     } else if (irx_id_equal(to, medium->process)) {
         sink->message(sink->owner, NULL, bytes, length);
+    }
+}
+
+static void take_end(irx_medium *medium, irx_id process)
+{
+    if (irx_id_equal(process, medium->process)) {
+        irx__etcd_fail(&medium->lanes[IRX_ETCD_NEWS], IRX_EUNAVAILABLE,
+                       "the key of our presence was deleted; it begins anew");
+    } else {
+        irx__server_gone(medium, process);
     }
 }
 
@@ -79,7 +90,7 @@ void irx__etcd_heard(irx_medium *medium, yyjson_val *event)
     } else if (key && ended && strncmp(key, process, strlen(process)) == 0 &&
                irx__read_id((irx__span){key + strlen(process), length - strlen(process)}, false,
                             &id)) {
-        irx__server_gone(medium, id);
+        take_end(medium, id);
     }
     free(key);
     free(value);

@@ -1,7 +1,7 @@
-/* Carries out what waits for a seat, one after the other: an operation on what is known of its
- * election, and once more on what is so where that was out of date. Nothing was applied then, so this
- * is no second try. Decides only what an answer says: FAILED where surely nothing was applied,
- * UNKNOWN where it may have been. */
+/* Carries out the calls of a seat, one after the other. An operation that changes nothing is answered
+ * from a fresh reading. One that does is carried out on what is known of its election, and once more
+ * where that was out of date; nothing was applied then, so this is no second try. Decides only what an
+ * answer says: FAILED where surely nothing was applied, UNKNOWN where it may have been. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "medium/etcd/internal.h"
@@ -9,181 +9,175 @@
 
 #include <stdlib.h>
 
-struct irx__etcd_work {
-    irx__http_request base;
-    irx_seat *seat; /* null: detached, or told already */
-    bool is_guess;  /* what follows is so if the conditions were met */
-    irx_result result;
-    irx_error why;
-    irx__kept_effect effect;
-};
+static int64_t deadline_of(const irx__etcd_seat *mine)
+{
+    const irx__call *call = mine->calls.first;
+    return call && !call->is_send ? call->op.deadline_ns + IRX__GRACE_NS : IRX_NEVER;
+}
 
-static void go_on(irx_medium *medium, irx_seat *seat);
+static void wake_by(irx_medium *medium, int64_t deadline_ns)
+{
+    struct ev_loop *loop = medium->server.config.loop;
+    if (deadline_ns < medium->earliest_ns) {
+        medium->earliest_ns = deadline_ns;
+        ev_timer_stop(loop, &medium->deadline);
+        ev_now_update(loop);
+        ev_timer_set(&medium->deadline, (double)(deadline_ns - irx__clock_boot_ns()) * 1e-9, 0.0);
+        ev_timer_start(loop, &medium->deadline);
+    }
+}
+
+/* Begins with the first call, unless that is under way. */
+static void go_on(irx_medium *medium, irx__etcd_seat *mine)
+{
+    const irx__call *call = mine->calls.first;
+    if (!call || mine->is_waiting || mine->part) {
+        return;
+    }
+    if (!call->is_send && mine->is_known && !irx__etcd_asks_others(&call->op)) {
+        irx__etcd_guess(medium, mine, &call->op, NULL);
+        mine->is_routine = mine->is_guess && call->op.kind == IRX_OP_RENEW && !mine->checks_self;
+    }
+    wake_by(medium, deadline_of(mine));
+    irx__etcd_enqueue(medium, mine, false);
+}
 
 /* ---- telling --------------------------------------------------------------------------------- */
 
-/* The first call is over: `outcome` of an operation, `code` of a message. Its seat may be gone
+/* The first call is over: `result` of an operation, `code` of a message. Its seat may be gone
  * afterwards. */
-static void tell(irx_medium *medium, irx__etcd_work *work, irx_result *result, int code,
+static void tell(irx_medium *medium, irx__etcd_seat *mine, irx_result *result, int code,
                  const irx_error *why)
 {
-    irx_seat *seat = work->seat;
-    irx__etcd_seat *mine = seat->data;
     const irx_sink *sink = &medium->server.config.sink;
     irx__call *call = mine->calls.first;
-    mine->is_listed = false;
     IRX__QUEUE_REMOVE(&mine->calls, call);
+    go_on(medium, mine);
     if (!call->is_send) {
-        irx__tell_result(medium, seat, &call->op, result, why);
+        irx__tell_result(medium, mine->seat, &call->op, result, why);
     } else if (call->ticket != 0) {
-        sink->sent(sink->owner, seat, call->ticket, code);
+        sink->sent(sink->owner, mine->seat, call->ticket, code);
     }
     free(call);
-    if (work->seat) { /* it was not detached meanwhile */
-        mine->work = NULL;
-        work->seat = NULL;
-        go_on(medium, seat);
-    }
 }
 
-static void tell_failure(irx_medium *medium, irx__etcd_work *work, irx_outcome outcome,
+/* By copies: the next operation may begin before this one is told. */
+static void tell_result(irx_medium *medium, irx__etcd_seat *mine)
+{
+    irx_result result = mine->result;
+    irx_error why = mine->why;
+    irx__kept_hand(&mine->kept, mine->seat, &result, &why);
+    tell(medium, mine, &result, 0, result.error_code ? &why : NULL);
+}
+
+static void tell_failure(irx_medium *medium, irx__etcd_seat *mine, irx_outcome outcome,
                          const irx_error *why)
 {
     irx_result result = {.status = outcome};
-    irx__etcd_forget(work->seat->data);
-    tell(medium, work, &result, why->code, why);
+    irx__etcd_forget(mine);
+    tell(medium, mine, &result, why->code, why);
 }
 
-static const irx_op *op_of(const irx__etcd_work *work)
+static void on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
 {
-    return &((irx__etcd_seat *)work->seat->data)->calls.first->op;
-}
-
-/* Where no answer says whether it was applied. */
-static irx_outcome unclear(const irx__etcd_work *work)
-{
-    return work->is_guess && op_of(work)->kind != IRX_OP_READ ? IRX_RESULT_UNKNOWN
-                                                              : IRX_RESULT_FAILED;
-}
-
-/* ---- answers --------------------------------------------------------------------------------- */
-
-static void expire(void *owner, irx__http_request *base)
-{
-    irx_medium *medium = owner;
-    irx__etcd_work *work = (irx__etcd_work *)base;
+    irx_medium *medium = timer->data;
+    const int64_t now_ns = irx__clock_boot_ns();
     irx_error why;
-    if (work->seat) {
-        irx__error_set(&why, IRX_ETIMEOUT, "%.160s did not answer in time",
-                       medium->server.config.url->shown);
-        tell_failure(medium, work, IRX_RESULT_UNKNOWN, &why);
+    (void)loop;
+    (void)events;
+    irx__error_set(&why, IRX_ETIMEOUT, "%.160s did not answer in time",
+                   medium->server.config.url->shown);
+    irx__server_enter(medium);
+    medium->earliest_ns = IRX_NEVER;
+    for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
+        irx__etcd_seat *mine = seat->data;
+        if (deadline_of(mine) <= now_ns) {
+            irx__etcd_dequeue(medium, mine);
+            tell_failure(medium, mine, IRX_RESULT_UNKNOWN, &why);
+        } else {
+            wake_by(medium, deadline_of(mine));
+        }
     }
+    irx__server_leave(medium);
 }
 
-static void take_operation(irx_medium *medium, irx__etcd_work *work, const irx__etcd_answer *answer)
-{
-    irx_seat *seat = work->seat;
-    irx__etcd_seat *mine = seat->data;
-    irx_error why;
-    if (work->is_guess && irx__etcd_succeeded(answer)) {
-        irx__etcd_settle(mine, op_of(work), &work->effect, answer->revision);
-        irx__kept_hand(&mine->kept, seat, &work->result, &work->why);
-        tell(medium, work, &work->result, 0, work->result.error_code ? &work->why : NULL);
-    } else if (irx__etcd_learn(medium, seat, answer, &why) != 0) {
-        tell_failure(medium, work, IRX_RESULT_FAILED, &why);
-    } else {
-        mine->work = NULL;
-        work->seat = NULL;
-        go_on(medium, seat);
-    }
-}
+/* ---- a call's part of a batch ---------------------------------------------------------------- */
 
-static void answered(void *owner, irx__http_request *base, unsigned status, const char *body,
-                     size_t length)
-{
-    irx_medium *medium = owner;
-    irx__etcd_work *work = (irx__etcd_work *)base;
-    irx__etcd_answer answer;
-    irx__etcd_meaning meaning;
-    irx_error why;
-    if (!work->seat) {
-        return;
-    }
-    if (irx__etcd_read(medium->server.config.url->shown, status, body, length, &answer, &meaning,
-                       &why) != 0) {
-        const bool refused = meaning == IRX_ETCD_REFUSED || meaning == IRX_ETCD_LOGIN;
-        irx__etcd_suffer(&medium->lanes[IRX_ETCD_COMMAND], meaning, &why);
-        tell_failure(medium, work, refused ? IRX_RESULT_FAILED : unclear(work), &why);
-        return;
-    }
-    const irx__call *call = ((irx__etcd_seat *)work->seat->data)->calls.first;
-    if (!irx__etcd_is_same(medium, &answer)) {
-        /* the lane's end says all */
-    } else if (call->is_send) {
-        tell(medium, work, NULL, irx__etcd_succeeded(&answer) ? 0 : IRX_ENOMEMBER, NULL);
-    } else {
-        take_operation(medium, work, &answer);
-    }
-    irx__etcd_answer_free(&answer);
-}
-
-/* ---- requests -------------------------------------------------------------------------------- */
-
-static void write_message(irx_medium *medium, const irx_seat *seat, const irx__call *call,
-                          irx__etcd_txn *txn)
+static void write_message(const irx_medium *medium, const irx__call *call, irx__etcd_txn *txn)
 {
     char key[IRX__ETCD_KEY_MAX];
     if (!irx_id_none(call->to)) {
         irx__etcd_process_key(medium, call->process, key);
         irx__etcd_if_exists(txn, key, true);
     }
-    irx__etcd_say(medium, seat, call->process, call->bytes, call->length, txn);
+    irx__etcd_say(medium, call->seat, call->process, call->bytes, call->length, txn);
 }
 
-static void write_operation(irx_medium *medium, irx__etcd_work *work, const irx_op *op,
-                            irx__etcd_txn *txn)
+void irx__etcd_write_call(const irx_medium *medium, irx__etcd_seat *mine, irx__etcd_txn *txn)
 {
-    irx_seat *seat = work->seat;
-    const irx__etcd_seat *mine = seat->data;
-    char key[IRX__ETCD_KEY_MAX];
-    work->is_guess = mine->is_known && (mine->is_listed || !irx__etcd_asks_others(op));
-    if (work->is_guess) {
-        irx__etcd_guess(medium, seat, op, txn, &work->result, &work->effect, &work->why);
-    } else {
-        irx__etcd_key(medium, "epoch", "", key);
-        irx__etcd_if_never(txn, key);
-    }
-    irx__etcd_inquire(medium, seat, op, &work->effect, txn);
-}
-
-/* Begins with the first call that waits, unless one is under way. */
-static void go_on(irx_medium *medium, irx_seat *seat)
-{
-    irx__etcd_seat *mine = seat->data;
-    irx__etcd_lane *lane = &medium->lanes[IRX_ETCD_COMMAND];
     const irx__call *call = mine->calls.first;
-    irx__etcd_txn txn;
-    if (!call || mine->work || !medium->is_up) {
+    if (!call->is_send && !mine->is_guess) {
+        irx__etcd_inquire(medium, mine, &call->op, txn);
         return;
     }
-    irx__etcd_work *work = calloc(1, sizeof *work);
-    if (!work || !irx__etcd_txn_begin(&txn)) {
-        free(work);
-        irx__etcd_fail(lane, IRX_ENOMEM, "out of memory for an operation");
-        return;
-    }
-    mine->work = work;
-    work->seat = seat;
-    work->base.answer = answered;
+    irx__etcd_txn inner = irx__etcd_nest(txn);
     if (call->is_send) {
-        write_message(medium, seat, call, &txn);
+        write_message(medium, call, &inner);
     } else {
-        work->base.expire = expire;
-        work->base.deadline_ns = call->op.deadline_ns + IRX__GRACE_NS;
-        write_operation(medium, work, &call->op, &txn);
+        irx__etcd_write_conditions(medium, mine, &call->op, &inner);
+        irx__etcd_write_guess(medium, mine, &call->op, &inner);
     }
-    char *body = irx__etcd_txn_end(&txn) ? txn.text : NULL;
-    irx__etcd_send(lane, &work->base, "/v3/kv/txn", body, txn.length);
+    irx__etcd_unnest(txn, &inner);
+}
+
+void irx__etcd_call_failed(irx_medium *medium, irx__etcd_seat *mine, irx__etcd_meaning meaning,
+                           const irx_error *why)
+{
+    const bool unclear = meaning == IRX_ETCD_UNCLEAR || meaning == IRX_ETCD_AILING;
+    tell_failure(medium, mine, unclear && mine->is_guess ? IRX_RESULT_UNKNOWN : IRX_RESULT_FAILED,
+                 why);
+}
+
+static void take_reading(irx_medium *medium, irx__etcd_seat *mine, const irx__etcd_answer *answer,
+                         const irx__etcd_presences *present)
+{
+    const irx_op *op = &mine->calls.first->op;
+    irx_error why;
+    if (irx__etcd_learn(medium, mine, op, answer, &why) != 0) {
+        tell_failure(medium, mine, IRX_RESULT_FAILED, &why);
+        return;
+    }
+    if (mine->is_known) {
+        irx__etcd_guess(medium, mine, op, irx__etcd_asks_others(op) ? present : NULL);
+    }
+    if (mine->is_guess || !mine->is_known) {
+        irx__etcd_enqueue(medium, mine, true); /* while what it has read is fresh */
+    } else {
+        tell_result(medium, mine);
+    }
+}
+
+void irx__etcd_call_answered(irx_medium *medium, irx__etcd_seat *mine,
+                             const irx__etcd_answer *answer, const irx__etcd_presences *present)
+{
+    const irx__call *call = mine->calls.first;
+    const irx__etcd_answer inner = mine->is_routine ? *answer : irx__etcd_nested(answer);
+    irx_error why;
+    if (!call->is_send && !mine->is_guess) {
+        take_reading(medium, mine, answer, present);
+    } else if (!inner.root) {
+        irx__answer_senseless(&why, "a transaction without its parts");
+        tell_failure(medium, mine, IRX_RESULT_UNKNOWN, &why);
+    } else if (call->is_send) {
+        tell(medium, mine, NULL, irx__etcd_succeeded(&inner) ? 0 : IRX_ENOMEMBER, NULL);
+    } else if (!irx__etcd_succeeded(&inner)) {
+        irx__etcd_take_back(mine, &call->op);
+        irx__etcd_enqueue(medium, mine, true);
+    } else if (irx__etcd_settle(medium, mine, &call->op, &inner, &why) != 0) {
+        tell_failure(medium, mine, IRX_RESULT_UNKNOWN, &why);
+    } else {
+        tell_result(medium, mine);
+    }
 }
 
 /* ---- calls ----------------------------------------------------------------------------------- */
@@ -198,7 +192,7 @@ void irx__etcd_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
         irx__etcd_fail(&medium->lanes[IRX_ETCD_COMMAND], IRX_ENOMEM,
                        "out of memory for an operation");
     }
-    go_on(medium, seat);
+    go_on(medium, mine);
 }
 
 void irx__etcd_send_message(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
@@ -211,16 +205,20 @@ void irx__etcd_send_message(irx_medium *medium, irx_seat *seat, irx_id to, irx_i
     if (irx__calls_append_send(&mine->calls, seat, to, process, ticket, bytes, length) != 0) {
         irx__etcd_fail(&medium->lanes[IRX_ETCD_COMMAND], IRX_ENOMEM, "out of memory for a message");
     }
-    go_on(medium, seat);
+    go_on(medium, mine);
 }
 
-void irx__etcd_drop(irx_seat *seat)
+void irx__etcd_drop(irx_medium *medium, irx__etcd_seat *mine)
 {
-    irx__etcd_seat *mine = seat->data;
+    irx__etcd_dequeue(medium, mine);
     irx__calls_drop(&mine->calls, NULL);
-    if (mine->work) {
-        mine->work->seat = NULL;
-        mine->work = NULL;
-    }
     irx__etcd_forget(mine);
+}
+
+void irx__etcd_operations_init(irx_medium *medium)
+{
+    medium->earliest_ns = IRX_NEVER;
+    ev_init(&medium->deadline, on_deadline);
+    ev_set_priority(&medium->deadline, EV_MINPRI); /* after an answer of the same round */
+    medium->deadline.data = medium;
 }

@@ -1,6 +1,7 @@
 /* The presence of this process: a key under a lease, which etcd deletes when the lease is not renewed
  * in time. Before it is there the watch stands, so that nothing is missed from then on. Decides how
- * long a lease is; that it has ended is for etcd to say. */
+ * long a lease is, and gives it up before etcd can have ended it. That another's has ended is for
+ * etcd to say. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "medium/etcd/internal.h"
@@ -8,8 +9,21 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-/* etcd gives none that is shorter: it has to survive an election among its own members. */
-enum { LEASE_S = 2, RENEWALS = 3 /* within that time */ };
+enum {
+    LEAST_S = 2,  /* etcd gives no shorter lease: it has to survive an election among its members */
+    RENEWALS = 4, /* within the time of a lease */
+    MARGIN = 100  /* one part in so many of it is not counted on, for etcd's clock may be faster */
+};
+
+static const int64_t SECOND_NS = 1000000000;
+
+/* A whole timeout is left of it whenever its process stops, so no leadership outlasts it. */
+static int64_t lease_s(const irx_medium *medium)
+{
+    const int64_t needed_ns = medium->server.config.timeout_ns / (RENEWALS - 1) * RENEWALS;
+    const int64_t seconds = (needed_ns + SECOND_NS - 1) / SECOND_NS;
+    return seconds > LEAST_S ? seconds : LEAST_S;
+}
 
 static irx__etcd_lane *lane_of(irx_medium *medium)
 {
@@ -34,6 +48,7 @@ static void ask(irx__etcd_lane *lane, const char *path, const char *name, int64_
     irx__etcd_question *question = calloc(1, sizeof *question);
     if (question) {
         question->answered = answered;
+        question->recurs = lane->medium->lease.is_up;
     }
     char *body = lease_body(name, value, &length);
     irx__etcd_ask(lane, question, path, body, length);
@@ -41,36 +56,51 @@ static void ask(irx__etcd_lane *lane, const char *path, const char *name, int64_
 
 /* ---- the lease ------------------------------------------------------------------------------- */
 
+/* Both the lease's end and its next renewal count from the sending of what etcd has confirmed. */
+static void count_lease(irx_medium *medium)
+{
+    struct ev_loop *loop = medium->server.config.loop;
+    irx__etcd_lease *lease = &medium->lease;
+    const int64_t whole_ns = lease_s(medium) * SECOND_NS;
+    const int64_t due_ns = lease->asked_ns + whole_ns / RENEWALS;
+    lease->until_ns = lease->asked_ns + whole_ns - whole_ns / MARGIN;
+    ev_timer_set(&lease->deadline, (double)(due_ns - irx__clock_boot_ns()) * 1e-9, 0.0);
+    ev_timer_start(loop, &lease->deadline);
+}
+
 static void renewed(irx_medium *medium, irx__etcd_question *question,
                     const irx__etcd_answer *answer)
 {
     if (irx__etcd_number(yyjson_obj_get(answer->root, "result"), "TTL") == 0) {
         irx__etcd_fail(question->lane, IRX_EUNAVAILABLE,
                        "the lease of our presence was not renewed in time; it begins anew");
+    } else {
+        count_lease(medium);
     }
-    (void)medium;
+}
+
+static void renew(irx_medium *medium)
+{
+    medium->lease.asked_ns = irx__clock_boot_ns();
+    ask(lane_of(medium), "/v3/lease/keepalive", "ID", medium->lease.id, renewed);
 }
 
 static void on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
 {
-    irx_medium *medium = timer->data;
     (void)loop;
     (void)events;
-    irx__server_enter(medium);
-    ask(lane_of(medium), "/v3/lease/keepalive", "ID", medium->lease, renewed);
-    irx__server_leave(medium);
+    renew(timer->data);
 }
 
 static void present(irx_medium *medium, irx__etcd_question *question,
                     const irx__etcd_answer *answer)
 {
-    struct ev_loop *loop = medium->server.config.loop;
     (void)question;
     (void)answer;
-    ev_timer_set(&medium->deadline, (double)LEASE_S / RENEWALS, (double)LEASE_S / RENEWALS);
-    ev_timer_start(loop, &medium->deadline);
-    irx__server_up(medium, IRX_CHANNEL_PRESENCE, medium->process);
+    medium->lease.is_up = true;
+    count_lease(medium);
     irx__etcd_look(medium);
+    irx__server_up(medium, IRX_CHANNEL_PRESENCE, medium->process); /* which may close the medium */
     for (irx_seat *seat = irx__server_first(medium); seat && medium->is_up;
          seat = irx__server_next(medium)) {
         irx__server_hear(medium, seat, NULL, 0); /* what was said before was lost */
@@ -83,8 +113,12 @@ static void granted(irx_medium *medium, irx__etcd_question *question,
     const irx_id *given = medium->server.config.process;
     char key[IRX__ETCD_KEY_MAX];
     irx__etcd_txn txn;
+    medium->lease.id = irx__etcd_number(answer->root, "ID");
+    if (medium->lease.id == 0) { /* the key would stay for ever */
+        irx__etcd_fail(question->lane, IRX_EPROTOCOL, "it granted no lease");
+        return;
+    }
     irx__etcd_question *next = calloc(1, sizeof *next);
-    medium->lease = irx__etcd_number(answer->root, "ID");
     medium->process = given ? *given : irx__random_id();
     if (!next || !irx__etcd_txn_begin(&txn)) {
         free(next);
@@ -92,7 +126,7 @@ static void granted(irx_medium *medium, irx__etcd_question *question,
         return;
     }
     irx__etcd_process_key(medium, medium->process, key);
-    irx__etcd_put(&txn, key, (irx__etcd_bytes){"", 0}, medium->lease);
+    irx__etcd_put(&txn, key, (irx__etcd_bytes){"", 0}, medium->lease.id);
     next->answered = present;
     irx__etcd_ask_txn(question->lane, next, &txn);
 }
@@ -107,16 +141,19 @@ static void heard(void *owner, irx__http_request *request, const char *line, siz
     yyjson_val *result = yyjson_obj_get(yyjson_doc_get_root(document), "result");
     yyjson_val *event;
     size_t i, count;
-    (void)request;
     if (!result || yyjson_get_bool(yyjson_obj_get(result, "canceled"))) {
         const char *reason = yyjson_get_str(yyjson_obj_get(result, "cancel_reason"));
         irx__etcd_fail(lane, IRX_EUNAVAILABLE, reason ? reason : "it tells no more what changes");
-    } else if (yyjson_get_bool(yyjson_obj_get(result, "created"))) {
-        ask(lane_of(medium), "/v3/lease/grant", "TTL", LEASE_S, granted);
+    } else if (request->expire && yyjson_get_bool(yyjson_obj_get(result, "created"))) {
+        request->expire = NULL; /* it may be silent from now on */
+        medium->lease.asked_ns = irx__clock_boot_ns();
+        ask(lane_of(medium), "/v3/lease/grant", "TTL", lease_s(medium), granted);
     }
     yyjson_arr_foreach(yyjson_obj_get(result, "events"), i, count, event)
     {
-        irx__etcd_heard(medium, event);
+        if (lane->is_ready) { /* whoever heard the one before may have closed it */
+            irx__etcd_heard(medium, event);
+        }
     }
     yyjson_doc_free(document);
 }
@@ -127,17 +164,25 @@ static void ended(void *owner, irx__http_request *request, unsigned status, cons
 {
     irx_medium *medium = owner;
     irx__etcd_lane *lane = &medium->lanes[IRX_ETCD_NEWS];
-    irx__etcd_answer answer;
+    irx__etcd_answer answer = {0};
     irx__etcd_meaning meaning;
     irx_error why;
     (void)request;
     if (length > 0 && irx__etcd_read(medium->server.config.url->shown, status, body, length,
                                      &answer, &meaning, &why) != 0) {
-        irx__etcd_suffer(lane, meaning, &why);
-        irx__http_fail(lane->http, &why);
+        irx__etcd_fail_for(lane, &why);
         return;
     }
+    irx__etcd_answer_free(&answer);
     irx__etcd_fail(lane, IRX_EUNAVAILABLE, "it ended the watch");
+}
+
+static void never_began(void *owner, irx__http_request *request)
+{
+    irx_medium *medium = owner;
+    (void)request;
+    irx__etcd_fail(&medium->lanes[IRX_ETCD_NEWS], IRX_EUNREACHABLE,
+                   "the server did not answer in time");
 }
 
 static void begin_watch(irx_medium *medium)
@@ -153,7 +198,8 @@ static void begin_watch(irx_medium *medium)
     if (request) {
         request->answer = ended;
         request->line = heard;
-        request->deadline_ns = IRX_NEVER;
+        request->expire = never_began;
+        request->deadline_ns = irx__clock_boot_ns() + IRX_CONNECT_LIMIT_NS;
     }
     irx__etcd_send(&medium->lanes[IRX_ETCD_NEWS], request, "/v3/watch", body, length);
 }
@@ -162,24 +208,27 @@ static void begin_watch(irx_medium *medium)
 
 void irx__etcd_appear(irx_medium *medium)
 {
-    if (lane_of(medium)->is_ready && medium->lanes[IRX_ETCD_NEWS].is_ready) {
+    if (medium->lease.is_up) {
+        renew(medium); /* its token was refused, and it has a new one */
+    } else if (lane_of(medium)->is_ready && medium->lanes[IRX_ETCD_NEWS].is_ready) {
         begin_watch(medium);
     }
 }
 
 void irx__etcd_vanish(irx_medium *medium)
 {
-    ev_timer_stop(medium->server.config.loop, &medium->deadline);
-    if (medium->lease != 0 && medium->is_up) {
+    ev_timer_stop(medium->server.config.loop, &medium->lease.deadline);
+    if (medium->lease.id != 0 && medium->is_up) {
         /* By the connection that stays: nobody has to wait for the lease's end. */
-        ask(&medium->lanes[IRX_ETCD_COMMAND], "/v3/lease/revoke", "ID", medium->lease, NULL);
+        ask(&medium->lanes[IRX_ETCD_COMMAND], "/v3/lease/revoke", "ID", medium->lease.id, NULL);
     }
-    medium->lease = 0;
+    medium->lease.id = 0;
+    medium->lease.is_up = false;
     medium->process = (irx_id){0, 0};
 }
 
 void irx__etcd_presence_init(irx_medium *medium)
 {
-    ev_init(&medium->deadline, on_deadline);
-    medium->deadline.data = medium;
+    ev_init(&medium->lease.deadline, on_deadline);
+    medium->lease.deadline.data = medium;
 }

@@ -5,36 +5,57 @@
 #include "medium/etcd/internal.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 static const char *shown(const irx_medium *medium)
 {
     return medium->server.config.url->shown;
 }
 
+void irx__etcd_fail_for(irx__etcd_lane *lane, const irx_error *why)
+{
+    lane->is_ready = false;
+    irx__http_fail(lane->http, why);
+}
+
 void irx__etcd_fail(irx__etcd_lane *lane, int code, const char *what)
 {
     irx_error error;
     irx__error_set(&error, code, "%.160s: %s", shown(lane->medium), what);
-    irx__http_fail(lane->http, &error);
+    irx__etcd_fail_for(lane, &error);
 }
 
 void irx__etcd_suffer(irx__etcd_lane *lane, irx__etcd_meaning meaning, const irx_error *why)
 {
-    if (meaning == IRX_ETCD_LOGIN) {
-        free(lane->medium->login);
-        lane->medium->login = NULL;
+    irx__etcd_batch *batch = &lane->medium->batch;
+    if (meaning == IRX_ETCD_LOGIN && lane->is_ready) {
+        irx__etcd_greet(lane);
+    } else if (meaning == IRX_ETCD_TOO_MANY) {
+        batch->items_max = (batch->items_max + 1) / 2;
+    } else if (meaning == IRX_ETCD_AILING) {
+        irx__etcd_fail_for(lane, why);
     }
-    if (meaning == IRX_ETCD_LOGIN || meaning == IRX_ETCD_AILING) {
-        irx__http_fail(lane->http, why);
-    }
+}
+
+static bool holds_lease(const irx__etcd_lane *lane)
+{
+    return lane == &lane->medium->lanes[IRX_ETCD_LEASE] && lane->medium->lease.is_up;
+}
+
+/* A lease outlasts an election among etcd's members, so its renewal waits for their next leader. */
+static const char *headers_of(const irx__etcd_lane *lane)
+{
+    const irx__etcd_lane *lanes = lane->medium->lanes;
+    const char *login = lane == &lanes[IRX_ETCD_NEWS] ? lanes[IRX_ETCD_LEASE].login : lane->login;
+    const char *all = login ? login : IRX__ETCD_NEEDS_LEADER;
+    return holds_lease(lane) ? all + strlen(IRX__ETCD_NEEDS_LEADER) : all;
 }
 
 void irx__etcd_send(irx__etcd_lane *lane, irx__http_request *request, const char *path, char *body,
                     size_t length)
 {
-    const char *login = lane->medium->login ? lane->medium->login : IRX__ETCD_HEADERS;
     if (request && body) {
-        irx__http_send(lane->http, request, "POST", path, login, body, length);
+        irx__http_send(lane->http, request, "POST", path, headers_of(lane), body, length);
     } else {
         free(request);
         irx__etcd_fail(lane, IRX_ENOMEM, "out of memory");
@@ -55,7 +76,9 @@ static void answered(void *owner, irx__http_request *request, unsigned status, c
     }
     if (irx__etcd_read(shown(medium), status, body, length, &answer, &meaning, &why) != 0) {
         irx__etcd_suffer(question->lane, meaning, &why);
-        irx__http_fail(question->lane->http, &why); /* the first failure counts */
+        if (meaning != IRX_ETCD_LOGIN || !question->recurs) {
+            irx__etcd_fail_for(question->lane, &why);
+        }
         return;
     }
     question->answered(medium, question, &answer);
@@ -66,7 +89,7 @@ static void expire(void *owner, irx__http_request *request)
 {
     (void)owner;
     irx__etcd_fail(((irx__etcd_question *)request)->lane, IRX_EUNREACHABLE,
-                   "the server did not answer within 2 s");
+                   "the server did not answer in time");
 }
 
 void irx__etcd_ask(irx__etcd_lane *lane, irx__etcd_question *question, const char *path, char *body,
@@ -76,9 +99,13 @@ void irx__etcd_ask(irx__etcd_lane *lane, irx__etcd_question *question, const cha
         question->lane = lane;
         question->base.answer = answered;
         question->base.expire = question->answered ? expire : NULL;
-        question->base.deadline_ns = irx__clock_boot_ns() + IRX_CONNECT_LIMIT_NS;
+        if (holds_lease(lane)) {
+            question->base.deadline_ns = lane->medium->lease.until_ns;
+        } else if (question->base.deadline_ns == 0) {
+            question->base.deadline_ns = irx__clock_boot_ns() + IRX_CONNECT_LIMIT_NS;
+        }
     }
-    irx__etcd_send(lane, &question->base, path, body, length);
+    irx__etcd_send(lane, question ? &question->base : NULL, path, body, length);
 }
 
 void irx__etcd_ask_txn(irx__etcd_lane *lane, irx__etcd_question *question, irx__etcd_txn *txn)

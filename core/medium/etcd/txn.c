@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CONDITIONS, CHANGES, QUESTIONS, PARTS };
+enum { CONDITIONS, THEN, ELSE, PARTS };
 
 static const char *const part_names[PARTS] = {"compare", "success", "failure"};
 
@@ -35,16 +35,44 @@ bool irx__etcd_txn_end(irx__etcd_txn *txn)
     return whole;
 }
 
-/* One more of this part; those before it are complete. */
-static void item(irx__etcd_txn *txn, unsigned part)
+static void go_to(irx__etcd_txn *txn, unsigned part)
 {
     for (; txn->part < part; txn->part++) {
         fprintf(txn->to, "],\"%s\":[", part_names[txn->part + 1]);
         txn->items = 0;
     }
+}
+
+/* One more item, in this part or in the later one that has begun. */
+static void item(irx__etcd_txn *txn, unsigned part)
+{
+    go_to(txn, part);
     if (txn->items++ > 0) {
         fputc(',', txn->to);
     }
+}
+
+void irx__etcd_then(irx__etcd_txn *txn)
+{
+    go_to(txn, THEN);
+}
+
+void irx__etcd_else(irx__etcd_txn *txn)
+{
+    go_to(txn, ELSE);
+}
+
+irx__etcd_txn irx__etcd_nest(irx__etcd_txn *txn)
+{
+    item(txn, THEN);
+    fprintf(txn->to, "{\"request_txn\":{\"%s\":[", part_names[CONDITIONS]);
+    return (irx__etcd_txn){.to = txn->to};
+}
+
+void irx__etcd_unnest(irx__etcd_txn *txn, const irx__etcd_txn *inner)
+{
+    fputs("]}}", txn->to);
+    txn->failed = txn->failed || inner->failed;
 }
 
 /* A key or a part of one. */
@@ -77,8 +105,7 @@ static void write_prefix(FILE *to, const char *prefix)
 void irx__etcd_if_revision(irx__etcd_txn *txn, const char *key, int64_t revision)
 {
     item(txn, CONDITIONS);
-    fprintf(txn->to, "{\"target\":\"MOD\",\"result\":\"EQUAL\",\"mod_revision\":\"%" PRId64 "\",",
-            revision);
+    fprintf(txn->to, "{\"target\":\"MOD\",\"mod_revision\":\"%" PRId64 "\",", revision);
     write_key(txn->to, key);
     fputc('}', txn->to);
 }
@@ -88,14 +115,6 @@ void irx__etcd_if_exists(irx__etcd_txn *txn, const char *key, bool exists)
     item(txn, CONDITIONS);
     fprintf(txn->to, "{\"target\":\"CREATE\",\"result\":\"%s\",\"create_revision\":\"0\",",
             exists ? "GREATER" : "EQUAL");
-    write_key(txn->to, key);
-    fputc('}', txn->to);
-}
-
-void irx__etcd_if_never(irx__etcd_txn *txn, const char *key)
-{
-    item(txn, CONDITIONS);
-    fputs("{\"target\":\"VERSION\",\"result\":\"LESS\",\"version\":\"0\",", txn->to);
     write_key(txn->to, key);
     fputc('}', txn->to);
 }
@@ -110,16 +129,19 @@ void irx__etcd_put(irx__etcd_txn *txn, const char *key, irx__etcd_bytes value, i
         return;
     }
     irx__base64_encode(value.at, value.length, letters);
-    item(txn, CHANGES);
+    item(txn, THEN);
     fputs("{\"request_put\":{", txn->to);
     write_key(txn->to, key);
-    fprintf(txn->to, ",\"value\":\"%s\",\"lease\":\"%" PRId64 "\"}}", letters, lease);
+    if (lease != 0) {
+        fprintf(txn->to, ",\"lease\":\"%" PRId64 "\"", lease);
+    }
+    fprintf(txn->to, ",\"value\":\"%s\"}}", letters);
     free(letters);
 }
 
 void irx__etcd_delete(irx__etcd_txn *txn, const char *key)
 {
-    item(txn, CHANGES);
+    item(txn, THEN);
     fputs("{\"request_delete_range\":{", txn->to);
     write_key(txn->to, key);
     fputs("}}", txn->to);
@@ -129,15 +151,18 @@ void irx__etcd_delete(irx__etcd_txn *txn, const char *key)
 
 void irx__etcd_get(irx__etcd_txn *txn, const char *key, int64_t after)
 {
-    item(txn, QUESTIONS);
+    item(txn, THEN);
     fputs("{\"request_range\":{", txn->to);
     write_key(txn->to, key);
-    fprintf(txn->to, ",\"min_mod_revision\":\"%" PRId64 "\"}}", after > 0 ? after + 1 : 0);
+    if (after > 0 && after < INT64_MAX) {
+        fprintf(txn->to, ",\"min_mod_revision\":\"%" PRId64 "\"", after + 1);
+    }
+    fputs("}}", txn->to);
 }
 
 void irx__etcd_list(irx__etcd_txn *txn, const char *prefix)
 {
-    item(txn, QUESTIONS);
+    item(txn, THEN);
     fputs("{\"request_range\":{", txn->to);
     write_prefix(txn->to, prefix);
     fputs(",\"keys_only\":true}}", txn->to);

@@ -1,5 +1,5 @@
-/* A transaction of etcd, as its JSON gateway takes it: if every condition holds the changes are made,
- * else what was asked for is read. Each is one moment of the whole cluster. */
+/* A transaction of etcd, as its JSON gateway takes it: conditions, what is done if all of them hold,
+ * and what is done otherwise. Each is one moment of the whole cluster. */
 #ifndef IRX_ETCD_TXN_H
 #define IRX_ETCD_TXN_H
 
@@ -14,7 +14,7 @@ typedef struct irx__etcd_bytes {
     size_t length;
 } irx__etcd_bytes;
 
-/* The body of a request while it is written: conditions first, then changes, then questions. */
+/* The body of a request while it is written: conditions first, then changes and questions. */
 typedef struct irx__etcd_txn {
     FILE *to;
     char *text; /* once it is ended */
@@ -32,8 +32,15 @@ bool irx__etcd_txn_end(irx__etcd_txn *txn);
 /* The key was last written at this revision; 0: there is none. */
 void irx__etcd_if_revision(irx__etcd_txn *txn, const char *key, int64_t revision);
 void irx__etcd_if_exists(irx__etcd_txn *txn, const char *key, bool exists);
-/* Never true: for those who only read. The key is one that they may read. */
-void irx__etcd_if_never(irx__etcd_txn *txn, const char *key);
+
+/* The conditions are complete, as they are with the first change or question. */
+void irx__etcd_then(irx__etcd_txn *txn);
+/* What follows is done where a condition does not hold. */
+void irx__etcd_else(irx__etcd_txn *txn);
+
+/* A transaction as an item of another, to which nothing is added until irx__etcd_unnest. */
+irx__etcd_txn irx__etcd_nest(irx__etcd_txn *txn);
+void irx__etcd_unnest(irx__etcd_txn *txn, const irx__etcd_txn *inner);
 
 /* `lease` 0: none. */
 void irx__etcd_put(irx__etcd_txn *txn, const char *key, irx__etcd_bytes value, int64_t lease);

@@ -5,15 +5,12 @@
 
 #include <stdlib.h>
 
-enum {
-    AT_ONCE = 100, /* questions that a transaction may have */
-    HEARD = 40     /* the news saves all but one of so many looks */
-};
+enum { HEARD = 40 }; /* the news saves all but one of so many looks */
 
 typedef struct look_question {
     irx__etcd_question base;
     size_t count;
-    irx_id processes[AT_ONCE];
+    irx_id processes[IRX__ETCD_ITEMS_MAX];
 } look_question;
 
 static void looked(irx_medium *medium, irx__etcd_question *question, const irx__etcd_answer *answer)
@@ -41,9 +38,8 @@ static void ask(irx_medium *medium, size_t from, size_t count)
         irx__etcd_fail(lane, IRX_ENOMEM, "out of memory");
         return;
     }
-    irx__etcd_key(medium, "epoch", "", key);
-    irx__etcd_if_never(&txn, key);
     look->base.answered = looked;
+    look->base.recurs = true;
     look->count = count;
     for (size_t i = 0; i < count; i++) {
         look->processes[i] = medium->server.watched[from + i].process;
@@ -73,15 +69,16 @@ static void on_watch(struct ev_loop *loop, ev_timer *watcher, int events)
 {
     irx_medium *medium = watcher->data;
     const size_t watched = medium->server.watched_count;
+    const size_t most = medium->batch.items_max;
     const int64_t every_ns = irx__server_watch_every_ns(medium);
     const bool hears = !irx_id_none(medium->process);
     (void)loop;
     (void)events;
     irx__server_enter(medium);
     look_after(medium, every_ns != IRX_NEVER && hears ? every_ns * HEARD : every_ns);
-    if (medium->is_up && !medium->is_looking) {
-        for (size_t from = 0; from < watched; from += AT_ONCE) {
-            ask(medium, from, watched - from < AT_ONCE ? watched - from : AT_ONCE);
+    if (medium->is_up && medium->lanes[IRX_ETCD_COMMAND].is_ready && !medium->is_looking) {
+        for (size_t from = 0; from < watched; from += most) {
+            ask(medium, from, watched - from < most ? watched - from : most);
         }
     }
     irx__server_leave(medium);

@@ -21,7 +21,7 @@ WAYS = [
 
 # None of the namespaces has a name, so each vanishes with its last process, however that ends.
 SWITCH = "ip link add name switch type bridge; ip link set switch up; echo up; exec cat"
-PROBE = "ip link add a type bridge; ip link add b type veth peer name c"
+PROBE = "ip link add name a type bridge; ip link add name b type veth peer name c"
 HOST = """
     ip link add name eth0 type veth peer name "port$1" netns "$2"
     ip address add "10.0.0.$1/24" dev eth0

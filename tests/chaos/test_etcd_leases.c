@@ -9,6 +9,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
 
 static etcd_server *server;
 static const char *url;
@@ -17,6 +20,16 @@ static troop *members;
 static const char *const DEFAULTS[] = {NULL};
 /* Nothing that a test waits for can come from this timeout. */
 static const char *const PATIENT[] = {"timeout_ms", "60000", NULL};
+
+static long skew_s;
+
+/* In the place of the C library's: a member's wall clock is off by SKEW_S of its environment. */
+int clock_gettime(clockid_t clock, struct timespec *at)
+{
+    const int failed = (int)syscall(SYS_clock_gettime, clock, at);
+    at->tv_sec += clock == CLOCK_REALTIME ? skew_s : 0;
+    return failed;
+}
 
 static int start(void **state)
 {
@@ -163,10 +176,32 @@ static void a_restored_snapshot_hands_out_no_used_term(void **state)
     troop_assert_no_overlap(members);
 }
 
+static void members_whose_clocks_are_days_apart_take_turns(void **state)
+{
+    (void)state;
+    static const char *const skews[] = {"86400", "-86400", "864000"};
+    for (int i = 0; i < 3; i++) {
+        setenv("SKEW_S", skews[i], 1);
+        assert_int_equal(troop_gather(members, url, PATIENT, 1), 0);
+    }
+    unsetenv("SKEW_S");
+    assert_true(troop_term(members, 0) / 1000 > (uint64_t)time(NULL) + 3600); /* it is off */
+    troop_pause_ms(500);
+    assert_int_equal(members->members[1].reigns + members->members[2].reigns, 0);
+    for (unsigned leader = 0, round = 0; round < 2; round++) {
+        members->members[leader].stop = true;
+        troop_await_end(members, leader, 1);
+        leader = troop_await_leader(members, leader);
+    }
+    troop_assert_no_overlap(members);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, start, stop)
 
 int main(int argc, char **argv)
 {
+    const char *skew = getenv("SKEW_S");
+    skew_s = skew ? atol(skew) : 0;
     troop_main(argc, argv);
     const struct CMUnitTest tests[] = {
         TEST(a_killed_leader_is_followed_when_its_lease_ends),
@@ -175,6 +210,7 @@ int main(int argc, char **argv)
         TEST(candidates_that_outlive_their_leases_elect_one),
         TEST(a_resignation_that_was_lost_is_sent_again),
         TEST(a_restored_snapshot_hands_out_no_used_term),
+        TEST(members_whose_clocks_are_days_apart_take_turns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

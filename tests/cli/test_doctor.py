@@ -1,5 +1,6 @@
 """What `interrex doctor` says of stores that are well, and of those that aren't."""
 
+import http.client
 import json
 import os
 import pty
@@ -10,7 +11,7 @@ from collections.abc import Callable
 from socketserver import BaseRequestHandler, TCPServer
 
 import pytest
-from private_servers import PostgresServer, RedisServer, eventually, free_port
+from private_servers import EtcdServer, PostgresServer, RedisServer, eventually, free_port
 
 from interrex import Election
 
@@ -47,6 +48,32 @@ def test_an_etcd_that_is_well(doctor, etcd):
     assert (status, states(found)) == (0, {})
     assert {"server", "size", "round trip"} <= found.keys()
     assert "exclusive with takeover=safe" in found["guarantee"]["found"]
+
+
+def test_an_etcd_that_asks_for_a_user_and_a_certificate(doctor, tmp_path, request):
+    server = EtcdServer(tmp_path, tls=True)
+    request.addfinalizer(server.end)
+    server.add_users("worker")
+    words = ["--url", server.tls_url.replace("//", "//worker:secret@")]
+    words += ["--tls-ca", f"{tmp_path}/ca.pem", "--tls-key", f"{tmp_path}/key.pem", "--tls-cert"]
+    status, found = doctor(*words, f"{tmp_path}/nameless.pem")
+    assert (status, states(found)) == (0, {})
+    status, found = doctor(*words, f"{tmp_path}/client.pem")
+    assert status != 0
+    assert "without a common name" in str(found)
+
+
+def test_an_etcd_that_is_full(doctor, tmp_path, request):
+    server = EtcdServer(tmp_path)
+    request.addfinalizer(server.end)
+    assert doctor("--url", server.url)[0] == 0
+    connection = http.client.HTTPConnection("127.0.0.1", server.port)
+    request.addfinalizer(connection.close)
+    connection.request("POST", "/v3/maintenance/alarm", '{"action":"ACTIVATE","alarm":"NOSPACE"}')
+    assert connection.getresponse().status == 200
+    _, found = doctor("--url", server.url)
+    assert found["alarm"]["state"] == "problem"
+    assert "NOSPACE" in found["alarm"]["found"]
 
 
 # ---- redis ---------------------------------------------------------------------------------------

@@ -92,7 +92,7 @@ class RedisServer:
 class EtcdServer:
     """An etcd of one member in a private directory."""
 
-    def __init__(self, directory: pathlib.Path) -> None:
+    def __init__(self, directory: pathlib.Path, tls: bool = False) -> None:
         self.directory = directory
         self.port = free_port()
         self.url = f"etcd://127.0.0.1:{self.port}"
@@ -106,6 +106,13 @@ class EtcdServer:
             str(directory / "data"),
         ]
         self._command += ["--unsafe-no-fsync", "--heartbeat-interval=10", "--election-timeout=100"]
+        if tls:  # at a second port, for clients with a certificate
+            subprocess.run([pathlib.Path(__file__).parent / "certificates", directory], check=True)
+            self.tls_url = f"etcds://127.0.0.1:{free_port()}"
+            clients += self.tls_url.replace("etcds:", ",https:")
+            self._command += ["--client-cert-auth", "--bcrypt-cost=4"]
+            for option, file in (("cert", "server"), ("key", "key"), ("trusted-ca", "ca")):
+                self._command.append(f"--{option}-file={directory / file}.pem")
         self._command += ["--listen-client-urls", clients, "--advertise-client-urls", clients]
         self._command += ["--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers]
         self._command += ["--initial-cluster", f"default={peers}"]
@@ -134,6 +141,16 @@ class EtcdServer:
         said = subprocess.run(command, capture_output=True, text=True)
         assert said.returncode == 0, said.stderr
         return said.stdout.rstrip("\n")
+
+    def add_users(self, *users: str) -> None:
+        """From now on it asks who is there: root, or one of these, all by the password "secret"."""
+        self.say("role", "add", "elections")
+        self.say("role", "grant-permission", "elections", "readwrite", "--prefix=true", "interrex/")
+        for user in users:
+            self.say("user", "add", user, "--new-user-password", "secret")
+            self.say("user", "grant-role", user, "elections")
+        self.say("user", "add", "root:secret")
+        self.say("auth", "enable")
 
     def freeze(self) -> None:
         self._process.send_signal(signal.SIGSTOP)

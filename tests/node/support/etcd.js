@@ -10,10 +10,11 @@ const { promisify } = require('node:util');
 const { freePort } = require('./redis.js');
 
 const LIMIT_MS = 20_000;
+const CERTIFICATES = path.join(__dirname, '../../support/certificates');
 
 class EtcdServer {
-  constructor(directory, port, peerPort) {
-    Object.assign(this, { directory, port, peerPort, process: null });
+  constructor(directory, port, peerPort, tlsPort) {
+    Object.assign(this, { directory, port, peerPort, tlsPort, process: null });
   }
 
   get url() {
@@ -27,10 +28,12 @@ class EtcdServer {
     // It ends with this process, and elects itself without waiting for others.
     const args = ['--pdeathsig=KILL', 'etcd', '--data-dir', path.join(this.directory, 'data')];
     args.push('--unsafe-no-fsync', '--heartbeat-interval=10', '--election-timeout=100');
-    args.push('--listen-client-urls', clients, '--advertise-client-urls', clients);
+    const sealed = this.tlsPort ? `,https://127.0.0.1:${this.tlsPort}` : '';
+    if (sealed) args.push('--cert-file=server.pem', '--key-file=key.pem', '--bcrypt-cost=4');
+    args.push('--listen-client-urls', clients + sealed, '--advertise-client-urls', clients);
     args.push('--listen-peer-urls', peers, '--initial-advertise-peer-urls', peers);
     args.push('--initial-cluster', `default=${peers}`);
-    this.process = spawn('setpriv', args, { stdio: 'ignore' });
+    this.process = spawn('setpriv', args, { cwd: this.directory, stdio: 'ignore' });
     this.gone = new Promise((resolve) => this.process.once('exit', resolve));
     for (const end = Date.now() + LIMIT_MS; Date.now() < end; await sleep(10)) {
       if (this.process.exitCode !== null)
@@ -63,10 +66,17 @@ class EtcdServer {
   }
 }
 
-async function startEtcd() {
+/** With `tls` it listens at `tlsPort` too, and its directory has the certificates. */
+async function startEtcd({ tls = false } = {}) {
   for (let attempt = 1; ; attempt++) {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-etcd-'));
-    const server = new EtcdServer(directory, await freePort(), await freePort());
+    if (tls) await promisify(execFile)(CERTIFICATES, [directory]);
+    const server = new EtcdServer(
+      directory,
+      await freePort(),
+      await freePort(),
+      tls && (await freePort()),
+    );
     try {
       return await server.run();
     } catch (error) {

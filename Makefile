@@ -45,7 +45,7 @@ sanitize: ## the C tests under the sanitizers, the addon under valgrind
 	@scripts/build.sh
 	@scripts/sanitize.sh
 
-servers: build ## the tests that talk to Redis on Valkey 8 and Redis 8; TESTS names others
+servers: build ## the tests that talk to Redis or etcd on Valkey 8, Redis 8 and etcd 3.5; TESTS names others
 	@scripts/servers.sh
 
 fuzz: ## what reads foreign bytes under libFuzzer, FUZZ_SECONDS (20) for each target

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the tests that talk to Redis against other servers than the machine's: Valkey and a newer Redis, which the next
+# Runs the tests that talk to Redis or etcd against other servers than the machine's: Valkey, a newer Redis and etcd, which the next
 # release of Debian has. They lie in .toolchain/servers with the libraries they need, and nothing of them is installed.
 # Those that depend most on what a server says; TESTS='medium_contract chaos_redis' runs others.
 set -euo pipefail
@@ -23,18 +23,28 @@ scripts/next-debian.sh "$servers/debian" valkey-server valkey-tools redis-server
 offer valkey valkey-server
 offer redis redis-server
 
-read -ra tests <<<"${TESTS:-$(echo medium_redis_{connections,demotion,faults,replicas,sentinel,cluster,several,tls})}"
+scripts/next-debian.sh "$servers/debian-etcd" etcd-server etcd-client
+
 failed=0
+run() { # run DIRECTORY TEST: with the servers of that directory
+    if PATH=$1:$PATH timeout 300 "build/tests/test_$2" >"$servers/log" 2>&1; then
+        echo "ok - $2"
+    else
+        failed=1
+        echo "not ok - $2"
+        grep -E 'ERROR|error:|^\[  FAILED  \] [a-z]' "$servers/log" || tail -n 5 "$servers/log"
+    fi
+}
+
+read -ra tests <<<"${TESTS:-$(echo medium_redis_{connections,demotion,faults,replicas,sentinel,cluster,several,tls} medium_etcd{,_faults})}"
 for server in valkey redis; do
     "$servers/$server/redis-server" --version | cut -d ' ' -f 1-3
     for test in "${tests[@]}"; do
-        if PATH=$servers/$server:$PATH timeout 300 "build/tests/test_$test" >"$servers/log" 2>&1; then
-            echo "ok - $test"
-        else
-            failed=1
-            echo "not ok - $test"
-            grep -E 'ERROR|error:|^\[  FAILED  \] [a-z]' "$servers/log" || tail -n 5 "$servers/log"
-        fi
+        [[ $test = *etcd* ]] || run "$servers/$server" "$test"
     done
+done
+"$servers/debian-etcd/usr/bin/etcd" --version | sed -n 1p
+for test in "${tests[@]}"; do
+    [[ $test != *etcd* ]] || run "$servers/debian-etcd/usr/bin" "$test"
 done
 exit $failed

@@ -39,6 +39,7 @@ typedef struct irx__quorum_seat {
     unsigned replaced; /* operations that another one replaced before they were decided */
     irx_seat places[IRX_MAJORITY_SERVERS_MAX]; /* its place at each server; the owner is the seat */
     IRX__QUEUE(irx__publish) publishes;
+    irx_version numbered; /* of the last publish, whatever became of it */
 } irx__quorum_seat;
 
 /* What the stores are. */

@@ -60,12 +60,11 @@ irx_version irx__quorum_take_value(irx_seat *seat, bool leads)
 
 /* ---- publishing ------------------------------------------------------------------------------ */
 
+/* A publish that was given up may still arrive somewhere, so its version is never used again. */
 static irx_version next_version(const irx__quorum_seat *mine, uint64_t term)
 {
     irx_version last = find_newest(mine)->value_version;
-    for (const irx__publish *at = mine->publishes.first; at; at = at->next) {
-        last = irx__version_is_newer(at->op.version, last) ? at->op.version : last;
-    }
+    last = irx__version_is_newer(mine->numbered, last) ? mine->numbered : last;
     return (irx_version){term, last.term == term ? last.index + 1 : 1};
 }
 
@@ -110,7 +109,7 @@ void irx__quorum_publish(irx_medium *medium, irx_seat *seat, const irx_op *op)
         return; /* its end is told with the connection's */
     }
     publish->op = *op;
-    publish->op.version = next_version(mine, op->term);
+    publish->op.version = mine->numbered = next_version(mine, op->term);
     IRX__QUEUE_APPEND(&mine->publishes, publish);
     for (int i = 0; i < medium->count; i++) {
         irx__part *part = &medium->parts[i];

@@ -332,6 +332,19 @@ IRX_API int irx_election_receive(irx_election *election, const char *from, const
  * change at a time; else two that count other voters could each have a majority. IRX_ECONFIG,
  * IRX_EUNSUPPORTED. */
 IRX_API int irx_election_set_voters(irx_election *election, const char *voters, irx_error *error);
+/* The same for one voter more or less; each process has to be told. If it is so already, nothing changes. */
+IRX_API int irx_election_add_voter(irx_election *election, const char *name, irx_error *error);
+IRX_API int irx_election_remove_voter(irx_election *election, const char *name, irx_error *error);
+
+/* Has the application save this voter's state, in the place of the URL's dir=. Call it in the process that
+ * starts the election, before the first start and the first packet, with the data of the last IRX_PERSIST
+ * event that was saved (length 0: none yet). Bytes are copied. IRX_EFOREIGN: they are damaged, or somebody
+ * else's; IRX_ESTATE: too late; IRX_ECONFIG, IRX_EUNSUPPORTED. */
+IRX_API int irx_election_restore(irx_election *election, const void *state, size_t length,
+                                 irx_error *error);
+/* Answers an IRX_PERSIST event, once, from any thread: `failure` is null where the data is safe, and else
+ * says why not. Until then this voter answers nobody, and no other such event comes. IRX_EUNSUPPORTED. */
+IRX_API int irx_election_persisted(irx_election *election, const char *failure);
 
 /* ---- events ---------------------------------------------------------------------------------- */
 

@@ -108,7 +108,8 @@ typedef enum irx_audience {
     X(MESSAGE, "message")     /* from, from_leader, data, length */                                \
     X(VALUE, "value")         /* version, data, length: a newer published value */                 \
     X(SETTLED, "settled")     /* ticket, error (code 0: it is done), version of a publish */       \
-    X(PACKET, "packet")       /* to, data, length: irx_election_receive has it there */
+    X(PACKET, "packet")       /* to, data, length: irx_election_receive has it there */            \
+    X(PERSIST, "persist")     /* data, length: save it, then call irx_election_persisted */
 
 /* What an option takes. */
 #define IRX_OPTION_KIND_MAP(X)                                                                     \

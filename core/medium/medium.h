@@ -80,6 +80,8 @@ typedef struct irx_sink {
     /* Has the application carry these bytes to another of its processes, as that one is called there. Only
      * from a medium with `receive`. */
     void (*carry)(void *owner, const char *to, const void *bytes, size_t length);
+    /* Has the application save these bytes, and answer by `persisted`. False: memory is out. */
+    bool (*persist)(void *owner, const void *state, size_t length);
     /* Something an operator should know (an eviction policy that may drop the record, say). */
     void (*warning)(void *owner, const irx_error *what);
 } irx_sink;
@@ -115,6 +117,7 @@ typedef struct irx_medium_class {
     bool kernel;                  /* the kernel excludes a second leader */
     bool forgets;                 /* option ephemeral: FORGET removes what is kept */
     bool has_quorum;              /* protocol quorum may be asked for: the store pushes BEATs */
+    bool has_voters;              /* a majority of them decides, whichever protocol is named */
     bool has_tls;                 /* it looks at what the access says of TLS */
     bool has_login;               /* it looks at the login */
     irx_guarantee guarantee_fast; /* reported under takeover: fast, and safe */
@@ -157,6 +160,12 @@ typedef struct irx_medium_class {
     void (*receive)(irx_medium *medium, const char *from, const void *bytes, size_t length);
     /* Whose stores count from now on, "a,b,c"; null: as the URL says. 0 or IRX_ECONFIG. */
     int (*set_voters)(irx_medium *medium, const char *voters, irx_error *error);
+    /* The name of a voter; null behind the last one. This and the next two go with `receive`. */
+    const char *(*voter)(const irx_medium *medium, size_t index);
+    /* Takes the state that the application saved, and uses the sink's `persist` from now on. */
+    int (*restore)(irx_medium *medium, const void *state, size_t length, irx_error *error);
+    /* The outcome of the last `persist`; null: the state is safe. */
+    void (*persisted)(irx_medium *medium, const irx_error *failure);
     /* Ends and frees it, sockets and files included. Seats are detached before. */
     void (*close)(irx_medium *medium);
     /* In a forked child: close descriptors without a goodbye on the wire, and only that: no malloc,

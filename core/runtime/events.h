@@ -29,11 +29,11 @@ typedef struct irx__events {
     irx__event_slot *unused;
     size_t fresh;
     IRX__QUEUE(irx__event_slot);
-    size_t count_of[IRX_PACKET + 1];
-    size_t bytes_of[IRX_PACKET + 1]; /* of data */
-    uint64_t dropped;                /* since the queue was made */
-    uint64_t unreported;             /* of these: not told yet */
-    bool overflowing;                /* one warning until the queue is empty again */
+    size_t count_of[IRX_PERSIST + 1];
+    size_t bytes_of[IRX_PERSIST + 1]; /* of data */
+    uint64_t dropped;                 /* since the queue was made */
+    uint64_t unreported;              /* of these: not told yet */
+    bool overflowing;                 /* one warning until the queue is empty again */
     int waiters;
     bool closing;
     int fd; /* -1: nobody asked for it */

@@ -186,6 +186,19 @@ static void on_carry(void *owner, const char *to, const void *bytes, size_t leng
     irx__hub_end(hub);
 }
 
+static bool on_persist(void *owner, const void *state, size_t length)
+{
+    irx__hub *hub = owner;
+    irx__event_slot *slot = hub->elections ? irx__event_new(IRX_PERSIST, state, length) : NULL;
+    if (!slot) {
+        return false;
+    }
+    irx__hub_begin(hub);
+    irx__drive_hand(hub->elections, slot);
+    irx__hub_end(hub);
+    return true;
+}
+
 static void on_warning(void *owner, const irx_error *what)
 {
     irx__hub *hub = owner;
@@ -211,6 +224,7 @@ irx_sink irx__hub_sink(irx__hub *hub)
         .sent = on_sent,
         .promise = on_promise,
         .carry = on_carry,
+        .persist = on_persist,
         .warning = on_warning,
     };
 }

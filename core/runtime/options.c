@@ -72,7 +72,7 @@ static int check_medium(const irx__settings *settings, const irx_medium_class *m
             "it needs a medium that sees a process end; %s: does not, use safe",
             medium->schemes[0]);
     }
-    if (settings->protocol == IRX_PROTOCOL_QUORUM && !medium->has_quorum) {
+    if (settings->protocol == IRX_PROTOCOL_QUORUM && !medium->has_quorum && !medium->has_voters) {
         return irx__error_option(error, "protocol", "quorum",
                                  "it needs a medium that carries heartbeats between members; %s: "
                                  "does not, use lease",
@@ -118,7 +118,7 @@ int irx__options_resolve(const irx__settings *settings, const irx_medium_class *
     int64_t timeout_ms =
         settings->timeout_ms ? settings->timeout_ms : profiles[settings->profile].timeout_ms;
     *options = (irx_engine_options){
-        .protocol = (irx_protocol)settings->protocol,
+        .protocol = medium->has_voters ? IRX_PROTOCOL_LEASE : (irx_protocol)settings->protocol,
         .takeover = (irx_takeover)takeover,
         .heartbeat_ns = heartbeat_ms * MILLISECOND_NS,
         .timeout_ns = timeout_ms * MILLISECOND_NS,

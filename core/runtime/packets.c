@@ -1,6 +1,7 @@
 /* What the application carries for an election from one of its processes to another. It decides nothing: it
  * hands bytes to the medium, and the medium's to the application. */
 #include "base/error.h"
+#include "base/written.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
@@ -37,32 +38,115 @@ int irx_election_receive(irx_election *e, const char *from, const void *bytes, s
     return failed;
 }
 
-/* ---- voters ---------------------------------------------------------------------------------- */
+/* ---- calls that the loop thread carries out -------------------------------------------------- */
 
-typedef struct change {
-    irx_election *election;
-    const char *voters;
+typedef struct call {
+    int (*work)(const struct call *asked, const irx__hub *hub);
+    const char *text;
+    size_t length;
+    bool adds;
     irx_error *error;
-} change;
+    irx_election *election;
+} call;
 
-static int set_voters(void *argument)
+static int in_batch(void *argument)
 {
-    const change *asked = argument;
+    const call *asked = argument;
     irx__hub *hub = asked->election->hub;
     irx__hub_begin(hub);
-    int code = hub->class->set_voters(hub->medium, asked->voters, asked->error);
+    int code = asked->work(asked, hub);
     irx__hub_end(hub);
+    return code;
+}
+
+static int call_medium(irx_election *e, call asked)
+{
+    int failed = irx__enter(e);
+    if (failed) {
+        return irx__error_set(asked.error, failed, "%s", irx_error_text(failed));
+    }
+    if (!e->class->receive) {
+        return irx__error_set(
+            asked.error, IRX_EUNSUPPORTED,
+            "only host: takes voters and a saved state from the application; "
+            "on peers://, restart each process with another list or with dir= in its URL");
+    }
+    asked.election = e;
+    return irx__loop_call(e->loop, in_batch, &asked);
+}
+
+/* ---- voters ---------------------------------------------------------------------------------- */
+
+static int set_voters(const call *asked, const irx__hub *hub)
+{
+    return hub->class->set_voters(hub->medium, asked->text, asked->error);
+}
+
+static int change_voter(const call *asked, const irx__hub *hub)
+{
+    if (*asked->text == '\0' || strchr(asked->text, ',')) {
+        return irx__error_set(asked->error, IRX_ECONFIG, "\"%.64s\" is not the name of one voter",
+                              asked->text);
+    }
+    irx__written list;
+    FILE *to = irx__written_begin(&list);
+    const char *name;
+    for (size_t i = 0; to && (name = hub->class->voter(hub->medium, i)); i++) {
+        if (strcmp(name, asked->text) != 0) {
+            fprintf(to, "%s,", name);
+        }
+    }
+    if (to && asked->adds) {
+        fputs(asked->text, to);
+    }
+    if (!to || !irx__written_end(&list, to)) {
+        return irx__error_set(asked->error, IRX_ENOMEM, "no memory for a list of voters");
+    }
+    int code = hub->class->set_voters(hub->medium, list.text, asked->error);
+    free(list.text);
     return code;
 }
 
 int irx_election_set_voters(irx_election *e, const char *voters, irx_error *error)
 {
-    int failed = irx__enter(e);
-    if (failed || !e->class->set_voters) {
-        return irx__error_set(error, failed ? failed : IRX_EUNSUPPORTED,
-                              "who has a vote can be said at host: alone");
+    return call_medium(e, (call){.work = set_voters, .text = voters, .error = error});
+}
+
+int irx_election_add_voter(irx_election *e, const char *name, irx_error *error)
+{
+    return call_medium(e, (call){.work = change_voter, .text = name, .adds = true, .error = error});
+}
+
+int irx_election_remove_voter(irx_election *e, const char *name, irx_error *error)
+{
+    return call_medium(e, (call){.work = change_voter, .text = name, .error = error});
+}
+
+/* ---- the saved state ------------------------------------------------------------------------- */
+
+static int restore(const call *asked, const irx__hub *hub)
+{
+    return hub->class->restore(hub->medium, asked->text, asked->length, asked->error);
+}
+
+static int persisted(const call *asked, const irx__hub *hub)
+{
+    irx_error why;
+    if (asked->text) {
+        irx__error_set(&why, IRX_EUNAVAILABLE, "the persister failed: %.200s", asked->text);
     }
-    return irx__loop_call(e->loop, set_voters, &(change){e, voters, error});
+    hub->class->persisted(hub->medium, asked->text ? &why : NULL);
+    return 0;
+}
+
+int irx_election_restore(irx_election *e, const void *state, size_t length, irx_error *error)
+{
+    return call_medium(e, (call){.work = restore, .text = state, .length = length, .error = error});
+}
+
+int irx_election_persisted(irx_election *e, const char *failure)
+{
+    return call_medium(e, (call){.work = persisted, .text = failure});
 }
 
 /* ---- on the loop thread ---------------------------------------------------------------------- */

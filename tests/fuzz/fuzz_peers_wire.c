@@ -41,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     wire = (irx__wire){.at = bytes, .left = length};
     irx__wire_ask(&wire, &ask);
     if (!wire.bad) {
-        must(strlen(ask.name) <= IRX_NAME_MAX && ask.meta_length <= IRX_META_MAX &&
+        must(strlen(ask.name) < IRX__FULL_NAME_SIZE && ask.meta_length <= IRX_META_MAX &&
              ask.op.length <= IRX_VALUE_MAX);
         check_same(bytes, length, irx__put_ask, &ask);
     }

@@ -1,124 +1,6 @@
-/* host: where the application carries what members say to each other. The network here is this file: it
- * loses, doubles and reorders packets as each test says. */
-#include "cmocka_all.h"
-#include "handles.h"
+/* host: where the application carries what members say to each other. */
+#include "host_network.h"
 #include "medium/majority/internal.h"
-
-#include <stdlib.h>
-#include <string.h>
-
-enum { MEMBERS = 4, WAITING = 64 };
-
-typedef struct packet {
-    int from, to;
-    irx_event *event;
-} packet;
-
-typedef struct network {
-    irx_election *members[MEMBERS];
-    bool cut[MEMBERS]; /* nothing comes from there, nor gets there */
-    unsigned lost;     /* of a hundred */
-    unsigned doubled;  /* of a hundred */
-    bool shuffled;
-    packet waiting[WAITING];
-    int count;
-    int settled; /* the last */
-} network;
-
-static const char *const names[MEMBERS] = {"a", "b", "c", "d"};
-
-static irx_election *join(const char *url)
-{
-    irx_election *e =
-        open_election(url, "billing", "heartbeat_ms", "50", "timeout_ms", "500", NULL);
-    assert_int_equal(irx_election_start(e), 0);
-    return e;
-}
-
-/* `d` has no vote. */
-static void begin(network *n)
-{
-    static const char *const urls[MEMBERS] = {"host:a,b,c?self=a", "host:a,b,c?self=b",
-                                              "host:a,b,c?self=c", "host:a,b,c?self=d"};
-    for (int i = 0; i < MEMBERS; i++) {
-        n->members[i] = join(urls[i]);
-    }
-}
-
-static void deliver(network *n, packet *p, unsigned times)
-{
-    for (; times > 0 && n->members[p->to]; times--) {
-        assert_int_equal(irx_election_receive(n->members[p->to], names[p->from], p->event->data,
-                                              p->event->length),
-                         0);
-    }
-    irx_event_free(p->event);
-}
-
-static void take(network *n, int from, irx_event *event)
-{
-    int to = event->kind == IRX_PACKET ? event->to[0] - 'a' : 0;
-    n->settled = event->kind == IRX_SETTLED ? event->error.code : n->settled;
-    if (event->kind != IRX_PACKET || n->cut[from] || n->cut[to] ||
-        (unsigned)rand() % 100 < n->lost) {
-        irx_event_free(event);
-        return;
-    }
-    packet p = {from, to, event};
-    if (n->shuffled && n->count < WAITING) {
-        n->waiting[n->count++] = p;
-        return;
-    }
-    deliver(n, &p, (unsigned)rand() % 100 < n->doubled ? 2 : 1);
-}
-
-static void run(network *n, int ms)
-{
-    for (int64_t until = now_ms() + ms; now_ms() < until; sleep_ms(1)) {
-        for (int i = 0; i < MEMBERS; i++) {
-            irx_event *event;
-            while (n->members[i] && irx_election_next_event(n->members[i], &event, 0) == 0) {
-                take(n, i, event);
-            }
-        }
-        while (n->count > 0) {
-            int at = rand() % n->count;
-            packet p = n->waiting[at];
-            n->waiting[at] = n->waiting[--n->count];
-            deliver(n, &p, (unsigned)rand() % 100 < n->doubled ? 2 : 1);
-        }
-    }
-}
-
-static int count_leaders(const network *n)
-{
-    int count = 0;
-    for (int i = 0; i < MEMBERS; i++) {
-        count += n->members[i] && irx_election_is_leader(n->members[i]) ? 1 : 0;
-    }
-    return count;
-}
-
-static int find_leader(network *n)
-{
-    for (int64_t since_ms = now_ms(); now_ms() - since_ms < PATIENCE_MS; run(n, 5)) {
-        assert_true(count_leaders(n) <= 1);
-        for (int i = 0; i < MEMBERS; i++) {
-            if (n->members[i] && irx_election_is_leader(n->members[i])) {
-                return i;
-            }
-        }
-    }
-    fail_msg("nobody leads");
-    return -1;
-}
-
-static void end(network *n)
-{
-    for (int i = 0; i < MEMBERS; i++) {
-        irx_election_close(n->members[i]);
-    }
-}
 
 static void the_application_is_the_network(void **state)
 {
@@ -152,6 +34,15 @@ static void a_bad_network_costs_no_leadership(void **state)
     }
     assert_true(irx_election_check(n.members[leader], 0, &after));
     assert_int_equal(before.term, after.term);
+    end(&n);
+}
+
+static void leadership_is_transferred(void **state)
+{
+    (void)state;
+    network n = {0};
+    begin(&n);
+    transfer_to_each(&n);
     end(&n);
 }
 
@@ -331,6 +222,9 @@ static void what_can_not_be_is_refused(void **state)
     assert_int_equal(irx_election_receive(e, "a", "", 0), IRX_EUNSUPPORTED);
     irx_election_close(e);
     e = open_election("host:a,b,c?self=a", "billing", NULL);
+    void *largest = calloc(1, IRX_PACKET_MAX);
+    assert_int_equal(irx_election_receive(e, "b", largest, IRX_PACKET_MAX), 0);
+    free(largest);
     assert_int_equal(irx_election_receive(e, "b", "", IRX_PACKET_MAX + (size_t)1), IRX_ETOOLARGE);
     irx_election_close(e);
 }
@@ -340,6 +234,7 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_application_is_the_network),
         cmocka_unit_test(a_bad_network_costs_no_leadership),
+        cmocka_unit_test(leadership_is_transferred),
         cmocka_unit_test(one_voter_leads_alone),
         cmocka_unit_test(each_election_has_its_own),
         cmocka_unit_test(voters_come_and_go),

@@ -93,9 +93,30 @@ static void a_peer_is_named_once(void **state)
     irx_options_free(options);
 }
 
+static void namespaces_keep_elections_apart(void **state)
+{
+    (void)state;
+    irx_election *members[2];
+    int port = unprivileged_free_port();
+    for (int i = 0; i < 2; i++) {
+        char url[160];
+        snprintf(url, sizeof url,
+                 "peers://127.0.0.1:%d,127.0.0.2:%d,127.0.0.3:%d?self=127.0.0.%d:%d", port, port,
+                 port, i + 1, port);
+        members[i] = open_election(url, "billing", "namespace", i == 0 ? "shop" : "staging",
+                                   "heartbeat_ms", "50", "timeout_ms", "500", NULL);
+        assert_int_equal(irx_election_start(members[i]), 0);
+    }
+    await_leading(members[0]);
+    await_leading(members[1]);
+    irx_election_close(members[0]);
+    irx_election_close(members[1]);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(namespaces_keep_elections_apart),
         cmocka_unit_test(each_listens_at_its_own_address),
         cmocka_unit_test(a_port_in_use_is_named),
         cmocka_unit_test(who_is_none_of_them_is_told),

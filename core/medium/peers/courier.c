@@ -130,7 +130,7 @@ static void courier_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
 {
     const channel *at = &medium->channels[IRX_CHANNEL_COMMAND];
     irx__ask ask;
-    irx__asked *next = irx__exchange_begin(&medium->asked, seat, op, &ask);
+    irx__asked *next = irx__exchange_begin(medium, &medium->asked, seat, op, &ask);
     if (!next) {
         return;
     }

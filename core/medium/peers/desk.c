@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/queue.h"
-#include "medium/peers/keeper.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,8 +16,10 @@ enum { GUESTS_MAX = 4096, SILENCE_BEATS = 30 };
 typedef struct guest {
     struct guest *next;
     struct guest *previous;
+    irx__desk *desk;
     irx_id draw, pass;
-    irx_id process; /* whose presence this is; none: it asks */
+    uint64_t number; /* the highest of its questions */
+    irx_id process;  /* whose presence this is; none: it asks */
     int64_t heard_ns;
     char name[256]; /* where it is to be reached */
 } guest;
@@ -29,12 +30,14 @@ struct irx__desk {
     int64_t silence_ns;
     IRX__QUEUE(guest) guests;
     size_t count;
-    irx__keeper keeper;
+    irx__keeper *keeper;
+    const char *name;
 };
 
 static void see_off(irx__desk *desk, guest *who)
 {
     IRX__QUEUE_REMOVE(&desk->guests, who);
+    irx__keeper_forget(desk->keeper, who);
     desk->count--;
     free(who);
 }
@@ -89,6 +92,7 @@ static void enter(irx__desk *desk, const char *from, const irx__packet *head, ir
         if (!who) {
             return;
         }
+        who->desk = desk;
         who->draw = head->draw;
         who->pass = irx__random_id();
         who->process = process;
@@ -98,7 +102,7 @@ static void enter(irx__desk *desk, const char *from, const irx__packet *head, ir
     }
     who->heard_ns = irx__clock_boot_ns();
     desk->send(desk->sender, from, (irx__packet){IRX__WORD_EPOCH, who->draw, who->pass, 0},
-               irx__put_id, &desk->keeper.store.epoch);
+               irx__put_id, &desk->keeper->store.epoch);
 }
 
 /* ---- questions ------------------------------------------------------------------------------- */
@@ -113,7 +117,14 @@ static void hint(const irx__desk *desk, irx__ask *ask)
     }
 }
 
-static void answer(irx__desk *desk, const char *from, const irx__packet *head, irx__wire *body)
+static void say(void *to, uint64_t number, irx__wire_put *put, void *what)
+{
+    const guest *who = to;
+    who->desk->send(who->desk->sender, who->name,
+                    (irx__packet){IRX__WORD_ANSWER, who->draw, who->pass, number}, put, what);
+}
+
+static void answer(irx__desk *desk, const irx__packet *head, irx__wire *body)
 {
     guest *who = desk->guests.first;
     irx__ask ask;
@@ -124,18 +135,17 @@ static void answer(irx__desk *desk, const char *from, const irx__packet *head, i
     if (body->bad || !who) { /* without an answer it will enter again */
         return;
     }
+    if (strcmp(ask.name, desk->name) != 0) {
+        return;
+    }
     guest *present = irx_id_none(ask.op.process) ? NULL : find_process(desk, ask.op.process);
     who->heard_ns = irx__clock_boot_ns();
     if (present) {
         present->heard_ns = who->heard_ns;
     }
-    irx__reply reply;
-    bool pushes;
-    irx__keeper_operate(&desk->keeper, &ask, &reply, &pushes);
-    desk->send(desk->sender, from,
-               (irx__packet){IRX__WORD_ANSWER, who->draw, who->pass, head->number}, irx__put_reply,
-               &reply);
-    if (pushes) {
+    ask.is_late = head->number <= who->number;
+    who->number = ask.is_late ? who->number : head->number;
+    if (irx__keeper_ask(desk->keeper, who, head->number, &ask)) {
         hint(desk, &ask);
     }
 }
@@ -145,21 +155,26 @@ void irx__desk_take(irx__desk *desk, const char *from, const irx__packet *head, 
     if (head->word == IRX__WORD_ENTER) {
         enter(desk, from, head, body);
     } else {
-        answer(desk, from, head, body);
+        answer(desk, head, body);
     }
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-irx__desk *irx__desk_begin(const irx_medium_config *config, irx__packet_send *send, void *sender)
+irx__desk *irx__desk_begin(irx__keeper *keeper, const char *name, irx__packet_send *send,
+                           void *sender)
 {
     irx__desk *desk = calloc(1, sizeof *desk);
     if (desk) {
         desk->send = send;
         desk->sender = sender;
-        desk->silence_ns = SILENCE_BEATS * config->heartbeat_ns;
-        desk->keeper.store =
-            (irx__kept_store){irx__random_id(), config->max_members, is_present, desk};
+        desk->silence_ns = SILENCE_BEATS * keeper->config->heartbeat_ns;
+        desk->keeper = keeper;
+        desk->name = name;
+        keeper->store.is_present = is_present;
+        keeper->store.store = desk;
+        keeper->say = say;
+        keeper->is_reachable = true;
     }
     return desk;
 }
@@ -172,6 +187,5 @@ void irx__desk_end(irx__desk *desk)
     while (desk->guests.first) {
         see_off(desk, desk->guests.first);
     }
-    irx__keeper_free(&desk->keeper);
     free(desk);
 }

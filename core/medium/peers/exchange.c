@@ -3,14 +3,20 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "medium/peers/peers.h"
 #include "medium/seat.h"
 #include "medium/server/answer.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-irx__asked *irx__exchange_begin(irx__asked_queue *queue, irx_seat *seat, const irx_op *op,
-                                irx__ask *ask)
+static const irx_medium_config *config_of(const irx_medium *medium)
+{
+    return &((const irx__server *)medium)->config;
+}
+
+irx__asked *irx__exchange_begin(irx_medium *medium, irx__asked_queue *queue, irx_seat *seat,
+                                const irx_op *op, irx__ask *ask)
 {
     irx__asked *asked = malloc(sizeof *asked);
     if (!asked) {
@@ -25,15 +31,23 @@ irx__asked *irx__exchange_begin(irx__asked_queue *queue, irx_seat *seat, const i
         .value = seat->value_version,
         .op = *op,
     };
-    memcpy(ask->name, seat->name, sizeof ask->name);
+    irx__full_name(ask->name, config_of(medium)->namespace_name, seat->name);
     memcpy(ask->label, seat->label, sizeof ask->label);
+    const irx__keeper *keeper = irx__keeper_beside(config_of(medium));
+    if (keeper) {
+        irx__keeper_sign(keeper, ask);
+    }
     return asked;
 }
 
 void irx__exchange_end(irx_medium *medium, const irx__asked *asked, irx__reply *reply)
 {
-    const irx_url *url = ((const irx__server *)medium)->config.url;
+    const irx_url *url = config_of(medium)->url;
     irx_seat *seat = asked->seat;
+    irx__keeper *keeper = irx__keeper_beside(config_of(medium));
+    if (keeper && reply->is_twin) {
+        irx__keeper_abstain(keeper);
+    }
     if (seat && reply->has_table) {
         ((irx__place *)seat->data)->table = reply->table;
         irx__seat_take_members(seat, reply->members, reply->member_count, reply->metas);
@@ -81,13 +95,20 @@ void irx__exchange_arm(const irx__asked_queue *queue, struct ev_loop *loop,
     }
 }
 
+bool irx__exchange_is_for(const irx_medium *medium, const irx_seat *seat, const char *name)
+{
+    char own[IRX__FULL_NAME_SIZE];
+    irx__full_name(own, config_of(medium)->namespace_name, seat->name);
+    return strcmp(own, name) == 0;
+}
+
 void irx__exchange_hint(irx_medium *medium, irx__wire *frame)
 {
-    const irx_sink *sink = &((const irx__server *)medium)->config.sink;
-    char name[IRX_NAME_MAX + 1];
+    const irx_sink *sink = &config_of(medium)->sink;
+    char name[IRX__FULL_NAME_SIZE];
     irx__wire_text(frame, name, sizeof name);
     for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
-        if (!frame->bad && strcmp(seat->name, name) == 0) {
+        if (!frame->bad && irx__exchange_is_for(medium, seat, name)) {
             sink->hint(sink->owner, seat);
         }
     }

@@ -24,8 +24,8 @@ typedef struct irx__place {
 } irx__place;
 
 /* Keeps the operation, and makes *ask of it. Null without memory: the engine gives it up in time. */
-irx__asked *irx__exchange_begin(irx__asked_queue *queue, irx_seat *seat, const irx_op *op,
-                                irx__ask *ask);
+irx__asked *irx__exchange_begin(irx_medium *medium, irx__asked_queue *queue, irx_seat *seat,
+                                const irx_op *op, irx__ask *ask);
 /* Tells the seat, and frees the reply. The operation is the caller's to free, and in no queue. */
 void irx__exchange_end(irx_medium *medium, const irx__asked *asked, irx__reply *reply);
 void irx__exchange_leave(irx__asked_queue *queue, const irx_seat *seat);
@@ -33,6 +33,8 @@ void irx__exchange_forget(irx__asked_queue *queue);
 /* Has `deadline` end when the oldest one's answer is overdue. */
 void irx__exchange_arm(const irx__asked_queue *queue, struct ev_loop *loop,
                        struct ev_timer *deadline);
+/* Whether this name from the wire is that of the seat's election. */
+bool irx__exchange_is_for(const irx_medium *medium, const irx_seat *seat, const char *name);
 void irx__exchange_hint(irx_medium *medium, irx__wire *frame);
 
 #endif

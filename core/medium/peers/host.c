@@ -15,6 +15,8 @@
 
 /* The medium's own. */
 typedef struct own {
+    irx__keeper keeper;             /* first: see irx__keeper_beside */
+    char name[IRX__FULL_NAME_SIZE]; /* of its one election */
     const irx__peers_target *target;
     irx__desk *desk;
     irx__messages to_self;  /* these don't travel */
@@ -49,6 +51,7 @@ static int take_self(const irx_url *url, const irx__url_parameter *parameter, ir
 
 static const irx__url_parameter parameters[] = {
     IRX__URL_PLAIN("self", take_self),
+    IRX__URL_PLAIN("dir", irx__peers_take_directory),
     IRX__URL_MASKED("secret", irx__peers_take_secret),
     {0},
 };
@@ -202,6 +205,28 @@ static void on_turn(struct ev_loop *loop, struct ev_prepare *turn, int events)
 
 /* ---- voters that come and go ----------------------------------------------------------------- */
 
+static const char *host_voter(const irx_medium *medium, size_t index)
+{
+    for (int i = 0; i < medium->count; i++) {
+        if (!medium->parts[i].is_vacant && index-- == 0) {
+            return irx__peers_target_of(&medium->parts[i].url)->other.host;
+        }
+    }
+    return NULL;
+}
+
+/* The voters are part of the saved state. */
+static void note_voters(irx_medium *medium)
+{
+    irx__keeper *keeper = medium->own;
+    irx__voters *voters = &keeper->voters;
+    voters->count = 0;
+    for (const char *name; (name = host_voter(medium, voters->count));) {
+        voters->names[voters->count++] = irx__name_digest(name, 0);
+    }
+    keeper->changes++;
+}
+
 /* Those that go leave their places to those that come. */
 static int host_set_voters(irx_medium *medium, const char *voters, irx_error *error)
 {
@@ -226,8 +251,37 @@ static int host_set_voters(irx_medium *medium, const char *voters, irx_error *er
             irx__quorum_occupy(part);
         }
     }
+    if (medium->own) {
+        note_voters(medium);
+    }
     irx__server_leave(medium);
     return count < 0 ? count : 0;
+}
+
+/* ---- the saved state ------------------------------------------------------------------------- */
+
+/* The state is that of one voter in one election, whose name is not known before. */
+static int host_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
+{
+    own *mine = medium->own;
+    const char *directory = mine->target->directory;
+    irx__full_name(mine->name, medium->server.config.namespace_name, seat->name);
+    mine->keeper.owner = irx__fnv1a(mine->keeper.self, mine->name, strlen(mine->name));
+    int code = *directory ? irx__keeper_use_directory(&mine->keeper, directory, error) : 0;
+    return code != 0 ? code : irx__quorum_attach(medium, seat, error);
+}
+
+static int host_restore(irx_medium *medium, const void *state, size_t length, irx_error *error)
+{
+    return irx__keeper_restore(medium->own, state, length, error);
+}
+
+static void host_persisted(irx_medium *medium, const irx_error *failure)
+{
+    irx__keeper *keeper = medium->own;
+    if (!keeper->disk) {
+        irx__keeper_saved(keeper, failure);
+    }
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -237,6 +291,7 @@ static void end_own(irx_medium *medium)
     own *mine = medium->own;
     ev_clear_pending(medium->server.config.loop, &mine->turn);
     irx__desk_end(mine->desk);
+    irx__keeper_free(&mine->keeper);
     irx__messages_drop(&mine->to_self, NULL);
     free(mine);
     medium->own = NULL;
@@ -246,6 +301,12 @@ static void host_close(irx_medium *medium)
 {
     end_own(medium);
     irx__quorum_close(medium);
+}
+
+static void host_forked(irx_medium *medium)
+{
+    irx__disk_forked(((own *)medium->own)->keeper.disk);
+    irx__quorum_forked(medium);
 }
 
 static int host_open(const irx_medium_config *config, irx_medium **to, irx_error *error)
@@ -263,7 +324,10 @@ static int host_open(const irx_medium_config *config, irx_medium **to, irx_error
         ev_init(&mine->turn, on_turn);
         mine->turn.data = medium;
         medium->own = mine;
-        mine->desk = irx__desk_begin(config, irx__host_send, medium);
+        irx__keeper_init(&mine->keeper, &medium->server.config,
+                         irx__name_digest(mine->target->self.host, 0));
+        note_voters(medium);
+        mine->desk = irx__desk_begin(&mine->keeper, mine->name, irx__host_send, medium);
         if (mine->desk) {
             return 0;
         }
@@ -284,15 +348,19 @@ const irx_medium_class irx__medium_host = {
     .read_url = host_read_url,
     .has_presence = true,
     .has_value = true,
+    .has_voters = true,
     .guarantee_safe = IRX_GUARANTEE_MAJORITY,
     .open = host_open,
     .connect = irx__quorum_connect,
     .disconnect = irx__quorum_disconnect,
-    .attach = irx__quorum_attach,
+    .attach = host_attach,
     .detach = irx__quorum_detach,
     .submit = irx__quorum_submit,
     .receive = host_receive,
     .set_voters = host_set_voters,
+    .voter = host_voter,
+    .restore = host_restore,
+    .persisted = host_persisted,
     .close = host_close,
-    .forked = irx__quorum_forked,
+    .forked = host_forked,
 };

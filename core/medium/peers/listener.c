@@ -8,9 +8,7 @@
 #include "medium/peers/keeper.h"
 #include "medium/peers/stream.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
-#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -33,6 +31,7 @@ typedef struct guest {
 } guest;
 
 struct irx__listener {
+    irx__keeper keeper; /* first: see irx__keeper_beside */
     irx_medium *whole;
     const irx__peers_target *target;
     struct ev_loop *loop;
@@ -43,7 +42,6 @@ struct irx__listener {
     bool warned;             /* of it */
     IRX__QUEUE(guest) guests;
     size_t count, strangers;
-    irx__keeper keeper;
 };
 
 /* ---- guests ---------------------------------------------------------------------------------- */
@@ -61,6 +59,7 @@ static void see_off(guest *who)
 {
     irx__listener *listener = who->listener;
     know(who);
+    irx__keeper_forget(&listener->keeper, who);
     irx__stream_close(&who->stream);
     IRX__QUEUE_REMOVE(&listener->guests, who);
     listener->count--;
@@ -119,18 +118,17 @@ static void enter(guest *who, irx__wire *frame)
     }
 }
 
+static void say(void *to, uint64_t number, irx__wire_put *put, void *what)
+{
+    (void)number; /* a stream keeps the order */
+    irx__stream_say(&((guest *)to)->stream, IRX__WORD_ANSWER, put, what);
+}
+
 static void answer(guest *who, irx__wire *frame)
 {
     irx__ask ask;
-    irx__reply reply;
-    bool pushes;
     irx__wire_ask(frame, &ask);
-    if (frame->bad) {
-        return;
-    }
-    irx__keeper_operate(&who->listener->keeper, &ask, &reply, &pushes);
-    irx__stream_say(&who->stream, IRX__WORD_ANSWER, irx__put_reply, &reply);
-    if (pushes) {
+    if (!frame->bad && irx__keeper_ask(&who->listener->keeper, who, 0, &ask)) {
         push(who->listener, ask.name, ask.op.process);
     }
 }
@@ -219,41 +217,6 @@ static void on_called(struct ev_loop *loop, struct ev_io *called, int events)
     irx__stream_accept(&who->stream, fd);
 }
 
-/* At its own address alone where that is a loopback address, as another peer may have the same port at the
- * next one. Else on every address of this machine: a name may lead to one that only a router knows. Leaves
- * errno where it fails. */
-static int listen_at(const irx__url_server *self)
-{
-    bool alone = irx__peers_is_loopback(self->host);
-    bool six = strchr(self->host, ':') || !alone;
-    struct sockaddr_in6 at6 = {.sin6_family = AF_INET6, .sin6_port = htons(self->port)};
-    struct sockaddr_in at4 = {.sin_family = AF_INET, .sin_port = htons(self->port)};
-    int one = 1, zero = 0;
-    at6.sin6_addr = alone ? in6addr_loopback : in6addr_any;
-    at4.sin_addr.s_addr = htonl(alone ? INADDR_LOOPBACK : INADDR_ANY);
-    if (alone) {
-        inet_pton(AF_INET, self->host, &at4.sin_addr); /* a name leaves it as it is */
-    }
-    for (int family = six ? AF_INET6 : AF_INET;; family = AF_INET) {
-        int fd = socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &zero, sizeof zero);
-        const void *at = family == AF_INET6 ? (const void *)&at6 : &at4;
-        if (fd >= 0 && bind(fd, at, family == AF_INET6 ? sizeof at6 : sizeof at4) == 0 &&
-            listen(fd, SOMAXCONN) == 0) {
-            return fd;
-        }
-        int why = errno;
-        if (fd >= 0) {
-            close(fd);
-        }
-        errno = why;
-        if (alone || family == AF_INET) { /* a machine may have no IPv6 */
-            return -1;
-        }
-    }
-}
-
 /* Said once, and when somebody hears it: until the runtime connects, no election has begun. Whoever is told
  * may close the medium. */
 static void warn(irx__listener *listener, int why)
@@ -261,16 +224,20 @@ static void warn(irx__listener *listener, int why)
     irx_medium *whole = listener->whole;
     const irx_sink *sink = &whole->server.config.sink;
     const irx__url_server *self = &listener->target->self;
-    bool six = strchr(self->host, ':');
+    bool six = !irx__peers_is_path(self) && strchr(self->host, ':');
+    char port[8] = "";
     irx_error warning;
     if (++listener->refused <= REFUSED_MOST || listener->warned ||
         whole->server.generation[IRX_CHANNEL_COMMAND] == 0) {
         return;
     }
     listener->warned = true;
+    if (!irx__peers_is_path(self)) {
+        snprintf(port, sizeof port, ":%d", self->port);
+    }
     irx__error_set(&warning, IRX_ESYSTEM,
-                   "peers: nobody can reach this member: it can't listen at %s%.255s%s:%d: %s",
-                   six ? "[" : "", self->host, six ? "]" : "", self->port, strerror(why));
+                   "peers: nobody can reach this member: it can't listen at %s%.255s%s%s: %s",
+                   six ? "[" : "", self->host, six ? "]" : "", port, strerror(why));
     irx__server_enter(whole);
     sink->warning(sink->owner, &warning);
     irx__server_leave(whole);
@@ -280,9 +247,10 @@ static void on_attempt(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
     irx__listener *listener = timer->data;
     (void)events;
-    int fd = listen_at(&listener->target->self);
+    int fd = irx__peers_listen(&listener->target->self);
     if (fd >= 0) {
         ev_timer_stop(loop, timer);
+        listener->keeper.is_reachable = true;
         ev_io_set(&listener->called, fd, EV_READ);
         ev_io_start(loop, &listener->called);
     } else {
@@ -301,8 +269,11 @@ irx__listener *irx__listener_begin(irx_medium *whole, const irx__peers_target *t
     listener->target = target;
     listener->loop = config->loop;
     listener->silence_ms = irx__user_timeout_ms(config->heartbeat_ns);
-    listener->keeper.store =
-        (irx__kept_store){irx__random_id(), config->max_members, is_present, listener};
+    irx__keeper_init(&listener->keeper, config,
+                     irx__name_digest(target->self.host, target->self.port));
+    listener->keeper.store.is_present = is_present;
+    listener->keeper.store.store = listener;
+    listener->keeper.say = say;
     ev_init(&listener->called, on_called);
     ev_timer_init(&listener->attempt, on_attempt, 0., AGAIN_S);
     listener->called.data = listener->attempt.data = listener;
@@ -330,6 +301,7 @@ void irx__listener_end(irx__listener *listener)
 
 void irx__listener_forked(irx__listener *listener)
 {
+    irx__disk_forked(listener->keeper.disk);
     for (guest *who = listener->guests.first; who; who = who->next) {
         close(who->stream.reading.fd);
     }

@@ -16,4 +16,7 @@ void irx__listener_end(irx__listener *listener); /* null is fine */
 /* In a forked child: closes its descriptors, and only that. */
 void irx__listener_forked(irx__listener *listener);
 
+/* port.c: a socket that listens there, or -1 with errno. */
+int irx__peers_listen(const irx__url_server *self);
+
 #endif

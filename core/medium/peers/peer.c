@@ -48,7 +48,7 @@ static void peer_send(irx_medium *medium, irx_seat *seat, irx_id to, irx_id proc
     irx__letter letter = {.to = process, .bytes = bytes, .length = length};
     irx__asked *said = ticket != 0 ? malloc(sizeof *said) : NULL;
     (void)to; /* the message names it itself */
-    memcpy(letter.name, seat->name, sizeof letter.name);
+    irx__full_name(letter.name, medium->server.config.namespace_name, seat->name);
     if (said) {
         letter.wants_to_know = true;
         *said = (irx__asked){.seat = seat, .number = ticket};
@@ -84,7 +84,7 @@ static void take_letter(irx_medium *medium, irx__wire *frame)
         return;
     }
     for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
-        if (strcmp(seat->name, letter.name) == 0) {
+        if (irx__exchange_is_for(medium, seat, letter.name)) {
             sink->message(sink->owner, seat, letter.bytes, letter.length);
         }
     }
@@ -246,7 +246,7 @@ static void peer_connect(irx_medium *medium, irx_channel which, uint64_t generat
 static void peer_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
 {
     irx__ask ask;
-    irx__asked *next = irx__exchange_begin(&medium->asked, seat, op, &ask);
+    irx__asked *next = irx__exchange_begin(medium, &medium->asked, seat, op, &ask);
     if (next) {
         irx__stream_say(&medium->channels[IRX_CHANNEL_COMMAND].stream, IRX__WORD_ASK, irx__put_ask,
                         &ask);

@@ -11,6 +11,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/un.h>
 
 enum { PEERS_MIN = 3 };
 
@@ -24,8 +25,28 @@ bool irx__peers_is_loopback(const char *host)
 
 /* ---- URLs ------------------------------------------------------------------------------------ */
 
+static bool is_unix(const irx_url *url)
+{
+    return strcmp(url->scheme, "peers+unix") == 0;
+}
+
+static int read_path(const irx_url *url, const char *what, irx__span text, char *path, size_t size,
+                     irx_error *error)
+{
+    int failed = irx__url_decode(url, what, text, path, size, error);
+    if (!failed && path[0] != '/') {
+        return irx__error_set(error, IRX_ECONFIG, "url \"%s\": %s must be an absolute path",
+                              url->shown, what);
+    }
+    return failed;
+}
+
 static int read_peer(const irx_url *url, irx__span host, irx__url_server *server, irx_error *error)
 {
+    if (is_unix(url)) {
+        return read_path(url, "socket", host, server->host,
+                         sizeof((struct sockaddr_un *)0)->sun_path, error);
+    }
     int failed = irx__url_host(url, host, server, error);
     if (!failed && server->port == 0) {
         return irx__error_set(error, IRX_ECONFIG,
@@ -50,8 +71,17 @@ int irx__peers_take_secret(const irx_url *url, const irx__url_parameter *paramet
                            error);
 }
 
+int irx__peers_take_directory(const irx_url *url, const irx__url_parameter *parameter,
+                              irx__span value, void *into, irx_error *error)
+{
+    irx__peers_target *target = into;
+    return read_path(url, parameter->name, value, target->directory, sizeof target->directory,
+                     error);
+}
+
 static const irx__url_parameter parameters[] = {
     IRX__URL_PLAIN("self", take_self),
+    IRX__URL_PLAIN("dir", irx__peers_take_directory),
     IRX__URL_MASKED("secret", irx__peers_take_secret),
     {0},
 };
@@ -68,7 +98,7 @@ static bool comes_again(const irx_url *url, const irx__url_server *server, irx__
     while (rest.length > 0) {
         irx__url_server other = {0};
         irx__span_cut(&rest, ',', &host);
-        if (irx__url_host(url, host, &other, NULL) == 0 && is_same(server, &other)) {
+        if (read_peer(url, host, &other, NULL) == 0 && is_same(server, &other)) {
             return true;
         }
     }
@@ -106,7 +136,12 @@ static int check_hosts(const irx_url *url, const irx__peers_target *target, irx_
                               "url \"%s\": self must be one of the peers, as it stands there",
                               url->shown);
     }
-    if (is_far && target->secret[0] == '\0') {
+    if (target->directory[0] != '\0' && target->self.host[0] == '\0') {
+        return irx__error_set(error, IRX_ECONFIG,
+                              "url \"%s\": dir needs self: only the peers have a state to save",
+                              url->shown);
+    }
+    if (is_far && !is_unix(url) && target->secret[0] == '\0') {
         return irx__error_set(
             error, IRX_ECONFIG,
             "url \"%s\": peers on several machines need a secret in common, as in "
@@ -126,10 +161,14 @@ static int peers_read_url(const char *text, const char *rest, irx_url *url, irx_
     if (failed) {
         return failed;
     }
+    if (is_unix(url)) { /* the list goes on to the query */
+        authority.length += path.length;
+        path.length = 0;
+    }
     if (path.length > 1 || authority.length >= sizeof target->hosts) {
-        return irx__error_set(error, IRX_ECONFIG,
-                              "url \"%s\": after the peers only ?self= and &secret= may stand",
-                              url->shown);
+        return irx__error_set(
+            error, IRX_ECONFIG,
+            "url \"%s\": after the peers only ?self=, &dir= and &secret= may stand", url->shown);
     }
     memcpy(target->hosts, authority.text, authority.length);
     return check_hosts(url, target, error);
@@ -146,7 +185,7 @@ int irx__peers_split_url(const irx_url *url, irx__part parts[IRX_MAJORITY_SERVER
         irx__span_cut(&rest, ',', &host);
         *one = *url;
         irx__url_server *other = &((irx__peers_target *)one->target)->other;
-        (void)irx__url_host(url, host, other, NULL);
+        (void)read_peer(url, host, other, NULL);
         parts[count - 1].is_own = is_same(other, &whole->self);
         snprintf(one->shown, sizeof one->shown, "peer %.*s", (int)host.length, host.text);
     }
@@ -154,6 +193,33 @@ int irx__peers_split_url(const irx_url *url, irx__part parts[IRX_MAJORITY_SERVER
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
+
+irx__keeper *irx__keeper_beside(const irx_medium_config *part)
+{
+    bool is_part = part->sink.up == irx__quorum_up; /* `interrex doctor` opens one alone */
+    return is_part ? ((const irx__part *)part->sink.owner)->whole->own : NULL;
+}
+
+static void peers_close(irx_medium *medium)
+{
+    irx__listener_end(medium->own);
+    medium->own = NULL;
+    irx__quorum_close(medium);
+}
+
+static int begin_store(irx_medium *medium, const irx__peers_target *target, irx_error *error)
+{
+    medium->own = irx__listener_begin(medium, target);
+    irx__keeper *keeper = medium->own;
+    if (!keeper) {
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+    }
+    for (int i = 0; i < medium->count; i++) {
+        const irx__url_server *peer = &irx__peers_target_of(&medium->parts[i].url)->other;
+        keeper->voters.names[keeper->voters.count++] = irx__name_digest(peer->host, peer->port);
+    }
+    return *target->directory ? irx__keeper_use_directory(keeper, target->directory, error) : 0;
+}
 
 static int peers_open(const irx_medium_config *config, irx_medium **medium, irx_error *error)
 {
@@ -168,19 +234,12 @@ static int peers_open(const irx_medium_config *config, irx_medium **medium, irx_
         (*medium)->outsider = "this process is none of the peers, as its URL has no self=";
         return 0;
     }
-    (*medium)->own = irx__listener_begin(*medium, target);
-    if (!(*medium)->own) {
-        irx__quorum_close(*medium);
+    code = begin_store(*medium, target, error);
+    if (code != 0) {
+        peers_close(*medium);
         *medium = NULL;
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
     }
-    return 0;
-}
-
-static void peers_close(irx_medium *medium)
-{
-    irx__listener_end(medium->own);
-    irx__quorum_close(medium);
+    return code;
 }
 
 static void peers_forked(irx_medium *medium)
@@ -206,8 +265,8 @@ static void peers_unwatch(irx_medium *medium, irx_seat *seat)
     (void)seat;
 }
 
-static const char *const schemes[] = {"peers", NULL};
-static const char *const forms[] = {"peers://", NULL};
+static const char *const schemes[] = {"peers", "peers+unix", NULL};
+static const char *const forms[] = {"peers://", "peers+unix://", NULL};
 
 const irx_medium_class irx__medium_peers = {
     .schemes = schemes,
@@ -216,6 +275,7 @@ const irx_medium_class irx__medium_peers = {
     .read_url = peers_read_url,
     .has_presence = true,
     .has_value = true,
+    .has_voters = true,
     .guarantee_fast = IRX_GUARANTEE_TERM,
     .guarantee_safe = IRX_GUARANTEE_MAJORITY,
     .open = peers_open,

@@ -3,11 +3,17 @@
 #include "medium/peers/wire.h"
 
 #include "base/digits.h"
+#include "medium/server/record.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 enum { ROWS_MAX = 65536, ROW_LEAST = 8 * 8 };
+
+void irx__full_name(char full[IRX__FULL_NAME_SIZE], const char *namespace_name, const char *name)
+{
+    snprintf(full, IRX__FULL_NAME_SIZE, "%s\t%s", namespace_name, name);
+}
 
 static void block(irx__wire *wire, void *bytes, size_t length)
 {
@@ -38,6 +44,11 @@ static uint64_t number(irx__wire *wire, uint64_t value, uint64_t most)
     }
     wire->bad = wire->bad || value > most;
     return wire->bad ? 0 : value;
+}
+
+uint64_t irx__wire_number(irx__wire *wire, uint64_t value, uint64_t most)
+{
+    return number(wire, value, most);
 }
 
 static bool flag(irx__wire *wire, bool value)
@@ -73,19 +84,19 @@ irx__word irx__wire_word(irx__wire *wire, irx__word word)
 
 void irx__wire_greeting(irx__wire *wire, irx__greeting *greeting)
 {
-    char who[16] = "interrex peer 1"; /* another version says another number */
+    char who[16] = "interrex peer 2"; /* another version says another number */
     if (!wire->to) {
         *greeting = (irx__greeting){0};
     }
     irx__wire_text(wire, who, sizeof who);
-    wire->bad = wire->bad || strcmp(who, "interrex peer 1") != 0;
+    wire->bad = wire->bad || strcmp(who, "interrex peer 2") != 0;
     irx__wire_id(wire, &greeting->draw);
     greeting->is_sealed = flag(wire, greeting->is_sealed);
 }
 
 void irx__wire_packet(irx__wire *wire, irx__packet *packet)
 {
-    enum { FORM = 0x69727801 }; /* another version has another */
+    enum { FORM = 0x69727802 }; /* another version has another */
     wire->bad = number(wire, FORM, UINT64_MAX) != FORM || wire->bad;
     packet->word = irx__wire_word(wire, packet->word);
     irx__wire_id(wire, &packet->draw);
@@ -93,10 +104,10 @@ void irx__wire_packet(irx__wire *wire, irx__packet *packet)
     packet->number = number(wire, packet->number, UINT64_MAX);
 }
 
-static void version(irx__wire *wire, irx_version *of)
+void irx__wire_version(irx__wire *wire, irx_version *of)
 {
-    of->term = number(wire, of->term, UINT64_MAX);
-    of->index = number(wire, of->index, UINT64_MAX);
+    of->term = number(wire, of->term, IRX__NUMBER_MAX);
+    of->index = number(wire, of->index, IRX__NUMBER_MAX);
 }
 
 /* ---- operations ------------------------------------------------------------------------------ */
@@ -113,8 +124,8 @@ static void operation(irx__wire *wire, irx_op *op)
     irx__wire_id(wire, &op->incarnation);
     irx__wire_id(wire, &op->successor);
     op->join = number(wire, op->join, UINT64_MAX);
-    op->term = number(wire, op->term, UINT64_MAX);
-    op->beat = number(wire, op->beat, UINT64_MAX);
+    op->term = number(wire, op->term, IRX__NUMBER_MAX);
+    op->beat = number(wire, op->beat, IRX__NUMBER_MAX);
     op->hold_ns = time_ns(wire, op->hold_ns);
     op->candidate = flag(wire, op->candidate);
     op->first_term = flag(wire, op->first_term);
@@ -124,7 +135,7 @@ static void operation(irx__wire *wire, irx_op *op)
     irx__wire_id(wire, &op->expected.session);
     op->expected.term = number(wire, op->expected.term, UINT64_MAX);
     op->expected.beat = number(wire, op->expected.beat, UINT64_MAX);
-    version(wire, &op->version);
+    irx__wire_version(wire, &op->version);
 }
 
 /* All bytes that are left. */
@@ -147,7 +158,10 @@ void irx__wire_ask(irx__wire *wire, irx__ask *ask)
     irx__wire_text(wire, ask->name, sizeof ask->name);
     irx__wire_text(wire, ask->label, sizeof ask->label);
     ask->table = number(wire, ask->table, UINT64_MAX);
-    version(wire, &ask->value);
+    irx__wire_version(wire, &ask->value);
+    ask->voters = number(wire, ask->voters, UINT64_MAX);
+    ask->voter = number(wire, ask->voter, UINT64_MAX);
+    irx__wire_id(wire, &ask->store);
     operation(wire, &ask->op);
     if (ask->op.kind == IRX_OP_PUBLISH) {
         rest(wire, &ask->op.data, &ask->op.length, IRX_VALUE_MAX);
@@ -170,11 +184,11 @@ static void record(irx__wire *wire, irx_record *r)
     irx__wire_id(wire, &r->process);
     irx__wire_id(wire, &r->epoch);
     irx__wire_id(wire, &r->successor);
-    r->term = number(wire, r->term, UINT64_MAX);
-    r->beat = number(wire, r->beat, UINT64_MAX);
+    r->term = number(wire, r->term, IRX__NUMBER_MAX);
+    r->beat = number(wire, r->beat, IRX__NUMBER_MAX);
     r->hold_ns = time_ns(wire, r->hold_ns);
     irx__wire_text(wire, r->label, sizeof r->label);
-    version(wire, &r->value);
+    irx__wire_version(wire, &r->value);
 }
 
 static void row(irx__wire *wire, irx_member *member, char *metas, size_t *used)
@@ -200,7 +214,7 @@ static void table(irx__wire *wire, irx__reply *reply)
     reply->member_count = number(wire, reply->member_count, ROWS_MAX);
     if (!wire->to) {
         wire->bad = wire->bad || reply->member_count > wire->left / ROW_LEAST;
-        reply->members = calloc(reply->member_count + 1, sizeof *reply->members);
+        reply->members = wire->bad ? NULL : calloc(reply->member_count + 1, sizeof *reply->members);
         reply->metas = malloc(wire->left + 1);
         wire->bad = wire->bad || !reply->members || !reply->metas;
     }
@@ -209,17 +223,23 @@ static void table(irx__wire *wire, irx__reply *reply)
     }
 }
 
-static void value(irx__wire *wire, irx__reply *reply)
+void irx__wire_value(irx__wire *wire, void **bytes, size_t *length)
 {
-    reply->value_length = number(wire, reply->value_length, IRX_VALUE_MAX);
+    *length = number(wire, *length, IRX_VALUE_MAX);
     if (!wire->to) {
-        wire->bad = wire->bad || reply->value_length > wire->left;
-        reply->value = wire->bad ? NULL : malloc(reply->value_length + 1);
-        wire->bad = wire->bad || !reply->value;
+        wire->bad = wire->bad || *length > wire->left;
+        *bytes = wire->bad ? NULL : malloc(*length + 1);
+        wire->bad = wire->bad || !*bytes;
     }
-    if (!wire->bad && reply->value_length > 0) {
-        block(wire, reply->value, reply->value_length);
+    if (!wire->bad && *length > 0) {
+        block(wire, *bytes, *length);
     }
+}
+
+void irx__reply_fail(irx__reply *reply, irx_outcome status, const irx_error *why)
+{
+    *reply = (irx__reply){.result = {.status = status, .error_code = why->code}};
+    memcpy(reply->why, why->text, sizeof reply->why);
 }
 
 void irx__reply_free(irx__reply *reply)
@@ -254,8 +274,9 @@ void irx__wire_reply(irx__wire *wire, irx__reply *reply)
     }
     reply->has_value = flag(wire, reply->has_value);
     if (reply->has_value) {
-        value(wire, reply);
+        irx__wire_value(wire, &reply->value, &reply->value_length);
     }
+    reply->is_twin = flag(wire, reply->is_twin);
     wire->bad = wire->bad || (!wire->to && wire->left > 0);
     if (wire->bad && !wire->to) {
         irx__reply_free(reply);
@@ -289,7 +310,7 @@ void irx__put_id(irx__wire *wire, void *id)
 
 void irx__put_name(irx__wire *wire, void *name)
 {
-    irx__wire_text(wire, name, IRX_NAME_MAX + 1);
+    irx__wire_text(wire, name, IRX__FULL_NAME_SIZE);
 }
 
 void irx__put_ask(irx__wire *wire, void *ask)

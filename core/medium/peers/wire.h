@@ -7,6 +7,11 @@
 
 #include <stdio.h>
 
+/* An election's name on the wire: its namespace, a tab (which neither may contain), its name. */
+enum { IRX__FULL_NAME_SIZE = IRX_NAMESPACE_MAX + 1 + IRX_NAME_MAX + 1 };
+
+void irx__full_name(char full[IRX__FULL_NAME_SIZE], const char *namespace_name, const char *name);
+
 /* Either writes to `to`, or takes from what is left of some bytes. */
 typedef struct irx__wire {
     FILE *to;
@@ -34,6 +39,11 @@ typedef enum irx__word {
 
 /* 0 where there is none, or it is none of these. */
 irx__word irx__wire_word(irx__wire *wire, irx__word word);
+/* Returns what was written, or read: from 0 to `most`. */
+uint64_t irx__wire_number(irx__wire *wire, uint64_t value, uint64_t most);
+void irx__wire_version(irx__wire *wire, irx_version *of);
+/* A published value; one that is read is malloc'ed. */
+void irx__wire_value(irx__wire *wire, void **bytes, size_t *length);
 void irx__wire_id(irx__wire *wire, irx_id *id);
 /* Up to size - 1 bytes, none of them zero. */
 void irx__wire_text(irx__wire *wire, char *text, size_t size);
@@ -56,13 +66,17 @@ typedef struct irx__packet {
 void irx__wire_packet(irx__wire *wire, irx__packet *packet);
 
 typedef struct irx__ask {
-    char name[IRX_NAME_MAX + 1];
+    char name[IRX__FULL_NAME_SIZE];
     char label[IRX_LABEL_MAX + 1];
     const void *meta; /* points into the bytes that were read */
     size_t meta_length;
     uint64_t table;    /* digest of the member table that the sender has */
     irx_version value; /* and which published value */
     irx_op op;         /* a value to publish points into the bytes, too */
+    uint64_t voters;   /* digest of the sender's list of them; 0: not told */
+    uint64_t voter;    /* digest of the sender's own name */
+    irx_id store;      /* epoch of the store that the sender keeps; none: it is no voter */
+    bool is_late; /* not on the wire: a repeated or overtaken packet, which is no sign of life */
 } irx__ask;
 
 void irx__wire_ask(irx__wire *wire, irx__ask *ask);
@@ -78,15 +92,17 @@ typedef struct irx__reply {
     bool has_value; /* the published value follows: the asker has an older one */
     void *value;    /* malloc'ed likewise */
     size_t value_length;
+    bool is_twin; /* refused, as another process has the asker's name */
 } irx__reply;
 
 void irx__wire_reply(irx__wire *wire, irx__reply *reply);
+void irx__reply_fail(irx__reply *reply, irx_outcome status, const irx_error *why);
 void irx__reply_free(irx__reply *reply); /* of one that was read */
 
 /* A message between members. */
 typedef struct irx__letter {
-    char name[IRX_NAME_MAX + 1]; /* of the election */
-    irx_id to;                   /* a process; none: all who take part */
+    char name[IRX__FULL_NAME_SIZE]; /* of the election */
+    irx_id to;                      /* a process; none: all who take part */
     bool wants_to_know;
     const void *bytes; /* points into those that were read */
     size_t length;

@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 /* Shared by the loop and the thread; the last of the two to let go frees it. */
@@ -134,6 +135,15 @@ static void woken(struct ev_loop *loop, ev_io *watcher, int events)
     leave(job);
 }
 
+static void take_path(const char *path, irx__addresses *to)
+{
+    struct sockaddr_un at = {.sun_family = AF_UNIX};
+    memcpy(at.sun_path, path, strnlen(path, sizeof at.sun_path - 1));
+    memcpy(&to->list[0].address, &at, sizeof at);
+    to->list[0].length = sizeof at;
+    to->count = 1;
+}
+
 irx__resolver *irx__resolver_new(struct ev_loop *loop, const char *host, uint16_t port,
                                  irx__resolved *resolved, void *owner)
 {
@@ -144,7 +154,11 @@ irx__resolver *irx__resolver_new(struct ev_loop *loop, const char *host, uint16_
         resolver->port = port;
         resolver->resolved = resolved;
         resolver->owner = owner;
-        find(host, port, AI_NUMERICHOST | AI_NUMERICSERV, &resolver->numeric);
+        if (port == 0 && host[0] == '/') {
+            take_path(host, &resolver->numeric);
+        } else {
+            find(host, port, AI_NUMERICHOST | AI_NUMERICSERV, &resolver->numeric);
+        }
         ev_init(&resolver->wake, woken);
         resolver->wake.data = resolver;
     }

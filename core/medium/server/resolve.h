@@ -25,7 +25,8 @@ typedef struct irx__resolver irx__resolver;
  * `why` is set. */
 typedef void irx__resolved(void *owner, const irx__addresses *addresses, const irx_error *why);
 
-/* `host` and `port` outlive it. Null when memory is out. */
+/* With port 0, a `host` that begins with '/' is the path of a Unix socket.
+ * `host` and `port` outlive it. Null when memory is out. */
 irx__resolver *irx__resolver_new(struct ev_loop *loop, const char *host, uint16_t port,
                                  irx__resolved *resolved, void *owner);
 

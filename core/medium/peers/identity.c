@@ -1,0 +1,133 @@
+/* Notices processes that are configured against each other. Two with the same `self` are twins: they keep two
+ * stores that count as one, so two majorities need not overlap. Twins are refused, and their stores abstain.
+ * A restart must never be taken for that: after a restart the earlier process does not ask again. */
+#include "base/clock.h"
+#include "base/digits.h"
+#include "base/error.h"
+#include "medium/peers/keeper.h"
+
+#include <string.h>
+
+static const irx_error TWIN = {
+    .code = IRX_ECONFIG,
+    .text = "two processes have the same self, as on a copied machine: neither leads nor votes "
+            "until one of them is stopped",
+};
+
+/* A member that lives asks several times within this. */
+static int64_t window_ns(const irx__keeper *keeper)
+{
+    return 30 * keeper->config->heartbeat_ns;
+}
+
+uint64_t irx__name_digest(const char *name, uint16_t port)
+{
+    const unsigned char end[] = {0, (unsigned char)(port >> 8), (unsigned char)port};
+    return irx__fnv1a(irx__fnv1a(IRX__FNV1A, name, strlen(name)), end, sizeof end);
+}
+
+/* ---- lists of voters ------------------------------------------------------------------------- */
+
+bool irx__voters_have(const irx__voters *voters, uint64_t name)
+{
+    for (size_t i = 0; i < voters->count; i++) {
+        if (voters->names[i] == name) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The order of the names makes no difference. */
+static uint64_t list_digest(const irx__voters *voters)
+{
+    uint64_t digest = 0;
+    for (size_t i = 0; i < voters->count; i++) {
+        digest ^= voters->names[i];
+    }
+    return digest;
+}
+
+/* Lists differ for a moment during every change, so only a lasting difference is told. */
+static void compare_lists(irx__keeper *keeper, uint64_t theirs, int64_t now_ns)
+{
+    static const irx_error differs = {
+        .code = IRX_ECONFIG,
+        .text = "another process has a different list of voters: give all processes the same list "
+                "before the next change, or two of them may lead",
+    };
+    if (theirs == 0 || theirs == list_digest(&keeper->voters)) {
+        return;
+    }
+    if (now_ns - keeper->differed_ns > window_ns(keeper)) {
+        keeper->differs_since_ns = now_ns;
+    }
+    keeper->differed_ns = now_ns;
+    if (now_ns - keeper->differs_since_ns > window_ns(keeper)) {
+        irx__keeper_warn(keeper, IRX__CONCERN_VOTERS, &differs);
+    }
+}
+
+/* ---- twins ----------------------------------------------------------------------------------- */
+
+/* A process that keeps no store for the others is nobody's twin. */
+void irx__keeper_sign(const irx__keeper *keeper, irx__ask *ask)
+{
+    ask->voters = list_digest(&keeper->voters);
+    if (keeper->is_reachable && irx__voters_have(&keeper->voters, keeper->self)) {
+        ask->voter = keeper->self;
+        ask->store = keeper->store.epoch;
+    }
+}
+
+/* A new name takes the place of the one that has been silent longest. */
+static irx__bearers *find_bearers(irx__keeper *keeper, uint64_t name)
+{
+    irx__bearers *oldest = &keeper->bearers[0];
+    for (size_t i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
+        irx__bearers *one = &keeper->bearers[i];
+        if (one->name == name) {
+            return one;
+        }
+        oldest = one->heard_ns < oldest->heard_ns ? one : oldest;
+    }
+    *oldest = (irx__bearers){.name = name};
+    return oldest;
+}
+
+static bool has_twin(irx__keeper *keeper, const irx__ask *ask, int64_t now_ns)
+{
+    irx__bearers *known = find_bearers(keeper, ask->voter);
+    const size_t count = sizeof known->earlier / sizeof known->earlier[0];
+    known->heard_ns = now_ns;
+    if (!ask->is_late && !irx_id_equal(ask->store, known->last)) {
+        for (size_t i = 0; i < count; i++) {
+            if (irx_id_equal(ask->store, known->earlier[i])) {
+                known->refused_until_ns = now_ns + window_ns(keeper);
+            }
+        }
+        memmove(known->earlier + 1, known->earlier, (count - 1) * sizeof known->earlier[0]);
+        known->earlier[0] = known->last;
+        known->last = ask->store;
+    }
+    return now_ns < known->refused_until_ns;
+}
+
+bool irx__keeper_admits(irx__keeper *keeper, const irx__ask *ask, irx__reply *reply)
+{
+    int64_t now_ns = irx__clock_boot_ns();
+    compare_lists(keeper, ask->voters, now_ns);
+    bool is_twin = !irx_id_none(ask->store) && has_twin(keeper, ask, now_ns);
+    if (!is_twin && now_ns >= keeper->abstains_until_ns) {
+        return true;
+    }
+    irx__reply_fail(reply, IRX_RESULT_FAILED, &TWIN);
+    reply->is_twin = is_twin;
+    return false;
+}
+
+void irx__keeper_abstain(irx__keeper *keeper)
+{
+    keeper->abstains_until_ns = irx__clock_boot_ns() + window_ns(keeper);
+    irx__keeper_warn(keeper, IRX__CONCERN_TWIN, &TWIN);
+}

@@ -283,6 +283,10 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::Publish>("publish"),
                         InstanceMethod<&Handle::Receive>("receive"),
                         InstanceMethod<&Handle::SetVoters>("setVoters"),
+                        InstanceMethod<&Handle::AddVoter>("addVoter"),
+                        InstanceMethod<&Handle::RemoveVoter>("removeVoter"),
+                        InstanceMethod<&Handle::Restore>("restore"),
+                        InstanceMethod<&Handle::Persisted>("persisted"),
                         InstanceMethod<&Handle::Published>("value"),
                         InstanceMethod<&Handle::NextEvent>("nextEvent")});
 }

@@ -51,11 +51,9 @@ function valueOf(bytes) {
 class Conversation {
   #handle;
   #meta; // bytes: a copy that nobody can change behind our back
-  #transport;
   #requests = new Requests();
 
-  constructor(handle, meta, transport) {
-    this.#transport = transport;
+  constructor(handle, meta) {
     this.#handle = handle;
     this.#meta = meta;
   }
@@ -105,26 +103,6 @@ class Conversation {
     const members = this.#handle.members();
     for (const member of members) member.meta = valueOf(member.meta);
     return members;
-  }
-
-  receive(from, bytes) {
-    if (typeof from !== 'string' || !(bytes instanceof Uint8Array))
-      throw argumentError('receive() takes the name of a member and a Uint8Array');
-    this.#handle.receive(from, bytes);
-  }
-
-  setVoters(names) {
-    if (!Array.isArray(names) || !names.every((name) => /^[^,]+$/.test(name)))
-      throw argumentError('setVoters() takes an array of names');
-    this.#handle.setVoters(names.join());
-  }
-
-  async carry({ to, data }) {
-    try {
-      await this.#transport.send(to, data);
-    } catch {
-      // It is lost on its way, which an election lives with.
-    }
   }
 
   /** A leader as the core names it, with what it says of itself. */

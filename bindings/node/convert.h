@@ -194,6 +194,7 @@ inline Napi::Object Event(Napi::Env env, const Napi::FunctionReference &make_err
         object.Set("to", Napi::String::New(env, event.to));
         object.Set("data", Bytes(env, event.data, event.length));
         break;
+    case IRX_PERSIST: object.Set("data", Bytes(env, event.data, event.length)); break;
     case IRX_SETTLED:
         object.Set("ticket", Number(event.ticket));
         object.Set("version", Version(env, event.version));

@@ -13,27 +13,18 @@ const { Events } = require('./events.js');
 const { Leaderships } = require('./leaderships.js');
 const { lead, tryLead } = require('./lead.js');
 const { logIn } = require('./credentials.js');
+const { Carrier } = require('./carrier.js');
 const { Conversation } = require('./conversation.js');
 const { releaseAtExit, begins, over } = require('./process.js');
 const { show } = require('./show.js');
-const { Waiters } = require('./waiters.js');
+const { Waiters, deferred } = require('./waiters.js');
 
 const PULSE_MS = 1000;
 const OBSERVER =
   'this member was opened with candidate: false or hidden: true and never leads: leave that out, or wait for the ' +
   'leader event where it is enough to know who leads';
 
-function deferred() {
-  const it = {};
-  it.promise = new Promise((resolve, reject) => Object.assign(it, { resolve, reject }));
-  // Whoever awaits it gets the error; stop() before that must not count as an unhandled rejection.
-  it.promise.catch(() => {});
-  return it;
-}
-
-function stopped(what) {
-  return new InterrexError(what, 'STOPPED');
-}
+const stopped = (what) => new InterrexError(what, 'STOPPED');
 
 class Election extends EventEmitter {
   #handle;
@@ -49,6 +40,7 @@ class Election extends EventEmitter {
   #waiters = new Waiters();
   #endings = new Set(); // waiting for the next defeated event: resolve
   #conversation;
+  #carrier;
   #credentials;
   #pulse = null;
   #work = { begin: () => this.#leaderships.beginWork(), end: () => this.#handle.workEnd() };
@@ -65,7 +57,8 @@ class Election extends EventEmitter {
     this.#stallLimitMs = stallLimitMs;
     this.#name = options.name;
     this.#mayLead = options.candidate !== false && options.hidden !== true;
-    this.#conversation = new Conversation(this.#handle, meta, options.transport);
+    this.#conversation = new Conversation(this.#handle, meta);
+    this.#carrier = new Carrier(this.#handle, options.transport);
     this.#credentials = options.credentials;
     releaseAtExit();
   }
@@ -80,15 +73,22 @@ class Election extends EventEmitter {
     return starting.promise;
   }
 
-  #begin(starting) {
-    this.#lastError = null;
+  async #begin(starting) {
+    const isWanted = () => this.#starting === starting;
     try {
-      this.#handle.start();
+      if (this.#carrier.awaitsState) await this.#carrier.restore(isWanted, () => this.#run());
+      else this.#run();
     } catch (error) {
-      this.#starting = null;
       starting.reject(error);
-      return;
+      if (!isWanted()) return;
+      this.#starting = null;
+      this.#giveUpWaiting();
     }
+  }
+
+  #run() {
+    this.#lastError = null;
+    this.#handle.start();
     begins(this);
     if (this.#stallLimitMs > 0) {
       const everyMs = Math.max(1, Math.min(Math.floor(this.#stallLimitMs / 3), PULSE_MS));
@@ -104,7 +104,7 @@ class Election extends EventEmitter {
       this.#giveUpWaiting();
     }
     if (this.#stopping !== null) return this.#stopping.promise;
-    if (starting === null) return Promise.resolve();
+    if (starting === null || this.#carrier.awaitsState) return Promise.resolve();
     const stopping = deferred();
     this.#stopping = stopping;
     try {
@@ -261,11 +261,19 @@ class Election extends EventEmitter {
   // ---- the application's own network -----------------------------------------------------------
 
   receive(from, bytes) {
-    this.#conversation.receive(from, bytes);
+    this.#carrier.receive(from, bytes);
   }
 
   setVoters(names) {
-    this.#conversation.setVoters(names);
+    this.#carrier.setVoters(names);
+  }
+
+  addVoter(name) {
+    this.#carrier.changeVoter('addVoter', name);
+  }
+
+  removeVoter(name) {
+    this.#carrier.changeVoter('removeVoter', name);
   }
 
   // ---- events ----------------------------------------------------------------------------------
@@ -312,7 +320,9 @@ class Election extends EventEmitter {
         return this.#carried(event, (value) => this.emit('value', { version, value }));
       }
       case 'packet':
-        return void this.#conversation.carry(event);
+        return void this.#carrier.carry(event);
+      case 'persist':
+        return void this.#carrier.persist(event);
       case 'settled':
         return this.#conversation.settle(event);
       case 'warning':

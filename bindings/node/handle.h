@@ -88,6 +88,12 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value LogIn(const Napi::CallbackInfo &info);
     Napi::Value Receive(const Napi::CallbackInfo &info);
     Napi::Value SetVoters(const Napi::CallbackInfo &info);
+    Napi::Value AddVoter(const Napi::CallbackInfo &info);
+    Napi::Value RemoveVoter(const Napi::CallbackInfo &info);
+    Napi::Value Restore(const Napi::CallbackInfo &info);
+    Napi::Value ChangeVoters(const Napi::CallbackInfo &info,
+                             decltype(irx_election_set_voters) *change);
+    void Persisted(const Napi::CallbackInfo &info);
     void LoginFailed(const Napi::CallbackInfo &info);
     Napi::Value Transfer(const Napi::CallbackInfo &info);
     Napi::Value Leads(const Napi::CallbackInfo &info);

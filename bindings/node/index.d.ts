@@ -296,6 +296,10 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    * stays it. Every member has to be told, of one change after the other: before a newcomer starts, or once one has left.
    */
   setVoters(names: readonly string[]): void;
+  /** `setVoters` with one more. It changes this member's list alone: call it in every process. */
+  addVoter(name: string): void;
+  /** `setVoters` with one less. It changes this member's list alone: call it in every process. */
+  removeVoter(name: string): void;
 
   metrics(): Metrics;
   /** The last transitions, one per line, oldest first. */

@@ -36,18 +36,59 @@ Napi::Value Handle::Receive(const Napi::CallbackInfo &info)
                   irx_election_receive(election_, from.c_str(), data.Data(), data.Length()));
 }
 
-// setVoters("a,b,c")
-Napi::Value Handle::SetVoters(const Napi::CallbackInfo &info)
+Napi::Value Handle::ChangeVoters(const Napi::CallbackInfo &info,
+                                 decltype(irx_election_set_voters) *change)
 {
     if (election_ == nullptr) {
         return Answer(info.Env(), IRX_ESTOPPED);
     }
     std::string voters = info[0].ToString();
     irx_error error{};
-    if (irx_election_set_voters(election_, voters.c_str(), &error) == IRX_OK) {
+    if (change(election_, voters.c_str(), &error) == IRX_OK) {
         return info.Env().Undefined();
     }
     return Throw(info.Env(), make_error_, error);
+}
+
+// setVoters("a,b,c")
+Napi::Value Handle::SetVoters(const Napi::CallbackInfo &info)
+{
+    return ChangeVoters(info, irx_election_set_voters);
+}
+
+// addVoter("d")
+Napi::Value Handle::AddVoter(const Napi::CallbackInfo &info)
+{
+    return ChangeVoters(info, irx_election_add_voter);
+}
+
+// removeVoter("d")
+Napi::Value Handle::RemoveVoter(const Napi::CallbackInfo &info)
+{
+    return ChangeVoters(info, irx_election_remove_voter);
+}
+
+// restore(bytes)
+Napi::Value Handle::Restore(const Napi::CallbackInfo &info)
+{
+    if (election_ == nullptr) {
+        return Answer(info.Env(), IRX_ESTOPPED);
+    }
+    Data state = info[0].As<Data>();
+    irx_error error{};
+    if (irx_election_restore(election_, state.Data(), state.Length(), &error) == IRX_OK) {
+        return info.Env().Undefined();
+    }
+    return Throw(info.Env(), make_error_, error);
+}
+
+// persisted(null), or persisted("why not")
+void Handle::Persisted(const Napi::CallbackInfo &info)
+{
+    std::string failure = info[0].ToString();
+    if (election_ != nullptr) {
+        irx_election_persisted(election_, info[0].IsNull() ? nullptr : failure.c_str());
+    }
 }
 
 // metaOf(id): the bytes that this member says of itself, or null.

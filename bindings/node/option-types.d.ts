@@ -128,11 +128,20 @@ interface Login {
 export interface Transport {
   /** Has `election.receive(self, bytes)` called there. What is lost, or comes twice or late, does no harm. */
   send(to: string, bytes: Uint8Array): unknown;
+  /**
+   * Saves this voter's state in the place of the last one, and returns or resolves once that is durable. One call is under
+   * way at a time. For a file, add `&dir=` to the URL instead.
+   */
+  persist?(state: Uint8Array): unknown;
+  /** Gives what `persist` saved last, or nothing. The first `start()` waits for it. */
+  restore?(): Uint8Array | null | undefined | Promise<Uint8Array | null | undefined>;
 }
 
 interface Carried {
   /** For a `url` as `host:a,b,c?self=a`, and only there. */
   transport?: Transport | undefined;
+  /** The voters of a `host:` URL that lists none. This process is the URL's `self`, or else its `label`. */
+  voters?: readonly string[] | undefined;
 }
 
 /**

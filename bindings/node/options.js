@@ -5,6 +5,7 @@
 const os = require('node:os');
 const { isMainThread, threadId } = require('node:worker_threads');
 const native = require('./native.js');
+const { checkTransport, withVoters } = require('./carrier.js');
 const { InterrexError, configError } = require('./error.js');
 const { encodeMeta } = require('./json.js');
 const { urlOf } = require('./place.js');
@@ -35,6 +36,7 @@ const OPTIONS = [
   ...['url', 'redis'],
   ...TABLE.map(({ option }) => option).filter((option) => !option.includes('.')),
   'transport',
+  'voters',
 ];
 
 /**
@@ -60,18 +62,6 @@ function metaOf({ meta = null }) {
   }
 }
 
-// Packets need somebody who carries them, and nobody else has any.
-function checkTransport({ transport }, url) {
-  const carried = /^host:/i.test(url ?? process.env.INTERREX_URL ?? '');
-  if (carried ? typeof transport?.send === 'function' : transport === undefined) return;
-  throw configError(
-    carried
-      ? `transport is ${shown(transport)}: a url that begins with host: needs an object with the method send(to, bytes)`
-      : 'transport goes with a url that begins with host:, as in host:a,b,c?self=a',
-    'transport',
-  );
-}
-
 /** The options as {url, pairs, meta, stallLimitMs}: a URL or null, the core's keys and values in turn, bytes. */
 function shape(options) {
   if (options === null || typeof options !== 'object' || Array.isArray(options)) {
@@ -93,7 +83,7 @@ function shape(options) {
     pairs.push('credentials', 'true');
   }
   const stallLimitMs = options.stallLimit ?? DEFAULTS.stallLimit;
-  const url = urlOf(options);
+  const url = withVoters(options, urlOf(options));
   checkTransport(options, url);
   pairs.push(...tlsPairs(options, url));
   return { url, pairs, meta, stallLimitMs };

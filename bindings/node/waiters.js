@@ -30,4 +30,12 @@ class Waiters {
   }
 }
 
-module.exports = { Waiters };
+function deferred() {
+  const it = {};
+  it.promise = new Promise((resolve, reject) => Object.assign(it, { resolve, reject }));
+  // Whoever awaits it gets the error; stop() before that must not count as an unhandled rejection.
+  it.promise.catch(() => {});
+  return it;
+}
+
+module.exports = { Waiters, deferred };

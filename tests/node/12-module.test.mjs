@@ -59,6 +59,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     (name) => name !== 'constructor',
   );
   assert.deepEqual(surface.sort(), [
+    'addVoter',
     'connected',
     'guarantee',
     'history',
@@ -72,6 +73,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'publish',
     'receive',
     'ref',
+    'removeVoter',
     'resign',
     'role',
     'send',

@@ -37,7 +37,7 @@ const LANGUAGES = {
       'tlsServerName',
       'tlsVerify',
     ],
-    beside: ['credentials', 'transport'],
+    beside: ['credentials', 'transport', 'voters'],
   },
   'docs/python.md': {
     nameOf: ({ name }) => name,
@@ -45,7 +45,7 @@ const LANGUAGES = {
     flag: inCapitals,
     time: (ms) => ms / 1000,
     without: ['pulse_on_call', 'credentials'],
-    beside: ['url', 'credentials', 'transport'],
+    beside: ['url', 'credentials', 'transport', 'voters'],
   },
 };
 

@@ -57,7 +57,7 @@ def test_the_stub_of_the_c_module_is_true(tmp_path):
 @pytest.mark.parametrize(
     ("words", "of_the_core", "never_here"),
     [
-        (_types.EventKind, "EVENT", {"login", "settled", "packet"}),
+        (_types.EventKind, "EVENT", {"login", "settled", "packet", "persist"}),
         (_types.Reason, "REASON", {"none"}),
         (_types.Role, "ROLE", set()),
         (_types.Guarantee, "GUARANTEE", set()),
@@ -94,7 +94,7 @@ def test_what_is_promised_is_there():
             *("start", "stop", "is_leader", "role", "id", "name", "term", "token", "leader"),
             *("guarantee", "members", "lead", "run", "leader_only", "events", "resign"),
             *("transfer", "metrics", "history", "meta", "set_meta", "send", "publish", "value"),
-            *("connected", "receive", "set_voters"),
+            *("connected", "receive", "set_voters", "add_voter", "remove_voter"),
         }
         assert public - {"wait_leader"} == expected
 

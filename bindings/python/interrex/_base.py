@@ -9,18 +9,19 @@ with the other members (`_conversation`), a life (`_life`), and a way to wait (`
 from __future__ import annotations
 
 import os
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable
 from typing import Any, ClassVar, Literal, Never, TypeVar, overload
 
 from interrex import _interrex, _options
 from interrex._conversation import Conversation
 from interrex._credentials import Ask, Login
 from interrex._errors import ConfigError
-from interrex._interrex import Handle, HandleOwner
+from interrex._host import HostCalls, with_voters
+from interrex._interrex import Handle
 from interrex._leader_only import LeaderOnly, leader_only
 from interrex._life import Life
 from interrex._process import Waiting
-from interrex._transport import Send, transport_of
+from interrex._transport import Send, Sender, transport_of
 from interrex._types import (
     Audience,
     Guarantee,
@@ -37,7 +38,7 @@ from interrex._work import Work
 T = TypeVar("T")
 
 
-class BaseElection(HandleOwner):
+class BaseElection(HostCalls):
     """One member of an election."""
 
     _default_stall_limit: ClassVar[float | None] = None
@@ -76,7 +77,8 @@ class BaseElection(HandleOwner):
         tls_server_name: str | None = None,
         tls_verify: bool | None = None,
         credentials: Ask | None = None,
-        transport: Send | None = None,
+        transport: Send | Sender | None = None,
+        voters: list[str] | tuple[str, ...] | None = None,
     ) -> None:
         if stall_limit is None:
             stall_limit = self._default_stall_limit
@@ -85,7 +87,7 @@ class BaseElection(HandleOwner):
             raise _options.refusal("credentials", type(credentials), rule)
         given = locals()  # by name, as the core's table has them
         given["credentials"] = None if credentials is None else True
-        place = _options.url_text(url)
+        place = with_voters(_options.url_text(url), voters, label)
         carrier = transport_of(transport, place or os.environ.get("INTERREX_URL", ""))
         options = _options.texts(given)
         if self._pulses_itself:
@@ -179,38 +181,6 @@ class BaseElection(HandleOwner):
     def history(self) -> str:
         """Return the last transitions, one per line, oldest first."""
         return self._handle.history()
-
-    # The application's own network.
-
-    def receive(self, sender: str, data: bytes) -> None:
-        """Take what came from another member, where ``transport`` had sent it.
-
-        Parameters
-        ----------
-        sender : str
-            That member's name in its URL: its ``self``.
-        data : bytes
-            What is no packet of this election is ignored.
-        """
-        self._handle.receive(sender, data)
-
-    def set_voters(self, names: Iterable[str]) -> None:
-        """Say who has a vote from now on, in the place of what the URL says; a leader stays it.
-
-        Every member has to be told, of one change after the other: before a newcomer starts, or
-        once one has left.
-
-        Parameters
-        ----------
-        names : iterable of str
-            1 to 7 names.
-
-        Raises
-        ------
-        ConfigError
-            Not so many, or no names.
-        """
-        self._handle.set_voters(",".join(names))
 
     # Leader work.
 

@@ -104,6 +104,7 @@ class Conversation:
         assert kind != "settled"
         assert kind != "login"
         assert kind != "packet"
+        assert kind != "persist"
         return Event(
             kind=kind,
             token=Token(*token) if token else None,

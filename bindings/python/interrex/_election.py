@@ -111,6 +111,11 @@ class Election(BaseElection):
         Returns `interrex.Credentials`, which go before those of the URL. Called in a thread of its
         own, before each connect, and before their lifetime ends; in `interrex.aio` a coroutine
         function will do, too.
+    transport : callable or object, optional
+        For ``host:``: a function ``send(to, data)``, or an object with that method, which may also
+        have ``persist(state)`` and ``restore()``.
+    voters : list of str, optional
+        The voters of a ``host:`` URL that lists none.
 
     Raises
     ------
@@ -140,6 +145,10 @@ class Election(BaseElection):
     def start(self) -> None:
         life = self._life
         life.refuse_fork()
+        if persister := life.unrestored():
+            state = persister.restore()
+            with self._wait.lock:
+                persister.give(life.handle, state)
         self._wait.until(lambda: life.phase != "stopping")
         with self._wait.lock:
             life.start()

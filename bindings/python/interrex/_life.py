@@ -16,6 +16,7 @@ from interrex import _interrex
 from interrex._conversation import LOGGER, Conversation, Foreign
 from interrex._errors import ElectionTimeout, ForkedError, InterrexError, LeadershipLost
 from interrex._interrex import Handle
+from interrex._persister import Persister
 from interrex._queue import EventQueues
 from interrex._transport import Transport
 from interrex._types import Event, Leader, RawEvent, RawToken, Reason, Status, Token
@@ -54,6 +55,11 @@ class Life:
             self.phase = "stopping"
         self.handle.stop()
 
+    def unrestored(self) -> Persister | None:
+        """Return the persister whose state a start has yet to restore."""
+        persister = self.transport.persister if self.transport else None
+        return persister if persister and not persister.is_restored else None
+
     def apply(self, raw: RawEvent) -> Event | Foreign | None:
         """Take note of an event, and hand it to every iterator; return it if it is for them."""
         if raw[0] == "settled":
@@ -65,6 +71,10 @@ class Life:
         if raw[0] == "packet":
             if self.transport is not None:
                 self.transport.packets.append(raw[-1])
+            return None
+        if raw[0] == "persist":
+            if self.transport is not None and self.transport.persister is not None:
+                self.transport.persister.waiting = raw[-1]
             return None
         event = self.conversation.event(raw)
         if isinstance(event, Foreign):

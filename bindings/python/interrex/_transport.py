@@ -6,11 +6,12 @@ import contextlib
 import threading
 from collections import deque
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Protocol
 
 from interrex import _options
 from interrex._errors import InterrexError
 from interrex._interrex import now
+from interrex._persister import Persister, persister_of
 
 if TYPE_CHECKING:
     import asyncio
@@ -19,6 +20,12 @@ if TYPE_CHECKING:
 
 Send = Callable[[str, bytes], object]
 """``send(to, data)`` has ``election.receive(self, data)`` called there, or awaits that."""
+
+
+class Sender(Protocol):
+    """A transport as an object, which may also have ``persist(state)`` and ``restore()``."""
+
+    def send(self, to: str, data: bytes, /) -> object: ...
 
 
 _WAITING_MAX = 8
@@ -65,7 +72,8 @@ class Lane:
 class Transport:
     """The application's function, and what waits for it."""
 
-    def __init__(self, send: Send) -> None:
+    def __init__(self, send: Send, persister: Persister | None) -> None:
+        self.persister = persister
         self._send = send
         self._served = False
         self._under_way: dict[asyncio.Future[object], str] = {}  # to whom
@@ -78,12 +86,17 @@ class Transport:
             name = f"interrex-transport-{wait.life.name}"
             threading.Thread(target=self._serve, args=(wait, name), name=name, daemon=True).start()
 
+    def _has_work(self) -> bool:
+        return bool(self.packets or (self.persister and self.persister.waiting))
+
     def _serve(self, wait: Threads, name: str) -> None:
         lanes: dict[str, Lane] = {}
         serving = True
         with contextlib.suppress(InterrexError):  # closed
             while serving:
-                wait.until(lambda: bool(self.packets) or wait.life.phase == "stopped")
+                wait.until(lambda: self._has_work() or wait.life.phase == "stopped")
+                if self.persister is not None:
+                    self.persister.save_in_thread(f"{name}-persist")
                 while self.packets:
                     to, data = self.packets.popleft()
                     if to not in lanes:
@@ -92,12 +105,14 @@ class Transport:
                         lanes[to] = Lane(self._send, to, name)
                     lanes[to].put(data)
                 with wait.lock:
-                    serving = self._served = bool(self.packets) or wait.life.phase != "stopped"
+                    serving = self._served = self._has_work() or wait.life.phase != "stopped"
         for lane in lanes.values():
             lane.end()
 
     def send_all(self) -> None:
         """Send what waits, on the running loop; what can't be sent is lost on its way."""
+        if self.persister is not None:
+            self.persister.save_on_loop()
         while self.packets:
             to, data = self.packets.popleft()
             if list(self._under_way.values()).count(to) >= _WAITING_MAX:
@@ -117,13 +132,15 @@ class Transport:
             task.exception()  # looked at
 
 
-def transport_of(send: Send | None, place: str) -> Transport | None:
+def transport_of(given: Send | Sender | None, place: str) -> Transport | None:
     """Return who carries the packets of an election there; refuse one without the other."""
-    carried = place.lower().startswith("host:")
-    if carried and not callable(send):
-        rule = "a URL that begins with host: needs a function send(to, data)"
-        raise _options.refusal("transport", send, rule)
-    if send is not None and not carried:
+    if not place.lower().startswith("host:"):
+        if given is None:
+            return None
         rule = "it goes with a URL that begins with host:, as in host:a,b,c?self=a"
-        raise _options.refusal("transport", send, rule)
-    return None if send is None else Transport(send)
+        raise _options.refusal("transport", given, rule)
+    send = given if callable(given) else getattr(given, "send", None)
+    if not callable(send):
+        rule = "a URL that begins with host: needs a function send(to, data), or an object with it"
+        raise _options.refusal("transport", given, rule)
+    return Transport(send, persister_of(given))

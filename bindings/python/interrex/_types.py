@@ -59,7 +59,7 @@ RawError: TypeAlias = tuple[str, str, str | None, str, str | None]
 # kind, token, reason, role, previous role, leader, error, and last of a message (from, from leader,
 # data), of a value (version, data), of what settled (ticket, version), of the connection a bool
 RawEvent: TypeAlias = tuple[
-    EventKind | Literal["login", "settled", "packet"],
+    EventKind | Literal["login", "settled", "packet", "persist"],
     RawToken | None,
     Reason | None,
     Role | None,

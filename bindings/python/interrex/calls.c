@@ -329,6 +329,10 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     _(send, irx__py_send, METH_VARARGS)                                                            \
     _(publish, irx__py_publish, METH_O)                                                            \
     _(receive, irx__py_receive, METH_VARARGS)                                                      \
+    _(add_voter, irx__py_add_voter, METH_VARARGS)                                                  \
+    _(remove_voter, irx__py_remove_voter, METH_VARARGS)                                            \
+    _(restore, irx__py_restore, METH_VARARGS)                                                      \
+    _(persisted, irx__py_persisted, METH_VARARGS)                                                  \
     _(set_voters, irx__py_set_voters, METH_VARARGS)                                                \
     _(value, irx__py_value, METH_NOARGS)                                                           \
     _(metrics, handle_metrics, METH_NOARGS)                                                        \

@@ -211,6 +211,7 @@ static PyObject *from_rest(const irx_event *event)
     case IRX_SETTLED:
         return Py_BuildValue("(KN)", (unsigned long long)event->ticket,
                              from_version(event->version));
+    case IRX_PERSIST: return from_bytes(data, event->length);
     case IRX_PACKET: return Py_BuildValue("(sN)", event->to, from_bytes(data, event->length));
     case IRX_CONNECTED: return PyBool_FromLong(event->connected);
     default: return Py_NewRef(Py_None);

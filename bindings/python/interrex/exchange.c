@@ -138,19 +138,62 @@ PyObject *irx__py_receive(PyObject *object, PyObject *args)
     return code == 0 ? Py_NewRef(Py_None) : irx__py_raise(code, NULL);
 }
 
-PyObject *irx__py_set_voters(PyObject *object, PyObject *args)
+static PyObject *change_voters(PyObject *object, PyObject *args,
+                               int (*change)(irx_election *, const char *, irx_error *))
 {
     const char *voters;
     irx_error error;
-    if (!irx__py_opened(object) || !PyArg_ParseTuple(args, "s:set_voters", &voters)) {
+    if (!irx__py_opened(object) || !PyArg_ParseTuple(args, "s", &voters)) {
         return NULL;
     }
     irx_election *election = irx__py_opened(object);
     if (!election) {
         return NULL;
     }
-    int code = irx_election_set_voters(election, voters, &error);
+    int code = change(election, voters, &error);
     return code == 0 ? Py_NewRef(Py_None) : irx__py_raise(code, error.text);
+}
+
+PyObject *irx__py_set_voters(PyObject *object, PyObject *args)
+{
+    return change_voters(object, args, irx_election_set_voters);
+}
+
+PyObject *irx__py_add_voter(PyObject *object, PyObject *args)
+{
+    return change_voters(object, args, irx_election_add_voter);
+}
+
+PyObject *irx__py_remove_voter(PyObject *object, PyObject *args)
+{
+    return change_voters(object, args, irx_election_remove_voter);
+}
+
+PyObject *irx__py_restore(PyObject *object, PyObject *args)
+{
+    const char *state;
+    Py_ssize_t length;
+    irx_error error;
+    if (!irx__py_opened(object) || !PyArg_ParseTuple(args, "y#:restore", &state, &length)) {
+        return NULL;
+    }
+    irx_election *election = irx__py_opened(object);
+    if (!election) {
+        return NULL;
+    }
+    int code = irx_election_restore(election, state, (size_t)length, &error);
+    return code == 0 ? Py_NewRef(Py_None) : irx__py_raise(code, error.text);
+}
+
+PyObject *irx__py_persisted(PyObject *object, PyObject *args)
+{
+    const char *failure;
+    irx_election *election = irx__py_opened(object);
+    if (!election || !PyArg_ParseTuple(args, "z:persisted", &failure)) {
+        return NULL;
+    }
+    int code = irx_election_persisted(election, failure);
+    return code == 0 ? Py_NewRef(Py_None) : irx__py_raise(code, NULL);
 }
 
 PyObject *irx__py_value(PyObject *object, PyObject *unused)

@@ -1,0 +1,94 @@
+"""The calls and the option that an election has for the application's own network, ``host:``."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterable
+
+from interrex import _options
+from interrex._interrex import HandleOwner
+from interrex._life import Life
+
+
+def _fits_url(name: object) -> bool:
+    return isinstance(name, str) and re.fullmatch("[^,?&#]+", name) is not None
+
+
+def with_voters(place: str | None, voters: object, label: object) -> str | None:
+    """Return the URL with ``voters`` written into it; the label stands in for its ``self``."""
+    if voters is None:
+        return place
+    url = os.environ.get("INTERREX_URL", "") if place is None else place
+    scheme, _, query = url.partition("?")
+    if scheme.lower() != "host:":
+        rule = "it goes with a host: URL that lists none, as in host:?self=a"
+        raise _options.refusal("voters", voters, rule)
+    if not isinstance(voters, list | tuple) or not all(map(_fits_url, voters)):
+        raise _options.refusal(
+            "voters", voters, "it must be a list of names without any of , ? & #"
+        )
+    parts = query.split("&") if query else []
+    if not any(part.startswith("self=") for part in parts):
+        if not _fits_url(label):
+            rule = "this process needs a name, too: give a label, or host:?self=a"
+            raise _options.refusal("voters", voters, rule)
+        parts.append(f"self={label}")
+    return f"host:{','.join(voters)}?{'&'.join(parts)}"
+
+
+class HostCalls(HandleOwner):
+    """A part of `BaseElection`."""
+
+    _life: Life
+
+    def receive(self, sender: str, data: bytes) -> None:
+        """Take what came from another member, where ``transport`` had sent it.
+
+        Parameters
+        ----------
+        sender : str
+            That member's name in its URL: its ``self``.
+        data : bytes
+            What is no packet of this election is ignored.
+        """
+        if self._life.unrestored() is None:  # else this voter would answer without its state
+            self._handle.receive(sender, data)
+
+    def set_voters(self, names: Iterable[str]) -> None:
+        """Say who has a vote from now on, in the place of what the URL says; a leader stays it.
+
+        Every member has to be told, of one change after the other: before a newcomer starts, or
+        once one has left.
+
+        Parameters
+        ----------
+        names : iterable of str
+            1 to 7 names.
+
+        Raises
+        ------
+        ConfigError
+            Not so many, or no names.
+        """
+        self._handle.set_voters(",".join(names))
+
+    def add_voter(self, name: str) -> None:
+        """Add a voter to this member's list, as `set_voters` does; call it in every process.
+
+        Parameters
+        ----------
+        name : str
+            That voter's ``self``.
+        """
+        self._handle.add_voter(name)
+
+    def remove_voter(self, name: str) -> None:
+        """Remove a voter from this member's list, as `set_voters` does; call it in every process.
+
+        Parameters
+        ----------
+        name : str
+            That voter's ``self``.
+        """
+        self._handle.remove_voter(name)

@@ -1,4 +1,4 @@
-"""examples/udp: processes in three languages are one election, over a network of their own."""
+"""The examples that elect over a network of their own: UDP, HTTP and asyncio streams."""
 
 import os
 import pathlib
@@ -16,24 +16,27 @@ EXAMPLE = ROOT / "examples/udp"
 
 
 class Processes:
-    """One for each language, called by its port; each writes into a file of its own."""
+    """Each is called by its port, and writes into a file of its own."""
 
     def __init__(self, directory: pathlib.Path) -> None:
         self.directory = directory
-        program = str(compile_c(EXAMPLE / "leader.c", directory / "leader"))
-        python = [sys.executable, "-X", "dev", str(EXAMPLE / "leader.py")]
-        commands = [[program], python, ["node", str(EXAMPLE / "leader.mjs")]]
-        self.commands = {str(free_port()): command for command in commands}
+        self.commands: dict[str, list[str]] = {}
         self.running: dict[str, subprocess.Popen[bytes]] = {}
 
-    def start(self, name: str) -> None:
-        command = [*self.commands[name], name, ",".join(self.commands)]
+    def plan(self, commands: list[list[str]]) -> None:
+        self.commands = {str(free_port()): command for command in commands}
+
+    def start(self, name: str, *more: str) -> None:
+        command = [*self.commands[name], name, ",".join(self.commands), *more]
         with (self.directory / name).open("ab") as said:
             self.running[name] = subprocess.Popen(command, stdout=said, stderr=said)
 
+    def said(self) -> str:
+        return "".join((self.directory / name).read_text("utf-8") for name in self.commands)
+
     def leaders(self) -> dict[int, str]:
         """Who said that it leads, by term."""
-        said = "".join((self.directory / name).read_text("utf-8") for name in self.commands)
+        said = self.said()
         return {int(term): name for name, term in re.findall(r"(\d+) leads, term (\d+)", said)}
 
     def next_leader(self, after: int) -> int:
@@ -52,6 +55,9 @@ def processes(tmp_path: pathlib.Path) -> Iterator[Processes]:
 
 
 def test_three_languages_are_one_election(processes: Processes) -> None:
+    program = str(compile_c(EXAMPLE / "leader.c", processes.directory / "leader"))
+    python = [sys.executable, "-X", "dev", str(EXAMPLE / "leader.py")]
+    processes.plan([[program], python, ["node", str(EXAMPLE / "leader.mjs")]])
     for name in processes.commands:
         processes.start(name)
     term = processes.next_leader(0)
@@ -62,3 +68,25 @@ def test_three_languages_are_one_election(processes: Processes) -> None:
         term = processes.next_leader(term)
         assert processes.leaders()[term] != leader
         processes.start(leader)  # it has forgotten everything, and takes part again
+
+
+@pytest.mark.parametrize("example", ["http/leader.mjs", "streams/leader.py"])
+def test_the_count_goes_on_after_all_were_killed(processes: Processes, example: str) -> None:
+    runner = sys.executable if example.endswith(".py") else "node"
+    processes.plan([[runner, str(ROOT / "examples" / example)]] * 3)
+    term = 0
+    for _ in range(2):
+        for process in processes.running.values():
+            process.kill()
+            process.wait()
+        for name in processes.commands:
+            processes.start(name, str(processes.directory / "state"))
+        term = processes.next_leader(max(processes.leaders(), default=0))
+    leader = processes.running[processes.leaders()[term]]
+    leader.terminate()
+    assert leader.wait(20) == 0
+    processes.next_leader(term)
+    led = sorted(re.findall(r"term (\d+), leadership (\d+)", processes.said()))
+    counts = [int(count) for _, count in led]
+    assert len(counts) >= 3
+    assert counts == sorted(set(counts))

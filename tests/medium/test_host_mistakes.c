@@ -62,6 +62,29 @@ static void a_change_that_one_was_not_told_of_is_named(void **state)
     end(&n);
 }
 
+/* A follower asks once per time-out, however short the heartbeat is. */
+static void a_follower_that_asks_seldom_stays_a_member(void **state)
+{
+    (void)state;
+    network n = {0};
+    size_t before = 0, count;
+    for (int i = 0; i < MEMBERS; i++) {
+        char url[32];
+        snprintf(url, sizeof url, "host:a?self=%s", names[i]);
+        n.members[i] =
+            open_election(url, "billing", "heartbeat_ms", "10", "timeout_ms", "2000", NULL);
+        assert_int_equal(irx_election_start(n.members[i]), 0);
+    }
+    int leader = find_leader(&n);
+    for (int64_t since_ms = now_ms(); now_ms() - since_ms < 2500; run(&n, 1), before = count) {
+        irx_member_info *members;
+        assert_int_equal(irx_election_members(n.members[leader], &members, &count), 0);
+        irx_members_free(members);
+        assert_true(count >= before);
+    }
+    end(&n);
+}
+
 static unsigned char recorded[1024];
 static size_t recorded_length;
 
@@ -137,6 +160,7 @@ int main(void)
         cmocka_unit_test(two_with_one_name_say_so_and_neither_leads),
         cmocka_unit_test(a_change_that_one_was_not_told_of_is_named),
         cmocka_unit_test(a_restart_and_replayed_packets_make_no_twin),
+        cmocka_unit_test(a_follower_that_asks_seldom_stays_a_member),
         cmocka_unit_test(two_values_never_share_a_version),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

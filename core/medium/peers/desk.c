@@ -10,8 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A member asks at every heartbeat, or at every few. */
-enum { GUESTS_MAX = 4096, SILENCE_BEATS = 30 };
+enum { GUESTS_MAX = 4096 };
 
 typedef struct guest {
     struct guest *next;
@@ -27,7 +26,6 @@ typedef struct guest {
 struct irx__desk {
     irx__packet_send *send;
     void *sender;
-    int64_t silence_ns;
     IRX__QUEUE(guest) guests;
     size_t count;
     irx__keeper *keeper;
@@ -44,7 +42,7 @@ static void see_off(irx__desk *desk, guest *who)
 
 static bool is_here(const irx__desk *desk, const guest *who)
 {
-    return irx__clock_boot_ns() - who->heard_ns < desk->silence_ns;
+    return irx__clock_boot_ns() - who->heard_ns < desk->keeper->silence_ns;
 }
 
 static guest *find_process(const irx__desk *desk, irx_id process)
@@ -168,7 +166,6 @@ irx__desk *irx__desk_begin(irx__keeper *keeper, const char *name, irx__packet_se
     if (desk) {
         desk->send = send;
         desk->sender = sender;
-        desk->silence_ns = SILENCE_BEATS * keeper->config->heartbeat_ns;
         desk->keeper = keeper;
         desk->name = name;
         keeper->store.is_present = is_present;

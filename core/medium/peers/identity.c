@@ -14,12 +14,6 @@ static const irx_error TWIN = {
             "until one of them is stopped",
 };
 
-/* A member that lives asks several times within this. */
-static int64_t window_ns(const irx__keeper *keeper)
-{
-    return 30 * keeper->config->heartbeat_ns;
-}
-
 uint64_t irx__name_digest(const char *name, uint16_t port)
 {
     const unsigned char end[] = {0, (unsigned char)(port >> 8), (unsigned char)port};
@@ -59,11 +53,11 @@ static void compare_lists(irx__keeper *keeper, uint64_t theirs, int64_t now_ns)
     if (theirs == 0 || theirs == list_digest(&keeper->voters)) {
         return;
     }
-    if (now_ns - keeper->differed_ns > window_ns(keeper)) {
+    if (now_ns - keeper->differed_ns > keeper->silence_ns) {
         keeper->differs_since_ns = now_ns;
     }
     keeper->differed_ns = now_ns;
-    if (now_ns - keeper->differs_since_ns > window_ns(keeper)) {
+    if (now_ns - keeper->differs_since_ns > keeper->silence_ns) {
         irx__keeper_warn(keeper, IRX__CONCERN_VOTERS, &differs);
     }
 }
@@ -103,7 +97,7 @@ static bool has_twin(irx__keeper *keeper, const irx__ask *ask, int64_t now_ns)
     if (!ask->is_late && !irx_id_equal(ask->store, known->last)) {
         for (size_t i = 0; i < count; i++) {
             if (irx_id_equal(ask->store, known->earlier[i])) {
-                known->refused_until_ns = now_ns + window_ns(keeper);
+                known->refused_until_ns = now_ns + keeper->silence_ns;
             }
         }
         memmove(known->earlier + 1, known->earlier, (count - 1) * sizeof known->earlier[0]);
@@ -128,6 +122,6 @@ bool irx__keeper_admits(irx__keeper *keeper, const irx__ask *ask, irx__reply *re
 
 void irx__keeper_abstain(irx__keeper *keeper)
 {
-    keeper->abstains_until_ns = irx__clock_boot_ns() + window_ns(keeper);
+    keeper->abstains_until_ns = irx__clock_boot_ns() + keeper->silence_ns;
     irx__keeper_warn(keeper, IRX__CONCERN_TWIN, &TWIN);
 }

@@ -11,6 +11,10 @@
 /* Names cost memory, and whoever may ask may make them up. */
 enum { ELECTIONS_MAX = 100000 };
 
+/* A leader asks at every heartbeat, and a follower about once per hold. */
+enum { SILENCE_BEATS = 30, SILENCE_HOLDS = 3 };
+
+#define HOLD_MOST_NS (2 * IRX_TIMEOUT_MOST_MS * INT64_C(1000000))
 #define QUIET_NS (60 * INT64_C(1000000000))
 
 irx__kept_election *irx__keeper_find(irx__keeper *keeper, const char *name)
@@ -72,6 +76,9 @@ bool irx__keeper_ask(irx__keeper *keeper, void *guest, uint64_t number, const ir
     bool pushes = irx__keeper_admits(keeper, ask, &reply) &&
                   irx__keeper_has_state(keeper, &reply) && operate(keeper, ask, &reply);
     keeper->has_answered = true;
+    if (ask->op.hold_ns <= HOLD_MOST_NS && SILENCE_HOLDS * ask->op.hold_ns > keeper->silence_ns) {
+        keeper->silence_ns = SILENCE_HOLDS * ask->op.hold_ns;
+    }
     irx__keeper_answer(keeper, guest, number, &reply);
     return pushes;
 }
@@ -123,6 +130,7 @@ void irx__keeper_warn(irx__keeper *keeper, irx__concern concern, const irx_error
 void irx__keeper_init(irx__keeper *keeper, const irx_medium_config *config, uint64_t self)
 {
     keeper->config = config;
+    keeper->silence_ns = SILENCE_BEATS * config->heartbeat_ns;
     keeper->self = keeper->owner = self;
     keeper->store.epoch = irx__random_id();
     keeper->store.max_members = config->max_members;

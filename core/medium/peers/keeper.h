@@ -55,6 +55,7 @@ typedef struct irx__keeper {
     irx__kept_election *elections;
     size_t count;
     bool has_answered;
+    int64_t silence_ns;     /* a member that lives asks several times within this */
     irx_error warning;      /* waits for `turn` */
     struct ev_prepare turn; /* never started, only fed to the loop */
     int64_t quiet_until_ns[IRX__CONCERNS];

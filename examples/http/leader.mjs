@@ -6,23 +6,28 @@
 // Where others can reach the route, add &secret=… to the URL.
 
 import { once } from 'node:events';
+import http from 'node:http';
 import express from 'express';
 import { Election } from 'interrex';
 
 const [self, voters, directory] = process.argv.slice(2); // each is called by its port
 
+// A packet that can't be sent is lost, which does no harm.
+function send(to, bytes) {
+  const options = { method: 'POST', signal: AbortSignal.timeout(1500) };
+  http
+    .request(`http://127.0.0.1:${Number(to)}/election/${self}`, options, (answer) =>
+      answer.resume(),
+    )
+    .on('error', () => {})
+    .end(bytes);
+}
+
 const election = new Election({
   name: 'http',
   url: `host:${voters}?self=${self}&dir=${encodeURIComponent(directory)}`,
   label: self,
-  transport: {
-    send: (to, body) =>
-      fetch(`http://127.0.0.1:${Number(to)}/election/${self}`, {
-        method: 'POST',
-        body,
-        signal: AbortSignal.timeout(1500),
-      }),
-  },
+  transport: { send },
 });
 
 election.on('elected', async ({ term }) => {

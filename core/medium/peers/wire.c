@@ -5,6 +5,7 @@
 #include "base/digits.h"
 #include "medium/server/record.h"
 
+#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,15 +34,9 @@ static void block(irx__wire *wire, void *bytes, size_t length)
 /* Returns what was written, or read: from 0 to `most`. */
 static uint64_t number(irx__wire *wire, uint64_t value, uint64_t most)
 {
-    unsigned char bytes[8];
-    for (int i = 0; i < 8; i++) {
-        bytes[i] = (unsigned char)(value >> (56 - 8 * i));
-    }
-    block(wire, bytes, sizeof bytes);
-    value = 0;
-    for (int i = 0; i < 8; i++) {
-        value = value << 8 | bytes[i];
-    }
+    uint64_t bytes = htobe64(value);
+    block(wire, &bytes, sizeof bytes);
+    value = be64toh(bytes);
     wire->bad = wire->bad || value > most;
     return wire->bad ? 0 : value;
 }

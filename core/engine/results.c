@@ -173,7 +173,8 @@ void irx__result_take(irx_engine *e, const irx_result *result)
     bool done = result->status == IRX_RESULT_OK || result->status == IRX_RESULT_ABSENT;
     if (done && (kind == IRX_OP_JOIN || (e->options.hidden && !e->joined))) {
         joined(e, result->join);
-    } else if (kind == IRX_OP_JOIN) {
+    } else if (kind == IRX_OP_JOIN && !irx__leads(e)) {
+        /* A leader waits for a heartbeat instead, since each renewal ends its back-off. */
         e->join_at_ns = e->now_ns;
     } else if (kind == IRX_OP_CLAIM || kind == IRX_OP_CLAIM_IF_GONE) {
         claimed(e, result);

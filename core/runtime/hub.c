@@ -68,7 +68,9 @@ static void on_up(void *owner, irx_channel channel, uint64_t generation, irx_id 
     }
     irx__hub_begin(hub);
     at->state = IRX__HUB_UP;
-    at->attempts = 0;
+    if (channel != IRX_CHANNEL_COMMAND) { /* which has to answer an operation first */
+        at->attempts = 0;
+    }
     at->id = id;
     for (irx_election *e = hub->elections; e; e = e->next_in_hub) {
         if (at->state != IRX__HUB_UP || at->generation != generation) {
@@ -110,6 +112,7 @@ static void on_result(void *owner, irx_seat *seat, const irx_result *result, con
     irx__hub *hub = owner;
     irx_election *e = seat->owner;
     irx__hub_begin(hub);
+    hub->channels[IRX_CHANNEL_COMMAND].attempts = 0;
     count_answer(hub, e);
     if (why) {
         irx__drive_trouble(e, why);

@@ -57,6 +57,25 @@ static void the_read_after_unknown_ends_no_back_off(void **state)
     assert_in_range(claims, 5, 20);
 }
 
+static void a_leader_whose_row_is_refused_asks_once_per_heartbeat(void **state)
+{
+    (void)state;
+    unsigned joins = 0;
+    driver_lead(d);
+    driver_do(d, IRX_IN_META);
+    for (int ms = 0; ms < 3000; ms++) {
+        if (driver_asks(d, IRX_OP_JOIN)) {
+            joins++;
+            driver_fail(d, IRX_RESULT_FAILED, IRX_EAUTH);
+        } else if (d->op.id != 0) {
+            driver_ok(d);
+        }
+        driver_advance(d, 1);
+    }
+    assert_true(driver_leads(d));
+    assert_in_range(joins, 5, 11);
+}
+
 /* A reply to an operation that was given up changes nothing. */
 static void a_stale_reply_changes_nothing(void **state)
 {
@@ -183,6 +202,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(after_unknown_comes_a_read),
         TEST(the_read_after_unknown_ends_no_back_off),
+        TEST(a_leader_whose_row_is_refused_asks_once_per_heartbeat),
         TEST(a_stale_reply_changes_nothing),
         SAFE(a_hint_causes_a_read),
         TEST(a_refusal_backs_off),

@@ -26,10 +26,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     do_PUT = do_POST = do_PATCH = do_DELETE = do_GET
 
-    def answer(self, status, body):
+    def answer(self, status, body, kind="application/json"):
         self.send_response_only(status)
-        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Type", kind)
         self.send_header("Content-Length", str(len(body)))
+        if self.close_connection:
+            self.send_header("Connection", "close")
         self.end_headers()
         self.wfile.write(body)
 
@@ -80,7 +82,7 @@ class Gateway(Listener):
             elif status := self.after(request):
                 request.answer(status, b"<html>a gateway</html>")
             else:
-                request.answer(answer.status, answer.read())
+                request.answer(answer.status, answer.read(), answer.getheader("Content-Type"))
 
     def _stream(self, request, answer):
         self.watches.append(request.connection)

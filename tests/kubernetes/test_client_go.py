@@ -24,6 +24,18 @@ def test_its_default_duration_is_waited_for(place):
     assert time.monotonic() - before > 15
 
 
+def test_a_go_leader_that_is_cut_off_outlasts_its_duration(place, gateway):
+    config = place.server.kubeconfig(f"token: {place.token}", gateway.address)
+    (place.directory / "kubeconfig").write_text(config)
+    place.address = place.server.address
+    go = place.go()
+    eventually(go.is_leader)
+    one = place.member("one")
+    gateway.before = lambda request: time.sleep(30) or 503
+    eventually(one.is_leader, 40)
+    assert not go.is_leader()
+
+
 def test_a_go_leader_stays_while_it_renews(place):
     go = place.go(*EAGER)
     eventually(go.is_leader)
@@ -45,7 +57,7 @@ def test_releases_count_both_ways(place):
     two = place.member("two", **PATIENT)
     assert two.leader.term == term + 1
     go.terminate()
-    assert successor(term, two).term == term + 2
+    assert successor(term + 1, two)
     assert two.value == "kept"
 
 

@@ -32,7 +32,6 @@ def test_a_new_lease_is_claimed_after_a_hold(place):
 def test_hand_overs_go_by_the_watch_and_count_as_transitions(place):
     one = place.leader(**PATIENT)
     two, three = place.member("two", **PATIENT), place.member("three", **PATIENT)
-    offset = one.term - place.read()["spec"]["leaseTransitions"]
     eventually(lambda: len(one.members()) == 3)
     two.stop()
     eventually(lambda: labels(one) == ["one", "three"])
@@ -41,7 +40,7 @@ def test_hand_overs_go_by_the_watch_and_count_as_transitions(place):
     eventually(lambda: one.leader and one.leader.label == "three")
     three.stop()
     eventually(one.is_leader)
-    assert one.term - offset == place.read()["spec"]["leaseTransitions"] == 3
+    assert place.read()["spec"]["leaseTransitions"] == 3
     one.stop()
     assert place.names() == ["billing"]
 

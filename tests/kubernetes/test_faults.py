@@ -2,7 +2,9 @@
 
 import itertools
 import re
+import socket
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from private_servers import eventually
@@ -99,7 +101,9 @@ def test_a_webhook_of_two_seconds_deposes_nobody_at_the_defaults(place):
     others = [place.member(label, timeout=None) for label in ("two", "three")]
     stays(one, 22, *others)
     term = one.term
+    renews(place)  # and the next renewal is under way
     one.stop()
+    assert not place.read()["spec"]["holderIdentity"].startswith("one")
     successor(term, *others)
     webhook.delay = 0
 
@@ -160,3 +164,34 @@ def test_idle_connections_may_be_closed(place, gateway):
     gateway.before = lambda request: request.connection.settimeout(0.5)
     stays(place.leader(heartbeat=2, timeout=300), 5)
     assert place.trouble() == ""
+
+
+def test_every_answer_may_close_its_connection(place, gateway):
+    gateway.before = lambda request: setattr(request, "close_connection", True)
+    goes_on(place, place.leader(**PATIENT), place.member("two", **PATIENT))
+    assert place.trouble() == ""
+
+
+def test_a_start_gets_through_where_its_requests_together_take_too_long(place, gateway):
+    gateway.before = lambda request: time.sleep(0.55)
+    place.leader()
+
+
+def test_connections_that_fail_after_the_greeting_back_off(place, gateway):
+    def hang_up(request):
+        if "/leases" in request.path:
+            socket.socket.shutdown(request.connection, socket.SHUT_RDWR)
+
+    place.leader(**PATIENT)
+    gateway.before = hang_up
+    time.sleep(4)
+    assert gateway.requests.count(("GET", "/apis/coordination.k8s.io/v1")) < 20
+
+
+def test_renewals_overtake_values_that_pile_up(place, gateway):
+    one = place.leader(timeout=6)
+    gateway.before = lambda request: time.sleep(0.2)
+    with ThreadPoolExecutor(25) as pool:
+        publishes = [pool.submit(one.publish, number) for number in range(250)]
+    assert {it.exception() and it.exception().code for it in publishes} == {None, "UNAVAILABLE"}
+    assert (place.reasons(), place.trouble()) == ([], "")

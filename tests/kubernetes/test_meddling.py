@@ -67,6 +67,17 @@ def test_a_restored_lease_hands_out_no_term_twice(place, how):
     assert time.monotonic() - begun > TIMEOUT
 
 
+def test_terms_grow_where_nobody_saw_the_lease_go_back(place):
+    one = place.leader()
+    one.stop()
+    backup = place.read()
+    one.start()
+    term = successor(0, one).term
+    one.stop()
+    place.edit(metadata={"annotations": backup["metadata"]["annotations"]}, spec=backup["spec"])
+    assert successor(0, place.member("newcomer")).term > term
+
+
 def test_what_others_add_is_kept_and_deposes_nobody(place):
     one = place.leader()
     place.edit(metadata={"labels": {"team": "a"}, "annotations": {"why": "because"}})

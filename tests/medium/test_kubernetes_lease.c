@@ -106,12 +106,12 @@ static void another_elector_holds_renews_and_releases(void **state)
     assert_false(irx_id_none(record->session) || irx_id_equal(record->session, US));
     assert_string_equal(record->label, "go?1");
     assert_int_equal(record->term, NOW_MS + 2);
-    assert_true(record->hold_ns > 15 * SECOND);
+    assert_true(record->hold_ns > 22 * SECOND);
     const uint64_t beat = record->beat;
     edit(IRX__KUBE_VERSION, "8");
     assert_int_not_equal(record->beat, beat);
     edit_spec("go", 0, 3);
-    assert_true(record->hold_ns > 15 * SECOND);
+    assert_true(record->hold_ns > 22 * SECOND);
     edit_spec("", 1, 3);
     assert_true(is_trusted() && irx_id_none(record->session));
     operate(IRX_OP_CLAIM);
@@ -149,7 +149,7 @@ static void some_leases_are_left_alone(void **state)
 {
     (void)state;
     assert_non_null(strstr(edit(IRX__KUBE_NOTE("record"), "{}"), "remove interrex/record"));
-    assert_non_null(strstr(edit_spec("go", 3600, 2), "18 minutes"));
+    assert_non_null(strstr(edit_spec("go", 3600, 2), "12 minutes"));
     assert_non_null(strstr(edit("spec strategy", "OldestEmulationVersion"), "strategy"));
     assert_non_null(strstr(edit(IRX__KUBE_VERSION, ""), "resourceVersion"));
 }

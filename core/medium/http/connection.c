@@ -133,6 +133,11 @@ bool irx__http_is_open(const irx__http *http)
     return http->state == IRX_HTTP_OPEN;
 }
 
+bool irx__http_is_ending(const irx__http *http)
+{
+    return http->reader.is_last;
+}
+
 int irx__http_socket(const irx__http *http)
 {
     return http->state == IRX_HTTP_OPEN ? http->dial.fd : -1;

@@ -54,6 +54,8 @@ irx__http *irx__http_new(struct ev_loop *loop, const irx__http_hooks *hooks, voi
 void irx__http_open(irx__http *http, const char *host);
 void irx__http_connect(irx__http *http, const irx__addresses *addresses);
 bool irx__http_is_open(const irx__http *http);
+/* While an answer is told: has the server said that it is the last one of this connection? */
+bool irx__http_is_ending(const irx__http *http);
 /* Its socket while it is open, else -1. */
 int irx__http_socket(const irx__http *http);
 

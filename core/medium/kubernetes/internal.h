@@ -23,6 +23,7 @@ enum {
 };
 
 typedef struct irx__kube_request irx__kube_request;
+typedef IRX__QUEUE(irx__kube_request) irx__kube_requests;
 
 /* A connection to the API server. */
 typedef struct irx__kube_lane {
@@ -50,6 +51,7 @@ struct irx__kube_request {
     int64_t latest_ns;   /* it is given up if it still waits for a lane then */
     int64_t deadline_ns; /* of its answer */
     bool is_urgent;      /* a leadership depends on it */
+    bool is_late;        /* it has waited too long for the last answer, and is not sent at all */
     /* ---- the pool's own */
     irx__kube_answered *answered; /* null: it is not under way */
     irx__kube_verb verb;
@@ -79,6 +81,7 @@ typedef struct irx__kube_seat {
     irx_id session;          /* ours; none: we only look on */
     int64_t listed_ns;       /* when the last list was asked for */
     bool has_list;
+    bool is_row_sure; /* the last write of our row was answered */
 
     bool is_watched;
     ev_timer watch; /* for the silence of the holder */
@@ -91,7 +94,8 @@ struct irx_medium {
     char leases[128];     /* the path of that namespace's Leases */
     irx__tls_client *tls; /* null: plain */
     irx__kube_lane lanes[IRX__KUBE_LANES];
-    IRX__QUEUE(irx__kube_request) waiting;
+    irx__kube_requests waiting;
+    irx__kube_requests refused; /* are told so after the answer that is being told */
     irx__kube_request greeting;
     bool is_failing; /* the channel's end is about to be told */
 

@@ -17,9 +17,9 @@
 #define DOUBTFUL ((irx_id){0, 2})
 
 enum {
-    RELEASED_S = 1,   /* the duration by which client-go marks a release */
-    USUAL_S = 15,     /* of a holder that names no duration */
-    LONGEST_S = 1080, /* the engine waits for no hold that is much longer */
+    RELEASED_S = 1,  /* the duration by which client-go marks a release */
+    USUAL_S = 15,    /* of a holder that names no duration */
+    LONGEST_S = 720, /* the engine waits for no hold that is much longer */
     IDENTITY_MAX = IRX_LABEL_MAX + 10
 };
 
@@ -59,8 +59,10 @@ static void read_foreign(yyjson_val *object, int64_t taken, irx_record *record)
     const irx__span holder = irx__kube_text(object, IRX__KUBE_HOLDER);
     const int64_t said_s = irx__kube_number(object, IRX__KUBE_DURATION);
     const int64_t seconds = said_s == 0 && holder.length > 0 ? USUAL_S : said_s;
-    const int64_t hold_ns =
-        seconds * (IRX__KUBE_SECOND_NS / 100 * 101); /* either clock may drift */
+
+    /* client-go may outlast its duration: one that is cut off tries to release before it stops, and at
+     * its defaults leads for 22 s instead of 15. */
+    const int64_t hold_ns = seconds * IRX__KUBE_SECOND_NS / 2 * 3;
 
     /* Only who has taken a Lease can release it. Any other way of emptying it leaves a leader that has
      * not heard of that yet. */
@@ -90,7 +92,7 @@ const char *irx__kube_lease_read(yyjson_val *object, uint64_t highest_term, irx_
         return "has a strategy, so the API server chooses its holder: use another name";
     }
     if (irx__kube_number(object, IRX__KUBE_DURATION) > LONGEST_S) {
-        return "lasts longer than 18 minutes, and is no election's: use another name";
+        return "lasts longer than 12 minutes, and is no election's: use another name";
     }
     if (note.length > 0 &&
         (irx__document_read_record(note, &record) != 0 ||
@@ -132,10 +134,10 @@ void *irx__kube_lease_value(const irx__kube_lease *lease, size_t *length)
 irx_outcome irx__kube_lease_apply(const irx__kube_lease *lease, const irx_op *op,
                                   const irx__ledger_facts *facts, irx__ledger *after, bool *changed)
 {
-    /* Terms of other electors are a mere count. A Lease of this name may have had ours before, so our
-     * first one begins at the clock. */
+    /* Nothing shows a newcomer that a Lease was overwritten by its own past. So every term is at least
+     * the clock's milliseconds, as elsewhere only the first one is. */
     irx_op meant = *op;
-    meant.first_term = op->first_term || lease->our_term == 0;
+    meant.first_term = true;
     *after = lease->ledger;
     return irx__ledger_apply(after, &meant, facts, changed);
 }

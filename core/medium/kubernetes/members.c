@@ -27,6 +27,7 @@ void irx__kube_take_own(irx_seat *seat, yyjson_val *object)
     irx__table one = {0};
     if (irx__kube_row_read(object, &mine->names, &one)) {
         irx__kube_rows_put(&mine->rows, &one, object, irx__clock_boot_ns());
+        mine->is_row_sure = true;
     }
     irx__table_free(&one);
 }
@@ -121,6 +122,7 @@ void irx__kube_join(irx_seat *seat, const irx_op *op, irx__kube_answered *answer
             ? irx__kube_row_print(&one, &mine->names, seat->timeout_ns, irx__clock_wall_ns())
             : NULL;
     irx__table_free(&one);
+    mine->is_row_sure = false;
     ask_member(mine, &mine->request, answered, IRX_KUBE_APPLY, body, op->session);
 }
 

@@ -10,7 +10,7 @@
 #include "medium/seat.h"
 #include "medium/server/answer.h"
 
-static void begin(irx_seat *seat);
+static void begin(irx_seat *seat, bool is_late);
 static void apply(irx_seat *seat, bool is_fresh);
 
 static const irx_op *op_of(const irx_seat *seat)
@@ -27,7 +27,7 @@ static void tell(irx_seat *seat, irx_result *result, const irx_error *why)
     irx__call *call = mine->calls.first;
     IRX__QUEUE_REMOVE(&mine->calls, call);
     if (mine->calls.first) {
-        begin(seat);
+        begin(seat, mine->calls.first->give_up_ns < irx__clock_boot_ns());
     }
     irx__kube_tend(seat);
     irx__tell_result(mine->medium, seat, &call->op, result, why);
@@ -228,9 +228,20 @@ static bool lacks_room(const irx_seat *seat)
            table->count >= mine->medium->server.config.max_members;
 }
 
+/* The engine joins again after every reconnect, when the server has least time for a write. */
+static bool has_row(const irx_seat *seat)
+{
+    const irx__kube_seat *mine = seat->data;
+    const irx__table *table = &mine->rows.table;
+    const irx_member *row = irx__table_find(table, mine->session);
+    return mine->is_row_sure && row && row->meta_length == seat->meta_length &&
+           (row->meta_length == 0 ||
+            memcmp(table->metas + row->meta_at, seat->meta, row->meta_length) == 0);
+}
+
 static void go_on(irx_seat *seat)
 {
-    if (op_of(seat)->kind == IRX_OP_JOIN) {
+    if (op_of(seat)->kind == IRX_OP_JOIN && !has_row(seat)) {
         irx__kube_join(seat, op_of(seat), joined);
     } else {
         apply(seat, false);
@@ -257,12 +268,13 @@ static void listed(void *owner, irx__kube_answer *answer)
 /* ---- calls ----------------------------------------------------------------------------------- */
 
 /* Sends the first request of the first call, and tells nobody anything. */
-static void begin(irx_seat *seat)
+static void begin(irx_seat *seat, bool is_late)
 {
     irx__kube_seat *mine = seat->data;
     const irx_op *op = op_of(seat);
     mine->request.deadline_ns = op->deadline_ns + IRX__GRACE_NS;
-    mine->request.latest_ns = op->deadline_ns - (op->deadline_ns - irx__clock_boot_ns()) / 2;
+    mine->request.latest_ns = mine->calls.first->give_up_ns;
+    mine->request.is_late = is_late && op->kind != IRX_OP_LEAVE;
     mine->request.is_urgent = op->kind == IRX_OP_RENEW || op->kind == IRX_OP_RELEASE;
     if (op->kind == IRX_OP_JOIN) {
         mine->session = op->session;
@@ -275,14 +287,36 @@ static void begin(irx_seat *seat)
     }
 }
 
+/* A renewal or a reading goes ahead of the values that wait, and behind the call under way. */
+static void overtake_values(irx__calls *calls)
+{
+    const irx__call *newest = calls->last;
+    if (newest->op.kind == IRX_OP_PUBLISH || newest->op.kind == IRX_OP_RELEASE) {
+        return;
+    }
+    for (irx__call *call = calls->first->next, *next; call != newest; call = next) {
+        next = call->next;
+        if (call->op.kind == IRX_OP_PUBLISH) {
+            IRX__QUEUE_REMOVE(calls, call);
+            IRX__QUEUE_APPEND(calls, call);
+        }
+    }
+}
+
+/* A call may spend a third of its time waiting. */
 void irx__kube_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
 {
     irx__kube_seat *mine = seat->data;
-    const bool is_idle = !mine->calls.first;
+    const int64_t now_ns = irx__clock_boot_ns();
     if (irx__calls_append(&mine->calls, seat, op) != 0) {
         irx__kube_fail(medium, NULL);
-    } else if (is_idle) {
-        begin(seat);
+        return;
+    }
+    mine->calls.last->give_up_ns = now_ns + (op->deadline_ns - now_ns) / 3;
+    if (mine->calls.first == mine->calls.last) {
+        begin(seat, false);
+    } else {
+        overtake_values(&mine->calls);
     }
     irx__kube_watch_keep(seat);
 }

@@ -16,12 +16,17 @@ void irx__kube_fail(irx_medium *medium, const irx_error *why)
     irx__http_fail(medium->lanes[0].http, why ? why : &no_memory);
 }
 
+static irx__kube_requests *queue_of(irx_medium *medium, const irx__kube_request *request)
+{
+    return request->is_late ? &medium->refused : &medium->waiting;
+}
+
 void irx__kube_cancel(irx_medium *medium, irx__kube_request *request)
 {
     if (request->lane) {
         request->lane->request = NULL;
     } else if (request->answered) {
-        IRX__QUEUE_REMOVE(&medium->waiting, request);
+        IRX__QUEUE_REMOVE(queue_of(medium, request), request);
     }
     free(request->body);
     request->body = NULL;
@@ -38,22 +43,25 @@ static void tell(irx_medium *medium, irx__kube_request *request, irx__kube_answe
     answered(request->owner, answer);
 }
 
-/* Whoever is told may change the queue, so each search begins anew. */
-static void refuse_late(irx_medium *medium)
+static irx__kube_request *find_late(const irx_medium *medium)
 {
     const int64_t now_ns = irx__clock_boot_ns();
     irx__kube_request *request = medium->waiting.first;
-    while (request) {
-        if (request->latest_ns >= now_ns) {
-            request = request->next;
-            continue;
-        }
+    while (request && request->latest_ns >= now_ns) {
+        request = request->next;
+    }
+    return request ? request : medium->refused.first;
+}
+
+/* Whoever is told may change the queues, so each search begins anew. */
+static void refuse_late(irx_medium *medium)
+{
+    for (irx__kube_request *request; (request = find_late(medium));) {
         irx__kube_answer answer = {.meaning = IRX_KUBE_REFUSED};
         irx__error_set(&answer.why, IRX_EUNAVAILABLE,
                        "%.160s: requests pile up; if that lasts, lengthen heartbeat and timeout",
                        medium->place);
         tell(medium, request, &answer);
-        request = medium->waiting.first;
     }
 }
 
@@ -61,8 +69,9 @@ static void finish(irx__kube_lane *lane, irx__kube_answer *answer)
 {
     irx_medium *medium = lane->medium;
     lane->is_busy = false;
-    if (answer->meaning == IRX_KUBE_UNCLEAR && !medium->is_failing) {
-        irx__kube_lane_close(lane); /* the next connection may lead to another server */
+    const bool ails = answer->meaning == IRX_KUBE_UNCLEAR; /* another server may do better */
+    if ((ails || irx__http_is_ending(lane->http)) && !medium->is_failing) {
+        irx__kube_lane_close(lane);
     }
     if (lane->request) {
         tell(medium, lane->request, answer);
@@ -145,7 +154,7 @@ void irx__kube_ask(irx_medium *medium, irx__kube_request *request, irx__kube_ans
     request->answered = answered;
     request->verb = verb;
     request->body = body;
-    IRX__QUEUE_APPEND(&medium->waiting, request);
+    IRX__QUEUE_APPEND(queue_of(medium, request), request);
     if (!body && verb != IRX_KUBE_GET) {
         irx__kube_fail(medium, NULL);
     }

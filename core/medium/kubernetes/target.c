@@ -32,7 +32,7 @@ TAKE(kubeconfig)
 TAKE(context)
 
 const irx__url_parameter irx__kube_parameters[] = {
-    IRX__URL_PLAIN("server", take_server),
+    IRX__URL_MASKED("server", take_server),
     IRX__URL_PLAIN("account", take_account),
     IRX__URL_PLAIN("kubeconfig", take_kubeconfig),
     IRX__URL_PLAIN("context", take_context),

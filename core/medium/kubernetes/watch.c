@@ -7,6 +7,8 @@
 
 #include <inttypes.h>
 
+#define LIST_LIMIT_NS (10 * IRX__KUBE_SECOND_NS)
+
 /* The server sends a bookmark every minute. */
 #define DEAF_NS (90 * IRX__KUBE_SECOND_NS)
 
@@ -88,7 +90,10 @@ static void end(irx_medium *medium)
 {
     irx__kube_lane_close(&medium->news);
     for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
-        ev_timer_again(medium->server.config.loop, &((irx__kube_seat *)seat->data)->watch);
+        irx__kube_seat *mine = seat->data;
+        if (!ev_is_active(&mine->watch)) {
+            ev_timer_again(medium->server.config.loop, &mine->watch);
+        }
     }
     if (medium->heard_ns != medium->opened_ns && has_rested(medium)) {
         begin(medium);
@@ -171,6 +176,12 @@ static void listed(void *owner, irx__http_request *sent, unsigned status, const 
     yyjson_doc_free(document);
 }
 
+static void unlisted(void *medium, irx__http_request *sent)
+{
+    (void)sent;
+    end(medium);
+}
+
 static void select_seats(irx_medium *medium)
 {
     char *const names = stpcpy(medium->selector, "labelSelector=" IRX__KUBE_ELECTION);
@@ -192,7 +203,8 @@ static void select_seats(irx_medium *medium)
 
 static void opened(void *owner, irx__http *http)
 {
-    static const irx__http_request how = {.answer = listed};
+    const irx__http_request how = {
+        .answer = listed, .expire = unlisted, .deadline_ns = irx__clock_boot_ns() + LIST_LIMIT_NS};
     irx_medium *medium = owner;
     char path[IRX__KUBE_WATCH_PATH_MAX];
     (void)http;

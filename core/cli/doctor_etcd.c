@@ -37,6 +37,23 @@ static void take_status(void *to, const irx__etcd_answer *answer)
     }
 }
 
+/* From 3.6 on, an etcd with users tells its status to root alone. */
+static void ask_status(look *s)
+{
+    doctor *d = s->doctor;
+    if (d->lost ||
+        cli_ask_etcd(d, s->medium, "/v3/maintenance/status", strdup("{}"), take_status, s)) {
+        return;
+    }
+    if (d->refusals[IRX_CHANNEL_COMMAND].code == IRX_EAUTH) {
+        doctor_tell(d, "server", DOCTOR_OK, NULL,
+                    "not checked: only root may ask for its size and its alarms");
+    } else {
+        doctor_tell(d, "server", DOCTOR_WARNING, "see etcdctl endpoint status",
+                    "it did not tell its size and its alarms");
+    }
+}
+
 static void pass(void *to, const irx__etcd_answer *answer)
 {
     (void)to;
@@ -64,11 +81,11 @@ void doctor_etcd(doctor *d, const irx_url *url)
     irx_medium *medium = doctor_open(d, class, url, d->settings->namespace_name);
     look s = {medium, d};
     if (doctor_reached(d)) {
-        cli_ask_etcd(d, medium, "/v3/maintenance/status", strdup("{}"), take_status, &s);
         doctor_measure(d, ask, &s);
         if (d->refusals[IRX_CHANNEL_PRESENCE].code) {
             doctor_tell_error(d, "presence", DOCTOR_WARNING, &d->refusals[IRX_CHANNEL_PRESENCE]);
         }
+        ask_status(&s); /* last, for a refusal ends the connection */
         doctor_tell_guarantee(d, class, NULL);
     }
     doctor_close(d, class, medium);

@@ -3,7 +3,7 @@
  *     member URL NAME [ELECTIONS [MEMBERS]]
  *
  * ELECTIONS elections called NAME, NAME.1, …, with MEMBERS members of this process in each, with the
- * options protocol and links as PROTOCOL and LINKS in the environment have them, if they are there.
+ * options that PROTOCOL, LINKS and PROFILE in the environment name, if they are there.
  * It decides nothing and measures nothing but the moment at which is_leader was first seen to be
  * true, by CLOCK_MONOTONIC, which all processes of a host share. The lines it writes, and the one
  * question it answers, are in bench/harness/member.py. It ends when its stdin does. */
@@ -47,7 +47,9 @@ static void open_member(size_t index, const char *url, const char *name, size_t 
     }
     irx_options_set(options, "name", text);
     const char *protocol = getenv("PROTOCOL"), *links = getenv("LINKS");
-    if ((protocol && irx_options_set(options, "protocol", protocol)) ||
+    const char *profile = getenv("PROFILE");
+    if ((profile && irx_options_set(options, "profile", profile)) ||
+        (protocol && irx_options_set(options, "protocol", protocol)) ||
         (links && irx_options_set(options, "links", links))) {
         die(irx_options_error(options)->text);
     }

@@ -6,13 +6,13 @@ import os
 import signal
 import time
 
-from harness import command, cost, failover, load, machines, peers, postgres_load, reconnect
+from harness import command, cost, etcd, failover, load, machines, peers, postgres_load, reconnect
 from harness.failover import BENCH
 from harness.results import Results
 
 SECTIONS = (
     *("cost", "command", "kills", "machines", "deployments"),
-    *("peers", "stops", "steady", "scale", "wear"),
+    *("peers", "stops", "steady", "scale", "wear", "etcd"),
 )
 
 
@@ -62,6 +62,8 @@ def main(sections: list[str], quick: bool) -> None:
         load.scale(quick, results)
     if "wear" in wanted:
         postgres_load.wears(quick, results)
+    if "etcd" in wanted:
+        etcd.run(quick, results)
     minutes = (time.monotonic() - begun) / 60
     results.say(f"Took {minutes:.0f} minutes; load average {os.getloadavg()[0]:.1f} at the end.")
     results.close()

@@ -6,13 +6,25 @@ import os
 import signal
 import time
 
-from harness import command, cost, etcd, failover, load, machines, peers, postgres_load, reconnect
+from harness import (
+    command,
+    cost,
+    etcd,
+    failover,
+    kubernetes,
+    load,
+    machines,
+    peers,
+    postgres_load,
+    reconnect,
+    serverless,
+)
 from harness.failover import BENCH
 from harness.results import Results
 
 SECTIONS = (
     *("cost", "command", "kills", "machines", "deployments"),
-    *("peers", "stops", "steady", "scale", "wear", "etcd"),
+    *("peers", "stops", "steady", "scale", "wear", "serverless", "kubernetes", "etcd"),
 )
 
 
@@ -44,6 +56,8 @@ def main(sections: list[str], quick: bool) -> None:
         heading = "Redis by TLS, behind Sentinel, in a cluster: signal to the next leader, ms"
         failover.run(failover.DEPLOYMENTS, heading, quick, results)
         failover.primaries(quick, results)
+    if "kubernetes" in wanted:
+        kubernetes.run(quick, results)
 
     # A time-out of seconds and counters of a server of its own do not mind company.
     def beside() -> None:
@@ -62,6 +76,8 @@ def main(sections: list[str], quick: bool) -> None:
         load.scale(quick, results)
     if "wear" in wanted:
         postgres_load.wears(quick, results)
+    if "serverless" in wanted:
+        serverless.run(quick, results)
     if "etcd" in wanted:
         etcd.run(quick, results)
     minutes = (time.monotonic() - begun) / 60

@@ -9,6 +9,7 @@ import time
 from harness import (
     command,
     cost,
+    etcd,
     failover,
     kubernetes,
     load,
@@ -23,7 +24,7 @@ from harness.results import Results
 
 SECTIONS = (
     *("cost", "command", "kills", "machines", "deployments"),
-    *("peers", "stops", "steady", "scale", "wear", "serverless", "kubernetes"),
+    *("peers", "stops", "steady", "scale", "wear", "serverless", "kubernetes", "etcd"),
 )
 
 
@@ -77,6 +78,8 @@ def main(sections: list[str], quick: bool) -> None:
         postgres_load.wears(quick, results)
     if "serverless" in wanted:
         serverless.run(quick, results)
+    if "etcd" in wanted:
+        etcd.run(quick, results)
     minutes = (time.monotonic() - begun) / 60
     results.say(f"Took {minutes:.0f} minutes; load average {os.getloadavg()[0]:.1f} at the end.")
     results.close()

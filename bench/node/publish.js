@@ -3,6 +3,7 @@
 // that directory, and of the file system's own syncs there. Prints JSON.
 
 const fs = require('node:fs');
+const { setTimeout: sleep } = require('node:timers/promises');
 const { Election } = require('interrex');
 
 const [rounds, directory, peers] = process.argv.slice(2);
@@ -40,12 +41,13 @@ async function main() {
     'publish, with dir': () => saving.publish(VALUE),
   };
   const times = {};
-  for (const [what, act] of Object.entries(cases)) {
-    times[what] = [];
-    while (times[what].length < Number(rounds)) {
+  // In turns, so that all cases meet the same load.
+  for (let i = 0; i < Number(rounds); i++) {
+    for (const [what, act] of Object.entries(cases)) {
+      await sleep(5); // the third peer finishes its write
       const began = performance.now();
       await act();
-      times[what].push(performance.now() - began);
+      (times[what] ??= []).push(performance.now() - began);
     }
   }
   process.stdout.write(JSON.stringify(times), () => process.exit(0));

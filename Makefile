@@ -2,7 +2,7 @@
 # Each target is a script of the same name in scripts/, or one line here.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: build demo test bench picture packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
+.PHONY: build demo test test-kubernetes bench picture packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
 
 help: ## what can be made
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' Makefile | expand -t 24
@@ -18,6 +18,10 @@ demo: build ## leaders killed under a stream of events, watched from the outside
 
 test: build ## every check and every test, with one line of totals at the end
 	@scripts/test.sh
+
+test-kubernetes: build ## elections on a real API server, beside client-go; builds both, once
+	@scripts/go.sh tests/kubernetes/programs
+	@scripts/test.sh kubernetes
 
 bench: build ## fail-over times and costs, beside other packages
 	@scripts/bootstrap.sh iproute2
@@ -45,7 +49,7 @@ sanitize: ## the C tests under the sanitizers, the addon under valgrind
 	@scripts/build.sh
 	@scripts/sanitize.sh
 
-servers: build ## the tests that talk to Redis on Valkey 8 and Redis 8; TESTS names others
+servers: build ## the tests that talk to Redis or etcd on Valkey 8, Redis 8 and etcd 3.5; TESTS names others
 	@scripts/servers.sh
 
 fuzz: ## what reads foreign bytes under libFuzzer, FUZZ_SECONDS (20) for each target

@@ -10,6 +10,7 @@ from harness import (
     command,
     cost,
     failover,
+    kubernetes,
     load,
     machines,
     peers,
@@ -22,7 +23,7 @@ from harness.results import Results
 
 SECTIONS = (
     *("cost", "command", "kills", "machines", "deployments"),
-    *("peers", "stops", "steady", "scale", "wear", "serverless"),
+    *("peers", "stops", "steady", "scale", "wear", "serverless", "kubernetes"),
 )
 
 
@@ -54,6 +55,8 @@ def main(sections: list[str], quick: bool) -> None:
         heading = "Redis by TLS, behind Sentinel, in a cluster: signal to the next leader, ms"
         failover.run(failover.DEPLOYMENTS, heading, quick, results)
         failover.primaries(quick, results)
+    if "kubernetes" in wanted:
+        kubernetes.run(quick, results)
 
     # A time-out of seconds and counters of a server of its own do not mind company.
     def beside() -> None:

@@ -24,8 +24,9 @@ typedef struct irx_medium irx_medium;
 typedef struct irx_seat {
     char name[IRX_NAME_MAX + 1];
     char label[IRX_LABEL_MAX + 1];
-    void *owner; /* the runtime's */
-    void *data;  /* the medium's */
+    int64_t timeout_ns; /* of its election */
+    void *owner;        /* the runtime's */
+    void *data;         /* the medium's */
     irx_member *members;
     size_t member_count;
     bool members_changed;
@@ -94,6 +95,7 @@ typedef struct irx_medium_config {
     unsigned part;              /* of its elections, as the class says */
     const irx_id *process;      /* what its next presence is called; null: a new id each time */
     int64_t heartbeat_ns;       /* the smallest of its elections' */
+    int64_t timeout_ns;         /* of its elections, where the class `leases_presence`; else 0 */
     uint32_t max_members;       /* bound of a member table */
     bool create_table;          /* may the medium create what it needs in the store? */
     struct ev_loop *loop;
@@ -113,6 +115,7 @@ typedef struct irx_medium_class {
      * Null: all of a URL. */
     unsigned (*part)(const irx_url *url, const char *name);
     bool has_presence;
+    bool leases_presence;         /* a presence runs out with time, so it has to know the timeout */
     bool has_value;               /* it keeps a published value */
     bool kernel;                  /* the kernel excludes a second leader */
     bool forgets;                 /* option ephemeral: FORGET removes what is kept */
@@ -123,6 +126,8 @@ typedef struct irx_medium_class {
     irx_guarantee guarantee_fast; /* reported under takeover: fast, and safe */
     irx_guarantee guarantee_safe; /* until the medium has looked and told a better one */
     size_t message_max;           /* bytes of a message's data; 0: IRX_MESSAGE_MAX */
+    int64_t heartbeat_ms;         /* of the default profile here; 0: as everywhere */
+    int64_t timeout_ms;           /* likewise */
 
     /* 0 with *medium, or a negative IRX_E… with *error. Opens no connection. */
     int (*open)(const irx_medium_config *config, irx_medium **medium, irx_error *error);

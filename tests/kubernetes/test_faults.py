@@ -144,6 +144,13 @@ def test_a_watch_that_is_gone_begins_anew(place, gateway):
     goes_on(place, one, two)
 
 
+def test_a_member_that_comes_between_two_watches_looks_again(place, gateway):
+    gateway.before = lambda request: "watch=" in request.path and 503
+    one, two = place.leader(timeout=300), place.member("two", timeout=300)
+    one.stop()
+    eventually(two.is_leader)
+
+
 def test_the_poll_is_the_truth(place, gateway):
     gateway.is_deaf = True
     one, two = place.leader(), place.member("two")

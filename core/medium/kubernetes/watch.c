@@ -84,16 +84,20 @@ static bool has_rested(const irx_medium *medium)
     return irx__clock_boot_ns() - medium->opened_ns >= medium->server.config.heartbeat_ns;
 }
 
+static void look_later(irx__kube_seat *mine)
+{
+    if (!ev_is_active(&mine->watch)) {
+        ev_timer_again(mine->medium->server.config.loop, &mine->watch);
+    }
+}
+
 /* The server ends every watch some time, and one that stood is followed by the next at once. The end of
  * any other is a silence: the seats will look, and that begins one. */
 static void end(irx_medium *medium)
 {
     irx__kube_lane_close(&medium->news);
     for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
-        irx__kube_seat *mine = seat->data;
-        if (!ev_is_active(&mine->watch)) {
-            ev_timer_again(medium->server.config.loop, &mine->watch);
-        }
+        look_later(seat->data);
     }
     if (medium->heard_ns != medium->opened_ns && has_rested(medium)) {
         begin(medium);
@@ -225,6 +229,8 @@ void irx__kube_watch_keep(irx_seat *seat)
     if (irx__http_is_open(medium->news.http) ? !will_do
                                              : !medium->news.is_busy && has_rested(medium)) {
         begin(medium);
+    } else if (!medium->news.is_busy) {
+        look_later(seat->data);
     }
 }
 

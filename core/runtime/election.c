@@ -67,6 +67,7 @@ static void free_shared(irx_election *e)
     irx__held_back_free(&e->held_back);
     free(e->roster.members);
     free(e->value);
+    free(e->voters);
     if (e->value_event) {
         irx_event_free(&e->value_event->event);
     }
@@ -140,6 +141,8 @@ static int attach(void *argument)
     int failed = irx__hub_join(e, what->error);
     if (failed) {
         irx__heap_remove(&e->loop->deadlines, &e->due);
+    } else if (e->voters) { /* which the parent's medium has accepted */
+        (void)e->class->set_voters(e->hub->medium, e->voters, NULL);
     }
     return failed;
 }

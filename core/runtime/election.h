@@ -94,6 +94,7 @@ struct irx_election {
     int64_t start_deadline_ns;
     irx__hub *hub;
     irx_seat seat;
+    char *voters; /* as they were last set, for the child of a fork; null: the URL's */
     irx_election *next_in_hub;
     irx_election **link_in_hub;
     bool touched; /* in the batch under way */

@@ -79,7 +79,16 @@ static int call_medium(irx_election *e, call asked)
 
 static int set_voters(const call *asked, const irx__hub *hub)
 {
-    return hub->class->set_voters(hub->medium, asked->text, asked->error);
+    char *kept = strdup(asked->text);
+    int code = kept ? hub->class->set_voters(hub->medium, kept, asked->error)
+                    : irx__error_set(asked->error, IRX_ENOMEM, "no memory for a list of voters");
+    if (code != 0) {
+        free(kept);
+        return code;
+    }
+    free(asked->election->voters);
+    asked->election->voters = kept;
+    return 0;
 }
 
 static int change_voter(const call *asked, const irx__hub *hub)
@@ -102,7 +111,9 @@ static int change_voter(const call *asked, const irx__hub *hub)
     if (!to || !irx__written_end(&list, to)) {
         return irx__error_set(asked->error, IRX_ENOMEM, "no memory for a list of voters");
     }
-    int code = hub->class->set_voters(hub->medium, list.text, asked->error);
+    call whole = *asked;
+    whole.text = list.text;
+    int code = set_voters(&whole, hub);
     free(list.text);
     return code;
 }

@@ -142,6 +142,9 @@ typedef struct irx_medium_class {
     void (*log_in)(irx_medium *medium);
     /* Closes at once; nothing of that generation is told afterwards. */
     void (*disconnect)(irx_medium *medium, irx_channel channel);
+    /* No election is started, and both channels are closed, until the next `connect`. It may be said
+     * again and again. May be null. */
+    void (*rest)(irx_medium *medium);
     /* 0 or a negative IRX_E…. Legal while disconnected. */
     int (*attach)(irx_medium *medium, irx_seat *seat, irx_error *error);
     /* Nothing about this seat is told afterwards. */

@@ -297,6 +297,9 @@ static void close_unneeded(irx__hub *hub)
         set_closed(hub, (irx_channel)channel);
     }
     hub->asking.asked = hub->asking.awaited = false;
+    if (hub->class->rest) {
+        hub->class->rest(hub->medium);
+    }
 }
 
 /* Tells the other elections of a connection that one of them gave up. */

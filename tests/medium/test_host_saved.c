@@ -113,6 +113,24 @@ static void a_successor_waits_for_the_file_and_reads_it_again(void **state)
     end(&n);
 }
 
+/* Node and Python close an election only when it is collected. */
+static void a_stopped_voter_leaves_the_file_to_the_next(void **state)
+{
+    (void)state;
+    mount_small();
+    network n = {.members = {join(url_of("a", 0))}};
+    publish_surely(&n, "old", 3);
+    assert_int_equal(irx_election_stop(n.members[0]), 0);
+    n.members[1] = join(url_of("a", 0));
+    RUN_UNTIL(&n, has_value(&n, 1, "old", 3));
+    publish_surely(&n, "new", 3);
+    assert_int_equal(irx_election_stop(n.members[1]), 0);
+    assert_int_equal(irx_election_start(n.members[0]), 0);
+    RUN_UNTIL(&n, has_value(&n, 0, "new", 3));
+    publish_surely(&n, "last", 4);
+    end(&n);
+}
+
 /* ---- with the application -------------------------------------------------------------------- */
 
 static bool persist(network *n, int who, const irx_event *event)
@@ -239,6 +257,7 @@ int main(void)
         TEST(the_largest_value_survives_all_voters),
         TEST(a_full_disk_ends_the_leadership_until_there_is_room),
         TEST(a_successor_waits_for_the_file_and_reads_it_again),
+        TEST(a_stopped_voter_leaves_the_file_to_the_next),
         TEST(only_what_a_majority_saved_is_published),
         TEST(terms_grow_though_the_clock_went_back),
         TEST(a_state_that_is_torn_or_foreign_is_refused),

@@ -176,13 +176,17 @@ irx__desk *irx__desk_begin(irx__keeper *keeper, const char *name, irx__packet_se
     return desk;
 }
 
-void irx__desk_end(irx__desk *desk)
+void irx__desk_clear(irx__desk *desk)
 {
-    if (!desk) {
-        return;
-    }
     while (desk->guests.first) {
         see_off(desk, desk->guests.first);
+    }
+}
+
+void irx__desk_end(irx__desk *desk)
+{
+    if (desk) {
+        irx__desk_clear(desk);
     }
     free(desk);
 }

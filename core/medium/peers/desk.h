@@ -13,5 +13,7 @@ irx__desk *irx__desk_begin(irx__keeper *keeper, const char *name, irx__packet_se
 void irx__desk_end(irx__desk *desk); /* null is fine */
 /* Answers a member's packet; of one that makes no sense nothing comes. */
 void irx__desk_take(irx__desk *desk, const char *from, const irx__packet *head, irx__wire *body);
+/* Every guest has to enter again. */
+void irx__desk_clear(irx__desk *desk);
 
 #endif

@@ -175,6 +175,11 @@ int irx__disk_lock(irx__disk *disk, irx_error *error)
                           disk->path);
 }
 
+void irx__disk_unlock(irx__disk *disk)
+{
+    flock(disk->lock_fd, LOCK_UN);
+}
+
 /* ---- life ------------------------------------------------------------------------------------ */
 
 /* A new directory lasts once its parent is synced. Leaves errno where it fails. */

@@ -20,6 +20,8 @@ int irx__disk_open(struct ev_loop *loop, const char *directory, uint64_t name,
 const char *irx__disk_path(const irx__disk *disk);
 /* Keeps other writers out until the disk is closed and its last write has ended. Never waits. */
 int irx__disk_lock(irx__disk *disk, irx_error *error);
+/* Only while no write is under way. */
+void irx__disk_unlock(irx__disk *disk);
 /* The caller frees *bytes, after an error too. It stays null where there is no file. */
 int irx__disk_read(const irx__disk *disk, char **bytes, size_t *length, irx_error *error);
 /* Begins a write, while no other is under way. Frees `bytes` in any case. */

@@ -19,6 +19,7 @@ typedef struct own {
     char name[IRX__FULL_NAME_SIZE]; /* of its one election */
     const irx__peers_target *target;
     irx__desk *desk;
+    bool rests;             /* it has a file and is not started, so it answers nobody */
     irx__messages to_self;  /* these don't travel */
     struct ev_prepare turn; /* never started: fed to the loop, which takes them soon */
 } own;
@@ -167,7 +168,7 @@ static void take(irx_medium *medium, const char *from, const void *bytes, size_t
     own *mine = medium->own;
     irx__packet head;
     irx__wire body;
-    if (!irx__packet_read(mine->target->secret, bytes, length, &head, &body)) {
+    if (mine->rests || !irx__packet_read(mine->target->secret, bytes, length, &head, &body)) {
         return;
     }
     bool is_asked = head.word == IRX__WORD_ENTER || head.word == IRX__WORD_ASK;
@@ -192,8 +193,13 @@ static void on_turn(struct ev_loop *loop, struct ev_prepare *turn, int events)
     irx__messages now = {0};
     (void)loop;
     (void)events;
+    own *mine = medium->own;
+    if (mine->rests) {
+        irx__desk_clear(mine->desk);
+        irx__keeper_leave_disk(&mine->keeper);
+    }
     irx__server_enter(medium);
-    irx__messages_move(&((own *)medium->own)->to_self, &now);
+    irx__messages_move(&mine->to_self, &now);
     while (now.first && medium->own) {
         irx__message_kept *packet = irx__messages_take(&now);
         take(medium, ((own *)medium->own)->target->self.host, packet->bytes, packet->length);
@@ -269,6 +275,22 @@ static int host_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
     mine->keeper.owner = irx__fnv1a(mine->keeper.self, mine->name, strlen(mine->name));
     int code = *directory ? irx__keeper_use_directory(&mine->keeper, directory, error) : 0;
     return code != 0 ? code : irx__quorum_attach(medium, seat, error);
+}
+
+/* A stopped election may stay open for long, and its successor needs the file. */
+static void host_rest(irx_medium *medium)
+{
+    own *mine = medium->own;
+    if (mine->keeper.disk && !mine->rests) {
+        mine->rests = true;
+        ev_feed_event(medium->server.config.loop, &mine->turn, EV_CUSTOM);
+    }
+}
+
+static void host_connect(irx_medium *medium, irx_channel channel, uint64_t generation)
+{
+    ((own *)medium->own)->rests = false;
+    irx__quorum_connect(medium, channel, generation);
 }
 
 static int host_restore(irx_medium *medium, const void *state, size_t length, irx_error *error)
@@ -351,7 +373,8 @@ const irx_medium_class irx__medium_host = {
     .has_voters = true,
     .guarantee_safe = IRX_GUARANTEE_MAJORITY,
     .open = host_open,
-    .connect = irx__quorum_connect,
+    .connect = host_connect,
+    .rest = host_rest,
     .disconnect = irx__quorum_disconnect,
     .attach = host_attach,
     .detach = irx__quorum_detach,

@@ -116,6 +116,8 @@ int irx__keeper_use_directory(irx__keeper *keeper, const char *directory, irx_er
 int irx__keeper_restore(irx__keeper *keeper, const void *state, size_t length, irx_error *error);
 /* False: the state is not this process's to change; *reply is the refusal. */
 bool irx__keeper_has_state(irx__keeper *keeper, irx__reply *reply);
+/* Leaves the file to others, and goes on as another store, as after a restart. It has no guests. */
+void irx__keeper_leave_disk(irx__keeper *keeper);
 /* Says the reply once all changes so far are saved. */
 void irx__keeper_answer(irx__keeper *keeper, void *guest, uint64_t number, irx__reply *reply);
 /* The write under way has ended. */

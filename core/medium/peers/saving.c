@@ -60,9 +60,15 @@ int irx__keeper_restore(irx__keeper *keeper, const void *state, size_t length, i
  * opened. It may have written since, so the file is read again. */
 bool irx__keeper_has_state(irx__keeper *keeper, irx__reply *reply)
 {
+    static const irx_error busy = {.code = IRX_EUNAVAILABLE,
+                                   .text = "a write from before its stop is still under way"};
     irx_error why;
     if (!keeper->disk || keeper->has_disk_alone) {
         return true;
+    }
+    if (keeper->writing != 0) {
+        irx__reply_fail(reply, IRX_RESULT_FAILED, &busy);
+        return false;
     }
     keeper->has_disk_alone = irx__disk_lock(keeper->disk, &why) == 0 && load(keeper, &why) == 0;
     if (!keeper->has_disk_alone) {
@@ -70,6 +76,16 @@ bool irx__keeper_has_state(irx__keeper *keeper, irx__reply *reply)
         irx__keeper_warn(keeper, IRX__CONCERN_UNSAVED, &why);
     }
     return keeper->has_disk_alone;
+}
+
+void irx__keeper_leave_disk(irx__keeper *keeper)
+{
+    keeper->has_disk_alone = false;
+    keeper->store.epoch = irx__random_id();
+    irx__keeper_empty(keeper);
+    if (keeper->writing == 0) {
+        irx__disk_unlock(keeper->disk);
+    }
 }
 
 /* ---- answers that wait ----------------------------------------------------------------------- */
@@ -175,6 +191,10 @@ void irx__keeper_saved(void *owner, const irx_error *failure)
         return;
     }
     keeper->writing = 0;
+    if (keeper->disk && !keeper->has_disk_alone) { /* it was left during this write */
+        irx__disk_unlock(keeper->disk);
+        return;
+    }
     if (failure) {
         fail_all(keeper, failure);
         return;

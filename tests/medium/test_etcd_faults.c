@@ -236,6 +236,30 @@ static void a_stale_renewal_takes_no_other_with_it(void **state)
     peer_end(rival);
 }
 
+/* They take turns at the member table, and each who lost a turn goes ahead of all that waits. */
+static void a_renewal_does_not_wait_for_a_crowd_that_joins(void **state)
+{
+    (void)state;
+    enum { CROWD = 12 };
+    peer_seat *s = connected(etcd_server_url(server)), *crowd[CROWD];
+    const irx_record held = peer_lead(s);
+    for (int i = 0; i < CROWD; i++) {
+        crowd[i] = peer_sit(s->peer, "other", "b");
+        const irx_op join = peer_op(crowd[i], IRX_OP_JOIN);
+        peer_submit(crowd[i], &join);
+    }
+    const irx_op renew = peer_renew(s, &held, held.beat + 1);
+    assert_int_equal(peer_do(s, &renew).status, IRX_RESULT_OK);
+    unsigned joined = 0;
+    for (int i = 0; i < CROWD; i++) {
+        joined += crowd[i]->results;
+        peer_leave(crowd[i]);
+        peer_free(crowd[i]);
+    }
+    peer_end(s);
+    assert_in_range(joined, 0, CROWD / 2);
+}
+
 static void a_server_that_takes_fewer_operations_is_sent_fewer(void **state)
 {
     (void)state;
@@ -293,6 +317,7 @@ int main(void)
                   "--quota-backend-bytes=1000000"),
         TEST(operations_that_wait_together_are_written_together),
         TEST(a_stale_renewal_takes_no_other_with_it),
+        TEST(a_renewal_does_not_wait_for_a_crowd_that_joins),
         TEST_WITH(a_server_that_takes_fewer_operations_is_sent_fewer, "--max-txn-ops=16"),
         TEST(the_medium_may_be_closed_when_its_presence_comes_up),
         TEST(the_medium_may_be_closed_between_two_messages),

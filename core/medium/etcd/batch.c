@@ -189,6 +189,16 @@ static bool write_calls(irx_medium *medium, irx__etcd_txn *txn)
     return any;
 }
 
+/* Calls that contend for a key go ahead again and again, so renewals have every other turn. */
+static bool renews_next(const irx__etcd_batch *batch)
+{
+    const irx__etcd_seat *mine = batch->waiting.first;
+    while (!batch->is_routine && !mine->is_routine && mine->next) {
+        mine = mine->next;
+    }
+    return mine->is_routine;
+}
+
 static void write_batch(irx_medium *medium, irx__etcd_txn *txn)
 {
     char key[IRX__ETCD_KEY_MAX];
@@ -196,7 +206,7 @@ static void write_batch(irx_medium *medium, irx__etcd_txn *txn)
     irx__etcd_if_revision(txn, key, medium->epoch_revision);
     medium->batch.count = 0;
     medium->batch.lists = false;
-    medium->batch.is_routine = medium->batch.waiting.first->is_routine;
+    medium->batch.is_routine = renews_next(&medium->batch);
     if (medium->batch.is_routine) {
         write_renewals(medium, txn);
         return;

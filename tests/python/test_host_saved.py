@@ -64,6 +64,14 @@ def test_a_persister_may_be_awaited(caplog):
     assert "on strike" in caplog.text
 
 
+def test_a_stop_during_restore_ends_the_start():
+    memory = Memory()
+    memory.restore = lambda: election.stop()  # as a signal handler does
+    election = Election("saved", transport=memory, **ALONE)
+    with pytest.raises(InterrexError, match="stopped"):
+        election.start()
+
+
 def test_voters_are_checked():
     election = Election("x", transport=print, **ALONE)
     election.add_voter("b")

@@ -146,9 +146,11 @@ class Election(BaseElection):
         life = self._life
         life.refuse_fork()
         if persister := life.unrestored():
-            state = persister.restore()
+            stops, state = life.stops, persister.restore()
             with self._wait.lock:
                 persister.give(life.handle, state)
+            if stops != life.stops:
+                raise life.why_stopped()
         self._wait.until(lambda: life.phase != "stopping")
         with self._wait.lock:
             life.start()

@@ -36,6 +36,7 @@ class Life:
         self.defeats: OrderedDict[Token, tuple[Reason, Leader | None]] = OrderedDict()
         self.wants_login = False  # the core asks who connects
         self.transport: Transport | None = None
+        self.stops = 0  # counted, so that a start that waits for its state notices one
         self._begun = False  # a start was asked for, ever
         self._pid = os.getpid()
         self._last_error: InterrexError | None = None
@@ -51,6 +52,7 @@ class Life:
             self.queues.forget()
 
     def ask_to_stop(self) -> None:
+        self.stops += 1
         if self.phase in ("starting", "started"):
             self.phase = "stopping"
         self.handle.stop()

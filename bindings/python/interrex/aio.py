@@ -58,7 +58,6 @@ class Election(BaseElection):
     _default_stall_limit: ClassVar[float | None] = 30.0
     _pulses_itself: ClassVar[bool] = True
     _wait: Tasks
-    _stops = 0  # counted, so that a start that awaits its state notices one
 
     async def __aenter__(self) -> Self:
         await self.start()
@@ -77,9 +76,9 @@ class Election(BaseElection):
         life = self._life
         life.refuse_fork()
         if persister := life.unrestored():
-            stops, state = self._stops, persister.restore()
+            stops, state = life.stops, persister.restore()
             persister.give(life.handle, await state if isinstance(state, Awaitable) else state)
-            if stops != self._stops:
+            if stops != life.stops:
                 raise life.why_stopped()
         self._wait.attach()
         await self._wait.until(lambda: life.phase != "stopping")
@@ -95,7 +94,6 @@ class Election(BaseElection):
 
     async def stop(self) -> None:
         self._wait.bind()
-        self._stops += 1
         self._life.ask_to_stop()
         await self._wait.until_stopped()
 

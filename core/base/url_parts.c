@@ -69,6 +69,9 @@ void irx__url_show(const char *text, const irx__url_parameter *known, char *show
         irx__span name = {text + 1, equals ? (size_t)(equals - text - 1) : length - 1};
         const irx__url_parameter *row = irx__url_parameter_of(known, name);
         bool masked = equals && !(row && row->plain);
+        if (equals && !masked) { /* a second '?' may stand for an '&' */
+            length = 1 + strcspn(text + 1, "?&");
+        }
         size_t kept = masked ? (size_t)(equals + 1 - text) : length;
         used = append(shown, size, used, text, kept);
         if (kept < length) {

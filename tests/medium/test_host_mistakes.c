@@ -154,6 +154,19 @@ static void two_values_never_share_a_version(void **state)
     end(&n);
 }
 
+/* It would be a part of the name, and no packet would be sealed. */
+static void a_secret_behind_a_second_question_mark_is_refused_and_not_shown(void **state)
+{
+    (void)state;
+    irx_election *e;
+    irx_error error;
+    irx_options *options = options_of("billing", NULL);
+    assert_int_equal(irx_election_open(&e, "host:a?self=a?secret=hush", options, &error),
+                     IRX_ECONFIG);
+    assert_null(strstr(error.text, "hush"));
+    irx_options_free(options);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -162,6 +175,7 @@ int main(void)
         cmocka_unit_test(a_restart_and_replayed_packets_make_no_twin),
         cmocka_unit_test(a_follower_that_asks_seldom_stays_a_member),
         cmocka_unit_test(two_values_never_share_a_version),
+        cmocka_unit_test(a_secret_behind_a_second_question_mark_is_refused_and_not_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,8 @@ const { argumentError } = require('./arguments.js');
 const { configError } = require('./error.js');
 const { shown } = require('./values.js');
 
+const SUSPECT_FAILURES = 10;
+
 const isHost = (url) => /^host:/i.test(url ?? process.env.INTERREX_URL ?? '');
 const fitsUrl = (name) => typeof name === 'string' && /^[^,?&#]+$/.test(name);
 
@@ -49,6 +51,7 @@ function withVoters({ voters, label }, url) {
 class Carrier {
   #handle;
   #transport;
+  #failures = 0; // before the first send that worked
   /** Until the saved state is back, this voter must answer nobody. */
   awaitsState;
 
@@ -67,8 +70,13 @@ class Carrier {
   async carry({ to, data }) {
     try {
       await this.#transport.send(to, data);
-    } catch {
-      // It is lost on its way, which an election lives with.
+      this.#failures = Infinity;
+    } catch (error) {
+      // It is lost on its way, which an election lives with. But a send that never works is a mistake.
+      if (++this.#failures === SUSPECT_FAILURES)
+        process.emitWarning(
+          `interrex: transport.send() has failed every time so far: ${error?.message ?? shown(error)}`,
+        );
     }
   }
 

@@ -140,3 +140,13 @@ it('what can not be is refused', () => {
   assert.throws(() => election.setVoters(['a', '']), { code: 'ERR_INVALID_ARG_TYPE' });
   assert.throws(() => election.setVoters(['a', 'b/c']), { code: 'CONFIG' });
 });
+
+it('a send that never works is told of', async (t) => {
+  const warnings = [];
+  process.on('warning', ({ message }) => warnings.push(message));
+  const transport = { send: () => Promise.reject(new Error('no such route')) };
+  const election = new Election({ name: freshName(), url: 'host:a,b,c,d,e,f,g?self=a', transport });
+  t.after(() => election.stop());
+  election.start().catch(() => {});
+  await until(() => warnings.join().includes('no such route'), 'a warning');
+});

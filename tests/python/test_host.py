@@ -133,3 +133,14 @@ def test_one_goes_with_the_other():
         interrex.Election("billing", url=url("a"))
     with pytest.raises(interrex.ConfigError, match="begins with host:"):
         interrex.Election("billing", url="memory:", transport=print)
+
+
+def test_a_transport_that_never_works_is_told_of(caplog: pytest.LogCaptureFixture) -> None:
+    def send(to: str, data: bytes) -> None:
+        raise OSError("no such route")
+
+    url = "host:a,b,c,d,e,f,g?self=a"
+    election = interrex.Election("broken", url=url, transport=send, start_timeout=0.3)
+    while "no such route" not in caplog.text:
+        with pytest.raises(TimeoutError):
+            election.start()

@@ -9,6 +9,7 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Protocol
 
 from interrex import _options
+from interrex._conversation import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._persister import Persister, persister_of
@@ -33,6 +34,9 @@ _WAITING_MAX = 8
 
 _IDLE_S = 60.0
 """After that a destination may have left for good."""
+
+_SUSPECT_FAILURES = 10
+"""So many sends that fail before any has worked look like a mistake."""
 
 
 class Lane:
@@ -65,8 +69,7 @@ class Lane:
             self._news.wait()
             self._news.clear()
             while self._waiting:
-                with contextlib.suppress(Exception):  # lost on its way
-                    self._send(self._to, self._waiting.popleft())
+                self._send(self._to, self._waiting.popleft())
 
 
 class Transport:
@@ -76,6 +79,7 @@ class Transport:
         self.persister = persister
         self._send = send
         self._served = False
+        self._failures = 0.0  # before the first send that worked
         self._under_way: dict[asyncio.Future[object], str] = {}  # to whom
         self.packets: deque[tuple[str, bytes]] = deque()
 
@@ -85,6 +89,21 @@ class Transport:
             self._served = True
             name = f"interrex-transport-{wait.life.name}"
             threading.Thread(target=self._serve, args=(wait, name), name=name, daemon=True).start()
+
+    def _note(self, error: BaseException | None) -> None:
+        """Take the outcome of a send: one that failed is lost on its way."""
+        self._failures = failures = float("inf") if error is None else self._failures + 1
+        if failures == _SUSPECT_FAILURES:
+            LOGGER.warning("transport has failed every time so far: %r", error)
+
+    def _send_blocking(self, to: str, data: bytes) -> None:
+        try:
+            if isinstance(self._send(to, data), Awaitable):
+                raise TypeError("a transport that has to be awaited needs interrex.aio")
+        except Exception as error:
+            self._note(error)
+        else:
+            self._note(None)
 
     def _has_work(self) -> bool:
         return bool(self.packets or (self.persister and self.persister.waiting))
@@ -102,7 +121,7 @@ class Transport:
                     if to not in lanes:
                         for left in [one for one, lane in lanes.items() if lane.is_idle()]:
                             lanes.pop(left).end()
-                        lanes[to] = Lane(self._send, to, name)
+                        lanes[to] = Lane(self._send_blocking, to, name)
                     lanes[to].put(data)
                 with wait.lock:
                     serving = self._served = self._has_work() or wait.life.phase != "stopped"
@@ -117,7 +136,7 @@ class Transport:
             to, data = self.packets.popleft()
             if list(self._under_way.values()).count(to) >= _WAITING_MAX:
                 continue
-            with contextlib.suppress(Exception):
+            try:
                 sent = self._send(to, data)
                 if isinstance(sent, Awaitable):
                     from asyncio import ensure_future
@@ -125,11 +144,15 @@ class Transport:
                     task = ensure_future(sent)
                     self._under_way[task] = to
                     task.add_done_callback(self._forget)
+                else:
+                    self._note(None)
+            except Exception as error:
+                self._note(error)
 
     def _forget(self, task: asyncio.Future[object]) -> None:
         del self._under_way[task]
         if not task.cancelled():
-            task.exception()  # looked at
+            self._note(task.exception())
 
 
 def transport_of(given: Send | Sender | None, place: str) -> Transport | None:

@@ -33,8 +33,9 @@ static int refuse(int code)
         cli_say("nobody leads");
         return CLI_NOT_SO;
     }
-    cli_say("%s%s", irx_error_text(code),
-            code == IRX_EUNSUPPORTED ? ": stop the leader's process instead" : "");
+    cli_say("%s", code != IRX_EUNSUPPORTED ? irx_error_text(code)
+                                           : "this medium carries no messages; for another leader, "
+                                             "stop the leader's process instead");
     return CLI_UNAVAILABLE;
 }
 

@@ -119,8 +119,17 @@ void cli_say_error(const irx_error *error);
 enum { CLI_TOKEN_SIZE = 56 };
 const char *cli_token_text(const irx_token *token, char text[CLI_TOKEN_SIZE]);
 
+/* place.c: where elections are held, as given, by the environment, or by default. */
+const char *cli_url(const cli_arguments *arguments);
+/* Has the medium a slower pace of its own, as Kubernetes has? */
+bool cli_is_unhurried(const cli_arguments *arguments);
+/* How long the URL's other hosts get to answer, after this error of the first one. */
+int64_t cli_grace_ns(const cli_arguments *arguments, int code);
+/* A URL of peers without what would make this process one of them, to be freed; null for any other. */
+char *cli_url_of_guest(const cli_arguments *arguments);
+
 /* onlooker.c: opens an election where the URL says. False where that fails; it was told why. */
-bool cli_make(const cli_arguments *arguments, irx_election **election);
+bool cli_make(const char *url, const irx_options *options, irx_election **election);
 /* The same, and waits until the store has answered. Null, with the exit status, where
  * that fails; it was told why. */
 irx_election *cli_open(cli_arguments *arguments, bool hidden, int *exit_status);
@@ -128,8 +137,6 @@ irx_election *cli_open(cli_arguments *arguments, bool hidden, int *exit_status);
 irx_election *cli_look(cli_arguments *arguments, int *exit_status);
 /* Waits until the leader was heard of anew, or not for so long that nobody leads. */
 void cli_look_again(irx_election *election, irx_status *status);
-/* Has the medium a slower pace of its own, as Kubernetes has? */
-bool cli_is_unhurried(const cli_arguments *arguments);
 /* Finds a member by its label, its id or how that begins; tells why there is none. */
 bool cli_find_member(irx_election *election, const char *word, irx_member_info *found);
 

@@ -124,11 +124,14 @@ void doctor_tell_guarantee(doctor *d, const irx_medium_class *class, const char 
                     worth[fast]);
         return;
     }
-    doctor_tell(d, "guarantee", DOCTOR_OK,
-                "the option takeover=safe raises it; a leader that died is then succeeded after "
-                "the time-out, not at once",
-                "%s with takeover=fast, the default (%s); %s with takeover=safe (%s)",
-                irx_guarantee_text(fast), worth[fast], irx_guarantee_text(d->safe), worth[d->safe]);
+    doctor_tell(
+        d, "guarantee", DOCTOR_OK,
+        class->leases_presence
+            ? "the option takeover=safe raises it, and costs little time here"
+            : "the option takeover=safe raises it; a leader that died is then succeeded after "
+              "the time-out, not at once",
+        "%s with takeover=fast, the default (%s); %s with takeover=safe (%s)",
+        irx_guarantee_text(fast), worth[fast], irx_guarantee_text(d->safe), worth[d->safe]);
 }
 
 /* ---- the verb -------------------------------------------------------------------------------- */

@@ -5,6 +5,8 @@
 #include "medium/kubernetes/internal.h"
 #include "medium/registry.h"
 
+#define PROBE "interrex-doctor" /* a Lease that is never made */
+
 typedef struct visit {
     doctor *doctor;
     irx_medium *medium;
@@ -48,6 +50,22 @@ static bool ask_right(visit *v, const char *verb)
            v->answer.meaning == IRX_KUBE_DONE;
 }
 
+/* A dry run meets a missing namespace, a quota and admission webhooks. */
+static void try_to_write(visit *v)
+{
+    static const irx__kube_names names = {PROBE, PROBE};
+    char path[IRX__KUBE_PATH_MAX];
+    irx__kube_draft draft = irx__kube_draft_of(NULL);
+    irx__kube_put_lease(&draft, PROBE, &names);
+    snprintf(path, sizeof path, "%s?dryRun=All", v->medium->leases);
+    ask(v, IRX_KUBE_CREATE, irx__kube_print(&draft), path);
+    if (v->answer.meaning == IRX_KUBE_REFUSED || v->answer.meaning == IRX_KUBE_UNCLEAR) {
+        doctor_tell(v->doctor, "writing", DOCTOR_PROBLEM,
+                    "see kubectl describe namespace, and the cluster's admission policies", "%s",
+                    v->answer.why.text);
+    }
+}
+
 static void tell_rights(visit *v)
 {
     static const char *const verbs[] = {"get",    "list",  "watch", "create",
@@ -69,6 +87,7 @@ static void tell_rights(visit *v)
                     "missing for the Leases of %s: %s", where, missing);
     } else {
         doctor_tell(v->doctor, "rights", DOCTOR_OK, NULL, "all that the Leases of %s need", where);
+        try_to_write(v);
     }
 }
 
@@ -78,7 +97,7 @@ static int64_t read_lease(doctor *d, void *whom)
     visit *v = whom;
     char path[IRX__KUBE_PATH_MAX];
     (void)d;
-    snprintf(path, sizeof path, "%s/interrex-doctor", v->medium->leases);
+    snprintf(path, sizeof path, "%s/" PROBE, v->medium->leases);
     return ask(v, IRX_KUBE_GET, NULL, path) ? 0 : -1;
 }
 

@@ -106,25 +106,10 @@ static bool comes_up(doctor *d, const irx_medium_class *class, irx_medium *mediu
     return !why->code;
 }
 
-static const char *url_of(const cli_arguments *arguments)
-{
-    const char *given = arguments->given[CLI_URL], *inherited = getenv("INTERREX_URL");
-    return given ? given : inherited ? inherited : IRX_URL_DEFAULT;
-}
-
-bool cli_is_unhurried(const cli_arguments *arguments)
-{
-    const irx_medium_class *class;
-    irx_url url;
-    irx_error error;
-    return irx__medium_read_url(url_of(arguments), &url, &class, &error) == 0 &&
-           class->timeout_ms > 0;
-}
-
 bool doctor_read_url(const cli_arguments *arguments, irx_url *url, const irx_medium_class **class)
 {
     irx_error error;
-    if (irx__medium_read_url(url_of(arguments), url, class, &error) != 0) {
+    if (irx__medium_read_url(cli_url(arguments), url, class, &error) != 0) {
         cli_say_error(&error);
         return false;
     }

@@ -5,33 +5,38 @@
 #include "cli/doctor.h"
 #include "runtime/state.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum { LOOK_MS = 20, SETTLE_MS = 700, ID_DIGITS = 32 };
 
 /* Whatever goes wrong before the first answer goes wrong now, and somebody waits at a terminal. */
-static int await_answer(irx_election *election)
+static int await_answer(const cli_arguments *arguments, irx_election *election)
 {
     irx_event *event;
-    int status = -1;
-    while (status < 0 && irx_election_next_event(election, &event, -1) == 0) {
-        if (event->kind == IRX_STARTED) {
-            status = CLI_DONE;
-        } else if (event->kind == IRX_ERROR) {
-            cli_say_error(&event->error);
-            status = CLI_UNAVAILABLE;
+    irx_error error = {0};
+    bool started = false;
+    int wait_ms = -1;
+    while (!started && wait_ms != 0 && irx_election_next_event(election, &event, wait_ms) == 0) {
+        started = event->kind == IRX_STARTED;
+        if (event->kind == IRX_ERROR) {
+            error = event->error;
+            wait_ms = (int)(cli_grace_ns(arguments, error.code) / 1000000);
         } else if (event->kind == IRX_WARNING) {
             cli_say_error(&event->error);
         }
         irx_event_free(event);
     }
-    return status;
+    if (!started) {
+        cli_say_error(&error);
+    }
+    return started ? CLI_DONE : CLI_UNAVAILABLE;
 }
 
-bool cli_make(const cli_arguments *arguments, irx_election **election)
+bool cli_make(const char *url, const irx_options *options, irx_election **election)
 {
     irx_error error;
-    if (irx_election_open(election, arguments->given[CLI_URL], arguments->options, &error) != 0) {
+    if (irx_election_open(election, url, options, &error) != 0) {
         cli_say_error(&error);
         return false;
     }
@@ -54,12 +59,16 @@ irx_election *cli_open(cli_arguments *arguments, bool hidden, int *exit_status)
     irx_options_set(arguments->options, "create_table", "false");
     irx_options_set(arguments->options, "start_timeout_ms", "10000");
     irx_election *election;
-    if (!cli_make(arguments, &election)) {
+    char *guest = cli_url_of_guest(arguments);
+    const bool made =
+        cli_make(guest ? guest : arguments->given[CLI_URL], arguments->options, &election);
+    free(guest);
+    if (!made) {
         *exit_status = CLI_USAGE;
         return NULL;
     }
     irx_election_start(election);
-    *exit_status = await_answer(election);
+    *exit_status = await_answer(arguments, election);
     if (*exit_status == CLI_DONE) {
         return election;
     }

@@ -37,8 +37,10 @@ typedef struct run {
     int64_t drain_limit_ns;
     int64_t watchdog_ns; /* 0: none */
 
-    int64_t give_up_ns; /* if this process does not lead by then */
-    bool led_by_other;  /* which was told */
+    int64_t give_up_ns;     /* if this process does not lead by then */
+    int64_t unreachable_ns; /* likewise, if no other host of the URL has answered */
+    bool started;
+    bool led_by_other; /* which was told */
     bool leads;
     bool running;
     irx_token token;    /* of the leadership under which the command began */
@@ -176,7 +178,11 @@ static void leader_known(run *r, const irx_leader *leader)
 static void take_event(run *r, const irx_event *event)
 {
     switch (event->kind) {
-    case IRX_STARTED: cli_notify("READY=1"); break;
+    case IRX_STARTED:
+        r->started = true;
+        r->unreachable_ns = IRX_NEVER;
+        cli_notify("READY=1");
+        break;
     case IRX_ELECTED:
         r->leads = true;
         r->led_by_other = false;
@@ -201,7 +207,8 @@ static void take_event(run *r, const irx_event *event)
     case IRX_ERROR:
         cli_say_error(&event->error);
         if (r->arguments->given[CLI_NO_WAIT] && !r->leads) {
-            leave(r, CLI_UNAVAILABLE);
+            r->unreachable_ns = irx__clock_boot_ns() +
+                                (r->started ? 0 : cli_grace_ns(r->arguments, event->error.code));
         }
         break;
     case IRX_STOPPED:
@@ -271,10 +278,19 @@ static int64_t advance(run *r, bool *stopping)
 {
     int64_t now_ns = irx__clock_boot_ns();
     int64_t next_ns = r->watchdog_ns > 0 ? now_ns + r->watchdog_ns : IRX_NEVER;
+    if (now_ns >= r->unreachable_ns) {
+        r->unreachable_ns = IRX_NEVER;
+        leave(r, CLI_UNAVAILABLE);
+    }
     if (!r->leads && !r->leaving && now_ns >= r->give_up_ns) {
         const char *conflict = r->arguments->given[CLI_CONFLICT_STATUS];
         irx_status status;
         irx_election_status(r->election, &status);
+        if (r->started && status.connected && !r->led_by_other && r->arguments->given[CLI_WAIT]) {
+            cli_say(
+                "%s: nobody leads yet; a new election may need a whole --timeout, so give -w more",
+                r->name);
+        }
         leave(r, !status.connected ? CLI_UNAVAILABLE : conflict ? atoi(conflict) : CLI_NOT_SO);
     }
     begin_command(r);
@@ -295,7 +311,7 @@ static int64_t advance(run *r, bool *stopping)
     if (r->leaving && !*stopping) {
         next_ns = earlier(next_ns, r->leave_ns);
     }
-    return r->leads ? next_ns : earlier(next_ns, r->give_up_ns);
+    return r->leads ? next_ns : earlier(next_ns, earlier(r->give_up_ns, r->unreachable_ns));
 }
 
 static void go(run *r)
@@ -322,6 +338,7 @@ int cli_run(cli_arguments *arguments)
         .watchdog_ns = cli_notify_begin(),
         .drain_limit_ns = arguments->options->settings.drain_limit_ms * MILLISECOND_NS,
         .give_up_ns = IRX_NEVER,
+        .unreachable_ns = IRX_NEVER,
         .signal = SIGTERM,
         .pause_s = PAUSE_LEAST_S,
         .keeper = {.fd = -1},
@@ -337,7 +354,7 @@ int cli_run(cli_arguments *arguments)
     }
     cli_signals_begin(
         (const int[]){SIGCHLD, SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2, SIGWINCH, 0});
-    if (!cli_make(arguments, &r.election)) {
+    if (!cli_make(arguments->given[CLI_URL], arguments->options, &r.election)) {
         cli_keeper_end(&r.keeper);
         return CLI_USAGE;
     }

@@ -65,6 +65,25 @@ def test_peers_that_differ_for_a_moment_still_show_who_leads():
             assert place.ask("status").returncode == 0
 
 
+def test_who_looks_is_no_peer_whatever_the_url_says(tmp_path):
+    hosts = [f"127.0.0.1:{free_port()}" for _ in range(3)]
+    one, two, absent = (f"peers://{','.join(hosts)}?self={host}&secret=s" for host in hosts)
+    with Place(one).running("sleep", "1000"), Place(two).running("sleep", "1000"):
+        place = Place(f"{absent}&dir={tmp_path}/state")
+        eventually(lambda: place.ask("members").returncode == 0)
+    assert not (tmp_path / "state").exists()
+
+
+def test_the_first_host_of_a_url_may_be_down(etcd):
+    url = f"etcd://127.0.0.1:1,127.0.0.1:1,127.0.0.1:{etcd.port}"
+    place = Place(url)
+    place.arguments += ["--namespace", "first-down"]
+    assert place.ask("run", "-n", "echo", "ran").stdout == "ran\n"
+    assert place.ask("status").returncode == 1  # nobody leads
+    nowhere = Place("etcd://127.0.0.1:1,127.0.0.1:2")
+    assert nowhere.ask("run", "-n", "true").returncode == nowhere.ask("status").returncode == 69
+
+
 def test_a_leader_that_died_does_not_lead(place, tmp_path):
     """Its record is there still."""
     with place.running("--timeout", "3s", "--heartbeat", "1s", "echo", "runs") as process:

@@ -100,3 +100,5 @@ def test_a_namespace_that_is_not_there(place):
     config.write_text(place.server.kubeconfig())
     with pytest.raises(InterrexError, match='namespaces "nowhere" not found'):
         place.member("one", url=f"kubernetes://nowhere?kubeconfig={config}", start_timeout=2)
+    doctor = ["interrex", "doctor", "--url", f"kubernetes://nowhere?kubeconfig={config}"]
+    assert b"not found" in subprocess.run(doctor, capture_output=True).stdout

@@ -138,6 +138,7 @@ static void urls_that_will_not_do(void **state)
     must_refuse("kubernetes://10.0.0.1:6443", "?server=");
     must_refuse("kubernetes://shop/billing", "option name");
     must_refuse("kubernetes:?server=https://me:hunter2%40api", "must be https://");
+    must_refuse("kubernetes:?namespace=shop", "kubernetes://NAMESPACE");
     must_refuse("kubernetes:?token=hunter2", "token");
     must_refuse("kubernetes:?server=https://api&context=x", "either");
     must_refuse("kubernetes:?server=https://api/a%20b", "must be https://");

@@ -36,6 +36,7 @@ const irx__url_parameter irx__kube_parameters[] = {
     IRX__URL_PLAIN("account", take_account),
     IRX__URL_PLAIN("kubeconfig", take_kubeconfig),
     IRX__URL_PLAIN("context", take_context),
+    IRX__URL_REFUSED("namespace", "belongs before the '?': write kubernetes://NAMESPACE"),
     {0},
 };
 

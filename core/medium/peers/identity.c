@@ -1,6 +1,7 @@
 /* Notices processes that are configured against each other. Two with the same `self` are twins: they keep two
  * stores that count as one, so two majorities need not overlap. Twins are refused, and their stores abstain.
- * A restart must never be taken for that: after a restart the earlier process does not ask again. */
+ * A restart differs in that the earlier process does not ask again. Where the network delivers its last
+ * questions after its successor's first, that voter abstains for a while, too. */
 #include "base/clock.h"
 #include "base/digits.h"
 #include "base/error.h"

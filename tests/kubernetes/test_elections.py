@@ -4,6 +4,7 @@ import contextlib
 import signal
 import subprocess
 import time
+import warnings
 
 import pytest
 from private_servers import eventually
@@ -158,9 +159,13 @@ def test_node_in_a_pod(place):
     mount = (
         f"mount -t tmpfs none /var/run && mkdir -p {account} && cp {place.directory}/* {account}"
     )
+    pod, url = ("unshare", "-rm", "sh", "-c", f'{mount} && exec "$@"', "sh"), "kubernetes:"
+    if subprocess.run(["unshare", "-rm", "true"]).returncode != 0:  # as in a chroot
+        warnings.warn(f"no mount namespace here: {account} itself is not tried", stacklevel=1)
+        pod, url = (), f"kubernetes:?account={place.directory}"
     node = place.process(
-        *("unshare", "-rm", "sh", "-c", f'{mount} && exec "$@"', "sh"),
-        *("node", ROOT / "bench/node/member.js", "kubernetes:", "billing"),
+        *pod,
+        *("node", ROOT / "bench/node/member.js", url, "billing"),
         KUBERNETES_SERVICE_HOST="127.0.0.1",
         KUBERNETES_SERVICE_PORT=str(place.server.port),
         KUBECONFIG="",

@@ -90,6 +90,7 @@ static int host_read_url(const char *text, const char *rest, irx_url *url, irx_e
     irx__span names;
     (void)text;
     int failed = irx__url_split_query(url, rest, &names, parameters, target, error);
+    failed = failed ? failed : irx__peers_refuse_login(url, names, error);
     if (failed) {
         return failed;
     }

@@ -63,6 +63,16 @@ static int take_self(const irx_url *url, const irx__url_parameter *parameter, ir
     return read_peer(url, value, &((irx__peers_target *)into)->self, error);
 }
 
+int irx__peers_refuse_login(const irx_url *url, irx__span list, irx_error *error)
+{
+    if (!memchr(list.text, '@', list.length)) {
+        return 0;
+    }
+    return irx__error_set(
+        error, IRX_ECONFIG,
+        "url \"%s\": no '@' may stand in the list; for a password use &secret=", url->shown);
+}
+
 int irx__peers_take_secret(const irx_url *url, const irx__url_parameter *parameter, irx__span value,
                            void *into, irx_error *error)
 {
@@ -157,6 +167,7 @@ static int peers_read_url(const char *text, const char *rest, irx_url *url, irx_
     irx__span path, authority;
     (void)text;
     int failed = irx__url_split_query(url, rest, &path, parameters, target, error);
+    failed = failed ? failed : irx__peers_refuse_login(url, path, error);
     failed = failed ? failed : irx__url_split_authority(url, &path, &authority, error);
     if (failed) {
         return failed;

@@ -20,6 +20,9 @@ static inline const irx__peers_target *irx__peers_target_of(const irx_url *url)
     return (const irx__peers_target *)url->target;
 }
 
+/* Errors quote the list's names, so it must not hold what may be a user and a password. */
+int irx__peers_refuse_login(const irx_url *url, irx__span list, irx_error *error);
+
 /* For a URL's &secret=. */
 int irx__peers_take_secret(const irx_url *url, const irx__url_parameter *parameter, irx__span value,
                            void *into, irx_error *error);

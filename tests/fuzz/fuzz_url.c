@@ -60,7 +60,7 @@ static void check_hosts(const irx_url *url, const irx__redis_target *target)
     irx__span rest = {target->hosts, strlen(target->hosts)};
     must(ends(target->hosts, sizeof target->hosts) && rest.length > 0);
     must(ends(target->primary, sizeof target->primary));
-    must((target->primary[0] == '\0') == target->cluster);
+    must((target->primary[0] == '\0') == (target->cluster || strstr(url->scheme, "+quorum")));
     while (rest.length > 0) {
         irx__url_server server;
         must(irx__redis_next_host(url, &rest, &server, NULL) == 0);
@@ -77,7 +77,8 @@ static void check_redis(const irx_url *url, bool socket)
     must(ends(server->host, sizeof server->host) && ends(target->path, sizeof target->path));
     must(target->database >= 0 && target->database <= 65535);
     must((target->path[0] == '/') == socket);
-    if (strstr(url->scheme, "+sentinel") || strstr(url->scheme, "+cluster")) {
+    if (strstr(url->scheme, "+sentinel") || strstr(url->scheme, "+cluster") ||
+        strstr(url->scheme, "+quorum")) {
         check_hosts(url, target);
     } else {
         must((server->host[0] == '\0') == socket && (!socket || server->port == 0));

@@ -264,6 +264,9 @@ const irx_error *troop_await_error(troop *t, unsigned member, int code)
 void troop_signal(troop *t, unsigned member, int signal)
 {
     assert_int_equal(kill(t->members[member].pid, signal), 0);
+    if (signal == SIGSTOP || signal == SIGCONT) {
+        t->members[member].paused = signal == SIGSTOP;
+    }
 }
 
 void troop_kill(troop *t, unsigned member)
@@ -323,10 +326,10 @@ void troop_assert_reason_or_deadline(const troop_reign *reign, irx_reason reason
 void troop_end(troop *t)
 {
     for (unsigned i = 0; i < t->count; i++) {
-        /* Before it may end: the leak checker stops a process that ends, and waits for ever if it
-         * is continued then. */
-        if (t->members[i].pid != 0) {
-            kill(t->members[i].pid, SIGCONT);
+        /* Only a paused member is continued. Any other may be ending: the leak checker stops such a
+         * process, and waits for ever if it is continued then. */
+        if (t->members[i].pid != 0 && t->members[i].paused) {
+            troop_signal(t, i, SIGCONT);
         }
         t->members[i].stop = true;
     }

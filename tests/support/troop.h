@@ -22,6 +22,7 @@ typedef struct troop_reign {
 /* Written by the member's process alone. */
 typedef struct troop_member {
     pid_t pid;
+    bool paused;        /* written by the test: it was sent SIGSTOP */
     volatile bool stop; /* written by the test: end gracefully */
     volatile bool
         fork; /* written by the test: fork a child that does nothing, and outlives its parent */

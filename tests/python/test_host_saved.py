@@ -78,6 +78,9 @@ def test_voters_are_checked():
     election.remove_voter("a")
     with pytest.raises(ConfigError, match="1 to 7"):
         election.remove_voter("b")
+    for names in ("abc", ["a,b"], [1]):
+        with pytest.raises(TypeError, match="a list of names"):
+            election.set_voters(names)
     for wrong in ({"url": "host:a?self=a"}, {"voters": "ab"}, {"label": None}):
         with pytest.raises(ConfigError, match="option voters"):
             Election("x", transport=print, **ALONE | wrong)

@@ -70,8 +70,13 @@ class HostCalls(HandleOwner):
         ------
         ConfigError
             Not so many, or no names.
+        TypeError
+            A single string, or a name with a comma.
         """
-        self._handle.set_voters(",".join(names))
+        listed = list(names)
+        if isinstance(names, str) or not all(isinstance(n, str) and "," not in n for n in listed):
+            raise TypeError(f"set_voters() takes a list of names, not {names!r}")
+        self._handle.set_voters(",".join(listed))
 
     def add_voter(self, name: str) -> None:
         """Add a voter to this member's list, as `set_voters` does; call it in every process.

@@ -58,11 +58,11 @@ static void take_packet(irx_election *election, int network)
 
 int main(int argc, char **argv)
 {
-    if (argc != 3) {
-        return fprintf(stderr, "usage: leader PORT PORT,PORT,PORT\n"), 2;
+    if (argc != 3 && argc != 4) {
+        return fprintf(stderr, "usage: leader PORT PORT,PORT,PORT [DIRECTORY]\n"), 2;
     }
     const char *self = argv[1];
-    char url[256];
+    char url[1024];
     irx_error error;
     irx_election *election;
     struct sockaddr_in here = address_of(self);
@@ -75,7 +75,8 @@ int main(int argc, char **argv)
     irx_options *options = irx_options_new();
     irx_options_set(options, "name", "udp");
     irx_options_set(options, "label", self);
-    snprintf(url, sizeof url, "host:%s?self=%s", argv[2], self);
+    snprintf(url, sizeof url, "host:%s?self=%s%s%s", argv[2], self, argv[3] ? "&dir=" : "",
+             argv[3] ? argv[3] : "");
     if (irx_election_open(&election, url, options, &error) != 0) {
         return fprintf(stderr, "%s\n", error.text), 1;
     }

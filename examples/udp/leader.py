@@ -22,7 +22,7 @@ async def tell(election: aio.Election, own: str) -> None:
             print(f"{own} leads, term {election.term}", flush=True)
 
 
-async def main(own: str, voters: str) -> None:
+async def main(own: str, voters: str, directory: str = "") -> None:
     loop = asyncio.get_running_loop()
     over = asyncio.Event()
     loop.add_signal_handler(signal.SIGTERM, over.set)
@@ -31,7 +31,7 @@ async def main(own: str, voters: str) -> None:
     async def send(to: str, data: bytes) -> None:
         socket.sendto(data, ("127.0.0.1", int(to)))
 
-    url = f"host:{voters}?self={own}"
+    url = f"host:{voters}?self={own}" + (f"&dir={directory}" if directory else "")
     network.election = aio.Election("udp", url=url, label=own, transport=send)
     async with network.election as election:
         telling = asyncio.create_task(tell(election, own))

@@ -249,6 +249,74 @@ static void a_state_that_is_torn_or_foreign_is_refused(void **state)
     irx_election_close(e);
 }
 
+/* ---- a power cut at every save --------------------------------------------------------------- */
+
+static struct {
+    int saves_left;  /* until the disks stop */
+    bool is_written; /* the save at which they do, though nobody learns of it */
+} power;
+
+static bool persist_until_the_cut(network *n, int who, const irx_event *event)
+{
+    if (event->kind != IRX_PERSIST || power.saves_left-- > 0) {
+        return persist(n, who, event);
+    }
+    if (power.saves_left == -1 && power.is_written) {
+        memcpy(persisters[who].state, event->data, persisters[who].length = event->length);
+    }
+    return true;
+}
+
+/* Publishes 1, 2, … and returns the last that was confirmed. The network outlives the disks, so that
+ * a voter that answers before it has saved is heard. */
+static unsigned char count_until_the_cut(network *n)
+{
+    unsigned char asked = 0, confirmed = 0;
+    uint64_t ticket = 0;
+    for (int64_t end_ms = now_ms() + PATIENCE_MS, after = 0; after < 20; run(n, 2)) {
+        assert_true(now_ms() < end_ms);
+        after += power.saves_left < 0;
+        if (ticket != 0 && n->ticket == ticket) {
+            confirmed = n->settled == 0 ? asked : confirmed;
+            ticket = 0;
+        }
+        for (int i = 0; i < VOTERS && ticket == 0; i++) {
+            const unsigned char next = (unsigned char)(asked + 1);
+            if (irx_election_publish(n->members[i], &next, 1, &ticket) == 0) {
+                asked = next;
+                n->ticket = 0;
+            }
+        }
+    }
+    return confirmed;
+}
+
+/* Each voter saves a term, and then each value. One of them never comes back. */
+static void no_power_cut_loses_a_confirmed_value(void **state)
+{
+    (void)state;
+    int checked = 0;
+    for (int round = 0; round < 2 * 3 * VOTERS; round++) {
+        network n;
+        irx_value *value;
+        memset(persisters, 0, sizeof persisters);
+        power.saves_left = round / 2;
+        power.is_written = round % 2;
+        begin_restored(&n);
+        n.intercept = persist_until_the_cut;
+        const unsigned char confirmed = count_until_the_cut(&n);
+        end(&n);
+        begin_restored(&n);
+        n.cut[round % VOTERS] = true;
+        assert_int_equal(irx_election_value(n.members[find_leader(&n)], &value), 0);
+        assert_true((value->length ? *(const unsigned char *)value->data : 0) >= confirmed);
+        checked += confirmed > 0;
+        irx_value_free(value);
+        end(&n);
+    }
+    assert_true(checked > 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -261,6 +329,7 @@ int main(void)
         TEST(only_what_a_majority_saved_is_published),
         TEST(terms_grow_though_the_clock_went_back),
         TEST(a_state_that_is_torn_or_foreign_is_refused),
+        TEST(no_power_cut_loses_a_confirmed_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

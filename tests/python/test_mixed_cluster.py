@@ -54,12 +54,15 @@ def processes(tmp_path: pathlib.Path) -> Iterator[Processes]:
         process.wait()
 
 
-def test_three_languages_are_one_election(processes: Processes) -> None:
+@pytest.mark.parametrize("saves", [False, True], ids=["forgetting", "saving"])
+def test_three_languages_are_one_election(processes: Processes, saves: bool) -> None:
+    state = processes.directory / "state"
+    more = [str(state)] if saves else []
     program = str(compile_c(EXAMPLE / "leader.c", processes.directory / "leader"))
     python = [sys.executable, "-X", "dev", str(EXAMPLE / "leader.py")]
     processes.plan([[program], python, ["node", str(EXAMPLE / "leader.mjs")]])
     for name in processes.commands:
-        processes.start(name)
+        processes.start(name, *more)
     term = processes.next_leader(0)
     for sent in (signal.SIGKILL, signal.SIGTERM, signal.SIGKILL):
         leader = processes.leaders()[term]
@@ -67,7 +70,8 @@ def test_three_languages_are_one_election(processes: Processes) -> None:
         assert processes.running[leader].wait(20) == (-sent if sent == signal.SIGKILL else 0)
         term = processes.next_leader(term)
         assert processes.leaders()[term] != leader
-        processes.start(leader)  # it has forgotten everything, and takes part again
+        processes.start(leader, *more)  # the next round needs its vote
+    eventually(lambda: len(list(state.glob("*.state"))) == (3 if saves else 0))
 
 
 @pytest.mark.parametrize("example", ["http/leader.mjs", "streams/leader.py"])

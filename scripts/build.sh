@@ -52,8 +52,10 @@ python_extension() {
     local stamp=.venv/.python-stamp want log=build/python.log
     want=$({ cat setup.py pyproject.toml core/flags.txt; find core -name '*.c' | sort; } | sha256sum)
     if [ "$(cat "$stamp" 2>/dev/null)" != "$want" ]; then
-        pip install --quiet --no-build-isolation --no-deps --editable . >"$log" 2>&1 ||
+        # What pip compiles is thrown away.
+        CFLAGS=-O0 pip install --quiet --no-build-isolation --no-deps --editable . >"$log" 2>&1 ||
             { cat "$log" >&2; exit 1; }
+        rm bindings/python/interrex/*.so
         ln -sf ../../build/interrex .venv/bin/interrex
         echo "$want" >"$stamp"
     fi

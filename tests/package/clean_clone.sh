@@ -4,6 +4,9 @@
 . "$(dirname "$0")/lib.sh"
 needs bindings/node/index.js bindings/python/interrex/__init__.py
 
+# That it builds matters here, not how fast it is then. python_wheel.sh builds with the usual flags.
+export CFLAGS=-O0 CXXFLAGS=-O0 JOBS=max
+
 elects='const election = new (require("interrex").Election)({ name: "clone", url: "memory:" });
     election.start(); election.lead(() => {}).then(() => election.stop())'
 elected='import interrex

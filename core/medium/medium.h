@@ -117,6 +117,7 @@ typedef struct irx_medium_class {
     bool has_presence;
     bool leases_presence;         /* a presence runs out with time, so it has to know the timeout */
     bool has_value;               /* it keeps a published value */
+    bool writes_messages;         /* each is a write, which the operations behind it wait for */
     bool kernel;                  /* the kernel excludes a second leader */
     bool forgets;                 /* option ephemeral: FORGET removes what is kept */
     bool has_quorum;              /* protocol quorum may be asked for: the store pushes BEATs */

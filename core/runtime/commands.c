@@ -123,6 +123,9 @@ void irx__drive_commands(irx_election *e)
     irx__packets_take(e);
     irx__outbox_take(e);
     while ((next = take(e, &successor)) != NOTHING) {
+        if (next != START) {
+            irx__outbox_flush(e);
+        }
         switch (next) {
         case CLOSE: say_close(e); break;
         case RESIGN: say_resign(e, successor); break;

@@ -193,9 +193,22 @@ static void note(irx_election *e)
     pthread_mutex_unlock(&e->lock);
 }
 
+/* Work may end before this thread has seen its last requests. Those count as work until it has, or
+ * the end of a drain would overtake them. */
+static uint32_t count_work(irx_election *e)
+{
+    const uint32_t work = atomic_load(&e->work);
+    if (work > 0 || e->snapshot.last.role != IRX_ROLE_DRAINING || !irx__outbox_has_asked(e)) {
+        return work;
+    }
+    atomic_store(&e->wake_asked, true);
+    irx__loop_poke(e->loop, e);
+    return 1;
+}
+
 void irx__drive_feed(irx_election *e, irx_input *input)
 {
-    input->work = e->closing ? 0 : atomic_load(&e->work);
+    input->work = e->closing ? 0 : count_work(e);
     input->pulse_ns = atomic_load(&e->pulse_ns);
     input->members = e->seat.members;
     input->member_count = e->seat.member_count;

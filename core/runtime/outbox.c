@@ -11,6 +11,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The medium has at most this many writes of the application's. A renewal waits behind them, and the
+ * time of each is limited. */
+enum { WRITES_MAX = 8 };
+
+static bool is_write(const irx_election *e, const irx__request *request)
+{
+    return request->kind == IRX__REQUEST_PUBLISH ||
+           (request->kind == IRX__REQUEST_SEND && e->hub->class->writes_messages);
+}
+
 /* ---- lists ----------------------------------------------------------------------------------- */
 
 static irx__request *take_number(irx__requests *list, irx__request_kind kind, uint64_t number)
@@ -107,6 +117,9 @@ static void finish(irx_election *e, irx__request *request, int code, const char 
         settle(e, request, code, text);
     }
     irx__request_free(request);
+    if (e->outbox.is_blocked) {
+        irx__loop_poke(e->loop, e);
+    }
 }
 
 static void finish_open(irx_election *e, irx__request *request, int code, const char *text)
@@ -171,8 +184,9 @@ static void take_send(irx_election *e, irx__request *request)
         message.token = (irx_token){request->token.term, e->held};
         message.successor = request->successor;
     }
-    int failed = irx__send_message(e, &message, request->told ? request->number : 0);
-    if (failed || !request->told) {
+    const bool is_awaited = request->told || is_write(e, request);
+    int failed = irx__send_message(e, &message, is_awaited ? request->number : 0);
+    if (failed || !is_awaited) {
         finish(e, request, failed, NULL);
     } else {
         IRX__QUEUE_APPEND(&e->outbox.open, request);
@@ -295,14 +309,41 @@ void irx__outbox_stopped(irx_election *e)
             settle(e, at, IRX_ESTOPPED, NULL);
         }
     }
-    irx__outbox_take(e);
+    irx__outbox_flush(e);
 }
 
-static irx__request *next_asked(irx_election *e)
+/* ---- taking turns ---------------------------------------------------------------------------- */
+
+static size_t open_writes(const irx_election *e)
+{
+    size_t count = 0;
+    for (const irx__request *at = e->outbox.open.first; at; at = at->next) {
+        count += is_write(e, at);
+    }
+    return count;
+}
+
+/* Under the election's lock. */
+static irx__request *first_due(const irx_election *e)
+{
+    irx__request *first = e->outbox.asked.first;
+    return first && first->life <= e->outbox.life ? first : NULL;
+}
+
+bool irx__outbox_has_asked(irx_election *e)
 {
     pthread_mutex_lock(&e->lock);
-    irx__request *first = e->outbox.asked.first;
-    if (first && first->life > e->outbox.life) {
+    const bool has = first_due(e);
+    pthread_mutex_unlock(&e->lock);
+    return has;
+}
+
+static irx__request *next_asked(irx_election *e, bool paced)
+{
+    pthread_mutex_lock(&e->lock);
+    irx__request *first = first_due(e);
+    e->outbox.is_blocked = paced && first && is_write(e, first) && open_writes(e) >= WRITES_MAX;
+    if (e->outbox.is_blocked) {
         first = NULL;
     }
     if (first) {
@@ -312,10 +353,10 @@ static irx__request *next_asked(irx_election *e)
     return first;
 }
 
-void irx__outbox_take(irx_election *e)
+static void take_asked(irx_election *e, bool paced)
 {
     irx__request *request;
-    while ((request = next_asked(e))) {
+    while ((request = next_asked(e, paced))) {
         bool over = !e->active || request->life != e->outbox.life;
         if (request->kind == IRX__REQUEST_META) {
             take_meta(e, request);
@@ -328,4 +369,15 @@ void irx__outbox_take(irx_election *e)
             take_publish(e, request);
         }
     }
+}
+
+/* A drain is short of time, and its release has to follow all writes. */
+void irx__outbox_take(irx_election *e)
+{
+    take_asked(e, e->active && e->snapshot.last.role != IRX_ROLE_DRAINING);
+}
+
+void irx__outbox_flush(irx_election *e)
+{
+    take_asked(e, false);
 }

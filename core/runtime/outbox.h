@@ -49,6 +49,7 @@ typedef struct irx__outbox {
 
     /* the loop thread's own */
     irx__requests open;   /* looked at; what becomes of them is not known yet */
+    bool is_blocked;      /* the first of `asked` waits for an open write to end */
     uint64_t meta_number; /* of the last META taken over, 0: none */
     uint64_t join_id;     /* of the last JOIN sent, */
     uint64_t join_meta;   /* and the META that its row says */
@@ -57,8 +58,12 @@ typedef struct irx__outbox {
 /* All on the loop thread. */
 
 /* Carries out the requests that came since, in the order of asking. A request that belongs to a
- * start of which the engine has not heard yet waits. */
+ * start of which the engine has not heard yet waits. So does a write, while the medium has several. */
 void irx__outbox_take(irx_election *election);
+/* The same, but no write waits: a resignation or a stop must not overtake any. */
+void irx__outbox_flush(irx_election *election);
+/* Would a flush find anything? */
+bool irx__outbox_has_asked(irx_election *election);
 
 /* The engine sent a JOIN. */
 void irx__outbox_joining(irx_election *election, const irx_op *op);

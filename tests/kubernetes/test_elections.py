@@ -1,5 +1,6 @@
 """Elections while all is well with the cluster."""
 
+import asyncio
 import contextlib
 import signal
 import subprocess
@@ -9,7 +10,7 @@ import warnings
 import pytest
 from private_servers import eventually
 
-from interrex import Election, InterrexError
+from interrex import Election, InterrexError, aio
 
 from .namespace import PATIENT, ROOT, TIMEOUT, labels, stays, successor
 
@@ -174,6 +175,28 @@ def test_node_in_a_pod(place):
     one.stop()
     eventually(node.is_leader)
     assert place.read()["spec"]["leaseDurationSeconds"] == 12
+
+
+def test_nest(place):
+    program = """
+        require('reflect-metadata');
+        const { LeaderElectionModule } = require('@interrex/nestjs');
+        const election = LeaderElectionModule.forRoot({ name: 'billing', label: 'nest' });
+        require('@nestjs/core').NestFactory.createApplicationContext(election)
+          .then((application) => application.enableShutdownHooks());"""
+    one = place.leader(**PATIENT)
+    nest = place.process("env", "-C", ROOT, "node", "-e", program, INTERREX_URL=place.url)
+    eventually(lambda: labels(one) == ["nest", "one"])
+    one.resign()
+    eventually(lambda: one.leader and one.leader.label == "nest")
+    nest.terminate()
+    eventually(one.is_leader)
+
+
+async def test_a_burst_of_publishes_takes_turns(place):
+    async with aio.Election("billing", url=place.url, timeout=TIMEOUT) as one, one.lead(30):
+        await asyncio.gather(*(one.publish(number) for number in range(500)))
+        assert one.value == 499
 
 
 def test_a_forked_child_has_none_of_the_connections(place):

@@ -245,6 +245,7 @@ const irx_medium_class irx__medium_etcd = {
     .has_presence = true,
     .leases_presence = true,
     .has_value = true,
+    .writes_messages = true,
     .forgets = true,
     .has_quorum = true,
     .has_tls = true,

@@ -58,4 +58,6 @@ process.once('SIGTERM', async () => {
   server.close();
   server.closeAllConnections();
 });
-await election.start();
+await election.start().catch((error) => {
+  if (error.code !== 'STOPPED') throw error; // SIGTERM came before a majority did
+});

@@ -63,16 +63,14 @@ async def count_leaderships(election: aio.Election, own: str) -> None:
 
 
 async def main(own: str, voters: str, directory: str) -> None:
-    over = asyncio.Event()
-    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, over.set)
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
     network = Network(int(own))
     url = f"host:{voters}?self={own}&dir={quote(directory)}"
     network.election = aio.Election("streams", url=url, label=own, transport=network.send)
     server = await asyncio.start_server(network.serve, "127.0.0.1", int(own))
-    async with network.election as election:
-        counting = asyncio.create_task(count_leaderships(election, own))
-        await over.wait()
-    await counting
+    with contextlib.suppress(asyncio.CancelledError):
+        async with network.election as election:
+            await count_leaderships(election, own)
     server.close()
     for writer in network.writers.values():
         writer.close()

@@ -1,4 +1,4 @@
-/* The same as leader.mjs, in C: ./leader 7003 7001,7002,7003. To build it:
+/* The same as leader.mjs, in C: ./leader 7003 7001,7002,7003. With the library installed:
  * cc leader.c $(pkg-config --cflags --libs interrex) -o leader */
 #include <arpa/inet.h>
 #include <interrex.h>
@@ -35,6 +35,8 @@ static bool take_events(irx_election *election, int network, const char *self)
         } else if (event->kind == IRX_ELECTED) {
             printf("%s leads, term %llu\n", self, (unsigned long long)event->token.term);
             fflush(stdout);
+        } else if (event->kind == IRX_WARNING || event->kind == IRX_ERROR) {
+            fprintf(stderr, "%s\n", event->error.text);
         }
         goes_on = goes_on && event->kind != IRX_STOPPED;
         irx_event_free(event);

@@ -28,4 +28,6 @@ process.once('SIGTERM', async () => {
   await election.stop();
   socket.close();
 });
-await election.start();
+await election.start().catch((error) => {
+  if (error.code !== 'STOPPED') throw error; // SIGTERM came before a majority did
+});

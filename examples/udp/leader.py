@@ -1,6 +1,7 @@
 """The same as leader.mjs, in Python: python leader.py 7002 7001,7002,7003."""
 
 import asyncio
+import contextlib
 import signal
 import sys
 
@@ -24,8 +25,7 @@ async def tell(election: aio.Election, own: str) -> None:
 
 async def main(own: str, voters: str, directory: str = "") -> None:
     loop = asyncio.get_running_loop()
-    over = asyncio.Event()
-    loop.add_signal_handler(signal.SIGTERM, over.set)
+    loop.add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
     socket, network = await loop.create_datagram_endpoint(Network, ("127.0.0.1", int(own)))
 
     async def send(to: str, data: bytes) -> None:
@@ -33,10 +33,9 @@ async def main(own: str, voters: str, directory: str = "") -> None:
 
     url = f"host:{voters}?self={own}" + (f"&dir={directory}" if directory else "")
     network.election = aio.Election("udp", url=url, label=own, transport=send)
-    async with network.election as election:
-        telling = asyncio.create_task(tell(election, own))
-        await over.wait()
-    await telling
+    with contextlib.suppress(asyncio.CancelledError):
+        async with network.election as election:
+            await tell(election, own)
     socket.close()
 
 

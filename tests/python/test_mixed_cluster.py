@@ -12,8 +12,6 @@ import pytest
 from conftest import eventually, free_port
 from pages import ROOT, compile_c
 
-EXAMPLE = ROOT / "examples/udp"
-
 
 class Processes:
     """Each is called by its port, and writes into a file of its own."""
@@ -22,6 +20,13 @@ class Processes:
         self.directory = directory
         self.commands: dict[str, list[str]] = {}
         self.running: dict[str, subprocess.Popen[bytes]] = {}
+
+    def command(self, example: str) -> list[str]:
+        source = ROOT / "examples" / example
+        if source.suffix == ".c":
+            return [str(compile_c(source, self.directory / "leader"))]
+        runner = [sys.executable, "-X", "dev"] if source.suffix == ".py" else ["node"]
+        return [*runner, str(source)]
 
     def plan(self, commands: list[list[str]]) -> None:
         self.commands = {str(free_port()): command for command in commands}
@@ -58,9 +63,7 @@ def processes(tmp_path: pathlib.Path) -> Iterator[Processes]:
 def test_three_languages_are_one_election(processes: Processes, saves: bool) -> None:
     state = processes.directory / "state"
     more = [str(state)] if saves else []
-    program = str(compile_c(EXAMPLE / "leader.c", processes.directory / "leader"))
-    python = [sys.executable, "-X", "dev", str(EXAMPLE / "leader.py")]
-    processes.plan([[program], python, ["node", str(EXAMPLE / "leader.mjs")]])
+    processes.plan([processes.command(f"udp/leader.{kind}") for kind in ("c", "py", "mjs")])
     for name in processes.commands:
         processes.start(name, *more)
     term = processes.next_leader(0)
@@ -76,8 +79,7 @@ def test_three_languages_are_one_election(processes: Processes, saves: bool) -> 
 
 @pytest.mark.parametrize("example", ["http/leader.mjs", "streams/leader.py"])
 def test_the_count_goes_on_after_all_were_killed(processes: Processes, example: str) -> None:
-    runner = sys.executable if example.endswith(".py") else "node"
-    processes.plan([[runner, str(ROOT / "examples" / example)]] * 3)
+    processes.plan([processes.command(example)] * 3)
     term = 0
     for _ in range(2):
         for process in processes.running.values():
@@ -94,3 +96,18 @@ def test_the_count_goes_on_after_all_were_killed(processes: Processes, example: 
     counts = [int(count) for _, count in led]
     assert len(counts) >= 3
     assert counts == sorted(set(counts))
+
+
+@pytest.mark.parametrize(
+    "example",
+    ["udp/leader.c", "udp/leader.mjs", "udp/leader.py", "http/leader.mjs", "streams/leader.py"],
+)
+def test_one_without_a_majority_says_so_and_can_be_ended(
+    processes: Processes, example: str
+) -> None:
+    processes.plan([processes.command(example)] * 3)
+    name = next(iter(processes.commands))
+    processes.start(name, str(processes.directory / "state"))
+    eventually(lambda: "did not answer" in (processes.directory / name).read_text("utf-8"))
+    processes.running[name].terminate()
+    assert processes.running[name].wait(20) == 0

@@ -1,6 +1,7 @@
 /* What is right and wrong with an etcd cluster, as the member says that answers. */
 #include "cli/visits.h"
 #include "medium/etcd/internal.h"
+#include "medium/etcd/target.h"
 #include "medium/registry.h"
 
 #include <string.h>
@@ -75,10 +76,33 @@ static int64_t ask(doctor *d, void *whom)
     return cli_ask_etcd(d, medium, "/v3/kv/txn", body, pass, NULL) ? 0 : -1;
 }
 
+/* Warns of each member of a list that lets nobody in. Returns the URL of one that does, or else the list. */
+static irx_url try_members(doctor *d, const irx_url *url)
+{
+    const char *hosts = irx__etcd_target_of(url)->hosts;
+    irx__span rest = {hosts, strlen(hosts)}, host;
+    irx_url one = *url, well = *url;
+    irx__etcd_target *target = (irx__etcd_target *)one.target;
+    for (bool more = strchr(hosts, ','); more;) {
+        more = irx__span_cut(&rest, ',', &host);
+        snprintf(target->hosts, sizeof target->hosts, "%.*s", (int)host.length, host.text);
+        snprintf(one.shown, sizeof one.shown, "%s://%.300s", url->scheme, target->hosts);
+        irx_medium *medium = doctor_open(d, &irx__medium_etcd, &one, d->settings->namespace_name);
+        if (d->refusals[IRX_CHANNEL_COMMAND].code) {
+            doctor_tell_error(d, "connection", DOCTOR_WARNING, &d->refusals[IRX_CHANNEL_COMMAND]);
+        } else {
+            well = one;
+        }
+        doctor_close(d, &irx__medium_etcd, medium);
+    }
+    return well;
+}
+
 void doctor_etcd(doctor *d, const irx_url *url)
 {
     const irx_medium_class *class = &irx__medium_etcd;
-    irx_medium *medium = doctor_open(d, class, url, d->settings->namespace_name);
+    const irx_url member = try_members(d, url);
+    irx_medium *medium = doctor_open(d, class, &member, d->settings->namespace_name);
     look s = {medium, d};
     if (doctor_reached(d)) {
         doctor_measure(d, ask, &s);

@@ -50,6 +50,26 @@ def test_an_etcd_that_is_well(doctor, etcd):
     assert "exclusive with takeover=safe" in found["guarantee"]["found"]
 
 
+@pytest.mark.parametrize("hosts", ["127.0.0.1:1,{}", "{},127.0.0.1:1"])
+def test_an_etcd_member_that_is_down(doctor, etcd, hosts):
+    status, found = doctor("--url", "etcd://" + hosts.format(f"127.0.0.1:{etcd.port}"))
+    assert (status, states(found)) == (0, {"connection": "warning"})
+    assert "etcd://127.0.0.1:1: " in found["connection"]["found"]
+    assert "server" in found
+
+
+def test_mistakes_in_an_etcd_url(etcd):
+    for url, advice in {
+        f"etcd://127.0.0.1:{etcd.peer_port}": "client port",
+        f"etcds://127.0.0.1:{etcd.port}": "does it speak TLS",
+        "etcd://http://a:2379": "without a scheme",
+        "etcd://a:2379,etcd://b:2379": "without a scheme",
+    }.items():
+        said = interrex("doctor", "--url", url)
+        assert said.returncode != 0
+        assert advice in " ".join((said.stdout + said.stderr).split())
+
+
 def test_an_etcd_that_asks_for_a_user_and_a_certificate(doctor, tmp_path, request):
     server = EtcdServer(tmp_path, tls=True)
     request.addfinalizer(server.end)

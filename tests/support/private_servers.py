@@ -96,7 +96,8 @@ class EtcdServer:
         self.directory = directory
         self.port = free_port()
         self.url = f"etcd://127.0.0.1:{self.port}"
-        clients, peers = f"http://127.0.0.1:{self.port}", f"http://127.0.0.1:{free_port()}"
+        self.peer_port = free_port()
+        clients, peers = f"http://127.0.0.1:{self.port}", f"http://127.0.0.1:{self.peer_port}"
         # It ends with whoever started it, and elects itself without waiting for others.
         self._command = [
             "setpriv",

@@ -57,8 +57,8 @@ static int explain(const char *shown, unsigned status, irx__span body,
     if (status == 404) {
         *meaning = IRX_ETCD_REFUSED;
         return irx__error_set(error, IRX_EPROTOCOL,
-                              "%.160s has no JSON gateway: it needs etcd 3.4 or newer, with "
-                              "enable-grpc-gateway (HTTP 404)",
+                              "%.160s has no JSON gateway: name the client port (2379) of an "
+                              "etcd 3.4 or newer, with enable-grpc-gateway (HTTP 404)",
                               shown);
     }
     /* No leader, no quorum, or too late for us to know. A stream has said 200 before it fails. */

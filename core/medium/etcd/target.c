@@ -40,6 +40,12 @@ int irx__etcd_read_url(const char *text, const char *rest, irx_url *url, irx_err
     irx__span path, authority;
     (void)text;
     target->tls = strcmp(url->scheme, "etcds") == 0;
+    if (strstr(rest, "://")) {
+        return irx__error_set(error, IRX_ECONFIG,
+                              "url \"%s\": list the hosts without a scheme of their own, as in "
+                              "etcd://a:2379,b:2379",
+                              url->shown);
+    }
     int failed = irx__url_split_query(url, rest, &path, NULL, NULL, error);
     failed = failed ? failed : irx__url_split_authority(url, &path, &authority, error);
     failed = failed ? failed : irx__url_credentials(url, &authority, &target->login, error);

@@ -59,7 +59,9 @@ void irx__http_shake(irx__http *http)
 {
     irx_error why, unsent;
     if (!irx__http_take_sealed(http, &why)) {
-        irx__http_fail_with(http, why.code, why.text);
+        irx_error told;
+        irx__error_set(&told, why.code, "%.200s (does it speak TLS at this port?)", why.text);
+        irx__http_fail_with(http, told.code, told.text);
         return;
     }
     int done = irx__tls_shake(http->tls, &why);

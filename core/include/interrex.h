@@ -271,7 +271,8 @@ IRX_API void irx_samples_free(irx_sample *samples); /* null is fine */
  * nobody waits) is a number above zero, and an IRX_SETTLED event with that ticket tells the
  * outcome, in any case and once, unless the handle is closed before. At most IRX_REQUESTS_MAX
  * requests of an election may be under way, or settled and not yet taken as an event (IRX_EFULL).
- * They are carried out in the order of asking, together with stops and resignations. */
+ * They are carried out in the order of asking, together with stops and resignations: a drain waits
+ * for them, up to its limit. */
 
 enum { IRX_REQUESTS_MAX = 1024 };
 

@@ -123,7 +123,7 @@ void irx__drive_commands(irx_election *e)
     irx__packets_take(e);
     irx__outbox_take(e);
     while ((next = take(e, &successor)) != NOTHING) {
-        if (next != START) {
+        if (next == CLOSE || (next == STOP && !irx__holds(e, NULL))) { /* a leader drains them */
             irx__outbox_flush(e);
         }
         switch (next) {

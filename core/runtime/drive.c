@@ -193,8 +193,8 @@ static void note(irx_election *e)
     pthread_mutex_unlock(&e->lock);
 }
 
-/* Work may end before this thread has seen its last requests. Those count as work until it has, or
- * the end of a drain would overtake them. */
+/* Requests that wait count as work, or the end of a drain would overtake them. The engine is woken
+ * when they have had their next turn. */
 static uint32_t count_work(irx_election *e)
 {
     const uint32_t work = atomic_load(&e->work);
@@ -202,7 +202,6 @@ static uint32_t count_work(irx_election *e)
         return work;
     }
     atomic_store(&e->wake_asked, true);
-    irx__loop_poke(e->loop, e);
     return 1;
 }
 

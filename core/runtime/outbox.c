@@ -371,10 +371,9 @@ static void take_asked(irx_election *e, bool paced)
     }
 }
 
-/* A drain is short of time, and its release has to follow all writes. */
 void irx__outbox_take(irx_election *e)
 {
-    take_asked(e, e->active && e->snapshot.last.role != IRX_ROLE_DRAINING);
+    take_asked(e, e->active);
 }
 
 void irx__outbox_flush(irx_election *e)

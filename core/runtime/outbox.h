@@ -60,7 +60,7 @@ typedef struct irx__outbox {
 /* Carries out the requests that came since, in the order of asking. A request that belongs to a
  * start of which the engine has not heard yet waits. So does a write, while the medium has several. */
 void irx__outbox_take(irx_election *election);
-/* The same, but no write waits: a resignation or a stop must not overtake any. */
+/* The same, but no write waits: an end without a drain must not overtake any. */
 void irx__outbox_flush(irx_election *election);
 /* Would a flush find anything? */
 bool irx__outbox_has_asked(irx_election *election);

@@ -1,6 +1,7 @@
 """Many requests at once: they take their turns, and renewals get theirs in between."""
 
 import asyncio
+import contextlib
 
 import pytest
 from conftest import LIMIT, eventually
@@ -10,6 +11,24 @@ from interrex import aio
 # A store that writes one thing at a time needs much longer for the burst than one write may take.
 TIMING = {"heartbeat": 0.5, "timeout": 4}
 COUNT, PADDING = 1000, "x" * 5000
+
+
+@pytest.fixture(params=["postgres", "etcd"])
+async def far_url(request):
+    """A store that is 5 ms away."""
+    store = request.getfixturevalue(f"shared_{request.param}")
+
+    async def carry(reader, writer, delay):
+        with contextlib.closing(writer), contextlib.suppress(ConnectionError):
+            while data := await reader.read(1 << 16):
+                writer.write(await asyncio.sleep(delay, data))
+
+    async def relay(from_client, to_client):
+        from_store, to_store = await asyncio.open_connection("127.0.0.1", store.port)
+        await asyncio.gather(carry(from_client, to_store, 0.005), carry(from_store, to_client, 0))
+
+    with contextlib.closing(await asyncio.start_server(relay, "127.0.0.1", 0)) as server:
+        yield store.url.replace(f":{store.port}", f":{server.sockets[0].getsockname()[1]}")
 
 
 def publishes(election, count):
@@ -60,6 +79,25 @@ async def test_nor_does_the_end_of_a_drain(url, name):
             burst = publishes(election, 30)
             await asyncio.sleep(0)
         assert not failures(await burst)
+
+
+async def test_a_leader_that_stops_drains_them_in_turns(far_url, name):
+    async with aio.Election(name, url=far_url, drain_limit=60, **TIMING) as election:
+        await asyncio.to_thread(eventually, election.is_leader)
+        sends = [election.send("all", number) for number in range(300)]
+        burst = asyncio.gather(*sends, return_exceptions=True), publishes(election, 300)
+        await asyncio.sleep(0)
+        await election.stop()
+        assert not failures(await burst[0] + await burst[1])
+
+
+async def test_the_drain_limit_ends_their_turns(far_url, name):
+    async with aio.Election(name, url=far_url, drain_limit=0.05, **TIMING) as election:
+        await asyncio.to_thread(eventually, election.is_leader)
+        burst = publishes(election, COUNT)
+        await asyncio.sleep(0)
+        await election.resign()
+        assert failures(await burst) == {"NOT_LEADER"}
 
 
 async def test_a_store_that_hangs_leaves_none_of_them_waiting(own_etcd, name):

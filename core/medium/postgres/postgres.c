@@ -227,6 +227,7 @@ const irx_medium_class irx__medium_postgres = {
     .read_url = irx__pg_read_url,
     .has_presence = true,
     .has_value = true,
+    .writes_messages = true,
     .forgets = true,
     .kernel = false,
     .has_quorum = false,

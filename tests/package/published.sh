@@ -27,7 +27,7 @@ ln -s "$(command -v node)" "$plain/"
 printf '#!/bin/sh\nexec "%s" "$@"\n' "$(command -v npm)" >"$plain/npm"
 chmod +x "$plain/npm"
 project npm
-claim 'npm install' plainly npm install "$tarball"
+claim 'npm install' plainly npm install --offline "$tarball"
 claim 'it elects' plainly node elect.cjs "${urls[@]}"
 claim 'its command looks at elections' looks node_modules/.bin/interrex
 claim 'its types are accepted' types

@@ -91,6 +91,16 @@ async def test_a_leader_that_stops_drains_them_in_turns(far_url, name):
         assert not failures(await burst[0] + await burst[1])
 
 
+async def test_a_follower_that_stops_hands_all_over(far_url, name):
+    async with aio.Election(name, url=far_url, candidate=False, timeout=30) as election:
+        burst = asyncio.gather(
+            *(election.send("all", n) for n in range(30)), return_exceptions=True
+        )
+        await asyncio.sleep(0)
+        await election.stop()
+        assert not failures(await burst)
+
+
 async def test_the_drain_limit_ends_their_turns(far_url, name):
     async with aio.Election(name, url=far_url, drain_limit=0.05, **TIMING) as election:
         await asyncio.to_thread(eventually, election.is_leader)

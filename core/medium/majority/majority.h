@@ -26,7 +26,12 @@ enum { IRX_MAJORITY_SERVERS_MAX = 7 };
     X(HIGHEST,    "highest",    "a claim's term is above every term that any server showed")       \
     X(FLOOR,      "floor",      "after a loss of data, terms begin above the servers' wall clocks")\
     X(REGAIN,     "regain",     "a leader takes the servers that it lacks")                        \
-    X(GIVE_BACK,  "give-back",  "what a lost claim took is given back")
+    X(GIVE_BACK,  "give-back",  "what a lost claim took is given back")                            \
+    X(ONE_CHANGE, "one-change", "a list of voters waits for those that it does not overlap")       \
+    X(HAND_OVER,  "hand-over",  "a list is sealed only when a majority of it holds the value")     \
+    X(SEAL,       "seal",       "a store refuses the lists before the one that it sealed")         \
+    X(NEWCOMER,   "newcomer",   "a new process changes its list only once that one is complete")   \
+    X(FOLLOW,     "follow",     "a process catches up with the list that a leader has sealed")
 // clang-format on
 
 typedef enum irx__majority_rule {

@@ -3,8 +3,10 @@
  * makes up for it. Who answers nothing at all is gone. */
 #include "medium/peers/courier.h"
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "medium/peers/exchange.h"
+#include "medium/peers/keeper.h"
 #include "medium/peers/target.h"
 #include "medium/server/answer.h"
 
@@ -29,6 +31,8 @@ struct irx_medium {
     channel channels[2];
     uint64_t number;
     irx__asked_queue asked;
+    bool knows_seals; /* the store that let the command channel in */
+    irx_id epoch;
     int silent; /* questions in a row without an answer */
     struct ev_timer deadline;
 };
@@ -64,6 +68,13 @@ static void lose_both(irx_medium *medium, const char *what)
     }
 }
 
+static void put_greeting(irx__wire *wire, void *process)
+{
+    bool knows_seals = true;
+    irx__wire_id(wire, process);
+    irx__wire_flag(wire, &knows_seals);
+}
+
 static void on_attempt(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
     irx_medium *medium = timer->data;
@@ -73,7 +84,7 @@ static void on_attempt(struct ev_loop *loop, struct ev_timer *timer, int events)
     (void)events;
     if (at->greetings-- > 0) {
         irx__host_send(medium->whole, medium->to, (irx__packet){IRX__WORD_ENTER, at->draw, {0}, 0},
-                       irx__put_id, &at->process);
+                       put_greeting, &at->process);
         return;
     }
     irx__server_enter(medium);
@@ -126,6 +137,18 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *timer, int events
     irx__server_leave(medium);
 }
 
+static void hear(const irx_medium *medium, const irx__edition *sealed)
+{
+    const irx__heard news = {
+        .name = irx__name_digest(medium->to, 0),
+        .epoch = medium->epoch,
+        .at_ns = irx__clock_boot_ns(),
+        .sealed = *sealed,
+        .is_older = !medium->knows_seals,
+    };
+    irx__changes_hear(irx__host_changes(medium->whole), &news);
+}
+
 static void courier_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
 {
     const channel *at = &medium->channels[IRX_CHANNEL_COMMAND];
@@ -134,6 +157,8 @@ static void courier_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     if (!next) {
         return;
     }
+    ask.has_stamp = medium->knows_seals;
+    ask.stamp = irx__changes_stamp(irx__host_changes(medium->whole), op);
     next->number = ++medium->number;
     irx__host_send(medium->whole, medium->to,
                    (irx__packet){IRX__WORD_ASK, at->draw, at->pass, next->number}, irx__put_ask,
@@ -157,6 +182,7 @@ static void take_answer(irx_medium *medium, const irx__packet *head, irx__wire *
     if (body->bad) {
         return;
     }
+    hear(medium, &reply.sealed);
     medium->silent = 0;
     IRX__QUEUE_REMOVE(&medium->asked, asked);
     arm(medium);
@@ -170,9 +196,19 @@ static void let_in(irx_medium *medium, irx_channel which, const irx__packet *hea
 {
     channel *at = &medium->channels[which];
     irx_id epoch;
+    irx__edition sealed = {0};
     irx__wire_id(body, &epoch);
+    const bool knows_seals = body->left > 0;
+    if (knows_seals) {
+        irx__wire_edition(body, &sealed);
+    }
     if (body->bad || !irx_id_none(at->pass)) {
         return;
+    }
+    if (which == IRX_CHANNEL_COMMAND) {
+        medium->knows_seals = knows_seals;
+        medium->epoch = epoch;
+        hear(medium, &sealed);
     }
     at->pass = head->pass;
     ev_timer_stop(medium->server.config.loop, &at->attempt);

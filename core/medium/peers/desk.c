@@ -20,6 +20,7 @@ typedef struct guest {
     uint64_t number; /* the highest of its questions */
     irx_id process;  /* whose presence this is; none: it asks */
     int64_t heard_ns;
+    bool knows_seals;
     char name[256]; /* where it is to be reached */
 } guest;
 
@@ -29,6 +30,7 @@ struct irx__desk {
     IRX__QUEUE(guest) guests;
     size_t count;
     irx__keeper *keeper;
+    irx__changes *changes;
     const char *name;
 };
 
@@ -72,6 +74,13 @@ static void drop_silent(irx__desk *desk)
     }
 }
 
+static void put_welcome(irx__wire *wire, void *what)
+{
+    const irx__desk *desk = what;
+    irx__wire_id(wire, &desk->keeper->store.epoch);
+    irx__wire_edition(wire, &desk->changes->sealed);
+}
+
 /* Who enters twice lost the answer, and gets the same. */
 static void enter(irx__desk *desk, const char *from, const irx__packet *head, irx__wire *body)
 {
@@ -94,13 +103,14 @@ static void enter(irx__desk *desk, const char *from, const irx__packet *head, ir
         who->draw = head->draw;
         who->pass = irx__random_id();
         who->process = process;
+        who->knows_seals = body->left > 0;
         snprintf(who->name, sizeof who->name, "%s", from);
         IRX__QUEUE_APPEND(&desk->guests, who);
         desk->count++;
     }
     who->heard_ns = irx__clock_boot_ns();
     desk->send(desk->sender, from, (irx__packet){IRX__WORD_EPOCH, who->draw, who->pass, 0},
-               irx__put_id, &desk->keeper->store.epoch);
+               put_welcome, desk);
 }
 
 /* ---- questions ------------------------------------------------------------------------------- */
@@ -115,11 +125,46 @@ static void hint(const irx__desk *desk, irx__ask *ask)
     }
 }
 
+typedef struct saying {
+    const guest *to;
+    irx__wire_put *put;
+    void *what;
+} saying;
+
+static void put_answer(irx__wire *wire, void *what)
+{
+    const saying *said = what;
+    said->put(wire, said->what);
+    if (said->to->knows_seals) {
+        irx__wire_edition(wire, &said->to->desk->changes->sealed);
+    }
+}
+
 static void say(void *to, uint64_t number, irx__wire_put *put, void *what)
 {
     const guest *who = to;
     who->desk->send(who->desk->sender, who->name,
-                    (irx__packet){IRX__WORD_ANSWER, who->draw, who->pass, number}, put, what);
+                    (irx__packet){IRX__WORD_ANSWER, who->draw, who->pass, number}, put_answer,
+                    &(saying){who, put, what});
+}
+
+static void refuse_outdated(const irx__desk *desk, guest *who, uint64_t number)
+{
+    static const irx_error outdated = {
+        .code = IRX_ECONFIG,
+        .text = "the voters have changed, and this process cannot lead until it has their list"};
+    irx__reply reply;
+    irx__reply_fail(&reply, IRX_RESULT_FAILED, &outdated);
+    irx__keeper_answer(desk->keeper, who, number, &reply);
+}
+
+/* True: everybody should look. */
+static bool seal(const irx__desk *desk, const irx__ask *ask)
+{
+    const irx__kept_election *election =
+        ask->stamp.seals ? irx__keeper_find(desk->keeper, desk->name) : NULL;
+    return election &&
+           irx__changes_seal(desk->changes, &ask->stamp, &ask->op, &election->kept.ledger);
 }
 
 static void answer(irx__desk *desk, const irx__packet *head, irx__wire *body)
@@ -143,7 +188,12 @@ static void answer(irx__desk *desk, const irx__packet *head, irx__wire *body)
     }
     ask.is_late = head->number <= who->number;
     who->number = ask.is_late ? who->number : head->number;
-    if (irx__keeper_ask(desk->keeper, who, head->number, &ask)) {
+    if (ask.has_stamp && !irx__changes_admit(desk->changes, &ask.stamp, ask.op.kind)) {
+        refuse_outdated(desk, who, head->number);
+        return;
+    }
+    bool has_sealed = seal(desk, &ask);
+    if (irx__keeper_ask(desk->keeper, who, head->number, &ask) || has_sealed) {
         hint(desk, &ask);
     }
 }
@@ -159,14 +209,15 @@ void irx__desk_take(irx__desk *desk, const char *from, const irx__packet *head, 
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-irx__desk *irx__desk_begin(irx__keeper *keeper, const char *name, irx__packet_send *send,
-                           void *sender)
+irx__desk *irx__desk_begin(irx__keeper *keeper, irx__changes *changes, const char *name,
+                           irx__packet_send *send, void *sender)
 {
     irx__desk *desk = calloc(1, sizeof *desk);
     if (desk) {
         desk->send = send;
         desk->sender = sender;
         desk->keeper = keeper;
+        desk->changes = changes;
         desk->name = name;
         keeper->store.is_present = is_present;
         keeper->store.store = desk;

@@ -7,6 +7,7 @@
 #include "medium/majority/internal.h"
 #include "medium/peers/courier.h"
 #include "medium/peers/desk.h"
+#include "medium/peers/roster.h"
 #include "medium/peers/target.h"
 
 #include <stdio.h>
@@ -19,14 +20,13 @@ typedef struct own {
     char name[IRX__FULL_NAME_SIZE]; /* of its one election */
     const irx__peers_target *target;
     irx__desk *desk;
+    irx__roster roster;
     bool rests;             /* it has a file and is not started, so it answers nobody */
     irx__messages to_self;  /* these don't travel */
     struct ev_prepare turn; /* never started: fed to the loop, which takes them soon */
 } own;
 
 /* ---- URLs ------------------------------------------------------------------------------------ */
-
-enum { NAME_SIZE = sizeof((irx__url_server *)0)->host };
 
 static int read_name(const irx_url *url, irx__span name, char *into, size_t size, irx_error *error)
 {
@@ -60,13 +60,13 @@ static const irx__url_parameter parameters[] = {
 
 /* Those that a text lists: their number, or a negative IRX_E…. */
 static int read_names(const irx_url *url, const char *text,
-                      char names[IRX_MAJORITY_SERVERS_MAX][NAME_SIZE], irx_error *error)
+                      char names[IRX_MAJORITY_SERVERS_MAX][IRX__VOTER_NAME_SIZE], irx_error *error)
 {
     irx__span rest = {text, strlen(text)}, name;
     int count = 0;
     for (; rest.length > 0 && count < IRX_MAJORITY_SERVERS_MAX; count++) {
         irx__span_cut(&rest, ',', &name);
-        int failed = read_name(url, name, names[count], NAME_SIZE, error);
+        int failed = read_name(url, name, names[count], IRX__VOTER_NAME_SIZE, error);
         for (int i = 0; i < count && !failed; i++) {
             if (strcmp(names[i], names[count]) == 0) {
                 failed = irx__error_set(error, IRX_ECONFIG, "url \"%s\": it names %.64s twice",
@@ -99,7 +99,7 @@ static int host_read_url(const char *text, const char *rest, irx_url *url, irx_e
         return irx__error_set(error, IRX_ECONFIG, "url \"%s\": the names are too long", url->shown);
     }
     memcpy(target->hosts, names.text, names.length);
-    char voters[IRX_MAJORITY_SERVERS_MAX][NAME_SIZE];
+    char voters[IRX_MAJORITY_SERVERS_MAX][IRX__VOTER_NAME_SIZE];
     int count = read_names(url, target->hosts, voters, error);
     if (count > 0 && target->self.host[0] == '\0') {
         return irx__error_set(error, IRX_ECONFIG,
@@ -109,22 +109,15 @@ static int host_read_url(const char *text, const char *rest, irx_url *url, irx_e
     return count < 0 ? count : 0;
 }
 
-static void name_part(irx__part *part, const char *name)
-{
-    char *other = ((irx__peers_target *)part->url.target)->other.host;
-    snprintf(other, NAME_SIZE, "%.255s", name);
-    snprintf(part->url.shown, sizeof part->url.shown, "peer %.255s", name);
-}
-
 /* The places that are left are for voters that come later. */
 static int split_url(const irx_url *url, irx__part parts[IRX_MAJORITY_SERVERS_MAX])
 {
-    char names[IRX_MAJORITY_SERVERS_MAX][NAME_SIZE];
+    char names[IRX_MAJORITY_SERVERS_MAX][IRX__VOTER_NAME_SIZE];
     int count = read_names(url, irx__peers_target_of(url)->hosts, names, NULL);
     for (int i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
         parts[i].url = *url;
         parts[i].is_vacant = i >= count;
-        name_part(&parts[i], parts[i].is_vacant ? "" : names[i]);
+        irx__roster_name_part(&parts[i], parts[i].is_vacant ? "" : names[i]);
     }
     return IRX_MAJORITY_SERVERS_MAX;
 }
@@ -154,16 +147,6 @@ irx_medium *irx__host_of(const irx_medium_config *courier)
     return ((const irx__part *)courier->sink.owner)->whole;
 }
 
-static irx__part *find_part(irx_medium *medium, const char *name)
-{
-    for (int i = 0; i < medium->count; i++) {
-        if (strcmp(irx__peers_target_of(&medium->parts[i].url)->other.host, name) == 0) {
-            return &medium->parts[i];
-        }
-    }
-    return NULL;
-}
-
 /* The medium may be closed within. */
 static void take(irx_medium *medium, const char *from, const void *bytes, size_t length)
 {
@@ -174,11 +157,14 @@ static void take(irx_medium *medium, const char *from, const void *bytes, size_t
         return;
     }
     bool is_asked = head.word == IRX__WORD_ENTER || head.word == IRX__WORD_ASK;
-    const irx__part *part = is_asked ? NULL : find_part(medium, from);
+    const irx__part *part = is_asked ? NULL : irx__roster_find_part(medium, from);
     if (is_asked) {
         irx__desk_take(mine->desk, from, &head, &body);
     } else if (part) {
         irx__courier_take(part->medium, &head, &body);
+        if (medium->own) {
+            irx__roster_advance(&mine->roster, medium);
+        }
     }
 }
 
@@ -213,57 +199,28 @@ static void on_turn(struct ev_loop *loop, struct ev_prepare *turn, int events)
 
 /* ---- voters that come and go ----------------------------------------------------------------- */
 
+irx__changes *irx__host_changes(const irx_medium *host)
+{
+    return &((own *)host->own)->roster.changes;
+}
+
 static const char *host_voter(const irx_medium *medium, size_t index)
 {
-    for (int i = 0; i < medium->count; i++) {
-        if (!medium->parts[i].is_vacant && index-- == 0) {
-            return irx__peers_target_of(&medium->parts[i].url)->other.host;
-        }
-    }
-    return NULL;
+    return irx__roster_wanted(&((const own *)medium->own)->roster, index);
 }
 
-/* The voters are part of the saved state. */
-static void note_voters(irx_medium *medium)
-{
-    irx__keeper *keeper = medium->own;
-    irx__voters *voters = &keeper->voters;
-    voters->count = 0;
-    for (const char *name; (name = host_voter(medium, voters->count));) {
-        voters->names[voters->count++] = irx__name_digest(name, 0);
-    }
-    keeper->changes++;
-}
-
-/* Those that go leave their places to those that come. */
 static int host_set_voters(irx_medium *medium, const char *voters, irx_error *error)
 {
-    char names[IRX_MAJORITY_SERVERS_MAX][NAME_SIZE];
+    char names[IRX_MAJORITY_SERVERS_MAX][IRX__VOTER_NAME_SIZE];
+    own *mine = medium->own;
     int count = read_names(medium->server.config.url, voters, names, error);
-    irx__server_enter(medium);
-    for (int i = 0; i < medium->count && count > 0; i++) {
-        irx__part *part = &medium->parts[i];
-        bool stays = part->is_vacant;
-        for (int k = 0; k < count; k++) {
-            stays = stays || part == find_part(medium, names[k]);
-        }
-        if (!stays) {
-            irx__quorum_vacate(part);
-            name_part(part, "");
-        }
+    int code = count < 0 ? count : irx__roster_want(&mine->roster, names, count, error);
+    if (code == 0) {
+        irx__server_enter(medium);
+        irx__roster_advance(&mine->roster, medium);
+        irx__server_leave(medium);
     }
-    for (int k = 0; k < count; k++) {
-        if (!find_part(medium, names[k])) {
-            irx__part *part = find_part(medium, "");
-            name_part(part, names[k]);
-            irx__quorum_occupy(part);
-        }
-    }
-    if (medium->own) {
-        note_voters(medium);
-    }
-    irx__server_leave(medium);
-    return count < 0 ? count : 0;
+    return code;
 }
 
 /* ---- the saved state ------------------------------------------------------------------------- */
@@ -315,6 +272,7 @@ static void end_own(irx_medium *medium)
     own *mine = medium->own;
     ev_clear_pending(medium->server.config.loop, &mine->turn);
     irx__desk_end(mine->desk);
+    irx__roster_free(&mine->roster);
     irx__keeper_free(&mine->keeper);
     irx__messages_drop(&mine->to_self, NULL);
     free(mine);
@@ -350,9 +308,9 @@ static int host_open(const irx_medium_config *config, irx_medium **to, irx_error
         medium->own = mine;
         irx__keeper_init(&mine->keeper, &medium->server.config,
                          irx__name_digest(mine->target->self.host, 0));
-        note_voters(medium);
-        mine->desk = irx__desk_begin(&mine->keeper, mine->name, irx__host_send, medium);
-        if (mine->desk) {
+        mine->desk = irx__desk_begin(&mine->keeper, &mine->roster.changes, mine->name,
+                                     irx__host_send, medium);
+        if (mine->desk && irx__roster_begin(&mine->roster, &mine->keeper, medium)) {
             return 0;
         }
         end_own(medium);

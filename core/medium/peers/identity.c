@@ -23,16 +23,6 @@ uint64_t irx__name_digest(const char *name, uint16_t port)
 
 /* ---- lists of voters ------------------------------------------------------------------------- */
 
-bool irx__voters_have(const irx__voters *voters, uint64_t name)
-{
-    for (size_t i = 0; i < voters->count; i++) {
-        if (voters->names[i] == name) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The order of the names makes no difference. */
 static uint64_t list_digest(const irx__voters *voters)
 {

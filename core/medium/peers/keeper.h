@@ -6,7 +6,7 @@
 
 #include "base/queue.h"
 #include "medium/inprocess/kept.h"
-#include "medium/majority/majority.h"
+#include "medium/majority/voters.h"
 #include "medium/peers/disk.h"
 #include "medium/peers/wire.h"
 
@@ -18,12 +18,6 @@ typedef struct irx__kept_election {
     uint64_t highest_term; /* that its record ever had */
     char name[IRX__FULL_NAME_SIZE];
 } irx__kept_election;
-
-/* The voters, each by the digest of its name. */
-typedef struct irx__voters {
-    size_t count;
-    uint64_t names[IRX_MAJORITY_SERVERS_MAX];
-} irx__voters;
 
 /* The processes that have asked under one voter's name, each known by the epoch of its own store. */
 typedef struct irx__bearers {
@@ -39,6 +33,8 @@ typedef enum irx__concern {
     IRX__CONCERN_SLOW,
     IRX__CONCERN_TWIN,
     IRX__CONCERN_VOTERS,
+    IRX__CONCERN_CHANGE,
+    IRX__CONCERN_STRANDED,
     IRX__CONCERNS
 } irx__concern;
 
@@ -100,7 +96,6 @@ void irx__keeper_warn(irx__keeper *keeper, irx__concern concern, const irx_error
 /* ---- identity.c ------------------------------------------------------------------------------ */
 
 uint64_t irx__name_digest(const char *name, uint16_t port);
-bool irx__voters_have(const irx__voters *voters, uint64_t name);
 /* Writes into a question of this process who is asking. */
 void irx__keeper_sign(const irx__keeper *keeper, irx__ask *ask);
 /* False: the sender has a twin, or this process has; *reply is the refusal. */

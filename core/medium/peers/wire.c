@@ -105,6 +105,23 @@ void irx__wire_version(irx__wire *wire, irx_version *of)
     of->index = number(wire, of->index, IRX__NUMBER_MAX);
 }
 
+void irx__wire_edition(irx__wire *wire, irx__edition *edition)
+{
+    irx__voters *voters = &edition->voters;
+    edition->number = number(wire, edition->number, IRX__NUMBER_MAX);
+    voters->count = number(wire, voters->count, IRX_MAJORITY_SERVERS_MAX);
+    for (size_t i = 0; i < voters->count; i++) {
+        voters->names[i] = number(wire, voters->names[i], UINT64_MAX);
+    }
+}
+
+static void stamp_of_voters(irx__wire *wire, irx__stamp *stamp)
+{
+    irx__wire_edition(wire, &stamp->edition);
+    stamp->seals = flag(wire, stamp->seals);
+    stamp->insists = flag(wire, stamp->insists);
+}
+
 /* ---- operations ------------------------------------------------------------------------------ */
 
 /* All but whose it is: its sender knows that. */
@@ -133,16 +150,24 @@ static void operation(irx__wire *wire, irx_op *op)
     irx__wire_version(wire, &op->version);
 }
 
-/* All bytes that are left. */
-static void rest(irx__wire *wire, const void **bytes, size_t *length, size_t most)
+/* Bytes that are read where they lie. */
+static void borrowed(irx__wire *wire, const void **bytes, size_t *length, size_t most)
 {
     *length = number(wire, *length, most);
     if (wire->to) {
         block(wire, (void *)*bytes, *length);
     } else {
-        wire->bad = wire->bad || wire->left != *length;
+        wire->bad = wire->bad || wire->left < *length;
+        *length = wire->bad ? 0 : *length;
         *bytes = wire->at;
+        wire->at += *length;
+        wire->left -= *length;
     }
+}
+
+static void end(irx__wire *wire)
+{
+    wire->bad = wire->bad || (!wire->to && wire->left > 0);
 }
 
 void irx__wire_ask(irx__wire *wire, irx__ask *ask)
@@ -159,10 +184,15 @@ void irx__wire_ask(irx__wire *wire, irx__ask *ask)
     irx__wire_id(wire, &ask->store);
     operation(wire, &ask->op);
     if (ask->op.kind == IRX_OP_PUBLISH) {
-        rest(wire, &ask->op.data, &ask->op.length, IRX_VALUE_MAX);
+        borrowed(wire, &ask->op.data, &ask->op.length, IRX_VALUE_MAX);
     } else {
-        rest(wire, &ask->meta, &ask->meta_length, IRX_META_MAX);
+        borrowed(wire, &ask->meta, &ask->meta_length, IRX_META_MAX);
     }
+    ask->has_stamp = wire->to ? ask->has_stamp : wire->left > 0;
+    if (ask->has_stamp) {
+        stamp_of_voters(wire, &ask->stamp);
+    }
+    end(wire);
     wire->bad = wire->bad || ask->name[0] == '\0';
 }
 
@@ -272,7 +302,10 @@ void irx__wire_reply(irx__wire *wire, irx__reply *reply)
         irx__wire_value(wire, &reply->value, &reply->value_length);
     }
     reply->is_twin = flag(wire, reply->is_twin);
-    wire->bad = wire->bad || (!wire->to && wire->left > 0);
+    if (!wire->to && wire->left > 0) {
+        irx__wire_edition(wire, &reply->sealed);
+    }
+    end(wire);
     if (wire->bad && !wire->to) {
         irx__reply_free(reply);
     }
@@ -288,7 +321,8 @@ void irx__wire_letter(irx__wire *wire, irx__letter *letter)
     irx__wire_text(wire, letter->name, sizeof letter->name);
     irx__wire_id(wire, &letter->to);
     irx__wire_flag(wire, &letter->wants_to_know);
-    rest(wire, &letter->bytes, &letter->length, IRX_MESSAGE_MAX + IRX_MESSAGE_HEADER_MAX);
+    borrowed(wire, &letter->bytes, &letter->length, IRX_MESSAGE_MAX + IRX_MESSAGE_HEADER_MAX);
+    end(wire);
 }
 
 void irx__wire_flag(irx__wire *wire, bool *is)

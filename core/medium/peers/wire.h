@@ -3,7 +3,7 @@
 #ifndef IRX_PEERS_WIRE_H
 #define IRX_PEERS_WIRE_H
 
-#include "interrex_engine.h"
+#include "medium/majority/voters.h"
 
 #include <stdio.h>
 
@@ -65,6 +65,11 @@ typedef struct irx__packet {
 
 void irx__wire_packet(irx__wire *wire, irx__packet *packet);
 
+/* On host: a question ends with a stamp, and an answer with the sealed edition, if both sides know seals.
+ * Each shows that it does by an addition to its greeting, the only place where earlier releases ignore
+ * one. */
+void irx__wire_edition(irx__wire *wire, irx__edition *edition);
+
 typedef struct irx__ask {
     char name[IRX__FULL_NAME_SIZE];
     char label[IRX_LABEL_MAX + 1];
@@ -76,6 +81,8 @@ typedef struct irx__ask {
     uint64_t voters;   /* digest of the sender's list of them; 0: not told */
     uint64_t voter;    /* digest of the sender's own name */
     irx_id store;      /* epoch of the store that the sender keeps; none: it is no voter */
+    bool has_stamp;
+    irx__stamp stamp;
     bool is_late; /* not on the wire: a repeated or overtaken packet, which is no sign of life */
 } irx__ask;
 
@@ -92,7 +99,8 @@ typedef struct irx__reply {
     bool has_value; /* the published value follows: the asker has an older one */
     void *value;    /* malloc'ed likewise */
     size_t value_length;
-    bool is_twin; /* refused, as another process has the asker's name */
+    bool is_twin;        /* refused, as another process has the asker's name */
+    irx__edition sealed; /* only read: the store adds it as the answer leaves */
 } irx__reply;
 
 void irx__wire_reply(irx__wire *wire, irx__reply *reply);

@@ -52,7 +52,9 @@ bool cli_make(const char *url, const irx_options *options, irx_election **electi
 irx_election *cli_open(cli_arguments *arguments, bool hidden, int *exit_status)
 {
     irx_options_set(arguments->options, "hidden", hidden ? "true" : "false");
-    irx_options_set(arguments->options, "profile", "swift");
+    if (hidden) {
+        irx_options_set(arguments->options, "profile", "swift");
+    }
     if (cli_is_unhurried(arguments) && arguments->options->settings.timeout_ms == 0) {
         irx_options_set(arguments->options, "timeout_ms", "6000");
     }

@@ -27,7 +27,7 @@ int64_t irx__next_poll(irx_engine *e);
 /* How long a member that resigned lets everybody else go first. */
 int64_t irx__rest(const irx_engine *e);
 /* How long an answer may take. */
-int64_t irx__operation_limit(const irx_engine *e);
+int64_t irx__answer_limit(const irx_engine *e);
 /* How long a member names a holder as the leader after the newest news of it. */
 int64_t irx__news_limit(const irx_engine *e);
 /* The largest of the last operations' times. */

@@ -12,7 +12,7 @@ static irx_op *begin(irx_engine *e, irx_op_kind kind)
     e->hinted = false; /* its result brings the record as it is after the hint */
     e->flight.id = ++e->last_op_id;
     e->flight.sent_ns = e->now_ns;
-    e->flight.deadline_ns = e->now_ns + irx__operation_limit(e);
+    e->flight.deadline_ns = e->now_ns + irx__answer_limit(e);
     e->flight.op = (irx_op){
         .kind = kind,
         .id = e->flight.id,

@@ -66,9 +66,16 @@ int64_t irx__rest(const irx_engine *e)
 
 /* An operation without an answer after a third of the time-out counts as lost. That leaves room for
  * a new connection and two more attempts before the lease ends. */
-int64_t irx__operation_limit(const irx_engine *e)
+static int64_t operation_limit(const irx_engine *e)
 {
     return e->options.timeout_ns / 3;
+}
+
+/* A hidden observer has no lease to save, and takes a short time-out only to look more often. */
+int64_t irx__answer_limit(const irx_engine *e)
+{
+    const int64_t least_ns = e->options.hidden ? 1000 * IRX__MILLISECOND_NS : 0;
+    return operation_limit(e) > least_ns ? operation_limit(e) : least_ns;
 }
 
 /* How long a member names a holder as the leader after the newest news of it. The holder's lease
@@ -76,7 +83,7 @@ int64_t irx__operation_limit(const irx_engine *e)
  * both are added, so that nobody forgets a leader that renews. */
 int64_t irx__news_limit(const irx_engine *e)
 {
-    return irx__hold(e) + e->options.timeout_ns / 10 + irx__operation_limit(e);
+    return irx__hold(e) + e->options.timeout_ns / 10 + operation_limit(e);
 }
 
 /* The largest of the last operations' times, at least 1 ms. */

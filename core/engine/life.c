@@ -1,12 +1,13 @@
 /* Begins and ends a session. Other files decide when. */
 #include "engine/engine.h"
+#include "engine/session.h"
 
 /* The member gets a new row, at the end of the table. What it knows of the record stays. */
 void irx__life_renew(irx_engine *e)
 {
     char text[9];
     irx__request_lost(e);
-    e->session = irx__random_session(e);
+    e->session = irx__session_marked(irx__random_session(e));
     e->joined = false;
     e->listed = false;
     e->join = 0;

@@ -102,6 +102,10 @@
     X(TICK_RETRY, "with retry an interrupted tick is run again")                                   \
     X(TICK_AWAITED, "with retry a tick waits for the run before it")                               \
     X(TICK_OVERTAKEN, "a tick that a later one overtook is reported")                              \
+    X(TICK_STEPS, "also by a member that saw none of the runs around it")                          \
+    X(TICK_FIRST, "and before a job's first record, where the leader sees no gap")                 \
+    X(TICK_OLD_LEADER, "only a leader of an earlier release is assumed to run a tick unrecorded")  \
+    X(TICK_LEFT, "a tick that is left to any other leader is reported")                            \
     X(TICK_AHEAD, "a recorded tick far in the future does not cover the present one")              \
     X(TICK_BEFORE_JUMP, "but the ticks from before it stay covered")
 

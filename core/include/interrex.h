@@ -389,7 +389,7 @@ typedef struct irx_once {
     int64_t next;         /* the following tick, by which gaps and overdue jobs are noticed */
     const char *schedule; /* what `next` follows from; when it changes, no gap is reported */
     int64_t window;       /* a recorded tick up to this much earlier counts as this one */
-    bool trust_leader;    /* a leader that does not use the ledger is assumed to run the tick */
+    bool trust_leader;    /* leave the tick to a leader that does not use the ledger */
 } irx_once;
 
 /* Asks for a tick; returns at once, and copies the request. One IRX_SETTLED event with *ticket follows:

@@ -40,7 +40,8 @@
 extern "C" {
 #endif
 
-/* 128 random bits. All zero means "none". Printed as 32 hexadecimal digits, high half first. */
+/* 128 bits, of which at least 96 are random. All zero means "none". Printed as 32 hexadecimal digits,
+ * high half first. */
 typedef struct irx_id {
     uint64_t hi;
     uint64_t lo;

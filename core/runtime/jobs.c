@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "engine/session.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 #include "runtime/pages.h"
@@ -30,7 +31,7 @@ struct irx__jobs {
     IRX__QUEUE(report) reports;
     size_t report_count;
     bool works; /* it counts as one piece of leader work */
-    bool follows_silent;
+    bool follows_old;
     int64_t ask_at_ms;
     ev_timer timer;
 };
@@ -220,10 +221,12 @@ static irx__tick_facts facts_of(irx__jobs *jobs)
     facts.leader_term = facts.holds ? facts.token.term : is_led ? e->leader.term : 0;
     facts.leader_is_silent =
         is_led && !facts.holds && !irx_id_equal(e->leader.session, jobs->pages.writer);
+    facts.leader_is_old = facts.leader_is_silent && !irx__session_is_marked(e->leader.session);
     if (is_led && !facts.holds) {
-        jobs->follows_silent = facts.leader_is_silent;
+        jobs->follows_old = facts.leader_is_old;
     }
-    facts.follows_silent = jobs->follows_silent;
+    facts.follows_old = jobs->follows_old;
+    facts.patience_ms = 2 * e->options.timeout_ns / 1000000; /* a dead leader is noticed sooner */
     facts.label = e->settings.label;
     const irx_error *trouble = atomic_load(&e->connected) ? &jobs->pages.trouble : &e->story;
     facts.trouble = trouble->code ? trouble->text : NULL;

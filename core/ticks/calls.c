@@ -48,6 +48,11 @@ static bool holds(const irx__tick_facts *facts, irx_token token)
     return facts->holds && facts->token.term == token.term;
 }
 
+static void wake_by(irx__ticks *ticks, int64_t at_ms)
+{
+    ticks->deadline_ms = at_ms < ticks->deadline_ms ? at_ms : ticks->deadline_ms;
+}
+
 /* ---- finding a page -------------------------------------------------------------------------- */
 
 /* Has the store shown every page, and with `owned`, are they all ours? */
@@ -123,7 +128,6 @@ static void record_call(irx__ticks *ticks, irx__call *call, irx__verdict verdict
     }
     irx__report_before_write(ticks, call, record);
     if (verdict == IRX__START) {
-        irx__job_note_step(job);
         irx__runs_note_open(job);
         irx__tick_start(call, record, &ticks->facts);
     } else {
@@ -178,8 +182,13 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
     if (is_unknown || (job->page && facts->leads && job->page->term == 0)) {
         return true;
     }
+    if (call->leader_term != facts->leader_term) {
+        call->leader_term = facts->leader_term;
+        call->leaves_ms = facts->now_ms + facts->patience_ms;
+    }
     const irx__verdict verdict = irx__tick_judge(call, job->page ? &job->record : NULL, facts);
     call->is_judged = true;
+    call->is_first = call->is_first || !job->page;
     if (verdict == IRX__WATCH || call->is_watching) {
         call->deadline_ms = facts->now_ms + call->once.grace_ms;
     }
@@ -189,15 +198,18 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
         finish(ticks, call, NULL);
         return false;
     }
+    if (verdict == IRX__LEAVE) {
+        irx__report_left(ticks, call);
+        finish(ticks, call, NULL);
+        return false;
+    }
+    if (call->once.trust_leader && facts->leader_is_silent && facts->now_ms < call->leaves_ms) {
+        wake_by(ticks, call->leaves_ms);
+    }
     if (!is_behind && (verdict == IRX__START || verdict == IRX__NOTE)) {
         record_call(ticks, call, verdict);
     }
     return true;
-}
-
-static void wake_by(irx__ticks *ticks, int64_t at_ms)
-{
-    ticks->deadline_ms = at_ms < ticks->deadline_ms ? at_ms : ticks->deadline_ms;
 }
 
 /* Ends the calls that can wait no longer, and notes when the others can't. */

@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-enum { IRX__TICK_BUCKETS = 4096, IRX__STEPS_KEPT = 8 };
+enum { IRX__TICK_BUCKETS = 4096 };
 
 typedef enum irx__call_state {
     IRX__CALL_WAITING,
@@ -30,6 +30,7 @@ typedef struct irx__call {
     irx__call_state state;
     bool is_written;  /* the page's write in flight carries its change */
     bool is_judged;   /* at least once */
+    bool is_first;    /* it has waited while its job had no record */
     bool is_watching; /* a live leader runs its tick, so its grace period stands still */
     irx_token token;  /* under which it last tried to record a run; term 0: never */
     uint32_t attempt; /* likewise */
@@ -37,16 +38,12 @@ typedef struct irx__call {
     int64_t duration_ms;
     irx_job_outcome outcome;
     int64_t deadline_ms;
+    uint64_t leader_term; /* under which it was last judged */
+    int64_t leaves_ms;    /* when it stops waiting for that leader to open the ledger */
     char schedule[];
 } irx__call;
 
 typedef struct irx__page irx__page;
-
-/* Two ticks that were started one after the other: none between them was. */
-typedef struct irx__tick_step {
-    int64_t from;
-    int64_t to;
-} irx__tick_step;
 
 struct irx__job {
     irx__job *next; /* on its page, or among the unplaced */
@@ -62,7 +59,6 @@ struct irx__job {
     int64_t awaited_until_ms; /* by then; 0: none */
     uint64_t reported[2];     /* hashes of its last reports: a refused write must not repeat them */
     IRX__QUEUE(irx__call) calls;
-    irx__tick_step steps[IRX__STEPS_KEPT]; /* the last that this member saw, newest first */
     char name[];
 };
 
@@ -135,6 +131,7 @@ typedef enum irx__verdict {
     IRX__WAIT,
     IRX__WATCH, /* wait while a live leader runs it */
     IRX__SKIP,  /* nothing is to be done here */
+    IRX__LEAVE, /* stop waiting for a leader that does not use the ledger, and report that */
     IRX__START, /* record a run */
     IRX__NOTE   /* record the schedule alone */
 } irx__verdict;
@@ -150,14 +147,20 @@ bool irx__tick_same_schedule(const irx_once *once, const irx__tick_record *recor
 /* Changes the record as START says, but for the schedule. */
 void irx__tick_start(irx__call *call, irx__tick_record *record, const irx__tick_facts *facts);
 
+/* steps.c */
+
+/* The record is about to move on to the request's tick. */
+void irx__steps_add(irx__tick_record *record, const irx_once *once);
+/* Does the record show that this tick was not started, while a later one was? */
+bool irx__steps_pass_over(const irx__tick_record *record, int64_t tick);
+
 /* reports.c: each reports what it finds, if anything. */
 
-/* Keeps the step of the job's record, for a call that comes when the record has moved on. */
-void irx__job_note_step(irx__job *job);
 void irx__report_before_write(irx__ticks *ticks, const irx__call *call,
                               const irx__tick_record *record);
 void irx__report_overtaken(irx__ticks *ticks, const irx__call *call,
                            const irx__tick_record *record);
+void irx__report_left(irx__ticks *ticks, const irx__call *call);
 void irx__report_interrupted(irx__ticks *ticks, irx__job *job);
 /* A run here that a later tick has replaced in the record. */
 void irx__report_cut_short(irx__ticks *ticks, const irx__call *call);

@@ -10,8 +10,11 @@
 #include <string.h>
 #include <yyjson/yyjson.h>
 
-/* Keys, punctuation, the longest numbers and the runner. */
+/* Keys, punctuation, the longest numbers and the runner. The steps take what the others leave. */
 enum { RECORD_BYTES = 264 + IRX__RUNNER_MAX };
+
+/* What is printed of a record. */
+typedef enum form { WHOLE, WITHOUT_STEPS, TIGHT } form;
 
 static size_t escaped_bytes(const char *text)
 {
@@ -47,6 +50,19 @@ static irx_job_outcome outcome_of(const char *word)
     return IRX_JOB_DONE;
 }
 
+/* Pairs of a length and a count, up to the first that is none. */
+static void read_steps(yyjson_val *array, irx__tick_step *steps)
+{
+    for (size_t i = 0; i < IRX__STEPS_KEPT; i++) {
+        const uint64_t length = yyjson_get_uint(yyjson_arr_get(array, 2 * i));
+        const uint64_t count = yyjson_get_uint(yyjson_arr_get(array, 2 * i + 1));
+        if (length == 0 || length > IRX_TICK_MAX || count == 0 || count > IRX_TICK_MAX) {
+            return;
+        }
+        steps[i] = (irx__tick_step){(int64_t)length, (int64_t)count};
+    }
+}
+
 static bool read_record(yyjson_val *object, irx__tick_record *record)
 {
     const char *outcome = yyjson_get_str(yyjson_obj_get(object, "outcome"));
@@ -67,6 +83,7 @@ static bool read_record(yyjson_val *object, irx__tick_record *record)
         .is_brief = !outcome,
         .schedule = schedule ? strdup(schedule) : NULL,
     };
+    read_steps(yyjson_obj_get(object, "steps"), record->steps);
     if (runner && strlen(runner) <= IRX__RUNNER_MAX) {
         memcpy(record->runner, runner, strlen(runner));
     }
@@ -107,7 +124,6 @@ static bool read_jobs(irx__ticks *ticks, irx__page *page, yyjson_val *root)
         irx__job_place(ticks, job, NULL);
         const bool is_whole = read_record(value, &job->record);
         irx__job_place(ticks, job, page);
-        irx__job_note_step(job);
         if (!is_whole) {
             return false;
         }
@@ -139,9 +155,21 @@ bool irx__page_load(irx__ticks *ticks, irx__page *page, const char *text, size_t
 
 /* ---- writing --------------------------------------------------------------------------------- */
 
-static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__tick_record *record,
-                       bool is_tight)
+static bool add_steps(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__tick_step *steps)
 {
+    yyjson_mut_val *array = yyjson_mut_obj_add_arr(document, to, "steps");
+    bool ok = array;
+    for (size_t i = 0; ok && i < IRX__STEPS_KEPT && steps[i].count > 0; i++) {
+        ok = yyjson_mut_arr_add_int(document, array, steps[i].length) &&
+             yyjson_mut_arr_add_int(document, array, steps[i].count);
+    }
+    return ok;
+}
+
+static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__tick_record *record,
+                       form how)
+{
+    const bool is_tight = how == TIGHT;
     const struct {
         const char *key;
         int64_t value;
@@ -170,11 +198,14 @@ static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__
         ok = numbers[i].value == numbers[i].absent ||
              yyjson_mut_obj_add_int(document, to, numbers[i].key, numbers[i].value);
     }
+    if (how == WHOLE && record->steps[0].count > 0) {
+        ok = ok && add_steps(document, to, record->steps);
+    }
     return ok && (is_tight || record->runner[0] == '\0' ||
                   yyjson_mut_obj_add_str(document, to, "runner", record->runner));
 }
 
-static char *print(const irx__page *page, bool is_tight, size_t *length)
+static char *print(const irx__page *page, form how, size_t *length)
 {
     yyjson_mut_doc *document = yyjson_mut_doc_new(NULL);
     yyjson_mut_val *root = yyjson_mut_obj(document);
@@ -183,7 +214,7 @@ static char *print(const irx__page *page, bool is_tight, size_t *length)
     for (const irx__job *job = page->jobs.first; ok && job; job = job->next) {
         if (!job->is_removed) {
             yyjson_mut_val *to = yyjson_mut_obj_add_obj(document, root, job->name);
-            ok = to && add_record(document, to, &job->record, is_tight);
+            ok = to && add_record(document, to, &job->record, how);
         }
     }
     if (ok && page->has_more) {
@@ -198,10 +229,10 @@ static char *print(const irx__page *page, bool is_tight, size_t *length)
  * prevents a second start. */
 char *irx__page_print(const irx__ticks *ticks, const irx__page *page, size_t *length)
 {
-    char *text = print(page, false, length);
-    if (text && *length > ticks->page_bytes) {
+    char *text = print(page, WHOLE, length);
+    for (form how = WITHOUT_STEPS; text && *length > ticks->page_bytes && how <= TIGHT; how++) {
         free(text);
-        text = print(page, true, length);
+        text = print(page, how, length);
     }
     return text;
 }

@@ -76,34 +76,24 @@ void irx__report_before_write(irx__ticks *ticks, const irx__call *call,
     }
 }
 
-void irx__job_note_step(irx__job *job)
-{
-    const irx__tick_record *record = &job->record;
-    if (record->previous == IRX__NO_TICK) {
-        memset(job->steps, 0, sizeof job->steps); /* the job is new, or was reset */
-    } else if (record->tick != job->steps[0].to) {
-        memmove(job->steps + 1, job->steps, sizeof job->steps - sizeof job->steps[0]);
-        job->steps[0] = (irx__tick_step){record->previous, record->tick};
-    }
-}
-
-static bool was_passed_over(const irx__job *job, const irx__tick_record *record, int64_t tick)
-{
-    for (size_t i = 0; i < IRX__STEPS_KEPT; i++) {
-        if (job->steps[i].from < tick && tick < job->steps[i].to) {
-            return true;
-        }
-    }
-    return record->previous < tick && tick < record->tick;
-}
-
-/* Where the schedule is known, the leader has reported the gap already. */
+/* Where the schedule is known, the leader has reported the gap already, unless it had no record to
+ * measure it from. */
 void irx__report_overtaken(irx__ticks *ticks, const irx__call *call, const irx__tick_record *record)
 {
     const irx_once *once = &call->once;
-    if (once->mode == IRX_ONCE_RUN && once->next == 0 && once->window == 0 &&
-        was_passed_over(call->job, record, once->tick) && IRX__RULE(TICK_OVERTAKEN)) {
+    const bool is_unnoticed = once->next == 0 || (call->is_first && IRX__RULE(TICK_FIRST));
+    if (once->mode == IRX_ONCE_RUN && is_unnoticed && once->window == 0 &&
+        irx__steps_pass_over(record, once->tick) && IRX__RULE(TICK_OVERTAKEN)) {
         report(ticks, call->job, once->tick, "was missed: a later tick was started first");
+    }
+}
+
+void irx__report_left(irx__ticks *ticks, const irx__call *call)
+{
+    if (IRX__RULE(TICK_LEFT)) {
+        report(ticks, call->job, call->once.tick,
+               "was not recorded: the leader does not use the job ledger; check that it schedules "
+               "this job");
     }
 }
 

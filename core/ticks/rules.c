@@ -128,6 +128,16 @@ static irx__verdict judge_covered(const irx__call *call, const irx__tick_record 
     return record->outcome == IRX_JOB_INTERRUPTED ? start_if_leading(facts) : IRX__SKIP;
 }
 
+/* A leader of this release that is silent may just have been elected, or still be starting up. It has
+ * not run the tick, so the call stays for whoever leads next. */
+static irx__verdict judge_unrecorded(const irx__call *call, const irx__tick_facts *facts)
+{
+    if (!call->is_judged && (facts->leader_is_old || IRX__LEFT_OUT(TICK_OLD_LEADER))) {
+        return IRX__SKIP;
+    }
+    return facts->now_ms < call->leaves_ms ? IRX__WAIT : IRX__LEAVE;
+}
+
 irx__verdict irx__tick_judge(const irx__call *call, const irx__tick_record *record,
                              const irx__tick_facts *facts)
 {
@@ -150,11 +160,11 @@ irx__verdict irx__tick_judge(const irx__call *call, const irx__tick_record *reco
     if (once->mode == IRX_ONCE_CATCH_UP && !is_overdue) {
         return IRX__SKIP;
     }
-    if (once->mode == IRX_ONCE_CATCH_UP && once->trust_leader && facts->follows_silent) {
+    if (once->mode == IRX_ONCE_CATCH_UP && once->trust_leader && facts->follows_old) {
         return IRX__NOTE;
     }
-    if (once->trust_leader && facts->leader_is_silent && !call->is_judged) {
-        return IRX__SKIP;
+    if (once->trust_leader && facts->leader_is_silent) {
+        return judge_unrecorded(call, facts);
     }
     return start_if_leading(facts);
 }
@@ -177,6 +187,7 @@ void irx__tick_start(irx__call *call, irx__tick_record *record, const irx__tick_
         if (tick > record->tick + AHEAD_MS) {
             record->before_jump = record->tick;
         }
+        irx__steps_add(record, &call->once);
         record->previous = tick > record->tick ? record->tick : IRX__NO_TICK;
         record->attempt = 1;
     } else if (record->outcome == IRX_JOB_INTERRUPTED) {

@@ -11,9 +11,16 @@
 
 #include "interrex.h"
 
-enum { IRX__PAGES_MAX = 256, IRX__RUNNER_MAX = 64 };
+enum { IRX__PAGES_MAX = 256, IRX__RUNNER_MAX = 64, IRX__STEPS_KEPT = 8 };
 
 #define IRX__NO_TICK INT64_C(-1)
+
+/* `count` ticks in a row were each started `length` after the one before, and none between them. A
+ * job's first tick counts from IRX__NO_TICK. */
+typedef struct irx__tick_step {
+    int64_t length;
+    int64_t count; /* 0: unused */
+} irx__tick_step;
 
 /* What is recorded of one job. */
 typedef struct irx__tick_record {
@@ -31,6 +38,7 @@ typedef struct irx__tick_record {
         is_brief; /* as 504ac8a writes it: all that is known is that ticks before `next` are over */
     char *schedule; /* null: none */
     char runner[IRX__RUNNER_MAX + 1];
+    irx__tick_step steps[IRX__STEPS_KEPT]; /* back from `tick` */
 } irx__tick_record;
 
 /* The member's situation at one moment. */
@@ -41,8 +49,10 @@ typedef struct irx__tick_facts {
     bool holds; /* leads, or is draining */
     irx_token token;
     uint64_t leader_term;  /* of whoever is known to lead; 0: nobody */
-    bool leader_is_silent; /* another member leads, and does not use the ledger */
-    bool follows_silent;   /* so did the last other leader that was seen */
+    bool leader_is_silent; /* another member leads, and was not seen to open the ledger */
+    bool leader_is_old;    /* and it is of a release that runs ticks without recording them */
+    bool follows_old;      /* so was the last other leader that was seen */
+    int64_t patience_ms;   /* how long a call waits for a silent leader */
     bool is_stopping;
     bool is_closing; /* runs in progress will never be ended */
     const char *label;

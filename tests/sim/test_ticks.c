@@ -20,6 +20,7 @@ enum {
 };
 enum { STEP_MS = 10, PERIOD_MS = 200, FAULTS_END_MS = 6000, END_MS = 12000, FIRST_RETRIED = 2 };
 enum { HANDOVER = 1, REFUSE = 2, UNSURE = 4, DEPOSE = 8, CRASH = 16, PAUSE = 32, SKEW = 64 };
+enum { BARE = 128 }; /* no fault: schedulers give no next tick and trust the leader, as node-cron */
 
 #define EPOCH_MS INT64_C(1800000000000)
 #define DAY_MS INT64_C(86400000)
@@ -55,7 +56,10 @@ typedef struct member {
     bool stops;
     int64_t asleep_until_ms;
     int64_t skew_ms;
-    int64_t asked; /* the last tick */
+    int64_t asked;        /* the last tick */
+    uint64_t writer_term; /* of the last leader that it saw with the ledger open */
+    bool is_idle;         /* it has not opened the ledger */
+    bool is_old;          /* of 504ac8a */
     call calls[CALLS];
     int call_count;
 } member;
@@ -76,6 +80,7 @@ typedef struct tally {
     bool is_finished;
     bool is_reported;
     bool is_asked;
+    bool is_answered;
 } tally;
 
 static struct {
@@ -90,6 +95,7 @@ static struct {
     uint64_t term;
     int64_t elect_at_ms;
     int64_t refuses_until_ms;
+    int64_t patience_ms;
     tally tallies[JOBS][TICKS];
     int reports;
     char report[IRX_ERROR_TEXT_MAX];
@@ -247,6 +253,9 @@ static void tend_pages(member *m, bool owns)
             m->views[i] = w.pages[i];
             m->views[i].term = 0;
             m->is_read[i] = true;
+            if (w.leader >= 0 && w.members[w.leader].views[0].term > 0) {
+                m->writer_term = w.term;
+            }
         }
     }
 }
@@ -256,6 +265,7 @@ static void tend_pages(member *m, bool owns)
 static irx__tick_facts facts_of(const member *m)
 {
     const bool holds = w.now_ms < m->holds_until_ms;
+    const bool is_silent = !holds && w.leader >= 0 && m->writer_term != w.term;
     return (irx__tick_facts){
         .now_ms = w.now_ms,
         .wall_ms = EPOCH_MS + w.now_ms + m->skew_ms,
@@ -266,6 +276,9 @@ static irx__tick_facts facts_of(const member *m)
         .leader_term = holds          ? m->term
                        : w.leader < 0 ? 0
                                       : w.term,
+        .leader_is_silent = is_silent,
+        .leader_is_old = is_silent && w.members[w.leader].is_old,
+        .patience_ms = w.patience_ms,
         .label = "member",
     };
 }
@@ -303,6 +316,9 @@ static void settle(void *owner, void *cookie, const irx_event *event)
     c->attempt = event->attempt;
     if (c->code != 0) {
         hear(owner, &event->error);
+    }
+    if (c->index >= 0) {
+        w.tallies[c->job][c->index].is_answered = true;
     }
     if (event->attempt == 0) {
         return;
@@ -344,8 +360,10 @@ static void follow_schedule(member *m)
     }
     for (int64_t tick = due; tick > (m->asked ? m->asked : due - 1); tick -= PERIOD_MS) {
         for (int job = 0; job < JOBS; job++) {
-            ask(m, job,
-                (irx_once){.tick = tick, .next = tick + PERIOD_MS, .retry = job >= FIRST_RETRIED});
+            const irx_once bare = {.tick = tick, .trust_leader = true};
+            const irx_once told = {
+                .tick = tick, .next = tick + PERIOD_MS, .retry = job >= FIRST_RETRIED};
+            ask(m, job, w.faults & BARE ? bare : told);
         }
     }
     m->asked = due;
@@ -447,7 +465,7 @@ static void run_for(int64_t ms)
         }
         carry();
         for (member *m = w.members; m < w.members + MEMBERS; m++) {
-            if (w.now_ms < m->asleep_until_ms) {
+            if (w.now_ms < m->asleep_until_ms || m->is_idle) {
                 continue;
             }
             const irx__tick_facts facts = facts_of(m);
@@ -478,6 +496,8 @@ static void begin_world(uint64_t seed, unsigned faults)
     w.seed = w.random = seed;
     w.faults = faults;
     w.now_ms = 1;
+    /* A leader here outlives refused writes, and stays silent meanwhile. A real one is deposed. */
+    w.patience_ms = faults & CRASH ? PERIOD_MS : FAULTS_END_MS;
     for (int i = 0; i < MEMBERS; i++) {
         restart(&w.members[i]);
         w.members[i].skew_ms = draw(3) * draw(PERIOD_MS);
@@ -553,6 +573,25 @@ static void no_fault_doubles_a_tick_or_loses_one_unreported(void **state)
     explore(HANDOVER | REFUSE | UNSURE | DEPOSE | PAUSE | CRASH, is_accounted_for);
 }
 
+static void handovers_cost_no_tick_of_a_scheduler_that_trusts_the_leader(void **state)
+{
+    (void)state;
+    explore(BARE | HANDOVER | REFUSE, runs_exactly_once);
+}
+
+/* Without a next tick, nothing is left of one whose every caller crashed while it waited. */
+static void is_accounted_for_once_answered(int job, int index, const tally *t)
+{
+    CHECK(t->is_reported || t->is_finished || !t->is_answered, job, index);
+}
+
+static void without_a_next_tick_no_call_ends_in_a_silent_loss(void **state)
+{
+    (void)state;
+    explore(BARE | HANDOVER | REFUSE | UNSURE | DEPOSE | PAUSE | CRASH,
+            is_accounted_for_once_answered);
+}
+
 /* The member that is ahead takes the ticks between for missed, and says so. */
 static void starts_once(int job, int index, const tally *t)
 {
@@ -600,6 +639,52 @@ static void a_tick_that_a_later_one_overtook_is_reported(void **state)
                         "job \"first\": tick 2 was missed: a later tick was started first");
     assert_int_equal(outcome(1, (irx_once){.tick = 1})->attempt, 0);
     assert_int_equal(w.reports, 1);
+}
+
+static void a_member_that_saw_none_of_the_runs_reports_the_gaps(void **state)
+{
+    (void)state;
+    w.members[1].is_idle = true;
+    for (int64_t tick = 20; tick <= 400; tick += 10) {
+        if (tick != 50 && tick != 80 && tick != 90) {
+            assert_int_equal(outcome(0, (irx_once){.tick = tick})->attempt, 1);
+        }
+    }
+    w.members[1].is_idle = false;
+    for (int64_t tick = 10; tick <= 400; tick += 10) {
+        const int before = w.reports;
+        assert_false(outcome(1, (irx_once){.tick = tick})->is_open);
+        assert_int_equal(w.reports - before, tick == 10 || tick == 50 || tick == 80 || tick == 90);
+    }
+}
+
+static void a_tick_before_the_first_record_is_reported(void **state)
+{
+    (void)state;
+    assert_true(outcome(1, (irx_once){.tick = 1, .next = 2})->is_open);
+    assert_int_equal(outcome(0, (irx_once){.tick = 2, .next = 3})->attempt, 1);
+    assert_non_null(strstr(w.report, "tick 1 was missed"));
+}
+
+static void a_silent_leader_is_trusted_only_if_it_is_old(void **state)
+{
+    (void)state;
+    w.members[0].is_idle = w.members[0].is_old = true;
+    assert_false(outcome(1, (irx_once){.tick = 1, .trust_leader = true})->is_open);
+    assert_int_equal(w.reports, 0);
+
+    w.members[2].is_idle = true;
+    hand_to(2);
+    const call *left = outcome(1, (irx_once){.tick = 2, .trust_leader = true});
+    assert_true(left->is_open);
+    run_for(w.patience_ms);
+    assert_true(!left->is_open && left->code == 0);
+    assert_non_null(strstr(w.report, "tick 2 was not recorded: the leader does not use the job"));
+
+    const call *kept = outcome(1, (irx_once){.tick = 3, .trust_leader = true});
+    hand_to(1);
+    run_for(500);
+    assert_int_equal(kept->attempt, 1);
 }
 
 static void a_future_tick_is_ignored_but_earlier_ones_stay_covered(void **state)
@@ -658,6 +743,19 @@ static void a_page_that_504ac8a_filled_still_takes_ticks(void **state)
     assert_int_equal(outcome(0, once)->attempt, 1);
     hand_to(1);
     assert_int_equal(outcome(1, once)->attempt, 0);
+}
+
+static void a_full_page_loses_its_steps_before_its_runners(void **state)
+{
+    (void)state;
+    char text[PAGE_BYTES];
+    snprintf(text, sizeof text, "{\"first\":{\"outcome\":\"done\"},\"%0610d\":{\"dueMs\":9}}", 0);
+    store(text);
+    for (int64_t tick = 1; tick < 1000; tick *= 2) {
+        assert_int_equal(outcome(0, (irx_once){.tick = tick})->attempt, 1);
+    }
+    assert_null(strstr(w.pages[0].text, "steps"));
+    assert_non_null(strstr(w.pages[0].text, "\"runner\":\"member\""));
 }
 
 static void nothing_is_made_up_for_a_new_or_changed_schedule(void **state)
@@ -736,12 +834,18 @@ int main(void)
         SEEDED(writes_of_unknown_outcome_cost_no_tick),
         SEEDED(with_retry_every_tick_is_finished),
         SEEDED(no_fault_doubles_a_tick_or_loses_one_unreported),
+        SEEDED(handovers_cost_no_tick_of_a_scheduler_that_trusts_the_leader),
+        SEEDED(without_a_next_tick_no_call_ends_in_a_silent_loss),
         SEEDED(a_clock_a_day_ahead_silences_no_job),
         SCRIPT(a_tick_that_a_later_one_overtook_is_reported),
+        SCRIPT(a_member_that_saw_none_of_the_runs_reports_the_gaps),
+        SCRIPT(a_tick_before_the_first_record_is_reported),
+        SCRIPT(a_silent_leader_is_trusted_only_if_it_is_old),
         SCRIPT(a_future_tick_is_ignored_but_earlier_ones_stay_covered),
         SCRIPT(a_job_on_a_later_page_is_not_placed_again),
         SCRIPT(records_of_504ac8a_are_read_and_written),
         SCRIPT(a_page_that_504ac8a_filled_still_takes_ticks),
+        SCRIPT(a_full_page_loses_its_steps_before_its_runners),
         SCRIPT(nothing_is_made_up_for_a_new_or_changed_schedule),
         SCRIPT(a_value_that_is_no_ledger_is_left_alone),
         SCRIPT(a_timeout_names_its_cause),

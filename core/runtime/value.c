@@ -1,16 +1,12 @@
 /* The published value as the application sees it: a copy of the newest that a result brought. It
- * decides nothing about values: the store says which is newer. Without memory the application goes
+ * must never go back to an older version, unless the store has lost the value. Without memory the application goes
  * on with the one it has, until the next result. */
+#include "ledger/ledger.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-static bool same(irx_version a, irx_version b)
-{
-    return a.term == b.term && a.index == b.index;
-}
 
 static irx_value *copy_of(irx_version version, const void *data, size_t length)
 {
@@ -31,10 +27,10 @@ static irx_value *copy_of(irx_version version, const void *data, size_t length)
 bool irx__value_keep(irx_election *e, irx_version version, const void *data, size_t length)
 {
     irx_version known = e->value ? e->value->version : (irx_version){0, 0}; /* only we write it */
-    if (same(version, known)) {
-        return true;
-    }
     bool none = version.term == 0; /* the store lost it */
+    if (none ? known.term == 0 : !irx__version_is_newer(version, known)) {
+        return true; /* answers may come in any order */
+    }
     irx_value *copy = copy_of(version, data, none ? 0 : length);
     irx__event_slot *slot = none ? NULL : irx__event_new(IRX_VALUE, data, length);
     if (!copy || (!slot && !none)) {

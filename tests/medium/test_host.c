@@ -163,7 +163,7 @@ static void what_a_minority_has_is_not_published(void **state)
     end(&n);
 }
 
-/* A value that one of three has may still be lost: only a leader shows it, as it gives it to the others. */
+/* A value that one of three has may still be lost: nobody shows it until a majority has it. */
 static void a_value_shows_once_it_lasts(void **state)
 {
     (void)state;
@@ -177,9 +177,10 @@ static void a_value_shows_once_it_lasts(void **state)
         mine.places[i].value_length = 3;
         mine.places[i].value_version = version;
     }
-    assert_int_equal(irx__quorum_take_value(&seat, false).index, 1);
+    assert_int_equal(irx__quorum_take_value(&seat).index, 1);
     assert_memory_equal(seat.value, "old", 3);
-    assert_int_equal(irx__quorum_take_value(&seat, true).index, 2);
+    mine.majority.servers[1].record.value = mine.places[0].value_version;
+    assert_int_equal(irx__quorum_take_value(&seat).index, 2);
     assert_memory_equal(seat.value, "new", 3);
     free(seat.value);
 }

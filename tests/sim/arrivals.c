@@ -108,7 +108,9 @@ static void reply(sim_world *w, sim_post *p)
         return;
     }
     take_table(m, p);
-    sim_register_view(w, p->member, p);
+    if (w->plan->servers == 0) {
+        sim_register_view(w, p->member, p);
+    }
     irx_input input = {.kind = IRX_IN_RESULT};
     input.result = &p->result;
     sim_check_result(w, p->member, p, true);

@@ -318,7 +318,8 @@ void sim_check_write(sim_world *w, int who, irx_token token)
     }
     bool taken = token.term > w->accepted.term || sim_same_token(token, w->accepted);
     if (taken) {
-        if (number < w->accepted_acquisition && w->clock_back_ms == 0) {
+        if (number < w->accepted_acquisition && w->clock_back_ms == 0 &&
+            !sim_several_may_go_back(w)) {
             sim_fail(w, SIM_INV_FENCING, "term %llu is taken, acquired before term %llu",
                      (unsigned long long)token.term, (unsigned long long)w->accepted.term);
         }
@@ -333,6 +334,7 @@ void sim_check_write(sim_world *w, int who, irx_token token)
         irx_id_equal(r->session, irx_engine_session(m->engine)) && irx_id_equal(w->epoch, r->epoch);
     bool noticed = number > 0 && !w->acquisitions[number - 1].excused && m->excused_ns <= w->now_ns;
     bool judged = w->clock_back_ms == 0 && !w->beyond_drift; /* else it may believe for too long */
+    judged = judged && !sim_several_may_go_back(w);
     if (holder && noticed && w->now_ns < m->valid_true_ns && judged) {
         sim_fail(w, SIM_INV_FENCING, "the holder's term %llu is refused after term %llu",
                  (unsigned long long)token.term, (unsigned long long)w->accepted.term);

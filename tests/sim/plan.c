@@ -210,7 +210,11 @@ static void draw_faults(sim_plan *plan, uint64_t *random, sim_kinds kinds)
 static void draw_servers(sim_plan *plan, const sim_wish *wish)
 {
     uint64_t random = plan->seed ^ UINT64_C(0x9fb21c651e98df25);
-    bool changes = sim_draw(&random, 4) == 0;
+    bool changes = sim_draw(&random, 4) == 0 && !wish->values;
+    if (wish->values) {
+        plan->publishing = 1 << sim_draw(&random, 7);
+        plan->ahead_ms = sim_draw(&random, 4) == 0 ? duration(&random, 600000) : 0;
+    }
     plan->servers = wish->servers;
     plan->without = wish->without;
     for (int i = 0; i < SIM_MEMBERS_MAX; i++) {
@@ -230,16 +234,17 @@ static void draw_servers(sim_plan *plan, const sim_wish *wish)
     }
 }
 
-/* What several servers know of: `lease`, and `safe` unless it is wished otherwise, without a published
- * value, each server without a replica that takes over. */
+/* What several servers know of: `lease`, and `safe` unless it is wished otherwise, each server without a
+ * replica that takes over. Those that keep a value are peers: they lose all of their data or none. */
 static sim_wish narrowed(const sim_wish *wish)
 {
     sim_wish narrow = *wish;
     if (wish->servers > 0) {
         narrow.protocol = IRX_PROTOCOL_LEASE;
         narrow.takeover = wish->takeover != 0 ? wish->takeover : IRX_TAKEOVER_SAFE;
-        narrow.kinds &= ~(SIM_BIT(SIM_PUBLISH) | SIM_BIT(SIM_FAILOVER) | SIM_BIT(SIM_HUSH) |
-                          SIM_BIT(SIM_UNSURE));
+        narrow.kinds &= ~(SIM_BIT(SIM_FAILOVER) | SIM_BIT(SIM_HUSH) | SIM_BIT(SIM_UNSURE));
+        narrow.kinds &= wish->values ? ~(SIM_BIT(SIM_BACK) | SIM_BIT(SIM_EVICT) | SIM_BIT(SIM_CLONE))
+                                     : ~SIM_BIT(SIM_PUBLISH);
     }
     return narrow;
 }
@@ -272,6 +277,9 @@ void sim_plan_draw(sim_plan *plan, uint64_t seed, const sim_wish *wished)
     plan->heartbeat_ms = draw_heartbeat(random);
     draw_members(plan, random, wish);
     sim_kinds kinds = draw_kinds(random, wish->kinds);
+    if (wish->values) { /* what endangers a value is rare otherwise */
+        kinds |= wish->kinds & (SIM_BIT(SIM_CUT) | (sim_draw(random, 2) == 0 ? SIM_BIT(SIM_WIPE) : 0));
+    }
     draw_timeouts(plan, random, kinds);
     draw_clocks(plan, random, wish->drift_ppm);
     if (wish->kinds != 0) {

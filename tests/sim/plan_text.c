@@ -53,6 +53,12 @@ void sim_plan_print(const sim_plan *plan, FILE *file)
     if (plan->servers != 0) {
         fprintf(file, "servers %d\n", plan->servers);
     }
+    if (plan->publishing != 0) {
+        fprintf(file, "publishing %d\n", plan->publishing);
+    }
+    if (plan->ahead_ms != 0) {
+        fprintf(file, "ahead %lld\n", (long long)plan->ahead_ms);
+    }
     if (plan->without != 0) {
         fprintf(file, "without %u\n", plan->without);
     }
@@ -110,6 +116,10 @@ bool sim_head_parse(const char *line, sim_plan *plan)
         plan->members = number >= 1 && number <= SIM_MEMBERS_MAX ? (int)number : 0;
     } else if (strcmp(word, "servers") == 0) {
         plan->servers = number >= 3 && number < IRX_MAJORITY_SERVERS_MAX ? (int)number : 0;
+    } else if (strcmp(word, "publishing") == 0) {
+        plan->publishing = (int)number;
+    } else if (strcmp(word, "ahead") == 0) {
+        plan->ahead_ms = number;
     } else if (strcmp(word, "without") == 0) {
         plan->without = (uint32_t)number;
     } else if (strcmp(word, "larger") == 0 && number >= 1 && number <= SIM_MEMBERS_MAX) {

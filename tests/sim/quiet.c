@@ -72,6 +72,9 @@ static int64_t general_bound_ns(const sim_world *w, int64_t since_ns)
              * between them, and claim again. */
             local_ns += hold_ns(w) + stagger_ns(w, i);
         }
+        if (w->values.doubted_ns > since_ns - 2 * hold_ns(w) && w->servers[0].down_until_ns != 0) {
+            local_ns += 9 * (hold_ns(w) + stagger_ns(w, i)); /* for the witness that stays down */
+        }
         int64_t rest_ns = m->rest_until_ns - (sim_local(w, m) - (w->now_ns - since_ns));
         if (rest_ns > 0 && w->table.count > 1) {
             local_ns += rest_ns;
@@ -203,7 +206,7 @@ static void lose_data(sim_world *w, bool everything)
     if (w->plan->servers > 0) {
         bool down = w->servers[0].down_until_ns == IRX_NEVER;
         int server = down ? 0 : (int)sim_draw(&w->drill_random, (uint64_t)w->plan->servers);
-        sim_kind kind = everything ? SIM_WIPE : SIM_EVICT;
+        sim_kind kind = everything || w->plan->publishing > 0 ? SIM_WIPE : SIM_EVICT;
         sim_several_fault(w, &(sim_fault){.kind = kind, .member = server});
     } else if (everything) {
         sim_store_restart(w, 0, true, false);
@@ -372,6 +375,9 @@ void sim_quiet_watch(sim_world *w)
     if (w->drill.on && (w->drill.kind == SIM_DRILL_WIPE || w->drill.kind == SIM_DRILL_EVICT ||
                         w->drill.kind == SIM_DRILL_CUT || w->drill.kind == SIM_DRILL_SCALE)) {
         w->drill.on = false; /* the same one leads on */
+    }
+    if (w->plan->publishing > 0) {
+        sim_value_settled(w, leader);
     }
     if (w->drills_left == 0 || w->drill.on) {
         w->end_ns = w->now_ns;

@@ -39,7 +39,7 @@ static void set_voters(sim_world *w, int who, int count)
     }
 }
 
-/* Their wall clocks differ by up to a second. */
+/* Their wall clocks differ by up to a second, but for the one that the plan sets ahead. */
 void sim_several_begin(sim_world *w)
 {
     memset(w->servers, 0, sizeof w->servers);
@@ -47,6 +47,7 @@ void sim_several_begin(sim_world *w)
         w->servers[i].epoch = sim_draw_id(w);
         w->servers[i].clock_ahead_ms = (int64_t)sim_draw(&w->random, 1000);
     }
+    w->servers[0].clock_ahead_ms += w->plan->ahead_ms;
     for (int i = 0; i < w->plan->members; i++) {
         w->members[i].servers.count = count_servers(w);
         set_voters(w, i, w->plan->servers + (w->plan->larger[i] ? 1 : 0));
@@ -74,28 +75,40 @@ void sim_several_forget(sim_world *w, int who)
 {
     irx__majority *m = &w->members[who].servers;
     *m = (irx__majority){.count = m->count, .vacant = m->vacant, .without = w->plan->without};
+    w->members[who].publisher = (sim_publisher){0};
 }
 
 /* ---- requests and answers -------------------------------------------------------------------- */
+
+void sim_several_send(sim_world *w, int who, int server, const irx_op *op)
+{
+    const sim_member *m = &w->members[who];
+    int copies = sim_open(w, m, SIM_REPEAT) && sim_draw(&w->random, 2) == 0 ? 2 : 1;
+    for (int k = 0; k < copies && !sim_request_lost(w, who); k++) {
+        uint64_t latest_ms = k == 0 ? 0 : (uint64_t)m->amount[SIM_REPEAT];
+        int64_t late_ns = (int64_t)sim_draw(&w->random, latest_ms + 1) * SIM_MS;
+        sim_post *p = sim_send(w, POST_REQUEST, who, w->now_ns + sim_latency(w, who) + late_ns);
+        p->number = (uint64_t)server;
+        p->op = *op;
+    }
+}
 
 void sim_several_submit(sim_world *w, int who, const irx_op *op)
 {
     sim_member *m = &w->members[who];
     irx_op asks[IRX_MAJORITY_SERVERS_MAX], numbered = *op;
+    if (op->kind == IRX_OP_PUBLISH) {
+        sim_value_publish(w, who, op);
+        return;
+    }
     if (op->kind == IRX_OP_JOIN && op->join == 0) {
         numbered.join = (uint64_t)(w->now_ns / 1000) + 1;
     }
     irx__majority_ask(&m->servers, &numbered, sim_local(w, m), asks);
     for (int i = 0; i < count_voters(&m->servers); i++) {
-        int copies = sim_open(w, m, SIM_REPEAT) && sim_draw(&w->random, 2) == 0 ? 2 : 1;
-        for (int k = 0; k < copies && !sim_request_lost(w, who); k++) {
-            uint64_t latest_ms = k == 0 ? 0 : (uint64_t)m->amount[SIM_REPEAT];
-            int64_t late_ns = (int64_t)sim_draw(&w->random, latest_ms + 1) * SIM_MS;
-            sim_post *p = sim_send(w, POST_REQUEST, who, w->now_ns + sim_latency(w, who) + late_ns);
-            p->number = (uint64_t)i;
-            p->op = asks[i];
-        }
+        sim_several_send(w, who, i, &asks[i]);
     }
+    sim_value_asked(w, who);
 }
 
 /* A leadership that had this server's record has it no more: a cause to lose it. */
@@ -140,15 +153,18 @@ static irx_outcome apply(sim_world *w, int who, sim_server *s, const irx_op *op,
     bool changed;
     irx_outcome status = irx__ledger_apply(&s->ledger, &asked, &facts, &changed);
     w->report->operations[op->kind]++;
-    if (changed) {
+    if (changed && op->kind != IRX_OP_PUBLISH) {
         remember(w, s);
+    }
+    if (changed && op->kind == IRX_OP_RENEW && op->term > s->led_term) {
+        s->led_term = op->term;
     }
     if (changed && op->kind == IRX_OP_CLAIM) {
         /* a leadership may show itself before its claim is refused */
         sim_rests_are_over(w, who, irx_id_equal(before.record.successor, op->session));
     }
     if (changed && op->kind != IRX_OP_RENEW) {
-        note_loss(w, &before);
+        note_loss(w, op->kind == IRX_OP_PUBLISH ? &(irx__ledger){0} : &before);
         sim_store_push(w, who);
     }
     if (status != IRX_RESULT_EPOCH) {
@@ -262,8 +278,7 @@ bool sim_several_answer(sim_world *w, sim_post *post)
     if (post->number >= (uint64_t)count_voters(&m->servers)) {
         return false; /* its connection is closed */
     }
-    switch (irx__majority_answer(&m->servers, (int)post->number, &post->result, sim_local(w, m),
-                                 &result)) {
+    switch (sim_value_answer(w, who, (int)post->number, &post->result, &result)) {
     case IRX_VERDICT_RESULT: break;
     case IRX_VERDICT_LOST: sim_step(w, who, &hint); break;
     case IRX_VERDICT_NEWS: sim_step(w, who, &hint); return false;
@@ -303,6 +318,11 @@ static void check_named(sim_world *w, int who, const irx_leader *leader)
     }
 }
 
+bool sim_several_may_go_back(const sim_world *w)
+{
+    return w->plan->ahead_ms > 0 && w->values.was_wiped;
+}
+
 /* Who leads later has the larger token. The application may be told much later: its process may stand
  * still in between. */
 void sim_several_check(sim_world *w, int who, const irx_outputs *outputs)
@@ -315,7 +335,8 @@ void sim_several_check(sim_world *w, int who, const irx_outputs *outputs)
         if (o->kind != IRX_OUT_EVENT || o->event.kind != IRX_ELECTED) {
             continue;
         }
-        if (o->event.token.term <= w->highest_term) {
+        sim_value_elected(w, who, o->event.token.term);
+        if (o->event.token.term <= w->highest_term && !sim_several_may_go_back(w)) {
             sim_fail(w, SIM_INV_TOKENS, "member %d leads term %llu after term %llu", who + 1,
                      (unsigned long long)o->event.token.term, (unsigned long long)w->highest_term);
         }
@@ -339,8 +360,13 @@ static irx__ledger as_it_was(const sim_server *s, int64_t at_ns)
 
 static void restart(sim_world *w, sim_server *s, irx__ledger ledger, int64_t for_ms)
 {
+    const irx_record before = s->ledger.record;
     note_loss(w, &s->ledger);
     s->ledger = ledger;
+    if (!ledger.has_record) {
+        s->led_term = 0;
+        sim_value_wiped(w, &before);
+    }
     s->epoch = sim_draw_id(w);
     s->down_until_ns = w->now_ns + for_ms * SIM_MS;
     w->epoch_ns = w->now_ns;

@@ -92,6 +92,8 @@ typedef struct sim_plan {
     bool ephemeral[SIM_MEMBERS_MAX];
     bool linked[SIM_MEMBERS_MAX]; /* it has links to those whom it watches */
     bool larger[SIM_MEMBERS_MAX]; /* it begins with one server more, as while the set is changed */
+    int publishing;   /* several servers: a leader publishes with so many of 100 renewals, or twice */
+    int64_t ahead_ms; /* and the wall clock of the first server is so far ahead */
     int64_t length_ms;            /* with faults */
     bool drills; /* then a quiet time, with drills that measure how soon somebody leads */
     size_t fault_count;
@@ -102,6 +104,7 @@ typedef struct sim_plan {
 typedef struct sim_wish {
     int members;
     int servers;
+    bool values; /* several servers keep a published value, as peers do */
     uint32_t without;
     irx_protocol protocol;
     irx_takeover takeover;
@@ -167,6 +170,7 @@ typedef struct sim_report {
     uint64_t strays;                         /* that said nothing, and changed nothing */
     uint64_t dropped;                        /* for nobody, or by nobody known */
     uint64_t refused_publishes;
+    uint64_t acknowledged_publishes; /* by several servers */
     uint64_t results[IRX_RESULT_UNKNOWN + 1];
     uint64_t stale_replies;
     uint64_t excused; /* overlaps that `fast`, or a clock beyond the drift, allows */

@@ -6,6 +6,7 @@
 #include "ledger/ledger.h"
 #include "ledger/table.h"
 #include "several.h"
+#include "several_value.h"
 
 enum {
     SIM_POSTS_MAX = 4096,
@@ -79,6 +80,7 @@ typedef struct sim_slot {
 typedef struct sim_member {
     irx_engine *engine;
     irx__majority servers; /* where there are several, as it knows them */
+    sim_publisher publisher;
     irx_engine_options options;
     uint32_t life; /* grows at every death */
     bool running;  /* the process lives */
@@ -227,6 +229,7 @@ typedef struct sim_world {
     size_t accepted_acquisition;
     irx_version committed; /* the newest value since data was last lost */
     uint64_t losses;       /* how often that was */
+    sim_values values; /* of several servers */
     bool beyond_drift;
     int overlap; /* members of the last excused overlap */
 

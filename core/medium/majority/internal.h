@@ -2,7 +2,7 @@
 #ifndef IRX_MAJORITY_INTERNAL_H
 #define IRX_MAJORITY_INTERNAL_H
 
-#include "medium/majority/majority.h"
+#include "medium/majority/heritage.h"
 #include "medium/server/server.h"
 
 #include <ev.h>
@@ -25,11 +25,8 @@ typedef struct irx__part {
 typedef struct irx__publish {
     struct irx__publish *next;
     struct irx__publish *previous;
-    irx_op op; /* without its bytes */
-    bool told;
-    int done;
-    bool is_unclear;                      /* a server may have it, and will not say */
-    bool asked[IRX_MAJORITY_SERVERS_MAX]; /* and has not answered */
+    irx_op op;
+    irx__majority_publish state;
 } irx__publish;
 
 /* What we keep of an election: seat->data. */
@@ -39,7 +36,10 @@ typedef struct irx__quorum_seat {
     unsigned replaced; /* operations that another one replaced before they were decided */
     irx_seat places[IRX_MAJORITY_SERVERS_MAX]; /* its place at each server; the owner is the seat */
     IRX__QUEUE(irx__publish) publishes;
-    irx_version numbered; /* of the last publish, whatever became of it */
+    irx_op postponed; /* a release that waits for the publishes before it to leave; id 0: none */
+    void *value;      /* what it writes as a leader */
+    size_t value_length;
+    irx_version value_version;
 } irx__quorum_seat;
 
 /* What the stores are. */
@@ -48,6 +48,7 @@ typedef struct irx__majority_kind {
     /* Fills in the URL of each; their number. */
     int (*split_url)(const irx_url *url, irx__part parts[IRX_MAJORITY_SERVERS_MAX]);
     bool talks; /* they carry messages */
+    bool keeps_no_value;
 } irx__majority_kind;
 
 struct irx_medium {
@@ -95,6 +96,8 @@ void irx__quorum_drop(irx__part *part, const irx_error *why);
 /* ---- operations.c ---------------------------------------------------------------------------- */
 
 void irx__quorum_submit(irx_medium *medium, irx_seat *seat, const irx_op *op);
+/* Submits the operation that was postponed, if there is one. */
+void irx__quorum_resume(irx_medium *medium, irx_seat *seat);
 void irx__quorum_result(void *part, irx_seat *place, const irx_result *result,
                         const irx_error *why);
 /* A server that comes late learns who takes part: who reads it would miss them. */
@@ -113,15 +116,18 @@ void irx__quorum_sent(void *part, irx_seat *place, uint64_t ticket, int code);
 /* ---- value.c: the published value ------------------------------------------------------------ */
 
 void irx__quorum_publish(irx_medium *medium, irx_seat *seat, const irx_op *op);
-/* Together with a renewal: whoever lacks the newest value that its leader has gets it. */
-void irx__quorum_spread(irx_medium *medium, irx_seat *seat, const irx_op *renewal);
-/* True: this answer was about a value, and is dealt with. */
-bool irx__quorum_published(irx_medium *medium, irx_seat *seat, int server,
-                           const irx_result *answer);
+/* A publish has not left yet, since it waits for a stamp. */
+bool irx__quorum_holds_back(const irx__quorum_seat *mine);
+/* After each operation and each answer: the leader's servers that lack its value get it. */
+void irx__quorum_spread(irx_medium *medium, irx_seat *seat);
+/* True: this answers a write, and has the id now that irx__majority_written expects. */
+bool irx__quorum_written(irx_seat *seat, int server, irx_result *answer);
+/* Tells the end of each publish that has one. Sets `telling`, which is null afterwards if the seat left. */
+void irx__quorum_settle(irx_medium *medium, irx_seat *seat);
 /* That server will not answer what it was asked. */
 void irx__quorum_unpublished(irx__part *part);
 /* Gives the seat the newest value that a majority has; its version. */
-irx_version irx__quorum_take_value(irx_seat *seat, bool leads);
+irx_version irx__quorum_take_value(irx_seat *seat);
 void irx__quorum_forget_publishes(irx__quorum_seat *mine);
 
 #endif

@@ -1,10 +1,8 @@
 /* Decides which servers a member may take, and when it has a majority. Whether an operation applies
  * is decided by each server, and when to claim by the engine. */
+#include "medium/majority/heritage.h"
 #include "medium/majority/standing.h"
 #include "medium/seat.h"
-
-/* A server that missed more is not waited for. */
-enum { MISSED_MOST = 1 };
 
 /* ---- asking ---------------------------------------------------------------------------------- */
 
@@ -35,25 +33,29 @@ static void ask_create(const irx__majority *m, const irx_op *op, irx_op *asks)
  * first term that its wall clock allows, and the next claim makes them one. */
 static void ask_claim(irx__majority *m, const irx_op *op, int64_t now_ns, irx_op *asks)
 {
-    bool open[IRX_MAJORITY_SERVERS_MAX];
+    uint32_t open = 0;
     int count = 0, sound = 0;
     for (int i = 0; i < m->count; i++) {
         const irx__majority_server *s = &m->servers[i];
-        open[i] = s->missed <= MISSED_MOST && irx__may_be_taken(m, s, op->session, now_ns);
-        count += open[i] ? 1 : 0;
-        sound += open[i] && !irx__has_lost_data(m, s) ? 1 : 0;
+        if (irx__is_awaited(s) && irx__may_be_taken(m, s, op->session, now_ns)) {
+            open |= irx__server_bit(i);
+            count++;
+            sound += irx__has_lost_data(m, s) ? 0 : 1;
+        }
     }
-    if (count < irx__majority_least(m)) {
+    open = count < irx__majority_least(m) ? 0 : irx__heritage_plan(m, open, now_ns);
+    if (open == 0) {
         m->waits = true;
         return;
     }
     irx_op ask = *op;
+    ask.beat = 1; /* which tells a term that was only claimed from one that was led */
     ask.first_term = sound < irx__majority_least(m) && irx__rule_counts(m, IRX_MAJORITY_FLOOR);
     if (m->highest_term >= ask.term && irx__rule_counts(m, IRX_MAJORITY_HIGHEST)) {
         ask.term = m->highest_term + 1;
     }
     for (int i = 0; i < m->count; i++) {
-        if (open[i]) {
+        if ((open & irx__server_bit(i)) != 0) {
             claim(m, &m->servers[i], &ask, &asks[i]);
         }
     }
@@ -69,7 +71,7 @@ static void ask_renew(irx__majority *m, const irx_op *op, int64_t now_ns, irx_op
                    irx_id_equal(s->record.incarnation, op->incarnation);
         if (own && irx__is_current(m, s)) {
             asks[i] = *op;
-        } else if (s->has_record &&
+        } else if (s->has_record && !irx__is_outranked(m, op->term) &&
                    (irx__has_lost_data(m, s) || irx__may_be_taken(m, s, op->session, now_ns)) &&
                    irx__rule_counts(m, IRX_MAJORITY_REGAIN)) {
             claim(m, s, op, &asks[i]);
@@ -116,7 +118,10 @@ void irx__majority_ask(irx__majority *m, const irx_op *op, int64_t now_ns,
         asks[i] = read;
     }
     m->op = *op;
-    m->decided = m->unclear = false;
+    m->decided = m->unclear = m->has_taken = false;
+    if (op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_RENEW) {
+        m->sent = m->refused = 0;
+    }
     switch (op->kind) {
     case IRX_OP_READ: ask_read(m, op, asks); break;
     case IRX_OP_CREATE: ask_create(m, op, asks); break;
@@ -127,6 +132,7 @@ void irx__majority_ask(irx__majority *m, const irx_op *op, int64_t now_ns,
     case IRX_OP_RENEW:
         ask_create(m, op, asks);
         ask_renew(m, op, now_ns, asks);
+        irx__heritage_renew(m);
         break;
     default:
         for (int i = 0; i < m->count; i++) {
@@ -142,7 +148,7 @@ void irx__majority_ask(irx__majority *m, const irx_op *op, int64_t now_ns,
 /* ---- answers --------------------------------------------------------------------------------- */
 
 /* The claim was granted by a majority, and in one term. */
-static bool is_won(const irx__majority *m, const irx_result *result)
+static bool is_granted(const irx__majority *m, const irx_result *result)
 {
     int count = 0;
     for (int i = 0; i < m->count; i++) {
@@ -150,6 +156,12 @@ static bool is_won(const irx__majority *m, const irx_result *result)
     }
     return count >= irx__majority_least(m) && result->has_record &&
            irx_id_equal(result->record.session, m->op.session);
+}
+
+/* And a majority holds what its leader inherits. */
+static bool is_won(const irx__majority *m, const irx_result *result)
+{
+    return is_granted(m, result) && m->has_taken && irx__heritage_is_secure(m);
 }
 
 /* Fewer than a majority answer this operation, whatever is still to come. */
@@ -169,7 +181,7 @@ static bool is_decided(const irx__majority *m, const irx_result *result)
     for (int i = 0; i < m->count; i++) {
         const irx__majority_server *s = &m->servers[i];
         bool now = s->answered == m->op.id;
-        bool later = !now && s->missed <= MISSED_MOST;
+        bool later = !now && irx__is_awaited(s);
         answered += now ? 1 : 0;
         awaited += later ? 1 : 0;
         claims += s->won || (s->claimed && later) ? 1 : 0;
@@ -178,7 +190,11 @@ static bool is_decided(const irx__majority *m, const irx_result *result)
         return is_hopeless(m);
     }
     switch (m->op.kind) {
-    case IRX_OP_CLAIM: return is_won(m, result) || claims < irx__majority_least(m) || awaited == 0;
+    case IRX_OP_CLAIM:
+        if (m->has_taken) {
+            return !is_granted(m, result) || is_won(m, result) || irx__heritage_is_hopeless(m);
+        }
+        return claims < irx__majority_least(m) || awaited == 0;
     case IRX_OP_RENEW:
         return awaited == 0 || (result->has_record && result->record.beat >= m->op.beat &&
                                 irx_id_equal(result->record.session, m->op.session));
@@ -197,6 +213,7 @@ static irx__verdict conclude(irx__majority *m, const irx_result *last, irx_resul
         result->error_code = last->error_code;
     } else if (claims && is_won(m, result)) {
         m->led = (irx_token){result->record.term, result->record.incarnation};
+        m->doubts = 0;
     } else if (claims) {
         result->status = IRX_RESULT_CONFLICT;
         return IRX_VERDICT_LOST;
@@ -213,31 +230,9 @@ static bool is_told(const irx__majority *m, const irx_result *now)
                                  irx_id_equal(now->record.epoch, before->record.epoch)));
 }
 
-irx__verdict irx__majority_answer(irx__majority *m, int server, const irx_result *answer,
-                                  int64_t now_ns, irx_result *result)
+/* What all answers so far come to. */
+static irx__verdict judge(irx__majority *m, const irx_result *last, irx_result *result)
 {
-    irx__majority_server *s = &m->servers[server];
-    bool told = answer->status != IRX_RESULT_FAILED && answer->status != IRX_RESULT_UNKNOWN;
-    if (answer->id <= s->answered || (!told && answer->id != m->op.id)) {
-        return IRX_VERDICT_NONE;
-    }
-    if (told) {
-        irx__majority_learn(m, s, answer, now_ns);
-        m->waits = m->waits && s->missed <= MISSED_MOST; /* the claim had left this one out */
-        s->answered = answer->id;
-        s->missed = 0;
-    } else {
-        s->failed = answer->id;
-        s->missed = MISSED_MOST + 1;
-        m->unclear = m->unclear || answer->status == IRX_RESULT_UNKNOWN;
-    }
-    bool late = answer->id != m->op.id;
-    if (late && !m->decided) {
-        return IRX_VERDICT_NONE; /* the one under way is told with it */
-    }
-    if (!late) {
-        s->won = s->claimed && answer->status == IRX_RESULT_OK;
-    }
     *result = (irx_result){
         .id = m->op.id,
         .generation = m->op.generation,
@@ -247,13 +242,65 @@ irx__verdict irx__majority_answer(irx__majority *m, int server, const irx_result
     irx__majority_show(m, result);
     bool done = result->has_record || !irx__op_needs_record(m->op.kind);
     result->status = done ? IRX_RESULT_OK : IRX_RESULT_ABSENT;
+    if (m->op.kind == IRX_OP_CLAIM && !m->decided && !m->has_taken && is_granted(m, result)) {
+        m->has_taken = irx__heritage_take(m, &result->record);
+    }
     if (!m->decided && !is_decided(m, result)) {
         return IRX_VERDICT_NONE;
     }
     if (m->decided && is_told(m, result)) {
         return IRX_VERDICT_NONE;
     }
-    irx__verdict verdict = m->decided ? IRX_VERDICT_NEWS : conclude(m, answer, result);
+    irx__verdict verdict = m->decided ? IRX_VERDICT_NEWS : conclude(m, last, result);
     m->result = *result;
     return verdict;
+}
+
+irx__verdict irx__majority_answer(irx__majority *m, int server, const irx_result *answer,
+                                  int64_t now_ns, irx_result *result)
+{
+    irx__majority_server *s = &m->servers[server];
+    bool told = answer->status != IRX_RESULT_FAILED && answer->status != IRX_RESULT_UNKNOWN;
+    if (answer->has_record) {
+        irx__heritage_note(m, answer->record.value);
+    }
+    if (answer->id <= s->answered || (!told && answer->id != m->op.id)) {
+        return IRX_VERDICT_NONE;
+    }
+    if (told) {
+        irx__majority_learn(m, s, answer, now_ns);
+        m->waits = m->waits && irx__is_awaited(s); /* the claim had left this one out */
+        s->answered = answer->id;
+        s->missed = 0;
+    } else {
+        s->failed = answer->id;
+        s->missed = IRX__MISSED_MOST + 1;
+        m->unclear = m->unclear || answer->status == IRX_RESULT_UNKNOWN;
+    }
+    bool late = answer->id != m->op.id;
+    if (late && !m->decided) {
+        return IRX_VERDICT_NONE; /* the one under way is told with it */
+    }
+    if (!late) {
+        s->won = s->claimed && answer->status == IRX_RESULT_OK;
+    }
+    return judge(m, answer, result);
+}
+
+irx__verdict irx__majority_written(irx__majority *m, int server, const irx_result *answer,
+                                   irx_result *result)
+{
+    irx__majority_server *s = &m->servers[server];
+    bool told = answer->status != IRX_RESULT_FAILED && answer->status != IRX_RESULT_UNKNOWN;
+    if (answer->has_record) {
+        irx__heritage_note(m, answer->record.value);
+    }
+    if (told && answer->has_record && irx_id_equal(answer->epoch, s->epoch) &&
+        irx__version_is_newer(answer->record.value, s->record.value)) {
+        s->record.value = answer->record.value;
+    }
+    if (answer->id == m->op.id && irx__version_is_newer(m->writes, s->record.value)) {
+        m->refused |= irx__server_bit(server);
+    }
+    return m->has_taken && !m->decided ? judge(m, answer, result) : IRX_VERDICT_NONE;
 }

@@ -26,6 +26,12 @@ enum { IRX_MAJORITY_SERVERS_MAX = 7 };
     X(HIGHEST,    "highest",    "a claim's term is above every term that any server showed")       \
     X(FLOOR,      "floor",      "after a loss of data, terms begin above the servers' wall clocks")\
     X(REGAIN,     "regain",     "a leader takes the servers that it lacks")                        \
+    X(CHOSEN,     "chosen",     "a value counts once a majority has it from one leader")           \
+    X(INHERIT,    "inherit",    "a leader writes what it inherited before it is elected")          \
+    X(ANNOUNCE,   "announce",   "the first value follows a stamp that a majority has")             \
+    X(UNSURE,     "unsure",     "a publish that any server was asked for is never refused")        \
+    X(WITNESS,    "witness",    "a server without a value is no witness of the newest")            \
+    X(OUTRANKED,  "outranked",  "a leader that sees a higher term that was led steps down")        \
     X(GIVE_BACK,  "give-back",  "what a lost claim took is given back")
 // clang-format on
 
@@ -49,6 +55,19 @@ typedef struct irx__majority_server {
     bool won;          /* and gave it */
 } irx__majority_server;
 
+/* What a claim that was won has to warn of. */
+typedef enum irx__risk {
+    IRX_RISK_NONE,
+    IRX_RISK_VALUE, /* a voter that is missing may have a newer value */
+    IRX_RISK_TERMS  /* this member has led a term below an earlier one */
+} irx__risk;
+
+/* A set of servers has a bit for each. */
+static inline uint32_t irx__server_bit(int server)
+{
+    return UINT32_C(1) << server;
+}
+
 typedef struct irx__majority {
     int count;
     int vacant;       /* of these: places without a server, which never answer */
@@ -64,6 +83,24 @@ typedef struct irx__majority {
     /* The engine wanted to claim, and too few servers could be taken: it is to wait for a hold, or
      * until one of them changes or catches up. */
     bool waits;
+    uint64_t highest_led; /* of the terms that were surely led, not just claimed */
+
+    /* The published value (heritage.h). Versions are as the servers hold them. */
+    irx_version newest;   /* that any server ever showed */
+    irx_version writes;   /* the newest that this member has sent as a leader */
+    irx_version source;   /* whose bytes that has */
+    irx_version numbered; /* of the last publish, whatever became of it */
+    uint64_t won_term;    /* of the last claim that a majority granted */
+    irx_id won_incarnation;
+    uint32_t sent;    /* the servers that were sent `writes` since the last claim or renewal */
+    uint32_t refused; /* and of these, the ones that did not take it */
+    bool continues;   /* the claim under way is of a majority that this member holds already */
+    bool is_blind;    /* it does not wait for witnesses */
+    bool has_taken;   /* it was granted, and `writes` is what it inherits */
+    bool is_grounded; /* a majority holds some version of this leadership */
+    irx__risk risk;
+    uint64_t doubts; /* claims in a row that had too few witnesses */
+    int64_t doubts_since_ns;
 } irx__majority;
 
 /* Splits an operation: asks[i] is for server i. It abandons the one before. A JOIN brings its number:
@@ -81,5 +118,9 @@ typedef enum irx__verdict {
 /* Takes a server's answer, or FAILED or UNKNOWN where none will come. */
 irx__verdict irx__majority_answer(irx__majority *m, int server, const irx_result *answer,
                                   int64_t now_ns, irx_result *result);
+/* The same for the write of a value, on which a claim may wait. What was spread beside an operation is
+ * answered under that operation's id. */
+irx__verdict irx__majority_written(irx__majority *m, int server, const irx_result *answer,
+                                   irx_result *result);
 
 #endif

@@ -44,17 +44,13 @@ void irx__quorum_introduce(irx__part *part)
     }
 }
 
-void irx__quorum_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
+static void ask_all(irx_medium *medium, irx_seat *seat, const irx_op *op)
 {
     const irx_result missing = {
         .id = op->id, .status = IRX_RESULT_FAILED, .error_code = IRX_EUNREACHABLE};
     irx__quorum_seat *mine = seat->data;
     irx_op asks[IRX_MAJORITY_SERVERS_MAX], numbered = *op;
     irx_result never;
-    if (op->kind == IRX_OP_PUBLISH) {
-        irx__quorum_publish(medium, seat, op);
-        return;
-    }
     if (op->kind == IRX_OP_JOIN && op->join == 0) {
         numbered.join = (uint64_t)(irx__clock_wall_ns() / 1000);
     }
@@ -72,8 +68,30 @@ void irx__quorum_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
         }
         hand_over(part, seat, &asks[i]);
     }
-    if (op->kind == IRX_OP_RENEW) {
-        irx__quorum_spread(medium, seat, op);
+    irx__quorum_spread(medium, seat);
+}
+
+void irx__quorum_resume(irx_medium *medium, irx_seat *seat)
+{
+    irx__quorum_seat *mine = seat->data;
+    if (mine->postponed.id != 0) {
+        irx_op op = mine->postponed;
+        mine->postponed.id = 0;
+        ask_all(medium, seat, &op);
+    }
+}
+
+/* A release must not overtake a publish that the application asked for before it resigned. */
+void irx__quorum_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
+{
+    irx__quorum_seat *mine = seat->data;
+    irx__quorum_resume(medium, seat);
+    if (op->kind == IRX_OP_PUBLISH) {
+        irx__quorum_publish(medium, seat, op);
+    } else if (op->kind == IRX_OP_RELEASE && irx__quorum_holds_back(mine)) {
+        mine->postponed = *op;
+    } else {
+        ask_all(medium, seat, op);
     }
 }
 
@@ -99,6 +117,29 @@ static void take_table(irx_seat *seat)
     }
 }
 
+/* A leader that was elected at a risk says so. */
+static void warn(irx_medium *medium, const irx_seat *seat, irx__risk risk)
+{
+    const irx_sink *sink = &medium->server.config.sink;
+    irx_error warning;
+    if (risk == IRX_RISK_TERMS) {
+        irx__error_set(&warning, IRX_ESTATE,
+                       "'%s' had a leader in a lower term than an earlier one, because most voters "
+                       "lost their data and the wall clocks differ; it continues in a higher term. "
+                       "Synchronize the clocks, or have the voters save their state",
+                       seat->name);
+    } else if (risk == IRX_RISK_VALUE && !medium->kind->keeps_no_value) {
+        irx__error_set(&warning, IRX_EUNREACHABLE,
+                       "'%s' elects a leader although a voter is missing and another has lost its "
+                       "data: a published value that only these had is lost. Have the voters save "
+                       "their state to prevent this",
+                       seat->name);
+    } else {
+        return;
+    }
+    sink->warning(sink->owner, &warning);
+}
+
 /* The engine hears of those that another operation replaced, too, since somebody may wait for their
  * end. Whoever is told may leave; then nothing more is said. */
 static void tell(irx_medium *medium, irx_seat *seat, irx_result *result, const irx_error *why)
@@ -107,8 +148,10 @@ static void tell(irx_medium *medium, irx_seat *seat, irx_result *result, const i
     irx__quorum_seat *mine = seat->data;
     irx_op op = mine->majority.op;
     take_table(seat);
-    bool leads = result->has_record && irx_id_equal(result->record.session, op.session);
-    result->record.value = irx__quorum_take_value(seat, leads);
+    result->record.value = irx__quorum_take_value(seat);
+    if (op.kind == IRX_OP_CLAIM && result->status == IRX_RESULT_OK) {
+        warn(medium, seat, mine->majority.risk);
+    }
     while (medium->telling && mine->replaced > 0) {
         irx_op old = {.generation = op.generation};
         mine->replaced--;
@@ -124,18 +167,22 @@ static void take(irx_medium *medium, irx_seat *seat, int server, const irx_resul
 {
     const irx_sink *sink = &medium->server.config.sink;
     irx__quorum_seat *mine = seat->data;
-    irx_result result;
+    irx__majority *m = &mine->majority;
+    irx_result result, written = *answer;
     irx__verdict verdict =
-        irx__majority_answer(&mine->majority, server, answer, irx__clock_boot_ns(), &result);
-    if (verdict == IRX_VERDICT_NONE) {
-        return;
-    }
+        irx__quorum_written(seat, server, &written)
+            ? irx__majority_written(m, server, &written, &result)
+            : irx__majority_answer(m, server, answer, irx__clock_boot_ns(), &result);
+    irx__quorum_spread(medium, seat);
     medium->telling = seat;
-    if (verdict != IRX_VERDICT_RESULT) {
+    if (verdict == IRX_VERDICT_LOST || verdict == IRX_VERDICT_NEWS) {
         sink->hint(sink->owner, seat);
     }
-    if (verdict != IRX_VERDICT_NEWS && medium->telling) {
+    if ((verdict == IRX_VERDICT_LOST || verdict == IRX_VERDICT_RESULT) && medium->telling) {
         tell(medium, seat, &result, why);
+    }
+    if (medium->telling) {
+        irx__quorum_settle(medium, seat);
     }
     medium->telling = NULL;
 }
@@ -148,9 +195,7 @@ void irx__quorum_result(void *owner, irx_seat *place, const irx_result *result,
     bool silent = result->error_code == IRX_ETIMEOUT;
     int server = (int)(part - medium->parts);
     irx__server_enter(medium);
-    if (!irx__quorum_published(medium, place->owner, server, result)) {
-        take(medium, place->owner, server, result, why);
-    }
+    take(medium, place->owner, server, result, why);
     if (silent) {
         irx__quorum_drop(part, why);
     }
@@ -164,6 +209,7 @@ void irx__quorum_forget(irx_medium *medium)
         irx__quorum_seat *mine = seat->data;
         mine->majority.decided = true;
         mine->replaced = 0;
+        mine->postponed.id = 0;
         mine->join.id = 0; /* the engine joins anew, perhaps as another session */
         irx__quorum_forget_publishes(mine);
     }

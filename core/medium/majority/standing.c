@@ -2,6 +2,8 @@
  * server's record as everybody's where less than a majority has it. */
 #include "medium/majority/standing.h"
 
+#include "ledger/ledger.h"
+
 /* Nobody can be leading by this server's record, or nobody but the one who asks. */
 static bool is_free(const irx__majority *m, const irx__majority_server *s, irx_id self)
 {
@@ -29,9 +31,21 @@ void irx__majority_learn(irx__majority *m, irx__majority_server *s, const irx_re
         s->since_ns = now_ns;
         m->waits = false;
     }
+    /* The answer to a later write may have overtaken this one. */
+    irx_version held = before->value;
+    bool is_same_store = irx_id_equal(answer->epoch, s->epoch);
+    m->doubts = is_same_store ? m->doubts : 0;
     s->epoch = answer->epoch;
     s->has_record = answer->has_record;
     s->record = answer->record;
+    if (is_same_store && answer->has_record && irx__version_is_newer(held, now->value)) {
+        s->record.value = held;
+    }
+    /* A claim writes beat 1, and only a leader writes another. */
+    if (answer->has_record && now->beat > 1 && now->term > m->highest_led) {
+        m->highest_led = now->term;
+        m->doubts = 0;
+    }
     if (answer->has_record && now->term > m->highest_term) {
         m->highest_term = now->term;
     }
@@ -66,6 +80,9 @@ static bool find_leadership(const irx__majority *m, irx_record *record)
         const irx_record *one = &m->servers[i].record;
         if (irx__is_held(&m->servers[i]) && find_beat(m, one, irx__majority_least(m)) > 0) {
             bool own = irx_id_equal(one->session, m->op.session);
+            if (own && irx__is_outranked(m, one->term)) {
+                return false; /* its records are free to it: it steps down, and claims higher */
+            }
             *record = *one;
             record->beat = find_beat(
                 m, one,
@@ -91,7 +108,7 @@ static bool find_regaining(const irx__majority *m, irx_record *record)
     *record = m->result.record;
     return m->op.kind == IRX_OP_RENEW && own > 0 && own + blank >= irx__majority_least(m) &&
            m->result.has_record && irx_id_equal(record->session, m->op.session) &&
-           record->term == m->op.term;
+           record->term == m->op.term && !irx__is_outranked(m, record->term);
 }
 
 /* Where a majority is free, the newest of its records, as a vacant one: it names the successor. */
@@ -128,7 +145,8 @@ static bool find_obstacle(const irx__majority *m, irx_record *record)
     return count >= irx__majority_least(m);
 }
 
-/* A record of another epoch makes the engine wait for a hold after its last change. */
+/* A record of another epoch makes the engine wait for a hold after its last change. Each claim that had
+ * too few witnesses is such a change, or the engine would claim again at once. */
 void irx__majority_show(const irx__majority *m, irx_result *result)
 {
     irx_record *record = &result->record;
@@ -136,6 +154,6 @@ void irx__majority_show(const irx__majority *m, irx_result *result)
     result->has_record = clear || find_obstacle(m, record);
     record->contested = !clear;
     if (m->waits) {
-        record->epoch = (irx_id){0, 0};
+        record->epoch = (irx_id){m->doubts, 0};
     }
 }

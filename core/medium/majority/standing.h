@@ -15,6 +15,20 @@ static inline int irx__majority_least(const irx__majority *m)
     return irx__rule_counts(m, IRX_MAJORITY_HALF) ? count / 2 + 1 : (count + 1) / 2 - 1;
 }
 
+/* A server that missed more than one operation is not waited for. */
+enum { IRX__MISSED_MOST = 1 };
+
+static inline bool irx__is_awaited(const irx__majority_server *s)
+{
+    return s->missed <= IRX__MISSED_MOST;
+}
+
+/* Somebody has led a later term: a successor, or a leader from before most servers lost their data. */
+static inline bool irx__is_outranked(const irx__majority *m, uint64_t term)
+{
+    return m->highest_led > term && irx__rule_counts(m, IRX_MAJORITY_OUTRANKED);
+}
+
 static inline bool irx__is_held(const irx__majority_server *s)
 {
     return s->has_record && !irx_id_none(s->record.session);

@@ -1,6 +1,6 @@
-/* The published value among several servers. Its leader numbers it and writes it to all of them. It lasts,
- * and is shown, once a majority has it. What a server forgot, or never heard, the leader of the day
- * brings it with a renewal: so a value outlives whoever published it. */
+/* The bytes of the published value among several servers: sends them where heritage.c says, and hands them
+ * to the seat. It must never write a version with the bytes of another one. */
+#include "base/clock.h"
 #include "medium/majority/internal.h"
 #include "medium/majority/standing.h"
 #include "medium/seat.h"
@@ -9,96 +9,145 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The ids of writes. An application's publish has the top bit already, and the engine's ids have neither. */
+#define OF_PUBLISH (UINT64_C(1) << 63)
+#define OF_LEADER (UINT64_C(1) << 62) /* m->writes, beside an operation or ahead of a publish */
+
+static void *copy_of(const void *bytes, size_t length)
+{
+    void *copy = malloc(length + 1);
+    if (copy && length > 0) {
+        memcpy(copy, bytes, length);
+    }
+    return copy;
+}
+
 /* ---- what there is --------------------------------------------------------------------------- */
 
-/* At any server, as far as its bytes are here. */
-static const irx_seat *find_newest(const irx__quorum_seat *mine)
-{
-    const irx_seat *newest = &mine->places[0];
-    for (int i = 1; i < mine->majority.count; i++) {
-        const irx_seat *place = &mine->places[i];
-        newest =
-            irx__version_is_newer(place->value_version, newest->value_version) ? place : newest;
-    }
-    return newest;
-}
-
-/* Whoever has a newer one had this one, or needs it no more. */
-static bool has_majority(const irx__majority *m, irx_version version)
-{
-    int count = 0;
-    for (int i = 0; i < m->count; i++) {
-        const irx__majority_server *s = &m->servers[i];
-        count += s->has_record && !irx__version_is_newer(version, s->record.value) ? 1 : 0;
-    }
-    return count >= irx__majority_least(m);
-}
-
-/* A leader has asked a majority, and takes the newest of all: whatever was published is among it. */
-irx_version irx__quorum_take_value(irx_seat *seat, bool leads)
+irx_version irx__quorum_take_value(irx_seat *seat)
 {
     const irx__quorum_seat *mine = seat->data;
     const irx_seat *shown = NULL;
-    irx_version version = {0, 0};
     for (int i = 0; i < mine->majority.count; i++) {
         const irx_seat *place = &mine->places[i];
-        if (irx__version_is_newer(place->value_version, version) &&
-            (leads || has_majority(&mine->majority, place->value_version))) {
+        if ((!shown || irx__version_is_newer(place->value_version, shown->value_version)) &&
+            irx__majority_shows(&mine->majority, place->value_version)) {
             shown = place;
-            version = place->value_version;
         }
     }
+    irx_version version = shown ? irx__version_origin(shown->value_version) : (irx_version){0, 0};
     if (shown && irx__version_is_newer(version, seat->value_version)) {
-        void *copy = malloc(shown->value_length + 1);
+        void *copy = copy_of(shown->value, shown->value_length);
         if (copy) { /* else the next answer brings it */
-            memcpy(copy, shown->value, shown->value_length);
             irx__seat_take_value(seat, version, copy, shown->value_length);
         }
     }
     return version;
 }
 
-/* ---- publishing ------------------------------------------------------------------------------ */
-
-/* A publish that was given up may still arrive somewhere, so its version is never used again. */
-static irx_version next_version(const irx__quorum_seat *mine, uint64_t term)
+/* These are the bytes of m->writes. Without memory it is not sent until it is another one. */
+static void keep(irx__quorum_seat *mine, const void *bytes, size_t length)
 {
-    irx_version last = find_newest(mine)->value_version;
-    last = irx__version_is_newer(mine->numbered, last) ? mine->numbered : last;
-    return (irx_version){term, last.term == term ? last.index + 1 : 1};
-}
-
-static int count_asked(const irx__majority *m, const irx__publish *publish)
-{
-    int count = 0;
-    for (int i = 0; i < m->count; i++) {
-        count += publish->asked[i] ? 1 : 0;
+    void *copy = copy_of(bytes, length);
+    if (copy) {
+        free(mine->value);
+        mine->value = copy;
+        mine->value_length = length;
+        mine->value_version = mine->majority.writes;
     }
-    return count;
 }
 
-/* Tells its end as soon as it is certain, and keeps it until every server has answered. */
-static void settle(irx_medium *medium, irx_seat *seat, irx__publish *publish, irx_outcome last)
+/* What was inherited is copied at once: a place keeps only the newest that its server showed. */
+static bool has_bytes(irx__quorum_seat *mine)
+{
+    const irx__majority *m = &mine->majority;
+    if (irx__same_version(mine->value_version, m->source)) {
+        mine->value_version = m->writes;
+    }
+    for (int i = 0; i < m->count && !irx__same_version(mine->value_version, m->writes); i++) {
+        if (irx__same_version(mine->places[i].value_version, m->source)) {
+            keep(mine, mine->places[i].value, mine->places[i].value_length);
+        }
+    }
+    return irx__same_version(mine->value_version, m->writes);
+}
+
+/* ---- writing --------------------------------------------------------------------------------- */
+
+static uint32_t find_reachable(const irx_medium *medium)
+{
+    uint32_t reachable = 0;
+    for (int i = 0; i < medium->count; i++) {
+        bool is_up = medium->parts[i].links[IRX_CHANNEL_COMMAND] == IRX_LINK_UP;
+        reachable |= is_up ? irx__server_bit(i) : 0;
+    }
+    return reachable;
+}
+
+static void write_to(irx_medium *medium, irx_seat *seat, uint32_t stores, const irx_op *what)
 {
     irx__quorum_seat *mine = seat->data;
-    const irx__majority *m = &mine->majority;
-    int asked = count_asked(m, publish), least = irx__majority_least(m);
-    bool done = publish->done >= least;
-    bool tells = !publish->told && (done || publish->done + asked < least);
-    irx_op op = publish->op;
-    irx_result result = m->result;
-    result.status = done                                       ? IRX_RESULT_OK
-                    : publish->done > 0 || publish->is_unclear ? IRX_RESULT_UNKNOWN
-                                                               : last;
-    result.record.value = op.version;
-    publish->told = publish->told || tells;
-    if (asked == 0) {
-        IRX__QUEUE_REMOVE(&mine->publishes, publish);
-        free(publish);
+    for (int i = 0; i < medium->count; i++) {
+        if ((stores & irx__server_bit(i)) != 0) {
+            irx_op op = irx__majority_write(&mine->majority, i, what->version);
+            op.id = what->id;
+            op.deadline_ns = irx__clock_boot_ns() + seat->timeout_ns / 3; /* as the engine's */
+            op.epoch = medium->parts[i].epoch;
+            op.data = what->data;
+            op.length = what->length;
+            medium->kind->class->submit(medium->parts[i].medium, &mine->places[i], &op);
+        }
     }
-    if (tells) {
-        irx__tell_result(medium, seat, &op, &result, NULL);
+}
+
+static void write_kept(irx_medium *medium, irx_seat *seat, uint32_t stores, uint64_t id)
+{
+    const irx__quorum_seat *mine = seat->data;
+    const irx_op op = {.id = OF_LEADER | id,
+                       .version = mine->value_version,
+                       .data = mine->value,
+                       .length = mine->value_length};
+    write_to(medium, seat, stores, &op);
+}
+
+void irx__quorum_spread(irx_medium *medium, irx_seat *seat)
+{
+    irx__quorum_seat *mine = seat->data;
+    if (has_bytes(mine)) {
+        uint32_t stores = irx__majority_spread(&mine->majority) & find_reachable(medium);
+        write_kept(medium, seat, stores, mine->majority.op.id);
     }
+}
+
+/* ---- publishing ------------------------------------------------------------------------------ */
+
+static bool is_sent(const irx__publish *publish)
+{
+    return irx__same_version(publish->state.writing, publish->state.version);
+}
+
+/* The stamp of no value carries the bytes of the first publish: a member of an older release, which
+ * takes it for a value, then shows nothing that the application did not publish. */
+static irx__progress advance(irx_medium *medium, irx_seat *seat, irx__publish *publish)
+{
+    irx__quorum_seat *mine = seat->data;
+    irx__majority *m = &mine->majority;
+    irx_version before = m->writes;
+    irx__progress progress = irx__majority_progress(m, &publish->state, find_reachable(medium));
+    if (progress != IRX_PROGRESS_SEND) {
+        return progress;
+    }
+    if (!irx__same_version(before, m->writes)) {
+        keep(mine, publish->op.data, publish->op.length);
+    }
+    if (is_sent(publish)) {
+        write_to(medium, seat, publish->state.asked, &publish->op);
+    } else if (has_bytes(mine)) {
+        write_kept(medium, seat, publish->state.asked, publish->op.id);
+    } else {
+        publish->state.asked = 0;
+    }
+    return IRX_PROGRESS_WAITS;
 }
 
 void irx__quorum_publish(irx_medium *medium, irx_seat *seat, const irx_op *op)
@@ -108,81 +157,78 @@ void irx__quorum_publish(irx_medium *medium, irx_seat *seat, const irx_op *op)
     if (!publish) {
         return; /* its end is told with the connection's */
     }
+    publish->state = irx__majority_number(&mine->majority, op->term);
     publish->op = *op;
-    publish->op.version = mine->numbered = next_version(mine, op->term);
+    publish->op.version = publish->state.version;
     IRX__QUEUE_APPEND(&mine->publishes, publish);
-    for (int i = 0; i < medium->count; i++) {
-        irx__part *part = &medium->parts[i];
-        irx_op ask = publish->op;
-        publish->asked[i] = part->links[IRX_CHANNEL_COMMAND] == IRX_LINK_UP;
-        if (publish->asked[i]) {
-            ask.epoch = part->epoch;
-            medium->kind->class->submit(part->medium, &mine->places[i], &ask);
-        }
-    }
+    (void)advance(medium, seat, publish); /* an end is told later than this call */
 }
 
-void irx__quorum_spread(irx_medium *medium, irx_seat *seat, const irx_op *renewal)
+bool irx__quorum_holds_back(const irx__quorum_seat *mine)
+{
+    return mine->publishes.last && !is_sent(mine->publishes.last);
+}
+
+static void tell(irx_medium *medium, irx_seat *seat, irx__publish *publish, irx__progress end)
 {
     irx__quorum_seat *mine = seat->data;
-    const irx_seat *newest = find_newest(mine);
-    irx_op op = *renewal;
-    op.kind = IRX_OP_PUBLISH;
-    op.id = 0; /* nobody waits for it */
-    op.version = newest->value_version;
-    op.data = newest->value;
-    op.length = newest->value_length;
-    for (int i = 0; i < medium->count; i++) {
-        irx__part *part = &medium->parts[i];
-        const irx__majority_server *s = &mine->majority.servers[i];
-        if (part->links[IRX_CHANNEL_COMMAND] == IRX_LINK_UP && irx__is_held_by(s, op.session) &&
-            irx__version_is_newer(op.version, s->record.value)) {
-            op.epoch = part->epoch;
-            medium->kind->class->submit(part->medium, &mine->places[i], &op);
+    irx_op op = publish->op;
+    irx_result result = mine->majority.result;
+    result.status = end == IRX_PROGRESS_DONE      ? IRX_RESULT_OK
+                    : end == IRX_PROGRESS_UNKNOWN ? IRX_RESULT_UNKNOWN
+                                                  : IRX_RESULT_STALE;
+    result.record.value = op.version;
+    IRX__QUEUE_REMOVE(&mine->publishes, publish);
+    free(publish);
+    irx__tell_result(medium, seat, &op, &result, NULL);
+}
+
+/* Whoever is told may leave, or publish again; so the list is read anew after each. */
+void irx__quorum_settle(irx_medium *medium, irx_seat *seat)
+{
+    irx__quorum_seat *mine = seat->data;
+    medium->telling = seat;
+    for (irx__publish *publish = mine->publishes.first; publish;) {
+        irx__progress progress = advance(medium, seat, publish);
+        if (progress == IRX_PROGRESS_WAITS) {
+            publish = publish->next;
+            continue;
         }
+        tell(medium, seat, publish, progress);
+        publish = medium->telling ? mine->publishes.first : NULL;
+    }
+    if (medium->telling && !irx__quorum_holds_back(mine)) {
+        irx__quorum_resume(medium, seat);
     }
 }
 
 /* ---- answers --------------------------------------------------------------------------------- */
 
-bool irx__quorum_published(irx_medium *medium, irx_seat *seat, int server, const irx_result *answer)
+bool irx__quorum_written(irx_seat *seat, int server, irx_result *answer)
 {
     irx__quorum_seat *mine = seat->data;
-    irx__publish *publish = mine->publishes.first;
-    while (publish && publish->op.id != answer->id) {
-        publish = publish->next;
-    }
-    if (!publish && answer->id != 0) {
+    if ((answer->id & (OF_PUBLISH | OF_LEADER)) == 0) {
         return false;
     }
-    if (answer->has_record) {
-        mine->majority.servers[server].record.value = answer->record.value;
+    for (irx__publish *publish = mine->publishes.first; publish; publish = publish->next) {
+        if (answer->id == (publish->op.id | (is_sent(publish) ? 0 : OF_LEADER))) {
+            publish->state.asked &= ~irx__server_bit(server);
+        }
     }
-    if (publish) {
-        publish->asked[server] = false;
-        publish->done += answer->status == IRX_RESULT_OK ? 1 : 0;
-        publish->is_unclear = publish->is_unclear || answer->status == IRX_RESULT_UNKNOWN;
-        settle(medium, seat, publish, answer->status);
-    }
+    answer->id &= ~OF_LEADER;
     return true;
 }
 
-/* Whoever is told may leave; then nothing more is said. */
 void irx__quorum_unpublished(irx__part *part)
 {
     irx_medium *medium = part->whole;
-    int server = (int)(part - medium->parts);
+    uint32_t server = irx__server_bit((int)(part - medium->parts));
     for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
-        irx__publish *publish = ((irx__quorum_seat *)seat->data)->publishes.first, *next;
-        medium->telling = seat;
-        for (; medium->telling && publish; publish = next) {
-            next = publish->next;
-            if (publish->asked[server]) {
-                publish->asked[server] = false;
-                publish->is_unclear = true;
-                settle(medium, seat, publish, IRX_RESULT_UNKNOWN);
-            }
+        irx__quorum_seat *mine = seat->data;
+        for (irx__publish *publish = mine->publishes.first; publish; publish = publish->next) {
+            publish->state.asked &= ~server;
         }
+        irx__quorum_settle(medium, seat);
         medium->telling = NULL;
     }
 }

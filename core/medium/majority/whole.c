@@ -18,6 +18,7 @@ static void leave(irx_medium *medium, irx_seat *seat, int count)
         free(mine->places[i].value);
     }
     irx__quorum_forget_publishes(mine);
+    free(mine->value);
     irx__server_detach(medium, seat);
 }
 

@@ -286,6 +286,8 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::State>("state"),
                         InstanceMethod<&Handle::MetricsNow>("metrics"),
                         InstanceMethod<&Handle::RefreshMembers>("refreshMembers"),
+                        InstanceMethod<&Handle::IsCaughtUp>("isCaughtUp"),
+                        InstanceMethod<&Handle::WhenCaughtUp>("whenCaughtUp"),
                         InstanceMethod<&Handle::SetMeta>("setMeta"),
                         InstanceMethod<&Handle::MetaOf>("metaOf"),
                         InstanceMethod<&Handle::Send>("send"),

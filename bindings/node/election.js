@@ -14,6 +14,7 @@ const { Leaderships } = require('./leaderships.js');
 const { lead, tryLead } = require('./lead.js');
 const { logIn } = require('./credentials.js');
 const { Carrier } = require('./carrier.js');
+const { CaughtUp } = require('./caught-up.js');
 const { Conversation } = require('./conversation.js');
 const { Jobs } = require('./once.js');
 const { Requests } = require('./requests.js');
@@ -26,7 +27,7 @@ const OBSERVER =
   'this member was opened with candidate: false or hidden: true and never leads: leave that out, or wait for the ' +
   'leader event where it is enough to know who leads';
 
-const stopped = (what) => new InterrexError(what, 'STOPPED');
+const stopped = (what = 'the election is stopped') => new InterrexError(what, 'STOPPED');
 
 class Election extends EventEmitter {
   #handle;
@@ -39,9 +40,10 @@ class Election extends EventEmitter {
   #lastError = null; // of this start, before it took part
   #leaderships;
   #waiters = new Waiters();
-  #endings = new Set(); // waiting for the next defeated event: resolve
+  #endings = new Waiters(); // for the next defeated event
   #conversation;
   #carrier;
+  #caughtUp;
   #credentials;
   #pulse;
   #requests = new Requests();
@@ -63,6 +65,7 @@ class Election extends EventEmitter {
     this.#mayLead = mayLead;
     this.#conversation = new Conversation(this.#handle, meta, this.#requests);
     this.#jobs = new Jobs(this.#handle, this.#requests, (token) => this.#leaderships.of(token));
+    this.#caughtUp = new CaughtUp(this.#handle, this.#requests);
     this.#carrier = new Carrier(this.#handle, options.transport);
     this.#credentials = options.credentials;
     releaseAtExit();
@@ -87,7 +90,7 @@ class Election extends EventEmitter {
       starting.reject(error);
       if (!isWanted()) return;
       this.#starting = null;
-      this.#giveUpWaiting();
+      this.#waiters.reject(stopped());
     }
   }
 
@@ -103,12 +106,11 @@ class Election extends EventEmitter {
     this.#starting = null;
     if (starting !== null) {
       starting.reject(stopped('the election was stopped before it took part'));
-      this.#giveUpWaiting();
+      this.#waiters.reject(stopped());
     }
     if (this.#stopping !== null) return this.#stopping.promise;
     if (starting === null || this.#carrier.awaitsState) return Promise.resolve();
-    const stopping = deferred();
-    this.#stopping = stopping;
+    const stopping = (this.#stopping = deferred());
     try {
       this.#handle.stop();
     } catch (error) {
@@ -177,7 +179,7 @@ class Election extends EventEmitter {
   async resign() {
     this.#handle.resign();
     this.#leaderships.givenUp('resigned');
-    await this.#end();
+    await this.#endings.wait();
   }
 
   async transfer(id) {
@@ -186,11 +188,7 @@ class Election extends EventEmitter {
     if (this.isLeader() && !this.#conversation.knows(id)) await this.#conversation.refreshMembers();
     this.#handle.transfer(id);
     this.#leaderships.givenUp('transferred');
-    await this.#end();
-  }
-
-  #end() {
-    return new Promise((resolve) => this.#endings.add(resolve));
+    await this.#endings.wait();
   }
 
   // ---- what is known ---------------------------------------------------------------------------
@@ -222,6 +220,14 @@ class Election extends EventEmitter {
 
   get guarantee() {
     return this.#handle.status().guarantee;
+  }
+
+  isCaughtUp() {
+    return this.#handle.isCaughtUp();
+  }
+
+  whenCaughtUp(options = {}) {
+    return this.#caughtUp.wait(this.#starting?.promise, options);
   }
 
   members() {
@@ -355,8 +361,7 @@ class Election extends EventEmitter {
 
   #defeated(event) {
     this.#leaderships.defeated(event);
-    for (const resolve of this.#endings) resolve();
-    this.#endings.clear();
+    this.#endings.resolve();
     this.emit('defeated', {
       term: event.token.term,
       reason: event.reason,
@@ -368,8 +373,7 @@ class Election extends EventEmitter {
     over(this);
     this.#pulse.stop();
     this.#handle.idle();
-    for (const resolve of this.#endings) resolve();
-    this.#endings.clear();
+    this.#endings.resolve();
     this.#requests.end(stopped('the election was stopped before this was done'));
     const stopping = this.#stopping;
     const starting = this.#starting;
@@ -383,11 +387,7 @@ class Election extends EventEmitter {
     // Nobody asked: it could not take part.
     this.#starting = null;
     starting?.reject(this.#lastError ?? stopped('the election ended before it took part'));
-    this.#giveUpWaiting();
-  }
-
-  #giveUpWaiting() {
-    this.#waiters.reject(stopped('the election is stopped'));
+    this.#waiters.reject(stopped());
   }
 
   // Without a listener: a warning of the process. An unreachable store never kills it.

@@ -111,6 +111,8 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value State(const Napi::CallbackInfo &info);
     Napi::Value MetricsNow(const Napi::CallbackInfo &info);
     Napi::Value RefreshMembers(const Napi::CallbackInfo &info);
+    Napi::Value IsCaughtUp(const Napi::CallbackInfo &info);
+    Napi::Value WhenCaughtUp(const Napi::CallbackInfo &info);
     Napi::Value SetMeta(const Napi::CallbackInfo &info);
     Napi::Value MetaOf(const Napi::CallbackInfo &info);
     Napi::Value Send(const Napi::CallbackInfo &info);

@@ -242,6 +242,16 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   readonly guarantee: Guarantee;
 
   /**
+   * True while this member is connected, knows the leader and has the published value. A voter of `peers://` or `host:`
+   * must also hold both in its own store: when every voter has caught up, any one of them may restart.
+   */
+  isCaughtUp(): boolean;
+  /**
+   * Resolves once `isCaughtUp()` is true; after a change of voters, once that is complete. Rejects with `signal.reason`,
+   * or with the code `STOPPED`.
+   */
+  whenCaughtUp(options?: WhenLeaderOptions): Promise<void>;
+  /**
    * Resolves while leading, or as soon as elected. Rejects with `signal.reason`, or with the code `STOPPED`, or `CONFIG`
    * for one with `candidate: false`, which never leads.
    */

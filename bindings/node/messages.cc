@@ -21,6 +21,19 @@ Napi::Value Handle::RefreshMembers(const Napi::CallbackInfo &info)
     return Ticket(info.Env(), code, ticket);
 }
 
+Napi::Value Handle::IsCaughtUp(const Napi::CallbackInfo &info)
+{
+    return Napi::Boolean::New(info.Env(), irx_election_is_caught_up(election_));
+}
+
+// whenCaughtUp(): a ticket.
+Napi::Value Handle::WhenCaughtUp(const Napi::CallbackInfo &info)
+{
+    uint64_t ticket = 0;
+    int code = election_ ? irx_election_when_caught_up(election_, &ticket) : IRX_ESTOPPED;
+    return Ticket(info.Env(), code, ticket);
+}
+
 // setMeta(bytes, waits): a ticket, or 0 where nobody waits.
 Napi::Value Handle::SetMeta(const Napi::CallbackInfo &info)
 {

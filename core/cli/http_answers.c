@@ -64,6 +64,13 @@ static int tell_readiness(FILE *to, irx_election *election)
     return status.connected ? 200 : 503;
 }
 
+static int tell_caught_up(FILE *to, irx_election *election)
+{
+    const bool is_caught_up = irx_election_is_caught_up(election);
+    fputs(is_caught_up ? "caught up\n" : "not caught up\n", to);
+    return is_caught_up ? 200 : 503;
+}
+
 static void write_label(FILE *to, const char *name, const char *value)
 {
     fprintf(to, "%s=\"", name);
@@ -137,6 +144,7 @@ static const page pages[] = {
     {"/leader", "application/json", tell_leader},
     {"/healthz", "text/plain; charset=utf-8", tell_health},
     {"/readyz", "text/plain; charset=utf-8", tell_readiness},
+    {"/caught-up", "text/plain; charset=utf-8", tell_caught_up},
     {"/metrics", "text/plain; version=0.0.4; charset=utf-8", tell_metrics},
 };
 
@@ -190,7 +198,8 @@ static int write_body(FILE *to, irx_election *election, const page *found, int s
     if (found) {
         return found->tell(to, election);
     }
-    fputs(status == 404 ? "There are /leader, /healthz, /readyz, /metrics, /events and /.\n"
+    fputs(status == 404
+              ? "There are /leader, /healthz, /readyz, /caught-up, /metrics, /events and /.\n"
           : status == 403
               ? "This host name is not allowed: use localhost, or add it with --http-host.\n"
               : "This is no request that is understood here.\n",

@@ -207,6 +207,17 @@ typedef struct irx_status {
 
 IRX_API int irx_election_status(irx_election *election, irx_status *status);
 
+/* True while this member takes part, is connected, knows the leader and has read the published value.
+ * On peers://, host: and redis+quorum:// a majority of the stores must hold both, and a voter's own store
+ * must be one of them: when every voter has caught up, any one of them may restart. False again during a
+ * failover, an outage or a change of voters. Any thread. */
+IRX_API bool irx_election_is_caught_up(irx_election *election);
+
+/* Waits for that; returns at once. One IRX_SETTLED event with *ticket follows: without an error once the
+ * member has caught up, or with IRX_ESTOPPED. A call made while an earlier one is unsettled gets the same
+ * ticket and shares its event. Any thread. IRX_ESTOPPED, IRX_EFULL, IRX_ENOMEM. */
+IRX_API int irx_election_when_caught_up(irx_election *election, uint64_t *ticket);
+
 /* What is promised about two leaders at one instant. A medium that has to look for that
  * (PostgreSQL, under takeover: safe) says IRX_GUARANTEE_TERM until it has. */
 IRX_API irx_guarantee irx_election_guarantee(const irx_election *election);

@@ -64,6 +64,8 @@ typedef struct irx_sink {
     void (*result)(void *owner, irx_seat *seat, const irx_result *result, const irx_error *why);
     /* Something may have changed: a push came, or pushes may have been lost. */
     void (*hint)(void *owner, irx_seat *seat);
+    /* The class's `is_caught_up` may give another answer for this seat. May be null. */
+    void (*progress)(void *owner, irx_seat *seat);
     /* The store vouches that the presence of this process, which this seat watches, has ended. Tell
      * once. */
     void (*gone)(void *owner, irx_seat *seat, irx_id process);
@@ -156,6 +158,9 @@ typedef struct irx_medium_class {
     /* Only while the command channel is up. The result comes soon but never from within
      * the call. */
     void (*submit)(irx_medium *medium, irx_seat *seat, const irx_op *op);
+    /* Do the stores, this process's own among them, agree on a leader and its value? Only answers to
+     * operations after `after_op` count. Null: there is one store. */
+    bool (*is_caught_up)(irx_medium *medium, irx_seat *seat, uint64_t after_op);
     /* Asks the store every so often, or less often while it has a quicker way to hear of an end. One
      * watch per seat at a time; a second call replaces the first. Null: it has no takeover `fast`. */
     void (*watch)(irx_medium *medium, irx_seat *seat, irx_id process, int64_t every_ns);

@@ -146,5 +146,6 @@ void irx__drive_commands(irx_election *e)
     if (atomic_exchange(&e->ready_asked, false) && irx__events_waiting(&e->events)) {
         irx__drive_notify(e);
     }
+    irx__caught_up_look(e);
     irx__hub_end(e->hub);
 }

@@ -28,6 +28,7 @@ void irx__drive_notify(irx_election *e)
 
 void irx__drive_tell(irx_election *e, const irx_event *event)
 {
+    irx__hub_touch(e); /* it may have caught up, or fallen behind */
     if (irx__events_push(&e->events, event)) {
         irx__drive_notify(e);
     }
@@ -80,6 +81,7 @@ static void stopped(irx_election *e)
     e->hub->active--;
     e->start_deadline_ns = IRX_NEVER;
     irx__outbox_stopped(e);
+    irx__caught_up_look(e);
     irx__jobs_flush(e);
     irx__hub_touch(e);          /* a close may be waiting for this */
     irx__loop_poke(e->loop, e); /* a start may be, too */
@@ -373,6 +375,7 @@ void irx__drive_trouble(irx_election *e, const irx_error *why)
 
 void irx__drive_finish(irx_election *e)
 {
+    irx__caught_up_look(e);
     if (e->notify) {
         e->notify = false;
         irx__events_call_ready(&e->events);

@@ -63,6 +63,7 @@ static int configure(irx_election *e, const char *url, const irx_options *option
 static void free_shared(irx_election *e)
 {
     irx__outbox_free(&e->outbox);
+    irx__caught_up_free(e);
     irx__messages_drop(&e->packets, NULL);
     irx__held_back_free(&e->held_back);
     free(e->roster.members);

@@ -7,6 +7,7 @@
 #include "interrex_engine.h"
 #include "medium/inprocess/messages.h"
 #include "medium/medium.h"
+#include "runtime/caught_up.h"
 #include "runtime/events.h"
 #include "runtime/held_back.h"
 #include "runtime/hub.h"
@@ -93,9 +94,10 @@ struct irx_election {
     irx_id session;
     irx_leader leader;
     irx__roster roster;
-    irx_value *value;      /* null: none yet */
-    irx__outbox outbox;    /* in part */
-    irx__messages packets; /* received, and not handed to the medium yet */
+    irx_value *value;         /* null: none yet */
+    irx__outbox outbox;       /* in part */
+    irx__caught_up caught_up; /* in part */
+    irx__messages packets;    /* received, and not handed to the medium yet */
 
     /* the loop thread's own */
     irx_engine *engine;

@@ -133,6 +133,13 @@ static void on_hint(void *owner, irx_seat *seat)
     irx__hub_end(owner);
 }
 
+static void on_progress(void *owner, irx_seat *seat)
+{
+    irx__hub_begin(owner);
+    irx__hub_touch(seat->owner);
+    irx__hub_end(owner);
+}
+
 static void on_gone(void *owner, irx_seat *seat, irx_id process)
 {
     irx_election *e = seat->owner;
@@ -229,6 +236,7 @@ irx_sink irx__hub_sink(irx__hub *hub)
         .down = on_down,
         .result = on_result,
         .hint = on_hint,
+        .progress = on_progress,
         .gone = on_gone,
         .message = on_message,
         .sent = on_sent,

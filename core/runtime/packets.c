@@ -88,10 +88,12 @@ static int set_voters(const call *asked, const irx__hub *hub)
     }
     free(asked->election->voters);
     asked->election->voters = kept;
-    const irx_election *page;
+    irx__caught_up_reset(asked->election);
+    irx_election *page;
     for (size_t i = 0; (page = irx__jobs_page(asked->election, i, false)); i++) {
         irx__hub_begin(page->hub);
         (void)hub->class->set_voters(page->hub->medium, kept, NULL);
+        irx__caught_up_reset(page);
         irx__hub_end(page->hub);
     }
     return 0;

@@ -50,6 +50,16 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     return this.election.connected;
   }
 
+  /** Connected, with the leader and the published value known; on `peers://` and `host:` the next peer may restart. */
+  isCaughtUp(): boolean {
+    return this.election.isCaughtUp();
+  }
+
+  /** Resolves once `isCaughtUp()` is true. */
+  whenCaughtUp(options?: { signal?: AbortSignal }): Promise<void> {
+    return this.election.whenCaughtUp(options);
+  }
+
   /** Everyone who takes part, with what each says of itself. */
   members(): ReturnType<Election<Meta>['members']> {
     return this.election.members();

@@ -28,6 +28,8 @@ export interface LeaderHealthOptions {
   disconnected?: 'degraded' | 'down';
   /** The status of a leader whose `@WhileLeader` method or `@OnElected` handler has failed. Default `up`, with `failures` in the details. */
   failing?: 'up' | 'degraded' | 'down';
+  /** The status of an instance that has not caught up. Default `up`; use `down` in the readiness probe of a `peers://` or `host:` voter. */
+  catchingUp?: 'up' | 'degraded' | 'down';
 }
 
 @Shared('LeaderHealthIndicator')
@@ -48,8 +50,13 @@ export class LeaderHealthIndicator {
     const detail = { role, connected, leader: leader?.label ?? null, ...(failed && { failures }) };
     const failing = statusOf('failing', options.failing ?? 'up');
     const disconnected = statusOf('disconnected', options.disconnected ?? 'degraded');
+    const catchingUp = statusOf('catchingUp', options.catchingUp ?? 'up');
     const degraded = installed.HealthIndicatorStatus?.DEGRADED ?? 'up';
     if (failed && failing === 'down') return down(key, detail);
+    if (catchingUp !== 'up' && (connected || catchingUp === 'down') && !election.isCaughtUp()) {
+      const behind = { ...detail, message: 'This instance has not caught up with the election' };
+      return catchingUp === 'down' ? down(key, behind) : resultOf(key, degraded, behind);
+    }
     if (connected) return resultOf(key, failed && failing === 'degraded' ? degraded : 'up', detail);
     const message = 'The store of the election is not reached: this instance can not be elected';
     if (disconnected === 'down') return down(key, { ...detail, message });

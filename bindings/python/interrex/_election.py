@@ -12,6 +12,7 @@ from typing import Any, Self, TypeVar
 
 from interrex import _options
 from interrex._base import BaseElection
+from interrex._caught_up import ThreadCaughtUp
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._lead import Draining, Lead, Leadership, begin
 from interrex._once_calls import ThreadJobs
@@ -45,7 +46,7 @@ class Events(Iterator[Event]):
         return event
 
 
-class Election(ThreadJobs, BaseElection):
+class Election(ThreadJobs, ThreadCaughtUp, BaseElection):
     """One member of an election: at most one of the members that contend under a name leads.
 
     Parameters

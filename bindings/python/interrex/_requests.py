@@ -64,8 +64,8 @@ class Requests:
     def begin(self, request: Request) -> Pending:
         """Ask; nobody may apply events before this returns, lest they know of no such request."""
         ticket = request.ask()
-        pending = self._by_ticket[ticket] = Pending(request.what, request.wake)
-        return pending
+        # Overlapping waits to catch up share a ticket.
+        return self._by_ticket.setdefault(ticket, Pending(request.what, request.wake))
 
     def settle(self, raw: RawEvent) -> None:
         """Tell who asked; an interrupted `begin` may have left a ticket of nobody's."""

@@ -12,6 +12,7 @@ from types import TracebackType
 from typing import Any, ClassVar, Self, TypeVar
 
 from interrex._base import BaseElection
+from interrex._caught_up import TaskCaughtUp
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._lead_aio import Body, Draining, Lead, Leadership, begin
 from interrex._once_calls import TaskJobs
@@ -45,7 +46,7 @@ class Events(AsyncIterator[Event]):
         return event
 
 
-class Election(TaskJobs, BaseElection):
+class Election(TaskJobs, TaskCaughtUp, BaseElection):
     """One member of an election, for asyncio; options as `interrex.Election`.
 
     Only ``stall_limit`` differs: 30 s by default. Where its loop does not come round for so long,

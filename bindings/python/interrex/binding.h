@@ -42,6 +42,8 @@ bool irx__py_is_handle(PyObject *object);
 /* The handle's methods: those of calls.c, of exchange.c, of once.c and of wait.c. */
 extern PyMethodDef irx__py_methods[];
 PyObject *irx__py_refresh_members(PyObject *object, PyObject *unused);
+PyObject *irx__py_is_caught_up(PyObject *object, PyObject *unused);
+PyObject *irx__py_when_caught_up(PyObject *object, PyObject *unused);
 PyObject *irx__py_set_meta(PyObject *object, PyObject *meta);
 PyObject *irx__py_send(PyObject *object, PyObject *args);
 PyObject *irx__py_publish(PyObject *object, PyObject *value);

@@ -340,6 +340,8 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     _(members, handle_members, METH_NOARGS)                                                        \
     _(meta_of, handle_meta_of, METH_O)                                                             \
     _(refresh_members, irx__py_refresh_members, METH_NOARGS)                                       \
+    _(is_caught_up, irx__py_is_caught_up, METH_NOARGS)                                             \
+    _(when_caught_up, irx__py_when_caught_up, METH_NOARGS)                                         \
     _(set_meta, irx__py_set_meta, METH_O)                                                          \
     _(send, irx__py_send, METH_VARARGS)                                                            \
     _(publish, irx__py_publish, METH_O)                                                            \

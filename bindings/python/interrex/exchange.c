@@ -41,6 +41,25 @@ PyObject *irx__py_refresh_members(PyObject *object, PyObject *unused)
     return ticket_or(code, ticket, NULL);
 }
 
+PyObject *irx__py_is_caught_up(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    irx_election *election = irx__py_opened(object);
+    return election ? PyBool_FromLong(irx_election_is_caught_up(election)) : NULL;
+}
+
+PyObject *irx__py_when_caught_up(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    irx_election *election = irx__py_opened(object);
+    if (!election) {
+        return NULL;
+    }
+    uint64_t ticket = 0;
+    int code = irx_election_when_caught_up(election, &ticket);
+    return ticket_or(code, ticket, NULL);
+}
+
 PyObject *irx__py_set_meta(PyObject *object, PyObject *meta)
 {
     irx_election *election = irx__py_opened(object);

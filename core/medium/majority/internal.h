@@ -2,6 +2,7 @@
 #ifndef IRX_MAJORITY_INTERNAL_H
 #define IRX_MAJORITY_INTERNAL_H
 
+#include "medium/majority/caught_up.h"
 #include "medium/majority/majority.h"
 #include "medium/server/server.h"
 
@@ -35,6 +36,7 @@ typedef struct irx__publish {
 /* What we keep of an election: seat->data. */
 typedef struct irx__quorum_seat {
     irx__majority majority;
+    irx__catch_up catch_up;
     irx_op join;       /* the last one; id 0: it takes no part */
     unsigned replaced; /* operations that another one replaced before they were decided */
     irx_seat places[IRX_MAJORITY_SERVERS_MAX]; /* its place at each server; the owner is the seat */
@@ -63,6 +65,7 @@ struct irx_medium {
     irx_id process;   /* of our presence, the same at every server */
     ev_timer attempt; /* to connect to those that are missing */
     irx_seat *telling;
+    irx_seat *answered; /* whose answer is being taken; null once it has left */
 };
 
 /* ---- whole.c: what a kind's class is made of ------------------------------------------------- */
@@ -91,6 +94,15 @@ void irx__quorum_up(void *part, irx_channel channel, uint64_t generation, irx_id
 void irx__quorum_down(void *part, irx_channel channel, uint64_t generation, const irx_error *why);
 /* A server that swallowed one request will swallow the next. */
 void irx__quorum_drop(irx__part *part, const irx_error *why);
+
+/* ---- caught_up.c ----------------------------------------------------------------------------- */
+
+bool irx__quorum_is_caught_up(irx_medium *medium, irx_seat *seat, uint64_t after_op);
+/* Has the runtime ask that again. */
+void irx__quorum_progress(const irx_medium *medium, irx_seat *seat);
+/* irx__quorum_result, followed by irx__quorum_progress. */
+void irx__quorum_answer(void *part, irx_seat *place, const irx_result *result,
+                        const irx_error *why);
 
 /* ---- operations.c ---------------------------------------------------------------------------- */
 

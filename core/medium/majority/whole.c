@@ -46,6 +46,7 @@ int irx__quorum_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
 void irx__quorum_detach(irx_medium *medium, irx_seat *seat)
 {
     medium->telling = medium->telling == seat ? NULL : medium->telling;
+    medium->answered = medium->answered == seat ? NULL : medium->answered;
     leave(medium, seat, medium->count);
 }
 
@@ -145,7 +146,7 @@ int irx__quorum_open(const irx_medium_config *config, const irx__majority_kind *
             .owner = part,
             .up = irx__quorum_up,
             .down = irx__quorum_down,
-            .result = irx__quorum_result,
+            .result = irx__quorum_answer,
             .hint = hint,
             .message = kind->talks ? irx__quorum_message : ignore_message,
             .sent = irx__quorum_sent,

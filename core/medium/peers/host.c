@@ -114,6 +114,7 @@ static void name_part(irx__part *part, const char *name)
     char *other = ((irx__peers_target *)part->url.target)->other.host;
     snprintf(other, NAME_SIZE, "%.255s", name);
     snprintf(part->url.shown, sizeof part->url.shown, "peer %.255s", name);
+    part->is_own = strcmp(name, irx__peers_target_of(&part->url)->self.host) == 0;
 }
 
 /* The places that are left are for voters that come later. */
@@ -381,6 +382,7 @@ const irx_medium_class irx__medium_host = {
     .attach = host_attach,
     .detach = irx__quorum_detach,
     .submit = irx__quorum_submit,
+    .is_caught_up = irx__quorum_is_caught_up,
     .receive = host_receive,
     .set_voters = host_set_voters,
     .voter = host_voter,

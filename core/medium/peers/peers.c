@@ -295,6 +295,7 @@ const irx_medium_class irx__medium_peers = {
     .attach = irx__quorum_attach,
     .detach = irx__quorum_detach,
     .submit = irx__quorum_submit,
+    .is_caught_up = irx__quorum_is_caught_up,
     .send = irx__quorum_send,
     .watch = peers_watch,
     .unwatch = peers_unwatch,

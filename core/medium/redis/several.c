@@ -75,6 +75,7 @@ const irx_medium_class irx__medium_redis_quorum = {
     .attach = irx__quorum_attach,
     .detach = irx__quorum_detach,
     .submit = irx__quorum_submit,
+    .is_caught_up = irx__quorum_is_caught_up,
     .close = irx__quorum_close,
     .forked = irx__quorum_forked,
 };

@@ -64,7 +64,7 @@ typedef struct irx_sink {
     void (*result)(void *owner, irx_seat *seat, const irx_result *result, const irx_error *why);
     /* Something may have changed: a push came, or pushes may have been lost. */
     void (*hint)(void *owner, irx_seat *seat);
-    /* The class's `is_caught_up` may give another answer for this seat. May be null. */
+    /* The class's `catch_up` may give another answer for this seat. May be null. */
     void (*progress)(void *owner, irx_seat *seat);
     /* The store vouches that the presence of this process, which this seat watches, has ended. Tell
      * once. */
@@ -107,6 +107,13 @@ typedef struct irx_medium_config {
     irx_sink sink;
 } irx_medium_config;
 
+/* How far a member of several stores has caught up. */
+typedef enum irx__progress {
+    IRX__BEHIND,
+    IRX__READ_AGAIN, /* still behind, but the next result may end that */
+    IRX__CAUGHT_UP
+} irx__progress;
+
 typedef struct irx_medium_class {
     /* Without the colon, in lower case; the last one is null. The first names the medium
      * in errors. A '*' at the end of one is the name of some driver. */
@@ -148,6 +155,8 @@ typedef struct irx_medium_class {
     void (*log_in)(irx_medium *medium);
     /* Closes at once; nothing of that generation is told afterwards. */
     void (*disconnect)(irx_medium *medium, irx_channel channel);
+    /* Before a `disconnect` for lack of an answer: may put a more exact message into *why. May be null. */
+    void (*explain_silence)(const irx_medium *medium, irx_error *why);
     /* No election is started, and both channels are closed, until the next `connect`. It may be said
      * again and again. May be null. */
     void (*rest)(irx_medium *medium);
@@ -160,7 +169,7 @@ typedef struct irx_medium_class {
     void (*submit)(irx_medium *medium, irx_seat *seat, const irx_op *op);
     /* Do the stores, this process's own among them, agree on a leader and its value? Only answers to
      * operations after `after_op` count. Null: there is one store. */
-    bool (*is_caught_up)(irx_medium *medium, irx_seat *seat, uint64_t after_op);
+    irx__progress (*catch_up)(irx_medium *medium, irx_seat *seat, uint64_t after_op);
     /* Asks the store every so often, or less often while it has a quicker way to hear of an end. One
      * watch per seat at a time; a second call replaces the first. Null: it has no takeover `fast`. */
     void (*watch)(irx_medium *medium, irx_seat *seat, irx_id process, int64_t every_ns);

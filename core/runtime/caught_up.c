@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
+#include "runtime/state.h"
 
 /* ---- on the loop thread ---------------------------------------------------------------------- */
 
@@ -27,16 +28,29 @@ static bool has_job_ledger(irx_election *e)
     return true;
 }
 
+/* A leader asks at its next heartbeat, and a read would not take the stores that it lacks. */
+static void read_soon(irx_election *e)
+{
+    if (!irx__holds(e, NULL)) {
+        irx__state_look(e);
+    }
+}
+
 static bool decide(irx_election *e)
 {
     const bool is_connected = atomic_load(&e->connected);
     if (!is_connected) {
         e->caught_up.after_op = e->last_op.id;
     }
-    if (e->class->is_caught_up &&
-        !(e->class->is_caught_up(e->hub->medium, &e->seat, e->caught_up.after_op) &&
-          (!atomic_load(&e->jobs) || has_job_ledger(e)))) {
-        return false;
+    if (e->class->catch_up) {
+        const irx__progress progress =
+            e->class->catch_up(e->hub->medium, &e->seat, e->caught_up.after_op);
+        if (progress == IRX__READ_AGAIN) {
+            read_soon(e);
+        }
+        if (progress != IRX__CAUGHT_UP || (atomic_load(&e->jobs) && !has_job_ledger(e))) {
+            return false;
+        }
     }
     return is_connected && knows_leader(e);
 }
@@ -70,9 +84,7 @@ void irx__caught_up_reset(irx_election *e)
 {
     e->caught_up.after_op = e->last_op.id;
     irx__caught_up_look(e);
-    if (e->active) {
-        irx__drive_feed(e, &(irx_input){.kind = IRX_IN_HINT});
-    }
+    read_soon(e);
 }
 
 void irx__caught_up_free(irx_election *e)

@@ -269,6 +269,11 @@ void irx__hub_disconnect(irx__hub *hub, irx_channel channel, uint64_t generation
     if (at->state == IRX__HUB_CLOSED || at->generation != generation) {
         return;
     }
+    irx__error_set(&at->lost_why, IRX_EUNREACHABLE,
+                   "the connection was given up: the medium did not answer in time");
+    if (hub->class->explain_silence) {
+        hub->class->explain_silence(hub->medium, &at->lost_why);
+    }
     hub->class->disconnect(hub->medium, channel);
     at->attempts++;
     at->lost = true;
@@ -327,10 +332,6 @@ static void close_unneeded(irx__hub *hub)
 /* Tells the other elections of a connection that one of them gave up. */
 static void settle(irx__hub *hub)
 {
-    static const irx_error no_answer = {
-        .code = IRX_EUNREACHABLE,
-        .text = "the connection was given up: the medium did not answer in time",
-    };
     for (;;) { /* an election that hears of one may give up the other */
         irx_channel channel =
             hub->channels[IRX_CHANNEL_COMMAND].lost ? IRX_CHANNEL_COMMAND : IRX_CHANNEL_PRESENCE;
@@ -339,7 +340,7 @@ static void settle(irx__hub *hub)
             break;
         }
         at->lost = false;
-        tell_down(hub, channel, at->lost_generation, &no_answer);
+        tell_down(hub, channel, at->lost_generation, &at->lost_why);
     }
 }
 

@@ -17,6 +17,7 @@ typedef struct irx__hub_channel {
     unsigned login;      /* the count of the one that the newest connect began with */
     bool lost;           /* closed at an election's request; the others are yet to hear */
     uint64_t lost_generation;
+    irx_error lost_why;
 } irx__hub_channel;
 
 /* Who connects, and whether the application was asked for it (login.h). */

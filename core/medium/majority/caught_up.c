@@ -47,21 +47,25 @@ irx__catch_up irx__catch_up_decide(irx__catch_up before, const irx__majority *m,
         .newest = newest_value(m, facts),
         .due = before.op == m->op.id ? before.due : before.newest,
     };
-    if (!before.is_caught_up) {
+    if (before.in_step_op == 0) {
         now.due = now.newest;
     }
     int count = 0;
     for (int i = 0; i < m->count; i++) {
         count += is_in_step(m, facts, i, now.due) ? 1 : 0;
     }
-    now.is_caught_up = count >= irx__majority_least(m) &&
-                       (facts->own < 0 || is_in_step(m, facts, facts->own, now.due));
+    if (count >= irx__majority_least(m) &&
+        (facts->own < 0 || is_in_step(m, facts, facts->own, now.due))) {
+        now.in_step_op = before.in_step_op != 0 ? before.in_step_op : m->op.id;
+    }
+    /* Late answers may have shown that, and the value reaches the application only with a result. */
+    now.is_caught_up = now.in_step_op != 0 && m->result.id > now.in_step_op;
     return now;
 }
 
 /* ---- in the medium --------------------------------------------------------------------------- */
 
-bool irx__quorum_is_caught_up(irx_medium *medium, irx_seat *seat, uint64_t after_op)
+irx__progress irx__quorum_catch_up(irx_medium *medium, irx_seat *seat, uint64_t after_op)
 {
     irx__quorum_seat *mine = seat->data;
     irx__catch_up_facts facts = {.own = -1, .after_op = after_op};
@@ -72,8 +76,12 @@ bool irx__quorum_is_caught_up(irx_medium *medium, irx_seat *seat, uint64_t after
         }
         facts.own = part->is_own && !part->is_vacant ? i : facts.own;
     }
-    mine->catch_up = irx__catch_up_decide(mine->catch_up, &mine->majority, &facts);
-    return mine->catch_up.is_caught_up;
+    const irx__catch_up before = mine->catch_up;
+    mine->catch_up = irx__catch_up_decide(before, &mine->majority, &facts);
+    if (mine->catch_up.is_caught_up) {
+        return IRX__CAUGHT_UP;
+    }
+    return mine->catch_up.in_step_op != 0 && before.in_step_op == 0 ? IRX__READ_AGAIN : IRX__BEHIND;
 }
 
 void irx__quorum_progress(const irx_medium *medium, irx_seat *seat)
@@ -89,6 +97,11 @@ void irx__quorum_answer(void *owner, irx_seat *place, const irx_result *result,
                         const irx_error *why)
 {
     irx_medium *medium = ((irx__part *)owner)->whole;
+    irx_error no_majority;
+    if (result->error_code == IRX_EUNREACHABLE &&
+        irx__quorum_explain_failure(owner, place->owner, &no_majority)) {
+        why = &no_majority;
+    }
     irx__server_enter(medium);
     medium->answered = place->owner;
     irx__quorum_result(owner, place, result, why);

@@ -95,9 +95,20 @@ void irx__quorum_down(void *part, irx_channel channel, uint64_t generation, cons
 /* A server that swallowed one request will swallow the next. */
 void irx__quorum_drop(irx__part *part, const irx_error *why);
 
+/* ---- missing.c: error messages for a missing majority ---------------------------------------- */
+
+/* Is the operation under way undecided, and without this server's answer? */
+bool irx__quorum_awaits(const irx__majority *m, int server);
+/* `why` is the trouble of the server whose loss left too few on this channel. */
+void irx__quorum_explain_loss(const irx_medium *medium, irx_channel channel, const irx_error *why,
+                              irx_error *whole);
+/* This server will not answer the seat's operation. False: a majority still may. */
+bool irx__quorum_explain_failure(const irx__part *part, const irx_seat *seat, irx_error *why);
+void irx__quorum_explain_silence(const irx_medium *medium, irx_error *why);
+
 /* ---- caught_up.c ----------------------------------------------------------------------------- */
 
-bool irx__quorum_is_caught_up(irx_medium *medium, irx_seat *seat, uint64_t after_op);
+irx__progress irx__quorum_catch_up(irx_medium *medium, irx_seat *seat, uint64_t after_op);
 /* Has the runtime ask that again. */
 void irx__quorum_progress(const irx_medium *medium, irx_seat *seat);
 /* irx__quorum_result, followed by irx__quorum_progress. */

@@ -6,7 +6,8 @@
 
 #include <string.h>
 
-#define AGAIN_S 1.0
+/* A missing server is called at every heartbeat, and at least this often. */
+#define AGAIN_MOST_S 1.0
 
 /* The engine never sees it change: which server restarted is majority.c's to know. */
 static const irx_id EPOCH = {0, 1};
@@ -109,7 +110,9 @@ static void try_again(struct ev_loop *loop, ev_timer *timer, int events)
 
 void irx__quorum_links_init(irx_medium *medium)
 {
-    ev_timer_init(&medium->attempt, try_again, 0., AGAIN_S);
+    const double heartbeat_s = 1e-9 * (double)medium->server.config.heartbeat_ns;
+    const bool is_short = heartbeat_s > 0. && heartbeat_s < AGAIN_MOST_S;
+    ev_timer_init(&medium->attempt, try_again, 0., is_short ? heartbeat_s : AGAIN_MOST_S);
     medium->attempt.data = medium;
 }
 
@@ -128,16 +131,23 @@ static void warn(irx__part *part, const irx_error *why)
     sink->warning(sink->owner, &warning);
 }
 
-/* Where each process has to keep a store, one that keeps none is likely to be why they are too few. */
-static void tell_down(irx_medium *medium, irx_channel channel, const irx_error *why)
+/* An operation that waited for this server would otherwise last until its deadline. A handover meets
+ * this case whenever the stopping leader takes its store away while the successor is claiming it. */
+static void give_up_answers(irx__part *part, const irx_error *why)
 {
-    irx_error whole = *why;
-    int count = medium->count - medium->vacant;
-    if (medium->outsider && why->code == IRX_EUNREACHABLE) {
-        irx__error_set(&whole, why->code, "%.200s; %s, and %d of the %d have to answer", why->text,
-                       medium->outsider, count / 2 + 1, count);
+    irx_medium *medium = part->whole;
+    const ptrdiff_t server = part - medium->parts;
+    for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
+        irx__quorum_seat *mine = seat->data;
+        const irx__majority *m = &mine->majority;
+        const irx_result unknown = {
+            .id = m->op.id, .status = IRX_RESULT_UNKNOWN, .error_code = IRX_EUNREACHABLE};
+        if (irx__quorum_awaits(m, (int)server)) {
+            irx__quorum_answer(part, &mine->places[server], &unknown, why);
+        } else {
+            irx__quorum_progress(medium, seat);
+        }
     }
-    irx__server_down(medium, channel, &whole);
 }
 
 static void lose(irx__part *part, irx_channel channel, const irx_error *why)
@@ -146,8 +156,10 @@ static void lose(irx__part *part, irx_channel channel, const irx_error *why)
     irx__link least = medium->up[channel] ? IRX_LINK_UP : IRX_LINK_OPENING;
     close_link(part, channel);
     if (!is_majority(medium, count_links(medium, channel, least))) {
+        irx_error whole;
+        irx__quorum_explain_loss(medium, channel, why, &whole);
         irx__quorum_disconnect(medium, channel);
-        tell_down(medium, channel, why);
+        irx__server_down(medium, channel, &whole);
         return;
     }
     if (medium->up[channel]) {
@@ -155,6 +167,7 @@ static void lose(irx__part *part, irx_channel channel, const irx_error *why)
     }
     if (channel == IRX_CHANNEL_COMMAND) {
         irx__quorum_unpublished(part);
+        give_up_answers(part, why);
     }
 }
 

@@ -171,6 +171,10 @@ static void let_in(irx_medium *medium, irx_channel which, const irx__packet *hea
     channel *at = &medium->channels[which];
     irx_id epoch;
     irx__wire_id(body, &epoch);
+    if (!body->bad && irx_id_none(head->pass)) {
+        lose_both(medium, "it has restarted, or has dropped this member");
+        return;
+    }
     if (body->bad || !irx_id_none(at->pass)) {
         return;
     }

@@ -19,7 +19,7 @@ typedef struct guest {
     irx_id draw, pass;
     uint64_t number; /* the highest of its questions */
     irx_id process;  /* whose presence this is; none: it asks */
-    int64_t heard_ns;
+    int64_t admitted_ns, heard_ns;
     char name[256]; /* where it is to be reached */
 } guest;
 
@@ -94,6 +94,7 @@ static void enter(irx__desk *desk, const char *from, const irx__packet *head, ir
         who->draw = head->draw;
         who->pass = irx__random_id();
         who->process = process;
+        who->admitted_ns = irx__clock_boot_ns();
         snprintf(who->name, sizeof who->name, "%s", from);
         IRX__QUEUE_APPEND(&desk->guests, who);
         desk->count++;
@@ -122,7 +123,7 @@ static void say(void *to, uint64_t number, irx__wire_put *put, void *what)
                     (irx__packet){IRX__WORD_ANSWER, who->draw, who->pass, number}, put, what);
 }
 
-static void answer(irx__desk *desk, const irx__packet *head, irx__wire *body)
+static void answer(irx__desk *desk, const char *from, const irx__packet *head, irx__wire *body)
 {
     guest *who = desk->guests.first;
     irx__ask ask;
@@ -130,10 +131,14 @@ static void answer(irx__desk *desk, const irx__packet *head, irx__wire *body)
         who = who->next;
     }
     irx__wire_ask(body, &ask);
-    if (body->bad || !who) { /* without an answer it will enter again */
+    if (body->bad || strcmp(ask.name, desk->name) != 0) {
         return;
     }
-    if (strcmp(ask.name, desk->name) != 0) {
+    ask.admitted_ns = who ? who->admitted_ns : 0;
+    if (!who ||
+        irx__keeper_doubts(desk->keeper, &ask)) { /* a greeting without a pass: enter again */
+        desk->send(desk->sender, from, (irx__packet){IRX__WORD_EPOCH, head->draw, {0}, 0},
+                   irx__put_id, &desk->keeper->store.epoch);
         return;
     }
     guest *present = irx_id_none(ask.op.process) ? NULL : find_process(desk, ask.op.process);
@@ -153,7 +158,7 @@ void irx__desk_take(irx__desk *desk, const char *from, const irx__packet *head, 
     if (head->word == IRX__WORD_ENTER) {
         enter(desk, from, head, body);
     } else {
-        answer(desk, head, body);
+        answer(desk, from, head, body);
     }
 }
 

@@ -1,13 +1,16 @@
 /* Notices processes that are configured against each other. Two with the same `self` are twins: they keep two
  * stores that count as one, so two majorities need not overlap. Twins are refused, and their stores abstain.
- * A restart differs in that the earlier process does not ask again. Where the network delivers its last
- * questions after its successor's first, that voter abstains for a while, too. */
+ *
+ * A question from an earlier process proves nothing, because the network may deliver it after a restart. So
+ * its sender has to connect again, which only a running process can do. */
 #include "base/clock.h"
 #include "base/digits.h"
 #include "base/error.h"
 #include "medium/peers/keeper.h"
 
 #include <string.h>
+
+enum { RECENT = sizeof((irx__bearers *)0)->recent / sizeof(irx__bearer) };
 
 static const irx_error TWIN = {
     .code = IRX_ECONFIG,
@@ -90,20 +93,50 @@ static irx__bearers *find_bearers(irx__keeper *keeper, uint64_t name)
     return oldest;
 }
 
+/* Its place among the recent ones; their number if it is new. */
+static size_t find_bearer(const irx__bearers *known, irx_id store)
+{
+    size_t at = 0;
+    while (at < RECENT && !irx_id_equal(known->recent[at].store, store)) {
+        at++;
+    }
+    return at;
+}
+
+bool irx__keeper_doubts(const irx__keeper *keeper, const irx__ask *ask)
+{
+    for (size_t i = 0; i < IRX_MAJORITY_SERVERS_MAX && !irx_id_none(ask->store); i++) {
+        const irx__bearers *known = &keeper->bearers[i];
+        if (known->name == ask->voter) {
+            const size_t at = find_bearer(known, ask->store);
+            return at > 0 && at < RECENT && ask->admitted_ns <= known->recent[0].first_heard_ns;
+        }
+    }
+    return false;
+}
+
+/* Each was running after the other had started. */
+static bool overlap(const irx__bearer *one, const irx__bearer *other)
+{
+    return one->admitted_ns > other->first_heard_ns && other->admitted_ns > one->first_heard_ns;
+}
+
 static bool has_twin(irx__keeper *keeper, const irx__ask *ask, int64_t now_ns)
 {
     irx__bearers *known = find_bearers(keeper, ask->voter);
-    const size_t count = sizeof known->earlier / sizeof known->earlier[0];
     known->heard_ns = now_ns;
-    if (!ask->is_late && !irx_id_equal(ask->store, known->last)) {
-        for (size_t i = 0; i < count; i++) {
-            if (irx_id_equal(ask->store, known->earlier[i])) {
-                known->refused_until_ns = now_ns + keeper->silence_ns;
-            }
+    if (!ask->is_late) {
+        const size_t at = find_bearer(known, ask->store);
+        const irx__bearer asker = {
+            .store = ask->store,
+            .first_heard_ns = at < RECENT ? known->recent[at].first_heard_ns : now_ns,
+            .admitted_ns = ask->admitted_ns,
+        };
+        if (at > 0 && overlap(&asker, &known->recent[0])) {
+            known->refused_until_ns = now_ns + keeper->silence_ns;
         }
-        memmove(known->earlier + 1, known->earlier, (count - 1) * sizeof known->earlier[0]);
-        known->earlier[0] = known->last;
-        known->last = ask->store;
+        memmove(known->recent + 1, known->recent, (at < RECENT ? at : RECENT - 1) * sizeof asker);
+        known->recent[0] = asker;
     }
     return now_ns < known->refused_until_ns;
 }

@@ -25,11 +25,17 @@ typedef struct irx__voters {
     uint64_t names[IRX_MAJORITY_SERVERS_MAX];
 } irx__voters;
 
-/* The processes that have asked under one voter's name, each known by the epoch of its own store. */
+/* A process that has asked under a voter's name, known by the epoch of its own store. */
+typedef struct irx__bearer {
+    irx_id store;
+    int64_t first_heard_ns; /* it had started by then */
+    int64_t admitted_ns;    /* and was still running after this */
+} irx__bearer;
+
+/* The last few of one name. */
 typedef struct irx__bearers {
     uint64_t name;
-    irx_id last;
-    irx_id earlier[4];
+    irx__bearer recent[5]; /* the one that asked last comes first */
     int64_t heard_ns;
     int64_t refused_until_ns;
 } irx__bearers;
@@ -103,6 +109,8 @@ uint64_t irx__name_digest(const char *name, uint16_t port);
 bool irx__voters_have(const irx__voters *voters, uint64_t name);
 /* Writes into a question of this process who is asking. */
 void irx__keeper_sign(const irx__keeper *keeper, irx__ask *ask);
+/* True: the question may be a leftover from before its sender's restart. Drop it and its connection. */
+bool irx__keeper_doubts(const irx__keeper *keeper, const irx__ask *ask);
 /* False: the sender has a twin, or this process has; *reply is the refusal. */
 bool irx__keeper_admits(irx__keeper *keeper, const irx__ask *ask, irx__reply *reply);
 /* Some store has said that this process has a twin. */

@@ -2,6 +2,7 @@
  * never wait for a guest, nor keep more of one than a frame. */
 #include "medium/peers/listener.h"
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/queue.h"
 #include "medium/majority/internal.h"
@@ -26,6 +27,7 @@ typedef struct guest {
     irx__stream stream;
     struct irx__listener *listener;
     bool is_stranger;
+    int64_t admitted_ns;
     struct ev_timer deadline; /* for a stranger */
     irx_id process;           /* whose presence this connection is */
 } guest;
@@ -128,6 +130,8 @@ static void answer(guest *who, irx__wire *frame)
 {
     irx__ask ask;
     irx__wire_ask(frame, &ask);
+    ask.admitted_ns = who->admitted_ns;
+    frame->bad = frame->bad || irx__keeper_doubts(&who->listener->keeper, &ask);
     if (!frame->bad && irx__keeper_ask(&who->listener->keeper, who, 0, &ask)) {
         push(who->listener, ask.name, ask.op.process);
     }
@@ -198,6 +202,7 @@ static void on_called(struct ev_loop *loop, struct ev_io *called, int events)
         return;
     }
     who->listener = listener;
+    who->admitted_ns = irx__clock_boot_ns(); /* it asks only once it was greeted */
     who->stream = (irx__stream){
         .loop = loop,
         .owner = who,

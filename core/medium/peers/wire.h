@@ -77,6 +77,7 @@ typedef struct irx__ask {
     uint64_t voter;    /* digest of the sender's own name */
     irx_id store;      /* epoch of the store that the sender keeps; none: it is no voter */
     bool is_late; /* not on the wire: a repeated or overtaken packet, which is no sign of life */
+    int64_t admitted_ns; /* not on the wire: when this store let the sender in */
 } irx__ask;
 
 void irx__wire_ask(irx__wire *wire, irx__ask *ask);

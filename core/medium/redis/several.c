@@ -75,7 +75,8 @@ const irx_medium_class irx__medium_redis_quorum = {
     .attach = irx__quorum_attach,
     .detach = irx__quorum_detach,
     .submit = irx__quorum_submit,
-    .is_caught_up = irx__quorum_is_caught_up,
+    .catch_up = irx__quorum_catch_up,
+    .explain_silence = irx__quorum_explain_silence,
     .close = irx__quorum_close,
     .forked = irx__quorum_forked,
 };

@@ -18,6 +18,7 @@ from harness import (
     peers,
     postgres_load,
     reconnect,
+    rolling,
     serverless,
 )
 from harness.failover import BENCH
@@ -25,7 +26,7 @@ from harness.results import Results
 
 SECTIONS = (
     *("cost", "command", "jobs", "kills", "machines", "deployments"),
-    *("peers", "stops", "steady", "scale", "wear", "serverless", "kubernetes", "etcd"),
+    *("peers", "stops", "steady", "scale", "wear", "serverless", "rolling", "kubernetes", "etcd"),
 )
 
 
@@ -81,6 +82,8 @@ def main(sections: list[str], quick: bool) -> None:
         postgres_load.wears(quick, results)
     if "serverless" in wanted:
         serverless.run(quick, results)
+    if "rolling" in wanted:
+        rolling.run(quick, results)
     if "etcd" in wanted:
         etcd.run(quick, results)
     minutes = (time.monotonic() - begun) / 60

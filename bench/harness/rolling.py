@@ -1,8 +1,8 @@
 """Rolling restarts of three peers without saved state, each gated on the caught-up signal.
 
 A roll follows a StatefulSet: highest ordinal first, SIGTERM, and the next peer as soon as the
-replacement has caught up. The leader publishes before each roll, and every peer must have that value
-after it. The time without a leader runs from a leader's stop() to the next `elected`, on the
+replacement has caught up. The leader publishes before each roll, and every peer must have that
+value after it. The time without a leader runs from a leader's stop() to the next `elected`, on the
 monotonic clock that all processes share.
 """
 

@@ -14,7 +14,7 @@ class CaughtUp {
 
   /**
    * @param {{ whenCaughtUp(): number }} handle
-   * @param {import('./requests.js').Requests} requests
+   * @param {{ wait(ticket: number, shape: () => void): Promise<void> }} requests
    */
   constructor(handle, requests) {
     this.#handle = handle;

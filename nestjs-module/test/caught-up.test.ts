@@ -15,7 +15,7 @@ describe('catching up', () => {
     });
     const service = app.get(LeaderElectionService);
     const status = async (options = {}) =>
-      (await app.get(LeaderHealthIndicator).check('it', options)).it.status;
+      (await app.get(LeaderHealthIndicator).check('it', options)).it?.status;
     await service.election.start();
     assert.equal(service.isCaughtUp(), false);
     assert.equal(await status(), 'up');

@@ -64,6 +64,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'guarantee',
     'history',
     'id',
+    'isCaughtUp',
     'isLeader',
     'jobs',
     'lead',
@@ -91,6 +92,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'tryLead',
     'unref',
     'value',
+    'whenCaughtUp',
     'whenLeader',
   ]);
   assert.equal(typeof esm.Election.prototype[Symbol.asyncDispose], 'function');

@@ -96,7 +96,7 @@ def test_what_is_promised_is_there():
             *("guarantee", "members", "lead", "run", "leader_only", "events", "resign"),
             *("transfer", "metrics", "history", "meta", "set_meta", "send", "publish", "value"),
             *("connected", "receive", "set_voters", "add_voter", "remove_voter"),
-            *("run_once", "jobs", "reset_job"),
+            *("run_once", "jobs", "reset_job", "is_caught_up", "wait_caught_up"),
         }
         assert public - {"wait_leader"} == expected
 

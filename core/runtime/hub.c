@@ -133,6 +133,13 @@ static void on_hint(void *owner, irx_seat *seat)
     irx__hub_end(owner);
 }
 
+static void on_progress(void *owner, irx_seat *seat)
+{
+    irx__hub_begin(owner);
+    irx__hub_touch(seat->owner);
+    irx__hub_end(owner);
+}
+
 static void on_gone(void *owner, irx_seat *seat, irx_id process)
 {
     irx_election *e = seat->owner;
@@ -229,6 +236,7 @@ irx_sink irx__hub_sink(irx__hub *hub)
         .down = on_down,
         .result = on_result,
         .hint = on_hint,
+        .progress = on_progress,
         .gone = on_gone,
         .message = on_message,
         .sent = on_sent,
@@ -260,6 +268,11 @@ void irx__hub_disconnect(irx__hub *hub, irx_channel channel, uint64_t generation
     irx__hub_channel *at = &hub->channels[channel];
     if (at->state == IRX__HUB_CLOSED || at->generation != generation) {
         return;
+    }
+    irx__error_set(&at->lost_why, IRX_EUNREACHABLE,
+                   "the connection was given up: the medium did not answer in time");
+    if (hub->class->explain_silence) {
+        hub->class->explain_silence(hub->medium, &at->lost_why);
     }
     hub->class->disconnect(hub->medium, channel);
     at->attempts++;
@@ -319,10 +332,6 @@ static void close_unneeded(irx__hub *hub)
 /* Tells the other elections of a connection that one of them gave up. */
 static void settle(irx__hub *hub)
 {
-    static const irx_error no_answer = {
-        .code = IRX_EUNREACHABLE,
-        .text = "the connection was given up: the medium did not answer in time",
-    };
     for (;;) { /* an election that hears of one may give up the other */
         irx_channel channel =
             hub->channels[IRX_CHANNEL_COMMAND].lost ? IRX_CHANNEL_COMMAND : IRX_CHANNEL_PRESENCE;
@@ -331,7 +340,7 @@ static void settle(irx__hub *hub)
             break;
         }
         at->lost = false;
-        tell_down(hub, channel, at->lost_generation, &no_answer);
+        tell_down(hub, channel, at->lost_generation, &at->lost_why);
     }
 }
 

@@ -43,7 +43,7 @@
 
 byte list[4];              /* the successive lists, as sets of stores */
 
-byte sealed[STORES];       /* 1 + the index of a list; 0: none */
+byte sealed[STORES];       /* the index of a list; the first one is complete when a run begins */
 byte holding;              /* the stores that have the value */
 bit acknowledged;
 
@@ -56,8 +56,8 @@ byte pinned;               /* the stores that confirmed its lease */
 bit has_value, handed;
 
 #define MINE(m) list[at[m]]
-#define ADMITS(m, s) (!SEAL || at[m] + 1 >= sealed[s] || list[sealed[s] - 1] == MINE(m))
-#define SHOWS(m, s) (sealed[s] == at[m] + 1)
+#define ADMITS(m, s) (!SEAL || at[m] >= sealed[s] || list[sealed[s]] == MINE(m))
+#define SHOWS(m, s) (sealed[s] == at[m])
 #define REACHES(m, q) ((q & ~MINE(m)) == 0 && COUNT(q) == COUNT(MINE(m)) / 2 + 1 && \
     (q & ~SET(ADMITS, m)) == 0)
 
@@ -83,12 +83,12 @@ inline go_to(m, index)
     handed = handed && leader != m
 }
 
-/* A claim, a renewal and a publish that reach the stores q. */
+/* A claim, a renewal and a publish that reach the stores q. Only runs on four stores have a value. */
 #define BY(q) \
     :: d_step { leader != _pid && (q & pinned) == 0 && REACHES(_pid, q) -> lead(_pid, q) } \
     :: d_step { leader == _pid && REACHES(_pid, q) -> pinned = q; \
         handed = handed || !HAND_OVER || !has_value || MOST(holding, MINE(_pid)) } \
-    :: d_step { leader == _pid && !has_value && REACHES(_pid, q) -> \
+    :: d_step { leader == _pid && !has_value && list[0] + list[2] < 32 && REACHES(_pid, q) -> \
         holding = q; has_value = 1; acknowledged = 1 }
 #define BY_2(q) BY((q)) BY((q + 1))
 #define BY_8(q) BY_2(q) BY_2(q + 2) BY_2(q + 4) BY_2(q + 6)
@@ -97,8 +97,8 @@ inline go_to(m, index)
     :: d_step { leader == _pid && (MINE(_pid) & ~holding & BIT(s)) && has_value && \
         ADMITS(_pid, s) -> holding = holding | BIT(s) } \
     :: d_step { leader == _pid && (MINE(_pid) & BIT(s)) && handed && \
-        sealed[s] <= at[_pid] -> sealed[s] = at[_pid] + 1 } \
-    :: d_step { sealed[s] > at[_pid] + 1 -> go_to(_pid, sealed[s] - 1) }
+        sealed[s] < at[_pid] -> sealed[s] = at[_pid] } \
+    :: d_step { sealed[s] > at[_pid] -> go_to(_pid, sealed[s]) }
 
 active [MEMBERS] proctype member() provided (list[0] != 0)
 {

@@ -1,6 +1,7 @@
 /* Decides which list of voters a process counts by, and which lists its store serves. */
 #include "medium/majority/changes.h"
 
+#include "medium/majority/heritage.h"
 #include "medium/majority/standing.h"
 
 #include <string.h>
@@ -184,7 +185,8 @@ irx__stamp irx__changes_stamp(irx__changes *c, const irx_op *op)
     if (renews && c->term != op->term) {
         c->term = op->term;
         c->stamped = op->id;
-        c->knows_owed = c->is_handed = false;
+        c->owed = (irx_version){0, 0};
+        c->is_handed = false;
     }
     return (irx__stamp){
         .edition = {c->number, *irx__changes_in_force(c)},
@@ -203,32 +205,24 @@ static uint64_t find_first_number(const irx__changes *c)
     return highest + 1;
 }
 
-/* A majority that confirms a renewal shares a store with whichever majority acknowledged a value. */
+/* Whatever was acknowledged under an earlier list, this leader has inherited or written itself. */
 static void hand_over(irx__changes *c, const irx__majority *m)
 {
-    irx_version newest = {0, 0};
-    int confirmed = 0, holding = 0;
+    int confirmed = 0;
     if (m->op.kind != IRX_OP_RENEW || m->op.term != c->term || m->op.id < c->stamped) {
         return;
     }
     for (int i = 0; i < m->count; i++) {
         const irx__majority_server *s = &m->servers[i];
-        if (s->answered == m->op.id && irx__is_held_by(s, m->op.session) &&
-            s->record.term == c->term) {
-            confirmed++;
-            newest = irx__version_is_newer(s->record.value, newest) ? s->record.value : newest;
-        }
+        bool is_own = irx__is_held_by(s, m->op.session) && s->record.term == c->term;
+        confirmed += s->answered == m->op.id && is_own ? 1 : 0;
     }
     if (confirmed < irx__majority_least(m)) {
         return;
     }
-    c->owed = c->knows_owed ? c->owed : newest;
-    c->knows_owed = true;
-    for (int i = 0; i < m->count; i++) {
-        const irx__majority_server *s = &m->servers[i];
-        holding += s->has_record && !irx__version_is_newer(c->owed, s->record.value) ? 1 : 0;
-    }
-    if (holding >= irx__majority_least(m) || !counts(c, IRX_MAJORITY_HAND_OVER)) {
+    c->owed = c->owed.term > 0 ? c->owed : m->writes;
+    if (c->owed.term == 0 || irx__majority_is_chosen(m, c->owed) ||
+        !counts(c, IRX_MAJORITY_HAND_OVER)) {
         c->is_handed = true;
         c->number = c->number > 0 ? c->number : find_first_number(c);
     }

@@ -39,7 +39,6 @@ typedef struct irx__changes {
     /* As leader, under lists[at]. */
     uint64_t term;
     uint64_t stamped; /* the first operation */
-    bool knows_owed;
     irx_version owed; /* covers whatever was acknowledged under an earlier list */
     bool is_handed;   /* a majority has that */
 

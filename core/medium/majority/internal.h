@@ -2,6 +2,7 @@
 #ifndef IRX_MAJORITY_INTERNAL_H
 #define IRX_MAJORITY_INTERNAL_H
 
+#include "medium/majority/caught_up.h"
 #include "medium/majority/heritage.h"
 #include "medium/server/server.h"
 
@@ -32,6 +33,7 @@ typedef struct irx__publish {
 /* What we keep of an election: seat->data. */
 typedef struct irx__quorum_seat {
     irx__majority majority;
+    irx__catch_up catch_up;
     irx_op join;       /* the last one; id 0: it takes no part */
     unsigned replaced; /* operations that another one replaced before they were decided */
     irx_seat places[IRX_MAJORITY_SERVERS_MAX]; /* its place at each server; the owner is the seat */
@@ -56,6 +58,7 @@ struct irx_medium {
     const irx__majority_kind *kind;
     void *own;            /* the kind's */
     const char *outsider; /* why this process keeps none of the stores, where it could; else null */
+    bool is_changing; /* its voters, and the change is not complete */
     int count;
     int vacant; /* of these */
     irx__part parts[IRX_MAJORITY_SERVERS_MAX];
@@ -64,6 +67,7 @@ struct irx_medium {
     irx_id process;   /* of our presence, the same at every server */
     ev_timer attempt; /* to connect to those that are missing */
     irx_seat *telling;
+    irx_seat *answered; /* whose answer is being taken; null once it has left */
 };
 
 /* ---- whole.c: what a kind's class is made of ------------------------------------------------- */
@@ -92,6 +96,26 @@ void irx__quorum_up(void *part, irx_channel channel, uint64_t generation, irx_id
 void irx__quorum_down(void *part, irx_channel channel, uint64_t generation, const irx_error *why);
 /* A server that swallowed one request will swallow the next. */
 void irx__quorum_drop(irx__part *part, const irx_error *why);
+
+/* ---- missing.c: error messages for a missing majority ---------------------------------------- */
+
+/* Is the operation under way undecided, and without this server's answer? */
+bool irx__quorum_awaits(const irx__majority *m, int server);
+/* `why` is the trouble of the server whose loss left too few on this channel. */
+void irx__quorum_explain_loss(const irx_medium *medium, irx_channel channel, const irx_error *why,
+                              irx_error *whole);
+/* This server will not answer the seat's operation. False: a majority still may. */
+bool irx__quorum_explain_failure(const irx__part *part, const irx_seat *seat, irx_error *why);
+void irx__quorum_explain_silence(const irx_medium *medium, irx_error *why);
+
+/* ---- caught_up.c ----------------------------------------------------------------------------- */
+
+irx__catching irx__quorum_catch_up(irx_medium *medium, irx_seat *seat, uint64_t after_op);
+/* Has the runtime ask that again. */
+void irx__quorum_progress(const irx_medium *medium, irx_seat *seat);
+/* irx__quorum_result, followed by irx__quorum_progress. */
+void irx__quorum_answer(void *part, irx_seat *place, const irx_result *result,
+                        const irx_error *why);
 
 /* ---- operations.c ---------------------------------------------------------------------------- */
 

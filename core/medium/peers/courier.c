@@ -198,6 +198,10 @@ static void let_in(irx_medium *medium, irx_channel which, const irx__packet *hea
     irx_id epoch;
     irx__edition sealed = {0};
     irx__wire_id(body, &epoch);
+    if (!body->bad && irx_id_none(head->pass)) {
+        lose_both(medium, "it has restarted, or has dropped this member");
+        return;
+    }
     const bool knows_seals = body->left > 0;
     if (knows_seals) {
         irx__wire_edition(body, &sealed);

@@ -97,6 +97,7 @@ void irx__roster_name_part(irx__part *part, const char *name)
     char *other = ((irx__peers_target *)part->url.target)->other.host;
     snprintf(other, IRX__VOTER_NAME_SIZE, "%.255s", name);
     snprintf(part->url.shown, sizeof part->url.shown, "peer %.255s", name);
+    part->is_own = strcmp(name, irx__peers_target_of(&part->url)->self.host) == 0;
 }
 
 irx__part *irx__roster_find_part(irx_medium *medium, const char *name)
@@ -153,8 +154,13 @@ void irx__roster_advance(irx__roster *roster, irx_medium *medium)
     } else if (irx__changes_pending(c) && now_ns - c->moved_ns > 2 * patience_ns) {
         irx__keeper_warn(roster->keeper, IRX__CONCERN_CHANGE, &waits);
     }
+    const bool was_changing = medium->is_changing;
+    medium->is_changing = irx__changes_pending(c);
     if (!irx__voters_equal(&roster->keeper->voters, irx__changes_in_force(c))) {
         seat_voters(roster, medium);
+    }
+    if (was_changing && !medium->is_changing && medium->server.seats.first) {
+        irx__quorum_progress(medium, medium->server.seats.first);
     }
 }
 

@@ -84,6 +84,7 @@ typedef struct irx__ask {
     bool has_stamp;
     irx__stamp stamp;
     bool is_late; /* not on the wire: a repeated or overtaken packet, which is no sign of life */
+    int64_t admitted_ns; /* not on the wire: when this store let the sender in */
 } irx__ask;
 
 void irx__wire_ask(irx__wire *wire, irx__ask *ask);

@@ -6,18 +6,36 @@ export enum RaftRole {
   LEADER = 3,
 }
 
-export type RaftNodeId = string;
+export type RaftNodeId = string | number;
 
 export interface RaftNode {
   id: RaftNodeId;
-  /** When it was seen; 0: it has left. */
-  time: number;
+  /** When it was seen. In `ackNode`, 0 or none means that it has left. */
+  time?: number;
 }
 
 export interface PersistAgent {
   /** What `restore` is to give after a restart; JSON carries it. */
   persist(node: RaftNode, data: any): Promise<void> | void;
   restore(node: RaftNode): Promise<any> | any;
+}
+
+export type RaftPersistentData = {
+  term: number;
+  /** Null in what this module writes. */
+  votedFor: RaftNodeId | null;
+  data: any;
+  /** Orders the data of one term. Missing in what the package `raftq` wrote. */
+  index?: number;
+};
+
+export interface RaftPersistAgent {
+  persist(node: RaftNode, data: RaftPersistentData): Promise<void>;
+  restore(node: RaftNode): Promise<RaftPersistentData | null | undefined>;
+}
+
+export interface RaftqOptions extends RaftOptions {
+  persistAgent: RaftPersistAgent;
 }
 
 /** In milliseconds. */
@@ -38,14 +56,28 @@ export interface RaftMessage {
   packet: string;
 }
 
-/** What is subscribed to. */
+/** The fields that all four messages have. A transport has to carry `packet` too. */
+type Addressed = { destination: RaftNode; timeout: number; term: number };
+
+export type RaftVoteRequestBody = Addressed & { candidate: RaftNode };
+/** Never sent by this module: a vote travels in the `packet` of another message. */
+export type RaftVoteResponseBody = Addressed & { voter: RaftNode; granted: boolean };
+/** `data` is `getData()` of the node that calls the listener. It is not enumerable in `syncData`. */
+export type RaftDataBody = Addressed & { node: RaftNode; data: any };
+export type RaftDataResponseBody = Addressed & { node: RaftNode; success: boolean };
+export type RaftServiceStartedBody = { node: RaftNode };
+export type RaftServerCrashedBody = { reason: any };
+export type RaftUpdateDataBody = { node: RaftNode; time: number };
+export type RaftLogBody = { message: string };
+
+/** What a node announces. */
 export interface RaftEvents {
-  voteRequest: RaftMessage;
-  voteResponse: RaftMessage;
-  syncData: RaftMessage;
-  dataResponse: RaftMessage;
+  voteRequest: RaftMessage & RaftVoteRequestBody;
+  voteResponse: RaftMessage & RaftVoteResponseBody;
+  syncData: RaftMessage & RaftDataBody;
+  dataResponse: RaftMessage & RaftDataResponseBody;
   log: { message: string };
-  roleChanged: { role: RaftRole; node: RaftNode };
+  roleChanged: RaftRole;
 }
 
 /** What is dispatched. */
@@ -62,19 +94,41 @@ export interface RaftDispatches {
   dataResponseReceived: RaftMessage;
 }
 
+/** Every event, with the fields that the package `raftq` declares for it. */
+export type RaftMessageType = {
+  serviceStarted: RaftServiceStartedBody;
+  serviceCrashed: RaftServerCrashedBody;
+  ackNode: RaftNode;
+  replicateData: any;
+  log: RaftLogBody;
+  roleChanged: RaftRole;
+} & Record<'voteRequest' | 'voteRequestReceived', RaftVoteRequestBody> &
+  Record<'voteResponse' | 'voteResponseReceived', RaftVoteResponseBody> &
+  Record<'syncData' | 'dataReceived', RaftDataBody> &
+  Record<'dataResponse' | 'dataResponseReceived', RaftDataResponseBody>;
+
 export type RaftEventType = keyof RaftEvents | keyof RaftDispatches;
 
 /** What the package `raftq` offers under this name, over an election by the application's own network. */
 export class Raftq {
   constructor(options: RaftOptions<string>);
 
+  /** Resolves when the node and the event's listeners have handled it. */
   dispatch(type: RaftEventType, message: any): Promise<void>;
   /** The function that it returns takes the listener away. */
   subscribe<T extends keyof RaftEvents>(
     type: T,
     listener: (message: RaftEvents[T]) => unknown,
   ): () => void;
+  subscribe<T extends keyof RaftDispatches>(
+    type: T,
+    listener: (message: RaftMessageType[T]) => unknown,
+  ): () => void;
   subscribe(type: RaftEventType, listener: (message: any) => unknown): () => void;
+  /** Removes the application's listeners of these events, or of all events if none is named. */
+  clean(...types: RaftEventType[]): void;
+  /** Removes all of the application's listeners. */
+  clear(): void;
 
   /** The id of the node that leads, as far as known here. */
   getLeader(): RaftNodeId | null;
@@ -83,9 +137,9 @@ export class Raftq {
   getNode(): RaftNode;
   /** The other nodes. */
   getFollowers(): RaftNode[];
-  /** The newest data that was replicated, or restored. */
+  /** The newest data that was replicated or restored; `{}` after `serviceStarted` if there is none. */
   getData(): any;
-  /** Gives leadership up and leaves, for good. */
+  /** Gives leadership up, persists and leaves, for good. */
   destroy(): Promise<void>;
 
   /** The election underneath, once the service has started. */

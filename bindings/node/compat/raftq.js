@@ -7,6 +7,9 @@ const { once } = require('node:events');
 const { Election } = require('../election.js');
 const { InterrexError, configError } = require('../error.js');
 const { asNumber, converted } = require('../settings.js');
+const { EVENTS, Listeners, RECEIVED, destructuresRole } = require('./raftq-listeners.js');
+const { Nodes, checkNode, isNode, nameOf } = require('./raftq-nodes.js');
+const { Storage, isNewer } = require('./raftq-storage.js');
 
 const RaftRole = Object.freeze({
   CANDIDATE: 1,
@@ -17,20 +20,8 @@ const RaftRole = Object.freeze({
   3: 'LEADER',
 });
 
-const RECEIVED = [
-  'voteRequestReceived',
-  'voteResponseReceived',
-  'dataReceived',
-  'dataResponseReceived',
-];
-const TOLD = ['voteRequest', 'voteResponse', 'syncData', 'dataResponse', 'log', 'roleChanged'];
 const TIMES = ['heartbeat', 'minimumElectionTime', 'maximumElectionTime'];
-const VOTERS_MAX = 7;
 const BEAT_MIN_MS = 10;
-
-// An id may be anything; in a URL it is a name.
-const nameOf = (id) => encodeURIComponent(id);
-const idOf = (name) => decodeURIComponent(name);
 
 function check(options) {
   for (const key of TIMES) {
@@ -47,83 +38,100 @@ function check(options) {
   }
 }
 
-const isNewer = (a, b) => a.term > b.term || (a.term === b.term && a.index > b.index);
-
 class Raftq {
   #options;
-  #node = { id: '', time: 0 };
-  #nodes = new Map(); // id -> RaftNode: all that were acknowledged, this one perhaps among them
-  #listeners = new Map(TOLD.map((type) => [type, new Set()]));
+  #nodes = new Nodes();
+  #listeners = new Listeners();
+  #storage;
   #election = null;
   #role = RaftRole.FOLLOWER;
-  #kept = { term: 0, index: 0, data: undefined }; // the newest data, as it is persisted
+  #starting = null; // { done } of the last serviceStarted, until a crash or the end
+  #pending = null; // { data } of the last replicateData, until it has an outcome
+  #pause; // timer: a node that crashed takes part again when it fires
+  #leaderless; // timer: runs from the moment at which no leader is known
+  #isOverdue = false; // it has fired
   #destroyed = false;
+  #ending; // promise of the first destroy()
 
   constructor(given) {
     const options = converted(given ?? {}, Object.fromEntries(TIMES.map((key) => [key, asNumber])));
     check(options);
     this.#options = options;
+    this.#storage = new Storage(options.persistAgent, (message) => this.#log(message));
+    this.destroy = this.destroy.bind(this); // raftq's is an arrow function, which programs pass around
   }
 
   // ---- what the application tells --------------------------------------------------------------
 
   async dispatch(type, message) {
     if (this.#destroyed && type !== 'replicateData') return;
+    this.#listeners.check(type);
+    const isOurs = RECEIVED.includes(type) && typeof message?.packet === 'string';
+    const told = isOurs ? this.#withData(type, message) : message;
+    await Promise.all([this.#handle(type, message), ...this.#listeners.call(type, told)]);
+  }
+
+  #handle(type, message) {
     if (RECEIVED.includes(type)) return this.#receive(message);
     switch (type) {
       case 'serviceStarted':
-        return this.#start(message.node);
+        return this.#start(message?.node);
       case 'serviceCrashed':
-        this.#log(`the service crashed: ${message?.reason}`);
-        return this.#stop();
+        return this.#crash(message?.reason);
       case 'ackNode':
         return this.#acknowledge(message);
       case 'replicateData':
         return this.#replicate(message);
-      default:
-        throw configError(`"${type}" is no event to dispatch`);
     }
   }
 
   subscribe(type, listener) {
-    const listeners = this.#listeners.get(type);
-    if (listeners === undefined) throw configError(`"${type}" is no event to subscribe to`);
-    listeners.add(listener);
-    return () => void listeners.delete(listener);
+    if (type === 'roleChanged' && typeof listener === 'function' && destructuresRole(listener))
+      return this.#listeners.add(type, (role) => listener({ role, node: this.getNode() }));
+    return this.#listeners.add(type, listener);
+  }
+
+  clean(...types) {
+    this.#listeners.remove(types.length > 0 ? types : EVENTS);
+  }
+
+  clear() {
+    this.clean();
   }
 
   async destroy() {
     this.#destroyed = true;
-    await this.#stop();
-    for (const [type, listeners] of this.#listeners) {
-      if (type !== 'log') listeners.clear(); // data may still come, and is not dropped in silence
-    }
+    await (this.#ending ??= this.#halt());
+    this.#election = null;
+    // Data may still come, and is not dropped in silence.
+    this.#listeners.remove(EVENTS.filter((type) => type !== 'log'));
   }
 
   // ---- what is known ---------------------------------------------------------------------------
 
   getNode() {
-    return this.#node;
+    return this.#nodes.self;
   }
 
   getFollowers() {
-    return [...this.#nodes.values()].filter(({ id }) => id !== this.#node.id);
+    return this.#nodes.others();
   }
 
   getLeader() {
-    if (this.getRole() === RaftRole.LEADER) return this.#node.id;
+    if (this.getRole() === RaftRole.LEADER) return this.getNode().id;
     const leader = this.#election?.leader;
-    return leader && leader.id !== this.#election.id ? idOf(leader.label) : null;
+    return leader && leader.id !== this.#election.id ? this.#nodes.named(leader.label).id : null;
   }
 
   getRole() {
-    if (this.#election === null) return RaftRole.FOLLOWER;
-    if (this.#election.isLeader()) return RaftRole.LEADER;
-    return this.#election.leader === null ? RaftRole.CANDIDATE : RaftRole.FOLLOWER;
+    if (this.#election?.isLeader()) return RaftRole.LEADER;
+    const isCandidate = this.#isOverdue && this.#election?.leader === null;
+    return isCandidate ? RaftRole.CANDIDATE : RaftRole.FOLLOWER;
   }
 
+  // A leader reads its own writes at once, or updates that build on getData() would undo each other.
   getData() {
-    return this.#kept.data;
+    return (this.#pending ?? this.#storage.kept).data;
   }
 
   /** The election underneath, from `serviceStarted` on: fencing tokens, reasons, metrics. */
@@ -134,95 +142,132 @@ class Raftq {
   // ---- life ------------------------------------------------------------------------------------
 
   // Where a port is taken, some servers begin again as another node. The last word counts.
-  async #start(node) {
-    if (this.#node.id === node.id) return;
-    this.#node = node;
-    await this.#stop();
-    if (this.#node !== node) return;
-    try {
-      const kept = await this.#options.persistAgent.restore(node);
-      if (kept?.term > 0 && kept.index > 0) this.#kept = kept;
-    } catch (error) {
-      this.#log(`the data could not be restored: ${error}`);
+  #start(node) {
+    checkNode('serviceStarted', node);
+    const name = nameOf(node.id);
+    const isSame = name === nameOf(this.getNode().id);
+    this.#nodes.self = node;
+    if (!isSame || this.#starting === null) {
+      clearTimeout(this.#pause);
+      const starting = {};
+      this.#starting = starting;
+      starting.done = this.#join(isSame, () => this.#starting === starting).catch((error) => {
+        if (this.#starting === starting) this.#starting = null;
+        throw error;
+      });
     }
-    if (this.#destroyed || this.#node !== node) return;
+    return this.#starting.done;
+  }
+
+  async #join(isSame, isWanted) {
+    if (!isSame) {
+      const election = this.#election;
+      this.#election = null;
+      await election?.stop();
+      this.#look();
+    }
+    if (isWanted()) await this.#storage.restore(this.getNode(), isWanted);
+    if (!isWanted()) return;
+    // After a crash it is the same election, whose voter remembers what it has promised.
+    this.#election ??= this.#open();
+    this.#election.start().catch(({ code, message }) => code === 'STOPPED' || this.#log(message));
+    this.#look();
+  }
+
+  #open() {
     const { heartbeat, minimumElectionTime } = this.#options;
     const beat = Math.max(BEAT_MIN_MS, Math.round(heartbeat));
-    const { term, index } = this.#kept;
-    this.#election = new Election({
+    const { term, index } = this.#storage.kept;
+    const node = this.getNode();
+    return new Election({
       name: 'raftq',
-      url: `host:${this.#voters()}?self=${nameOf(node.id)}`,
+      url: `host:${this.#nodes.voters()}?self=${nameOf(node.id)}`,
       label: nameOf(node.id),
       meta: { term, index },
       heartbeat: beat,
       timeout: Math.max(3 * beat, Math.round(minimumElectionTime)),
-      transport: { send: (to, bytes) => this.#send(idOf(to), bytes) },
+      transport: { send: (to, bytes) => this.#send(to, bytes, node) },
     })
       .on('role', () => this.#look())
       .on('leader', () => this.#look())
       .on('elected', (leadership) => this.#elected(leadership))
-      .on('value', ({ version, value }) => this.#keep({ ...version, data: value }))
+      .on('value', ({ version, value }) =>
+        this.#storage.keep(this.getNode(), { ...version, data: value }),
+      )
       .on('warning', ({ message }) => this.#log(message))
       .on('error', ({ message }) => this.#log(message));
-    this.#election.start().catch(({ message }) => this.#log(message));
   }
 
-  async #stop() {
-    const election = this.#election;
-    await election?.stop();
-    if (this.#election === election) this.#election = null;
+  // In raftq a crash is an interruption: the node steps down, and stands again after an election time.
+  async #crash(reason) {
+    this.#log(`the service crashed: ${reason}`);
+    const halted = this.#halt();
+    if (isNode(this.getNode())) {
+      const resume = () => this.#start(this.getNode()).catch(({ message }) => this.#log(message));
+      this.#pause = setTimeout(resume, this.#options.minimumElectionTime).unref();
+    }
+    await halted;
+  }
+
+  // It persists without waiting for the others' answers, because the process may be about to end.
+  async #halt() {
+    this.#starting = null;
+    clearTimeout(this.#pause);
+    const stopped = this.#election?.stop();
     this.#look();
+    await Promise.all([stopped, this.#storage.flush(this.getNode())]);
   }
 
   // ---- members ---------------------------------------------------------------------------------
 
-  #voters() {
-    const ids = new Set([this.#node.id, ...this.#nodes.keys()]);
-    return [...ids].sort().slice(0, VOTERS_MAX).map(nameOf);
-  }
-
-  // Time 0: it has left.
   #acknowledge(node) {
-    const before = this.#voters().join();
-    if (node.time > 0) this.#nodes.set(node.id, node);
-    else this.#nodes.delete(node.id);
-    if (this.#voters().join() !== before) this.#election?.setVoters(this.#voters());
+    const before = this.#nodes.voters().join();
+    this.#nodes.acknowledge(node);
+    const voters = this.#nodes.voters();
+    if (voters.join() !== before) this.#election?.setVoters(voters);
   }
 
   // ---- messages --------------------------------------------------------------------------------
 
-  #type() {
-    if (this.#role === RaftRole.LEADER) return 'syncData';
-    return this.#role === RaftRole.FOLLOWER ? 'dataResponse' : 'voteRequest';
+  // An election that is being replaced still speaks as the node for which it was `opened`.
+  #send(to, bytes, opened) {
+    const node = opened.id === this.getNode().id ? this.getNode() : opened;
+    const message = {
+      destination: this.#nodes.named(to),
+      node,
+      timeout: this.#options.maximumElectionTime,
+      term: this.#election?.term ?? 0,
+      packet: Buffer.from(bytes).toString('base64'),
+    };
+    if (this.#role === RaftRole.LEADER) this.#tell('syncData', this.#withData('syncData', message));
+    else if (this.#election?.leader) this.#tell('dataResponse', { ...message, success: true });
+    else this.#tell('voteRequest', { ...message, candidate: node });
   }
 
-  #send(id, bytes) {
-    this.#tell(this.#type(), {
-      destination: this.#nodes.get(id) ?? { id, time: 0 },
-      node: this.#node,
-      timeout: this.#options.maximumElectionTime,
-      packet: Buffer.from(bytes).toString('base64'),
-    });
+  // The packets carry the data when it changes. Listeners find it in `data`, which JSON leaves out to spare the network.
+  #withData(type, message) {
+    if (type !== 'syncData' && type !== 'dataReceived') return message;
+    const data = { value: this.getData(), enumerable: type === 'dataReceived', writable: true };
+    return Object.defineProperty({ ...message }, 'data', data);
   }
 
   #receive(message) {
     const { node, packet } = message ?? {};
-    if (typeof node?.id !== 'string' || typeof packet !== 'string') {
+    if (!isNode(node) || typeof packet !== 'string') {
       this.#log(
-        'a message came that is not of this version: is an instance of raftq still running?',
+        'a message came without node or packet: does the transport drop fields, or is an instance of raftq still running?',
       );
       return;
     }
+    this.#nodes.heardFrom(node);
     this.#election?.receive(nameOf(node.id), Buffer.from(packet, 'base64'));
   }
 
   #tell(type, message) {
-    for (const listener of this.#listeners.get(type)) {
-      Promise.resolve(message)
-        .then(listener)
-        .catch((error) => {
-          if (type !== 'log') this.#log(`a listener of ${type} failed: ${error}`);
-        });
+    for (const call of this.#listeners.call(type, message)) {
+      call.catch((error) => {
+        if (type !== 'log') this.#log(`a listener of ${type} failed: ${error}`);
+      });
     }
   }
 
@@ -230,12 +275,31 @@ class Raftq {
     this.#tell('log', { message });
   }
 
+  // ---- roles -----------------------------------------------------------------------------------
+
+  // As in raftq, a node calls itself a candidate once it has known no leader for an election time, and before it leads.
   #look() {
+    if (this.#starting === null || this.#election?.leader !== null) {
+      clearTimeout(this.#leaderless);
+      this.#leaderless = undefined;
+      this.#isOverdue = false;
+    } else {
+      this.#leaderless ??= setTimeout(() => {
+        this.#isOverdue = true;
+        this.#look();
+      }, this.#options.minimumElectionTime).unref();
+    }
     const role = this.getRole();
     if (role === this.#role) return;
+    if (role === RaftRole.LEADER) this.#become(RaftRole.CANDIDATE);
+    this.#become(role);
+  }
+
+  #become(role) {
+    if (role === this.#role) return;
     this.#role = role;
-    this.#log(`${this.#node.id} is ${RaftRole[role].toLowerCase()}`);
-    this.#tell('roleChanged', { role, node: this.#node });
+    this.#log(`${this.getNode().id} is ${RaftRole[role].toLowerCase()}`);
+    this.#tell('roleChanged', role);
   }
 
   // ---- data ------------------------------------------------------------------------------------
@@ -246,11 +310,15 @@ class Raftq {
       this.#log(`the data was not replicated: ${why}`);
       return;
     }
+    const pending = { data };
+    if (this.#election.isLeader()) this.#pending = pending;
     try {
       await this.#election.publish(data);
     } catch (error) {
       if (!(error instanceof InterrexError) || error.code === 'TOO_LARGE') throw error;
       this.#log(`the data was not replicated: ${error.message}`);
+    } finally {
+      if (this.#pending === pending) this.#pending = null;
     }
   }
 
@@ -270,29 +338,21 @@ class Raftq {
   // Where all began anew, whoever persisted the newest data has to say it again.
   async #elected(leadership) {
     const election = this.#election;
-    if (election.value !== null) return;
+    if (election?.value !== null) return;
     await this.#acquainted(election);
-    if (!leadership.check() || election.value !== null) return;
+    if (!leadership.check() || election.value !== null || this.#pending !== null) return;
+    const { kept } = this.#storage;
     const newest = election
       .members()
       .reduce((best, one) => (isNewer(one.meta ?? {}, best.meta) ? one : best), {
         id: election.id,
-        meta: this.#kept,
+        meta: kept,
       });
     try {
       if (newest.id !== election.id) await election.transfer(newest.id);
-      else if (this.#kept.term > 0) await election.publish(this.#kept.data);
+      else if (kept.term > 0) await election.publish(kept.data);
     } catch (error) {
       this.#log(`the data of before was not replicated: ${error.message}`);
-    }
-  }
-
-  async #keep(kept) {
-    this.#kept = kept;
-    try {
-      await this.#options.persistAgent.persist(this.#node, kept);
-    } catch (error) {
-      this.#log(`the data could not be persisted: ${error}`);
     }
   }
 }

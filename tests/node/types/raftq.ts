@@ -3,6 +3,7 @@ import type { Election } from 'interrex';
 import Default, {
   Raftq,
   RaftRole,
+  type RaftDataBody,
   type RaftEventType,
   type RaftMessage,
   type RaftNode,
@@ -29,11 +30,13 @@ const arrivesAs: Partial<Record<RaftEventType, RaftEventType>> = { syncData: 'da
 for (const outgoing of Object.keys(arrivesAs) as RaftEventType[]) {
   raft.subscribe(outgoing, async (message) => void message.destination.id);
 }
-const unsubscribe = raft.subscribe('syncData', (message) => exactly<RaftMessage>()(message, true));
+const unsubscribe = raft.subscribe('syncData', (message) =>
+  exactly<RaftMessage & RaftDataBody>()(message, true),
+);
 unsubscribe();
 raft.subscribe('log', ({ message }) => exactly<string>()(message, true));
 exactly<Promise<void>>()(raft.dispatch('ackNode', { id: 'east', time: 0 }), true);
 exactly<RaftRole>()(raft.getRole(), true);
-exactly<string | null>()(raft.getLeader(), true);
+exactly<string | number | null>()(raft.getLeader(), true);
 exactly<RaftNode[]>()(raft.getFollowers(), true);
 exactly<Election<any, any, any> | null>()(raft.election, true); // eslint-disable-line @typescript-eslint/no-explicit-any

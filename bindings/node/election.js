@@ -25,7 +25,6 @@ const { Waiters, deferred } = require('./waiters.js');
 const OBSERVER =
   'this member was opened with candidate: false or hidden: true and never leads: leave that out, or wait for the ' +
   'leader event where it is enough to know who leads';
-
 const stopped = (what) => new InterrexError(what, 'STOPPED');
 
 class Election extends EventEmitter {
@@ -48,6 +47,7 @@ class Election extends EventEmitter {
   #jobs;
   #work = { begin: () => this.#leaderships.beginWork(), end: () => this.#handle.workEnd() };
   [Symbol.for('interrex.workFailed')] = () => this.#handle.workFailed(); // for @interrex/nestjs
+  [Symbol.for('interrex.refresh')] = () => this.#conversation.refreshMembers(); // for compat
 
   // Only testing.js gives another handle.
   constructor(options, Handle = native.Handle) {

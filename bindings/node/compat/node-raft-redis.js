@@ -20,7 +20,7 @@ function check(options) {
     if (!OPTIONS.includes(key))
       throw configError(`${key} is not an option of a Candidate: they are ${OPTIONS.join(', ')}`);
   }
-  const { kind = '' } = options;
+  const kind = options.kind ?? '';
   if (typeof kind !== 'string') throw configError(`kind must be a string, not a ${typeof kind}`);
 }
 
@@ -163,7 +163,9 @@ class Candidate extends EventEmitter {
     return [...others, this.#self()];
   }
 
+  // The package reads Redis at each call, so programs expect to see every start() and setMeta() that has resolved.
   async getLeader() {
+    if (this.#election.connected) await this.#election[Symbol.for('interrex.refresh')]();
     const self = this.#self();
     if (self.state === 'leader') return self;
     const leader = this.#election.leader;

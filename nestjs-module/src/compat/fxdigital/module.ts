@@ -3,11 +3,13 @@
  * old providers. So the application's election is one, and `@OnElected()` and its kin work beside the old helper.
  */
 import { type DynamicModule, Module } from '@nestjs/common';
+import { discovery } from '../../discovery.js';
 import { LeaderElectionModule as Elections } from '../../module.js';
 import { Shared } from '../../shared.js';
 import { OldInstances } from './old-instances.js';
 import { electionOptions, GIVEN, GivenOptions, type LeaderElectionOptions } from './options.js';
 import { LeaderElectionHelper, LeaderElectionService } from './service.js';
+import { Unscheduled } from './unscheduled.js';
 
 type AsyncOptions = Parameters<typeof GivenOptions.forRootAsync>[0];
 
@@ -22,7 +24,7 @@ function over(given: DynamicModule): DynamicModule {
 
 @Shared('fxdigital:LeaderElectionModule')
 @Module({
-  providers: [LeaderElectionHelper, LeaderElectionService, OldInstances],
+  providers: [LeaderElectionHelper, LeaderElectionService, OldInstances, discovery, Unscheduled],
   exports: [LeaderElectionHelper, LeaderElectionService],
 })
 export class LeaderElectionModule {

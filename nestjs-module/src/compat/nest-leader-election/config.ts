@@ -67,6 +67,14 @@ const whole = (min: number, max: number, unit: string): Kind => ({
     Number.isSafeInteger(value) && (value as number) >= min && (value as number) <= max,
   rule: `must be a whole number${unit} from ${min} to ${max}`,
 });
+/** The package takes fractions, such as `leaseDuration / 3`. */
+const duration = (min: number, max: number): Kind => ({
+  ...whole(min, max, ' of milliseconds'),
+  read(given) {
+    const value = asNumber(given);
+    return typeof value === 'number' && value >= min && value <= max ? Math.floor(value) : value;
+  },
+});
 const flag: Kind = {
   read: asBoolean,
   test: (value) => typeof value === 'boolean',
@@ -86,13 +94,12 @@ const place: Kind = {
   test: (value) => typeof value === 'string' && /^postgres(ql)?:\/\/[^\0]*$/.test(value),
   rule: 'must be a string that begins with postgres:// or postgresql://',
 };
-const milliseconds = ' of milliseconds';
 
 const KINDS: Record<keyof LeaderElectorConfig, Kind> = {
-  leaseDuration: whole(LEASE_MS.min, LEASE_MS.max, milliseconds),
-  renewalInterval: whole(RENEWAL_MS.min, LEASE_MS.max, milliseconds),
-  jitterRange: whole(0, INT4_MAX, milliseconds),
-  baseCleanInterval: whole(0, INT4_MAX, milliseconds),
+  leaseDuration: duration(LEASE_MS.min, LEASE_MS.max),
+  renewalInterval: duration(RENEWAL_MS.min, LEASE_MS.max),
+  jitterRange: duration(0, INT4_MAX),
+  baseCleanInterval: duration(0, INT4_MAX),
   lockId: whole(-INT4_MAX - 1, INT4_MAX, ''),
   instanceId: text(INSTANCE_ID_BYTES),
   schema: text(SCHEMA_BYTES),

@@ -63,7 +63,7 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
     checkShape(config);
     const repository = dataSource.getRepository(createLeaderLeaseEntity(asName(config.schema)));
     const elector = new this(repository, config, false);
-    await elector.start();
+    await elector.initialize();
     return elector;
   }
 
@@ -86,6 +86,11 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
   start(): Promise<void> {
     this.starting ??= this.begin();
     return this.starting;
+  }
+
+  /** The same as {@link start}: what subclasses written for the package call. */
+  protected initialize(): Promise<void> {
+    return this.start();
   }
 
   /** Gives up leadership and takes part no more. */

@@ -2,7 +2,7 @@
  * The elector as an application injects it. The boot waits for its first answer, so that whoever asks at the end of the
  * boot is told the truth; but a few seconds at most, and it never fails for it.
  */
-import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { InjectRepository } from '@nestjs/typeorm';
 import { Repository } from 'typeorm';
 import { Shared } from '../../shared.js';
@@ -16,7 +16,10 @@ export const LEADER_ELECTOR_CONFIG = Symbol('interrex:nest-leader-election:confi
 
 @Shared('LeaderElectorService')
 @Injectable()
-export class LeaderElectorService extends LeaderElectorCore implements OnModuleInit {
+export class LeaderElectorService
+  extends LeaderElectorCore
+  implements OnModuleInit, OnApplicationShutdown
+{
   constructor(
     @InjectRepository(LeaderLease) repository: Repository<LeaderLease>,
     @Inject(LEADER_ELECTOR_CONFIG) config: LeaderElectorConfig<string>,
@@ -25,7 +28,7 @@ export class LeaderElectorService extends LeaderElectorCore implements OnModuleI
   }
 
   async onModuleInit(): Promise<void> {
-    const started = this.start().catch((error: unknown) => this.logger.error(error));
+    const started = this.initialize().catch((error: unknown) => this.logger.error(error));
     let timer: NodeJS.Timeout | undefined;
     const enough = new Promise<void>((resolve) => {
       timer = setTimeout(() => {
@@ -35,6 +38,11 @@ export class LeaderElectorService extends LeaderElectorCore implements OnModuleI
     });
     await Promise.race([started, enough]);
     clearTimeout(timer);
+  }
+
+  /** Under Nest it has stopped by now. Subclasses and tests written for the package call this themselves. */
+  async onApplicationShutdown(): Promise<void> {
+    await this.beforeApplicationShutdown();
   }
 
   private sayWhoIsMissing(): void {

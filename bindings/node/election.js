@@ -25,6 +25,7 @@ const { Waiters, deferred } = require('./waiters.js');
 const OBSERVER =
   'this member was opened with candidate: false or hidden: true and never leads: leave that out, or wait for the ' +
   'leader event where it is enough to know who leads';
+
 const stopped = (what) => new InterrexError(what, 'STOPPED');
 
 class Election extends EventEmitter {
@@ -49,8 +50,7 @@ class Election extends EventEmitter {
   [Symbol.for('interrex.workFailed')] = () => this.#handle.workFailed(); // for @interrex/nestjs
   [Symbol.for('interrex.refresh')] = () => this.#conversation.refreshMembers(); // for compat
 
-  // Only testing.js gives another handle.
-  constructor(options, Handle = native.Handle) {
+  constructor(options, /* from testing.js only */ Handle = native.Handle) {
     super();
     const { url, pairs, meta, stallLimitMs, name, mayLead } = shape(options);
     this.#handle = openHandle(Handle, options, url, pairs);

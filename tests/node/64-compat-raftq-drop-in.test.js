@@ -179,16 +179,14 @@ describe('as in raftq', { concurrency: true }, () => {
   }
 
   it('restored data does not replace what a new leader is replicating', async (t) => {
-    const raft = make(t, new Map([['a', stored(1, 'a', 'restored')]]));
-    await start(raft, 'a');
-    assert.equal(raft.getData(), 'restored');
-    await new Promise((resolve) =>
-      raft.election.prependOnceListener('elected', () =>
-        resolve(raft.dispatch('replicateData', 'fresh')),
-      ),
-    );
-    await raft.destroy();
-    assert.equal(raft.getData(), 'fresh');
+    const ids = ['a', 'b', 'c'];
+    const disk = new Map(ids.map((id) => [id, stored(1, null, 'restored')]));
+    const all = await cluster(t, ids, { disk });
+    for (const raft of all) {
+      assert.equal(raft.getData(), 'restored');
+      raft.election.prependListener('elected', () => raft.dispatch('replicateData', 'fresh'));
+    }
+    await allHave(all, 'fresh');
   });
 
   it('a leader that crashes persists, steps down, and later follows again', async (t) => {

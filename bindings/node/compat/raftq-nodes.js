@@ -5,7 +5,7 @@
 const { configError } = require('../error.js');
 const { shown } = require('../values.js');
 
-/** @typedef {{ id: string | number, time?: number }} RaftNode */
+/** @typedef {import('interrex/compat/raftq').RaftNode} RaftNode */
 
 const VOTERS_MAX = 7;
 // Senders name themselves, so the number that is remembered needs a limit.

@@ -5,7 +5,7 @@
 
 const { isDeepStrictEqual } = require('node:util');
 
-/** @typedef {import('./raftq-nodes.js').RaftNode} RaftNode */
+/** @typedef {import('interrex/compat/raftq').RaftNode} RaftNode */
 /** @typedef {{ term: number, index: number }} Version */
 /** @typedef {Version & { data: unknown }} Kept */
 
@@ -37,7 +37,10 @@ class Storage {
   /** @type {unknown} */
   #last;
 
-  /** @param {import('./raftq.js').PersistAgent} agent @param {(message: string) => void} log */
+  /**
+   * @param {import('interrex/compat/raftq').PersistAgent} agent
+   * @param {(message: string) => void} log
+   */
   constructor(agent, log) {
     this.#agent = agent;
     this.#log = log;

@@ -50,9 +50,9 @@ class Election extends EventEmitter {
   #jobs;
   #work = { begin: () => this.#leaderships.beginWork(), end: () => this.#handle.workEnd() };
   [Symbol.for('interrex.workFailed')] = () => this.#handle.workFailed(); // for @interrex/nestjs
+  [Symbol.for('interrex.refresh')] = () => this.#conversation.refreshMembers(); // for compat
 
-  // Only testing.js gives another handle.
-  constructor(options, Handle = native.Handle) {
+  constructor(options, /* from testing.js only */ Handle = native.Handle) {
     super();
     const { url, pairs, meta, stallLimitMs, name, mayLead } = shape(options);
     this.#handle = openHandle(Handle, options, url, pairs);

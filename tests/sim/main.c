@@ -21,6 +21,7 @@ static const char USAGE[] =
     "                   a minus leaves one out, as in all,-drift (default all)\n"
     "  --servers N      3 to 6 independent ones as one store (default: a single one)\n"
     "  --values         they keep a published value, and one's wall clock may be far ahead\n"
+    "  --changes        the same, and the list of servers is changed several times\n"
     "  --without RULE   leaves out one of the rules of several servers (majority.h)\n"
     "  --drift PPM      what members count with (default: 5000, at times 50000)\n"
     "  --expect         a fault or transition that never came is a failure\n"
@@ -179,7 +180,7 @@ int main(int argc, char **argv)
         {"faults", required_argument, NULL, 'f'},   {"drift", required_argument, NULL, 'd'},
         {"servers", required_argument, NULL, 'S'},  {"without", required_argument, NULL, 'w'},
         {"expect", no_argument, NULL, 'e'},         {"verbose", no_argument, NULL, 'v'},
-        {"update", no_argument, NULL, 'u'},         {"values", no_argument, NULL, 'V'}, {NULL, 0, NULL, 0},
+        {"update", no_argument, NULL, 'u'},         {"values", no_argument, NULL, 'V'}, {"changes", no_argument, NULL, 'C'}, {NULL, 0, NULL, 0},
     };
     choice c = {.seed = 1, .seeds = 1000};
     sim_kinds_parse("all", &c.wish.kinds);
@@ -198,6 +199,7 @@ int main(int argc, char **argv)
             c.wish.servers = atoi(optarg);
             good = good && c.wish.servers >= 3 && c.wish.servers < IRX_MAJORITY_SERVERS_MAX;
             break;
+        case 'C': c.wish.values = c.wish.changes = true; break;
         case 'V': c.wish.values = true; break;
         case 'w': good = good && read_rule(optarg, &c.wish); break;
         case 'p': good = good && read_protocol(optarg, &c.wish); break;

@@ -1,5 +1,5 @@
 /* Draws a plan from a seed. It decides what will go wrong, and never what follows from it. */
-#include "sim.h"
+#include "several_voters.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -234,6 +234,13 @@ static void draw_servers(sim_plan *plan, const sim_wish *wish)
     }
 }
 
+void sim_plan_add(sim_plan *plan, sim_fault fault)
+{
+    plan->fault_count -= plan->fault_count == SIM_FAULTS_MAX ? 1 : 0;
+    plan->faults[plan->fault_count++] = fault;
+    qsort(plan->faults, plan->fault_count, sizeof plan->faults[0], by_time);
+}
+
 /* What several servers know of: `lease`, and `safe` unless it is wished otherwise, each server without a
  * replica that takes over. Those that keep a value are peers: they lose all of their data or none. */
 static sim_wish narrowed(const sim_wish *wish)
@@ -287,6 +294,9 @@ void sim_plan_draw(sim_plan *plan, uint64_t seed, const sim_wish *wished)
     }
     if (wish->servers > 0) {
         draw_servers(plan, wish);
+        if (wish->changes) {
+            sim_voters_draw(plan, random);
+        }
     } else {
         draw_habits(plan);
     }

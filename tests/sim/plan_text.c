@@ -1,6 +1,6 @@
 /* Plans as people read and write them, in scenarios and after a failure. */
 #include "medium/majority/majority.h"
-#include "sim.h"
+#include "several_voters.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -52,6 +52,9 @@ void sim_plan_print(const sim_plan *plan, FILE *file)
             (long long)plan->length_ms);
     if (plan->servers != 0) {
         fprintf(file, "servers %d\n", plan->servers);
+    }
+    if (plan->course != 0) {
+        fprintf(file, "course %d\n", plan->course);
     }
     if (plan->publishing != 0) {
         fprintf(file, "publishing %d\n", plan->publishing);
@@ -116,6 +119,8 @@ bool sim_head_parse(const char *line, sim_plan *plan)
         plan->members = number >= 1 && number <= SIM_MEMBERS_MAX ? (int)number : 0;
     } else if (strcmp(word, "servers") == 0) {
         plan->servers = number >= 3 && number < IRX_MAJORITY_SERVERS_MAX ? (int)number : 0;
+    } else if (strcmp(word, "course") == 0 && number >= 1 && number <= SIM_COURSES) {
+        plan->course = (int)number;
     } else if (strcmp(word, "publishing") == 0) {
         plan->publishing = (int)number;
     } else if (strcmp(word, "ahead") == 0) {

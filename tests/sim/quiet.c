@@ -378,6 +378,7 @@ void sim_quiet_watch(sim_world *w)
     }
     if (w->plan->publishing > 0) {
         sim_value_settled(w, leader);
+        sim_voters_settled(w);
     }
     if (w->drills_left == 0 || w->drill.on) {
         w->end_ns = w->now_ns;

@@ -15,28 +15,32 @@ static int count_servers(const sim_world *w)
     for (size_t i = 0; i < w->plan->fault_count; i++) {
         changes = changes || w->plan->faults[i].kind == SIM_VOTERS;
     }
-    return w->plan->servers + (changes ? 1 : 0);
-}
-
-/* The last place may be vacant. */
-static int count_voters(const irx__majority *m)
-{
-    return m->count - m->vacant;
+    return w->plan->course > 0 ? IRX_MAJORITY_SERVERS_MAX : w->plan->servers + (changes ? 1 : 0);
 }
 
 /* A leader may have no majority of them yet, or no longer. */
-static void set_voters(sim_world *w, int who, int count)
+void sim_several_count_by(sim_world *w, int who, uint32_t voters)
 {
     irx__majority *m = &w->members[who].servers;
-    m->vacant = m->count - count;
-    if (m->vacant > 0) {
-        m->servers[count] = (irx__majority_server){0};
+    w->members[who].voters = voters;
+    m->vacant = m->count - __builtin_popcount(voters);
+    for (int i = 0; i < m->count; i++) {
+        if ((voters & irx__server_bit(i)) == 0) {
+            m->servers[i] = (irx__majority_server){0};
+            w->members[who].publisher.places[i] = (irx_version){0, 0};
+        }
     }
     for (size_t i = 0; i < w->acquisition_count; i++) {
         sim_acquisition *a = &w->acquisitions[i];
         a->lost = a->lost || a->member == who;
         a->superseded = a->superseded || a->member == who;
     }
+}
+
+/* The first so many. */
+static void set_voters(sim_world *w, int who, int count)
+{
+    sim_several_count_by(w, who, irx__server_bit(count) - 1);
 }
 
 /* Their wall clocks differ by up to a second, but for the one that the plan sets ahead. */
@@ -52,6 +56,7 @@ void sim_several_begin(sim_world *w)
         w->members[i].servers.count = count_servers(w);
         set_voters(w, i, w->plan->servers + (w->plan->larger[i] ? 1 : 0));
     }
+    sim_voters_begin(w);
 }
 
 /* The faults end, and so does a change of the servers. In half of the runs less than half of the
@@ -59,15 +64,17 @@ void sim_several_begin(sim_world *w)
 void sim_several_calm(sim_world *w)
 {
     int down = sim_draw(&w->drill_random, 2) == 0 ? (w->plan->servers - 1) / 2 : 0;
+    down = w->plan->course > 0 ? 0 : down;
     for (int i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
         sim_server *s = &w->servers[i];
         s->down_until_ns = i < down ? IRX_NEVER : 0;
         s->refuse_until_ns = 0;
         memset(s->apart_until_ns, 0, sizeof s->apart_until_ns);
     }
-    for (int i = 0; i < w->plan->members; i++) {
+    for (int i = 0; i < w->plan->members && w->plan->course == 0; i++) {
         set_voters(w, i, count_servers(w));
     }
+    sim_voters_calm(w);
 }
 
 /* A new process knows nothing but its servers. */
@@ -76,6 +83,7 @@ void sim_several_forget(sim_world *w, int who)
     irx__majority *m = &w->members[who].servers;
     *m = (irx__majority){.count = m->count, .vacant = m->vacant, .without = w->plan->without};
     w->members[who].publisher = (sim_publisher){0};
+    sim_voters_start(w, who);
 }
 
 /* ---- requests and answers -------------------------------------------------------------------- */
@@ -90,6 +98,7 @@ void sim_several_send(sim_world *w, int who, int server, const irx_op *op)
         sim_post *p = sim_send(w, POST_REQUEST, who, w->now_ns + sim_latency(w, who) + late_ns);
         p->number = (uint64_t)server;
         p->op = *op;
+        sim_voters_stamp(w, p);
     }
 }
 
@@ -105,8 +114,10 @@ void sim_several_submit(sim_world *w, int who, const irx_op *op)
         numbered.join = (uint64_t)(w->now_ns / 1000) + 1;
     }
     irx__majority_ask(&m->servers, &numbered, sim_local(w, m), asks);
-    for (int i = 0; i < count_voters(&m->servers); i++) {
-        sim_several_send(w, who, i, &asks[i]);
+    for (int i = 0; i < m->servers.count; i++) {
+        if ((m->voters & irx__server_bit(i)) != 0) {
+            sim_several_send(w, who, i, &asks[i]);
+        }
     }
     sim_value_asked(w, who);
 }
@@ -203,7 +214,8 @@ void sim_several_serve(sim_world *w, const sim_post *request)
         return;
     }
     uint64_t join = 0;
-    irx_outcome status = apply(w, who, s, op, &join);
+    const bool is_admitted = sim_voters_serve(w, request);
+    irx_outcome status = is_admitted ? apply(w, who, s, op, &join) : IRX_RESULT_FAILED;
     if (request->life != m->life || sim_reply_lost(w, who)) {
         return;
     }
@@ -211,7 +223,10 @@ void sim_several_serve(sim_world *w, const sim_post *request)
     sim_post *p = sim_send(w, POST_REPLY, who, w->now_ns + sim_latency(w, who));
     p->number = request->number;
     p->generation = op->generation;
-    irx__ledger_answer(&s->ledger, op, status, s->epoch, &p->result);
+    p->id = s->epoch;
+    p->stamp.edition = s->voting.changes.sealed;
+    irx__ledger_answer(is_admitted ? &s->ledger : &(irx__ledger){0}, op, status, s->epoch, &p->result);
+    p->result.error_code = is_admitted ? 0 : IRX_ECONFIG;
     p->result.join = join;
     sim_store_add_table(w, m, op, p);
 }
@@ -275,10 +290,12 @@ bool sim_several_answer(sim_world *w, sim_post *post)
     sim_member *m = &w->members[who];
     irx_result result;
     irx_input hint = {.kind = IRX_IN_HINT};
-    if (post->number >= (uint64_t)count_voters(&m->servers)) {
+    if ((m->voters & irx__server_bit((int)post->number)) == 0) {
         return false; /* its connection is closed */
     }
-    switch (sim_value_answer(w, who, (int)post->number, &post->result, &result)) {
+    irx__verdict verdict = sim_value_answer(w, who, (int)post->number, &post->result, &result);
+    sim_voters_answered(w, post);
+    switch (verdict) {
     case IRX_VERDICT_RESULT: break;
     case IRX_VERDICT_LOST: sim_step(w, who, &hint); break;
     case IRX_VERDICT_NEWS: sim_step(w, who, &hint); return false;
@@ -367,6 +384,7 @@ static void restart(sim_world *w, sim_server *s, irx__ledger ledger, int64_t for
         s->led_term = 0;
         sim_value_wiped(w, &before);
     }
+    sim_voters_restart(w, (int)(s - w->servers));
     s->epoch = sim_draw_id(w);
     s->down_until_ns = w->now_ns + for_ms * SIM_MS;
     w->epoch_ns = w->now_ns;
@@ -386,6 +404,10 @@ static void cut(sim_world *w, const sim_fault *fault)
 
 bool sim_several_fault(sim_world *w, const sim_fault *fault)
 {
+    if (fault->kind == SIM_VOTERS && w->plan->course > 0) {
+        sim_voters_tell(w, fault->member);
+        return true;
+    }
     if (fault->kind == SIM_VOTERS) {
         const irx__majority *m = &w->members[fault->member].servers;
         set_voters(w, fault->member, m->count - (m->vacant == 0 ? 1 : 0));

@@ -4,7 +4,7 @@
 
 #include "ledger/ledger.h"
 #include "medium/majority/majority.h"
-#include "sim.h"
+#include "several_voters.h"
 
 typedef struct sim_world sim_world;
 typedef struct sim_post sim_post;
@@ -14,6 +14,7 @@ enum { SIM_SERVER_HISTORY = 64 };
 typedef struct sim_server {
     irx__ledger ledger;
     irx_id epoch;
+    sim_voting voting;
     int64_t clock_ahead_ms;
     uint64_t led_term; /* the highest that it saw renewed, since it last lost its data */
     int64_t down_until_ns;
@@ -27,6 +28,7 @@ typedef struct sim_server {
 } sim_server;
 
 void sim_several_begin(sim_world *w);
+void sim_several_count_by(sim_world *w, int who, uint32_t voters);
 void sim_several_calm(sim_world *w);
 void sim_several_forget(sim_world *w, int who);
 void sim_several_submit(sim_world *w, int who, const irx_op *op);

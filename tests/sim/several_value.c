@@ -9,18 +9,13 @@
 #define OF_LEADER (UINT64_C(1) << 62)
 #define VERSION(v) (unsigned long long)(v).term, (unsigned long long)(v).index
 
-static uint32_t find_voters(const irx__majority *m)
-{
-    return irx__server_bit(m->count - m->vacant) - 1;
-}
-
 /* ---- judging --------------------------------------------------------------------------------- */
 
 /* Nothing is promised of a value that no server has any more. */
 static void look_for_loss(sim_world *w)
 {
     bool is_kept = !w->values.lost_a_value;
-    for (int i = 0; i < w->plan->servers; i++) {
+    for (int i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
         is_kept =
             is_kept || !irx__version_is_newer(w->values.stored, w->servers[i].ledger.record.value);
     }
@@ -77,10 +72,10 @@ void sim_value_elected(sim_world *w, int who, uint64_t term)
 void sim_value_settled(sim_world *w, int leader)
 {
     uint64_t term = w->members[leader].led.term;
-    for (int i = 0; i < w->plan->servers; i++) {
+    for (int i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
         const sim_server *s = &w->servers[i];
         uint64_t ballot = irx__version_ballot(s->ledger.record.value);
-        if (s->down_until_ns != IRX_NEVER && (s->led_term > term || ballot > term)) {
+        if ((sim_voters_last(w->plan) & irx__server_bit(i)) != 0 && s->down_until_ns != IRX_NEVER && (s->led_term > term || ballot > term)) {
             sim_fail(w, SIM_INV_TOKENS, "member %d stays in term %llu; server %d knows a higher one",
                      leader + 1, (unsigned long long)term, i + 1);
         }
@@ -100,7 +95,7 @@ static void write_to(sim_world *w, int who, uint32_t servers, irx_version versio
 {
     const irx__majority *m = &w->members[who].servers;
     for (int i = 0; i < m->count; i++) {
-        if ((servers & find_voters(m) & irx__server_bit(i)) != 0) {
+        if ((servers & w->members[who].voters & irx__server_bit(i)) != 0) {
             irx_op op = irx__majority_write(m, i, version);
             op.id = id;
             sim_several_send(w, who, i, &op);
@@ -132,8 +127,8 @@ static void settle(sim_world *w, int who)
     sim_publisher *p = &w->members[who].publisher;
     for (size_t i = 0; i < p->count;) {
         irx__majority_publish *state = &p->publishes[i].state;
-        state->asked &= find_voters(m);
-        irx__progress progress = irx__majority_progress(m, state, find_voters(m));
+        state->asked &= w->members[who].voters;
+        irx__progress progress = irx__majority_progress(m, state, w->members[who].voters);
         if (progress == IRX_PROGRESS_SEND) {
             write_to(w, who, state->asked, state->writing, id_of(p, i));
         } else if (progress == IRX_PROGRESS_DONE) {

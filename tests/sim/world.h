@@ -64,6 +64,7 @@ typedef struct sim_post {
     irx_id id;
     irx_op op;
     irx_result result;
+    irx__stamp stamp; /* of a request to one of several servers; of its reply, what that one sealed */
     sim_letter letter;
     irx_member *rows; /* the member table, where it changed; owned */
     size_t row_count;
@@ -80,6 +81,8 @@ typedef struct sim_slot {
 typedef struct sim_member {
     irx_engine *engine;
     irx__majority servers; /* where there are several, as it knows them */
+    uint32_t voters;       /* the set of those that it counts by */
+    sim_voting voting;
     sim_publisher publisher;
     irx_engine_options options;
     uint32_t life; /* grows at every death */
@@ -230,6 +233,7 @@ typedef struct sim_world {
     irx_version committed; /* the newest value since data was last lost */
     uint64_t losses;       /* how often that was */
     sim_values values; /* of several servers */
+    int complete_list; /* the last one of the plan's course that a majority has sealed */
     bool beyond_drift;
     int overlap; /* members of the last excused overlap */
 

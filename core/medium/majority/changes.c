@@ -143,14 +143,16 @@ static void complete(irx__changes *c)
     }
 }
 
-/* A leader has got further. One store proves that where the numbers agree. They differ if processes
- * began with different lists, and then it takes a majority, as one store may be far behind. */
+/* A leader has got further. Where a list comes twice, the number says which one is meant. Processes that
+ * began with different lists count differently, so a majority proves it under any number. */
 static void follow(irx__changes *c, const irx__edition *sealed, int64_t now_ns)
 {
     for (size_t i = c->at + 1; i < c->count && counts(c, IRX_MAJORITY_FOLLOW); i++) {
-        bool agrees = c->number > 0 && sealed->number == c->number + (i - c->at);
-        if (irx__voters_equal(&c->lists[i], &sealed->voters) &&
-            (agrees || (count_list(c, &c->lists[i]) == 1 && find_seal(c, &c->lists[i], 1) > 0))) {
+        const irx__voters *list = &c->lists[i];
+        bool is_meant = count_list(c, list) == 1
+                            ? sealed->number > c->number || find_seal(c, list, 1) > 0
+                            : c->number > 0 && sealed->number == c->number + (i - c->at);
+        if (is_meant && irx__voters_equal(list, &sealed->voters)) {
             go_to(c, i, now_ns);
             c->number = sealed->number;
         }
@@ -220,7 +222,9 @@ static void hand_over(irx__changes *c, const irx__majority *m)
     if (confirmed < irx__majority_least(m)) {
         return;
     }
-    c->owed = c->owed.term > 0 ? c->owed : m->writes;
+    if (irx__version_ballot(c->owed) != irx__version_ballot(m->writes)) {
+        c->owed = m->writes; /* not a later one each time: a busy leader would never get there */
+    }
     if (c->owed.term == 0 || irx__majority_is_chosen(m, c->owed) ||
         !counts(c, IRX_MAJORITY_HAND_OVER)) {
         c->is_handed = true;

@@ -53,6 +53,7 @@ typedef struct irx__majority_server {
     bool has_record;
     irx_record record;
     int64_t since_ns;  /* when it first answered so */
+    int64_t barred_ns; /* until then it is not claimed, as it refused this member; 0: it did not */
     uint64_t answered; /* the newest operation that it answered */
     uint64_t failed;   /* and the newest that it will not answer */
     uint32_t missed;   /* operations in a row that it did not answer in time */

@@ -17,7 +17,8 @@ bool irx__may_be_taken(const irx__majority *m, const irx__majority_server *s, ir
 {
     bool unchanged =
         now_ns - s->since_ns >= m->longest_hold_ns || !irx__rule_counts(m, IRX_MAJORITY_HOLD);
-    return s->has_record && (is_free(m, s, self) || unchanged);
+    bool is_barred = s->barred_ns != 0 && now_ns < s->barred_ns;
+    return s->has_record && !is_barred && (is_free(m, s, self) || unchanged);
 }
 
 void irx__majority_learn(irx__majority *m, irx__majority_server *s, const irx_result *answer,

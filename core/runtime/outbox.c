@@ -262,7 +262,8 @@ static void published(irx_election *e, const irx_result *result)
     }
     bool told = result->status == IRX_RESULT_FAILED && e->story.code == code;
     const char *text = told ? e->story.text : NULL;
-    if (result->status == IRX_RESULT_UNKNOWN && result->error_code == 0) { /* no connection failed */
+    if (result->status == IRX_RESULT_UNKNOWN &&
+        result->error_code == 0) { /* no connection failed */
         text = "no majority of the voters confirmed it: the value may have been written";
     }
     finish(e, request, code, text);

@@ -27,7 +27,7 @@ static irx_value *copy_of(irx_version version, const void *data, size_t length)
 bool irx__value_keep(irx_election *e, irx_version version, const void *data, size_t length)
 {
     irx_version known = e->value ? e->value->version : (irx_version){0, 0}; /* only we write it */
-    bool none = version.term == 0; /* the store lost it */
+    bool none = version.term == 0;                                          /* the store lost it */
     if (none ? known.term == 0 : !irx__version_is_newer(version, known)) {
         return true; /* answers may come in any order */
     }

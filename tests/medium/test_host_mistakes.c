@@ -133,10 +133,11 @@ static bool lose_publishes(network *n, int from, const irx_event *event)
         return false;
     }
     irx__wire_ask(&body, &ask);
-    if (ask.op.kind == IRX_OP_PUBLISH) {
+    bool is_value = ask.op.kind == IRX_OP_PUBLISH && ask.op.version.term == ask.op.term;
+    if (is_value) { /* and no stamp */
         lost_versions[ask.op.length - 1] = ask.op.version;
     }
-    return ask.op.kind == IRX_OP_PUBLISH;
+    return is_value;
 }
 
 /* The first may still arrive somewhere, and that store would take it for the second. */

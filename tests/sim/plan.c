@@ -206,6 +206,44 @@ static void draw_faults(sim_plan *plan, uint64_t *random, sim_kinds kinds)
     qsort(plan->faults, plan->fault_count, sizeof plan->faults[0], by_time);
 }
 
+static void add_fault(sim_plan *plan, sim_fault fault)
+{
+    plan->fault_count -= plan->fault_count == SIM_FAULTS_MAX ? 1 : 0;
+    plan->faults[plan->fault_count++] = fault;
+}
+
+/* Faults that endanger a value only together, and hardly ever meet by chance. */
+static void draw_coincidence(sim_plan *plan, uint64_t *random, sim_kinds kinds)
+{
+    const sim_kinds needed = SIM_BIT(SIM_CUT) | SIM_BIT(SIM_REFUSE) | SIM_BIT(SIM_DOWN) |
+                             SIM_BIT(SIM_FLUSH) | SIM_BIT(SIM_CRASH) | SIM_BIT(SIM_PUBLISH);
+    int64_t at_ms = between(random, 2000, 2000 + plan->length_ms / 4);
+    int64_t away_ms = between(random, 1000, 9000);
+    uint64_t which = sim_draw(random, 6);
+    if ((kinds & needed) != needed || which > 2 || at_ms + 100 >= plan->length_ms) {
+        return;
+    }
+    add_fault(plan, (sim_fault){at_ms + 10, SIM_PUBLISH, -1, 0, 0});
+    add_fault(plan, (sim_fault){at_ms + 50, SIM_DOWN, 0, away_ms, 0});
+    if (which == 0) { /* a publish reaches the first server only, which is then away */
+        add_fault(plan, (sim_fault){at_ms, SIM_CUT, -1, 3000, (1 << plan->servers) - 2});
+    } else if (which == 1) { /* one misses a publish, and another forgets it */
+        add_fault(plan, (sim_fault){at_ms, SIM_REFUSE, 1, 100, 0});
+        add_fault(plan, (sim_fault){at_ms + 50, SIM_FLUSH, 2, 0, 0});
+    } else { /* all but the one whose clock may be ahead forget everything */
+        for (int i = 1; i < plan->servers; i++) {
+            add_fault(plan, (sim_fault){at_ms + 50, SIM_FLUSH, i, 0, 0});
+        }
+    }
+    for (int i = 0; i < plan->members && which > 0; i++) {
+        add_fault(plan, (sim_fault){at_ms + 40, SIM_CRASH, i, 50, 0});
+    }
+    for (int i = 0; i < SIM_MEMBERS_MAX && which > 0; i++) {
+        plan->timeout_ms[i] = 1500; /* see draw_timeouts */
+    }
+    qsort(plan->faults, plan->fault_count, sizeof plan->faults[0], by_time);
+}
+
 /* Each fault of the store is one of a single server, and a cut may be from some of them only. */
 static void draw_servers(sim_plan *plan, const sim_wish *wish)
 {
@@ -232,6 +270,9 @@ static void draw_servers(sim_plan *plan, const sim_wish *wish)
             fault->by = between(&random, 1, (1 << plan->servers) - 1);
         }
     }
+    if (wish->values) {
+        draw_coincidence(plan, &random, wish->kinds);
+    }
 }
 
 /* What several servers know of: `lease`, and `safe` unless it is wished otherwise, each server without a
@@ -243,8 +284,9 @@ static sim_wish narrowed(const sim_wish *wish)
         narrow.protocol = IRX_PROTOCOL_LEASE;
         narrow.takeover = wish->takeover != 0 ? wish->takeover : IRX_TAKEOVER_SAFE;
         narrow.kinds &= ~(SIM_BIT(SIM_FAILOVER) | SIM_BIT(SIM_HUSH) | SIM_BIT(SIM_UNSURE));
-        narrow.kinds &= wish->values ? ~(SIM_BIT(SIM_BACK) | SIM_BIT(SIM_EVICT) | SIM_BIT(SIM_CLONE))
-                                     : ~SIM_BIT(SIM_PUBLISH);
+        narrow.kinds &= wish->values
+                            ? ~(SIM_BIT(SIM_BACK) | SIM_BIT(SIM_EVICT) | SIM_BIT(SIM_CLONE))
+                            : ~SIM_BIT(SIM_PUBLISH);
     }
     return narrow;
 }
@@ -278,7 +320,8 @@ void sim_plan_draw(sim_plan *plan, uint64_t seed, const sim_wish *wished)
     draw_members(plan, random, wish);
     sim_kinds kinds = draw_kinds(random, wish->kinds);
     if (wish->values) { /* what endangers a value is rare otherwise */
-        kinds |= wish->kinds & (SIM_BIT(SIM_CUT) | (sim_draw(random, 2) == 0 ? SIM_BIT(SIM_WIPE) : 0));
+        kinds |=
+            wish->kinds & (SIM_BIT(SIM_CUT) | (sim_draw(random, 2) == 0 ? SIM_BIT(SIM_WIPE) : 0));
     }
     draw_timeouts(plan, random, kinds);
     draw_clocks(plan, random, wish->drift_ppm);

@@ -314,6 +314,7 @@ void sim_quiet_led(sim_world *w, int who)
         took_ns = w->now_ns - w->drill.from_ns;
         /* Candidates may split several servers between them, and claim again. */
         bound_ns = w->drill.bound_ns * (w->plan->servers > 0 ? 4 : 1);
+        bound_ns *= w->plan->publishing > 0 ? 3 : 1; /* a claim ends with a write there */
     }
     if (took_ns > bound_ns) {
         sim_fail(w, SIM_INV_LIVENESS, "member %d leads after %lld ms, %lld are allowed", who + 1,

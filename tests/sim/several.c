@@ -278,6 +278,13 @@ bool sim_several_answer(sim_world *w, sim_post *post)
     if (post->number >= (uint64_t)count_voters(&m->servers)) {
         return false; /* its connection is closed */
     }
+    sim_acquisition *leads = sim_acquisition_of(w, m);
+    if (leads && sim_several_may_go_back(w) && post->result.has_record) {
+        const irx_record *r = &post->result.record;
+        uint64_t term = leads->token.term;
+        leads->superseded =
+            leads->superseded || r->term > term || irx__version_ballot(r->value) > term;
+    }
     switch (sim_value_answer(w, who, (int)post->number, &post->result, &result)) {
     case IRX_VERDICT_RESULT: break;
     case IRX_VERDICT_LOST: sim_step(w, who, &hint); break;

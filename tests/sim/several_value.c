@@ -81,8 +81,9 @@ void sim_value_settled(sim_world *w, int leader)
         const sim_server *s = &w->servers[i];
         uint64_t ballot = irx__version_ballot(s->ledger.record.value);
         if (s->down_until_ns != IRX_NEVER && (s->led_term > term || ballot > term)) {
-            sim_fail(w, SIM_INV_TOKENS, "member %d stays in term %llu; server %d knows a higher one",
-                     leader + 1, (unsigned long long)term, i + 1);
+            sim_fail(w, SIM_INV_TOKENS,
+                     "member %d stays in term %llu; server %d knows a higher one", leader + 1,
+                     (unsigned long long)term, i + 1);
         }
     }
     for (int i = 0; i < w->plan->members && !w->values.is_excused; i++) {
@@ -117,7 +118,8 @@ static void spread(sim_world *w, int who)
 static uint64_t id_of(const sim_publisher *p, size_t at)
 {
     const irx__majority_publish *state = &p->publishes[at].state;
-    return p->publishes[at].id | (irx__same_version(state->writing, state->version) ? 0 : OF_LEADER);
+    return p->publishes[at].id |
+           (irx__same_version(state->writing, state->version) ? 0 : OF_LEADER);
 }
 
 static void forget(sim_publisher *p, size_t at)
@@ -195,10 +197,14 @@ static void show(sim_world *w, int who)
     tell(w, who, shown);
 }
 
-/* A claim may go ahead without witnesses: after its wait, or where it has seen no value at all. */
+/* A claim may go ahead without witnesses: after its wait, or where no server that answers has a value. */
 static void note_claim(sim_world *w, const irx__majority *m)
 {
-    bool is_blind = m->risk == IRX_RISK_VALUE || m->newest.term == 0;
+    bool is_blind = true;
+    for (int i = 0; i < m->count && m->risk != IRX_RISK_VALUE; i++) {
+        const irx__majority_server *s = &m->servers[i];
+        is_blind = is_blind && (s->answered != m->op.id || s->record.value.term == 0);
+    }
     bool is_lower = m->won_term <= w->highest_term && w->plan->ahead_ms > 0;
     w->values.is_excused = w->values.is_excused || (is_blind && w->values.lost_a_value) ||
                            (is_lower && w->values.was_wiped);

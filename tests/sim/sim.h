@@ -92,10 +92,10 @@ typedef struct sim_plan {
     bool ephemeral[SIM_MEMBERS_MAX];
     bool linked[SIM_MEMBERS_MAX]; /* it has links to those whom it watches */
     bool larger[SIM_MEMBERS_MAX]; /* it begins with one server more, as while the set is changed */
-    int publishing;   /* several servers: a leader publishes with so many of 100 renewals, or twice */
-    int64_t ahead_ms; /* and the wall clock of the first server is so far ahead */
-    int64_t length_ms;            /* with faults */
-    bool drills; /* then a quiet time, with drills that measure how soon somebody leads */
+    int publishing; /* several servers: a leader publishes with so many of 100 renewals, or twice */
+    int64_t ahead_ms;  /* and the wall clock of the first server is so far ahead */
+    int64_t length_ms; /* with faults */
+    bool drills;       /* then a quiet time, with drills that measure how soon somebody leads */
     size_t fault_count;
     sim_fault faults[SIM_FAULTS_MAX];
 } sim_plan;

@@ -16,10 +16,8 @@ enum { SHARE = 100 };
 #endif
 
 /* The first of so many seeds that fails, with what failed in *report; 0: none does. */
-static uint64_t find_failure(int servers, irx_takeover takeover, uint32_t without, uint64_t seeds,
-                             sim_report *report)
+static uint64_t find_failure_of(sim_wish wish, uint64_t seeds, sim_report *report)
 {
-    sim_wish wish = {.servers = servers, .takeover = takeover, .without = without};
     assert_true(sim_kinds_parse("all", &wish.kinds));
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         sim_plan plan;
@@ -30,6 +28,13 @@ static uint64_t find_failure(int servers, irx_takeover takeover, uint32_t withou
         }
     }
     return 0;
+}
+
+static uint64_t find_failure(int servers, irx_takeover takeover, uint32_t without, uint64_t seeds,
+                             sim_report *report)
+{
+    sim_wish wish = {.servers = servers, .takeover = takeover, .without = without};
+    return find_failure_of(wish, seeds, report);
 }
 
 static void less_than_half_may_fail(void **state)
@@ -51,6 +56,26 @@ static void less_than_half_may_fail(void **state)
     }
 }
 
+static void the_published_value_lasts(void **state)
+{
+    (void)state;
+    const char *text = getenv("INTERREX_SEEDS");
+    uint64_t seeds = 2 * (text ? strtoull(text, NULL, 10) : SHARE);
+    for (int i = 0; i < 6; i++) {
+        sim_wish wish = {.servers = 3 + i / 2, .values = true};
+        wish.takeover = i % 2 == 0 ? IRX_TAKEOVER_SAFE : IRX_TAKEOVER_FAST;
+        sim_report report = {0};
+        uint64_t seed = find_failure_of(wish, seeds, &report);
+        if (seed != 0) {
+            fail_msg(
+                "%s: %s; interrex-sim --servers %d --values --takeover %s --seeds 1 --seed %llu",
+                sim_invariant_word(report.failed), report.failure, wish.servers,
+                i % 2 == 0 ? "safe" : "fast", (unsigned long long)seed);
+        }
+        assert_true(report.acknowledged_publishes > 0);
+    }
+}
+
 static void every_rule_is_needed(void **state)
 {
     (void)state;
@@ -65,8 +90,25 @@ static void every_rule_is_needed(void **state)
         {IRX_MAJORITY_HIGHEST, "tokens", 3},         {IRX_MAJORITY_FLOOR, "tokens", 3},
         {IRX_MAJORITY_REGAIN, "liveness", 3},        {IRX_MAJORITY_GIVE_BACK, "liveness", 4},
     };
-    assert_int_equal(sizeof NOTICED / sizeof NOTICED[0], IRX_MAJORITY_RULES);
-    for (size_t i = 0; i < IRX_MAJORITY_RULES; i++) {
+    static const struct {
+        irx__majority_rule rule;
+        const char *invariant;
+    } WITH_VALUES[] = {
+        {IRX_MAJORITY_CHOSEN, "register"},   {IRX_MAJORITY_INHERIT, "register"},
+        {IRX_MAJORITY_ANNOUNCE, "register"}, {IRX_MAJORITY_UNSURE, "register"},
+        {IRX_MAJORITY_WITNESS, "register"},  {IRX_MAJORITY_OUTRANKED, "tokens"},
+    };
+    const size_t with_values = sizeof WITH_VALUES / sizeof WITH_VALUES[0];
+    for (size_t i = 0; i < with_values; i++) {
+        sim_wish wish = {.servers = 3, .values = true, .without = 1U << WITH_VALUES[i].rule};
+        sim_report report = {0};
+        uint64_t seed = find_failure_of(wish, 8000, &report);
+        print_message("left out: %s: %s (seed %llu)\n", sim_invariant_word(report.failed),
+                      report.failure, (unsigned long long)seed);
+        assert_string_equal(sim_invariant_word(report.failed), WITH_VALUES[i].invariant);
+    }
+    assert_int_equal(sizeof NOTICED / sizeof NOTICED[0] + with_values, IRX_MAJORITY_RULES);
+    for (size_t i = 0; i < sizeof NOTICED / sizeof NOTICED[0]; i++) {
         sim_report report = {0};
         uint64_t seed = find_failure(NOTICED[i].servers, IRX_TAKEOVER_SAFE,
                                      UINT32_C(1) << NOTICED[i].rule, 8000, &report);
@@ -280,6 +322,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(less_than_half_may_fail),
+        cmocka_unit_test(the_published_value_lasts),
         cmocka_unit_test(every_rule_is_needed),
         cmocka_unit_test(the_newest_release_names_the_successor),
         cmocka_unit_test(a_server_that_catches_up_ends_the_wait),

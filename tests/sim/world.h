@@ -229,7 +229,7 @@ typedef struct sim_world {
     size_t accepted_acquisition;
     irx_version committed; /* the newest value since data was last lost */
     uint64_t losses;       /* how often that was */
-    sim_values values; /* of several servers */
+    sim_values values;     /* of several servers */
     bool beyond_drift;
     int overlap; /* members of the last excused overlap */
 

@@ -23,6 +23,13 @@ void irx__heritage_note(irx__majority *m, irx_version stored)
     m->highest_term = ballot > m->highest_term ? ballot : m->highest_term;
 }
 
+void irx__heritage_answered(irx__majority *m)
+{
+    for (int i = 0; i < m->count && m->newest.term == 0; i++) {
+        m->servers[i].is_original = m->servers[i].answered != 0;
+    }
+}
+
 /* A version of a later ballot says nothing for this one: its leader may never have seen it. */
 static uint32_t find_holders(const irx__majority *m, irx_version stored)
 {
@@ -73,18 +80,30 @@ static bool are_enough(const irx__majority *m, uint32_t witnesses, uint32_t blan
            __builtin_popcount(witnesses | blank) == voters;
 }
 
-/* A store without a value may have lost the newest one, even if it has been claimed since. Where no value
- * was ever seen, only a store that was never claimed is in doubt. */
+static bool have_a_value(const irx__majority *m, uint32_t stores)
+{
+    bool found = false;
+    for (int i = 0; i < m->count; i++) {
+        found =
+            found || ((stores & irx__server_bit(i)) != 0 && m->servers[i].record.value.term > 0);
+    }
+    return found;
+}
+
+/* A store without a value may have lost the newest one, even if it has been claimed since, unless it has
+ * been there from the beginning. Where none that is heard has a value, only a store that was never claimed
+ * is in doubt. */
 static bool are_witnesses(const irx__majority *m, uint32_t taken, uint32_t heard)
 {
-    uint32_t blank = 0;
+    bool is_published = have_a_value(m, heard);
+    uint32_t blank = 0, original = 0;
     for (int i = 0; i < m->count; i++) {
-        const irx_record *record = &m->servers[i].record;
-        if ((m->newest.term > 0 ? record->value.term : record->term) == 0) {
-            blank |= irx__server_bit(i);
-        }
+        const irx__majority_server *s = &m->servers[i];
+        uint64_t term = is_published ? s->record.value.term : s->record.term;
+        blank |= term == 0 ? irx__server_bit(i) : 0;
+        original |= is_published && s->is_original ? irx__server_bit(i) : 0;
     }
-    return are_enough(m, taken & ~blank, heard & blank) ||
+    return are_enough(m, taken & (~blank | original), heard & blank) ||
            !irx__rule_counts(m, IRX_MAJORITY_WITNESS);
 }
 
@@ -98,13 +117,14 @@ uint32_t irx__heritage_plan(irx__majority *m, uint32_t open, int64_t now_ns)
         return m->writes.term > 0 ? own : open;
     }
     for (int i = 0; i < m->count; i++) {
-        heard |= m->servers[i].answered != 0 && irx__is_awaited(&m->servers[i]) ? irx__server_bit(i)
-                                                                                : 0;
+        heard |=
+            m->servers[i].answered != 0 && irx__is_awaited(&m->servers[i]) ? irx__server_bit(i) : 0;
     }
     if (are_witnesses(m, open, heard)) {
         return open;
     }
-    if (m->newest.term == 0) { /* most likely the election has no value: it must not wait for one */
+    if (!have_a_value(m, heard)) { /* an election that has no value must not wait for one */
+        m->doubts = 0;
         m->is_blind = m->highest_led > 0;
         return open;
     }
@@ -127,7 +147,7 @@ static void inherit(irx__majority *m, irx_version source)
 /* What this member published last stays the value, also against one from before the terms went back. */
 static void inherit_own(irx__majority *m)
 {
-    if (irx__version_is_newer(m->newest, m->writes)) {
+    if (m->risk == IRX_RISK_TERMS) {
         m->source = m->writes;
         m->writes = (irx_version){m->won_term, 0}; /* members may have been shown that one */
         m->is_grounded = false;
@@ -145,9 +165,9 @@ bool irx__heritage_take(irx__majority *m, const irx_record *record)
         answered |= m->servers[i].answered == m->op.id ? irx__server_bit(i) : 0;
     }
     bool has_own = m->continues && irx__version_origin(m->writes).term > 0;
-    bool is_witnessed = has_own || m->newest.term == 0 || are_witnesses(m, won, answered);
-    bool is_above =
-        irx__version_ballot(m->newest) < record->term || !irx__rule_counts(m, IRX_MAJORITY_OUTRANKED);
+    bool is_witnessed = has_own || !have_a_value(m, answered) || are_witnesses(m, won, answered);
+    bool is_above = irx__version_ballot(m->newest) < record->term ||
+                    !irx__rule_counts(m, IRX_MAJORITY_OUTRANKED);
     if (!is_above || !(is_witnessed || (m->is_blind && m->doubts > 0))) {
         return false;
     }
@@ -253,7 +273,8 @@ static void choose_writing(irx__majority *m, irx__majority_publish *publish)
 irx__progress irx__majority_progress(irx__majority *m, irx__majority_publish *publish,
                                      uint32_t reachable)
 {
-    bool is_new = publish->writing.term == 0, is_sent = irx__same_version(publish->writing, publish->version);
+    bool is_new = publish->writing.term == 0,
+         is_sent = irx__same_version(publish->writing, publish->version);
     uint32_t holders = is_new ? 0 : find_holders(m, publish->writing);
     if (is_sent && is_majority(m, holders)) {
         return IRX_PROGRESS_DONE;

@@ -62,6 +62,8 @@ irx__progress irx__majority_progress(irx__majority *m, irx__majority_publish *pu
 
 /* Notes a version that some store showed. */
 void irx__heritage_note(irx__majority *m, irx_version stored);
+/* A majority has answered the operation under way. */
+void irx__heritage_answered(irx__majority *m);
 /* Plans a claim of the stores that are `open`: the ones to ask, or none where it has to wait. */
 uint32_t irx__heritage_plan(irx__majority *m, uint32_t open, int64_t now_ns);
 /* A majority granted the claim. False: they don't tell yet what it inherits. */

@@ -79,11 +79,13 @@ static void ask_renew(irx__majority *m, const irx_op *op, int64_t now_ns, irx_op
     }
 }
 
+/* What a missing server said last may be of a term that is long over. */
 static int count_held_by(const irx__majority *m, irx_id session)
 {
     int count = 0;
     for (int i = 0; i < m->count; i++) {
-        count += irx__is_held_by(&m->servers[i], session) ? 1 : 0;
+        const irx__majority_server *s = &m->servers[i];
+        count += irx__is_held_by(s, session) && irx__is_awaited(s) ? 1 : 0;
     }
     return count;
 }
@@ -247,6 +249,9 @@ static irx__verdict judge(irx__majority *m, const irx_result *last, irx_result *
     }
     if (!m->decided && !is_decided(m, result)) {
         return IRX_VERDICT_NONE;
+    }
+    if (!is_hopeless(m)) {
+        irx__heritage_answered(m);
     }
     if (m->decided && is_told(m, result)) {
         return IRX_VERDICT_NONE;

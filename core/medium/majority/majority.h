@@ -53,9 +53,10 @@ typedef struct irx__majority_server {
     uint32_t missed;   /* operations in a row that it did not answer in time */
     bool claimed;      /* it was asked for its record by the operation under way */
     bool won;          /* and gave it */
+    bool is_original; /* it has not restarted since a majority showed that there was no value yet */
 } irx__majority_server;
 
-/* What a claim that was won has to warn of. */
+/* What a claim that was granted has to warn of. */
 typedef enum irx__risk {
     IRX_RISK_NONE,
     IRX_RISK_VALUE, /* a voter that is missing may have a newer value */
@@ -98,8 +99,8 @@ typedef struct irx__majority {
     bool is_blind;    /* it does not wait for witnesses */
     bool has_taken;   /* it was granted, and `writes` is what it inherits */
     bool is_grounded; /* a majority holds some version of this leadership */
-    irx__risk risk;
-    uint64_t doubts; /* claims in a row that had too few witnesses */
+    irx__risk risk;   /* until the medium has warned of it */
+    uint64_t doubts;  /* claims in a row that had too few witnesses */
     int64_t doubts_since_ns;
 } irx__majority;
 

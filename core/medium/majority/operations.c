@@ -117,7 +117,7 @@ static void take_table(irx_seat *seat)
     }
 }
 
-/* A leader that was elected at a risk says so. */
+/* A member whose claim was granted at a risk says so. */
 static void warn(irx_medium *medium, const irx_seat *seat, irx__risk risk)
 {
     const irx_sink *sink = &medium->server.config.sink;
@@ -149,9 +149,6 @@ static void tell(irx_medium *medium, irx_seat *seat, irx_result *result, const i
     irx_op op = mine->majority.op;
     take_table(seat);
     result->record.value = irx__quorum_take_value(seat);
-    if (op.kind == IRX_OP_CLAIM && result->status == IRX_RESULT_OK) {
-        warn(medium, seat, mine->majority.risk);
-    }
     while (medium->telling && mine->replaced > 0) {
         irx_op old = {.generation = op.generation};
         mine->replaced--;
@@ -175,7 +172,10 @@ static void take(irx_medium *medium, irx_seat *seat, int server, const irx_resul
             : irx__majority_answer(m, server, answer, irx__clock_boot_ns(), &result);
     irx__quorum_spread(medium, seat);
     medium->telling = seat;
-    if (verdict == IRX_VERDICT_LOST || verdict == IRX_VERDICT_NEWS) {
+    irx__risk risk = m->risk;
+    m->risk = IRX_RISK_NONE;
+    warn(medium, seat, risk);
+    if ((verdict == IRX_VERDICT_LOST || verdict == IRX_VERDICT_NEWS) && medium->telling) {
         sink->hint(sink->owner, seat);
     }
     if ((verdict == IRX_VERDICT_LOST || verdict == IRX_VERDICT_RESULT) && medium->telling) {

@@ -3,6 +3,7 @@
 #include "medium/majority/standing.h"
 
 #include "ledger/ledger.h"
+#include "medium/majority/heritage.h"
 
 /* Nobody can be leading by this server's record, or nobody but the one who asks. */
 static bool is_free(const irx__majority *m, const irx__majority_server *s, irx_id self)
@@ -35,6 +36,7 @@ void irx__majority_learn(irx__majority *m, irx__majority_server *s, const irx_re
     irx_version held = before->value;
     bool is_same_store = irx_id_equal(answer->epoch, s->epoch);
     m->doubts = is_same_store ? m->doubts : 0;
+    s->is_original = s->is_original && is_same_store;
     s->epoch = answer->epoch;
     s->has_record = answer->has_record;
     s->record = answer->record;
@@ -48,6 +50,12 @@ void irx__majority_learn(irx__majority *m, irx__majority_server *s, const irx_re
     }
     if (answer->has_record && now->term > m->highest_term) {
         m->highest_term = now->term;
+    }
+    /* After a loss of data two may have led one term, and their versions would be taken for each other. */
+    if (m->op.kind == IRX_OP_RENEW && now->term == m->op.term && m->highest_term == now->term &&
+        irx__is_held(s) && !irx__is_held_by(s, m->op.session) &&
+        irx__version_ballot(now->value) == now->term) {
+        m->highest_led = m->highest_term = now->term + 1;
     }
     if (answer->has_record && now->hold_ns > m->longest_hold_ns) {
         m->longest_hold_ns = now->hold_ns;

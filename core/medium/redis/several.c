@@ -51,8 +51,8 @@ int irx__redis_split_url(const irx_url *url, irx__part parts[IRX_MAJORITY_SERVER
 
 static int several_open(const irx_medium_config *config, irx_medium **medium, irx_error *error)
 {
-    static const irx__majority_kind servers = {.class = &irx__medium_redis,
-                                               .split_url = irx__redis_split_url, .keeps_no_value = true};
+    static const irx__majority_kind servers = {
+        .class = &irx__medium_redis, .split_url = irx__redis_split_url, .keeps_no_value = true};
     return irx__quorum_open(config, &servers, medium, error);
 }
 

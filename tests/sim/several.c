@@ -293,6 +293,13 @@ bool sim_several_answer(sim_world *w, sim_post *post)
     if ((m->voters & irx__server_bit((int)post->number)) == 0) {
         return false; /* its connection is closed */
     }
+    sim_acquisition *leads = sim_acquisition_of(w, m);
+    if (leads && sim_several_may_go_back(w) && post->result.has_record) {
+        const irx_record *r = &post->result.record;
+        uint64_t term = leads->token.term;
+        leads->superseded =
+            leads->superseded || r->term > term || irx__version_ballot(r->value) > term;
+    }
     irx__verdict verdict = sim_value_answer(w, who, (int)post->number, &post->result, &result);
     sim_voters_answered(w, post);
     switch (verdict) {

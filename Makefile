@@ -27,9 +27,10 @@ test-more: build ## the rest of CI: compatibility, and a share of sanitizers, pa
 	@scripts/bootstrap.sh valgrind spin clang-14 libclang-rt-14-dev clang-tidy-14 shellcheck abigail-tools libfaketime
 	@scripts/test.sh mutants fuzz model compat package packed new sanitize servers recipes
 
-test-all: ## test and test-more in full instead of CI's share, Kubernetes, the published packages
+test-all: ## test and test-more in full instead of CI's share, Kubernetes, the published packages, linearizability
 	@$(MAKE) -j1 --keep-going test test-more test-kubernetes
 	@scripts/test.sh published
+	@scripts/test.sh linearizability
 
 test-kubernetes: build ## elections on a real API server, beside client-go; needs micromamba or conda
 	@scripts/kube-apiserver.sh

@@ -13,6 +13,7 @@ mkdir -p "$directory"
 
 # Model, members (sessions), terms, lease in ticks; then what is expected: that it "holds"; that it
 # "fails" with this definition changed; or that what is named "happens" when a claim is applied.
+# Further definitions follow after commas. The model of the value has three stores and no time.
 table='
 lease   4 3 3 holds
 lease   3 5 4 holds
@@ -54,18 +55,35 @@ several 2 3 2 fails   HIGHEST=0
 several 2 3 2 fails   FLOOR=0
 several 2 3 2 fails   FRESH_CLAIM=0
 several 2 3 2 fails   ONE_CHANGE=0
+value   3 4 - holds   LOSS=0
+value   3 3 - holds   LOSS=1,AHEAD=8
+value   3 3 - holds   LOSS=3,PUBLISHES=2
+value   3 3 - holds   LOSS=3,AHEAD=8,PUBLISHES=2
+value   3 2 - happens FAILED_INHERITED
+value   3 2 - happens TOKEN_BACK,LOSS=2,AHEAD=8
+value   3 3 - happens RECOVERED,LOSS=2,AHEAD=8,PUBLISHES=1
+value   3 3 - fails   INHERIT=0
+value   3 3 - fails   CHOSEN=0
+value   3 3 - fails   ANNOUNCE=0
+value   3 3 - fails   NEWER=0
+value   3 3 - fails   UNSURE=0
+value   3 3 - fails   WITNESS=0,LOSS=1
+value   3 3 - fails   FRESH_BLANK=0,LOSS=1
+value   3 3 - fails   OUTRANKED=0,LOSS=2,AHEAD=8,PUBLISHES=2
+value   3 3 - fails   VALUED=0,LOSS=1
 '
 # The share of CI: each model holds, reaches a takeover, and fails without a rule.
-some='^lease +3 5|^quorum +3 3 2 holds|^several 3|TAKEN_OVER|BY_VOTES|HOLD='
+some='^lease +3 5|^quorum +3 3 2 holds|^several 3|TAKEN_OVER|BY_VOTES|HOLD=|holds +LOSS=1|WITNESS='
 table=$(grep -E "$(share "$some" .)" <<<"$table")
 
 explore() { # explore NUMBER MODEL MEMBERS TERMS LEASE EXPECTED WHAT: one line about it
-    local place=$directory/$1 expected=$6 what=${7:-} result states depth violated as_expected=no
+    local place=$directory/$1 expected=$6 what=${7:-} result states depth violated changed as_expected=no
     local defined=(-DMEMBERS="$3" -DTERMS="$4" -DLEASE="$5")
     case $expected in
-    fails) defined+=(-D"$what") ;;
-    happens) defined+=(-DHAPPENS="$what") ;;
+    happens) IFS=, read -ra changed <<<"HAPPENS=$what" ;;
+    *) IFS=, read -ra changed <<<"$what" ;;
     esac
+    defined+=("${changed[@]/#/-D}")
     mkdir -p "$place" && cd "$place" || return 1
     # Breadth first: a failure comes by the shortest way.
     spin -a "${defined[@]}" "$root/docs/model/$2.pml" >spin.log 2>&1 &&
@@ -76,10 +94,15 @@ explore() { # explore NUMBER MODEL MEMBERS TERMS LEASE EXPECTED WHAT: one line a
     violated=$(sed -nE 's/^pan:.*assertion violated (.*) \(at depth.*/\1/p' result.log)
     case $violated in
     '') result='never two leaders, terms grow' ;;
+    *dropped*) result='a value that was dropped appears' ;;
+    *\>=promised*) result='a value is lost' ;;
+    *\>=showing*) result='a value goes back' ;;
+    *\>highest*trusted*) result='a term that does not grow' ;;
     *leader*) result='two leaders at one instant' ;;
     *led* | *term\>*) result='a term that does not grow' ;;
     *) result='happens' ;;
     esac
+    [ "$2$violated" != value ] || result='no value is lost, goes back or reappears'
     case $expected in
     holds) grep -q 'errors: 0' result.log && [ -z "$violated" ] && as_expected=yes ;;
     fails) [ -n "$violated" ] && [ "$result" != happens ] && as_expected=yes ;;
@@ -87,14 +110,14 @@ explore() { # explore NUMBER MODEL MEMBERS TERMS LEASE EXPECTED WHAT: one line a
     esac
     grep -q 'Search not completed' result.log && [ -z "$violated" ] && as_expected=no
     [ "$as_expected" = yes ] || result="NOT AS EXPECTED: see ${place#"$root"/}"
-    printf '%-7s %7s %5s %5s  %-7s %-18s %9s %5s  %s\n' "$2" "$3" "$4" "$5" "$expected" "$what" \
+    printf '%-7s %7s %5s %5s  %-7s %-38s %9s %5s  %s\n' "$2" "$3" "$4" "$5" "$expected" "$what" \
         "${states:--}" "${depth:--}" "$result" >line
     [ "$as_expected" = yes ]
 }
 export -f explore
 export directory root
 
-printf '%-7s %7s %5s %5s  %-26s %9s %5s  %s\n' model members terms lease expected states steps result
+printf '%-7s %7s %5s %5s  %-46s %9s %5s  %s\n' model members terms lease expected states steps result
 awk 'NF { printf "%02d %s\n", ++n, $0 }' <<<"$table" |
     xargs -P "$(nproc)" -I '{}' bash -c 'set -f; explore $1' model '{}' 2>/dev/null
 status=$?

@@ -169,3 +169,11 @@ suite_model() { computes model scripts/model.sh; }
 suite_published() { computes package/published.sh tests/package/published.sh; }
 
 suite_kubernetes() { waits kubernetes pytest -q tests/kubernetes; }
+
+suite_linearizability() {
+    local file
+    scripts/go.sh tests/linearizability/check-history
+    for file in tests/linearizability/*.test.js; do
+        waits "${file#tests/}" "${offline[@]}" node --test --test-reporter=spec "$file"
+    done
+}

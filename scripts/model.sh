@@ -57,11 +57,11 @@ several 2 3 2 fails   FRESH_CLAIM=0
 several 2 3 2 fails   ONE_CHANGE=0
 value   3 4 - holds   LOSS=0
 value   3 3 - holds   LOSS=1,AHEAD=8
-value   3 3 - holds   LOSS=3,PUBLISHES=2
-value   3 3 - holds   LOSS=3,AHEAD=8,PUBLISHES=2
+value   3 3 - holds   LOSS=3
+value   3 3 - holds   LOSS=3,AHEAD=8
 value   3 2 - happens FAILED_INHERITED
 value   3 2 - happens TOKEN_BACK,LOSS=2,AHEAD=8
-value   3 3 - happens RECOVERED,LOSS=2,AHEAD=8,PUBLISHES=1
+value   3 3 - happens RECOVERED,LOSS=2,AHEAD=8,VALUES=2
 value   3 3 - fails   INHERIT=0
 value   3 3 - fails   CHOSEN=0
 value   3 3 - fails   ANNOUNCE=0
@@ -69,7 +69,8 @@ value   3 3 - fails   NEWER=0
 value   3 3 - fails   UNSURE=0
 value   3 3 - fails   WITNESS=0,LOSS=1
 value   3 3 - fails   FRESH_BLANK=0,LOSS=1
-value   3 3 - fails   OUTRANKED=0,LOSS=2,AHEAD=8,PUBLISHES=2
+value   3 3 - fails   OUTRANKED=0,LOSS=2,AHEAD=8,VALUES=2
+value   3 3 - fails   SAME_TERM=0,LOSS=2,AHEAD=8
 value   3 3 - fails   VALUED=0,LOSS=1
 '
 # The share of CI: each model holds, reaches a takeover, and fails without a rule.
@@ -77,17 +78,19 @@ some='^lease +3 5|^quorum +3 3 2 holds|^several 3|TAKEN_OVER|BY_VOTES|HOLD=|hold
 table=$(grep -E "$(share "$some" .)" <<<"$table")
 
 explore() { # explore NUMBER MODEL MEMBERS TERMS LEASE EXPECTED WHAT: one line about it
-    local place=$directory/$1 expected=$6 what=${7:-} result states depth violated changed as_expected=no
+    local place=$directory/$1 expected=$6 what=${7:-} result states depth violated changed as_expected=no level=-O2
     local defined=(-DMEMBERS="$3" -DTERMS="$4" -DLEASE="$5")
     case $expected in
     happens) IFS=, read -ra changed <<<"HAPPENS=$what" ;;
     *) IFS=, read -ra changed <<<"$what" ;;
     esac
     defined+=("${changed[@]/#/-D}")
+    # In CI's share, optimising this model would take longer than searching it.
+    [ "$2${INTERREX_TESTS:-}" != value ] || level=-O0
     mkdir -p "$place" && cd "$place" || return 1
     # Breadth first: a failure comes by the shortest way.
     spin -a "${defined[@]}" "$root/docs/model/$2.pml" >spin.log 2>&1 &&
-        cc -O2 -DSAFETY -DBFS -DNOREDUCE -DMEMLIM=3500 -o pan pan.c >cc.log 2>&1 &&
+        cc "$level" -DSAFETY -DBFS -DNOREDUCE -DMEMLIM=3500 -o pan pan.c >cc.log 2>&1 &&
         timeout 600 ./pan -E >result.log 2>&1
     states=$(sed -nE 's/^ *([0-9]+) states, stored.*/\1/p' result.log)
     depth=$(sed -nE 's/.*depth reached ([0-9]+), errors.*/\1/p' result.log)
@@ -110,14 +113,14 @@ explore() { # explore NUMBER MODEL MEMBERS TERMS LEASE EXPECTED WHAT: one line a
     esac
     grep -q 'Search not completed' result.log && [ -z "$violated" ] && as_expected=no
     [ "$as_expected" = yes ] || result="NOT AS EXPECTED: see ${place#"$root"/}"
-    printf '%-7s %7s %5s %5s  %-7s %-38s %9s %5s  %s\n' "$2" "$3" "$4" "$5" "$expected" "$what" \
+    printf '%-7s %7s %5s %5s  %-7s %-34s %9s %5s  %s\n' "$2" "$3" "$4" "$5" "$expected" "$what" \
         "${states:--}" "${depth:--}" "$result" >line
     [ "$as_expected" = yes ]
 }
 export -f explore
 export directory root
 
-printf '%-7s %7s %5s %5s  %-46s %9s %5s  %s\n' model members terms lease expected states steps result
+printf '%-7s %7s %5s %5s  %-42s %9s %5s  %s\n' model members terms lease expected states steps result
 awk 'NF { printf "%02d %s\n", ++n, $0 }' <<<"$table" |
     xargs -P "$(nproc)" -I '{}' bash -c 'set -f; explore $1' model '{}' 2>/dev/null
 status=$?

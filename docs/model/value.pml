@@ -8,8 +8,8 @@
 #ifndef TERMS
 #define TERMS 3     /* successful claims */
 #endif
-#ifndef PUBLISHES
-#define PUBLISHES 3
+#ifndef VALUES
+#define VALUES 3    /* published ones, and the one that a run may begin with */
 #endif
 #ifndef LOSS
 #define LOSS 0      /* stores that may lack their data at once; 0 is saved state */
@@ -45,6 +45,9 @@
 #endif
 #ifndef OUTRANKED
 #define OUTRANKED 1 /* a leader that sees a value of a higher term steps down */
+#endif
+#ifndef SAME_TERM
+#define SAME_TERM 1 /* also for one that another leader wrote in a term with the same number */
 #endif
 
 /* What is to be shown to happen at all, when somebody begins to lead: then a run with it fails. */
@@ -260,7 +263,7 @@ inline claim(won, seen, keeps)
     :: d_step { owner[s] > 0 && k < sent[owner[s]] && k >= oldest[s] && (k > 0 || INHERIT) && \
         VERSION(ballot[owner[s]], k) > version[s] -> arrive(s, k) }
 
-#define OUTRANKS(s) (OUTRANKED && BALLOT(version[s]) > ballot[now])
+#define OUTRANKS(s) (OUTRANKED && BALLOT(version[s]) + SAME_TERM > ballot[now])
 
 /* A leader reads a store that it lacks, and takes it or steps down. Without CHOSEN, a member shows
  * a value if a majority has any version that is not older. */
@@ -286,7 +289,7 @@ active proctype cluster()
     OUTCOMES(1) OUTCOMES(2)
     :: d_step { phase == INHERITING && IS_CHOSEN(now, 0) -> lead(); tidy() }
     :: d_step { phase == LEADING && sent[now] == 0 -> sent[now] = 1 } /* announces "no value" */
-    :: d_step { phase == LEADING && sent[now] > 0 && sent[now] < WRITES && published < PUBLISHES &&
+    :: d_step { phase == LEADING && sent[now] > 0 && sent[now] < WRITES && published < VALUES &&
         (IS_CHOSEN(now, 0) || !ANNOUNCE || !INHERIT) ->
         pending = pending | BIT(sent[now]);
         sent[now]++;

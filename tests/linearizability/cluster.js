@@ -17,6 +17,8 @@ class Cluster {
   /** The newest value that was acknowledged, and the newest that was given to publish(). */
   acknowledged = 0;
   published = 0;
+  /** A claimant has stopped waiting for a voter that may have had the only copy of the value. */
+  warnedOfLoss = false;
 
   #disks;
   #random;
@@ -79,7 +81,7 @@ class Cluster {
     });
     election.on('defeated', () => (member.leads = false));
     election.on('value', ({ value }) => this.#record('show', member, { value }));
-    election.on('warning', ({ message }) => this.warnings.add(message));
+    election.on('warning', ({ message }) => (this.warnedOfLoss ||= /value.* lost/.test(message)));
     election.on('error', () => {}); // outages are the point
     this.#track(
       election.start().catch((error) => {
@@ -87,7 +89,6 @@ class Cluster {
       }),
     );
   }
-  warnings = new Set();
 
   /** Nothing that the member sends or saves from here on has any effect. */
   crash(name) {

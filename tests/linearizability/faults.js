@@ -22,7 +22,6 @@ class Run {
   #newcomers = 0;
 
   constructor({ seed, saves }) {
-    this.saves = saves;
     this.random = generator(seed + 2 ** 20);
     this.cluster = new Cluster({ saves, random: this.random });
   }
@@ -52,7 +51,7 @@ class Run {
   /** Gives another member time to take over, which the faults need not allow. */
   async successor(leader) {
     const leads = ([name, member]) => name !== leader && member.leads;
-    for (let waited = 0; waited < 5 * TIMEOUT; waited += 5) {
+    for (const end = performance.now() + 5 * TIMEOUT; performance.now() < end;) {
       if ([...this.cluster.members].some(leads)) return;
       await sleep(5);
     }
@@ -75,6 +74,17 @@ class Run {
       () => `all show a value above ${before}; they show ${values()}`,
     );
     await Promise.all(this.#changes.splice(0));
+  }
+
+  /** Without saved state, a restart is safe once the other stores have a value. An acknowledgement with one of three cut off proves that. */
+  async fillStores() {
+    const [, ...followers] = await this.cast();
+    for (const name of followers) {
+      const before = this.cluster.published;
+      this.isolate(name);
+      await until(() => this.cluster.acknowledged > before, `a publish succeeds without ${name}`);
+    }
+    await this.recover();
   }
 
   /** Overlapping publishes of whoever believes that it leads, and sometimes one of a follower. */
@@ -235,11 +245,19 @@ async function record({ seed, saves, changesVoters }) {
   try {
     await run.recover();
     for (const { fault } of faults) {
+      if (!saves) await run.fillStores();
+      const checked = history.length;
       last = fault.name;
       await fault(run);
       await run.recover();
+      if (!saves && run.cluster.warnedOfLoss) {
+        // A partition outlasted the claimant's patience, as on a machine that stalls. What was read before still counts.
+        await run.cluster.close();
+        const counts = ({ kind }, index) => index < checked || kind === 'publish';
+        return { history: history.filter(counts), endedEarly: true };
+      }
     }
-    return { history, warnings: run.cluster.warnings };
+    return { history };
   } catch (cause) {
     return { history, error: new Error(`no recovery after ${last}`, { cause }) };
   } finally {

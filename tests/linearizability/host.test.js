@@ -6,21 +6,23 @@ const { describe, it } = require('node:test');
 const { check } = require('./check.js');
 const { record } = require('./faults.js');
 
-const SEEDS = Number(process.env.INTERREX_SEEDS ?? 12);
+const SEEDS = Number(process.env.INTERREX_SEEDS ?? 20);
 const changesVoters = process.env.INTERREX_VOTER_CHANGES === '1';
 
-describe('histories', { concurrency: 4 }, () => {
+describe('histories', { concurrency: 8 }, () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     for (const saves of [true, false]) {
       const name = `seed ${seed} ${saves ? 'with' : 'without'} saved state`;
       it(name, async (t) => {
-        const { history, error } = await record({ seed, saves, changesVoters });
+        const { history, error, endedEarly } = await record({ seed, saves, changesVoters });
         const { status, verdict } = check(name, history);
         assert.equal(status, 0, verdict);
         assert.ifError(error);
         const leaders = history.filter(({ kind }) => kind === 'inherit').length;
-        assert.ok(leaders > 1, 'the faults caused no failover');
-        t.diagnostic(`${verdict}, ${leaders} leaders`);
+        assert.ok(leaders > 1 || endedEarly, 'the faults caused no failover');
+        t.diagnostic(
+          `${verdict}, ${leaders} leaders${endedEarly ? ', until a warning of loss' : ''}`,
+        );
       });
     }
   }

@@ -18,7 +18,7 @@ function generator(seed) {
 class Run {
   /** Whether leaders publish by themselves. A quiet leader lets older writes surface, which a new one would cover. */
   publishing = true;
-  #changes = [];
+  #hasChangedVoters = false;
   #newcomers = 0;
 
   constructor({ seed, saves }) {
@@ -73,7 +73,12 @@ class Run {
       () => cluster.acknowledged > before && values().every((value) => value > before),
       () => `all show a value above ${before}; they show ${values()}`,
     );
-    await Promise.all(this.#changes.splice(0));
+    if (this.#hasChangedVoters) {
+      // Until a change is complete the removed voters count, and the next fault would leave no majority.
+      const isComplete = ({ election }) => election.isCaughtUp();
+      await until(() => [...cluster.members.values()].every(isComplete), 'the voters have changed');
+      this.#hasChangedVoters = false;
+    }
   }
 
   /** Without saved state, a restart is safe once the other stores have a value. An acknowledgement with one of three cut off proves that. */
@@ -97,10 +102,8 @@ class Run {
   }
 
   #tell(method, voter) {
-    const calls = [...this.cluster.members.values()].map(async ({ election }) =>
-      election[method](voter),
-    );
-    this.#changes.push(Promise.allSettled(calls));
+    for (const { election } of this.cluster.members.values()) election[method](voter);
+    this.#hasChangedVoters = true;
   }
 
   addVoter() {

@@ -96,6 +96,21 @@ static void configure(const sim_world *w, sim_voting *voting, int index)
     voting->told = index;
 }
 
+/* A server's own process never leads, and sees every seal at once. */
+static void inform_servers(sim_world *w)
+{
+    static const irx__majority idle = {0};
+    for (int i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
+        irx__changes *own = &w->servers[i].voting.changes;
+        for (int k = 0; k < IRX_MAJORITY_SERVERS_MAX; k++) {
+            const sim_server *s = &w->servers[k];
+            irx__changes_hear(
+                own, &(irx__heard){(uint64_t)k + 1, s->epoch, 0, s->voting.changes.sealed, false});
+        }
+        irx__changes_advance(own, &idle, 0, IRX_NEVER);
+    }
+}
+
 /* The election has run for a while with the first list. */
 void sim_voters_begin(sim_world *w)
 {
@@ -106,6 +121,7 @@ void sim_voters_begin(sim_world *w)
         }
     }
     for (int i = 0; i < w->plan->members && w->plan->course > 0; i++) {
+        inform_servers(w);
         configure(w, &w->members[i].voting, 0);
         advance(w, i);
     }
@@ -138,6 +154,7 @@ void sim_voters_tell(sim_world *w, int who)
     for (int i = who; i < IRX_MAJORITY_SERVERS_MAX; i += w->plan->members) {
         tell(w, &w->servers[i].voting, 0);
     }
+    inform_servers(w);
     m->voting.changes.has_begun = true; /* a voter hears its own store at once */
     tell(w, &m->voting, sim_local(w, m));
     advance(w, who);
@@ -161,7 +178,7 @@ void sim_voters_stamp(sim_world *w, sim_post *request)
 void sim_voters_answered(sim_world *w, const sim_post *reply)
 {
     sim_member *m = &w->members[reply->member];
-    if (w->plan->course > 0 && !irx_id_none(reply->id)) {
+    if (w->plan->course > 0 && reply->result.error_code != IRX_EUNREACHABLE) {
         const irx__heard news = {reply->number + 1, reply->id, sim_local(w, m), reply->stamp.edition,
                                  false};
         irx__changes_hear(&m->voting.changes, &news);
@@ -207,6 +224,7 @@ bool sim_voters_serve(sim_world *w, const sim_post *request)
         sim_say(w, "server %d seals edition %llu", (int)request->number + 1,
                 (unsigned long long)request->stamp.edition.number);
         note_completion(w);
+        inform_servers(w);
         sim_store_push(w, request->member);
     }
     return true;

@@ -56,16 +56,8 @@ static void begin_anew(irx__changes *c, int64_t now_ns)
     c->is_anchored = false;
 }
 
-/* A process that is still finding its voters must not wait for a leader of the few that it found first. */
-static bool is_forming(const irx__changes *c, const irx__voters *voters)
-{
-    return !c->has_begun || (!c->has_seen_leader && !irx__changes_pending(c) &&
-                             irx__voters_within(&c->lists[0], voters));
-}
-
 bool irx__changes_want(irx__changes *c, const irx__voters *voters, int64_t now_ns)
 {
-    const bool at_once = is_forming(c, voters);
     size_t count = c->count;
     for (; !irx__voters_equal(&c->lists[count - 1], voters); count++) {
         if (count > IRX_CHANGES_MAX) {
@@ -76,20 +68,27 @@ bool irx__changes_want(irx__changes *c, const irx__voters *voters, int64_t now_n
     if (count > c->count) {
         c->count = count;
         c->moved_ns = now_ns;
-        if (at_once) {
+        if (!c->has_begun) {
             begin_anew(c, now_ns);
         }
     }
     return true;
 }
 
-/* A process that joins a running election cannot tell which lists came before its own. */
 static bool may_step(const irx__changes *c)
 {
-    bool may = c->at + 1 < c->count &&
-               (c->is_anchored || !c->has_seen_leader || !counts(c, IRX_MAJORITY_NEWCOMER));
+    if (c->at + 1 == c->count) {
+        return false;
+    }
+    const irx__voters *next = &c->lists[c->at + 1];
+    /* A process that is still finding its voters must not wait for a leader of the first few. */
+    if (!c->has_seen_leader && next->count > c->lists[c->at].count) {
+        return true;
+    }
+    /* One that joins a running election cannot tell which lists came before its own. */
+    bool may = c->is_anchored || !c->has_seen_leader || !counts(c, IRX_MAJORITY_NEWCOMER);
     for (size_t i = 0; may && i <= c->at && counts(c, IRX_MAJORITY_ONE_CHANGE); i++) {
-        may = irx__voters_overlap(&c->lists[i], &c->lists[c->at + 1]);
+        may = irx__voters_overlap(&c->lists[i], next);
     }
     return may;
 }
@@ -111,6 +110,10 @@ void irx__changes_hear(irx__changes *c, const irx__heard *news)
         *heard = *news;
     }
     c->has_begun = true;
+    if (c->number == 0 && c->at > 0 && news->sealed.number > 0 &&
+        irx__voters_overlap(&c->lists[0], &news->sealed.voters)) {
+        go_to(c, 0, news->at_ns); /* the election was running after all, and would refuse it */
+    }
     c->has_seen_leader = c->has_seen_leader || news->sealed.number > 0;
 }
 
@@ -267,8 +270,13 @@ bool irx__changes_admit(const irx__changes *c, const irx__stamp *stamp, irx_op_k
     const irx__edition *theirs = &stamp->edition;
     bool writes = kind == IRX_OP_CLAIM || kind == IRX_OP_CLAIM_IF_GONE || kind == IRX_OP_RENEW ||
                   kind == IRX_OP_PUBLISH;
-    bool is_ours = irx__voters_equal(&theirs->voters, irx__changes_in_force(c));
-    uint64_t number = is_ours && c->number > theirs->number ? c->number : theirs->number;
+    uint64_t number = theirs->number;
+    /* A process that was just started has no number for its list, but this one may. */
+    for (size_t i = 0; i <= c->at && theirs->number == 0; i++) {
+        if (irx__voters_equal(&theirs->voters, &c->lists[i]) && c->number > c->at - i) {
+            number = c->number - (c->at - i);
+        }
+    }
     return !writes || number >= c->sealed.number ||
            irx__voters_equal(&theirs->voters, &c->sealed.voters) || !counts(c, IRX_MAJORITY_SEAL);
 }

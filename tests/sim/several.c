@@ -68,7 +68,7 @@ void sim_several_calm(sim_world *w)
     for (int i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
         sim_server *s = &w->servers[i];
         s->down_until_ns = i < down ? IRX_NEVER : 0;
-        s->refuse_until_ns = 0;
+        s->refuse_until_ns = s->no_values_until_ns = 0;
         memset(s->apart_until_ns, 0, sizeof s->apart_until_ns);
     }
     for (int i = 0; i < w->plan->members && w->plan->course == 0; i++) {
@@ -209,6 +209,9 @@ void sim_several_serve(sim_world *w, const sim_post *request)
     sim_server *s = &w->servers[request->number];
     const irx_op *op = &request->op;
     bool refused = w->now_ns < s->refuse_until_ns && op->kind != IRX_OP_READ;
+    if (w->now_ns < s->no_values_until_ns && op->kind == IRX_OP_PUBLISH) {
+        return;
+    }
     if (w->now_ns < s->down_until_ns || w->now_ns < s->apart_until_ns[who] || refused) {
         refuse(w, request);
         return;
@@ -426,7 +429,9 @@ bool sim_several_fault(sim_world *w, const sim_fault *fault)
     }
     sim_server *s = &w->servers[fault->member >= 0 ? fault->member % IRX_MAJORITY_SERVERS_MAX : 0];
     switch (fault->kind) {
-    case SIM_REFUSE: s->refuse_until_ns = w->now_ns + fault->for_ms * SIM_MS; return true;
+    case SIM_REFUSE: /* by 1: values alone, as on a network that loses large packets */
+        *(w->plan->course > 0 && fault->by == 1 ? &s->no_values_until_ns : &s->refuse_until_ns) = w->now_ns + fault->for_ms * SIM_MS;
+        return true;
     case SIM_DOWN: restart(w, s, s->ledger, fault->for_ms); return true;
     case SIM_WIPE: restart(w, s, (irx__ledger){0}, fault->for_ms); return true;
     case SIM_BACK:

@@ -19,6 +19,7 @@ typedef struct sim_server {
     uint64_t led_term; /* the highest that it saw renewed, since it last lost its data */
     int64_t down_until_ns;
     int64_t refuse_until_ns;
+    int64_t no_values_until_ns;
     int64_t apart_until_ns[SIM_MEMBERS_MAX]; /* nothing passes between it and the member */
     size_t history_count;
     struct {

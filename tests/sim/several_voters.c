@@ -54,6 +54,11 @@ void sim_voters_draw(sim_plan *plan, uint64_t *random)
     const int64_t begin_ms = 6000 + (int64_t)sim_draw(random, 3000);
     const uint32_t side = (uint32_t)sim_draw(random, 128);
     const uint64_t spread_ms = UINT64_C(1) << sim_draw(random, 14);
+    for (int i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
+        if ((side & irx__server_bit(i)) != 0 && spread_ms < 128) {
+            sim_plan_add(plan, (sim_fault){begin_ms - 2000, SIM_REFUSE, i, 8000, 1});
+        }
+    }
     for (int i = 0; i < plan->members; i++) {
         const uint32_t apart = sim_draw(random, 2) == 0 ? side : ~side & 0x7f;
         if (apart != 0 && sim_draw(random, 4) != 0) {

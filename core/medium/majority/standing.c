@@ -115,9 +115,12 @@ static bool find_regaining(const irx__majority *m, irx_record *record)
         blank += answered && irx__has_lost_data(m, s) ? 1 : 0;
     }
     *record = m->result.record;
-    return m->op.kind == IRX_OP_RENEW && own > 0 && own + blank >= irx__majority_least(m) &&
+    /* A hint makes a leader read between its renewals, as when a new voter joins. */
+    bool leads = m->op.kind == IRX_OP_RENEW ? record->term == m->op.term
+                                            : m->op.kind == IRX_OP_READ && record->term == m->led.term;
+    return leads && own > 0 && own + blank >= irx__majority_least(m) &&
            m->result.has_record && irx_id_equal(record->session, m->op.session) &&
-           record->term == m->op.term && !irx__is_outranked(m, record->term);
+           !irx__is_outranked(m, record->term);
 }
 
 /* Where a majority is free, the newest of its records, as a vacant one: it names the successor. */

@@ -90,6 +90,7 @@ static void only_a_term_that_was_led_deposes(void **state)
     assert_false(leads_beside((irx_record){.term = 8, .session = rival, .beat = 2}));
     assert_false(leads_beside((irx_record){.term = 8, .value = {8, 1}}));
     assert_false(leads_beside((irx_record){.term = 7, .session = rival, .value = {7, 1}}));
+    assert_false(leads_beside((irx_record){.term = 7, .value = {7, 1}}));
 }
 
 /* Or two claimants with one server each keep each other waiting for a hold. */

@@ -53,6 +53,7 @@ typedef struct irx__majority_server {
     uint32_t missed;   /* operations in a row that it did not answer in time */
     bool claimed;      /* it was asked for its record by the operation under way */
     bool won;          /* and gave it */
+    uint64_t own_term; /* the last in which it was seen to be held by this member */
     bool is_original; /* it has not restarted since a majority showed that there was no value yet */
 } irx__majority_server;
 

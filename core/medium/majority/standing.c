@@ -51,10 +51,10 @@ void irx__majority_learn(irx__majority *m, irx__majority_server *s, const irx_re
     if (answer->has_record && now->term > m->highest_term) {
         m->highest_term = now->term;
     }
+    s->own_term = irx__is_held_by(s, m->op.session) ? now->term : s->own_term;
     /* After a loss of data two may have led one term, and their versions would be taken for each other. */
     if (m->op.kind == IRX_OP_RENEW && now->term == m->op.term && m->highest_term == now->term &&
-        irx__is_held(s) && !irx__is_held_by(s, m->op.session) &&
-        irx__version_ballot(now->value) == now->term) {
+        s->own_term != now->term && irx__version_ballot(now->value) == now->term) {
         m->highest_led = m->highest_term = now->term + 1;
     }
     if (answer->has_record && now->hold_ns > m->longest_hold_ns) {

@@ -13,7 +13,8 @@ mkdir -p "$directory"
 
 # Model, members (sessions), terms, lease in ticks; then what is expected: that it "holds"; that it
 # "fails" with this definition changed; or that what is named "happens" when a claim is applied.
-# Further definitions follow after commas. The model of the value has three stores and no time.
+# Further definitions follow after commas. The model of the value has three stores and no time,
+# and that of the voters counts changes in the place of terms.
 table='
 lease   4 3 3 holds
 lease   3 5 4 holds
@@ -72,9 +73,16 @@ value   3 3 - fails   FRESH_BLANK=0,LOSS=1
 value   3 3 - fails   OUTRANKED=0,LOSS=2,AHEAD=8,VALUES=2
 value   3 3 - fails   SAME_TERM=0,LOSS=2,AHEAD=8
 value   3 3 - fails   VALUED=0,LOSS=1
+voters  2 2 - holds
+voters  2 3 - holds
+voters  2 3 - happens LAST_LIST
+voters  2 2 - fails   ONE_CHANGE=0
+voters  2 2 - fails   HAND_OVER=0
+voters  2 2 - fails   SEAL=0
+voters  2 2 - fails   NEWCOMER=0
 '
 # The share of CI: each model holds, reaches a takeover, and fails without a rule.
-some='^lease +3 5|^quorum +3 3 2 holds|^several 3|TAKEN_OVER|BY_VOTES|HOLD=|holds +LOSS=1|WITNESS='
+some='^lease +3 5|^quorum +3 3 2 holds|^several 3|TAKEN_OVER|BY_VOTES|HOLD=|holds +LOSS=1|WITNESS=|^voters +2 2 - holds'
 table=$(grep -E "$(share "$some" .)" <<<"$table")
 
 explore() { # explore NUMBER MODEL MEMBERS TERMS LEASE EXPECTED WHAT: one line about it
@@ -98,7 +106,7 @@ explore() { # explore NUMBER MODEL MEMBERS TERMS LEASE EXPECTED WHAT: one line a
     case $violated in
     '') result='never two leaders, terms grow' ;;
     *dropped*) result='a value that was dropped appears' ;;
-    *\>=promised*) result='a value is lost' ;;
+    *\>=promised* | *holding*) result='a value is lost' ;;
     *\>=showing*) result='a value goes back' ;;
     *\>highest*trusted*) result='a term that does not grow' ;;
     *leader*) result='two leaders at one instant' ;;

@@ -327,7 +327,7 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   receive(from: string, bytes: Uint8Array): void;
   /**
    * Who has a vote from now on, in the place of what `url` says: up to 7 names, where it begins with `host:`. A leader
-   * stays it. Every member has to be told, of one change after the other: before a newcomer starts, or once one has left.
+   * stays it. Make the same calls in the same order in every process; `whenCaughtUp()` waits until they are complete.
    */
   setVoters(names: readonly string[]): void;
   /** `setVoters` with one more. It changes this member's list alone: call it in every process. */

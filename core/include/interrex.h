@@ -436,9 +436,8 @@ IRX_API int irx_election_receive(irx_election *election, const char *from, const
                                  size_t length);
 
 /* Who has a vote there from now on, "a,b,c" (up to 7), in the place of what the URL says. A leader stays
- * it. Each process has to be told: before a newcomer starts, or once one has left for good, and of one
- * change at a time; else two that count other voters could each have a majority. IRX_ECONFIG,
- * IRX_EUNSUPPORTED. */
+ * it. Make the same calls in the same order in every process. They take effect one voter at a time, and
+ * irx_election_when_caught_up waits until they are complete. IRX_ECONFIG, IRX_EFULL, IRX_EUNSUPPORTED. */
 IRX_API int irx_election_set_voters(irx_election *election, const char *voters, irx_error *error);
 /* The same for one voter more or less; each process has to be told. If it is so already, nothing changes. */
 IRX_API int irx_election_add_voter(irx_election *election, const char *name, irx_error *error);

@@ -232,12 +232,12 @@ const VOTER_CHANGES = {
 };
 
 /** Runs every fault that applies once. Returns the history, and the error if the cluster failed to recover. */
-async function record({ seed, saves, changesVoters }) {
+async function record({ seed, saves }) {
   const order = generator(seed);
   const faults = Object.values({
     ...FAULTS,
     ...(saves && FAULTS_WITH_SAVED_STATE),
-    ...(changesVoters && VOTER_CHANGES),
+    ...VOTER_CHANGES,
   })
     .map((fault) => ({ fault, rank: order() }))
     .sort((one, other) => one.rank - other.rank);

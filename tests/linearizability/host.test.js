@@ -7,14 +7,13 @@ const { check } = require('./check.js');
 const { record } = require('./faults.js');
 
 const SEEDS = Number(process.env.INTERREX_SEEDS ?? 20);
-const changesVoters = process.env.INTERREX_VOTER_CHANGES === '1';
 
 describe('histories', { concurrency: 8 }, () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     for (const saves of [true, false]) {
       const name = `seed ${seed} ${saves ? 'with' : 'without'} saved state`;
       it(name, async (t) => {
-        const { history, error, endedEarly } = await record({ seed, saves, changesVoters });
+        const { history, error, endedEarly } = await record({ seed, saves });
         const { status, verdict } = check(name, history);
         assert.equal(status, 0, verdict);
         assert.ifError(error);

@@ -174,22 +174,14 @@ static bool read_rule(const char *text, sim_wish *wish)
 int main(int argc, char **argv)
 {
     static const struct option OPTIONS[] = {
-        {"seeds", required_argument, NULL, 'n'},
-        {"seed", required_argument, NULL, 's'},
-        {"hours", required_argument, NULL, 'h'},
-        {"members", required_argument, NULL, 'm'},
-        {"protocol", required_argument, NULL, 'p'},
-        {"takeover", required_argument, NULL, 't'},
-        {"faults", required_argument, NULL, 'f'},
-        {"drift", required_argument, NULL, 'd'},
-        {"servers", required_argument, NULL, 'S'},
-        {"without", required_argument, NULL, 'w'},
-        {"expect", no_argument, NULL, 'e'},
-        {"verbose", no_argument, NULL, 'v'},
-        {"update", no_argument, NULL, 'u'},
-        {"values", no_argument, NULL, 'V'},
-        {"changes", no_argument, NULL, 'C'},
-        {NULL, 0, NULL, 0},
+        {"seeds", required_argument, NULL, 'n'},    {"seed", required_argument, NULL, 's'},
+        {"hours", required_argument, NULL, 'h'},    {"members", required_argument, NULL, 'm'},
+        {"protocol", required_argument, NULL, 'p'}, {"takeover", required_argument, NULL, 't'},
+        {"faults", required_argument, NULL, 'f'},   {"drift", required_argument, NULL, 'd'},
+        {"servers", required_argument, NULL, 'S'},  {"without", required_argument, NULL, 'w'},
+        {"expect", no_argument, NULL, 'e'},         {"verbose", no_argument, NULL, 'v'},
+        {"update", no_argument, NULL, 'u'},         {"values", no_argument, NULL, 'V'},
+        {"changes", no_argument, NULL, 'C'},        {NULL, 0, NULL, 0},
     };
     choice c = {.seed = 1, .seeds = 1000};
     sim_kinds_parse("all", &c.wish.kinds);

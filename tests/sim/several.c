@@ -228,7 +228,8 @@ void sim_several_serve(sim_world *w, const sim_post *request)
     p->generation = op->generation;
     p->id = s->epoch;
     p->stamp.edition = s->voting.changes.sealed;
-    irx__ledger_answer(is_admitted ? &s->ledger : &(irx__ledger){0}, op, status, s->epoch, &p->result);
+    irx__ledger_answer(is_admitted ? &s->ledger : &(irx__ledger){0}, op, status, s->epoch,
+                       &p->result);
     p->result.error_code = is_admitted ? 0 : IRX_ECONFIG;
     p->result.join = join;
     sim_store_add_table(w, m, op, p);
@@ -430,7 +431,8 @@ bool sim_several_fault(sim_world *w, const sim_fault *fault)
     sim_server *s = &w->servers[fault->member >= 0 ? fault->member % IRX_MAJORITY_SERVERS_MAX : 0];
     switch (fault->kind) {
     case SIM_REFUSE: /* by 1: values alone, as on a network that loses large packets */
-        *(w->plan->course > 0 && fault->by == 1 ? &s->no_values_until_ns : &s->refuse_until_ns) = w->now_ns + fault->for_ms * SIM_MS;
+        *(w->plan->course > 0 && fault->by == 1 ? &s->no_values_until_ns : &s->refuse_until_ns) =
+            w->now_ns + fault->for_ms * SIM_MS;
         return true;
     case SIM_DOWN: restart(w, s, s->ledger, fault->for_ms); return true;
     case SIM_WIPE: restart(w, s, (irx__ledger){0}, fault->for_ms); return true;

@@ -11,13 +11,14 @@
 
 /* ---- judging --------------------------------------------------------------------------------- */
 
-/* Nothing is promised of a value that no server has any more. */
+/* Nothing is promised of a value that was lost by all servers that stay. */
 static void look_for_loss(sim_world *w)
 {
     bool is_kept = !w->values.lost_a_value;
     for (int i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
-        is_kept =
-            is_kept || !irx__version_is_newer(w->values.stored, w->servers[i].ledger.record.value);
+        is_kept = is_kept ||
+                  ((sim_voters_last(w->plan) & irx__server_bit(i)) != 0 &&
+                   !irx__version_is_newer(w->values.stored, w->servers[i].ledger.record.value));
     }
     w->values.is_excused = w->values.is_excused || !is_kept;
 }
@@ -75,9 +76,11 @@ void sim_value_settled(sim_world *w, int leader)
     for (int i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
         const sim_server *s = &w->servers[i];
         uint64_t ballot = irx__version_ballot(s->ledger.record.value);
-        if ((sim_voters_last(w->plan) & irx__server_bit(i)) != 0 && s->down_until_ns != IRX_NEVER && (s->led_term > term || ballot > term)) {
-            sim_fail(w, SIM_INV_TOKENS, "member %d stays in term %llu; server %d knows a higher one",
-                     leader + 1, (unsigned long long)term, i + 1);
+        if ((sim_voters_last(w->plan) & irx__server_bit(i)) != 0 && s->down_until_ns != IRX_NEVER &&
+            (s->led_term > term || ballot > term)) {
+            sim_fail(w, SIM_INV_TOKENS,
+                     "member %d stays in term %llu; server %d knows a higher one", leader + 1,
+                     (unsigned long long)term, i + 1);
         }
     }
     for (int i = 0; i < w->plan->members && !w->values.is_excused; i++) {

@@ -184,8 +184,8 @@ void sim_voters_answered(sim_world *w, const sim_post *reply)
 {
     sim_member *m = &w->members[reply->member];
     if (w->plan->course > 0 && reply->result.error_code != IRX_EUNREACHABLE) {
-        const irx__heard news = {reply->number + 1, reply->id, sim_local(w, m), reply->stamp.edition,
-                                 false};
+        const irx__heard news = {reply->number + 1, reply->id, sim_local(w, m),
+                                 reply->stamp.edition, false};
         irx__changes_hear(&m->voting.changes, &news);
         advance(w, reply->member);
     }

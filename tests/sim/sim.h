@@ -92,7 +92,7 @@ typedef struct sim_plan {
     bool ephemeral[SIM_MEMBERS_MAX];
     bool linked[SIM_MEMBERS_MAX]; /* it has links to those whom it watches */
     bool larger[SIM_MEMBERS_MAX]; /* it begins with one server more, as while the set is changed */
-    int course; /* of successive lists of servers (several_voters.c); 0: none */
+    int course;                   /* of successive lists of servers (several_voters.c); 0: none */
     int publishing; /* several servers: a leader publishes with so many of 100 renewals, or twice */
     int64_t ahead_ms;  /* and the wall clock of the first server is so far ahead */
     int64_t length_ms; /* with faults */
@@ -105,7 +105,7 @@ typedef struct sim_plan {
 typedef struct sim_wish {
     int members;
     int servers;
-    bool values; /* several servers keep a published value, as peers do */
+    bool values;  /* several servers keep a published value, as peers do */
     bool changes; /* and their list is changed several times, as on host: */
     uint32_t without;
     irx_protocol protocol;

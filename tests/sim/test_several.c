@@ -107,7 +107,9 @@ static void every_rule_is_needed(void **state)
                       report.failure, (unsigned long long)seed);
         assert_string_equal(sim_invariant_word(report.failed), WITH_VALUES[i].invariant);
     }
-    assert_int_equal(sizeof NOTICED / sizeof NOTICED[0] + with_values, IRX_MAJORITY_RULES);
+    const size_t with_changes = 5; /* test_changes.c */
+    assert_int_equal(sizeof NOTICED / sizeof NOTICED[0] + with_values + with_changes,
+                     IRX_MAJORITY_RULES);
     for (size_t i = 0; i < sizeof NOTICED / sizeof NOTICED[0]; i++) {
         sim_report report = {0};
         uint64_t seed = find_failure(NOTICED[i].servers, IRX_TAKEOVER_SAFE,

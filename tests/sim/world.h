@@ -64,7 +64,8 @@ typedef struct sim_post {
     irx_id id;
     irx_op op;
     irx_result result;
-    irx__stamp stamp; /* of a request to one of several servers; of its reply, what that one sealed */
+    irx__stamp
+        stamp; /* of a request to one of several servers; of its reply, what that one sealed */
     sim_letter letter;
     irx_member *rows; /* the member table, where it changed; owned */
     size_t row_count;
@@ -232,8 +233,8 @@ typedef struct sim_world {
     size_t accepted_acquisition;
     irx_version committed; /* the newest value since data was last lost */
     uint64_t losses;       /* how often that was */
-    sim_values values; /* of several servers */
-    int complete_list; /* the last one of the plan's course that a majority has sealed */
+    sim_values values;     /* of several servers */
+    int complete_list;     /* the last one of the plan's course that a majority has sealed */
     bool beyond_drift;
     int overlap; /* members of the last excused overlap */
 

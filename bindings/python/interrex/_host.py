@@ -57,8 +57,8 @@ class HostCalls(HandleOwner):
     def set_voters(self, names: Iterable[str]) -> None:
         """Say who has a vote from now on, in the place of what the URL says; a leader stays it.
 
-        Every member has to be told, of one change after the other: before a newcomer starts, or
-        once one has left.
+        Make the same calls in the same order in every process; `wait_caught_up` waits until they
+        are complete.
 
         Parameters
         ----------

@@ -68,7 +68,8 @@ irx__catch_up irx__catch_up_decide(irx__catch_up before, const irx__majority *m,
 irx__catching irx__quorum_catch_up(irx_medium *medium, irx_seat *seat, uint64_t after_op)
 {
     irx__quorum_seat *mine = seat->data;
-    irx__catch_up_facts facts = {.own = -1, .after_op = after_op, .is_changing = medium->is_changing};
+    irx__catch_up_facts facts = {
+        .own = -1, .after_op = after_op, .is_changing = medium->is_changing};
     for (int i = 0; i < medium->count; i++) {
         const irx__part *part = &medium->parts[i];
         if (part->links[IRX_CHANNEL_COMMAND] == IRX_LINK_UP) {

@@ -179,7 +179,8 @@ static bool is_stranded(const irx__changes *c, int64_t now_ns, int64_t patience_
             return false;
         }
     }
-    return survivors == wanted->count && survivors <= now->count / 2;
+    return survivors > 0 && survivors == irx__voters_shared(now, wanted) &&
+           survivors <= now->count / 2;
 }
 
 /* ---- the leader ------------------------------------------------------------------------------ */

@@ -58,7 +58,7 @@ struct irx_medium {
     const irx__majority_kind *kind;
     void *own;            /* the kind's */
     const char *outsider; /* why this process keeps none of the stores, where it could; else null */
-    bool is_changing; /* its voters, and the change is not complete */
+    bool is_changing;     /* its voters, and the change is not complete */
     int count;
     int vacant; /* of these */
     irx__part parts[IRX_MAJORITY_SERVERS_MAX];

@@ -279,7 +279,8 @@ irx__verdict irx__majority_answer(irx__majority *m, int server, const irx_result
         s->missed = 0;
     } else {
         s->failed = answer->id;
-        s->barred_ns = answer->error_code == IRX_ECONFIG ? now_ns + m->longest_hold_ns : s->barred_ns;
+        s->barred_ns =
+            answer->error_code == IRX_ECONFIG ? now_ns + m->longest_hold_ns : s->barred_ns;
         s->missed = IRX__MISSED_MOST + 1;
         m->unclear = m->unclear || answer->status == IRX_RESULT_UNKNOWN;
     }

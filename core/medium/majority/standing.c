@@ -116,11 +116,11 @@ static bool find_regaining(const irx__majority *m, irx_record *record)
     }
     *record = m->result.record;
     /* A hint makes a leader read between its renewals, as when a new voter joins. */
-    bool leads = m->op.kind == IRX_OP_RENEW ? record->term == m->op.term
-                                            : m->op.kind == IRX_OP_READ && record->term == m->led.term;
-    return leads && own > 0 && own + blank >= irx__majority_least(m) &&
-           m->result.has_record && irx_id_equal(record->session, m->op.session) &&
-           !irx__is_outranked(m, record->term);
+    bool leads = m->op.kind == IRX_OP_RENEW
+                     ? record->term == m->op.term
+                     : m->op.kind == IRX_OP_READ && record->term == m->led.term;
+    return leads && own > 0 && own + blank >= irx__majority_least(m) && m->result.has_record &&
+           irx_id_equal(record->session, m->op.session) && !irx__is_outranked(m, record->term);
 }
 
 /* Where a majority is free, the newest of its records, as a vacant one: it names the successor. */

@@ -11,7 +11,7 @@ bool irx__voters_have(const irx__voters *voters, uint64_t name)
     return false;
 }
 
-static size_t count_shared(const irx__voters *a, const irx__voters *b)
+size_t irx__voters_shared(const irx__voters *a, const irx__voters *b)
 {
     size_t count = 0;
     for (size_t i = 0; i < a->count; i++) {
@@ -20,14 +20,9 @@ static size_t count_shared(const irx__voters *a, const irx__voters *b)
     return count;
 }
 
-bool irx__voters_within(const irx__voters *part, const irx__voters *whole)
-{
-    return count_shared(part, whole) == part->count;
-}
-
 bool irx__voters_equal(const irx__voters *a, const irx__voters *b)
 {
-    return a->count == b->count && irx__voters_within(a, b);
+    return a->count == b->count && irx__voters_shared(a, b) == a->count;
 }
 
 /* How many of the shared voters a majority includes at least. */
@@ -39,7 +34,7 @@ static size_t count_needed(const irx__voters *voters, size_t shared)
 
 bool irx__voters_overlap(const irx__voters *a, const irx__voters *b)
 {
-    size_t shared = count_shared(a, b);
+    size_t shared = irx__voters_shared(a, b);
     return count_needed(a, shared) + count_needed(b, shared) > shared;
 }
 

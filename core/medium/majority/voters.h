@@ -13,7 +13,7 @@ typedef struct irx__voters {
 } irx__voters;
 
 bool irx__voters_have(const irx__voters *voters, uint64_t name);
-bool irx__voters_within(const irx__voters *part, const irx__voters *whole);
+size_t irx__voters_shared(const irx__voters *a, const irx__voters *b);
 bool irx__voters_equal(const irx__voters *a, const irx__voters *b);
 /* Every majority of the one shares a voter with every majority of the other. */
 bool irx__voters_overlap(const irx__voters *a, const irx__voters *b);

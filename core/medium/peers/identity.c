@@ -41,8 +41,8 @@ static void compare_lists(irx__keeper *keeper, uint64_t theirs, int64_t now_ns)
 {
     static const irx_error differs = {
         .code = IRX_ECONFIG,
-        .text = "another process has a different list of voters: give all processes the same list "
-                "before the next change, or two of them may lead",
+        .text = "another process has a different list of voters: give all processes the same list, "
+                "or two of them may lead",
     };
     if (theirs == 0 || theirs == list_digest(&keeper->voters)) {
         return;

@@ -3,12 +3,15 @@
 
 const assert = require('node:assert/strict');
 const { describe, it } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
 const { acquainted, freshName, open, until } = require('./support/elections.js');
 
 const NAMES = ['a', 'b', 'c'];
+/** Time for a few renewals. It makes a fault likely to show; no assertion depends on it. */
+const renewals = () => sleep(300);
 
-/** Three voters without saved state. `route(from, to, bytes, deliver)` decides about each packet. */
-function cluster(t, options) {
+/** Three voters, by default without saved state. `route(from, to, bytes, deliver)` decides about each packet. */
+function cluster(t, { persist, ...options } = {}) {
   const name = freshName();
   const c = { at: {} };
   c.heal = () => (c.route = (from, to, bytes, deliver) => deliver());
@@ -18,7 +21,9 @@ function cluster(t, options) {
     const send = (to, bytes) =>
       c.at[self] === election && c.route(self, to, bytes, () => c.at[to]?.receive(self, bytes));
     const url = `host:${NAMES}?self=${self}`;
-    const election = open(t, { name, url, timeout: 1000, transport: { send }, ...options });
+    const saving = persist && { persist: (state) => persist(state), restore: () => undefined };
+    const transport = { send, ...saving };
+    const election = open(t, { name, url, timeout: 1000, transport, ...options });
     election.values = [];
     election.on('value', (event) => election.values.push(event));
     c.at[self] = election;
@@ -38,9 +43,9 @@ function cluster(t, options) {
     return [leader, ...NAMES.filter((one) => one !== leader)];
   };
   /** Publishes through whoever leads, until that succeeds. */
-  c.publish = (value) =>
+  c.publish = (value, names = NAMES) =>
     until(async () => {
-      const leader = NAMES.find((one) => c.at[one]?.isLeader());
+      const leader = names.find((one) => c.at[one]?.isLeader());
       return c.at[leader]?.publish(value).then(
         ({ version }) => ({ leader, version }),
         () => null,
@@ -67,6 +72,7 @@ describe('the value on host:', { concurrency: true }, () => {
         await c.publish(inherited);
         await c.allShow(inherited);
       }
+      await renewals();
       const initial = c.at.a.value;
       const deposed = await c.leaderAmong(NAMES);
       const others = NAMES.filter((one) => one !== deposed);
@@ -96,6 +102,7 @@ describe('the value on host:', { concurrency: true }, () => {
     const { leader } = await c.publish('kept');
     await c.allShow('kept');
     const others = NAMES.filter((one) => one !== leader);
+    await until(() => c.at[others[0]].values.length > 0, 'it has the event');
     const before = [...c.at[others[0]].values];
     await c.at[leader].stop();
     await c.leaderAmong(others);
@@ -116,19 +123,37 @@ describe('the value on host:', { concurrency: true }, () => {
     const first = c.at[leader].publish('overtaken').catch(() => {});
     await until(() => held.length > 0, 'the first is on its way');
     await c.publish('second');
+    await renewals();
     c.heal();
     held.forEach((deliver) => deliver());
     await first;
     await c.allShow('second');
-    assert.equal(c.at[leader].values.at(-1).value, 'second');
+    await until(
+      () => c.at[leader].values.at(-1).value === 'second',
+      'its last event is the second',
+    );
   });
 
   it('a publish that only a minority took is not reported as unwritten', async (t) => {
-    const c = cluster(t, { timeout: 3000 });
+    const held = [];
+    let isHeld = true;
+    const waits = (bytes) => isHeld && carries(bytes, 'unsure');
+    const persist = async (state) => waits(state) && new Promise((done) => held.push(done));
+    const c = cluster(t, { timeout: 3000, persist });
     await c.begin();
     const { leader } = await c.publish('zero');
-    c.route = (from, to, bytes, deliver) => (from === to || !carries(bytes, 'unsure')) && deliver();
-    await assert.rejects(c.at[leader].publish('unsure'), { message: /may have been written/ });
+    await renewals();
+    // Its own store takes it, and is slow to save. The others get it after the release, and refuse.
+    const late = [];
+    c.route = (from, to, bytes, deliver) => (waits(bytes) ? late.push(deliver) : deliver());
+    const outcome = assert.rejects(c.at[leader].publish('unsure'), /may have been written/);
+    await c.at[leader].resign();
+    await c.leaderAmong(NAMES);
+    late.forEach((deliver) => deliver());
+    await outcome.finally(() => {
+      isHeld = false;
+      held.forEach((done) => done());
+    });
   });
 
   it('the first publish is written although a resign follows at once', async (t) => {
@@ -142,9 +167,9 @@ describe('the value on host:', { concurrency: true }, () => {
   async function loseTheWitnesses(c) {
     await c.begin();
     c.isolate('b');
-    await c.publish('first');
+    await c.publish('first', ['a', 'c']);
     c.isolate('c');
-    await c.publish('acknowledged');
+    await c.publish('acknowledged', ['a', 'b']);
     c.crash('a');
     c.isolate('b');
     await c.start('a');

@@ -64,8 +64,8 @@ typedef struct irx_option {
     const char *meaning;
 } irx_option;
 
-/* The options one after another, from index 0 on; null behind the last. Static; any thread. docs/c.md
- * says more about each. */
+/* The options one after another, from index 0 on; null behind the last. Static; any thread.
+ * docs/options.md says more about each. */
 IRX_API const irx_option *irx_option_at(size_t index);
 
 /* Finds the known name that comes closest to a misspelt `word`: its index, or `count` if none is
@@ -112,8 +112,8 @@ IRX_API const char *irx_status_page(void);
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-/* Makes a handle; nothing is connected yet. `url` says where the election is held (docs/c.md has
- * the table); null means $INTERREX_URL, else "local:" with one warning event that says so; an empty
+/* Makes a handle; nothing is connected yet. `url` says where the election is held (see
+ * docs/choosing.md); null means $INTERREX_URL, else "local:" with one warning event; an empty
  * one is an error. `options` is copied. On failure *election is null and *error (may be null) names
  * the option or the part of the URL, the value (credentials as ***) and the rule. The caller closes
  * the handle. */

@@ -1,5 +1,5 @@
 'use strict';
-// The tables of options in the pages, and the comments of the types, say what the core's table says.
+// The table of docs/options.md, and the comments of the types, say what the core's table says.
 
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
@@ -11,60 +11,35 @@ const { options } = require(path.join(root, 'build', 'Release', 'interrex.node')
 const read = (file) => fs.readFileSync(path.join(root, file), 'utf8');
 
 const inNode = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
-const inCapitals = (word) => word[0].toUpperCase() + word.slice(1);
+const code = (text) => `\`${text}\``;
+const time = (ms) => (ms >= 1000 ? `${ms / 1000} s` : ms > 0 ? `${ms} ms` : '0');
 
-// How each language calls an option, and writes a word, a flag and a time; what it does otherwise than the core.
-const LANGUAGES = {
-  'docs/c.md': {
-    nameOf: ({ key }) => key,
-    word: (text) => text,
-    flag: (text) => text,
-    time: Number,
-  },
-  'docs/node.md': {
-    nameOf: ({ name }) => inNode(name),
-    word: (text) => text,
-    flag: (text) => text,
-    time: Number,
-    defaults: { stallLimit: '30000' },
-    // `tls` has them in Node, by the names of tls.connect().
-    without: [
-      'pulseOnCall',
-      'credentials',
-      'tlsCa',
-      'tlsCert',
-      'tlsKey',
-      'tlsServerName',
-      'tlsVerify',
-    ],
-    beside: ['credentials', 'transport', 'voters'],
-  },
-  'docs/python.md': {
-    nameOf: ({ name }) => name,
-    word: (text) => `"${text}"`,
-    flag: inCapitals,
-    time: (ms) => ms / 1000,
-    without: ['pulse_on_call', 'credentials'],
-    beside: ['url', 'credentials', 'transport', 'voters'],
-  },
+// Fields of the option `tls` in Node, under the names of tls.connect().
+const TLS_FIELDS = {
+  tls_ca: 'tls.ca',
+  tls_cert: 'tls.cert',
+  tls_key: 'tls.key',
+  tls_server_name: 'tls.servername',
+  tls_verify: 'tls.rejectUnauthorized',
 };
+const NODE_DEFAULTS = { stallLimit: '30000' };
+const ABSENT = '–';
 
-// What the columns "takes" and "default" have to say.
-function cells({ kind, least, most, words, default: standard }, { word, flag, time }) {
-  const code = (text) => `\`${text}\``;
+// What the columns "Values" and "Default" have to say.
+function cells({ key, kind, least, most, words, default: standard }) {
   switch (kind) {
     case 'text':
-      return [`${least} to ${most} bytes`, standard && code(word(standard))];
+      return [`${least} to ${most} bytes`, standard && code(standard)];
     case 'bytes':
       return [`up to ${most} bytes`, null];
     case 'pem':
       return ['PEM text, or a path', null];
     case 'word':
-      return [words.map((it) => code(word(it))).join(', '), standard && code(word(standard))];
+      return [words.map(code).join(', '), standard && code(standard)];
     case 'flag':
-      return [`${code(flag('true'))}, ${code(flag('false'))}`, code(flag(standard))];
+      return [key === 'credentials' ? 'a function; in C, boolean' : 'boolean', standard];
     case 'milliseconds':
-      return [`${time(least)} to ${time(most)}`, `${time(standard)}`];
+      return [`${time(least)} to ${time(most)}`, time(Number(standard))];
     case 'fraction':
       return [`${least / 1e6} to ${most / 1e6}`, standard];
     case 'count':
@@ -74,50 +49,57 @@ function cells({ kind, least, most, words, default: standard }, { word, flag, ti
   }
 }
 
-// {name: [takes, default]} of the table below "## Options"
-function tableOf(page) {
-  const [, section] = page.split('\n## Options\n');
-  const rows = section.split('\n## ')[0].matchAll(/^\| `(\w+)` \| (.*?) \| (.*?) \| .+ \|$/gm);
-  return new Map([...rows].map(([, name, takes, standard]) => [name, [takes, standard]]));
+// The rows below "## All options". tests/python/test_pages_reference.py checks the Python column.
+function rowsOf(page) {
+  const [section] = page.split('\n## All options\n')[1].split('\n## ');
+  const lines = section.split('\n').filter((line) => line.startsWith('| '));
+  return lines.slice(2).map((line) => {
+    const [node, , c, takes, standard] = line.slice(2).split(' | ');
+    return { node, c, takes, standard };
+  });
 }
 
 describe('the options', () => {
-  for (const [page, language] of Object.entries(LANGUAGES)) {
-    it(`of ${page} are those of the core, with their bounds and defaults`, () => {
-      const { nameOf, defaults = {}, without = [], beside = [] } = language;
-      const table = tableOf(read(page));
-      const known = options.filter((option) => !without.includes(nameOf(option)));
-      assert.deepEqual([...table.keys()].sort(), [...known.map(nameOf), ...beside].sort());
-      for (const option of known) {
-        const name = nameOf(option);
-        const [takes, standard] = cells(option, language);
-        const [told, toldDefault] = table.get(name);
-        assert.equal(told, takes, `${name} takes`);
-        // A remark may follow; where the core has no default, the page says in words what happens.
-        const begin = defaults[name] ?? standard;
-        const remark = toldDefault.slice(begin?.length);
-        const same = toldDefault.startsWith(begin) && /^($|[ ;])/.test(remark);
-        assert.ok(begin === null || same, `${name}: ${toldDefault}, and the core has ${begin}`);
-      }
-    });
-  }
+  const rows = rowsOf(read('docs/options.md'));
+  const rowOf = (key) => rows.find(({ c }) => c === code(key));
+
+  it('of the page are those of the core, under their names in C and Node', () => {
+    const nameOf = ({ key, name }) =>
+      key === 'pulse_on_call' ? ABSENT : code(TLS_FIELDS[key] ?? inNode(name));
+    const expected = [
+      ...options.map((option) => [nameOf(option), code(option.key)]),
+      ...['url', 'redis', 'transport', 'voters'].map((name) => [code(name), ABSENT]),
+    ];
+    assert.deepEqual(rows.map(({ node, c }) => [node, c]).sort(), expected.sort());
+  });
+
+  it('of the page have the bounds and defaults of the core', () => {
+    for (const option of options) {
+      const { key } = option;
+      const [takes, standard] = cells(option);
+      assert.equal(rowOf(key).takes, takes, `${key} takes`);
+      // A remark may follow; where the core has no default, the page says in words what happens.
+      if (standard !== null) assert.equal(rowOf(key).standard.split(';')[0], standard, key);
+    }
+    const stallLimit = time(Number(NODE_DEFAULTS.stallLimit));
+    assert.ok(rowOf('stall_limit_ms').standard.includes(`; ${stallLimit} in Node.js`));
+  });
 
   it('of the types are those of the core, with their units and defaults', () => {
-    const language = LANGUAGES['docs/node.md'];
     const [, common] = /interface CommonOptions<Meta, Text = never> \{(.*?)\n\}/s.exec(
       read('bindings/node/option-types.d.ts'),
     );
     const fields = [...common.matchAll(/\/\*\*(.*?)\*\/\s+(\w+)\??: (.*?);/gs)];
     const told = new Map(fields.map(([, comment, name, type]) => [name, { comment, type }]));
-    const known = options.filter((option) => !language.without.includes(inNode(option.name)));
-    assert.deepEqual([...told.keys()].sort(), known.map(language.nameOf).sort());
+    const without = ['pulse_on_call', 'credentials', ...Object.keys(TLS_FIELDS)];
+    const known = options.filter(({ key }) => !without.includes(key));
+    assert.deepEqual([...told.keys()].sort(), known.map(({ name }) => inNode(name)).sort());
     for (const option of known) {
       const name = inNode(option.name);
       const { comment, type } = told.get(name);
-      const [, standard] = cells(option, language);
-      const begin = language.defaults[name] ?? standard;
-      if (begin)
-        assert.ok(comment.includes(`Default ${begin.replace(/`(true|false)`/, '$1')}.`), name);
+      const standard = option.kind === 'milliseconds' ? option.default : cells(option)[1];
+      const begin = NODE_DEFAULTS[name] ?? standard;
+      if (begin) assert.ok(comment.includes(`Default ${begin}.`), name);
       if (option.kind === 'milliseconds') assert.match(comment, /in milliseconds/, name);
       for (const word of option.words) assert.ok(type.includes(`'${word}'`), `${name}: ${word}`);
     }

@@ -65,7 +65,7 @@ class LeadershipLost(InterrexError):
     token : Token
         Of the leadership that ended.
     reason : str
-        Why: ``"expired"``, ``"cut-off"``, ``"superseded"``, … (docs/python.md has the list).
+        Why: ``"expired"``, ``"cut-off"``, ``"superseded"``, … (docs/errors.md has the list).
     leader : Leader or None
         Who leads instead, where that is known.
     """

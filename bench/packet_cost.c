@@ -35,6 +35,7 @@ int main(int argc, char **argv)
 {
     static const irx_medium_config config = {.heartbeat_ns = 1000000000, .max_members = 8};
     static irx__keeper keeper;
+    static irx__changes changes;
     size_t count = argc == 3 ? strtoul(argv[1], NULL, 10) : 0, length;
     char **packets = calloc(count, sizeof *packets);
     if (count < 3 || !packets) {
@@ -42,7 +43,7 @@ int main(int argc, char **argv)
     }
     secret = argv[2];
     irx__keeper_init(&keeper, &config, 1);
-    irx__desk *desk = irx__desk_begin(&keeper, "bench", answer, NULL);
+    irx__desk *desk = irx__desk_begin(&keeper, &changes, "bench", answer, NULL);
     char *greeting = irx__packet_write(secret, &head, irx__put_id, &(irx_id){0, 0}, &length);
     take(desk, greeting, length);
     irx__ask ask = {

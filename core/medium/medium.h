@@ -184,8 +184,9 @@ typedef struct irx_medium_class {
      * this is not null each election has a medium of its own: the application names an election with
      * what it carries. */
     void (*receive)(irx_medium *medium, const char *from, const void *bytes, size_t length);
-    /* Whose stores count from now on, "a,b,c"; null: as the URL says. 0 or IRX_ECONFIG. */
-    int (*set_voters)(irx_medium *medium, const char *voters, irx_error *error);
+    /* Whose stores count from now on, "a,b,c"; null: as the URL says. `is_first`: the medium was just
+     * opened, and begins with these. 0, IRX_ECONFIG or IRX_EFULL. */
+    int (*set_voters)(irx_medium *medium, const char *voters, bool is_first, irx_error *error);
     /* The name of a voter; null behind the last one. This and the next two go with `receive`. */
     const char *(*voter)(const irx_medium *medium, size_t index);
     /* Takes the state that the application saved, and uses the sink's `persist` from now on. */

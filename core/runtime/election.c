@@ -138,7 +138,7 @@ int irx__election_attach(irx_election *e, irx_error *error)
     if (failed) {
         irx__heap_remove(&e->loop->deadlines, &e->due);
     } else if (voters) { /* which the parent's medium, or the owner's, has accepted */
-        (void)e->class->set_voters(e->hub->medium, voters, NULL);
+        (void)e->class->set_voters(e->hub->medium, voters, true, NULL);
     }
     return failed;
 }

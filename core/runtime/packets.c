@@ -80,7 +80,7 @@ static int call_medium(irx_election *e, call asked)
 static int set_voters(const call *asked, const irx__hub *hub)
 {
     char *kept = strdup(asked->text);
-    int code = kept ? hub->class->set_voters(hub->medium, kept, asked->error)
+    int code = kept ? hub->class->set_voters(hub->medium, kept, false, asked->error)
                     : irx__error_set(asked->error, IRX_ENOMEM, "no memory for a list of voters");
     if (code != 0) {
         free(kept);
@@ -92,7 +92,7 @@ static int set_voters(const call *asked, const irx__hub *hub)
     irx_election *page;
     for (size_t i = 0; (page = irx__jobs_page(asked->election, i, false)); i++) {
         irx__hub_begin(page->hub);
-        (void)hub->class->set_voters(page->hub->medium, kept, NULL);
+        (void)hub->class->set_voters(page->hub->medium, kept, false, NULL);
         irx__caught_up_reset(page);
         irx__hub_end(page->hub);
     }

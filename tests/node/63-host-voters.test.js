@@ -90,6 +90,17 @@ describe('voters of host:', { concurrency: true, timeout: 120_000 }, () => {
     await until(() => stale.isLeader(), 'it leads once it is told');
   });
 
+  it('a list of voters that do not run is reported as a missing majority', async (t) => {
+    const c = await begin(t);
+    const codes = new Set();
+    elections(c).forEach((one) => one.on('error', ({ code }) => codes.add(code)));
+    const reports = elections(c).map((one) => hears(one, 'error', /no majority/));
+    tell(c, 'setVoters', ['x', 'y', 'z']);
+    await Promise.all(reports);
+    assert.deepEqual([...codes], ['UNREACHABLE']);
+    assert.throws(() => tell(c, 'setVoters', []), /^InterrexError: list of voters: .* 1 to 7/);
+  });
+
   it('a lone survivor goes on after a warning', async (t) => {
     const c = await begin(t);
     const value = await publish(c);

@@ -148,7 +148,7 @@ static bool want(irx__changes *c, uint32_t set, int64_t now_ns)
     return irx__changes_want(c, &voters, now_ns);
 }
 
-enum { PATIENCE_NS = 1000 };
+#define PATIENCE_NS INT64_C(1000)
 
 /* These voters answer with the seal of the first list. True: the process gives up on the others. */
 static bool answer(irx__changes *c, uint32_t set, int64_t now_ns, bool is_older)
@@ -198,6 +198,37 @@ static void beside_an_earlier_release_changes_apply_at_once(void **state)
     assert_false(irx__changes_pending(&c));
 }
 
+/* Three new voters were started with all six, and are cut off from the old ones. */
+static void a_newcomer_removes_nobody_before_it_has_seen_its_list_complete(void **state)
+{
+    (void)state;
+    static const irx__majority idle = {0};
+    irx__changes c;
+    const irx__voters all = list_of(0x3f);
+    irx__changes_init(&c, &all);
+    assert_true(want(&c, 0x38, 0));
+    irx__changes_hear(&c, &(irx__heard){.name = 4});
+    irx__changes_advance(&c, &idle, 0, PATIENCE_NS);
+    assert_int_equal(irx__changes_in_force(&c)->count, 6);
+    answer(&c, 0x3f, 0, false);
+    assert_in_range(irx__changes_in_force(&c)->count, 4, 5);
+}
+
+static void a_leader_does_not_keep_the_number_of_another_list(void **state)
+{
+    (void)state;
+    const irx_op renewal = {.kind = IRX_OP_RENEW, .id = 1, .session = {0, 9}, .term = 7};
+    const irx__majority_server own = {
+        .has_record = true, .record = {.term = 7, .session = {0, 9}}, .answered = 1};
+    const irx__majority m = {.count = 3, .op = renewal, .servers = {own, own}};
+    irx__changes c = running(0x07);
+    irx__changes_stamp(&c, &renewal);
+    irx__changes_hear(&c, &(irx__heard){.name = 2, .epoch = {0, 2}});
+    irx__changes_hear(&c, &(irx__heard){3, {0, 2}, 0, {1, list_of(0x0f)}, false});
+    irx__changes_advance(&c, &m, 0, PATIENCE_NS);
+    assert_int_equal(irx__changes_stamp(&c, &renewal).edition.number, 2);
+}
+
 static void too_many_changes_are_refused_whole(void **state)
 {
     (void)state;
@@ -241,6 +272,8 @@ int main(void)
         cmocka_unit_test(overlap_means_that_no_partition_has_two_majorities),
         cmocka_unit_test(survivors_go_on_only_when_all_answer_and_the_removed_are_silent),
         cmocka_unit_test(beside_an_earlier_release_changes_apply_at_once),
+        cmocka_unit_test(a_newcomer_removes_nobody_before_it_has_seen_its_list_complete),
+        cmocka_unit_test(a_leader_does_not_keep_the_number_of_another_list),
         cmocka_unit_test(too_many_changes_are_refused_whole),
         cmocka_unit_test(a_leader_that_reads_before_it_has_the_new_voter_leads_on),
     };

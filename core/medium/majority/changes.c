@@ -48,30 +48,28 @@ static void drop_earlier(irx__changes *c)
     c->at = 0;
 }
 
-/* As if the process had been started with the last list. */
-static void begin_anew(irx__changes *c, int64_t now_ns)
+/* Before the start, a list that has nothing to do with the URL's replaces it. Any other may be a change
+ * that a running election is in the middle of. */
+static bool is_placeholder(const irx__changes *c, const irx__voters *voters)
 {
-    go_to(c, c->count - 1, now_ns);
-    drop_earlier(c);
-    c->is_anchored = false;
+    return !c->has_begun && !irx__changes_pending(c) &&
+           (c->lists[0].count == 1 || irx__voters_shared(&c->lists[0], voters) == 0);
 }
 
 bool irx__changes_want(irx__changes *c, const irx__voters *voters, int64_t now_ns)
 {
     size_t count = c->count;
+    if (is_placeholder(c, voters)) {
+        c->lists[0] = *voters;
+    }
     for (; !irx__voters_equal(&c->lists[count - 1], voters); count++) {
         if (count > IRX_CHANGES_MAX) {
             return false;
         }
         c->lists[count] = irx__voters_step(&c->lists[count - 1], voters);
     }
-    if (count > c->count) {
-        c->count = count;
-        c->moved_ns = now_ns;
-        if (!c->has_begun) {
-            begin_anew(c, now_ns);
-        }
-    }
+    c->moved_ns = count > c->count ? now_ns : c->moved_ns;
+    c->count = count;
     return true;
 }
 
@@ -86,7 +84,7 @@ static bool may_step(const irx__changes *c)
         return true;
     }
     /* One that joins a running election cannot tell which lists came before its own. */
-    bool may = c->is_anchored || !c->has_seen_leader || !counts(c, IRX_MAJORITY_NEWCOMER);
+    bool may = c->is_anchored || !counts(c, IRX_MAJORITY_NEWCOMER);
     for (size_t i = 0; may && i <= c->at && counts(c, IRX_MAJORITY_ONE_CHANGE); i++) {
         may = irx__voters_overlap(&c->lists[i], next);
     }
@@ -109,6 +107,7 @@ void irx__changes_hear(irx__changes *c, const irx__heard *news)
     if (!irx_id_equal(heard->epoch, news->epoch) || news->sealed.number >= heard->sealed.number) {
         *heard = *news;
     }
+    c->moved_ns = c->has_begun ? c->moved_ns : news->at_ns;
     c->has_begun = true;
     if (c->number == 0 && c->at > 0 && news->sealed.number > 0 &&
         irx__voters_overlap(&c->lists[0], &news->sealed.voters)) {
@@ -201,14 +200,19 @@ irx__stamp irx__changes_stamp(irx__changes *c, const irx_op *op)
     };
 }
 
-/* The first leader of a configured list numbers it. */
-static uint64_t find_first_number(const irx__changes *c)
+/* The first leader of a configured list numbers it. It may have missed a seal then, and a store that has
+ * another list under the same number would never take this one. */
+static void number_list(irx__changes *c)
 {
     uint64_t highest = 0;
+    bool is_taken = false;
     for (size_t i = 0; i < IRX_MAJORITY_SERVERS_MAX; i++) {
-        highest = c->heard[i].sealed.number > highest ? c->heard[i].sealed.number : highest;
+        const irx__edition *sealed = &c->heard[i].sealed;
+        highest = sealed->number > highest ? sealed->number : highest;
+        is_taken = is_taken || (sealed->number == c->number &&
+                                !irx__voters_equal(&sealed->voters, irx__changes_in_force(c)));
     }
-    return highest + 1;
+    c->number = c->number == 0 || is_taken ? highest + 1 : c->number;
 }
 
 /* Whatever was acknowledged under an earlier list, this leader has inherited or written itself. */
@@ -232,7 +236,7 @@ static void hand_over(irx__changes *c, const irx__majority *m)
     if (c->owed.term == 0 || irx__majority_is_chosen(m, c->owed) ||
         !counts(c, IRX_MAJORITY_HAND_OVER)) {
         c->is_handed = true;
-        c->number = c->number > 0 ? c->number : find_first_number(c);
+        number_list(c);
     }
 }
 
@@ -251,7 +255,10 @@ bool irx__changes_advance(irx__changes *c, const irx__majority *m, int64_t now_n
     }
     complete(c);
     if (has_older && irx__changes_pending(c)) {
-        begin_anew(c, now_ns); /* as those voters do: a seal might never come */
+        /* At once, as those voters do: a seal might never come. */
+        go_to(c, c->count - 1, now_ns);
+        drop_earlier(c);
+        c->is_anchored = false;
     }
     while (may_step(c)) {
         go_to(c, c->at + 1, now_ns);

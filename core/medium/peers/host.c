@@ -28,15 +28,22 @@ typedef struct own {
 
 /* ---- URLs ------------------------------------------------------------------------------------ */
 
+/* What a list of names is wrong in: a URL, or with a null one the argument of a call. */
+static int refuse(const irx_url *url, const char *why, irx_error *error)
+{
+    return url ? irx__error_set(error, IRX_ECONFIG, "url \"%s\": %s", url->shown, why)
+               : irx__error_set(error, IRX_ECONFIG, "list of voters: %s", why);
+}
+
 static int read_name(const irx_url *url, irx__span name, char *into, size_t size, irx_error *error)
 {
     if (name.length == 0 || name.length >= size || memchr(name.text, '/', name.length)) {
-        name = url->doubtful ? (irx__span){"***", 3} : name;
-        return irx__error_set(
-            error, IRX_ECONFIG,
-            "url \"%s\": \"%.*s\" is no name: it must have 1 to %zu characters and "
-            "no '/'",
-            url->shown, (int)(name.length < 64 ? name.length : 64), name.text, size - 1);
+        char why[160];
+        name = url && url->doubtful ? (irx__span){"***", 3} : name;
+        snprintf(why, sizeof why,
+                 "\"%.*s\" is no name: it must have 1 to %zu characters and no '/'",
+                 (int)(name.length < 64 ? name.length : 64), name.text, size - 1);
+        return refuse(url, why, error);
     }
     memcpy(into, name.text, name.length);
     into[name.length] = '\0';
@@ -69,8 +76,9 @@ static int read_names(const irx_url *url, const char *text,
         int failed = read_name(url, name, names[count], IRX__VOTER_NAME_SIZE, error);
         for (int i = 0; i < count && !failed; i++) {
             if (strcmp(names[i], names[count]) == 0) {
-                failed = irx__error_set(error, IRX_ECONFIG, "url \"%s\": it names %.64s twice",
-                                        url->shown, names[i]);
+                char why[96];
+                snprintf(why, sizeof why, "it names %.64s twice", names[i]);
+                failed = refuse(url, why, error);
             }
         }
         if (failed) {
@@ -78,9 +86,11 @@ static int read_names(const irx_url *url, const char *text,
         }
     }
     if (count == 0 || rest.length > 0) {
-        return irx__error_set(error, IRX_ECONFIG,
-                              "url \"%s\": it must name 1 to %d voters, as in host:a,b,c?self=a",
-                              url->shown, IRX_MAJORITY_SERVERS_MAX);
+        _Static_assert(IRX_MAJORITY_SERVERS_MAX == 7, "as the text says");
+        return refuse(url,
+                      url ? "it must name 1 to 7 voters, as in host:a,b,c?self=a"
+                          : "it must name 1 to 7 voters",
+                      error);
     }
     return count;
 }
@@ -209,12 +219,12 @@ static const char *host_voter(const irx_medium *medium, size_t index)
     return irx__roster_wanted(&((const own *)medium->own)->roster, index);
 }
 
-static int host_set_voters(irx_medium *medium, const char *voters, irx_error *error)
+static int host_set_voters(irx_medium *medium, const char *voters, bool is_first, irx_error *error)
 {
     char names[IRX_MAJORITY_SERVERS_MAX][IRX__VOTER_NAME_SIZE];
     own *mine = medium->own;
-    int count = read_names(medium->server.config.url, voters, names, error);
-    int code = count < 0 ? count : irx__roster_want(&mine->roster, names, count, error);
+    int count = read_names(NULL, voters, names, error);
+    int code = count < 0 ? count : irx__roster_want(&mine->roster, names, count, is_first, error);
     if (code == 0) {
         irx__server_enter(medium);
         irx__roster_advance(&mine->roster, medium);

@@ -67,7 +67,7 @@ const char *irx__roster_wanted(const irx__roster *roster, size_t index)
 }
 
 int irx__roster_want(irx__roster *roster, char names[][IRX__VOTER_NAME_SIZE], int count,
-                     irx_error *error)
+                     bool is_first, irx_error *error)
 {
     irx__voters voters = {0};
     drop_unlisted_names(roster);
@@ -75,6 +75,9 @@ int irx__roster_want(irx__roster *roster, char names[][IRX__VOTER_NAME_SIZE], in
         if (!add_name(roster, names[i], &voters)) {
             return irx__error_set(error, IRX_ENOMEM, "no memory for a list of voters");
         }
+    }
+    if (is_first) {
+        irx__changes_init(&roster->changes, &voters);
     }
     if (!irx__changes_want(&roster->changes, &voters, irx__clock_boot_ns())) {
         return irx__error_set(error, IRX_EFULL,
@@ -124,7 +127,7 @@ static void seat_voters(const irx__roster *roster, irx_medium *medium)
     }
     for (size_t i = 0; i < voters.count && medium->own; i++) {
         const char *name = find_name(roster, voters.names[i]);
-        if (!irx__roster_find_part(medium, name)) {
+        if (name && !irx__roster_find_part(medium, name)) {
             irx__part *part = irx__roster_find_part(medium, "");
             irx__roster_name_part(part, name);
             irx__quorum_occupy(part);

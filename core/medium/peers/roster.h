@@ -22,7 +22,7 @@ void irx__roster_free(irx__roster *roster);
 
 /* 0, or a negative IRX_E… and nothing is changed. */
 int irx__roster_want(irx__roster *roster, char names[][IRX__VOTER_NAME_SIZE], int count,
-                     irx_error *error);
+                     bool is_first, irx_error *error);
 /* One of the voters that were last asked for; null behind the last. */
 const char *irx__roster_wanted(const irx__roster *roster, size_t index);
 /* After `want`, and after each answer. The medium may be closed within. */

@@ -31,7 +31,7 @@
 #ifndef HAPPENS
 #define HAPPENS false
 #endif
-#define LAST_LIST (at[m] == LAST && acknowledged)
+#define LAST_LIST (at[m] == LAST && acked)
 
 #define STORES 5
 #define LAST TERMS
@@ -45,7 +45,7 @@ byte list[4];              /* the successive lists, as sets of stores */
 
 byte sealed[STORES];       /* the index of a list; the first one is complete when a run begins */
 byte holding;              /* the stores that have the value */
-bit acknowledged;
+bit acked;
 
 byte base[MEMBERS];        /* the last list that the process saw complete */
 byte at[MEMBERS];          /* its list in force */
@@ -69,7 +69,7 @@ bit has_value, handed;
 inline lead(m, q)
 {
     assert(leader == NOBODY);                  /* exclusion */
-    assert(!acknowledged || (q & holding));    /* the value is inherited */
+    assert(!acked || (q & holding));           /* the value is inherited */
     assert(!(HAPPENS));
     leader = m;
     pinned = q;
@@ -89,7 +89,7 @@ inline go_to(m, index)
     :: d_step { leader == _pid && REACHES(_pid, q) -> pinned = q; \
         handed = handed || !HAND_OVER || !has_value || MOST(holding, MINE(_pid)) } \
     :: d_step { leader == _pid && !has_value && list[0] + list[2] < 32 && REACHES(_pid, q) -> \
-        holding = q; has_value = 1; acknowledged = 1 }
+        holding = q; has_value = 1; acked = 1 }
 #define BY_2(q) BY((q)) BY((q + 1))
 #define BY_8(q) BY_2(q) BY_2(q + 2) BY_2(q + 4) BY_2(q + 6)
 

@@ -24,6 +24,8 @@ const WAYS = {
 class Cluster {
   nodes = new Map();
   disk = new Map();
+  times = TIMES;
+  isLost = () => false;
 
   constructor(t) {
     t.after(() => Promise.all([...this.nodes.values()].map((raft) => raft.destroy())));
@@ -31,7 +33,7 @@ class Cluster {
 
   async add(id) {
     const raft = new Raftq({
-      ...TIMES,
+      ...this.times,
       persistAgent: {
         persist: async (node, data) => void this.disk.set(node.id, JSON.stringify(data)),
         restore: async (node) => this.disk.has(node.id) && JSON.parse(this.disk.get(node.id)),
@@ -39,7 +41,7 @@ class Cluster {
     });
     for (const [told, received] of Object.entries(WAYS)) {
       raft.subscribe(told, (message) => {
-        const there = this.nodes.get(message.destination.id);
+        const there = this.isLost(message) ? null : this.nodes.get(message.destination.id);
         return there?.dispatch(received, JSON.parse(JSON.stringify(message)));
       });
     }
@@ -118,6 +120,22 @@ it('the newest data survives the end of all', async (t) => {
   await until(
     () => [...cluster.nodes.values()].every((raft) => raft.getData() === 'new'),
     'all have the newest',
+  );
+});
+
+it('data whose first packets are lost still reaches all', async (t) => {
+  const cluster = new Cluster(t);
+  cluster.times = { heartbeat: 100, minimumElectionTime: 2000, maximumElectionTime: 3000 };
+  for (const id of ['a', 'b']) await cluster.add(id);
+  const leader = await cluster.leader();
+  const data = 'x'.repeat(20_000);
+  let losses = 0;
+  cluster.isLost = (message) => JSON.stringify(message).length > data.length && losses++ === 0;
+  await leader.dispatch('replicateData', data);
+  assert.ok(losses > 1);
+  await until(
+    () => [...cluster.nodes.values()].every((raft) => raft.getData() === data),
+    'all have it',
   );
 });
 

@@ -4,6 +4,7 @@
 // each message, so that JSON carries it; the type of the message only tells what its sender is.
 
 const { once } = require('node:events');
+const { setTimeout: sleep } = require('node:timers/promises');
 const { Election } = require('../election.js');
 const { InterrexError, configError } = require('../error.js');
 const { asNumber, converted } = require('../settings.js');
@@ -37,6 +38,8 @@ function check(options) {
       throw configError(`persistAgent must have the method ${key}`);
   }
 }
+
+const PASSING = new Set(['TIMEOUT', 'UNREACHABLE', 'UNAVAILABLE']);
 
 class Raftq {
   #options;
@@ -313,12 +316,27 @@ class Raftq {
     const pending = { data };
     if (this.#election.isLeader()) this.#pending = pending;
     try {
-      await this.#election.publish(data);
+      await this.#publish(this.#election, pending);
     } catch (error) {
       if (!(error instanceof InterrexError) || error.code === 'TOO_LARGE') throw error;
       this.#log(`the data was not replicated: ${error.message}`);
     } finally {
       if (this.#pending === pending) this.#pending = null;
+    }
+  }
+
+  // raftq sends the data with every heartbeat, so a lost packet or a node that is joining must not lose it.
+  async #publish(election, pending) {
+    const { term } = election;
+    for (;;) {
+      try {
+        return await election.publish(pending.data);
+      } catch (error) {
+        if (!PASSING.has(error.code)) throw error;
+        await sleep(this.#options.heartbeat);
+        const leads = election.isLeader() && election.term === term;
+        if (!leads || this.#pending !== pending) throw error;
+      }
     }
   }
 

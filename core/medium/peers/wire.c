@@ -302,7 +302,8 @@ void irx__wire_reply(irx__wire *wire, irx__reply *reply)
         irx__wire_value(wire, &reply->value, &reply->value_length);
     }
     reply->is_twin = flag(wire, reply->is_twin);
-    if (!wire->to && wire->left > 0) {
+    reply->has_sealed = wire->to ? reply->has_sealed : wire->left > 0;
+    if (reply->has_sealed) {
         irx__wire_edition(wire, &reply->sealed);
     }
     end(wire);

@@ -100,8 +100,9 @@ typedef struct irx__reply {
     bool has_value; /* the published value follows: the asker has an older one */
     void *value;    /* malloc'ed likewise */
     size_t value_length;
-    bool is_twin;        /* refused, as another process has the asker's name */
-    irx__edition sealed; /* only read: the store adds it as the answer leaves */
+    bool is_twin;    /* refused, as another process has the asker's name */
+    bool has_sealed; /* a store adds the edition by itself, as the answer leaves */
+    irx__edition sealed;
 } irx__reply;
 
 void irx__wire_reply(irx__wire *wire, irx__reply *reply);

@@ -127,8 +127,8 @@ static void seat_voters(const irx__roster *roster, irx_medium *medium)
     }
     for (size_t i = 0; i < voters.count && medium->own; i++) {
         const char *name = find_name(roster, voters.names[i]);
-        if (name && !irx__roster_find_part(medium, name)) {
-            irx__part *part = irx__roster_find_part(medium, "");
+        irx__part *part = irx__roster_find_part(medium, "");
+        if (name && part && !irx__roster_find_part(medium, name)) {
             irx__roster_name_part(part, name);
             irx__quorum_occupy(part);
         }

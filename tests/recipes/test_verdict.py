@@ -56,6 +56,15 @@ def test_a_run_without_an_end_needs_a_report_and_with_retry_an_end():
         assert found.violations(retry=True) == [f"1 unfinished: {[B]}"]
 
 
+def test_overlapping_runs_are_reported_as_a_range_of_interrupted_ticks():
+    others = "as were any others before 2027-01-15T08:00:02Z that were still running: a:1 stopped"
+    log = line(0, f"interrupted, {others}")
+    assert verdict(DUE, [], log).unreported == [C]
+    assert verdict(DUE, [C], line(0, f"missed, {others}")).unreported == [A, B]
+    assert verdict(DUE, [C], line(0, f"interrupted, {others}", job="job01")).unreported == [A, B]
+    assert verdict(DUE, [C], log, retry=True).violations(retry=True) == [f"2 unfinished: {[A, B]}"]
+
+
 def intervals(times, log=""):
     return judge_intervals(["job00"], T, T + 9000, [("job00", T + ms) for ms in times], log)
 

@@ -25,7 +25,11 @@ class Report:
     job: str
     first: int
     last: int
-    attempt: int = 0  # that was interrupted; 0: the ticks were not run
+    attempt: int = 0  # that was interrupted; 0: none is named
+    overlapping: bool = False  # the runs in this range were interrupted
+
+    def covers(self, tick: Tick) -> bool:
+        return self.job == tick[0] and self.first <= tick[1] <= self.last
 
 
 @dataclasses.dataclass
@@ -53,7 +57,8 @@ def reports_in(log: str) -> set[Report]:
         if until := _RANGE.match(what):
             last = _ms(until[2]) - (until[1] == "before")
         cut = _INTERRUPTED.match(what)
-        reports.add(Report(job, first, last, int(cut[1]) if cut else 0))
+        overlapping = until is not None and what.startswith("interrupted")
+        reports.add(Report(job, first, last, int(cut[1]) if cut else 0, overlapping))
     return reports
 
 
@@ -70,12 +75,13 @@ def judge(
         verdict.ticks += 1
         if tick in ended:
             continue
-        job, time = tick
         if tick in started or (retry and cut[tick]):
             verdict.unfinished.append(tick)
-            if not cut[tick]:
+            if not cut[tick] and not any(
+                each.overlapping and each.covers(tick) for each in reports
+            ):
                 verdict.unreported.append(tick)
-        elif any(each.job == job and each.first <= time <= each.last for each in reports):
+        elif any(each.covers(tick) for each in reports):
             verdict.reported.append(tick)
         else:
             verdict.unreported.append(tick)

@@ -38,7 +38,8 @@ export class LedgerJob {
   async fire(): Promise<void> {
     const fired = this.cron.lastDate();
     const byTimer = fired !== null && fired !== this.lastFired;
-    this.lastFired = fired;
+    // A timer that is overtaken by the next tick fires twice in a row, with one date. Neither call is the application's.
+    queueMicrotask(() => (this.lastFired = fired));
     if (!byTimer && this.options.catchUp !== true) {
       await this.election.tryLead(this.work.call);
       return;

@@ -232,6 +232,27 @@ def test_a_run_keeps_its_time_when_a_deposed_leader_rewinds_the_store(member):
     assert one.times() == backlog
 
 
+@pytest.mark.parametrize(("has_run", "coalesce"), [(False, False), (True, False), (True, True)])
+def test_no_time_is_lost_when_a_deposed_leader_advances_the_store(member, has_run, coalesce):
+    one = leading(member(True, coalesce=coalesce))
+    store, last = one.scheduler._lookup_jobstore("default"), START + STEP
+    answered = store.get_due_jobs
+    if has_run:
+        one.election.run_once("apscheduler:report", _aps_ticks.to_ms(START), nothing)
+
+    def advancing(now):
+        jobs = answered(now)
+        for job in jobs:
+            job.next_run_time = job.trigger.end_date = last
+        return jobs
+
+    store.get_due_jobs = advancing
+    times = {"next_run_time": START, "end_date": START, "misfire_grace_time": None}
+    one.scheduler.add_job(nothing, id="report", **EVERY_STEP, **times)
+    expected = [last] if has_run else [START, last]
+    eventually(lambda: one.times() == expected)
+
+
 @stores
 def test_a_slow_job_builds_no_backlog_after_a_failover(member, name, shared):
     one = leading(member(shared, max_instances=1))

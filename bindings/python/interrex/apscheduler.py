@@ -157,8 +157,14 @@ class _Gate:
                 self._leave_due(held, run_times)
             first = held or self._run_of(job, run_times[0])
             # A deposed leader's last write may have set the store back behind the recorded time.
-            first.job, first.time = job, max(first.time, run_times[0])
-            for run in (first, *(self._run_of(job, time, is_late=True) for time in run_times[1:])):
+            # It may also have moved the store on, to a time that the ledger has not been asked for.
+            stands_for_it = job.coalesce and (first.is_granted or first.is_unrecorded)
+            if first.time < run_times[0] and not stands_for_it:
+                later = run_times
+            else:
+                first.time, later = max(first.time, run_times[0]), run_times[1:]
+            first.job = job
+            for run in (first, *(self._run_of(job, time, is_late=True) for time in later)):
                 run.executor, run.submit = executor, submit
                 self._runs.add(run)
 

@@ -165,6 +165,7 @@ RULES = [
             "bindings/*/once.*",  # they pass the job ledger's option `retry` on
             "bindings/python/interrex/_once*.py",
             "bindings/python/interrex/once.c",
+            "bindings/node/compat/raftq.js",  # raftq sends its data with every heartbeat
             "nestjs-module/src/cron-job.ts",
             "nestjs-module/src/schedule.ts",
         ),

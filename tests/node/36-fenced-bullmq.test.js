@@ -249,6 +249,8 @@ it('a version that is not known is refused, and so is one that adds otherwise', 
   const leader = await leading(t, { name: freshName(), url: server.url });
   const queue = new (load('bullmq-5').library.Queue)('unknown', { connection });
   t.after(() => queue.close());
+  await queue.waitUntilReady(); // close() would interrupt what BullMQ asks as it connects
+  await (await queue.client).ping();
   const CONFIG = { code: 'CONFIG' };
   const { packageVersion } = queue.connection;
   queue.connection.packageVersion = '7.0.0';

@@ -111,18 +111,28 @@ it('a wait after a change of voters is not satisfied by the state before it', as
   await caughtUp;
 });
 
-it('a missing majority is reported with the voters that are missing', async (t) => {
-  const cluster = hosts(t, { timeout: 1000 });
-  NAMES.forEach((self) => cluster.start(self));
-  await cluster.settled();
-  const expected = /^no majority: .*[01] of 3 reachable, .*missing: .*peer b, peer c/;
-  cluster.passes = (from, to) => from !== 'a' && to !== 'a';
-  await until(
-    () => told(cluster.at.a, 'error').some((text) => expected.test(text)),
-    () => told(cluster.at.a, 'error').join('\n'),
-  );
-  assert.equal(cluster.at.a.isCaughtUp(), false);
-});
+for (const role of ['leader', 'follower']) {
+  it(`a cut-off ${role} reports the missing majority with the voters that are missing`, async (t) => {
+    const cluster = hosts(t, { timeout: 1000 });
+    NAMES.forEach((self) => cluster.start(self));
+    const leader = await cluster.settled();
+    const alone = role === 'leader' ? leader : NAMES.find((self) => self !== leader);
+    const missing = NAMES.filter((self) => self !== alone).join(', peer ');
+    const expected = new RegExp(
+      `^no majority: .*[01] of 3 reachable, .*missing: .*peer ${missing}`,
+    );
+    // One after the other, so that the attempts to reach them fail at different times.
+    const [first] = NAMES.filter((self) => self !== alone);
+    cluster.passes = (from, to) => ![from, to].includes(alone) || ![from, to].includes(first);
+    await sleep(150);
+    cluster.passes = (from, to) => from !== alone && to !== alone;
+    await until(
+      () => told(cluster.at[alone], 'error').some((text) => expected.test(text)),
+      () => told(cluster.at[alone], 'error').join('\n'),
+    );
+    assert.equal(cluster.at[alone].isCaughtUp(), false);
+  });
+}
 
 it('packets from before a restart that arrive after it make no twin', async (t) => {
   const cluster = hosts(t);

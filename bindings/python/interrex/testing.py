@@ -140,6 +140,8 @@ class _Decided(BaseElection):
 class TestElection(_Decided, Election):
     """An `interrex.Election` that a unit test decides; where and how it elects is its own."""
 
+    _life: _Life
+
     def start(self) -> None:
         self._occupy()
         super().start()
@@ -170,6 +172,8 @@ class TestElection(_Decided, Election):
 
 class AioTestElection(_Decided, aio.Election):
     """The same for asyncio: an `interrex.aio.Election`."""
+
+    _life: _Life
 
     async def start(self) -> None:
         self._occupy()

@@ -16,6 +16,7 @@ typedef struct irx__part {
     irx_medium *medium; /* of the kind's class */
     irx_url url;
     irx__link links[2]; /* by irx_channel */
+    bool has_failed[2]; /* since the whole began to connect, though it may be opening again */
     irx_id epoch;
     bool is_own;    /* this process keeps it */
     bool is_vacant; /* there is no such server, at present */

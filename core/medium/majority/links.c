@@ -12,11 +12,13 @@
 /* The engine never sees it change: which server restarted is majority.c's to know. */
 static const irx_id EPOCH = {0, 1};
 
+/* A second attempt gives no hope: servers that fail in turn would keep the error from ever being told. */
 static int count_links(const irx_medium *medium, irx_channel channel, irx__link least)
 {
     int count = 0;
     for (int i = 0; i < medium->count; i++) {
-        count += medium->parts[i].links[channel] >= least ? 1 : 0;
+        const irx__part *part = &medium->parts[i];
+        count += part->links[channel] >= (part->has_failed[channel] ? IRX_LINK_UP : least) ? 1 : 0;
     }
     return count;
 }
@@ -62,6 +64,7 @@ void irx__quorum_disconnect(irx_medium *medium, irx_channel channel)
     medium->wanted[channel] = medium->up[channel] = false;
     for (int i = 0; i < medium->count; i++) {
         close_link(&medium->parts[i], channel);
+        medium->parts[i].has_failed[channel] = false;
     }
     if (channel == IRX_CHANNEL_COMMAND) {
         irx__quorum_forget(medium);
@@ -155,6 +158,7 @@ static void lose(irx__part *part, irx_channel channel, const irx_error *why)
     irx_medium *medium = part->whole;
     irx__link least = medium->up[channel] ? IRX_LINK_UP : IRX_LINK_OPENING;
     close_link(part, channel);
+    part->has_failed[channel] = true;
     if (!is_majority(medium, count_links(medium, channel, least))) {
         irx_error whole;
         irx__quorum_explain_loss(medium, channel, why, &whole);

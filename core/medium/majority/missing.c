@@ -55,7 +55,8 @@ void irx__quorum_explain_loss(const irx_medium *medium, irx_channel channel, con
     bool is_missing[IRX_MAJORITY_SERVERS_MAX] = {false}, is_certain = true;
     for (int i = 0; i < medium->count; i++) {
         const irx__link link = medium->parts[i].links[channel];
-        is_missing[i] = medium->up[channel] ? link != IRX_LINK_UP : link == IRX_LINK_CLOSED;
+        const bool is_hopeful = !medium->up[channel] && !medium->parts[i].has_failed[channel];
+        is_missing[i] = is_hopeful ? link == IRX_LINK_CLOSED : link != IRX_LINK_UP;
         is_certain = is_certain && (is_missing[i] || link == IRX_LINK_UP);
     }
     irx_error count;

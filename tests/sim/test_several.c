@@ -303,6 +303,26 @@ static void a_lost_claim_makes_the_engine_look(void **state)
     assert_int_equal(result.status, IRX_RESULT_CONFLICT);
 }
 
+/* The stopping leader's store grants its successor's claim, and is gone before the value is written. */
+static void a_claim_does_not_wait_for_a_server_that_granted_it_and_left(void **state)
+{
+    (void)state;
+    irx__majority m = {.count = 3};
+    irx_op asks[IRX_MAJORITY_SERVERS_MAX], op = {.kind = IRX_OP_READ, .session = {0, 9}};
+    const irx_record vacant = {.term = 7, .value = {7, 1}};
+    irx_result result;
+    look(&m, &op, vacant, vacant);
+    op.kind = IRX_OP_CLAIM;
+    op.id++;
+    irx__majority_ask(&m, &op, 2, asks);
+    irx_result granted = {.id = op.id, .has_record = true};
+    granted.record = (irx_record){.term = 8, .session = op.session, .beat = 1, .value = {7, 1}};
+    const irx_result gone = {.id = op.id, .status = IRX_RESULT_UNKNOWN};
+    assert_int_equal(irx__majority_answer(&m, 0, &granted, 3, &result), IRX_VERDICT_NONE);
+    assert_int_equal(irx__majority_written(&m, 0, &gone, &result), IRX_VERDICT_NONE);
+    assert_int_equal(irx__majority_answer(&m, 1, &granted, 3, &result), IRX_VERDICT_LOST);
+}
+
 /* What is left of a claim that failed goes back, and nothing of a leadership that the engine has. */
 static void only_a_lost_claim_is_given_back(void **state)
 {
@@ -335,6 +355,7 @@ int main(void)
         cmocka_unit_test(what_a_majority_refuses_is_refused),
         cmocka_unit_test(who_refuses_is_not_waited_for),
         cmocka_unit_test(a_lost_claim_makes_the_engine_look),
+        cmocka_unit_test(a_claim_does_not_wait_for_a_server_that_granted_it_and_left),
         cmocka_unit_test(only_a_lost_claim_is_given_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -23,6 +23,11 @@ typedef struct irx__part {
     bool warned;    /* that it is missing */
 } irx__part;
 
+/* The ids of writes. An application's publish has the top bit already, and the engine's ids have neither. */
+#define IRX__OF_PUBLISH (UINT64_C(1) << 63)
+#define IRX__OF_LEADER                                                                             \
+    (UINT64_C(1) << 62) /* m->writes, beside an operation or ahead of a publish */
+
 /* A value on its way to the servers. */
 typedef struct irx__publish {
     struct irx__publish *next;

@@ -143,9 +143,13 @@ static void give_up_answers(irx__part *part, const irx_error *why)
     for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
         irx__quorum_seat *mine = seat->data;
         const irx__majority *m = &mine->majority;
-        const irx_result unknown = {
-            .id = m->op.id, .status = IRX_RESULT_UNKNOWN, .error_code = IRX_EUNREACHABLE};
-        if (irx__quorum_awaits(m, (int)server)) {
+        /* A claim that it has granted still waits for it to take the inherited value. */
+        const bool has_granted =
+            !m->decided && m->op.kind == IRX_OP_CLAIM && m->servers[server].won;
+        const irx_result unknown = {.id = m->op.id | (has_granted ? IRX__OF_LEADER : 0),
+                                    .status = IRX_RESULT_UNKNOWN,
+                                    .error_code = IRX_EUNREACHABLE};
+        if (has_granted || irx__quorum_awaits(m, (int)server)) {
             irx__quorum_answer(part, &mine->places[server], &unknown, why);
         } else {
             irx__quorum_progress(medium, seat);

@@ -306,7 +306,7 @@ irx__verdict irx__majority_written(irx__majority *m, int server, const irx_resul
         irx__version_is_newer(answer->record.value, s->record.value)) {
         s->record.value = answer->record.value;
     }
-    if (answer->id == m->op.id && irx__version_is_newer(m->writes, s->record.value)) {
+    if (answer->id == m->op.id && (!told || irx__version_is_newer(m->writes, s->record.value))) {
         m->refused |= irx__server_bit(server);
     }
     return m->has_taken && !m->decided ? judge(m, answer, result) : IRX_VERDICT_NONE;

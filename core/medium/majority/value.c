@@ -9,10 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The ids of writes. An application's publish has the top bit already, and the engine's ids have neither. */
-#define OF_PUBLISH (UINT64_C(1) << 63)
-#define OF_LEADER (UINT64_C(1) << 62) /* m->writes, beside an operation or ahead of a publish */
-
 static void *copy_of(const void *bytes, size_t length)
 {
     void *copy = malloc(length + 1);
@@ -103,7 +99,7 @@ static void write_to(irx_medium *medium, irx_seat *seat, uint32_t stores, const 
 static void write_kept(irx_medium *medium, irx_seat *seat, uint32_t stores, uint64_t id)
 {
     const irx__quorum_seat *mine = seat->data;
-    const irx_op op = {.id = OF_LEADER | id,
+    const irx_op op = {.id = IRX__OF_LEADER | id,
                        .version = mine->value_version,
                        .data = mine->value,
                        .length = mine->value_length};
@@ -207,15 +203,15 @@ void irx__quorum_settle(irx_medium *medium, irx_seat *seat)
 bool irx__quorum_written(irx_seat *seat, int server, irx_result *answer)
 {
     irx__quorum_seat *mine = seat->data;
-    if ((answer->id & (OF_PUBLISH | OF_LEADER)) == 0) {
+    if ((answer->id & (IRX__OF_PUBLISH | IRX__OF_LEADER)) == 0) {
         return false;
     }
     for (irx__publish *publish = mine->publishes.first; publish; publish = publish->next) {
-        if (answer->id == (publish->op.id | (is_sent(publish) ? 0 : OF_LEADER))) {
+        if (answer->id == (publish->op.id | (is_sent(publish) ? 0 : IRX__OF_LEADER))) {
             publish->state.asked &= ~irx__server_bit(server);
         }
     }
-    answer->id &= ~OF_LEADER;
+    answer->id &= ~IRX__OF_LEADER;
     return true;
 }
 

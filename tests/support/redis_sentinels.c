@@ -20,10 +20,12 @@ static void give_up(const char *what)
     abort();
 }
 
-/* Sentinels look about every few seconds by default, and a test would wait for each of them. */
+/* Sentinels look about every few seconds by default, and a test would wait for each of them.
+ * After a switch, a sentinel may wait one ping period before it connects to the new primary. If
+ * that is not well below down-after-milliseconds, it takes the primary for dead and fails over again. */
 static void monitor(redis_server *sentinel, const redis_server *primary)
 {
-    redis_server_say(sentinel, "SENTINEL DEBUG INFO-PERIOD 100 ASK-PERIOD 50 "
+    redis_server_say(sentinel, "SENTINEL DEBUG INFO-PERIOD 100 ASK-PERIOD 50 PING-PERIOD 200 "
                                "PUBLISH-PERIOD 100 MIN-LINK-RECONNECT-PERIOD 100");
     redis_server_say(sentinel, "SENTINEL MONITOR main 127.0.0.1 %d 2", redis_server_port(primary));
     redis_server_say(sentinel, "SENTINEL SET main down-after-milliseconds %d",

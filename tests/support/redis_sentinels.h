@@ -14,7 +14,7 @@ typedef struct watched_redis {
 } watched_redis;
 
 /* How long a primary is silent before a sentinel takes it for dead. */
-enum { WATCHED_DOWN_AFTER_MS = 500 };
+enum { WATCHED_DOWN_AFTER_MS = 1000 };
 
 /* Starts all, and waits until each sentinel knows the others and the replicas. Any failure ends the
  * test program. */

@@ -229,6 +229,36 @@ static void a_leader_does_not_keep_the_number_of_another_list(void **state)
     assert_int_equal(irx__changes_stamp(&c, &renewal).edition.number, 2);
 }
 
+static void the_seal_from_before_an_undone_change_does_not_complete_it(void **state)
+{
+    (void)state;
+    static const irx__majority idle = {0};
+    irx__changes c = running(0x07);
+    assert_true(want(&c, 0x0f, 0));
+    assert_true(want(&c, 0x07, 0));
+    answer(&c, 0x07, 0, false);
+    answer(&c, 0x07, 0, false);
+    assert_true(irx__changes_pending(&c));
+    for (uint64_t name = 1; name <= 2; name++) {
+        irx__changes_hear(&c, &(irx__heard){name, {0, 1}, 0, {3, list_of(0x07)}, false});
+    }
+    irx__changes_advance(&c, &idle, 0, PATIENCE_NS);
+    assert_false(irx__changes_pending(&c));
+}
+
+static void a_store_seals_only_for_the_leader_that_holds_its_record(void **state)
+{
+    (void)state;
+    const irx__stamp stamp = {.edition = {2, list_of(0x0f)}, .seals = true, .insists = true};
+    const irx__ledger ledger = {.has_record = true, .record = {.term = 7, .session = {0, 9}}};
+    irx__changes c = running(0x07);
+    assert_false(irx__changes_seal(&c, &stamp, &(irx_op){.session = {0, 9}, .term = 6}, &ledger));
+    assert_false(irx__changes_seal(&c, &stamp, &(irx_op){.session = {0, 8}, .term = 7}, &ledger));
+    assert_int_equal(c.sealed.number, 0);
+    assert_true(irx__changes_seal(&c, &stamp, &(irx_op){.session = {0, 9}, .term = 7}, &ledger));
+    assert_int_equal(c.sealed.number, 2);
+}
+
 static void too_many_changes_are_refused_whole(void **state)
 {
     (void)state;
@@ -274,6 +304,8 @@ int main(void)
         cmocka_unit_test(beside_an_earlier_release_changes_apply_at_once),
         cmocka_unit_test(a_newcomer_removes_nobody_before_it_has_seen_its_list_complete),
         cmocka_unit_test(a_leader_does_not_keep_the_number_of_another_list),
+        cmocka_unit_test(the_seal_from_before_an_undone_change_does_not_complete_it),
+        cmocka_unit_test(a_store_seals_only_for_the_leader_that_holds_its_record),
         cmocka_unit_test(too_many_changes_are_refused_whole),
         cmocka_unit_test(a_leader_that_reads_before_it_has_the_new_voter_leads_on),
     };

@@ -3,12 +3,13 @@
 #include "base/utf8.h"
 #include "base/written.h"
 #include "cli/cli.h"
+#include "runtime/state.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { ANSWER_MS = 5000, DEPTH_MAX = 1000 /* as in Node.js and Python */ };
+enum { ANSWER_MS = 5000, REPEAT_MS = 500, DEPTH_MAX = 1000 /* as in Node.js and Python */ };
 
 /* Waits until the store took the request. */
 static int await_settled(irx_election *election, uint64_t ticket)
@@ -56,15 +57,28 @@ static bool has_candidates(irx_election *election)
     return candidates > 0;
 }
 
+/* The request is repeated meanwhile: a message can be lost, and a leader ignores one that comes
+ * before it has learned of its own election or of the successor. */
+static bool await_event(irx_election *election, uint64_t term, irx_id successor)
+{
+    irx_event *event;
+    for (int waited_ms = 0; waited_ms < ANSWER_MS; waited_ms += REPEAT_MS) {
+        if (irx_election_next_event(election, &event, REPEAT_MS) == 0) {
+            irx_event_free(event);
+            return true;
+        }
+        irx__ask_to_yield(election, term, successor, NULL);
+    }
+    return false;
+}
+
 /* Waits until somebody leads anew, or nobody is left who could. */
-static int await_change(irx_election *election, const irx_leader *before)
+static int await_change(irx_election *election, const irx_leader *before, irx_id successor)
 {
     irx_status status;
-    irx_event *event;
     bool vacant = false;
     while (!(vacant && !has_candidates(election)) &&
-           irx_election_next_event(election, &event, ANSWER_MS) == 0) {
-        irx_event_free(event);
+           await_event(election, before->term, successor)) {
         irx_election_status(election, &status);
         vacant = irx_id_none(status.leader.session);
         if (!vacant && status.leader.term != before->term) {
@@ -105,7 +119,7 @@ static int ask_leader(cli_arguments *arguments, const char *successor)
         int failed = irx_election_ask_to_yield(election, to.session, &ticket);
         exit_status = failed ? refuse(failed) : await_settled(election, ticket);
         if (exit_status == CLI_DONE) {
-            exit_status = await_change(election, &status.leader);
+            exit_status = await_change(election, &status.leader, to.session);
         }
     }
     irx_election_close(election);

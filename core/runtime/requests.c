@@ -3,6 +3,7 @@
  * telling the outcome is taken here too, so that a request that was accepted always settles. This
  * file must never touch the loop thread's own fields. */
 #include "runtime/election.h"
+#include "runtime/state.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -47,6 +48,9 @@ static int address(irx_election *e, irx__request *request, irx_id member)
         return irx__roster_find(e, member) ? 0 : IRX_ENOMEMBER;
     }
     if (request->audience == IRX_TO_LEADER) {
+        if (request->token.term != 0 && request->token.term != e->leader.term) {
+            return IRX_ENOMEMBER;
+        }
         request->to = e->leader.session;
         request->token.term = e->leader.term;
         if (leads) {
@@ -144,7 +148,7 @@ int irx_election_send(irx_election *e, irx_audience audience, irx_id member, con
     return ask(e, request, member, ticket);
 }
 
-int irx_election_ask_to_yield(irx_election *e, irx_id successor, uint64_t *ticket)
+int irx__ask_to_yield(irx_election *e, uint64_t term, irx_id successor, uint64_t *ticket)
 {
     int failed = irx__enter(e);
     if (failed) {
@@ -158,8 +162,14 @@ int irx_election_ask_to_yield(irx_election *e, irx_id successor, uint64_t *ticke
         request->audience = IRX_TO_LEADER;
         request->yield = true;
         request->successor = successor;
+        request->token.term = term;
     }
     return ask(e, request, (irx_id){0, 0}, ticket);
+}
+
+int irx_election_ask_to_yield(irx_election *e, irx_id successor, uint64_t *ticket)
+{
+    return irx__ask_to_yield(e, 0, successor, ticket);
 }
 
 int irx_election_publish(irx_election *e, const void *value, size_t length, uint64_t *ticket)

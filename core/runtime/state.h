@@ -18,4 +18,8 @@ void irx__state_look(irx_election *election);
 /* Has another holder of the record renewed or released it, or taken it over, since it was first read? */
 bool irx__state_sees_life(const irx_election *election);
 
+/* As irx_election_ask_to_yield, but IRX_ENOMEMBER unless the leader has this term (0: any). It can
+ * be repeated without ending a later leadership. */
+int irx__ask_to_yield(irx_election *election, uint64_t term, irx_id successor, uint64_t *ticket);
+
 #endif

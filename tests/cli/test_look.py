@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import subprocess
 
 import pytest
@@ -59,7 +60,7 @@ def test_peers_that_differ_for_a_moment_still_show_who_leads():
         for label, host in zip("abc", hosts, strict=True):
             member = Place(f"{url}?self={host}")
             members.enter_context(member.running("--label", label, "sleep", "1000"))
-        eventually(lambda: place.ask("status").returncode == 0)
+        eventually(lambda: re.search("leads, term .*, 3 members", place.ask("status").stdout))
         for label in "abc" * 6:
             assert place.ask("transfer", label).returncode == 0
             assert place.ask("status").returncode == 0

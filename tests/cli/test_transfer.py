@@ -112,3 +112,36 @@ def test_while_an_older_answer_is_under_way(redis, under_way):
                     await asyncio.to_thread(eventually, new.is_leader)
 
     asyncio.run(hand_over())
+
+
+class LossyRelay(Relay):
+    """Loses the first message that the server pushes once `loses` is set."""
+
+    loses = False
+
+    async def carry(self, reader, writer, is_answer):
+        with contextlib.closing(writer), contextlib.suppress(ConnectionError):
+            while data := await reader.read(1 << 16):
+                if is_answer and self.loses and b"\r\nmessage\r\n" in data and b"presence" in data:
+                    self.loses = False
+                else:
+                    writer.write(data)
+
+
+@pytest.mark.parametrize("words", [["transfer", "new"], ["resign"]], ids=lambda words: words[0])
+def test_the_command_repeats_a_request_that_was_lost(redis, words):
+    async def hand_over():
+        relay = LossyRelay(redis.port)
+        with contextlib.closing(await asyncio.start_server(relay.serve, "127.0.0.1", 0)) as server:
+            far = f"redis://127.0.0.1:{server.sockets[0].getsockname()[1]}"
+            async with aio.Election("x", url=far, **SLOW) as old:
+                await asyncio.to_thread(eventually, old.is_leader)
+                term = old.token.term
+                async with aio.Election("x", url=redis.url, label="new", **SLOW) as new:
+                    relay.loses = True
+                    asked = await asyncio.to_thread(Place(redis.url).ask, *words)
+                    assert not relay.loses
+                    assert (asked.stdout, asked.stderr) == (f"new leads, term {term + 1}\n", "")
+                    await asyncio.to_thread(eventually, new.is_leader)
+
+    asyncio.run(hand_over())

@@ -10,17 +10,20 @@
 #include "medium/peers/target.h"
 #include "medium/server/answer.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 /* One answer may be lost, or two. */
 enum { SILENT_MOST = 3 };
-#define GREET_MOST_S 0.1
+#define GREET_FIRST_S 0.1
 
 typedef struct channel {
     irx_id draw; /* none: closed */
     irx_id pass; /* none: not let in yet */
     irx_id process;
-    int greetings; /* left */
+    double left_s;  /* of the attempt */
+    double pause_s; /* after the next greeting */
+    bool was_prompted;
     struct ev_timer attempt;
 } channel;
 
@@ -75,16 +78,27 @@ static void put_greeting(irx__wire *wire, void *process)
     irx__wire_flag(wire, &knows_seals);
 }
 
+static void greet(irx_medium *medium, channel *at)
+{
+    irx__host_send(medium->whole, medium->to, (irx__packet){IRX__WORD_ENTER, at->draw, {0}, 0},
+                   put_greeting, &at->process);
+}
+
+/* The pauses double up to a heartbeat. Over a slow transport, such as HTTP between busy processes,
+ * rapid greetings delay their own answers until every attempt fails. */
 static void on_attempt(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
     irx_medium *medium = timer->data;
     irx_channel which = timer == &medium->channels[0].attempt ? 0 : 1;
     channel *at = &medium->channels[which];
-    (void)loop;
     (void)events;
-    if (at->greetings-- > 0) {
-        irx__host_send(medium->whole, medium->to, (irx__packet){IRX__WORD_ENTER, at->draw, {0}, 0},
-                       put_greeting, &at->process);
+    if (at->left_s > 0) {
+        const double beat_s = 1e-9 * (double)medium->server.config.heartbeat_ns;
+        timer->repeat = fmin(at->pause_s, at->left_s);
+        at->left_s -= at->pause_s;
+        at->pause_s = fmax(at->pause_s, fmin(2 * at->pause_s, beat_s));
+        ev_timer_again(loop, timer);
+        greet(medium, at);
         return;
     }
     irx__server_enter(medium);
@@ -104,11 +118,21 @@ static void courier_connect(irx_medium *medium, irx_channel which, uint64_t gene
     }
     struct ev_loop *loop = medium->server.config.loop;
     double beats_s = 2e-9 * (double)medium->server.config.heartbeat_ns;
-    double every_s = beats_s < GREET_MOST_S ? beats_s : GREET_MOST_S;
-    at->greetings = (int)((double)IRX_CONNECT_LIMIT_NS * 1e-9 / every_s);
+    at->pause_s = fmin(beats_s, GREET_FIRST_S);
+    at->left_s = (double)IRX_CONNECT_LIMIT_NS * 1e-9;
     ev_now_update(loop);
-    ev_timer_set(&at->attempt, 0., every_s);
+    ev_timer_set(&at->attempt, 0., 0.);
     ev_timer_start(loop, &at->attempt);
+}
+
+void irx__courier_prompt(irx_medium *medium)
+{
+    for (channel *at = medium->channels; at < medium->channels + 2; at++) {
+        if (ev_is_active(&at->attempt) && !at->was_prompted) {
+            at->was_prompted = true;
+            greet(medium, at);
+        }
+    }
 }
 
 /* ---- operations ------------------------------------------------------------------------------ */

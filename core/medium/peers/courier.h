@@ -15,4 +15,7 @@ irx_medium *irx__host_of(const irx_medium_config *courier);
 irx__packet_send irx__host_send;
 irx__changes *irx__host_changes(const irx_medium *host);
 
+/* The peer has greeted, so it is there: an attempt to connect need not wait out its pause. */
+void irx__courier_prompt(irx_medium *medium);
+
 #endif

@@ -167,9 +167,12 @@ static void take(irx_medium *medium, const char *from, const void *bytes, size_t
         return;
     }
     bool is_asked = head.word == IRX__WORD_ENTER || head.word == IRX__WORD_ASK;
-    const irx__part *part = is_asked ? NULL : irx__roster_find_part(medium, from);
+    const irx__part *part = irx__roster_find_part(medium, from);
     if (is_asked) {
         irx__desk_take(mine->desk, from, &head, &body);
+        if (part && head.word == IRX__WORD_ENTER) {
+            irx__courier_prompt(part->medium);
+        }
     } else if (part) {
         irx__courier_take(part->medium, &head, &body);
         if (medium->own) {

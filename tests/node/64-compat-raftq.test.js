@@ -12,7 +12,8 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { until } = require('./support/elections.js');
 const { freePort } = require('./support/redis.js');
 
-const TIMES = { heartbeat: 10, minimumElectionTime: 100, maximumElectionTime: 200 };
+// The tests count on one leadership, so a busy machine must not reach the election time.
+const TIMES = { heartbeat: 50, minimumElectionTime: 1000, maximumElectionTime: 1500 };
 const WAYS = {
   voteRequest: 'voteRequestReceived',
   voteResponse: 'voteResponseReceived',

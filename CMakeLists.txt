@@ -14,6 +14,7 @@ option(INTERREX_BUILD_COMMAND "Build the command interrex" ${PROJECT_IS_TOP_LEVE
 option(INTERREX_WERROR "Treat warnings in Interrex's own code as errors" ${at_home})
 option(INTERREX_MUTANTS "Test build: any one rule of the protocol can be left out" OFF)
 option(INTERREX_FUZZ "Build tests/fuzz as libFuzzer targets instead of tests; see scripts/fuzz.sh" OFF)
+option(INTERREX_PORTABLE "Test build: on Linux, use the portable POSIX code that macOS runs" OFF)
 set(INTERREX_SANITIZE "" CACHE STRING "Sanitizers: 'address,undefined' or 'thread'")
 
 if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
@@ -27,6 +28,9 @@ set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)
 include(GNUInstallDirs)
 
+if(INTERREX_PORTABLE)
+  add_compile_definitions(IRX_PORTABLE)
+endif()
 if(INTERREX_SANITIZE)
   add_compile_options("-fsanitize=${INTERREX_SANITIZE}" -fno-sanitize-recover=all
                       -fno-omit-frame-pointer)
@@ -90,7 +94,7 @@ set(objects $<TARGET_OBJECTS:interrex_core> $<TARGET_OBJECTS:interrex_third_part
 # The static library is a single object in which hidden names are local, so that an application may
 # use another hiredis or libev, say, of its own beside it.
 set(single_object "${PROJECT_BINARY_DIR}/interrex.o")
-if(CMAKE_OBJCOPY AND NOT APPLE)
+if(CMAKE_OBJCOPY AND NOT APPLE AND NOT WIN32)
   add_custom_command(
     OUTPUT "${single_object}"
     COMMAND ${CMAKE_LINKER} -r -o "${single_object}" ${objects}
@@ -146,7 +150,7 @@ install(FILES LICENSE THIRD_PARTY.md DESTINATION "${CMAKE_INSTALL_DOCDIR}")
 
 # ---- the command -----------------------------------------------------------------------------
 
-file(GLOB command_sources CONFIGURE_DEPENDS core/cli/*.c)
+file(GLOB_RECURSE command_sources CONFIGURE_DEPENDS core/cli/*.c)
 if(INTERREX_BUILD_COMMAND)
   add_executable(interrex_command ${command_sources})
   set_target_properties(interrex_command PROPERTIES OUTPUT_NAME interrex)

@@ -111,6 +111,11 @@ class StableWheel(bdist_wheel):
         super().finalize_options()
 
 
+if sys.platform == "win32":
+    sys.exit(
+        "interrex: it cannot be compiled on Windows. Install the win_amd64 wheel, which needs "
+        "a 64-bit CPython for x64 that is not free-threaded; `make packages` builds it on Linux."
+    )
 bring_third_party()
 setup(
     cmdclass={
@@ -118,7 +123,7 @@ setup(
         "build_scripts": BuildCommand,
         "bdist_wheel": StableWheel,
     },
-    scripts=found("core/cli/*.c"),
+    scripts=found("core/cli/**/*.c"),
     libraries=[
         (
             "interrex_third_party",

@@ -9,6 +9,9 @@ function(interrex_binding target folder file)
   set_target_properties(${target} PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${folder}" OUTPUT_NAME "${file}"
                                              PREFIX "" SUFFIX "")
   target_link_libraries(${target} PRIVATE interrex_inner)
+  if(APPLE) # the host's functions are found at load time
+    target_link_options(${target} PRIVATE LINKER:-undefined,dynamic_lookup)
+  endif()
 endfunction()
 
 if(INTERREX_NODE_HEADERS)
@@ -23,12 +26,18 @@ if(INTERREX_NODE_HEADERS)
   target_compile_definitions(interrex_node PRIVATE NAPI_VERSION=8 NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS)
   target_compile_options(interrex_node PRIVATE ${flags} -std=c++17 -Wall -Wextra
                                                $<$<BOOL:${INTERREX_WERROR}>:-Werror>)
-  target_link_options(interrex_node PRIVATE LINKER:--exclude-libs,ALL LINKER:-Bsymbolic)
+  if(NOT APPLE) # where a library's own symbols come first anyway
+    target_link_options(interrex_node PRIVATE LINKER:--exclude-libs,ALL LINKER:-Bsymbolic)
+  endif()
 endif()
 
 if(INTERREX_PYTHON_HEADERS)
   file(GLOB sources CONFIGURE_DEPENDS bindings/python/interrex/*.c)
-  interrex_binding(interrex_python "${PROJECT_SOURCE_DIR}/bindings/python/interrex" _interrex.abi3.so ${sources})
+  set(folder "${PROJECT_SOURCE_DIR}/bindings/python/interrex")
+  if(INTERREX_PORTABLE) # leaves the checkout's own extension alone
+    set(folder "${PROJECT_BINARY_DIR}/python/interrex")
+  endif()
+  interrex_binding(interrex_python "${folder}" _interrex.abi3.so ${sources})
   target_include_directories(interrex_python SYSTEM PRIVATE "${INTERREX_PYTHON_HEADERS}")
   target_include_directories(interrex_python PRIVATE core)
   target_compile_definitions(interrex_python PRIVATE Py_LIMITED_API=0x030B0000)

@@ -61,7 +61,8 @@ set(parts_of_chaos_agreement lease quorum)
 set(parts_of_chaos_postgres servers sessions)
 
 file(GLOB test_sources CONFIGURE_DEPENDS tests/base/test_*.c tests/engine/test_*.c
-     tests/runtime/test_*.c tests/medium/test_*.c tests/chaos/test_*.c tests/sim/test_*.c)
+     tests/runtime/test_*.c tests/medium/test_*.c tests/chaos/test_*.c tests/sim/test_*.c
+     tests/os/test_*.c)
 add_custom_target(engine_tests) # what scripts/mutants.sh builds
 foreach(source IN LISTS test_sources)
   cmake_path(GET source STEM topic)

@@ -45,6 +45,7 @@ function runNodeGyp(cwd) {
 
 /** The folder that bindings/node/native.js and bindings/node/interrex.bin look in. */
 function destination() {
+  if (process.platform === 'darwin') return path.join(root, 'prebuilds', `darwin-${process.arch}`);
   const report = /** @type {{ header: { glibcVersionRuntime?: string } }} */ (
     process.report.getReport()
   );
@@ -77,9 +78,12 @@ function compile() {
 }
 
 const isBuilt = fs.existsSync(path.join(root, 'build/Release/interrex.node'));
-if (process.platform !== 'linux') {
-  // Not a failure: like the published package, this one installs wherever a project is edited.
-  console.error('interrex: nothing was compiled, because it runs on Linux only');
+if (!['linux', 'darwin'].includes(process.platform)) {
+  // Not a failure: the test doubles work without an addon.
+  console.error(
+    'interrex: nothing was compiled, because source builds need Linux or macOS. ' +
+      'For Windows, install the package that `make packages` builds',
+  );
 } else if (!(isBuilt && process.argv.includes('--unless-built'))) {
   try {
     compile();

@@ -1,0 +1,33 @@
+/* What the Windows implementations share: UTF-16, error codes, handles and private objects. */
+#ifndef IRX_OS_WINDOWS_SYSTEM_H
+#define IRX_OS_WINDOWS_SYSTEM_H
+
+#include "os/platform.h"
+
+#ifdef IRX_OS_WINDOWS
+#include <stdint.h>
+#include <windows.h>
+#include <winsock2.h> /* before <windows.h>, which would bring the older Winsock */
+
+/* Sets errno to the equivalent of GetLastError(), and returns -1. */
+int irx__windows_fail(void);
+
+/* Convert between UTF-8 and UTF-16. The caller frees the result. Null with errno. */
+wchar_t *irx__windows_wide(const char *text);
+char *irx__windows_narrow(const wchar_t *text);
+
+/* The absolute form, of any length, of a path as os/file.h takes it. The caller frees it. Null with
+ * errno. */
+wchar_t *irx__windows_path(int at, const char *path);
+
+/* Only the low 32 bits of a handle are significant. */
+static inline HANDLE irx__windows_handle(int fd)
+{
+    return (HANDLE)(intptr_t)fd; // NOLINT(performance-no-int-to-ptr)
+}
+
+/* Attributes that keep other users out of a new file or directory. Null with errno. */
+SECURITY_ATTRIBUTES *irx__windows_private(void);
+#endif
+
+#endif

@@ -163,11 +163,11 @@ static void members_without_a_place_wait_for_one(void **state)
         rig_run_ms(leader, 2);
     }
     assert_int_equal(callers(leader), IRX__CALLERS);
-    assert_false(ev_is_active(&line_of(leader)->called));
+    assert_false(ev_is_active(&line_of(leader)->listener.ready));
     close(links[0].fd);
     rig_run_ms(leader, 20);
     assert_int_equal(callers(leader), IRX__CALLERS);
-    assert_true(ev_is_active(&line_of(leader)->called));
+    assert_true(ev_is_active(&line_of(leader)->listener.ready));
     for (int i = 1; i < MANY; i++) {
         close(links[i].fd);
     }

@@ -8,11 +8,12 @@
 #include "medium/majority/internal.h"
 #include "medium/peers/keeper.h"
 #include "medium/peers/stream.h"
+#include "os/listener.h"
+#include "os/socket.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 /* Who says nothing sensible leaves soon, and at once where others want its place. */
 enum { GUESTS_MAX = 4096, STRANGERS_MAX = 64, ASK_MAX = IRX_VALUE_MAX + (16 << 10) };
@@ -24,21 +25,21 @@ enum { REFUSED_MOST = 2 };
 typedef struct guest {
     struct guest *next;
     struct guest *previous;
-    irx__stream stream;
-    struct irx__listener *listener;
+    irx__peer_stream stream;
+    struct irx__peers_listener *listener;
     bool is_stranger;
     int64_t admitted_ns;
     struct ev_timer deadline; /* for a stranger */
     irx_id process;           /* whose presence this connection is */
 } guest;
 
-struct irx__listener {
+struct irx__peers_listener {
     irx__keeper keeper; /* first: see irx__keeper_beside */
     irx_medium *whole;
     const irx__peers_target *target;
     struct ev_loop *loop;
     unsigned silence_ms;
-    struct ev_io called;
+    irx__listener port;
     struct ev_timer attempt; /* to listen */
     unsigned refused;        /* attempts that failed */
     bool warned;             /* of it */
@@ -59,10 +60,10 @@ static void know(guest *who)
 
 static void see_off(guest *who)
 {
-    irx__listener *listener = who->listener;
+    irx__peers_listener *listener = who->listener;
     know(who);
     irx__keeper_forget(&listener->keeper, who);
-    irx__stream_close(&who->stream);
+    irx__peer_stream_close(&who->stream);
     IRX__QUEUE_REMOVE(&listener->guests, who);
     listener->count--;
     free(who);
@@ -77,7 +78,7 @@ static void on_deadline(struct ev_loop *loop, struct ev_timer *timer, int events
 
 static bool is_present(void *owner, irx_id process)
 {
-    const irx__listener *listener = owner;
+    const irx__peers_listener *listener = owner;
     for (const guest *who = listener->guests.first; who; who = who->next) {
         if (irx_id_equal(who->process, process)) {
             return true;
@@ -91,19 +92,19 @@ static bool is_present(void *owner, irx_id process)
 /* Everybody else should look at this election. */
 static void push(void *owner, char *name, irx_id by)
 {
-    const irx__listener *listener = owner;
+    const irx__peers_listener *listener = owner;
     for (guest *who = listener->guests.first; who; who = who->next) {
         if (!irx_id_none(who->process) && !irx_id_equal(who->process, by)) {
-            irx__stream_say(&who->stream, IRX__WORD_HINT, irx__put_name, name);
+            irx__peer_stream_say(&who->stream, IRX__WORD_HINT, irx__put_name, name);
         }
     }
 }
 
 /* Silence, or a word that makes no sense, says nothing of its process: it may lead on. */
-static void on_ended(irx__stream *stream, const irx_error *why)
+static void on_ended(irx__peer_stream *stream, const irx_error *why)
 {
     guest *who = stream->owner;
-    irx__listener *listener = who->listener;
+    irx__peers_listener *listener = who->listener;
     irx_id process = who->process;
     see_off(who);
     if (!why && !irx_id_none(process) && !is_present(listener, process)) {
@@ -115,7 +116,7 @@ static void enter(guest *who, irx__wire *frame)
 {
     irx__wire_id(frame, &who->process);
     if (!frame->bad) {
-        irx__stream_say(&who->stream, IRX__WORD_ENTER, irx__put_id, &who->process);
+        irx__peer_stream_say(&who->stream, IRX__WORD_ENTER, irx__put_id, &who->process);
         irx__quorum_call_missing(who->listener->whole);
     }
 }
@@ -123,7 +124,7 @@ static void enter(guest *who, irx__wire *frame)
 static void say(void *to, uint64_t number, irx__wire_put *put, void *what)
 {
     (void)number; /* a stream keeps the order */
-    irx__stream_say(&((guest *)to)->stream, IRX__WORD_ANSWER, put, what);
+    irx__peer_stream_say(&((guest *)to)->stream, IRX__WORD_ANSWER, put, what);
 }
 
 static void answer(guest *who, irx__wire *frame)
@@ -144,20 +145,21 @@ static void deliver(guest *from, irx__wire *frame)
     bool to_all = irx_id_none(letter.to), got_it = to_all;
     for (guest *who = from->listener->guests.first; who && !frame->bad; who = who->next) {
         if (!irx_id_none(who->process) && (to_all || irx_id_equal(who->process, letter.to))) {
-            irx__stream_say(&who->stream, IRX__WORD_SAY, irx__put_letter, &letter);
+            irx__peer_stream_say(&who->stream, IRX__WORD_SAY, irx__put_letter, &letter);
             got_it = true;
         }
     }
     if (letter.wants_to_know && !frame->bad) {
-        irx__stream_say(&from->stream, IRX__WORD_SAID, irx__put_flag, &got_it);
+        irx__peer_stream_say(&from->stream, IRX__WORD_SAID, irx__put_flag, &got_it);
     }
 }
 
-static void on_heard(irx__stream *stream, irx__wire *frame)
+static void on_heard(irx__peer_stream *stream, irx__wire *frame)
 {
     guest *who = stream->owner;
     if (!frame->at) { /* greeted: it may still be anybody */
-        irx__stream_say(stream, IRX__WORD_EPOCH, irx__put_id, &who->listener->keeper.store.epoch);
+        irx__peer_stream_say(stream, IRX__WORD_EPOCH, irx__put_id,
+                             &who->listener->keeper.store.epoch);
         return;
     }
     switch (irx__wire_word(frame, 0)) {
@@ -176,7 +178,7 @@ static void on_heard(irx__stream *stream, irx__wire *frame)
 /* ---- listening ------------------------------------------------------------------------------- */
 
 /* It had time to say something: a peer takes no longer than a round trip. */
-static guest *oldest_stranger(const irx__listener *listener)
+static guest *oldest_stranger(const irx__peers_listener *listener)
 {
     guest *who = listener->guests.first;
     while (!who->is_stranger) {
@@ -185,25 +187,21 @@ static guest *oldest_stranger(const irx__listener *listener)
     return who;
 }
 
-static void on_called(struct ev_loop *loop, struct ev_io *called, int events)
+static void on_accepted(void *owner, int fd)
 {
-    irx__listener *listener = called->data;
-    int fd = accept4(called->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-    (void)events;
-    if (fd < 0) {
-        return;
-    }
+    irx__peers_listener *listener = owner;
+    struct ev_loop *loop = listener->loop;
     if (listener->strangers == STRANGERS_MAX) {
         see_off(oldest_stranger(listener));
     }
     guest *who = listener->count < GUESTS_MAX ? calloc(1, sizeof *who) : NULL;
     if (!who) {
-        close(fd);
+        irx__socket_close(fd);
         return;
     }
     who->listener = listener;
     who->admitted_ns = irx__clock_boot_ns(); /* it asks only once it was greeted */
-    who->stream = (irx__stream){
+    who->stream = (irx__peer_stream){
         .loop = loop,
         .owner = who,
         .heard = on_heard,
@@ -219,12 +217,12 @@ static void on_called(struct ev_loop *loop, struct ev_io *called, int events)
     who->is_stranger = true;
     listener->count++;
     listener->strangers++;
-    irx__stream_accept(&who->stream, fd);
+    irx__peer_stream_accept(&who->stream, fd);
 }
 
 /* Said once, and when somebody hears it: until the runtime connects, no election has begun. Whoever is told
  * may close the medium. */
-static void warn(irx__listener *listener, int why)
+static void warn(irx__peers_listener *listener, int why)
 {
     irx_medium *whole = listener->whole;
     const irx_sink *sink = &whole->server.config.sink;
@@ -242,7 +240,7 @@ static void warn(irx__listener *listener, int why)
     }
     irx__error_set(&warning, IRX_ESYSTEM,
                    "peers: nobody can reach this member: it can't listen at %s%.255s%s%s: %s",
-                   six ? "[" : "", self->host, six ? "]" : "", port, strerror(why));
+                   six ? "[" : "", self->host, six ? "]" : "", port, irx__socket_strerror(why));
     irx__server_enter(whole);
     sink->warning(sink->owner, &warning);
     irx__server_leave(whole);
@@ -250,23 +248,23 @@ static void warn(irx__listener *listener, int why)
 
 static void on_attempt(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
-    irx__listener *listener = timer->data;
+    static const irx__listener_hooks hooks = {.accepted = on_accepted};
+    irx__peers_listener *listener = timer->data;
     (void)events;
     int fd = irx__peers_listen(&listener->target->self);
     if (fd >= 0) {
         ev_timer_stop(loop, timer);
         listener->keeper.is_reachable = true;
-        ev_io_set(&listener->called, fd, EV_READ);
-        ev_io_start(loop, &listener->called);
+        irx__listener_open(&listener->port, loop, fd, &hooks, listener);
     } else {
         warn(listener, errno);
     }
 }
 
-irx__listener *irx__listener_begin(irx_medium *whole, const irx__peers_target *target)
+irx__peers_listener *irx__peers_listener_begin(irx_medium *whole, const irx__peers_target *target)
 {
     const irx_medium_config *config = &whole->server.config;
-    irx__listener *listener = calloc(1, sizeof *listener);
+    irx__peers_listener *listener = calloc(1, sizeof *listener);
     if (!listener) {
         return NULL;
     }
@@ -279,15 +277,14 @@ irx__listener *irx__listener_begin(irx_medium *whole, const irx__peers_target *t
     listener->keeper.store.is_present = is_present;
     listener->keeper.store.store = listener;
     listener->keeper.say = say;
-    ev_init(&listener->called, on_called);
     ev_timer_init(&listener->attempt, on_attempt, 0., AGAIN_S);
-    listener->called.data = listener->attempt.data = listener;
+    listener->attempt.data = listener;
     ev_timer_start(listener->loop, &listener->attempt);
     on_attempt(listener->loop, &listener->attempt, 0);
     return listener;
 }
 
-void irx__listener_end(irx__listener *listener)
+void irx__peers_listener_end(irx__peers_listener *listener)
 {
     if (!listener) {
         return;
@@ -296,21 +293,16 @@ void irx__listener_end(irx__listener *listener)
         see_off(listener->guests.first);
     }
     ev_timer_stop(listener->loop, &listener->attempt);
-    if (ev_is_active(&listener->called)) {
-        ev_io_stop(listener->loop, &listener->called);
-        close(listener->called.fd);
-    }
+    irx__listener_close(&listener->port);
     irx__keeper_free(&listener->keeper);
     free(listener);
 }
 
-void irx__listener_forked(irx__listener *listener)
+void irx__peers_listener_forked(irx__peers_listener *listener)
 {
     irx__disk_forked(listener->keeper.disk);
     for (guest *who = listener->guests.first; who; who = who->next) {
-        close(who->stream.reading.fd);
+        irx__socket_close(who->stream.reading.fd);
     }
-    if (ev_is_active(&listener->called)) {
-        close(listener->called.fd);
-    }
+    irx__listener_forked(&listener->port);
 }

@@ -6,14 +6,14 @@
 #include "medium/peers/exchange.h"
 #include "medium/peers/stream.h"
 #include "medium/peers/target.h"
+#include "os/socket.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 enum { ANSWER_MAX = 32 << 20 };
 
 typedef struct channel {
-    irx__stream stream;
+    irx__peer_stream stream;
     irx_id id; /* the store's epoch, or our process */
     bool resolves;
     struct ev_timer attempt;
@@ -28,7 +28,7 @@ struct irx_medium {
     irx__asked_queue said;    /* messages that wait to be told of; `number` is the ticket */
 };
 
-static irx_channel channel_of(const irx__stream *stream)
+static irx_channel channel_of(const irx__peer_stream *stream)
 {
     const irx_medium *medium = stream->owner;
     return stream == &medium->channels[IRX_CHANNEL_COMMAND].stream ? IRX_CHANNEL_COMMAND
@@ -54,8 +54,8 @@ static void peer_send(irx_medium *medium, irx_seat *seat, irx_id to, irx_id proc
         *said = (irx__asked){.seat = seat, .number = ticket};
         IRX__QUEUE_APPEND(&medium->said, said);
     }
-    irx__stream_say(&medium->channels[IRX_CHANNEL_COMMAND].stream, IRX__WORD_SAY, irx__put_letter,
-                    &letter);
+    irx__peer_stream_say(&medium->channels[IRX_CHANNEL_COMMAND].stream, IRX__WORD_SAY,
+                         irx__put_letter, &letter);
 }
 
 static void tell_sent(irx_medium *medium, int code)
@@ -97,7 +97,7 @@ static void peer_disconnect(irx_medium *medium, irx_channel which)
     channel *at = &medium->channels[which];
     at->resolves = false;
     ev_timer_stop(medium->server.config.loop, &at->attempt);
-    irx__stream_close(&at->stream);
+    irx__peer_stream_close(&at->stream);
     if (which == IRX_CHANNEL_COMMAND) {
         ev_timer_stop(medium->server.config.loop, &medium->deadline);
         irx__exchange_forget(&medium->asked);
@@ -117,7 +117,7 @@ static void lose(irx_medium *medium, irx_channel which, int code, const char *wh
     irx__server_leave(medium);
 }
 
-static void on_ended(irx__stream *stream, const irx_error *why)
+static void on_ended(irx__peer_stream *stream, const irx_error *why)
 {
     irx_medium *medium = stream->owner;
     lose(medium, channel_of(stream), why ? why->code : IRX_EUNREACHABLE,
@@ -176,11 +176,11 @@ static void enter(irx_medium *medium, irx_channel which, irx__wire *frame)
     if (which == IRX_CHANNEL_PRESENCE) {
         at->id = process;
     }
-    irx__stream_say(&at->stream, IRX__WORD_ENTER, irx__put_id,
-                    which == IRX_CHANNEL_PRESENCE ? &process : &nobody);
+    irx__peer_stream_say(&at->stream, IRX__WORD_ENTER, irx__put_id,
+                         which == IRX_CHANNEL_PRESENCE ? &process : &nobody);
 }
 
-static void on_heard(irx__stream *stream, irx__wire *frame)
+static void on_heard(irx__peer_stream *stream, irx__wire *frame)
 {
     irx_medium *medium = stream->owner;
     irx_channel which = channel_of(stream);
@@ -220,7 +220,7 @@ static void on_resolved(void *owner, const irx__addresses *addresses, const irx_
         }
         at->resolves = false;
         if (addresses) {
-            irx__stream_connect(&at->stream, addresses);
+            irx__peer_stream_connect(&at->stream, addresses);
         } else {
             lose(medium, (irx_channel)which, why->code, why->text);
         }
@@ -248,8 +248,8 @@ static void peer_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     irx__ask ask;
     irx__asked *next = irx__exchange_begin(medium, &medium->asked, seat, op, &ask);
     if (next) {
-        irx__stream_say(&medium->channels[IRX_CHANNEL_COMMAND].stream, IRX__WORD_ASK, irx__put_ask,
-                        &ask);
+        irx__peer_stream_say(&medium->channels[IRX_CHANNEL_COMMAND].stream, IRX__WORD_ASK,
+                             irx__put_ask, &ask);
     }
     if (next && medium->asked.first == next) {
         arm(medium);
@@ -304,7 +304,7 @@ static int peer_open(const irx_medium_config *config, irx_medium **to, irx_error
     for (int i = 0; i < 2; i++) {
         ev_init(&medium->channels[i].attempt, on_attempt_over);
         medium->channels[i].attempt.data = medium;
-        medium->channels[i].stream = (irx__stream){
+        medium->channels[i].stream = (irx__peer_stream){
             .loop = config->loop,
             .owner = medium,
             .heard = on_heard,
@@ -322,8 +322,8 @@ static int peer_open(const irx_medium_config *config, irx_medium **to, irx_error
 static void peer_forked(irx_medium *medium)
 {
     for (int i = 0; i < 2; i++) {
-        if (irx__stream_is_open(&medium->channels[i].stream)) {
-            close(medium->channels[i].stream.reading.fd);
+        if (irx__peer_stream_is_open(&medium->channels[i].stream)) {
+            irx__socket_close(medium->channels[i].stream.reading.fd);
         }
     }
 }

@@ -213,14 +213,14 @@ irx__keeper *irx__keeper_beside(const irx_medium_config *part)
 
 static void peers_close(irx_medium *medium)
 {
-    irx__listener_end(medium->own);
+    irx__peers_listener_end(medium->own);
     medium->own = NULL;
     irx__quorum_close(medium);
 }
 
 static int begin_store(irx_medium *medium, const irx__peers_target *target, irx_error *error)
 {
-    medium->own = irx__listener_begin(medium, target);
+    medium->own = irx__peers_listener_begin(medium, target);
     irx__keeper *keeper = medium->own;
     if (!keeper) {
         return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
@@ -256,7 +256,7 @@ static int peers_open(const irx_medium_config *config, irx_medium **medium, irx_
 static void peers_forked(irx_medium *medium)
 {
     if (medium->own) {
-        irx__listener_forked(medium->own);
+        irx__peers_listener_forked(medium->own);
     }
     irx__quorum_forked(medium);
 }

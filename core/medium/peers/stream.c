@@ -7,36 +7,34 @@
 #include "base/error.h"
 #include "base/written.h"
 #include "medium/peers/seal.h"
+#include "os/socket.h"
 
 #include <errno.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { HEAD = 4, GREETING_MAX = 128, OUT_MAX = 64 << 20 };
 
-static bool is_sealed(const irx__stream *stream)
+static bool is_sealed(const irx__peer_stream *stream)
 {
     return stream->is_greeted && stream->secret && *stream->secret;
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-bool irx__stream_is_open(const irx__stream *stream)
+bool irx__peer_stream_is_open(const irx__peer_stream *stream)
 {
     return ev_is_active(&stream->reading) || ev_is_active(&stream->writing);
 }
 
-void irx__stream_close(irx__stream *stream)
+void irx__peer_stream_close(irx__peer_stream *stream)
 {
-    if (!irx__stream_is_open(stream)) {
+    if (!irx__peer_stream_is_open(stream)) {
         return;
     }
     ev_io_stop(stream->loop, &stream->reading);
     ev_io_stop(stream->loop, &stream->writing);
-    close(stream->reading.fd);
+    irx__socket_close(stream->reading.fd);
     free(stream->in);
     free(stream->out);
     stream->in = stream->out = NULL;
@@ -48,13 +46,13 @@ void irx__stream_close(irx__stream *stream)
     }
 }
 
-static void end(irx__stream *stream, const irx_error *why)
+static void end(irx__peer_stream *stream, const irx_error *why)
 {
-    irx__stream_close(stream);
+    irx__peer_stream_close(stream);
     stream->ended(stream, why);
 }
 
-static void end_with(irx__stream *stream, int code, const char *text)
+static void end_with(irx__peer_stream *stream, int code, const char *text)
 {
     irx_error why;
     irx__error_set(&why, code, "%s", text);
@@ -64,11 +62,11 @@ static void end_with(irx__stream *stream, int code, const char *text)
 /* ---- writing --------------------------------------------------------------------------------- */
 
 /* What does not leave now does so when there is room again. */
-static void flush(irx__stream *stream)
+static void flush(irx__peer_stream *stream)
 {
-    ssize_t sent = stream->out_used == 0 ? 0
-                                         : send(stream->writing.fd, stream->out, stream->out_used,
-                                                MSG_NOSIGNAL | MSG_DONTWAIT);
+    ssize_t sent = stream->out_used == 0
+                       ? 0
+                       : irx__socket_send(stream->writing.fd, stream->out, stream->out_used);
     if (sent > 0) {
         stream->out_used -= (size_t)sent;
         memmove(stream->out, stream->out + sent, stream->out_used);
@@ -80,14 +78,14 @@ static void flush(irx__stream *stream)
     }
 }
 
-static void put(irx__stream *stream, const void *bytes, size_t length)
+static void put(irx__peer_stream *stream, const void *bytes, size_t length)
 {
     if (stream->out_used + length > stream->out_room) {
         size_t room = stream->out_room * 2 + length;
         unsigned char *larger = room <= OUT_MAX ? realloc(stream->out, room) : NULL;
         if (!larger) { /* it reads nothing, or memory is out: it finds the connection ended */
             stream->gave_up = true;
-            shutdown(stream->reading.fd, SHUT_RDWR);
+            irx__socket_shutdown(stream->reading.fd, true);
             return;
         }
         stream->out = larger;
@@ -97,7 +95,8 @@ static void put(irx__stream *stream, const void *bytes, size_t length)
     stream->out_used += length;
 }
 
-void irx__stream_say(irx__stream *stream, irx__word word, irx__wire_put *what_put, void *what)
+void irx__peer_stream_say(irx__peer_stream *stream, irx__word word, irx__wire_put *what_put,
+                          void *what)
 {
     irx__written written;
     irx__wire wire = {.to = irx__written_begin(&written)};
@@ -129,17 +128,17 @@ static void put_greeting(irx__wire *wire, void *greeting)
     irx__wire_greeting(wire, greeting);
 }
 
-static void greet(irx__stream *stream)
+static void greet(irx__peer_stream *stream)
 {
     stream->drawn = irx__random_id();
     irx__greeting greeting = {stream->drawn, stream->secret && *stream->secret};
-    irx__stream_say(stream, IRX__WORD_GREET, put_greeting, &greeting);
+    irx__peer_stream_say(stream, IRX__WORD_GREET, put_greeting, &greeting);
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
 /* True: the stream goes on. */
-static bool take_greeting(irx__stream *stream, irx__wire *frame)
+static bool take_greeting(irx__peer_stream *stream, irx__wire *frame)
 {
     irx__greeting theirs;
     irx_error why;
@@ -167,7 +166,7 @@ static bool take_greeting(irx__stream *stream, irx__wire *frame)
     return true;
 }
 
-static bool take_frame(irx__stream *stream, const unsigned char *bytes, size_t length)
+static bool take_frame(irx__peer_stream *stream, const unsigned char *bytes, size_t length)
 {
     irx__wire frame = {.at = bytes, .left = length};
     bool closed = false;
@@ -195,7 +194,7 @@ static bool take_frame(irx__stream *stream, const unsigned char *bytes, size_t l
 }
 
 /* Takes every whole frame that has come; false: the stream is closed. */
-static bool take_frames(irx__stream *stream)
+static bool take_frames(irx__peer_stream *stream)
 {
     size_t at = 0;
     while (stream->in_used - at >= HEAD) {
@@ -222,7 +221,7 @@ static bool take_frames(irx__stream *stream)
 
 static void on_readable(struct ev_loop *loop, struct ev_io *reading, int events)
 {
-    irx__stream *stream = reading->data;
+    irx__peer_stream *stream = reading->data;
     (void)loop;
     (void)events;
     if (stream->in_used == stream->in_room) {
@@ -235,14 +234,14 @@ static void on_readable(struct ev_loop *loop, struct ev_io *reading, int events)
         stream->in = larger;
         stream->in_room = room;
     }
-    ssize_t come =
-        read(reading->fd, stream->in + stream->in_used, stream->in_room - stream->in_used);
+    ssize_t come = irx__socket_receive(reading->fd, stream->in + stream->in_used,
+                                       stream->in_room - stream->in_used);
     if (come > 0) {
         stream->in_used += (size_t)come;
         take_frames(stream);
     } else if (!stream->gave_up && (come == 0 || errno == ECONNRESET)) {
         end(stream, NULL);
-    } else if (come == 0 || (errno != EAGAIN && errno != EINTR)) {
+    } else if (come == 0 || errno != EAGAIN) {
         end_with(stream, IRX_EUNREACHABLE, "the connection was lost");
     }
 }
@@ -251,68 +250,49 @@ static void on_readable(struct ev_loop *loop, struct ev_io *reading, int events)
 
 static void on_writable(struct ev_loop *loop, struct ev_io *writing, int events);
 
-/* Each only makes a dead peer known sooner. */
-static void set_option(int fd, int level, int option, int value)
+static void begin(irx__peer_stream *stream, int fd)
 {
-    (void)setsockopt(fd, level, option, &value, sizeof value);
-}
-
-static void begin(irx__stream *stream, int fd)
-{
-    const int seconds = (int)(stream->silence_ms + 999) / 1000;
-    set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-    set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, seconds);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, seconds);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, 2);
-    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (int)stream->silence_ms);
     ev_io_init(&stream->reading, on_readable, fd, EV_READ);
     ev_io_init(&stream->writing, on_writable, fd, EV_WRITE);
     stream->reading.data = stream->writing.data = stream;
 }
 
-void irx__stream_accept(irx__stream *stream, int fd)
+void irx__peer_stream_accept(irx__peer_stream *stream, int fd)
 {
+    irx__socket_tune(fd, stream->silence_ms);
     begin(stream, fd);
     ev_io_start(stream->loop, &stream->reading);
     greet(stream);
 }
 
 /* Tries the addresses from the first that is left; the last one's error is told. */
-static void try_next(irx__stream *stream, int status)
+static void try_next(irx__peer_stream *stream, int status)
 {
     while (stream->addresses.count > 0) {
         size_t i = --stream->addresses.count;
-        const struct sockaddr *address = (struct sockaddr *)&stream->addresses.list[i].address;
-        int fd = socket(address->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        status = fd < 0 ? errno : 0;
-        if (fd >= 0 && connect(fd, address, stream->addresses.list[i].length) != 0 &&
-            errno != EINPROGRESS) {
-            status = errno;
-            close(fd);
-        } else if (fd >= 0) {
+        int fd = irx__socket_connect(&stream->addresses.list[i], stream->silence_ms);
+        if (fd >= 0) {
             begin(stream, fd);
             ev_io_start(stream->loop, &stream->writing);
             return;
         }
+        status = errno;
     }
-    end_with(stream, IRX_EUNREACHABLE, strerror(status));
+    end_with(stream, IRX_EUNREACHABLE, irx__socket_strerror(status));
 }
 
 static void on_writable(struct ev_loop *loop, struct ev_io *writing, int events)
 {
-    irx__stream *stream = writing->data;
-    int status = 0;
-    socklen_t length = sizeof status;
+    irx__peer_stream *stream = writing->data;
     (void)events;
     if (ev_is_active(&stream->reading)) {
         flush(stream);
         return;
     }
-    getsockopt(writing->fd, SOL_SOCKET, SO_ERROR, &status, &length);
+    int status = irx__socket_error(writing->fd);
     ev_io_stop(loop, writing);
     if (status != 0) {
-        close(writing->fd);
+        irx__socket_close(writing->fd);
         try_next(stream, status);
         return;
     }
@@ -320,7 +300,7 @@ static void on_writable(struct ev_loop *loop, struct ev_io *writing, int events)
     greet(stream);
 }
 
-void irx__stream_connect(irx__stream *stream, const irx__addresses *addresses)
+void irx__peer_stream_connect(irx__peer_stream *stream, const irx__addresses *addresses)
 {
     stream->addresses = *addresses;
     try_next(stream, EADDRNOTAVAIL);

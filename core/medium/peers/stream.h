@@ -7,15 +7,15 @@
 
 #include <ev.h>
 
-typedef struct irx__stream irx__stream;
+typedef struct irx__peer_stream irx__peer_stream;
 
-struct irx__stream {
+struct irx__peer_stream {
     struct ev_loop *loop;
     void *owner;
     /* A whole frame came. The stream may be closed, and freed, within. */
-    void (*heard)(irx__stream *stream, irx__wire *frame);
+    void (*heard)(irx__peer_stream *stream, irx__wire *frame);
     /* It is closed already; `why` is null where the other side ended it, or its kernel in its place. */
-    void (*ended)(irx__stream *stream, const irx_error *why);
+    void (*ended)(irx__peer_stream *stream, const irx_error *why);
     const char *secret;  /* null or empty: none; outlives it */
     bool calls;          /* it began, and did not accept */
     size_t frame_max;    /* bytes of a frame that may come */
@@ -37,12 +37,12 @@ struct irx__stream {
 };
 
 /* The fields above its own are set, the rest is zero. */
-void irx__stream_connect(irx__stream *stream, const irx__addresses *addresses);
-void irx__stream_accept(irx__stream *stream, int fd);
-bool irx__stream_is_open(const irx__stream *stream);
+void irx__peer_stream_connect(irx__peer_stream *stream, const irx__addresses *addresses);
+void irx__peer_stream_accept(irx__peer_stream *stream, int fd);
+bool irx__peer_stream_is_open(const irx__peer_stream *stream);
 /* Nothing is told afterwards. Closed already is fine. */
-void irx__stream_close(irx__stream *stream);
+void irx__peer_stream_close(irx__peer_stream *stream);
 /* Says what `put` writes after this word. */
-void irx__stream_say(irx__stream *stream, irx__word word, irx__wire_put *put, void *what);
+void irx__peer_stream_say(irx__peer_stream *stream, irx__word word, irx__wire_put *put, void *what);
 
 #endif

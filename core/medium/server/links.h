@@ -7,10 +7,10 @@
 #define IRX_LINKS_H
 
 #include "interrex_types.h"
+#include "os/listener.h"
 
 #include <ev.h>
 #include <stdbool.h>
-#include <sys/socket.h>
 
 enum {
     /* Descriptors that callers cost us at most. Those beyond wait with the kernel, and see our end
@@ -26,9 +26,9 @@ typedef struct irx__caller {
 
 /* Zero: closed. */
 typedef struct irx__line {
-    bool is_open;
+    irx__listener listener;
+    bool is_named; /* for this host, and not by TCP */
     irx_id process;
-    struct ev_io called;
     irx__caller callers[IRX__CALLERS];
 } irx__line;
 

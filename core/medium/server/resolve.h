@@ -4,20 +4,9 @@
 #define IRX_RESOLVE_H
 
 #include "interrex_types.h"
-
-#include <sys/socket.h>
+#include "os/address.h"
 
 struct ev_loop;
-
-enum { IRX_ADDRESSES_MAX = 8 };
-
-typedef struct irx__addresses {
-    size_t count;
-    struct {
-        struct sockaddr_storage address;
-        socklen_t length;
-    } list[IRX_ADDRESSES_MAX];
-} irx__addresses;
 
 typedef struct irx__resolver irx__resolver;
 

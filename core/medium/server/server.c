@@ -4,9 +4,9 @@
 #include "medium/server/server.h"
 
 #include "base/error.h"
+#include "os/socket.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 static irx__server *server_of(irx_medium *medium)
 {
@@ -43,7 +43,7 @@ void irx__server_forked(irx_medium *medium)
     irx__line_forked(&server->lines[1]);
     for (size_t i = 0; i < server->watched_count; i++) {
         if (server->watched[i].link) {
-            close(server->watched[i].link->fd);
+            irx__socket_close(server->watched[i].link->fd);
         }
     }
 }

@@ -42,7 +42,7 @@ endif()
 set(lists core/third_party.txt core/flags.txt)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${lists})
 file(GLOB_RECURSE core_sources CONFIGURE_DEPENDS core/*.c)
-list(FILTER core_sources EXCLUDE REGEX "/core/cli/")
+list(FILTER core_sources EXCLUDE REGEX "/core/(cli|os/command)/")
 include(cmake/third_party.cmake)
 foreach(whose own third)
   file(STRINGS core/flags.txt flags_${whose} REGEX "^(all|${whose}) ")
@@ -150,7 +150,7 @@ install(FILES LICENSE THIRD_PARTY.md DESTINATION "${CMAKE_INSTALL_DOCDIR}")
 
 # ---- the command -----------------------------------------------------------------------------
 
-file(GLOB_RECURSE command_sources CONFIGURE_DEPENDS core/cli/*.c)
+file(GLOB_RECURSE command_sources CONFIGURE_DEPENDS core/cli/*.c core/os/command/*.c)
 if(INTERREX_BUILD_COMMAND)
   add_executable(interrex_command ${command_sources})
   set_target_properties(interrex_command PROPERTIES OUTPUT_NAME interrex)

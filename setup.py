@@ -46,8 +46,12 @@ def found(*patterns: str) -> list[str]:
     return sorted(str(p.relative_to(ROOT)) for pattern in patterns for p in ROOT.glob(pattern))
 
 
+def command_sources() -> list[str]:
+    return found("core/cli/**/*.c", "core/os/command/**/*.c")
+
+
 def core_sources() -> list[str]:
-    return [path for path in found("core/**/*.c") if not path.startswith("core/cli/")]
+    return sorted(set(found("core/**/*.c")) - set(command_sources()))
 
 
 def bring_third_party() -> None:
@@ -123,7 +127,7 @@ setup(
         "build_scripts": BuildCommand,
         "bdist_wheel": StableWheel,
     },
-    scripts=found("core/cli/**/*.c"),
+    scripts=command_sources(),
     libraries=[
         (
             "interrex_third_party",

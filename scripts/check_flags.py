@@ -33,7 +33,7 @@ Commands = dict[str, list[str]]  # by the source's path from the root
 
 def own_sources() -> list[str]:
     paths = sorted(str(path.relative_to(ROOT)) for path in ROOT.glob("core/**/*.c"))
-    return [path for path in paths if not path.startswith("core/cli/")]
+    return [path for path in paths if not path.startswith(("core/cli/", "core/os/command/"))]
 
 
 def third_party_sources() -> list[str]:

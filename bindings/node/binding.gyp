@@ -47,7 +47,7 @@
       "target_name": "interrex_core",
       "type": "static_library",
       "dependencies": ["interrex_settings", "interrex_third_party"],
-      "sources": ["<!@(find core -name '*.c' -not -path 'core/cli/*' | sort)"]
+      "sources": ["<!@(find core -name '*.c' -not -path 'core/cli/*' -not -path 'core/os/command/*' | sort)"]
     },
     {
       "target_name": "interrex",
@@ -71,7 +71,7 @@
           "target_name": "interrex_command",
           "type": "executable",
           "dependencies": ["interrex_settings", "interrex_core"],
-          "sources": ["<!@(find core/cli -name '*.c' | sort)"],
+          "sources": ["<!@(find core -path 'core/cli/*.c' -o -path 'core/os/command/*.c' | sort)"],
           "libraries": ["-lm", "-ldl"]
         }
       ]

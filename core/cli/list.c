@@ -1,8 +1,7 @@
 /* The verb list: the elections of a namespace and who leads each. Like status, it names a leader only
  * after a sign of life. Many elections are watched at once, so that those waits overlap. */
 #include "base/json.h"
-#include "cli/names.h"
-#include "medium/registry.h"
+#include "cli/backends.h"
 #include "runtime/state.h"
 
 #include <inttypes.h>
@@ -88,21 +87,14 @@ static int print_batch(cli_arguments *arguments, char (*names)[IRX_NAME_MAX + 1]
 
 static int refuse(const irx_medium_class *class)
 {
-    if (class == &irx__medium_kubernetes) {
-        cli_say("on Kubernetes, list elections with kubectl get leases -L interrex/election");
-        return CLI_USAGE;
+    const cli_backend *backend = cli_backend_of(class);
+    if (backend->list_advice) {
+        cli_say("%s", backend->list_advice);
+    } else {
+        cli_say("%s: cannot list its elections; use interrex status --name NAME",
+                class->schemes[0]);
     }
-    if (class == &irx__medium_redis || class == &irx__medium_redis_quorum) {
-        cli_say("Redis did not list its keys: list needs the SCAN command, and does not support "
-                "Redis Cluster");
-        return CLI_UNAVAILABLE;
-    }
-    if (class == &irx__medium_postgres || class == &irx__medium_etcd) {
-        cli_say("the backend did not list its elections: run interrex doctor to see why");
-        return CLI_UNAVAILABLE;
-    }
-    cli_say("%s: cannot list its elections; use interrex status --name NAME", class->schemes[0]);
-    return CLI_USAGE;
+    return backend->list ? CLI_UNAVAILABLE : CLI_USAGE;
 }
 
 static int print_chosen(cli_arguments *arguments, const cli_names *all)
@@ -140,7 +132,7 @@ int cli_list(cli_arguments *arguments)
 {
     const irx_medium_class *class;
     irx_url url;
-    if (!doctor_read_url(arguments, &url, &class)) {
+    if (!cli_read_url(arguments, &url, &class)) {
         return CLI_USAGE;
     }
     cli_names all = {0};

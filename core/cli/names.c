@@ -2,8 +2,7 @@
  * backend, so whatever is no valid name is skipped. */
 #include "cli/names.h"
 
-#include "medium/redis/several.h"
-#include "medium/registry.h"
+#include "cli/backends.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -20,7 +19,7 @@ void cli_names_add(cli_names *all, const char *name)
     snprintf(all->names[all->count++], sizeof *all->names, "%s", name);
 }
 
-static void take_name(void *to, const char *text, size_t length, uint64_t unused_ms)
+void cli_names_take(void *to, const char *text, size_t length, uint64_t unused_ms)
 {
     cli_names *all = to;
     char name[IRX_NAME_MAX + 1];
@@ -52,8 +51,8 @@ static void sort(cli_names *all)
     all->count = kept;
 }
 
-static bool read_server(cli_names *all, const irx__settings *settings,
-                        const irx_medium_class *class, const irx_url *url)
+bool cli_names_of_server(cli_names *all, const irx__settings *settings, const irx_url *url,
+                         const irx_medium_class *class, cli_ask_names *ask)
 {
     doctor d = {.settings = settings, .silent = true, .loop = ev_loop_new(EVFLAG_AUTO)};
     if (!d.loop) {
@@ -63,46 +62,20 @@ static bool read_server(cli_names *all, const irx__settings *settings,
     const irx_error *why = &d.refusals[IRX_CHANNEL_COMMAND];
     if (why->code) {
         cli_say_error(why);
-    } else if (class == &irx__medium_redis) {
-        all->listed = cli_names_redis(&d, medium, take_name, all) && all->listed;
-    } else if (class == &irx__medium_etcd) {
-        all->listed = cli_names_etcd(&d, medium, take_name, all);
-    } else {
-        all->listed = cli_names_postgres(&d, medium, take_name, all);
+    } else if (!ask(&d, medium, cli_names_take, all)) {
+        all->listed = false;
     }
     doctor_close(&d, class, medium);
     ev_loop_destroy(d.loop);
     return !why->code;
 }
 
-/* Any majority of the servers knows every election that has had a leader. */
-static bool read_majority(cli_names *all, const irx__settings *settings, const irx_url *url)
-{
-    irx__part parts[IRX_MAJORITY_SERVERS_MAX];
-    const int count = irx__redis_split_url(url, parts);
-    int reached = 0;
-    for (int i = 0; i < count && 2 * reached <= count; i++) {
-        reached += read_server(all, settings, &irx__medium_redis, &parts[i].url);
-    }
-    return 2 * reached > count;
-}
-
 bool cli_names_read(cli_names *all, const cli_arguments *arguments, const irx_medium_class *class,
                     const irx_url *url)
 {
-    const irx__settings *settings = &arguments->options->settings;
-    bool reached = true;
-    all->listed = true;
-    if (class == &irx__medium_local) {
-        reached = cli_names_local(url, settings->namespace_name, take_name, all);
-    } else if (class == &irx__medium_redis_quorum) {
-        reached = read_majority(all, settings, url);
-    } else if (class == &irx__medium_redis || class == &irx__medium_etcd ||
-               class == &irx__medium_postgres) {
-        reached = read_server(all, settings, class, url);
-    } else {
-        all->listed = false;
-    }
+    const cli_backend *backend = cli_backend_of(class);
+    all->listed = backend->list;
+    const bool reached = !backend->list || backend->list(all, &arguments->options->settings, url);
     sort(all);
     return reached;
 }

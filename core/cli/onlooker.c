@@ -1,8 +1,7 @@
 /* Looks at an election without taking part in it. The store is asked a few times a second. Nothing is
  * written there but what names the store itself, if no election was ever held in it. */
 #include "base/clock.h"
-#include "cli/cli.h"
-#include "cli/doctor.h"
+#include "cli/backends.h"
 #include "runtime/state.h"
 
 #include <stdlib.h>
@@ -100,7 +99,7 @@ irx_election *cli_look(cli_arguments *arguments, int *exit_status)
     irx_election *election = cli_open(arguments, true, exit_status);
     const irx_medium_class *class;
     irx_url url;
-    if (election && doctor_read_url(arguments, &url, &class) &&
+    if (election && cli_read_url(arguments, &url, &class) &&
         class->guarantee_safe == IRX_GUARANTEE_MAJORITY) {
         await_leader(election);
     }

@@ -1,8 +1,8 @@
-/* What the command concludes from a URL before it opens an election there. It reports no fault of the
- * URL: opening does that. */
+/* What the command concludes from a URL before it opens an election there. Only cli_read_url
+ * reports a fault of the URL: elsewhere opening does that. */
 #include "base/digits.h"
 #include "base/setting.h"
-#include "cli/cli.h"
+#include "cli/backends.h"
 #include "medium/registry.h"
 
 #include <stdlib.h>
@@ -12,6 +12,16 @@ const char *cli_url(const cli_arguments *arguments)
 {
     const char *given = arguments->given[CLI_URL], *inherited = getenv("INTERREX_URL");
     return given ? given : inherited ? inherited : IRX_URL_DEFAULT;
+}
+
+bool cli_read_url(const cli_arguments *arguments, irx_url *url, const irx_medium_class **class)
+{
+    irx_error error;
+    if (irx__medium_read_url(cli_url(arguments), url, class, &error) != 0) {
+        cli_say_error(&error);
+        return false;
+    }
+    return true;
 }
 
 static const irx_medium_class *class_of(const cli_arguments *arguments, irx_url *url)
@@ -43,21 +53,12 @@ int64_t cli_grace_ns(const cli_arguments *arguments, int code)
 char *cli_url_of_guest(const cli_arguments *arguments)
 {
     irx_url url;
-    irx__span rest = irx__setting_value(cli_url(arguments)), part;
-    bool is_peers = class_of(arguments, &url) == &irx__medium_peers;
-    char *guest = is_peers ? strndup(rest.text, rest.length) : NULL;
-    if (!guest) {
-        return NULL;
+    const cli_backend *backend = cli_backend_of(class_of(arguments, &url));
+    const irx__span given = irx__setting_value(cli_url(arguments));
+    char *guest = backend->make_guest ? calloc(given.length + 1, 1) : NULL;
+    if (guest) {
+        memcpy(guest, given.text, given.length);
+        backend->make_guest(guest);
     }
-    bool more = irx__span_cut(&rest, '?', &part);
-    char *const query = guest + part.length, *end = query;
-    while (more) {
-        more = irx__span_cut(&rest, '&', &part);
-        if (strncmp(part.text, "self=", 5) != 0 && strncmp(part.text, "dir=", 4) != 0) {
-            *end = end == query ? '?' : '&';
-            end = mempcpy(end + 1, part.text, part.length);
-        }
-    }
-    *end = '\0';
     return guest;
 }

@@ -3,8 +3,7 @@
  * say when a dead leader's time is over. */
 #include "base/json.h"
 #include "base/utf8.h"
-#include "cli/names.h"
-#include "medium/registry.h"
+#include "cli/backends.h"
 #include "runtime/state.h"
 
 #include <stdlib.h>
@@ -189,22 +188,22 @@ int cli_purge(cli_arguments *arguments)
     }
     const irx_medium_class *class;
     irx_url url;
-    if (!doctor_read_url(arguments, &url, &class)) {
+    if (!cli_read_url(arguments, &url, &class)) {
         return CLI_USAGE;
     }
-    if (class == &irx__medium_kubernetes) {
-        cli_say("kubectl does that there: kubectl delete leases -l interrex/election=NAME");
+    const cli_backend *backend = cli_backend_of(class);
+    if (backend->purge_advice) {
+        cli_say("%s", backend->purge_advice);
         return CLI_USAGE;
     }
-    if (class != &irx__medium_redis && class != &irx__medium_postgres &&
-        class != &irx__medium_etcd) {
+    if (!backend->can_purge) {
         cli_say(
             "nothing is to be purged with %s:, where elections take little or end by themselves",
             class->schemes[0]);
         return CLI_USAGE;
     }
-    if (age && class == &irx__medium_etcd) {
-        cli_say("etcd keeps no times: --older-than can't be told there");
+    if (age && !backend->has_last_use) {
+        cli_say("%s keeps no times: --older-than can't be told there", class->schemes[0]);
         return CLI_USAGE;
     }
     purge p = {

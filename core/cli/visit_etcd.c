@@ -1,7 +1,9 @@
 /* Asks an etcd what the library itself never asks, on the medium's own connection. It must not answer for
  * it: what was refused is no answer. */
+#include "cli/names.h"
 #include "cli/visits.h"
 #include "medium/etcd/internal.h"
+#include "medium/registry.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -57,7 +59,7 @@ static void take_names(void *to, const irx__etcd_answer *answer)
     irx__etcd_each(answer, 0, ((const listing *)to)->prefix_length, take_name, to);
 }
 
-bool cli_names_etcd(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to)
+static bool ask_names(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to)
 {
     char key[IRX__ETCD_KEY_MAX];
     irx__etcd_txn txn;
@@ -69,4 +71,9 @@ bool cli_names_etcd(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to
     listing names = {tell, to, strlen(key)};
     char *body = irx__etcd_txn_end(&txn) ? txn.text : NULL;
     return cli_ask_etcd(d, medium, "/v3/kv/txn", body, take_names, &names);
+}
+
+bool cli_list_etcd(cli_names *all, const irx__settings *settings, const irx_url *url)
+{
+    return cli_names_of_server(all, settings, url, &irx__medium_etcd, ask_names);
 }

@@ -47,15 +47,15 @@ static int read_directory(const char *path, const char *start, cli_tell_name *te
     return failure;
 }
 
-bool cli_names_local(const irx_url *url, const char *namespace_name, cli_tell_name *tell, void *to)
+bool cli_list_local(cli_names *all, const irx__settings *settings, const irx_url *url)
 {
     irx__local_root root;
     irx_error error;
-    if (irx__local_root_name(&root, url, namespace_name, &error) != 0) {
+    if (irx__local_root_name(&root, url, settings->namespace_name, &error) != 0) {
         cli_say_error(&error);
         return false;
     }
-    const int failure = read_directory(root.path, "", tell, to);
+    const int failure = read_directory(root.path, "", cli_names_take, all);
     if (failure) {
         cli_say("cannot read %s: %s", root.path, strerror(failure));
     }

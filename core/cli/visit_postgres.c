@@ -1,8 +1,10 @@
 /* Asks a PostgreSQL server what the library itself never asks, on a connection beside the medium's. It must
  * not answer for it: what was refused is told as such. */
 #include "base/digits.h"
+#include "cli/names.h"
 #include "cli/visits.h"
 #include "medium/postgres/internal.h"
+#include "medium/registry.h"
 
 static void opened(void *owner, irx__pg_connection *connection)
 {
@@ -96,7 +98,7 @@ static void take_names(void *to, const irx__pg_rows *rows)
     }
 }
 
-bool cli_names_postgres(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to)
+static bool ask_names(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to)
 {
     cli_session session;
     listing names = {tell, to, false};
@@ -106,4 +108,9 @@ bool cli_names_postgres(doctor *d, irx_medium *medium, cli_tell_name *tell, void
         !names.refused;
     cli_session_close(&session);
     return told;
+}
+
+bool cli_list_postgres(cli_names *all, const irx__settings *settings, const irx_url *url)
+{
+    return cli_names_of_server(all, settings, url, &irx__medium_postgres, ask_names);
 }

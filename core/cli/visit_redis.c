@@ -2,8 +2,10 @@
  * told as such. */
 #include "base/clock.h"
 #include "base/digits.h"
+#include "cli/names.h"
 #include "cli/visits.h"
 #include "medium/redis/internal.h"
+#include "medium/registry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -107,7 +109,7 @@ static void write_pattern(const char *space, char pattern[2 * IRX_NAMESPACE_MAX 
     strcpy(at, ":{*}*");
 }
 
-bool cli_names_redis(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to)
+static bool ask_names(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to)
 {
     char pattern[2 * IRX_NAMESPACE_MAX + 8];
     page next = {.cursor = "0"};
@@ -129,4 +131,9 @@ bool cli_names_redis(doctor *d, irx_medium *medium, cli_tell_name *tell, void *t
         free(next.keys);
     } while (strcmp(next.cursor, "0") != 0);
     return !d->lost;
+}
+
+bool cli_list_redis(cli_names *all, const irx__settings *settings, const irx_url *url)
+{
+    return cli_names_of_server(all, settings, url, &irx__medium_redis, ask_names);
 }

@@ -4,7 +4,7 @@
 #ifndef IRX_CLI_VISITS_H
 #define IRX_CLI_VISITS_H
 
-#include "cli/doctor.h"
+#include "cli/doctor/doctor.h"
 #include "medium/etcd/answer.h"
 #include "medium/postgres/libpq/connection.h"
 
@@ -33,12 +33,5 @@ bool cli_session_open(cli_session *session, doctor *d, irx_medium *medium);
 bool cli_session_ask(cli_session *session, const char *text, const char *value,
                      void (*take)(void *to, const irx__pg_rows *rows), void *to);
 void cli_session_close(cli_session *session);
-
-/* Tells every election that the store has in this namespace, and for how long nobody has led it. False: it
- * does not list them. */
-typedef void cli_tell_name(void *to, const char *name, size_t length, uint64_t unused_ms);
-bool cli_names_redis(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to);
-bool cli_names_postgres(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to);
-bool cli_names_etcd(doctor *d, irx_medium *medium, cli_tell_name *tell, void *to);
 
 #endif

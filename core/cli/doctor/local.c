@@ -1,9 +1,10 @@
 /* What doctor says of a directory of this host: which one is meant and why, whether its locks may be
  * trusted, and who would be in another one without knowing. Nothing is made that is not there. */
 #include "base/error.h"
-#include "cli/doctor.h"
+#include "cli/doctor/doctor.h"
 #include "medium/local/file_system.h"
 #include "medium/local/root.h"
+#include "medium/registry.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -76,6 +77,7 @@ void doctor_local(doctor *d, const irx_url *url)
     irx_error error;
     if (irx__local_root_name(&root, url, d->settings->namespace_name, &error) != 0) {
         doctor_tell_error(d, "directory", DOCTOR_PROBLEM, &error);
+        doctor_tell_guarantee(d, &irx__medium_local, NULL);
         return;
     }
     doctor_tell(d, "directory", DOCTOR_OK, NULL, "%s, %s", root.base,
@@ -84,4 +86,5 @@ void doctor_local(doctor *d, const irx_url *url)
                                   : "from $INTERREX_DIR");
     tell_locks(d, &root);
     tell_company(d, &root);
+    doctor_tell_guarantee(d, &irx__medium_local, NULL);
 }

@@ -40,10 +40,8 @@ void doctor_tell_error(doctor *d, const char *check, doctor_state state, const i
 /* What an election would report, and what would raise it. */
 void doctor_tell_guarantee(doctor *d, const irx_medium_class *class, const char *raise);
 
-/* ---- doctor_visit.c: a store, opened as an election opens it --------------------------------- */
+/* ---- visit.c: a store, opened as an election opens it ---------------------------------------- */
 
-/* Where elections are held: as given, by the environment, or by default. False, and told, if that is no URL. */
-bool doctor_read_url(const cli_arguments *arguments, irx_url *url, const irx_medium_class **class);
 /* Connects, and waits until both channels are up or refused. Null, with the error in refusals[0],
  * where the medium can't even be opened. Elections of that namespace hear nothing of it. */
 irx_medium *doctor_open(doctor *d, const irx_medium_class *class, const irx_url *url,
@@ -64,9 +62,13 @@ void doctor_local(doctor *d, const irx_url *url);
 void doctor_redis(doctor *d, const irx_url *url);
 /* One of several servers; false: it could not be reached. */
 bool doctor_redis_part(doctor *d, const irx_url *url);
-void doctor_several(doctor *d, const irx_medium_class *class, const irx_url *url);
+void doctor_redis_quorum(doctor *d, const irx_url *url);
+void doctor_peers(doctor *d, const irx_url *url);
 void doctor_postgres(doctor *d, const irx_url *url);
 void doctor_etcd(doctor *d, const irx_url *url);
 void doctor_kubernetes(doctor *d, const irx_url *url);
+void doctor_memory(doctor *d, const irx_url *url);
+void doctor_host(doctor *d, const irx_url *url);
+void doctor_other(doctor *d, const irx_url *url);
 
 #endif

@@ -1,7 +1,7 @@
 /* What is right and wrong with a Kubernetes cluster: it is asked which rights we have, and nothing is
  * written. */
 #include "base/clock.h"
-#include "cli/doctor.h"
+#include "cli/doctor/doctor.h"
 #include "medium/kubernetes/internal.h"
 #include "medium/registry.h"
 

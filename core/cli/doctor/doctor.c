@@ -1,10 +1,10 @@
 /* The verb doctor: says what a store is, what it allows, and what an election held there is worth. It
  * decides how findings are told and what the exit status is; the files beside it look. */
-#include "cli/doctor.h"
+#include "cli/doctor/doctor.h"
 
 #include "base/json.h"
 #include "base/utf8.h"
-#include "medium/registry.h"
+#include "cli/backends.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -139,42 +139,38 @@ void doctor_tell_guarantee(doctor *d, const irx_medium_class *class, const char 
         irx_guarantee_text(fast), worth[fast], irx_guarantee_text(d->safe), worth[d->safe]);
 }
 
-/* ---- the verb -------------------------------------------------------------------------------- */
+/* ---- backends with nothing to examine -------------------------------------------------------- */
 
-static void examine(doctor *d, const irx_medium_class *class, const irx_url *url)
+void doctor_memory(doctor *d, const irx_url *url)
 {
-    const char *medium = class->schemes[0];
-    d->safe = class->guarantee_safe;
-    d->pace = irx__default_pace(class);
-    if (class->kernel) {
-        doctor_local(d, url);
-        doctor_tell_guarantee(d, class, NULL);
-    } else if (strcmp(medium, "postgres") == 0) {
-        doctor_postgres(d, url);
-    } else if (strcmp(medium, "redis") == 0) {
-        doctor_redis(d, url);
-    } else if (class == &irx__medium_etcd) {
-        doctor_etcd(d, url);
-    } else if (class == &irx__medium_kubernetes) {
-        doctor_kubernetes(d, url);
-    } else if (class->receive) {
-        doctor_tell(d, "connection", DOCTOR_WARNING, "look at `connected` there",
-                    "the application carries what members say, and only it can tell what arrives");
-    } else if (class->guarantee_safe == IRX_GUARANTEE_MAJORITY) {
-        doctor_several(d, class, url);
-    } else {
-        doctor_tell(d, "medium", DOCTOR_WARNING,
-                    "name a store that processes share: local:, redis://, postgres://, etcd://",
-                    "it lives in one process, and no other takes part: for tests");
-    }
+    (void)url;
+    doctor_tell(d, "medium", DOCTOR_WARNING,
+                "name a store that processes share: local:, redis://, postgres://, etcd://",
+                "it lives in one process, and no other takes part: for tests");
 }
+
+void doctor_host(doctor *d, const irx_url *url)
+{
+    (void)url;
+    doctor_tell(d, "connection", DOCTOR_WARNING, "look at `connected` there",
+                "the application carries what members say, and only it can tell what arrives");
+}
+
+void doctor_other(doctor *d, const irx_url *url)
+{
+    (void)url;
+    doctor_tell(d, "medium", DOCTOR_WARNING, "interrex status shows whether it can be reached",
+                "doctor has no checks for this backend");
+}
+
+/* ---- the verb -------------------------------------------------------------------------------- */
 
 int cli_doctor(cli_arguments *arguments)
 {
     const char *given = arguments->given[CLI_URL];
     const irx_medium_class *class;
     irx_url url;
-    if (!doctor_read_url(arguments, &url, &class)) {
+    if (!cli_read_url(arguments, &url, &class)) {
         return CLI_USAGE;
     }
     struct winsize window = {0};
@@ -185,6 +181,8 @@ int cli_doctor(cli_arguments *arguments)
         .width = window.ws_col,
         .colours = isatty(STDOUT_FILENO) && !getenv("NO_COLOR"),
         .loop = ev_loop_new(EVFLAG_AUTO),
+        .pace = irx__default_pace(class),
+        .safe = class->guarantee_safe,
     };
     if (!d.loop) {
         cli_say("%s", irx_error_text(IRX_ENOMEM));
@@ -195,7 +193,7 @@ int cli_doctor(cli_arguments *arguments)
                 : getenv("INTERREX_URL")
                     ? "$INTERREX_URL"
                     : "by default, as neither --url nor $INTERREX_URL is given");
-    examine(&d, class, &url);
+    cli_backend_of(class)->diagnose(&d, &url);
     ev_loop_destroy(d.loop);
     return d.exit_status;
 }

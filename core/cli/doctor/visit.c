@@ -3,8 +3,7 @@
  * clock goes wrong. */
 #include "base/clock.h"
 #include "base/error.h"
-#include "cli/doctor.h"
-#include "medium/registry.h"
+#include "cli/doctor/doctor.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -104,16 +103,6 @@ static bool comes_up(doctor *d, const irx_medium_class *class, irx_medium *mediu
         }
     }
     return !why->code;
-}
-
-bool doctor_read_url(const cli_arguments *arguments, irx_url *url, const irx_medium_class **class)
-{
-    irx_error error;
-    if (irx__medium_read_url(cli_url(arguments), url, class, &error) != 0) {
-        cli_say_error(&error);
-        return false;
-    }
-    return true;
 }
 
 irx_medium *doctor_open(doctor *d, const irx_medium_class *class, const irx_url *url,

@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 /* Is this one JSON value in UTF-8, with nothing beside it but white space? One whose lists and
- * objects are nested more than a hundred deep is taken for none. */
+ * objects are nested more than a hundred deep is taken for none, as is any if memory is out. */
 bool irx__json_valid(const void *bytes, size_t length);
 /* The same with another limit of nesting. */
 bool irx__json_valid_within(const void *bytes, size_t length, int depth_max);

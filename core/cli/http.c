@@ -13,7 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { PLACES = 64, REQUEST_MAX = 8192 };
+enum { PLACES = 64 };
 
 /* The browser asks again: a stream need not last. */
 enum { EVENTS_A_STREAM = 10 };
@@ -36,7 +36,7 @@ typedef struct connection {
     size_t sent;
     int events;  /* that were told */
     size_t used; /* of the request */
-    char request[REQUEST_MAX];
+    char request[CLI_REQUEST_MAX];
 } connection;
 
 struct cli_http {

@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+enum { CLI_REQUEST_MAX = 8192 }; /* bytes of a request's head; a longer one never completes */
+
 typedef struct cli_request {
     char path[16];  /* without its query; a longer one is cut, and no page has such a name */
     char host[264]; /* the Host header; empty: none */

@@ -52,6 +52,7 @@ foreach(library IN LISTS from_system)
   target_include_directories(interrex_third_party_headers INTERFACE "${forwarding}")
 
   list(FILTER third_party_sources EXCLUDE REGEX "^third_party/${library}/")
+  list(FILTER core_sources EXCLUDE REGEX "/core/os/${library}/") # compiles the pinned copy
   list(APPEND system_libraries "${INTERREX_${library}_LIBRARY}")
   cmake_path(GET INTERREX_${library}_LIBRARY PARENT_PATH folder)
   if(NOT folder IN_LIST CMAKE_C_IMPLICIT_LINK_DIRECTORIES)

@@ -103,10 +103,10 @@ RULES = [
     *floor_rules(),
     Rule(
         "one clock",
-        "Only core/base/clock.c reads a clock; everything else is told the time.",
+        "Only the clock of core/os reads a clock; everything else is told the time.",
         where=("core/**/*.[ch]", *NODE, *PYTHON),
         besides=(
-            "core/base/clock.c",
+            "core/os/*/clock.c",
             "nestjs-module/src/compat/fxdigital/service.ts",  # answers with dates, as the old one
             "nestjs-module/src/cron-job.ts",  # ticks go by the clock of the package cron
             "nestjs-module/src/schedule.ts",

@@ -1,6 +1,8 @@
 /* Converts dates to Unix time. It must never depend on the locale or the time zone. */
 #include "base/date.h"
 
+#include "os/libc.h"
+
 #include <string.h>
 #include <time.h>
 

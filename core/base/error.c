@@ -1,13 +1,12 @@
-/* Fills errors and draws random bits. A text that does not fit is cut, never overrun; random bits
- * come from the kernel alone, since a session that was drawn twice would be two leaders. */
+/* Fills errors and draws random ids. A text that does not fit is cut, never overrun. */
 #include "base/error.h"
+
+#include "os/libc.h"
 
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 int irx__error_set(irx_error *error, int code, const char *format, ...)
 {
@@ -75,22 +74,6 @@ int irx__error_system(irx_error *error, int number, const char *doing, const cha
 {
     return irx__error_set(error, meaning(number), "can not %s %s%s%s: %s", doing, where,
                           *file ? "/" : "", file, strerror(number));
-}
-
-void irx__random(void *bytes, size_t length)
-{
-    unsigned char *at = bytes;
-    while (length > 0) {
-        ssize_t got = getrandom(at, length, 0);
-        if (got < 0 && errno == EINTR) {
-            continue;
-        }
-        if (got <= 0) {
-            abort();
-        }
-        at += got;
-        length -= (size_t)got;
-    }
 }
 
 irx_id irx__random_id(void)

@@ -1,8 +1,9 @@
-/* Filling an irx_error, and random bits. */
+/* Filling an irx_error, and random ids. */
 #ifndef IRX_ERROR_H
 #define IRX_ERROR_H
 
 #include "interrex_types.h"
+#include "os/random.h"
 
 /* Formats into *error (null is fine) and returns `code`, so that a caller can `return
  * irx__error_set(…)`. */
@@ -22,9 +23,6 @@ int irx__error_option(irx_error *error, const char *key, const char *value, cons
 int irx__error_system(irx_error *error, int number, const char *doing, const char *where,
                       const char *file);
 
-/* Random bits from the kernel; aborts if it has none, since a repeated session would be two
- * leaders. */
-void irx__random(void *bytes, size_t length);
 irx_id irx__random_id(void);
 
 #endif

@@ -2,6 +2,8 @@
 #ifndef IRX_JSON_H
 #define IRX_JSON_H
 
+#include "os/libc.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>

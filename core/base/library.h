@@ -1,19 +1,2 @@
-/* Libraries of the system that are loaded when they are first needed: nothing is to be installed
- * for a build, nor by those who do without them. */
-#ifndef IRX_LIBRARY_H
-#define IRX_LIBRARY_H
-
-#include <stddef.h>
-
-/* A function of such a library: its name there, and the pointer that is to hold its address. */
-typedef struct irx__symbol {
-    const char *name;
-    void *to;
-} irx__symbol;
-
-/* Loads the library of this file name and fills the pointers. The handle, for dlsym, or null with
- * the reason in `why`; `oldest` is the version that the functions need, for people. */
-void *irx__library_load(const char *file, const char *oldest, const irx__symbol *symbols,
-                        size_t count, char *why, size_t why_size);
-
-#endif
+/* See os/library.h. */
+#include "os/library.h"

@@ -4,6 +4,7 @@
 #include "base/url_parts.h"
 
 #include "base/error.h"
+#include "os/libc.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -4,9 +4,9 @@
 #include "base/url_shown.h"
 
 #include "base/url_query.h"
+#include "os/libc.h"
 
 #include <string.h>
-#include <strings.h>
 
 typedef struct writer {
     char *text;

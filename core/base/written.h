@@ -2,6 +2,8 @@
 #ifndef IRX_WRITTEN_H
 #define IRX_WRITTEN_H
 
+#include "os/libc.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>

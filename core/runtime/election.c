@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/setting.h"
 #include "medium/registry.h"
+#include "os/thread.h"
 #include "runtime/drive.h"
 #include "runtime/fork.h"
 
@@ -84,11 +85,7 @@ static void free_shared(irx_election *e)
 
 static void make_locks(irx_election *e)
 {
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&e->quiet_changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    irx__thread_cond_init(&e->quiet_changed);
     pthread_mutex_init(&e->lock, NULL);
 }
 
@@ -365,7 +362,7 @@ static void wait_until_quiet(irx_election *e)
     pthread_mutex_unlock(&e->lock);
     irx__loop_poke(e->loop, e);
     pthread_mutex_lock(&e->lock);
-    while (!e->quiet && !pthread_cond_timedwait(&e->quiet_changed, &e->lock, &until)) {
+    while (!e->quiet && !irx__thread_cond_wait(&e->quiet_changed, &e->lock, &until)) {
         continue;
     }
     if (!e->quiet && (leads || hurries)) {

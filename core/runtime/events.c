@@ -6,27 +6,21 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "os/thread.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 static void make_locks(irx__events *events)
 {
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&events->arrived, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    irx__thread_cond_init(&events->arrived);
     pthread_mutex_init(&events->lock, NULL);
     pthread_mutex_init(&events->ready_lock, NULL);
 }
 
 int irx__events_init(irx__events *events)
 {
-    memset(events, 0, sizeof *events);
-    events->fd = -1;
+    *events = (irx__events){.wakeup = IRX__WAKEUP_CLOSED};
     events->slots = malloc(IRX__EVENTS_SLOTS * sizeof *events->slots);
     if (!events->slots) {
         return IRX_ENOMEM;
@@ -37,10 +31,7 @@ int irx__events_init(irx__events *events)
 
 void irx__events_close_fd(irx__events *events)
 {
-    if (events->fd >= 0) {
-        close(events->fd);
-    }
-    events->fd = -1;
+    irx__wakeup_close(&events->wakeup);
 }
 
 /* The background thread was at rest at the fork, and a thread that takes an event takes it out of
@@ -107,7 +98,7 @@ void irx__events_begin_anew(irx__events *events)
     *events = (irx__events){
         .slots = events->slots,
         .fresh = events->fresh,
-        .fd = -1,
+        .wakeup = IRX__WAKEUP_CLOSED,
         .ready = events->ready,
         .ready_argument = events->ready_argument,
     };
@@ -130,9 +121,7 @@ void irx__events_begin_anew(irx__events *events)
 
 static void tell_waiters(irx__events *events)
 {
-    if (events->fd >= 0) {
-        eventfd_write(events->fd, 1);
-    }
+    irx__wakeup_signal(&events->wakeup);
     pthread_cond_signal(&events->arrived);
 }
 
@@ -213,10 +202,7 @@ static int take_first(irx__events *events, irx_event **event)
     if (!events->first) {
         events->overflowing = false;
         events->unreported = 0;
-        eventfd_t ignored;
-        if (events->fd >= 0) {
-            eventfd_read(events->fd, &ignored);
-        }
+        irx__wakeup_clear(&events->wakeup);
     } else {
         pthread_cond_signal(&events->arrived); /* another waiter may take the next */
     }
@@ -238,7 +224,7 @@ int irx__events_take(irx__events *events, irx_event **event, int timeout_ms)
         if (timeout_ms < 0) {
             pthread_cond_wait(&events->arrived, &events->lock);
         } else if (timeout_ms == 0 ||
-                   pthread_cond_timedwait(&events->arrived, &events->lock, &until)) {
+                   irx__thread_cond_wait(&events->arrived, &events->lock, &until)) {
             result = IRX_ETIMEOUT;
         }
     }
@@ -284,10 +270,11 @@ size_t irx__events_count(irx__events *events, irx_event_kind kind)
 int irx__events_fd(irx__events *events)
 {
     pthread_mutex_lock(&events->lock);
-    if (events->fd < 0) { /* a thousand elections need no thousand descriptors */
-        events->fd = eventfd(events->first ? 1 : 0, EFD_NONBLOCK | EFD_CLOEXEC);
+    /* Opened on demand: a thousand elections need no thousand descriptors. */
+    if (events->wakeup.fd < 0 && irx__wakeup_open(&events->wakeup) == 0 && events->first) {
+        irx__wakeup_signal(&events->wakeup);
     }
-    int fd = events->fd;
+    int fd = events->wakeup.fd;
     pthread_mutex_unlock(&events->lock);
     return fd >= 0 ? fd : IRX_ESYSTEM;
 }

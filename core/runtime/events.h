@@ -4,6 +4,7 @@
 
 #include "base/queue.h"
 #include "interrex.h"
+#include "os/wakeup.h"
 
 #include <pthread.h>
 
@@ -36,7 +37,7 @@ typedef struct irx__events {
     bool overflowing;                 /* one warning until the queue is empty again */
     int waiters;
     bool closing;
-    int fd; /* -1: nobody asked for it */
+    irx__wakeup wakeup; /* closed until somebody asks for its descriptor */
 
     pthread_mutex_t ready_lock; /* held while `ready` is called */
     void (*ready)(void *argument);

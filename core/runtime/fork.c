@@ -6,6 +6,8 @@
  * uses. */
 #include "runtime/fork.h"
 
+#include "os/thread.h"
+
 static bool on_loop_thread(const irx__loop *loop)
 {
     return pthread_equal(pthread_self(), loop->thread) != 0;
@@ -59,7 +61,7 @@ static int watch_result;
 
 static void watch(void)
 {
-    watch_result = pthread_atfork(before_fork, after_fork_in_parent, after_fork_in_child);
+    watch_result = irx__thread_at_fork(before_fork, after_fork_in_parent, after_fork_in_child);
 }
 
 int irx__fork_watch(void)

@@ -5,16 +5,13 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "os/thread.h"
 #include "runtime/drive.h"
 #include "runtime/hub.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <sys/timerfd.h>
-#include <unistd.h>
 
 struct irx__loop_work {
     irx__loop_work *next;
@@ -27,13 +24,6 @@ struct irx__loop_work {
 
 /* ---- asking the loop thread ------------------------------------------------------------------ */
 
-static void wake(irx__loop *loop)
-{
-    if (!atomic_exchange(&loop->woken, true)) {
-        eventfd_write(loop->wake_fd, 1);
-    }
-}
-
 void irx__loop_poke(irx__loop *loop, irx_election *election)
 {
     if (!irx__drive_mark(election)) {
@@ -43,7 +33,7 @@ void irx__loop_poke(irx__loop *loop, irx_election *election)
     do {
         irx__drive_link(election, head);
     } while (!atomic_compare_exchange_weak(&loop->inbox, &head, election));
-    wake(loop);
+    irx__wakeup_signal(&loop->wakeup);
 }
 
 int irx__loop_call(irx__loop *loop, int (*work)(void *argument), void *argument)
@@ -51,7 +41,7 @@ int irx__loop_call(irx__loop *loop, int (*work)(void *argument), void *argument)
     irx__loop_work call = {.work = work, .argument = argument};
     pthread_mutex_lock(&loop->calls_lock);
     IRX__QUEUE_APPEND(&loop->calls, &call);
-    wake(loop);
+    irx__wakeup_signal(&loop->wakeup);
     while (!call.done) {
         pthread_cond_wait(&loop->called, &loop->calls_lock);
     }
@@ -93,9 +83,7 @@ static void on_wake(struct ev_loop *ev, struct ev_io *watcher, int events)
 {
     (void)events;
     irx__loop *loop = watcher->data;
-    eventfd_t ignored;
-    eventfd_read(loop->wake_fd, &ignored);
-    atomic_store(&loop->woken, false); /* what comes from here on wakes anew */
+    irx__wakeup_clear(&loop->wakeup); /* what comes from here on wakes anew */
     pthread_mutex_lock(&loop->calls_lock);
     irx__loop_work *calls = loop->calls.first;
     loop->calls = (irx__loop_calls){0};
@@ -108,16 +96,9 @@ static void on_wake(struct ev_loop *ev, struct ev_io *watcher, int events)
 
 /* Steps every election that was due when the pass began, once. An election that is due again at
  * once waits for the loop's next turn, so that descriptors are served in between. */
-static void on_timer(struct ev_loop *ev, struct ev_io *watcher, int events)
+static void on_timer(void *owner)
 {
-    (void)ev;
-    (void)events;
-    irx__loop *loop = watcher->data;
-    uint64_t ignored;
-    if (read(loop->timer_fd, &ignored, sizeof ignored) < 0 && errno != EAGAIN) {
-        abort(); /* a timer that can not be read would be a loop that never sleeps */
-    }
-    loop->armed_ns = IRX_NEVER;
+    irx__loop *loop = owner;
     int64_t now_ns = irx__clock_boot_ns();
     for (size_t left = loop->deadlines.count; left > 0; left--) {
         irx__due *first = irx__heap_first(&loop->deadlines);
@@ -134,18 +115,7 @@ static void on_prepare(struct ev_loop *ev, struct ev_prepare *watcher, int event
     (void)events;
     irx__loop *loop = watcher->data;
     irx__due *first = irx__heap_first(&loop->deadlines);
-    int64_t at_ns = first ? first->at_ns : IRX_NEVER;
-    if (at_ns == loop->armed_ns) {
-        return;
-    }
-    struct itimerspec at = {{0, 0}, {0, 0}}; /* stands still */
-    if (at_ns != IRX_NEVER) {
-        int64_t whole_ns = at_ns > 1 ? at_ns : 1; /* 0 would stop it */
-        at.it_value.tv_sec = (time_t)(whole_ns / 1000000000);
-        at.it_value.tv_nsec = (long)(whole_ns % 1000000000);
-    }
-    timerfd_settime(loop->timer_fd, TFD_TIMER_ABSTIME, &at, NULL);
-    loop->armed_ns = at_ns;
+    irx__timer_set(&loop->timer, first ? first->at_ns : IRX__TIMER_NEVER);
 }
 
 static void before_sleep(struct ev_loop *ev) EV_NOEXCEPT
@@ -171,13 +141,21 @@ static void *run(void *argument)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
+static void close_descriptors(irx__loop *loop)
+{
+    irx__wakeup_close(&loop->wakeup);
+    if (loop->timer.loop) {
+        irx__timer_close(&loop->timer);
+    }
+    if (loop->ev) {
+        ev_loop_destroy(loop->ev); /* closes what it polls with, and no watcher's descriptor */
+    }
+    loop->ev = NULL;
+}
+
 static void free_loop(irx__loop *loop)
 {
-    if (loop->ev) {
-        ev_loop_destroy(loop->ev);
-    }
-    close(loop->timer_fd); /* either may be -1, which closes nothing */
-    close(loop->wake_fd);
+    close_descriptors(loop);
     pthread_mutex_destroy(&loop->lock);
     pthread_mutex_destroy(&loop->calls_lock);
     pthread_cond_destroy(&loop->called);
@@ -185,30 +163,25 @@ static void free_loop(irx__loop *loop)
     free(loop);
 }
 
-static int start_thread(irx__loop *loop)
+/* Returns 0 or an errno. */
+static int watch(irx__loop *loop)
 {
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before); /* signals are the application's */
-    int failed = pthread_create(&loop->thread, NULL, run, loop);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (!failed) {
-        pthread_setname_np(loop->thread, "interrex");
+    const int failed = irx__wakeup_open(&loop->wakeup);
+    if (failed) {
+        return failed;
     }
-    return failed;
-}
-
-static void watch(irx__loop *loop)
-{
+    loop->ev = ev_loop_new(EVFLAG_NOENV | EVFLAG_NOSIGMASK);
+    if (!loop->ev) {
+        return errno;
+    }
     ev_set_userdata(loop->ev, loop);
     ev_set_loop_release_cb(loop->ev, before_sleep, after_sleep);
-    ev_io_init(&loop->timer, on_timer, loop->timer_fd, EV_READ);
-    ev_io_init(&loop->wake, on_wake, loop->wake_fd, EV_READ);
+    ev_io_init(&loop->wake, on_wake, loop->wakeup.fd, EV_READ);
     ev_prepare_init(&loop->arm, on_prepare);
-    loop->timer.data = loop->wake.data = loop->arm.data = loop;
-    ev_io_start(loop->ev, &loop->timer);
+    loop->wake.data = loop->arm.data = loop;
     ev_io_start(loop->ev, &loop->wake);
     ev_prepare_start(loop->ev, &loop->arm);
+    return irx__timer_open(&loop->timer, loop->ev, on_timer, loop);
 }
 
 int irx__loop_start(irx__loop **loop, irx_error *error)
@@ -222,20 +195,15 @@ int irx__loop_start(irx__loop **loop, irx_error *error)
     pthread_cond_init(&made->called, NULL);
     irx__random(&made->phase_ns, sizeof made->phase_ns);
     made->phase_ns &= INT64_MAX;
-    made->armed_ns = IRX_NEVER;
-    made->timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
-    made->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    if (made->timer_fd >= 0 && made->wake_fd >= 0) {
-        made->ev = ev_loop_new(EVFLAG_NOENV | EVFLAG_NOSIGMASK);
+    int failed = watch(made);
+    if (!failed) {
+        failed = irx__thread_create(&made->thread, run, made);
     }
-    if (made->ev) {
-        watch(made);
-    }
-    int failed = made->ev ? start_thread(made) : errno;
     if (failed) {
         free_loop(made);
         return irx__error_set(error, IRX_ESYSTEM, "no background thread: %s", strerror(failed));
     }
+    irx__thread_name(made->thread, "interrex");
     *loop = made;
     return 0;
 }
@@ -245,7 +213,7 @@ void irx__loop_end(irx__loop *loop)
     pthread_mutex_lock(&loop->calls_lock);
     loop->ending = true;
     pthread_mutex_unlock(&loop->calls_lock);
-    wake(loop);
+    irx__wakeup_signal(&loop->wakeup);
     pthread_join(loop->thread, NULL);
     free_loop(loop);
 }
@@ -255,8 +223,5 @@ void irx__loop_forked(irx__loop *loop)
     for (irx__hub *hub = loop->hubs; hub; hub = hub->next) {
         hub->class->forked(hub->medium);
     }
-    close(loop->timer_fd);
-    close(loop->wake_fd);
-    ev_loop_destroy(loop->ev); /* closes what it polls with, and touches no watcher's descriptor */
-    loop->ev = NULL;
+    close_descriptors(loop);
 }

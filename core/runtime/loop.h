@@ -7,6 +7,8 @@
 #include "base/queue.h"
 #include "interrex.h"
 #include "interrex_engine.h"
+#include "os/timer.h"
+#include "os/wakeup.h"
 
 #include <ev.h>
 #include <pthread.h>
@@ -20,13 +22,10 @@ typedef struct irx__loop {
     struct ev_loop *ev;
     pthread_t thread;
     pthread_mutex_t lock; /* held by the thread except while it sleeps: a fork waits for that */
-    int timer_fd;         /* on the boot-time clock, so that it wakes after a suspend */
-    int wake_fd;
-    struct ev_io timer;
+    irx__timer timer;     /* stands at the first deadline */
+    irx__wakeup wakeup;
     struct ev_io wake;
     struct ev_prepare arm;
-    int64_t armed_ns; /* what the timer stands at */
-    _Atomic bool woken;
     _Atomic(irx_election *) inbox; /* elections with something to look at */
     pthread_mutex_t calls_lock;
     pthread_cond_t called;

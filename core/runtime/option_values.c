@@ -4,12 +4,12 @@
 #include "base/pem.h"
 #include "base/setting.h"
 #include "base/utf8.h"
+#include "os/libc.h"
 #include "runtime/options.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, HOUR_MS = 60 * MINUTE_MS, BOUND_MAX = 24 };

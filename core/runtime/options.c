@@ -5,11 +5,11 @@
 
 #include "base/error.h"
 #include "base/setting.h"
+#include "os/machine.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define MILLISECOND_NS INT64_C(1000000)
 
@@ -173,9 +173,8 @@ bool irx__options_doubt(const irx__settings *settings, const char *directory, ir
 void irx__default_label(char label[IRX_LABEL_MAX + 1])
 {
     char host[IRX_LABEL_MAX - 12]; /* leaves room for the colon and the process */
-    if (gethostname(host, sizeof host) != 0 || host[0] == '\0') {
+    if (!irx__machine_name(host, sizeof host)) {
         memcpy(host, "localhost", sizeof "localhost");
     }
-    host[sizeof host - 1] = '\0';
-    snprintf(label, IRX_LABEL_MAX + 1, "%s:%ld", host, (long)getpid());
+    snprintf(label, IRX_LABEL_MAX + 1, "%s:%ld", host, (long)irx__machine_process_id());
 }

@@ -4,6 +4,7 @@
 
 #include "base/utf8.h"
 #include "interrex_types.h"
+#include "os/libc.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,7 +7,8 @@
  * (Dekker). */
 #include "runtime/snapshot.h"
 
-#include <sched.h>
+#include "os/thread.h"
+
 #include <string.h>
 
 int irx__snapshot_init(irx__snapshot *snapshot)
@@ -88,6 +89,6 @@ irx__view irx__snapshot_read(const irx__snapshot *snapshot)
         if (!(before & 1) && before == atomic_load(&snapshot->sequence)) {
             return view;
         }
-        sched_yield();
+        irx__thread_yield();
     }
 }

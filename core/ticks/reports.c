@@ -1,6 +1,7 @@
 /* Says which tick was not run or not finished, and why. */
 #include "base/digits.h"
 #include "base/error.h"
+#include "os/libc.h"
 #include "ticks/internal.h"
 
 #include <inttypes.h>

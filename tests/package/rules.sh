@@ -80,7 +80,7 @@ planted 'files that comments name' bindings/node/election.js '// The rest is in 
 planted 'files that comments name' bindings/python/interrex/aio.py '"""As `_tasks.py` does."""'
 
 harmless core/medium/seat.c '/* As medium/seat.c, seat.c and <ev.h> say, and Node.js; medium/*/watch.c too. */'
-harmless core/base/clock.c 'clock_gettime(CLOCK_BOOTTIME, &t);'
+harmless core/os/posix/clock.c 'clock_gettime(CLOCK_BOOTTIME, &t);'
 harmless core/medium/redis/redis.c '/* no retry here: time(NULL) is not ours */ ev_timer_start(l, &c->deadline);'
 harmless core/engine/lease.c '#include "engine/engine.h"'
 harmless core/medium/redis/redis.c '#include "medium/redis/reply.h"'

@@ -10,7 +10,6 @@
 #include <Python.h>
 #include <stdatomic.h>
 #include <string.h>
-#include <unistd.h>
 
 /* Between these two, one thread at a time uses the object. Where Python has a global lock, that
  * sees to it already. A free-threaded Python has none: there it is a critical section, which is let
@@ -29,7 +28,7 @@ typedef struct irx__py_handle {
     irx_event *kept;        /* taken, but there was no memory to hand it out */
     atomic_bool ready;      /* events wait; set by the core's thread */
     atomic_int waiters;     /* C calls under way without the global lock */
-    pid_t owner;            /* the process that these are of */
+    int64_t owner;          /* the process that these are of */
 } irx__py_handle;
 
 /* The heap types `Handle` and `HandleOwner`, new references. */

@@ -3,6 +3,7 @@
  * exception. The core's thread touches a handle in one place, the flag `ready`, and never takes the
  * global lock. */
 #include "binding.h"
+#include "os/machine.h"
 
 static void on_ready(void *argument)
 {
@@ -56,7 +57,7 @@ static PyObject *opened(PyTypeObject *type, const char *url, const irx_options *
         Py_DECREF(self);
         return error.code != 0 ? irx__py_raise_error(&error) : irx__py_raise(code, NULL);
     }
-    self->owner = getpid();
+    self->owner = irx__machine_process_id();
     self->election = election;
     return (PyObject *)self;
 }

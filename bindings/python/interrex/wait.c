@@ -3,8 +3,8 @@
  * freed. It must never hold the global lock while it waits. Time is counted in slices waited: no
  * clock is read here. */
 #include "binding.h"
-
-#include <time.h>
+#include "os/machine.h"
+#include "os/thread.h"
 
 enum { SLICE_MS = 40 }; /* a wait looks for Ctrl-C this often; the promise is 100 ms */
 
@@ -20,9 +20,8 @@ void irx__py_shut(irx__py_handle *self)
     irx_event_free(self->kept);
     self->kept = NULL;
     PyThreadState *state = PyEval_SaveThread();
-    const struct timespec pause = {.tv_nsec = 1000000};
-    while (atomic_load(&self->waiters) > 0 && self->owner == getpid()) {
-        nanosleep(&pause, NULL);
+    while (atomic_load(&self->waiters) > 0 && self->owner == irx__machine_process_id()) {
+        irx__thread_pause(1);
     }
     irx_election_close(election);
     PyEval_RestoreThread(state);
@@ -32,7 +31,7 @@ void irx__py_shut(irx__py_handle *self)
  * no more. */
 static void begin_wait(irx__py_handle *self)
 {
-    pid_t here = getpid();
+    int64_t here = irx__machine_process_id();
     if (self->owner != here) {
         self->owner = here;
         atomic_store(&self->waiters, 0);
@@ -87,9 +86,9 @@ static PyObject *hand_out(irx__py_handle *self, irx_event *event, PyObject *into
 PyObject *irx__py_take(PyObject *object, PyObject *args)
 {
     irx__py_handle *self = (irx__py_handle *)object;
-    long left_ms;
+    long long left_ms;
     PyObject *into;
-    if (!PyArg_ParseTuple(args, "lO:take", &left_ms, &into)) {
+    if (!PyArg_ParseTuple(args, "LO:take", &left_ms, &into)) {
         return NULL;
     }
     bool forever = left_ms < 0;

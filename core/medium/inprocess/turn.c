@@ -7,11 +7,8 @@
 #include "base/clock.h"
 #include "base/error.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 /* How long a call waits for other processes' writing, each of which takes some hundred microseconds
  * where the machine is not overloaded; longer means that one is stopped in the middle. */
@@ -30,10 +27,7 @@ static irx_medium *medium_of(irx__turn *turn)
 
 void irx__turn_wake(irx_medium *medium)
 {
-    irx__turn *turn = turn_of(medium);
-    if (!atomic_exchange(&turn->is_woken, true)) {
-        eventfd_write(turn->wake_fd, 1);
-    }
+    irx__wakeup_signal(&turn_of(medium)->wakeup);
 }
 
 /* ---- the turn -------------------------------------------------------------------------------- */
@@ -209,11 +203,9 @@ static void take_turn(irx_medium *medium)
 static void on_woken(struct ev_loop *loop, struct ev_io *watcher, int events)
 {
     irx_medium *medium = watcher->data;
-    eventfd_t times;
     (void)loop;
     (void)events;
-    eventfd_read(turn_of(medium)->wake_fd, &times);
-    atomic_store(&turn_of(medium)->is_woken, false);
+    irx__wakeup_clear(&turn_of(medium)->wakeup);
     take_turn(medium);
 }
 
@@ -232,11 +224,12 @@ int irx__turn_begin(irx_medium *medium, const irx_medium_config *config, const i
     irx__turn *turn = turn_of(medium);
     turn->config = *config;
     turn->work = work;
-    turn->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
-    if (turn->wake_fd < 0) {
-        return irx__error_set(error, IRX_ESYSTEM, "eventfd: %s", strerror(errno));
+    const int failed = irx__wakeup_open(&turn->wakeup);
+    if (failed) {
+        return irx__error_set(error, IRX_ESYSTEM, "cannot open a wake-up descriptor: %s",
+                              strerror(failed));
     }
-    ev_io_init(&turn->woken, on_woken, turn->wake_fd, EV_READ);
+    ev_io_init(&turn->woken, on_woken, turn->wakeup.fd, EV_READ);
     ev_timer_init(&turn->deadline, on_deadline, LOOK_S, 0.);
     turn->woken.data = turn->deadline.data = medium;
     ev_io_start(config->loop, &turn->woken);
@@ -301,13 +294,12 @@ void irx__turn_close(irx_medium *medium)
     }
     ev_io_stop(turn->config.loop, &turn->woken);
     ev_timer_stop(turn->config.loop, &turn->deadline);
-    close(turn->wake_fd);
+    irx__wakeup_close(&turn->wakeup);
 }
 
 void irx__turn_forked(irx_medium *medium)
 {
     irx__turn *turn = turn_of(medium);
     turn->is_fork = true;
-    close(turn->wake_fd);
-    turn->wake_fd = -1;
+    irx__wakeup_close(&turn->wakeup);
 }

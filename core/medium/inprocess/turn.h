@@ -8,9 +8,9 @@
 #include "medium/inprocess/calls.h"
 #include "medium/inprocess/messages.h"
 #include "medium/medium.h"
+#include "os/wakeup.h"
 
 #include <ev.h>
-#include <stdatomic.h>
 
 /* What the medium does in a turn. The last two may be null. */
 typedef struct irx__turn_work {
@@ -43,8 +43,7 @@ typedef struct irx__turn {
     } channels[2];
     irx__calls calls;
     irx__messages inbox; /* told in the next turn; what comes in meanwhile has its turn later */
-    int wake_fd;         /* an eventfd: something is to be done in the next turn */
-    _Atomic bool is_woken;
+    irx__wakeup wakeup;  /* something is to be done in the next turn */
     struct ev_io woken;
     struct ev_timer deadline; /* of calls that wait for another process's writing */
     bool out_of_memory;       /* a call could not be queued: the command channel goes down */

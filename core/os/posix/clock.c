@@ -1,9 +1,16 @@
-/* Reads the clocks: the boot-time clock that leases count, the wall clock, and the monotonic clock
- * that condition variables wait by. No other file may read a clock, and this one decides nothing
- * with them. */
-#include "base/clock.h"
+/* Reads the clocks through clock_gettime. */
+#include "os/clock.h"
 
+#include "os/platform.h"
+
+#ifdef IRX_OS_POSIX
 #include <assert.h>
+
+#ifdef IRX_OS_DARWIN
+#define COUNTS_SLEEP CLOCK_MONOTONIC_RAW /* mach_continuous_time, in nanoseconds */
+#else
+#define COUNTS_SLEEP CLOCK_BOOTTIME
+#endif
 
 static int64_t read_ns(clockid_t clock)
 {
@@ -16,7 +23,7 @@ static int64_t read_ns(clockid_t clock)
 
 int64_t irx__clock_boot_ns(void)
 {
-    return read_ns(CLOCK_BOOTTIME);
+    return read_ns(COUNTS_SLEEP);
 }
 
 int64_t irx__clock_wall_ns(void)
@@ -30,3 +37,4 @@ struct timespec irx__clock_wait_until(int64_t wait_ms)
     return (struct timespec){.tv_sec = (time_t)(at_ns / 1000000000),
                              .tv_nsec = (long)(at_ns % 1000000000)};
 }
+#endif

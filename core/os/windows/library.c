@@ -1,0 +1,28 @@
+/* Opens DLLs from the program's directory and the system's. The working directory is never
+ * searched, because anybody may have put a file there. */
+#include "os/library.h"
+
+#include "os/platform.h"
+
+#ifdef IRX_OS_WINDOWS
+#include <stdio.h>
+#include <windows.h>
+
+void *irx__library_open(const char *file, char *why, size_t why_size)
+{
+    HMODULE handle = LoadLibraryExA(file, NULL, LOAD_LIBRARY_SEARCH_DEFAULT_DIRS);
+    if (!handle) {
+        const DWORD code = GetLastError();
+        snprintf(why, why_size, "%s %s (Windows error %lu)", file,
+                 code == ERROR_MOD_NOT_FOUND ? "or a library that it needs was not found"
+                                             : "cannot be loaded",
+                 code);
+    }
+    return handle;
+}
+
+void *irx__library_symbol(void *handle, const char *name)
+{
+    return (void *)GetProcAddress(handle, name);
+}
+#endif

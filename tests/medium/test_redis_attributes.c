@@ -29,7 +29,7 @@ static void on_opened(void *owner, irx__redis_connection *connection)
     exchange *e = owner;
     irx__redis_request *request = calloc(1, sizeof *request);
     request->reply = on_reply;
-    irx__redis_ready(connection);
+    irx__stream_ready(&connection->stream);
     irx__redis_say(connection, request, (const char *const[]){"PING", NULL});
     e->server = accept(e->listener, NULL, NULL);
     assert_int_equal(write(e->server, e->answer, strlen(e->answer)), strlen(e->answer));
@@ -67,9 +67,9 @@ static exchange answered_with(const char *answer)
     struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
     irx__redis_connection connection;
     irx__redis_connection_init(&connection, loop, &hooks, &e, "redis://test", 0, NULL);
-    connection.limit_ns = INT64_C(60000000000);
-    irx__redis_open(&connection);
-    irx__redis_connect(&connection, &bound);
+    connection.stream.limit_ns = INT64_C(60000000000);
+    irx__stream_open(&connection.stream);
+    irx__stream_connect(&connection.stream, &bound);
     while (e.replies == 0 && e.error == 0) {
         ev_run(loop, EVRUN_ONCE);
     }

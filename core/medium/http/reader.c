@@ -72,10 +72,10 @@ static int on_body(llhttp_t *parser, const char *bytes, size_t length)
     irx__http_reader *reader = parser->data;
     reader->head = bytes + length;
     reader->head_before = 0;
-    if (!reader->by_line && irx__http_bytes_left(&reader->body) + length > IRX__HTTP_BODY_MAX) {
+    if (!reader->by_line && irx__bytes_left(&reader->body) + length > IRX__HTTP_BODY_MAX) {
         return refuse(reader, "an answer is larger than %u bytes", IRX__HTTP_BODY_MAX);
     }
-    return irx__http_bytes_add(&reader->body, bytes, length)
+    return irx__bytes_add(&reader->body, bytes, length)
                ? 0
                : refuse(reader, "no memory for an answer with status %u", reader->status);
 }
@@ -107,8 +107,8 @@ static const llhttp_settings_t settings = {
 
 void irx__http_reader_begin(irx__http_reader *reader)
 {
-    irx__http_bytes body = reader->body;
-    irx__http_bytes_clear(&body);
+    irx__bytes body = reader->body;
+    irx__bytes_clear(&body);
     memset(reader, 0, sizeof *reader);
     reader->body = body;
     llhttp_init(&reader->parser, HTTP_RESPONSE, &settings);
@@ -162,7 +162,7 @@ static void parse(irx__http_reader *reader)
 /* Finds the next line; the last one needs no end of its own. */
 static bool find_line(irx__http_reader *reader)
 {
-    size_t left = irx__http_bytes_left(&reader->body);
+    size_t left = irx__bytes_left(&reader->body);
     char *begin = left > 0 ? reader->body.all + reader->body.begin : NULL;
     char *end = left > reader->searched
                     ? memchr(begin + reader->searched, '\n', left - reader->searched)
@@ -182,7 +182,7 @@ static bool find_line(irx__http_reader *reader)
 
 static void find_answer(irx__http_reader *reader)
 {
-    reader->length = reader->told = irx__http_bytes_left(&reader->body);
+    reader->length = reader->told = irx__bytes_left(&reader->body);
     reader->text = reader->length > 0 ? reader->body.all + reader->body.begin : "";
     reader->is_whole = false;
     reader->by_line = false;
@@ -200,7 +200,7 @@ static irx__http_found find(irx__http_reader *reader)
             find_answer(reader);
             return IRX_HTTP_ANSWER;
         }
-        if (irx__http_bytes_left(&reader->body) > IRX__HTTP_BODY_MAX) {
+        if (irx__bytes_left(&reader->body) > IRX__HTTP_BODY_MAX) {
             refuse(reader, "a line of an answer is larger than %u bytes", IRX__HTTP_BODY_MAX);
         }
         if (reader->reason[0]) { /* after the lines that were good */
@@ -215,9 +215,9 @@ static irx__http_found find(irx__http_reader *reader)
 
 irx__http_found irx__http_reader_next(irx__http_reader *reader, bool is_awaited, bool wants_lines)
 {
-    irx__http_bytes_take(&reader->body, reader->told);
-    if (reader->told > 0 && irx__http_bytes_left(&reader->body) == 0) {
-        irx__http_bytes_clear(&reader->body);
+    irx__bytes_take(&reader->body, reader->told);
+    if (reader->told > 0 && irx__bytes_left(&reader->body) == 0) {
+        irx__bytes_clear(&reader->body);
     }
     reader->told = 0;
     reader->is_awaited = is_awaited;

@@ -3,8 +3,8 @@
 #ifndef IRX_HTTP_READER_H
 #define IRX_HTTP_READER_H
 
-#include "medium/http/bytes.h"
 #include "medium/http/headers.h"
+#include "medium/server/bytes.h"
 
 #include <llhttp/llhttp.h>
 
@@ -40,7 +40,7 @@ typedef struct irx__http_reader {
     bool is_whole;
     size_t searched; /* bytes of the body in which no line ends */
     size_t told;     /* bytes of the body that are done with */
-    irx__http_bytes body;
+    irx__bytes body;
 } irx__http_reader;
 
 /* Begins with a new connection. It is all zero before the first. */

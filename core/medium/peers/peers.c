@@ -8,10 +8,10 @@
 #include "medium/peers/listener.h"
 #include "medium/peers/peer.h"
 #include "medium/peers/target.h"
+#include "os/address.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/un.h>
 
 enum { PEERS_MIN = 3 };
 
@@ -43,9 +43,14 @@ static int read_path(const irx_url *url, const char *what, irx__span text, char 
 
 static int read_peer(const irx_url *url, irx__span host, irx__url_server *server, irx_error *error)
 {
+    if (is_unix(url) && irx__address_path_max() == 0) {
+        return irx__error_set(error, IRX_EUNSUPPORTED,
+                              "url \"%s\": Unix sockets are not supported on this system; use "
+                              "peers://host:port",
+                              url->shown);
+    }
     if (is_unix(url)) {
-        return read_path(url, "socket", host, server->host,
-                         sizeof((struct sockaddr_un *)0)->sun_path, error);
+        return read_path(url, "socket", host, server->host, irx__address_path_max() + 1, error);
     }
     int failed = irx__url_host(url, host, server, error);
     if (!failed && server->port == 0) {

@@ -75,14 +75,14 @@ void irx__redis_send_message(irx_medium *medium, irx_seat *seat, irx_id to, irx_
     send_request *request;
 
     assert(length > 0 && length <= ENCODED_MAX);
-    if (connection->state != IRX_REDIS_READY) {
+    if (connection->stream.state != IRX_STREAM_READY) {
         return; /* its end is told, or about to be */
     }
     request = calloc(1, sizeof *request);
     if (!request) {
         irx_error error;
         irx__error_set(&error, IRX_ENOMEM, "out of memory for a message");
-        irx__redis_fail(connection, &error);
+        irx__stream_fail(&connection->stream, &error);
         return;
     }
     request->base.reply = taken;
@@ -122,11 +122,11 @@ static bool is(const redisReply *text, const char *channel)
 void irx__redis_tell_seats(irx_medium *medium, const redisReply *channel, const char *bytes,
                            size_t length)
 {
-    uint64_t serial = irx__redis_presence(medium)->serial;
+    uint64_t serial = irx__redis_presence(medium)->stream.serial;
     for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
         if (irx__redis_listens(seat->data, channel)) {
             irx__server_hear(medium, seat, bytes, length);
-            if (irx__redis_presence(medium)->serial != serial) {
+            if (irx__redis_presence(medium)->stream.serial != serial) {
                 return;
             }
         }

@@ -51,7 +51,7 @@ bool irx__cluster_sends_on(irx_medium *medium, irx_channel channel, const redisR
                    "%.160s: its nodes send us from one to the other, at last to %.180s:%u",
                    medium->server.config.url->shown, cluster->owner.host,
                    (unsigned)cluster->owner.port);
-    irx__redis_fail(&medium->connections[channel], &why);
+    irx__stream_fail(&medium->connections[channel].stream, &why);
     return true;
 }
 

@@ -27,7 +27,7 @@ static void fail(irx_medium *medium, irx_channel channel, int code, const char *
 {
     irx_error error;
     irx__error_set(&error, code, "%.160s: %.200s", medium->server.config.url->shown, what);
-    irx__redis_fail(&medium->connections[channel], &error);
+    irx__stream_fail(&medium->connections[channel].stream, &error);
 }
 
 void irx__redis_refused(irx_medium *medium, irx_channel channel, const redisReply *reply)
@@ -36,7 +36,7 @@ void irx__redis_refused(irx_medium *medium, irx_channel channel, const redisRepl
     irx__redis_meaning meaning;
     if (!irx__cluster_sends_on(medium, channel, reply)) {
         irx__redis_explain(reply, medium->server.config.url->shown, &meaning, &error);
-        irx__redis_fail(&medium->connections[channel], &error);
+        irx__stream_fail(&medium->connections[channel].stream, &error);
     }
 }
 
@@ -116,7 +116,7 @@ static void warn(irx_medium *medium, bool *warned, const irx_error *what)
 static void warn_of_server(irx_medium *medium, const irx__redis_greeting *greeting)
 {
     const char *shown = medium->server.config.url->shown;
-    uint64_t serial = irx__redis_command(medium)->serial;
+    uint64_t serial = irx__redis_command(medium)->stream.serial;
     irx_error error;
 
     if (greeting->evicts) {
@@ -126,7 +126,7 @@ static void warn_of_server(irx_medium *medium, const irx__redis_greeting *greeti
                        shown, greeting->policy);
         warn(medium, &medium->warned_eviction, &error);
     }
-    if (irx__redis_command(medium)->serial == serial && greeting->lacks_info) {
+    if (irx__redis_command(medium)->stream.serial == serial && greeting->lacks_info) {
         irx__error_set(&error, IRX_EUNSUPPORTED,
                        "%.160s does not let scripts identify the server (INFO), so a failover can "
                        "go unnoticed: the guarantee is term, also with takeover=safe; use fencing "
@@ -134,7 +134,7 @@ static void warn_of_server(irx_medium *medium, const irx__redis_greeting *greeti
                        shown);
         warn(medium, &medium->warned_blind, &error);
     }
-    if (irx__redis_command(medium)->serial == serial && medium->tls &&
+    if (irx__redis_command(medium)->stream.serial == serial && medium->tls &&
         !medium->server.config.access->tls_verify) {
         irx__error_set(&error, IRX_ETLS,
                        "%.160s: its certificate is not checked, so anybody on the way there can "
@@ -223,12 +223,12 @@ static bool identified(void *owner, irx__redis_request *request, const redisRepl
     irx_medium *medium = owner;
     irx__redis_connection *connection = irx__redis_command(medium);
     const char *shown = medium->server.config.url->shown;
-    uint64_t serial = connection->serial;
+    uint64_t serial = connection->stream.serial;
     irx__redis_greeting greeting;
     irx_error error;
     (void)request;
 
-    if (connection->has_failed) {
+    if (connection->stream.has_failed) {
         return false;
     }
     if (reply->type == REDIS_REPLY_ERROR) {
@@ -241,25 +241,25 @@ static bool identified(void *owner, irx__redis_request *request, const redisRepl
         return false;
     }
     if (irx__redis_read_greeting(reply, medium->store_key, &greeting, &error) != 0) {
-        irx__redis_fail(connection, &error);
+        irx__stream_fail(&connection->stream, &error);
         return false;
     }
     if (greeting.major < 6) {
         irx__error_set(&error, IRX_EUNSUPPORTED,
                        "%.160s is Redis %u.%u; 6.0 or newer, or Valkey, is needed", shown,
                        greeting.major, greeting.minor);
-        irx__redis_fail(connection, &error);
+        irx__stream_fail(&connection->stream, &error);
         return false;
     }
     if (!is_as_called(medium, IRX_CHANNEL_COMMAND, greeting.cluster) || !adapt(medium, &greeting)) {
         return false;
     }
-    irx__redis_ready(connection);
+    irx__stream_ready(&connection->stream);
     irx__cluster_arrived(medium, IRX_CHANNEL_COMMAND);
     irx__redis_arrived(medium, greeting.server);
     irx__redis_log_in(medium);
     irx__server_up(medium, IRX_CHANNEL_COMMAND, greeting.epoch);
-    if (connection->serial == serial) {
+    if (connection->stream.serial == serial) {
         warn_of_server(medium, &greeting);
     }
     return false;

@@ -20,7 +20,7 @@ void irx__redis_lead(irx_medium *medium, const irx__place *place, const char *ro
                  place->host, (unsigned)place->port, role, medium->server.config.url->shown);
     }
     for (int channel = 0; channel < 2; channel++) {
-        medium->connections[channel].shown = medium->place_shown;
+        medium->connections[channel].stream.shown = medium->place_shown;
     }
     if (!medium->resolver) {
         medium->resolver = irx__resolver_new(medium->server.config.loop, medium->place.host,

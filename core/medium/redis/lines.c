@@ -16,7 +16,7 @@ enum { WORD = 6, DIGITS = 32, SAID_MAX = WORD + DIGITS + 2 + IRX__LINE_ADDRESS_M
 static void say(irx_medium *medium, irx_id to, const char *text)
 {
     char channel[IRX_REDIS_KEY_MAX];
-    if (irx__redis_command(medium)->state == IRX_REDIS_READY) {
+    if (irx__redis_command(medium)->stream.state == IRX_STREAM_READY) {
         irx__redis_presence_channel(medium, to, channel);
         irx__redis_ask(medium, IRX_CHANNEL_COMMAND,
                        (const char *const[]){"PUBLISH", channel, text, NULL}, irx__redis_may_fail,

@@ -18,7 +18,7 @@ static bool answered(void *owner, irx__redis_request *request, const redisReply 
     if (reply->type != REDIS_REPLY_ERROR) {
         return false;
     }
-    if (medium->connections[channel].state != IRX_REDIS_READY) {
+    if (medium->connections[channel].stream.state != IRX_STREAM_READY) {
         irx__redis_refused(medium, channel, reply);
     } else {
         irx__redis_explain(reply, medium->server.config.url->shown, &meaning, &why);
@@ -71,7 +71,7 @@ void irx__redis_expect_logins(irx_medium *medium)
 void irx__redis_log_in(irx_medium *medium)
 {
     for (int channel = 0; channel < 2; channel++) {
-        if (medium->connections[channel].state == IRX_REDIS_READY &&
+        if (medium->connections[channel].stream.state == IRX_STREAM_READY &&
             medium->logins[channel] != login_of(medium)->count &&
             (channel == IRX_CHANNEL_COMMAND || medium->hears_logins)) {
             irx__redis_say_who(medium, (irx_channel)channel);

@@ -233,14 +233,14 @@ void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     irx__redis_connection *connection = irx__redis_command(medium);
     op_request *request;
 
-    if (connection->state != IRX_REDIS_READY) {
+    if (connection->stream.state != IRX_STREAM_READY) {
         return; /* its end is told, or about to be */
     }
     request = calloc(1, sizeof *request);
     if (!request) {
         irx_error error;
         irx__error_set(&error, IRX_ENOMEM, "out of memory for an operation");
-        irx__redis_fail(connection, &error);
+        irx__stream_fail(&connection->stream, &error);
         return;
     }
     request->base.reply = answered;

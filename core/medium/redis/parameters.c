@@ -3,9 +3,9 @@
  * table for people. */
 #include "base/error.h"
 #include "medium/redis/target.h"
+#include "os/address.h"
 
 #include <string.h>
-#include <sys/socket.h>
 
 enum { REPLICAS_MAX = 100 };
 

@@ -1,20 +1,17 @@
-/* The pipeline over an open socket: writes what was queued in one piece, reads replies and hands
- * each to the request it answers, in order, and tells a request that its deadline passed. Decides
- * how much may be queued, awaited or sent by the server; it must never know a command or look into
- * a reply. hiredis does the protocol and the buffers; its asynchronous layer is not used, since
- * that ends the process by an assertion when a server says something unexpected, and one late reply
- * kills the whole context. */
+/* The pipeline over an open stream: queues commands, hands each reply to the request it answers, in
+ * order, and tells a request that its deadline passed. Decides how much may be queued, awaited or
+ * sent by the server; it must never know a command or look into a reply. hiredis formats and parses;
+ * its asynchronous layer is not used, since that ends the process by an assertion when a server says
+ * something unexpected, and one late reply kills the whole context. Any callback may close the
+ * connection: nothing here may use it afterwards without comparing `serial`. */
 #include "base/clock.h"
 #include "base/error.h"
 #include "medium/medium.h"
 #include "medium/redis/connection_internal.h"
 
-#include <errno.h>
 #include <hiredis/sds.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
 enum {
     UNREAD_MAX = 8 << 20,   /* bytes of a reply that is not complete */
@@ -25,142 +22,103 @@ enum {
     WORDS_MAX = 8
 };
 
-/* As hiredis writes, but a closed socket is an error and not a signal to the application. */
-static ssize_t write_quietly(redisContext *context)
+void irx__redis_opened(irx__stream *stream)
 {
-    ssize_t written = send(context->fd, context->obuf, sdslen(context->obuf), MSG_NOSIGNAL);
-    if (written >= 0) {
-        return written;
-    }
-    if (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR) {
-        return 0;
-    }
-    context->err = REDIS_ERR_IO;
-    snprintf(context->errstr, sizeof context->errstr, "%s", strerror(errno));
-    return -1;
-}
-
-bool irx__redis_take_socket(irx__redis_connection *connection)
-{
-    redisOptions options;
-    memset(&options, 0, sizeof options);
-    options.type = REDIS_CONN_USERFD;
-    options.options = REDIS_OPT_NONBLOCK;
-    options.endpoint.fd = connection->dial.fd;
-    connection->context = redisConnectWithOptions(&options);
-    if (!connection->context) {
-        return false;
-    }
-    connection->dial.fd = -1;
-    connection->context->flags &= ~REDIS_BLOCK;
-    connection->context->reader->maxelements = ELEMENTS_MAX;
-    connection->funcs = *connection->context->funcs;
-    connection->funcs.write = write_quietly;
-    connection->context->funcs = &connection->funcs;
-    return true;
-}
-
-/* What hiredis found wrong with the socket or with the bytes, or TLS before it did. */
-static void fail_context(irx__redis_connection *connection)
-{
-    const redisContext *context = connection->context;
-    if (connection->has_failed) {
-        irx__redis_fail_now(connection, &connection->failure);
+    irx__redis_connection *connection = irx__redis_of(stream);
+    connection->reader = redisReaderCreate();
+    if (!connection->reader) {
+        irx__stream_fail_with(stream, IRX_ENOMEM, "out of memory");
         return;
     }
+    connection->reader->maxelements = ELEMENTS_MAX;
+    connection->hooks->opened(connection->owner, connection);
+}
+
+static void lose(irx__stream *stream, int code, const char *what)
+{
     /* Redis hangs up on whoever does not begin with TLS where it is wanted; others send an alert. */
-    const irx__dial *dial = &connection->dial;
+    const irx__dial *dial = &stream->dial;
     bool is_local = dial->addresses.list[dial->address].address.ss_family == AF_UNIX;
-    char what[256];
-    snprintf(what, sizeof what, "%s%s", context->errstr,
-             connection->state == IRX_REDIS_GREETING && !connection->tls && !is_local
-                 ? "; if it speaks TLS at this port, write rediss://"
-                 : "");
-    irx__redis_fail_with(connection,
-                         context->err == REDIS_ERR_PROTOCOL ? IRX_EPROTOCOL
-                         : context->err == REDIS_ERR_OOM    ? IRX_ENOMEM
-                                                            : IRX_EUNREACHABLE,
-                         what);
+    irx_error why;
+    irx__error_set(&why, code, "%s%s", what,
+                   stream->state == IRX_STREAM_GREETING && !stream->tls && !is_local
+                       ? "; if it speaks TLS at this port, write rediss://"
+                       : "");
+    irx__stream_lose(stream, why.code, why.text);
+}
+
+void irx__redis_ended(irx__stream *stream, const irx_error *why)
+{
+    lose(stream, why->code, why->text);
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
-static double seconds_until(int64_t when_ns)
+void irx__redis_expire_requests(irx__stream *stream)
 {
-    int64_t left_ns = when_ns - irx__clock_boot_ns();
-    return left_ns <= 0 ? 0.0 : (double)left_ns * 1e-9;
-}
-
-static void arm_deadline(irx__redis_connection *connection)
-{
-    ev_timer_stop(connection->loop, &connection->deadline);
-    if (connection->earliest_ns != IRX_NEVER) {
-        ev_now_update(connection->loop);
-        ev_timer_set(&connection->deadline, seconds_until(connection->earliest_ns), 0.0);
-        ev_timer_start(connection->loop, &connection->deadline);
-    }
-}
-
-void irx__redis_expire_requests(irx__redis_connection *connection)
-{
-    uint64_t serial = connection->serial;
-    int64_t now_ns = irx__clock_boot_ns();
-    irx__redis_request *next;
+    irx__redis_connection *connection = irx__redis_of(stream);
+    uint64_t serial = stream->serial;
+    int64_t now_ns = irx__clock_boot_ns(), earliest_ns = IRX_NEVER;
 
     /* New requests go to the end; their deadlines are looked at too, which does no harm. */
-    for (irx__redis_request *request = connection->requests.first; request; request = next) {
-        if (request->expire && !request->expired && request->deadline_ns <= now_ns) {
-            request->expired = true;
-            request->expire(connection->owner, request);
-            if (connection->serial != serial) {
-                return;
-            }
-        }
-        next = request->next;
-    }
-    connection->earliest_ns = IRX_NEVER;
     for (irx__redis_request *request = connection->requests.first; request;
          request = request->next) {
-        if (request->expire && !request->expired &&
-            request->deadline_ns < connection->earliest_ns) {
-            connection->earliest_ns = request->deadline_ns;
+        if (!request->expire || request->expired) {
+            continue;
+        }
+        if (request->deadline_ns > now_ns) {
+            earliest_ns = request->deadline_ns < earliest_ns ? request->deadline_ns : earliest_ns;
+            continue;
+        }
+        request->expired = true;
+        request->expire(connection->owner, request);
+        if (stream->serial != serial) {
+            return;
         }
     }
-    arm_deadline(connection);
+    irx__stream_await(stream, earliest_ns);
 }
 
 static void await_reply(irx__redis_connection *connection, irx__redis_request *request)
 {
     IRX__QUEUE_APPEND(&connection->requests, request);
     connection->awaited++;
-    if (request->expire && request->deadline_ns < connection->earliest_ns) {
-        connection->earliest_ns = request->deadline_ns;
-        arm_deadline(connection);
+    if (request->expire) {
+        irx__stream_await(&connection->stream, request->deadline_ns);
     }
+}
+
+static bool add_command(irx__bytes *output, int argc, const char *const *argv,
+                        const size_t *lengths)
+{
+    sds command;
+    if (redisFormatSdsCommandArgv(&command, argc, (const char **)argv, lengths) < 0) {
+        return false;
+    }
+    bool added = irx__bytes_add(output, command, sdslen(command));
+    sdsfree(command);
+    return added;
 }
 
 void irx__redis_send(irx__redis_connection *connection, irx__redis_request *request, int argc,
                      const char *const *argv, const size_t *lengths)
 {
+    irx__stream *stream = &connection->stream;
     irx_error error;
 
     if (request) {
         await_reply(connection, request);
     }
-    if (connection->awaited > AWAITED_MAX || sdslen(connection->context->obuf) > UNSENT_MAX) {
+    if (connection->awaited > AWAITED_MAX || irx__bytes_left(&stream->output) > UNSENT_MAX) {
         irx__error_set(&error, IRX_EUNREACHABLE, "%.160s: the server takes or answers no commands",
-                       connection->shown);
-        irx__redis_fail(connection, &error);
-        return;
+                       stream->shown);
+        irx__stream_fail(stream, &error);
+    } else if (!add_command(&stream->output, argc, argv, lengths)) {
+        irx__error_set(&error, IRX_ENOMEM, "%.160s: out of memory for a command", stream->shown);
+        irx__stream_fail(stream, &error);
+    } else {
+        irx__stream_flush_soon(stream);
     }
-    if (redisAppendCommandArgv(connection->context, argc, (const char **)(uintptr_t)argv,
-                               lengths) != REDIS_OK) {
-        irx__error_set(&error, IRX_ENOMEM, "%.160s: out of memory for a command",
-                       connection->shown);
-        irx__redis_fail(connection, &error);
-        return;
-    }
-    irx__redis_flush_soon(connection);
 }
 
 void irx__redis_say(irx__redis_connection *connection, irx__redis_request *request,
@@ -177,7 +135,7 @@ void irx__redis_say(irx__redis_connection *connection, irx__redis_request *reque
 bool irx__redis_has_room(const irx__redis_connection *connection, size_t bytes)
 {
     return connection->awaited < AWAITED_MAX / 2 &&
-           sdslen(connection->context->obuf) + bytes <= TALK_MAX;
+           irx__bytes_left(&connection->stream.output) + bytes <= TALK_MAX;
 }
 
 void irx__redis_drop_requests(irx__redis_connection *connection)
@@ -190,20 +148,7 @@ void irx__redis_drop_requests(irx__redis_connection *connection)
     connection->awaited = 0;
 }
 
-/* ---- input and output ------------------------------------------------------------------------ */
-
-void irx__redis_write_out(irx__redis_connection *connection)
-{
-    int done = 0;
-    if (redisBufferWrite(connection->context, &done) != REDIS_OK ||
-        (connection->tls && !irx__redis_send_sealed(connection, &done))) {
-        fail_context(connection);
-    } else if (done) {
-        ev_io_stop(connection->loop, &connection->writing);
-    } else {
-        ev_io_start(connection->loop, &connection->writing);
-    }
-}
+/* ---- replies --------------------------------------------------------------------------------- */
 
 /* Takes the reply. */
 static void answer(irx__redis_connection *connection, irx__redis_request *request,
@@ -240,13 +185,13 @@ static bool has_attribute(const redisReply *reply)
 /* Hands one reply out; false if the connection was closed by that. */
 static bool hand_out(irx__redis_connection *connection, redisReply *reply)
 {
-    uint64_t serial = connection->serial;
+    uint64_t serial = connection->stream.serial;
     irx__redis_request *request = connection->requests.first;
 
     if (has_attribute(reply)) {
         freeReplyObject(reply);
-        irx__redis_fail_with(connection, IRX_EPROTOCOL,
-                             "a reply has an unexpected RESP3 attribute");
+        irx__stream_fail_with(&connection->stream, IRX_EPROTOCOL,
+                              "a reply has an unexpected RESP3 attribute");
         return false;
     }
     if (reply->type == REDIS_REPLY_PUSH) { /* of RESP3, which tells it from what was asked for */
@@ -259,51 +204,26 @@ static bool hand_out(irx__redis_connection *connection, redisReply *reply)
         connection->hooks->unasked(connection->owner, connection, reply);
         freeReplyObject(reply);
     }
-    return connection->serial == serial;
+    return connection->stream.serial == serial;
 }
 
-/* Reads a piece and hands out the replies that it completes; false if the connection was closed. */
-static bool read_piece(irx__redis_connection *connection)
+void irx__redis_received(irx__stream *stream, const char *bytes, size_t length)
 {
+    irx__redis_connection *connection = irx__redis_of(stream);
+    redisReader *reader = connection->reader;
     void *reply = NULL;
 
-    if (redisBufferRead(connection->context) != REDIS_OK) {
-        fail_context(connection);
-        return false;
-    }
-    for (;;) {
-        if (redisGetReplyFromReader(connection->context, &reply) != REDIS_OK) {
-            fail_context(connection);
-            return false;
-        }
-        if (!reply) {
-            return true;
-        }
+    redisReaderFeed(reader, bytes, length); /* the next call returns its failure */
+    while (redisReaderGetReply(reader, &reply) == REDIS_OK && reply) {
         if (!hand_out(connection, reply)) {
-            return false;
-        }
-    }
-}
-
-void irx__redis_read_in(irx__redis_connection *connection)
-{
-    irx_error cut = {0};
-    if (connection->tls) {
-        irx__redis_take_sealed(connection, &cut);
-    }
-    do {
-        if (!read_piece(connection)) {
             return;
         }
-    } while (connection->unread);
-    if (cut.code != 0) {
-        irx__redis_fail(connection, &cut); /* unless the server's last words said why */
-        return;
     }
-    if (connection->context->reader->len > UNREAD_MAX) {
-        irx_error error;
-        irx__error_set(&error, IRX_EPROTOCOL, "%.160s: an answer is larger than %d bytes",
-                       connection->shown, UNREAD_MAX);
-        irx__redis_fail_now(connection, &error);
+    if (reader->err != 0) {
+        lose(stream, reader->err == REDIS_ERR_OOM ? IRX_ENOMEM : IRX_EPROTOCOL, reader->errstr);
+    } else if (reader->len > UNREAD_MAX) {
+        irx_error why;
+        irx__error_set(&why, IRX_EPROTOCOL, "an answer is larger than %d bytes", UNREAD_MAX);
+        irx__stream_fail_with(stream, why.code, why.text);
     }
 }

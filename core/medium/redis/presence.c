@@ -24,7 +24,7 @@ static void out_of_memory(irx_medium *medium, irx_channel channel)
 {
     irx_error error;
     irx__error_set(&error, IRX_ENOMEM, "%.160s: out of memory", medium->server.config.url->shown);
-    irx__redis_fail(&medium->connections[channel], &error);
+    irx__stream_fail(&medium->connections[channel].stream, &error);
 }
 
 void irx__redis_subscribe_all(irx_medium *medium)
@@ -64,7 +64,7 @@ void irx__redis_subscribe_all(irx_medium *medium)
 static void say(irx_medium *medium, const char *command, const irx_seat *seat)
 {
     const char *words[IRX_REDIS_CHANNELS + 2] = {command};
-    if (irx__redis_presence(medium)->state >= IRX_REDIS_GREETING) {
+    if (irx__redis_presence(medium)->stream.state >= IRX_STREAM_GREETING) {
         irx__redis_channels_of(medium, seat, words + 1);
         irx__redis_say(irx__redis_presence(medium), NULL, words);
     }
@@ -92,7 +92,7 @@ void irx__redis_pushed(irx_medium *medium, const redisReply *reply)
     irx__redis_push push;
     irx_error error;
 
-    if (connection->has_failed) {
+    if (connection->stream.has_failed) {
         return;
     }
     if (reply->type == REDIS_REPLY_ERROR) {
@@ -102,7 +102,7 @@ void irx__redis_pushed(irx_medium *medium, const redisReply *reply)
     if (!irx__redis_read_push(reply, &push)) {
         irx__error_set(&error, IRX_EPROTOCOL, "%.160s pushed something that is no message",
                        medium->server.config.url->shown);
-        irx__redis_fail(connection, &error);
+        irx__stream_fail(&connection->stream, &error);
     } else if (push.said) {
         irx__redis_heard(medium, &push);
     } else if (push.subscribed) {
@@ -112,11 +112,11 @@ void irx__redis_pushed(irx_medium *medium, const redisReply *reply)
             if (irx__redis_is_own_channel(medium, push.channel)) {
                 irx__redis_tell_seats(medium, push.channel, "", 0);
             }
-        } else if (connection->state != IRX_REDIS_READY) {
-            irx__redis_ready(connection);
+        } else if (connection->stream.state != IRX_STREAM_READY) {
+            irx__stream_ready(&connection->stream);
             irx__cluster_arrived(medium, IRX_CHANNEL_PRESENCE);
             irx__redis_log_in(medium);
-            irx__server_present(medium, medium->process, connection->context->fd);
+            irx__server_present(medium, medium->process, connection->stream.dial.fd);
             irx__server_up(medium, IRX_CHANNEL_PRESENCE, medium->process);
         }
     }
@@ -178,7 +178,7 @@ static bool counted(void *owner, irx__redis_request *request, const redisReply *
     } else if (!irx__redis_read_gone(reply, tell_gone, medium)) {
         irx__error_set(&error, IRX_EPROTOCOL, "%.160s did not say which processes are gone",
                        medium->server.config.url->shown);
-        irx__redis_fail(irx__redis_command(medium), &error);
+        irx__stream_fail(&irx__redis_command(medium)->stream, &error);
     }
     return false;
 }
@@ -223,7 +223,7 @@ static void on_watch(struct ev_loop *loop, ev_timer *watcher, int events)
     (void)loop;
     (void)events;
     look_after(medium, irx__server_look_every_ns(medium));
-    if (irx__redis_command(medium)->state == IRX_REDIS_READY && !medium->probing &&
+    if (irx__redis_command(medium)->stream.state == IRX_STREAM_READY && !medium->probing &&
         medium->server.watched_count > 0) {
         send_probe(medium);
     }

@@ -47,7 +47,7 @@ static void unasked(void *owner, irx__redis_connection *connection, const redisR
     } else {
         irx__error_set(&error, IRX_EPROTOCOL, "%.160s answered a question that nobody asked",
                        medium->server.config.url->shown);
-        irx__redis_fail(connection, &error);
+        irx__stream_fail(&connection->stream, &error);
     }
 }
 
@@ -55,8 +55,8 @@ static void unasked(void *owner, irx__redis_connection *connection, const redisR
  * of this one's subscribers. One that is only being made finds out by itself. */
 static void give_presence_up(irx_medium *medium, const irx_error *why)
 {
-    if (irx__redis_presence(medium)->state == IRX_REDIS_READY) {
-        irx__redis_fail(irx__redis_presence(medium), why);
+    if (irx__redis_presence(medium)->stream.state == IRX_STREAM_READY) {
+        irx__stream_fail(&irx__redis_presence(medium)->stream, why);
     }
 }
 
@@ -68,7 +68,7 @@ irx__redis_meaning irx__redis_judge(irx_medium *medium, const redisReply *reply,
         meaning = IRX_REDIS_MISPLACED;
     }
     if (meaning == IRX_REDIS_MISPLACED) {
-        irx__redis_fail(irx__redis_command(medium), why);
+        irx__stream_fail(&irx__redis_command(medium)->stream, why);
         give_presence_up(medium, why);
     }
     return meaning;
@@ -110,15 +110,15 @@ static void locate(irx_medium *medium, irx__redis_connection *connection)
 {
     irx_error error;
 
-    irx__redis_open(connection);
+    irx__stream_open(&connection->stream);
     if (medium->sentinels) {
         irx__sentinels_ask(medium);
     } else if (medium->cluster) {
         irx__cluster_ask(medium);
     } else if (medium->fixed) {
-        irx__redis_connect(connection, &medium->addresses);
+        irx__stream_connect(&connection->stream, &medium->addresses);
     } else if (irx__resolver_ask(medium->resolver, &error) != 0) {
-        irx__redis_fail(connection, &error);
+        irx__stream_fail(&connection->stream, &error);
     }
 }
 
@@ -149,13 +149,13 @@ void irx__redis_located(void *owner, const irx__addresses *addresses, const irx_
     irx__server_enter(medium);
     for (int channel = 0; channel < 2; channel++) {
         irx__redis_connection *connection = &medium->connections[channel];
-        if (connection->state != IRX_REDIS_RESOLVING) {
+        if (connection->stream.state != IRX_STREAM_RESOLVING) {
             continue;
         }
         if (addresses) {
-            irx__redis_connect(connection, addresses);
+            irx__stream_connect(&connection->stream, addresses);
         } else {
-            irx__redis_fail(connection, why);
+            irx__stream_fail(&connection->stream, why);
         }
     }
     irx__server_leave(medium);
@@ -163,7 +163,7 @@ void irx__redis_located(void *owner, const irx__addresses *addresses, const irx_
 
 static void redis_disconnect(irx_medium *medium, irx_channel channel)
 {
-    if (medium->connections[channel].state != IRX_REDIS_CLOSED) {
+    if (medium->connections[channel].stream.state != IRX_STREAM_CLOSED) {
         irx__cluster_left(medium, channel);
     }
     irx__redis_close(&medium->connections[channel]);
@@ -181,21 +181,21 @@ static void redis_connect(irx_medium *medium, irx_channel channel, uint64_t gene
 
 static int fix_socket(irx_medium *medium, irx_error *error)
 {
-    struct sockaddr_un address;
     const char *path = irx__redis_target_of(medium->server.config.url)->path;
+    const char *shown = medium->server.config.url->shown;
 
-    memset(&address, 0, sizeof address);
-    address.sun_family = AF_UNIX;
-    if (strlen(path) >= sizeof address.sun_path) {
+    if (irx__address_path_max() == 0) {
+        return irx__error_set(error, IRX_EUNSUPPORTED,
+                              "url %.160s: Unix sockets are not supported on this system; use "
+                              "redis://host:port",
+                              shown);
+    }
+    if (!irx__address_of_path(path, &medium->addresses.list[0])) {
         return irx__error_set(error, IRX_ECONFIG,
                               "url %.160s: the socket's path has %zu characters, the system takes "
                               "at most %zu",
-                              medium->server.config.url->shown, strlen(path),
-                              sizeof address.sun_path - 1);
+                              shown, strlen(path), irx__address_path_max());
     }
-    memcpy(address.sun_path, path, strlen(path) + 1);
-    memcpy(&medium->addresses.list[0].address, &address, sizeof address);
-    medium->addresses.list[0].length = sizeof address;
     medium->addresses.count = 1;
     medium->fixed = true;
     return 0;
@@ -307,7 +307,7 @@ static int redis_open(const irx_medium_config *config, irx_medium **to, irx_erro
         irx__redis_connection_init(&medium->connections[channel], config->loop, &hooks, medium,
                                    config->url->shown, irx__user_timeout_ms(config->heartbeat_ns),
                                    medium->tls);
-        medium->connections[channel].dial.family = irx__redis_target_of(config->url)->family;
+        medium->connections[channel].stream.dial.family = irx__redis_target_of(config->url)->family;
     }
     irx__redis_watch_init(medium);
     *to = medium;
@@ -324,8 +324,8 @@ static void redis_close(irx_medium *medium)
 
 static void redis_forked(irx_medium *medium)
 {
-    irx__redis_forked(&medium->connections[IRX_CHANNEL_COMMAND]);
-    irx__redis_forked(&medium->connections[IRX_CHANNEL_PRESENCE]);
+    irx__stream_forked(&medium->connections[IRX_CHANNEL_COMMAND].stream);
+    irx__stream_forked(&medium->connections[IRX_CHANNEL_PRESENCE].stream);
     irx__sentinels_forked(medium);
     irx__server_forked(medium);
 }

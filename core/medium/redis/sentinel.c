@@ -27,7 +27,7 @@ static void senseless(irx__sentinel *one)
 {
     irx_error why;
     irx__error_set(&why, IRX_EPROTOCOL, "%.280s does not answer as a sentinel does", one->shown);
-    irx__redis_fail(&one->link, &why);
+    irx__stream_fail(&one->link.stream, &why);
 }
 
 static void refused(irx__sentinel *one, const redisReply *reply)
@@ -43,7 +43,7 @@ static void refused(irx__sentinel *one, const redisReply *reply)
                        "sentinel_password (Redis: %s)",
                        one->shown, said);
     }
-    irx__redis_fail(&one->link, &why);
+    irx__stream_fail(&one->link.stream, &why);
 }
 
 static bool authenticated(void *owner, irx__redis_request *request, const redisReply *reply)
@@ -78,7 +78,7 @@ static bool located(void *owner, irx__redis_request *request, const redisReply *
     irx_error why;
     (void)request;
 
-    if (one->link.has_failed) {
+    if (one->link.stream.has_failed) {
         return false;
     }
     if (reply->type == REDIS_REPLY_ERROR) {
@@ -86,7 +86,7 @@ static bool located(void *owner, irx__redis_request *request, const redisReply *
     } else if (reply->type == REDIS_REPLY_NIL) {
         irx__error_set(&why, IRX_ECONFIG, "%.120s monitors no primary called \"%.120s\"",
                        one->shown, target_of(one)->primary);
-        irx__redis_fail(&one->link, &why);
+        irx__stream_fail(&one->link.stream, &why);
     } else if (!irx__redis_is_array(reply, 2) ||
                !irx__place_read(irx__redis_text(reply->element[0]),
                                 irx__redis_text(reply->element[1]), &one->primary)) {
@@ -116,7 +116,7 @@ static void unasked(void *owner, irx__redis_connection *link, const redisReply *
     irx__sentinel *one = owner;
     irx__redis_push push;
 
-    if (link->has_failed) {
+    if (link->stream.has_failed) {
         return;
     }
     if (reply->type == REDIS_REPLY_ERROR) {
@@ -127,7 +127,7 @@ static void unasked(void *owner, irx__redis_connection *link, const redisReply *
         read_failover(one, (irx__span){push.bytes, push.length});
     } else if (push.subscribed) {
         one->subscribed_ns = irx__clock_boot_ns();
-        irx__redis_ready(link);
+        irx__stream_ready(&link->stream);
     }
 }
 
@@ -143,7 +143,7 @@ static void say(irx__sentinel *one, const char *const words[],
     } else {
         irx_error why;
         irx__error_set(&why, IRX_ENOMEM, "%.280s: out of memory", one->shown);
-        irx__redis_fail(&one->link, &why);
+        irx__stream_fail(&one->link.stream, &why);
     }
 }
 
@@ -196,10 +196,10 @@ static void resolved(void *owner, const irx__addresses *addresses, const irx_err
     irx__sentinel *one = owner;
 
     enter(one);
-    if (one->link.state == IRX_REDIS_RESOLVING && addresses) {
-        irx__redis_connect(&one->link, addresses);
-    } else if (one->link.state == IRX_REDIS_RESOLVING) {
-        irx__redis_fail(&one->link, why);
+    if (one->link.stream.state == IRX_STREAM_RESOLVING && addresses) {
+        irx__stream_connect(&one->link.stream, addresses);
+    } else if (one->link.stream.state == IRX_STREAM_RESOLVING) {
+        irx__stream_fail(&one->link.stream, why);
     }
     leave(one);
 }
@@ -209,9 +209,9 @@ void irx__sentinel_ask(irx__sentinel *one)
     irx_error why;
     irx__redis_close(&one->link);
     one->subscribed_ns = 0;
-    irx__redis_open(&one->link);
+    irx__stream_open(&one->link.stream);
     if (irx__resolver_ask(one->resolver, &why) != 0) {
-        irx__redis_fail(&one->link, &why);
+        irx__stream_fail(&one->link.stream, &why);
     }
 }
 
@@ -227,14 +227,14 @@ int irx__sentinel_begin(irx__sentinel *one, irx_medium *medium, const irx__url_s
     snprintf(one->shown, sizeof one->shown, "sentinel %s:%u", server->host, (unsigned)one->at.port);
     irx__redis_connection_init(&one->link, config->loop, &hooks, one, one->shown,
                                irx__user_timeout_ms(config->heartbeat_ns), NULL);
-    one->link.limit_ns = LIMIT_NS;
-    one->link.dial.family = target_of(one)->family;
+    one->link.stream.limit_ns = LIMIT_NS;
+    one->link.stream.dial.family = target_of(one)->family;
     if (medium->tls) {
         int failed = irx__tls_client_open(config->access, one->at.host, &one->tls, error);
         if (failed) {
             return failed;
         }
-        one->link.tls_client = one->tls;
+        one->link.stream.tls_client = one->tls;
     }
     one->resolver = irx__resolver_new(config->loop, one->at.host, one->at.port, resolved, one);
     return one->resolver ? 0 : irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");

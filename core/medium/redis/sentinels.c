@@ -72,8 +72,8 @@ void irx__sentinel_answered(irx__sentinel *one)
         irx__error_set(&why, IRX_EUNAVAILABLE, "%.160s: there was a fail-over, to %.180s:%u",
                        shown_url(medium), one->primary.host, (unsigned)one->primary.port);
         for (int channel = 0; channel < 2; channel++) {
-            if (medium->connections[channel].state > IRX_REDIS_RESOLVING) {
-                irx__redis_fail(&medium->connections[channel], &why);
+            if (medium->connections[channel].stream.state > IRX_STREAM_RESOLVING) {
+                irx__stream_fail(&medium->connections[channel].stream, &why);
             }
         }
     }
@@ -117,12 +117,12 @@ void irx__sentinel_lost(irx__sentinel *one, bool lasted, const irx_error *why)
         return;
     }
     for (irx__sentinel *each = all->list; each < all->list + all->count; each++) {
-        if (lasted && each->link.state == IRX_REDIS_CLOSED) {
+        if (lasted && each->link.stream.state == IRX_STREAM_CLOSED) {
             irx__sentinel_ask(each);
         }
-        closed += each->link.state == IRX_REDIS_CLOSED;
+        closed += each->link.stream.state == IRX_STREAM_CLOSED;
     }
-    if (closed == all->count && irx__redis_command(medium)->state == IRX_REDIS_READY) {
+    if (closed == all->count && irx__redis_command(medium)->stream.state == IRX_STREAM_READY) {
         warn(medium, why);
     }
 }
@@ -184,6 +184,6 @@ void irx__sentinels_forked(irx_medium *medium)
 {
     irx__sentinels *all = medium->sentinels;
     for (size_t i = 0; all && i < all->count; i++) {
-        irx__redis_forked(&all->list[i].link);
+        irx__stream_forked(&all->list[i].link.stream);
     }
 }

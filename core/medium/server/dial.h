@@ -10,16 +10,15 @@ typedef struct irx__dial {
     int family;               /* the only one whose addresses are tried; AF_UNSPEC: any */
     irx__addresses addresses;
     size_t address; /* the one tried now, or last */
-    int fd;         /* from the first attempt on, until it is taken or closed; else -1 */
+    int fd;         /* from the first attempt on, until it is closed; else -1 */
 } irx__dial;
 
 /* Begins with the first address that can be tried: 0, and `fd` is to be waited for until it can be
  * written to. Else the last one's errno. */
 int irx__dial_begin(irx__dial *dial, const irx__addresses *addresses);
 
-/* `fd` can be written to. 0: it is connected, and stays here unless its owner takes it and sets this
- * to -1. EINPROGRESS: it is another one, of the next address, and to be waited for. Else the last
- * address' errno. */
+/* `fd` can be written to. 0: it is connected. EINPROGRESS: it is another one, of the next address,
+ * and to be waited for. Else the last address' errno. */
 int irx__dial_go_on(irx__dial *dial);
 
 /* Closes the socket, if there is one. May be called in a forked child. */

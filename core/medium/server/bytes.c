@@ -1,15 +1,15 @@
 /* Bytes that wait to be sent, or to be understood. Decides how much memory they have; how many there
  * may be is for its users to say, who must never keep a pointer into them while more are added. */
-#include "medium/http/bytes.h"
+#include "medium/server/bytes.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 enum { ROOM_MIN = 4 << 10, ROOM_KEPT = 64 << 10 };
 
-bool irx__http_bytes_add(irx__http_bytes *bytes, const void *more, size_t length)
+bool irx__bytes_add(irx__bytes *bytes, const void *more, size_t length)
 {
-    size_t left = irx__http_bytes_left(bytes);
+    size_t left = irx__bytes_left(bytes);
     /* Moves no more than was taken since the last time, however little that is at once. */
     if (bytes->end + length >= bytes->room && bytes->begin >= left) {
         if (left > 0) {
@@ -38,7 +38,7 @@ bool irx__http_bytes_add(irx__http_bytes *bytes, const void *more, size_t length
     return true;
 }
 
-void irx__http_bytes_take(irx__http_bytes *bytes, size_t length)
+void irx__bytes_take(irx__bytes *bytes, size_t length)
 {
     bytes->begin += length;
     if (bytes->begin == bytes->end) {
@@ -46,12 +46,16 @@ void irx__http_bytes_take(irx__http_bytes *bytes, size_t length)
     }
 }
 
-void irx__http_bytes_clear(irx__http_bytes *bytes)
+void irx__bytes_clear(irx__bytes *bytes)
 {
     if (bytes->room > ROOM_KEPT) {
-        free(bytes->all);
-        bytes->all = NULL;
-        bytes->room = 0;
+        irx__bytes_free(bytes);
     }
     bytes->begin = bytes->end = 0;
+}
+
+void irx__bytes_free(irx__bytes *bytes)
+{
+    free(bytes->all);
+    *bytes = (irx__bytes){0};
 }

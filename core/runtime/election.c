@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/setting.h"
 #include "medium/registry.h"
+#include "os/environment.h"
 #include "os/thread.h"
 #include "runtime/drive.h"
 #include "runtime/fork.h"
@@ -21,7 +22,7 @@ enum { CLOSE_LIMIT_MS = 50, RELEASE_LIMIT_MS = 1000, PENDING_MAX = 64 };
 /* No URL: $INTERREX_URL, else this host's directory, which is worth a warning. */
 static int choose_url(irx_election *e, const char *url, bool *assumed, irx_error *error)
 {
-    const char *inherited = url ? NULL : getenv("INTERREX_URL");
+    const char *inherited = url ? NULL : irx__environment_get("INTERREX_URL");
     if (inherited && irx__setting_value(inherited).length == 0) {
         return irx__error_set(error, IRX_ECONFIG,
                               "INTERREX_URL is set but empty: it must say where the election is "

@@ -4,13 +4,13 @@
 #include "base/pem.h"
 #include "base/setting.h"
 #include "base/utf8.h"
+#include "os/file.h"
 #include "os/libc.h"
 #include "runtime/options.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, HOUR_MS = 60 * MINUTE_MS, BOUND_MAX = 24 };
 
@@ -195,7 +195,7 @@ static irx__span trim(const irx__option_row *row, const char *value)
 {
     irx_option_kind kind = row->option.kind;
     if (kind == IRX_OPTION_BYTES ||
-        (kind == IRX_OPTION_PEM && (irx__pem_is_text(value) || access(value, F_OK) == 0))) {
+        (kind == IRX_OPTION_PEM && (irx__pem_is_text(value) || irx__file_allows(value, 0)))) {
         return (irx__span){value, strlen(value)};
     }
     bool is_host = row->offset == offsetof(irx__settings, access.tls_server_name);

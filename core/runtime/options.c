@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/setting.h"
+#include "os/environment.h"
 #include "os/machine.h"
 
 #include <stdio.h>
@@ -148,7 +149,7 @@ int irx__options_resolve(const irx__settings *settings, const irx_medium_class *
 
 bool irx__options_doubt(const irx__settings *settings, const char *directory, irx_error *warning)
 {
-    const char *variable = directory ? getenv("INTERREX_DIR") : NULL;
+    const char *variable = directory ? irx__environment_get("INTERREX_DIR") : NULL;
     const struct {
         const char *name, *text;
     } selectors[] = {

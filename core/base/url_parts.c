@@ -4,9 +4,9 @@
 #include "base/url_parts.h"
 
 #include "base/error.h"
+#include "os/address.h"
 #include "os/libc.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -4,10 +4,9 @@
 #include "os/platform.h"
 
 #ifdef IRX_OS_WINDOWS
-#include "os/windows/winsock.h"
+#include "os/socket.h"
 
 #include <errno.h>
-#include <winsock2.h>
 
 enum { STRANGERS_MAX = 8, DELIVERY_LIMIT_S = 1 };
 
@@ -68,7 +67,7 @@ int irx__wakeup_open(irx__wakeup *wakeup)
 {
     wakeup->fd = wakeup->write_fd = -1;
     atomic_init(&wakeup->pending, false);
-    irx__winsock_start();
+    irx__socket_startup();
     const SOCKET listener = new_socket();
     const SOCKET writer = listener != INVALID_SOCKET ? new_socket() : INVALID_SOCKET;
     const SOCKET reader = writer != INVALID_SOCKET ? connect_writer(listener, writer) : writer;

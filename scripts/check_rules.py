@@ -57,6 +57,8 @@ MEDIA = ("core/medium/**/*.[ch]",)
 NODE = tuple(f"bindings/node/**/*.{suffix}" for suffix in ("cc", "h", "js", "mjs"))
 NODE += ("nestjs-module/src/**/*.ts",)
 PYTHON = ("bindings/python/**/*.[ch]", "bindings/python/**/*.py")
+# These replace the core under a test election where no addon loads, so they do its work.
+STAND_INS = ("bindings/node/absent/*", "bindings/python/interrex/_stand_in*.py")
 ENGINE = ("core/engine/*.[ch]", "core/include/interrex_engine.h")
 
 # The floors of the core, from the ground up: a file includes from its own and from those below.
@@ -107,6 +109,8 @@ RULES = [
         where=("core/**/*.[ch]", *NODE, *PYTHON),
         besides=(
             "core/os/*/clock.c",
+            *STAND_INS,
+            "bindings/python/interrex/_absent.py",
             "nestjs-module/src/compat/fxdigital/service.ts",  # answers with dates, as the old one
             "nestjs-module/src/cron-job.ts",  # ticks go by the clock of the package cron
             "nestjs-module/src/schedule.ts",
@@ -153,6 +157,7 @@ RULES = [
         "bindings decide nothing: roles",
         "A binding asks the core whether it leads; it does not conclude so from a role.",
         where=NODE + PYTHON,
+        besides=STAND_INS,
         forbidden=r"(?i:role\w*(\(\))?\s*[=!]==?\s*(['\"]|IRX_ROLE_))|[=!]=\s*IRX_ROLE_",
     ),
     Rule(
@@ -160,6 +165,7 @@ RULES = [
         "A binding neither tries again nor waits before it does; the engine does both.",
         where=NODE + PYTHON,
         besides=(
+            *STAND_INS,
             "bindings/*/status.js",  # they tell at a pace
             "bindings/*/*/status.py",
             "bindings/*/once.*",  # they pass the job ledger's option `retry` on

@@ -1,13 +1,14 @@
 'use strict';
 // Finds the compiled addon and loads it: where INTERREX_ADDON says, what was built here, or the binary that came with the
-// package. Decides nothing else; a file that will not do is refused with what to do about it.
+// package. It never throws: where none loads, absent/addon.js takes its place, and reports why when an election is made.
 
 const fs = require('node:fs');
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const { InterrexError } = require('./error.js');
 
-const RUNS_ON = 'Linux on x64 and arm64 (glibc 2.28 or newer, or musl)';
+const RUNS_ON =
+  'Linux on x64 and arm64 (glibc 2.28 or newer, or musl), macOS on x64 and arm64, and Windows on x64';
 const ELF_MACHINES = { x64: 62, arm64: 183 };
 const ELF_64_BIT_LITTLE_ENDIAN = 0x0201;
 
@@ -118,8 +119,7 @@ function open(file, version, advice) {
   return addon;
 }
 
-function load() {
-  const found = findPackage();
+function load(found) {
   const given = process.env.INTERREX_ADDON;
   if (given) {
     return open(
@@ -137,27 +137,28 @@ function load() {
     );
   }
   const { root, version } = found;
-  if (process.platform !== 'linux') {
-    const system = { win32: 'Windows', darwin: 'macOS' }[process.platform] ?? process.platform;
-    const place =
-      process.platform === 'win32' ? 'in WSL or in a Linux container' : 'in a Linux container';
-    throw unsupported(
-      `interrex does not run on ${system}, but on ${RUNS_ON}: start this program ${place}`,
-    );
-  }
   const name = platform();
+  const compiles = process.platform !== 'win32'; // the addon for Windows is cross-compiled
   const built = path.join(root, 'build', 'Release', 'interrex.node');
-  if (isThere(built)) {
-    return open(built, version, `Build it again:\n    ${command(root)}`);
+  if (compiles && isThere(built)) {
+    return open(built, version, `Build it again for ${name}:\n    ${command(root)}`);
   }
   const prebuilt = path.join(root, 'prebuilds', name, 'interrex.node');
   if (isThere(prebuilt)) {
-    return open(prebuilt, version, `Install interrex again, or build it:\n    ${command(root)}`);
+    const orBuild = compiles ? `, or build it:\n    ${command(root)}` : '';
+    return open(prebuilt, version, `Install interrex again${orBuild}`);
   }
+  const advice = compiles
+    ? `elsewhere one command builds it, with a C++17 compiler, make and Python 3 at hand:\n    ${command(root)}`
+    : 'on Windows, install the published package and use an x64 Node.js, or start this program in WSL or in a Linux container';
   throw unsupported(
-    `interrex has no compiled addon for ${name}: there is no ${prebuilt}. It comes compiled for ${RUNS_ON}; elsewhere ` +
-      `one command builds it, with a C++17 compiler, make and Python 3 at hand:\n    ${command(root)}`,
+    `interrex has no compiled addon for ${name}: there is no ${prebuilt}. It comes compiled for ${RUNS_ON}; ${advice}`,
   );
 }
 
-module.exports = load();
+const found = findPackage();
+try {
+  module.exports = load(found);
+} catch (error) {
+  module.exports = require('./absent/addon.js').absentAddon(error.message, found?.version);
+}

@@ -1,7 +1,8 @@
 'use strict';
 // TestElection: an election that a unit test decides. It is a real one, in memory, beside a rival that leads until elect()
 // and again from depose() on. So all that the code under test is told, and its order, is the core's. The core can't be made
-// to lose a leadership, only to give it up: TestHandle tells that as a loss.
+// to lose a leadership, only to give it up: TestHandle tells that as a loss. Without an addon, absent/handle.js stands in
+// for the core.
 
 const { randomUUID } = require('node:crypto');
 const native = require('./native.js');
@@ -14,7 +15,9 @@ const PATIENT = { url: 'memory:', heartbeat: 20_000, timeout: 600_000, stallLimi
 
 const GIVEN_UP = ['resigned', 'transferred', 'stopped'];
 
-class TestHandle extends native.Handle {
+const Handle = native.isAbsent ? require('./absent/handle.js').StandIn : native.Handle;
+
+class TestHandle extends Handle {
   rival; // leads before this member takes part
   #joining = null; // promise, until it takes part
   #loss = null; // the reason that the test gave, until the end has been told
@@ -107,7 +110,7 @@ class TestElection extends Election {
         }
       },
     );
-    this.#rival = new Election({ ...place, label: 'another' }).unref();
+    this.#rival = new Election({ ...place, label: 'another' }, Handle).unref();
     this.#handle = handle;
     handle.rival = this.#rival;
   }

@@ -11,10 +11,12 @@ const { runFile } = require('./support/child.js');
 const source = (name) =>
   fs.readFileSync(path.join(__dirname, '..', '..', 'bindings', 'node', name), 'utf8');
 
-/** Both modules in one file, as a bundler writes them. */
+/** The loader's modules in one file, as a bundler writes them. */
 const bundle = `
 const modules = {
   './error.js': (module, require) => { ${source('error.js')} },
+  '../error.js': (module, require) => { module.exports = require('./error.js'); },
+  './absent/addon.js': (module, require) => { ${source('absent/addon.js')} },
   './native.js': (module, require) => { ${source('native.js')} },
 };
 const load = (name) => {
@@ -24,8 +26,9 @@ const load = (name) => {
   modules[name](module, load);
   return module.exports;
 };
+const native = load('./native.js');
 try {
-  console.log('version', load('./native.js').version);
+  console.log('version', native.Handle && native.version);
 } catch (error) {
   console.log(error.name, error.code, error.message);
 }`;

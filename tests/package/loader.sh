@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Loading the addon: from where it is looked for, and that whatever is wrong with the file is said in a sentence with
-# what to do. A process that merely loads a package must never end by it.
+# what to do, when an election is made. Loading the package never throws.
 . "$(dirname "$0")/lib.sh"
 needs build/Release/interrex.node
 
@@ -18,7 +18,8 @@ loads() { # loads DESCRIPTION FILE [NAME=VALUE]
 }
 refuses() { # refuses DESCRIPTION WORDS [NAME=VALUE]
     refused "$1" "$2" env "${@:3}" node -e "
-        try { $load } catch (error) {
+        const { Election } = require('interrex')
+        try { new Election({ name: 'billing', url: 'memory:' }) } catch (error) {
             if (error.name !== 'InterrexError' || error.code !== 'UNSUPPORTED') throw error
             console.log(error.message)
             process.exitCode = 1
@@ -65,7 +66,27 @@ mkdir 'two words' && cp -r node_modules 'two words'
 cd 'two words' || exit 1
 refuses 'none: the command, as a shell takes it' "cd '$work/two words/node_modules/interrex' &&"
 cd ..
-refused 'on Windows: where to start it' 'start this program in WSL or in a Linux container' \
-    node -e "Object.defineProperty(process, 'platform', { value: 'win32' }); $load"
-refused 'on macOS: likewise' 'interrex does not run on macOS, but on Linux' \
-    node -e "Object.defineProperty(process, 'platform', { value: 'darwin' }); $load"
+
+# Other platforms are imitated, so the Linux addon will do as theirs.
+imitating() { # imitating PLATFORM ARCH: prints the setting that does it
+    echo "Object.defineProperties(process, { platform: { value: '$1' }, arch: { value: '$2' } })" >"$1-$2.js"
+    echo "NODE_OPTIONS=--require=$work/$1-$2.js"
+}
+refuses 'none on Windows: what to do' 'use an x64 Node.js, or start this program in WSL' "$(imitating win32 arm64)"
+refuses 'none on macOS: the platform' 'no compiled addon for darwin-arm64' "$(imitating darwin arm64)"
+for name in darwin-arm64 darwin-x64 win32-x64; do
+    mkdir "$package/prebuilds/$name"
+    cp away.node "$package/prebuilds/$name/interrex.node"
+    loads "the one for $name" "$package/prebuilds/$name/interrex.node" "$(imitating "${name%-*}" "${name#*-}")"
+done
+
+mkdir tools
+launches() { # launches FILE SYSTEM PROCESSOR: the last two as uname calls them
+    printf '#!/bin/sh\necho %s\n' "$1" >"$package/prebuilds/$1"
+    printf '#!/bin/sh\ncase $1 in -s) echo %s ;; *) echo %s ;; esac\n' "$2" "$3" >tools/uname
+    chmod +x tools/uname "$package/prebuilds/$1"
+    claim "the command on $2 $3" test "$(PATH=$work/tools:$PATH "$package/bindings/node/interrex.bin")" = "$1"
+}
+launches darwin-arm64/interrex Darwin arm64
+launches darwin-x64/interrex Darwin x86_64
+launches win32-x64/interrex.exe MINGW64_NT-10.0 x86_64

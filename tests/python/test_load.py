@@ -1,4 +1,4 @@
-"""A compiled part that will not do is refused in a sentence: an import never ends the process."""
+"""A compiled part that will not do is refused in a sentence, when an election is made."""
 
 import pathlib
 import shutil
@@ -37,9 +37,10 @@ def test_a_compiled_part_that_will_not_do(tmp_path, spoil, words):
     if spoil:
         compiled = pathlib.Path(interrex._interrex.__file__)
         (tmp_path / "interrex" / compiled.name).write_bytes(spoil(compiled.read_bytes()))
+    code = "import interrex; print('imported'); interrex.Election('billing', url='memory:')"
     done = subprocess.run(
-        [sys.executable, "-c", "import interrex"], cwd=tmp_path, capture_output=True, text=True
+        [sys.executable, "-c", code], cwd=tmp_path, capture_output=True, text=True
     )
-    assert done.returncode == 1, done
+    assert (done.returncode, done.stdout) == (1, "imported\n"), done
     assert words in done.stderr
     assert "Install interrex again" in done.stderr

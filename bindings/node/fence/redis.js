@@ -1,13 +1,13 @@
 'use strict';
 // The fence of what lives in Redis: the core's Lua text, where its register is, and a way to run a script behind it.
 
-const native = require('../native.js');
 const { configError } = require('../error.js');
 const { shown } = require('../values.js');
+const { withTexts } = require('./texts.js');
 const { print, refusal } = require('./token.js');
 
-/** Put before a script that writes. */
-const lua = native.fence('redis');
+/** `lua` is put before a script that writes. */
+const texts = withTexts({}, { lua: 'redis' });
 
 /** The register of a resource, on the same hash slot as the key that the resource is called by. */
 function key(resource) {
@@ -25,7 +25,7 @@ function key(resource) {
 function before(script) {
   // What says how a script is to be run stays its first line.
   const [first] = /^#!.*\n/.exec(script) ?? [''];
-  return `${first}${lua}${script.slice(first.length)}`;
+  return `${first}${texts.lua}${script.slice(first.length)}`;
 }
 
 /** Runs a script behind the fence, by a client of ioredis or of node-redis; without one the fence is raised, no more. */
@@ -43,4 +43,4 @@ async function run(client, { resource, token, script = '', keys = [], args = [] 
   }
 }
 
-module.exports = { lua, key, before, run };
+module.exports = withTexts({ key, before, run }, { lua: 'redis' });

@@ -1,6 +1,6 @@
 'use strict';
 // The fence of a database: the core's SQL, which makes a table and the functions that writes are fenced by.
 
-const native = require('../native.js');
+const { withTexts } = require('./texts.js');
 
-module.exports = { postgres: native.fence('postgres'), mysql: native.fence('mysql') };
+module.exports = withTexts({}, { postgres: 'postgres', mysql: 'mysql' });

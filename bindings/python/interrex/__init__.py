@@ -14,7 +14,7 @@ Sub-interpreters are not promised.
 
 from typing import TYPE_CHECKING
 
-from interrex import _load  # noqa: F401 - before the others, which need the compiled part
+from interrex import _load  # before the others, which need the compiled part
 from interrex._credentials import Credentials
 from interrex._election import Draining, Election, Leadership
 from interrex._errors import (
@@ -76,5 +76,9 @@ def __getattr__(name: str) -> object:
 
         names = ("hiredis", "libev", "llhttp", "yyjson", "libyaml", "libpq", "openssl")
         parts = {part: component_version(part) for part in names}
-        return {"interrex": __version__, **parts, "extension": __file__}
+        return {
+            "interrex": __version__,
+            **parts,
+            "extension": __file__ if _load.IS_LOADED else None,
+        }
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

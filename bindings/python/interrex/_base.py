@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any, ClassVar, Literal, Never, TypeVar, overload
 
-from interrex import _interrex, _options
+from interrex import _interrex, _load, _options
 from interrex._conversation import Conversation
 from interrex._credentials import Ask, Login
 from interrex._errors import ConfigError
@@ -79,6 +79,7 @@ class BaseElection(HostCalls):
         transport: Send | Sender | None = None,
         voters: list[str] | tuple[str, ...] | None = None,
     ) -> None:
+        handle_class = self._handle_class()
         if stall_limit is None:
             stall_limit = self._default_stall_limit
         if credentials is not None and not callable(credentials):
@@ -93,7 +94,7 @@ class BaseElection(HostCalls):
         if self._pulses_itself:
             options["pulse_on_call"] = "false"
         try:
-            handle = Handle(place, options)
+            handle = handle_class(place, options)
         except ConfigError as error:
             raise _options.retold(error, given) from None
         super().__init__(handle)
@@ -353,6 +354,11 @@ class BaseElection(HostCalls):
         """
 
     # What each surface is made of.
+
+    def _handle_class(self) -> type[Handle]:
+        """Return the class of `_handle`; raise if the compiled part is missing."""
+        _load.require()
+        return Handle
 
     def _begin_to_wait(self, stall_limit: float) -> None:
         """Make `_wait`."""

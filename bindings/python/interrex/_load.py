@@ -1,6 +1,6 @@
-"""Loads the compiled part, or says what is wrong with it and what to do.
+"""Loads the compiled part. Where that fails, `_absent` takes its place and `require` says why.
 
-The system's loader says little of a file for another machine, and one that is cut off ends the
+The loader of Linux says little of a file for another machine, and one that is cut off ends the
 process.
 """
 
@@ -8,6 +8,7 @@ import importlib
 import importlib.util
 import os
 import struct
+import sys
 
 _PROCESSORS = {"x86_64": 62, "aarch64": 183}  # as ELF numbers them
 _HEADER_BYTES = 64
@@ -16,6 +17,8 @@ _64_BIT_LITTLE_ENDIAN = b"\x02\x01"
 
 def _flaw(file: str) -> str | None:
     """What is wrong with this file, if anything."""
+    if sys.platform != "linux":
+        return None
     try:
         with open(file, "rb") as opened:
             head = opened.read(_HEADER_BYTES)
@@ -38,21 +41,33 @@ def _flaw(file: str) -> str | None:
     return f"it is cut off: {size} of {whole} bytes are there" if size < whole else None
 
 
-def _load() -> None:
+def _load() -> bool:
     found = importlib.util.find_spec("interrex._interrex")
     wrong = _flaw(found.origin) if found and found.origin else None
-    cause = None
     if not wrong:
         try:
             importlib.import_module("interrex._interrex")
-            return
+            return True
         except ImportError as error:
-            wrong, cause = str(error), error
+            wrong = str(error)
+    import sysconfig
+
+    from interrex import _absent
+
     file = found.origin if found else os.path.dirname(__file__)
-    raise ImportError(
-        f"interrex can not load its compiled part, {file}: {wrong}. "
+    _absent.install(
+        f"interrex can not load its compiled part for {sysconfig.get_platform()}, {file}: {wrong}. "
         "Install interrex again, on this machine or for one like it"
-    ) from cause
+    )
+    return False
 
 
-_load()
+IS_LOADED = _load()
+
+
+def require() -> None:
+    """Raise a ConfigError with the code UNSUPPORTED unless the compiled part is loaded."""
+    if not IS_LOADED:
+        from interrex import _absent
+
+        _absent.refuse()

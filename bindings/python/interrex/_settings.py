@@ -5,12 +5,13 @@ from __future__ import annotations
 import difflib
 from collections.abc import Iterable
 
-from interrex import _options
+from interrex import _load, _options
 from interrex._errors import ConfigError
 
 
 def refuse_unknown(names: Iterable[str], written: str, also: Iterable[str] = ()) -> None:
     """Refuse what is no option; ``written`` has {} where a setting has the option's name."""
+    _load.require()  # which knows the options
     known = {"url", *also, *(option.name for option in _options.TABLE)}
     for name in names:
         if name not in known:

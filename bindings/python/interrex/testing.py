@@ -8,7 +8,8 @@
 
 Each is a real one in the memory of this process, beside a rival that leads until `elect` and again
 from `depose` on. So all that the code under test is told, and its order, is the core's. The core
-can't be made to lose a leadership, only to give it up: `_Life` tells that as a loss.
+can't be made to lose a leadership, only to give it up: `_Life` tells that as a loss. Without the
+compiled part, `_stand_in` takes the core's place.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from __future__ import annotations
 import uuid
 from typing import Any, Literal, cast, get_args
 
-from interrex import aio
+from interrex import _load, aio
 from interrex._base import BaseElection
 from interrex._conversation import Foreign
 from interrex._election import Election
@@ -98,7 +99,22 @@ class _Life(Life):
         return super().apply(cast(RawEvent, (kind, token, reason, role, previous, *rest)))
 
 
-class _Decided(BaseElection):
+class _Anywhere(BaseElection):
+    """An election that needs no compiled part."""
+
+    def _handle_class(self) -> type[Handle]:
+        if _load.IS_LOADED:
+            return Handle
+        from interrex._stand_in import StandIn
+
+        return cast("type[Handle]", StandIn)
+
+
+class _Rival(_Anywhere, Election):
+    pass
+
+
+class _Decided(_Anywhere):
     __test__ = False  # pytest takes what is called Test… for tests
     _life: _Life
 
@@ -117,7 +133,7 @@ class _Decided(BaseElection):
             "timeout": _TIMEOUT_S,
         }
         super().__init__(name, label=label, meta=meta, drain_limit=drain_limit, **place)
-        self._rival = Election(name, label="another", **place)
+        self._rival = _Rival(name, label="another", **place)
         self._life.__class__ = _Life
         self._life.handle = cast(Handle, _Handle(self._handle))
 

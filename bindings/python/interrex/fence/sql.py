@@ -3,8 +3,13 @@
 Running it again changes nothing. docs/fencing.md shows how statements and triggers use it.
 """
 
-from interrex import _interrex
+from typing import TYPE_CHECKING
 
-postgres: str = _interrex.fence("postgres") or ""
-mysql: str = _interrex.fence("mysql") or ""
-"""Several statements: for the program mysql, with ``--delimiter=//``."""
+from interrex import _interrex, _load
+
+if TYPE_CHECKING or _load.IS_LOADED:
+    postgres: str = _interrex.fence("postgres") or ""
+    mysql: str = _interrex.fence("mysql") or ""
+    """Several statements: for the program mysql, with ``--delimiter=//``."""
+else:
+    __getattr__ = _interrex.refusing("postgres", "mysql")

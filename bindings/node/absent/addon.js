@@ -1,0 +1,55 @@
+'use strict';
+// Takes the addon's place where none loads. It answers what imports, decorators and test elections ask; anything that needs
+// the core throws the reason why the addon is missing.
+
+const { InterrexError } = require('../error.js');
+
+// The rows of the core's option table that a test election uses.
+const OPTIONS = [
+  ['name', 'text'],
+  ['namespace', 'text'],
+  ['heartbeat_ms', 'milliseconds'],
+  ['timeout_ms', 'milliseconds'],
+  ['label', 'text'],
+  ['meta', 'bytes'],
+  ['stall_limit_ms', 'milliseconds'],
+  ['drain_limit_ms', 'milliseconds'],
+].map(([key, kind]) => ({ key, kind, name: key.replace(/_ms$/, '') }));
+
+/** @param {string} text @param {boolean} isName */
+function trim(text, isName) {
+  if (isName) return text.replace(/^[\r\n]+|[\r\n]+$/g, '');
+  const trimmed = text.trim();
+  return /^(["'`])(.*)\1$/s.exec(trimmed)?.[2].trim() ?? trimmed;
+}
+
+/** @param {string} reason - what is wrong, and what to do @param {string} [version] - unknown in a bundle */
+function absentAddon(reason, version = '') {
+  const refuse = () => {
+    throw new InterrexError(reason, 'UNSUPPORTED');
+  };
+  return {
+    isAbsent: true,
+    version,
+    file: '',
+    limits: { meta: 4096, message: 65_536, value: 65_536 },
+    options: OPTIONS,
+    trim,
+    nearest: () => null,
+    /** @param {string} name */
+    componentVersion: (name) => (['libpq', 'openssl'].includes(name) ? null : ''),
+    metrics: () => [],
+    samples: () => ({}),
+    statusPage: () => 'The status page needs the compiled addon of interrex, which is not loaded.',
+    setDefaultCa() {},
+    closeAll() {},
+    fence: refuse,
+    schema: refuse,
+    // A getter, so that an election fails before its options are checked against the few rows above.
+    get Handle() {
+      return refuse();
+    },
+  };
+}
+
+module.exports = { absentAddon };

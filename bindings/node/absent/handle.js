@@ -1,0 +1,374 @@
+'use strict';
+// Stands in for the addon's Handle under a test election and its rival. There is no protocol, lease or backend here: when one
+// of the two stops leading, the other leads. It emits the core's events in the core's order, which a test compares.
+
+const { randomBytes } = require('node:crypto');
+const os = require('node:os');
+const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
+const { MessageChannel } = require('node:worker_threads');
+const { InterrexError } = require('../error.js');
+const { Ticks } = require('./ticks.js');
+
+/** @import { Token } from '../index.js' */
+/** @import { Request } from './ticks.js' */
+/** @typedef {{ members: StandIn[], leader: StandIn | null, term: number, incarnation: string }} Place */
+
+const DRAIN_LIMIT_MS = 5000;
+const REMAINING_MS = 600_000; // a test election's timeout; no time passes here
+const MESSAGE_MAX = 65_536;
+const REASONS = [
+  ...['resigned', 'transferred', 'stopped', 'expired', 'cut-off', 'presence-lost', 'superseded'],
+  ...['record-lost', 'store-changed', 'clock-jump', 'host-stalled', 'forked'],
+];
+const UNCOUNTED = [
+  ...['renewals', 'operations', 'failures', 'reconnects', 'eventsDropped', 'messagesReceived'],
+  ...['messagesDropped', 'lastRoundTripMs', 'roundTripsMs'],
+];
+
+const newId = () => randomBytes(16).toString('hex');
+const noMember = () => new InterrexError('no such member in this election', 'NO_MEMBER');
+
+/** @type {Map<string, Place>} By namespace: the places whose second member has not been made yet. */
+const unpaired = new Map();
+
+/** @param {string} namespace @returns {Place} */
+function placeOf(namespace) {
+  const place = unpaired.get(namespace) ?? {
+    ...{ members: [], leader: null, term: Date.now(), incarnation: newId() },
+  };
+  if (!unpaired.delete(namespace)) unpaired.set(namespace, place);
+  return place;
+}
+
+class StandIn {
+  #name;
+  #label;
+  #drainLimitMs;
+  #place;
+  #ticks;
+  #role = 'stopped';
+  /** @type {string | null} */
+  #id = null;
+  /** @type {Buffer | null} */
+  #meta;
+  /** @type {Buffer | null} */
+  #value = null;
+  #version = { term: 0, index: 0 };
+  /** @type {Token | null} */
+  #token = null;
+  /** @type {{ id: string | null, label: string, term: number } | null} */
+  #leader = null;
+  /** @type {{ reason: string, timer: NodeJS.Timeout } | null} */
+  #draining = null;
+  #work = 0;
+  #tickets = 0;
+  #isStopping = false;
+  #keepsAlive = true;
+  #counts = { elected: 0, defeated: 0, messagesSent: 0 };
+  #defeatedBy = Object.fromEntries(REASONS.map((reason) => [reason, 0]));
+  #history = '';
+  /** @type {object[]} */
+  #events = [];
+  /** @type {MessageChannel | null} Wakes the event loop and keeps it alive. Fake timers leave it alone. */
+  #channel = null;
+
+  onReady = () => {};
+  isLeader = () => this.#role === 'leader';
+
+  /** @param {string} _url @param {string[]} pairs - the core's keys and values in turn */
+  constructor(_url, pairs) {
+    const options = new Map(pairs.flatMap((key, i) => (i % 2 ? [] : [[key, pairs[i + 1]]])));
+    const meta = options.get('meta');
+    this.#name = options.get('name');
+    this.#label = options.get('label') ?? `${os.hostname()}:${process.pid}`;
+    this.#meta = meta === undefined ? null : Buffer.from(meta);
+    this.#drainLimitMs = Number(options.get('drain_limit_ms') ?? DRAIN_LIMIT_MS);
+    this.#place = placeOf(String(options.get('namespace')));
+    this.#ticks = new Ticks(this.#label, (ticket, answer) => this.#settle(ticket, answer));
+  }
+
+  // ---- life ------------------------------------------------------------------------------------
+
+  start() {
+    this.#channel = new MessageChannel();
+    this.#channel.port1.on('message', () => this.onReady());
+    this.#channel.port2.postMessage(null); // events may be waiting already
+    this.#keepLoop();
+    this.#id = newId();
+    this.#place.members.push(this);
+    this.#become('follower');
+    this.#tell({ kind: 'connected', connected: true });
+    this.#seeLeader();
+    this.#tellMembers();
+    this.#tell({ kind: 'started' });
+    if (!this.#place.leader) this.#win();
+  }
+
+  stop() {
+    if (this.#role === 'stopped') return;
+    this.#isStopping = true;
+    this.#keepLoop();
+    this.#ticks.stop();
+    if (this.#role === 'leader') this.#drain('stopped');
+    else if (!this.#draining) this.#leave();
+  }
+
+  idle() {
+    this.#isStopping = false;
+    this.#channel?.port1.close();
+    this.#channel = null;
+  }
+
+  /** @param {boolean} keepsAlive */
+  keepAlive(keepsAlive) {
+    this.#keepsAlive = keepsAlive;
+    this.#keepLoop();
+  }
+
+  nextEvent() {
+    return this.#events.shift() ?? null;
+  }
+
+  #keepLoop() {
+    this.#channel?.port1[this.#keepsAlive || this.#isStopping ? 'ref' : 'unref']();
+  }
+
+  #leave() {
+    this.#place.members = this.#place.members.filter((member) => member !== this);
+    if (this.#leader) this.#tell({ kind: 'leader', leader: (this.#leader = null) });
+    this.#become('stopped');
+    this.#tell({ kind: 'connected', connected: false });
+    this.#tell({ kind: 'stopped' });
+    this.#tellMembers();
+  }
+
+  // ---- leadership ------------------------------------------------------------------------------
+
+  resign() {
+    this.#needToLead();
+    this.#drain('resigned');
+  }
+
+  /** @param {string} id */
+  transfer(id) {
+    this.#needToLead();
+    if (id === this.#id || !this.#find(id)) throw noMember();
+    this.#drain('transferred');
+  }
+
+  /** @param {number} needMs */
+  leads(needMs) {
+    return this.#role === 'leader' && needMs <= REMAINING_MS;
+  }
+
+  /** @param {number} needMs @param {number} term */
+  check(needMs, term) {
+    return this.#token?.term === term && needMs <= REMAINING_MS;
+  }
+
+  workBegin() {
+    if (this.#role !== 'leader') return null;
+    this.#work++;
+    return { ...this.#token };
+  }
+
+  workEnd() {
+    this.#work--;
+    this.#endIfDrained();
+  }
+
+  #win() {
+    const place = this.#place;
+    this.#become('candidate');
+    this.#seeLeader();
+    place.leader = this;
+    this.#token = { term: ++place.term, incarnation: place.incarnation };
+    this.#counts.elected++;
+    this.#tell({ kind: 'elected', token: { ...this.#token } });
+    for (const member of place.members) member.#seeLeader();
+    this.#become('leader');
+    this.#ticks.advance(this.#token);
+  }
+
+  /** @param {string} reason */
+  #drain(reason) {
+    const timer = setTimeout(() => this.#end(reason), this.#drainLimitMs).unref();
+    this.#draining = { reason, timer };
+    this.#tell({ kind: 'draining', token: { ...this.#token }, reason });
+    this.#become('draining');
+    this.#endIfDrained();
+  }
+
+  // Later, as the core's thread does: the caller still marks the leadership as given up.
+  #endIfDrained() {
+    const draining = this.#draining;
+    if (!draining) return;
+    Promise.resolve().then(() => {
+      const isBusy = this.#work > 0 || this.#ticks.isBusy;
+      if (draining === this.#draining && !isBusy) this.#end(draining.reason);
+    });
+  }
+
+  /** @param {string} reason */
+  #end(reason) {
+    const place = this.#place;
+    clearTimeout(this.#draining?.timer);
+    this.#tell({ kind: 'defeated', token: { ...this.#token }, reason, leader: null });
+    this.#draining = this.#token = place.leader = null;
+    this.#counts.defeated++;
+    this.#defeatedBy[reason]++;
+    this.#seeLeader();
+    this.#become('follower');
+    if (this.#isStopping) this.#leave();
+    const next = place.members.find((member) => member !== this) ?? place.members.at(0);
+    if (next) next.#win();
+  }
+
+  #needToLead() {
+    if (this.#role !== 'leader') throw new InterrexError('this member does not lead', 'NOT_LEADER');
+  }
+
+  #needToRun() {
+    if (this.#role === 'stopped') throw new InterrexError('the election is stopped', 'STOPPED');
+  }
+
+  // ---- what is known ---------------------------------------------------------------------------
+
+  status() {
+    return {
+      role: this.#role,
+      id: this.#id,
+      token: this.#token && { ...this.#token },
+      remainingMs: this.#token ? REMAINING_MS : 0,
+      leader: this.#leader && { ...this.#leader },
+      guarantee: 'exclusive',
+      connected: this.#role !== 'stopped',
+    };
+  }
+
+  members() {
+    return this.#place.members.map((member) => ({
+      ...{ id: member.#id, label: member.#label, role: member.#token ? 'leader' : 'follower' },
+      ...{ candidate: true, meta: member.#meta, lastSeenMs: 0 },
+    }));
+  }
+
+  /** @param {string} id */
+  metaOf(id) {
+    const member = this.#find(id);
+    return member ? member.#meta : null;
+  }
+
+  metrics() {
+    const uncounted = Object.fromEntries(UNCOUNTED.map((name) => [name, 0]));
+    return { ...uncounted, ...this.#counts, defeatedBy: { ...this.#defeatedBy } };
+  }
+
+  history = () => this.#history;
+  state = () => JSON.stringify({ name: this.#name, ...this.status() });
+  isCaughtUp = () => this.#leader !== null;
+  value = () => this.#value;
+  jobs = () => JSON.stringify(this.#ticks.list());
+  messageMax = () => MESSAGE_MAX;
+  whenCaughtUp = () => this.#done();
+  refreshMembers = () => (this.#channel ? this.#done() : 0);
+  workFailed() {}
+
+  /** @param {string} id */
+  #find(id) {
+    return this.#place.members.find((member) => member.#id === id.toLowerCase());
+  }
+
+  // ---- requests --------------------------------------------------------------------------------
+
+  /** @param {Buffer} bytes @param {boolean} waits */
+  setMeta(bytes, waits) {
+    this.#meta = bytes;
+    this.#tellMembers();
+    return waits ? this.#done() : 0;
+  }
+
+  /** The rival listens to nothing, so the message goes nowhere. @param {string} to */
+  send(to) {
+    this.#needToRun();
+    const member = to === 'leader' ? this.#place.leader : this.#find(to);
+    if (member === this) throw new InterrexError('a message never goes to its sender', 'STATE');
+    if (!member && to !== 'all' && to !== 'followers') throw noMember();
+    this.#counts.messagesSent++;
+    return this.#done();
+  }
+
+  /** @param {Buffer} data */
+  publish(data) {
+    if (!this.#draining) this.#needToLead();
+    const { term } = this.#place;
+    this.#version = { term, index: this.#version.term === term ? this.#version.index + 1 : 1 };
+    this.#value = data;
+    this.#tell({ kind: 'value', version: { ...this.#version }, data });
+    return this.#done({ version: { ...this.#version } });
+  }
+
+  /** @param {Request} request */
+  onceBegin(request) {
+    if (this.#isStopping) throw new InterrexError('the election is stopped', 'STOPPED');
+    this.#needToRun();
+    const ticket = ++this.#tickets;
+    this.#ticks.begin(ticket, request);
+    this.#ticks.advance(this.#draining ? null : this.#token);
+    return ticket;
+  }
+
+  /** @param {number} ticket @param {number} outcome */
+  onceEnd(ticket, outcome) {
+    const isInterrupted = this.#ticks.end(ticket, outcome, this.#token, this.#draining !== null);
+    this.#ticks.advance(this.#draining ? null : this.#token);
+    this.#endIfDrained();
+    return isInterrupted;
+  }
+
+  receive() {
+    throw new InterrexError('only host: takes packets and voters', 'UNSUPPORTED');
+  }
+
+  setVoters = this.receive;
+  addVoter = this.receive;
+  removeVoter = this.receive;
+
+  // ---- events ----------------------------------------------------------------------------------
+
+  /** @param {object} event */
+  #tell(event) {
+    if (this.#events.push(event) === 1) this.#channel?.port2.postMessage(null);
+  }
+
+  /** @param {string} role */
+  #become(role) {
+    this.#tell({ kind: 'role', role, previous: this.#role });
+    this.#history += `${new Date().toISOString()} ${this.#role}: becomes ${role}\n`;
+    this.#role = role;
+  }
+
+  #seeLeader() {
+    const { leader, term } = this.#place;
+    if (!leader && !this.#leader) return;
+    this.#leader = leader && { id: leader.#id, label: leader.#label, term };
+    this.#tell({ kind: 'leader', leader: this.#leader && { ...this.#leader } });
+  }
+
+  #tellMembers() {
+    if (this.#id) for (const member of this.#place.members) member.#tell({ kind: 'members' });
+  }
+
+  /** @param {number} ticket @param {object} [answer] */
+  #settle(ticket, answer) {
+    this.#tell({ kind: 'settled', ticket, attempt: 0, token: null, error: null, ...answer });
+  }
+
+  /** The ticket of a request that is settled already. @param {object} [answer] */
+  #done(answer) {
+    this.#settle(++this.#tickets, answer);
+    return this.#tickets;
+  }
+}
+
+module.exports = { StandIn };

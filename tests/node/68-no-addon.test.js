@@ -1,0 +1,81 @@
+'use strict';
+// A package without an addon for this platform: everything imports, test elections work, and a real election says what to do.
+
+const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const os = require('node:os');
+const path = require('node:path');
+const { after, it } = require('node:test');
+const { absentAddon } = require('../../bindings/node/absent/addon.js');
+const native = require('../../bindings/node/native.js');
+const { exports: entryPoints, version } = require('../../package.json');
+const { runFile } = require('./support/child.js');
+
+const project = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-no-addon-'));
+const installed = path.join(project, 'node_modules', 'interrex');
+for (const part of ['package.json', 'bindings/node'])
+  fs.cpSync(path.join(__dirname, '../..', part), path.join(installed, part), { recursive: true });
+after(() => fs.rmSync(project, { recursive: true }));
+
+async function output(t, file) {
+  const { code, lines, errors } = await runFile(t, file, {
+    INTERREX_ADDON: '',
+    NODE_NO_WARNINGS: '1', // Node 20 calls mock.timers experimental
+  }).ended();
+  assert.deepEqual({ code, errors }, { code: 0, errors: '' });
+  return lines;
+}
+
+function inProject(t, name, source) {
+  fs.writeFileSync(path.join(project, name), source);
+  return output(t, path.join(project, name));
+}
+
+it('every entry point imports, and what needs the core says why it is missing', async (t) => {
+  const names = Object.keys(entryPoints)
+    .filter((name) => !name.endsWith('.json'))
+    .map((name) => `interrex${name.slice(1)}`);
+  const program = `
+    import { createRequire } from 'node:module';
+    const require = createRequire(import.meta.url);
+    for (const name of ${JSON.stringify(names)}) [require(name), await import(name)];
+    const { Election, InterrexError, schema, version, versions } = await import('interrex');
+    const { redis, sql } = await import('interrex/fence');
+    const calls = [
+      () => new Election({ name: 'billing', url: 'memory:', candidate: false }),
+      () => schema(),
+      () => redis.lua,
+      () => redis.before('return 1'),
+      () => sql.postgres,
+    ];
+    const refusals = calls.map((call) => {
+      try { call(); } catch (error) { return error instanceof InterrexError && [error.code, error.message]; }
+    });
+    console.log(JSON.stringify({ version, addon: versions.addon, refusals }));`;
+  const { refusals, ...rest } = JSON.parse((await inProject(t, 'imports.mjs', program))[0]);
+  assert.deepEqual(rest, { version, addon: '' });
+  for (const [code, message] of refusals) {
+    assert.equal(code, 'UNSUPPORTED');
+    assert.ok(message.includes(`no compiled addon for ${process.platform}-${process.arch}`));
+    assert.match(message, /node-gyp rebuild|in WSL/);
+  }
+});
+
+it('a test election gives and tells the same as with the addon', async (t) => {
+  const program = path.join(__dirname, 'support', 'transcript.js');
+  const real = await output(t, program);
+  assert.equal(real.at(-1), 'a tick of a standby: TIMEOUT false');
+  assert.deepEqual(await inProject(t, 'transcript.js', fs.readFileSync(program)), real);
+});
+
+it('the constants that stand in for the core are the same', () => {
+  const absent = absentAddon('');
+  assert.deepEqual(absent.limits, native.limits);
+  for (const row of absent.options) {
+    const { key, kind, name } = native.options.find((real) => real.key === row.key);
+    assert.deepEqual(row, { key, kind, name });
+  }
+  for (const text of ['a', ' a \r\n', '\ufeff"5"', "' true '", '"a', '\n"a" '])
+    for (const isName of [false, true])
+      assert.equal(absent.trim(text, isName), native.trim(text, isName));
+});

@@ -1,0 +1,82 @@
+"""A program: takes a TestElection through its calls, and prints what each gave and told."""
+
+import threading
+import time
+
+from interrex import InterrexError
+from interrex.testing import TestElection
+
+election = TestElection(label="me\n", meta={"zone": 1}, drain_limit=' "600" ')
+events = election.events()
+
+
+def step(name, call):
+    try:
+        outcome = call()
+    except InterrexError as error:
+        outcome = type(error).__name__, error.code
+    print(name, outcome, election.is_leader())
+
+
+def until(look):
+    while not look():
+        time.sleep(0.005)
+
+
+def interrupt(run):
+    if run.attempt == 1:
+        election.depose("cut-off")
+        election.elect()
+    return run.attempt
+
+
+def drain():
+    resigning = threading.Thread(target=election.resign)
+    with election.lead() as leadership:
+        resigning.start()
+        leadership.draining.wait()
+        step("publish while draining", lambda: election.publish("last").index)
+        step("work while draining", election.leader_only("skipped")(lambda: "new"))
+    resigning.join()
+    until(lambda: election.leader and election.leader.label == "another")
+
+
+step("send while stopped", lambda: election.send("all", 1))
+for meta in ("x" * 4094, "x" * 4095, {"zone": 2}):
+    step("set_meta", lambda meta=meta: election.set_meta(meta))
+step("start", election.start)
+step("catch up", election.wait_caught_up)
+step("send", lambda: election.send("leader", 1))
+step("send to nobody", lambda: election.send("a" * 32, 1))
+step("publish as a standby", lambda: election.publish(1))
+step("resign as a standby", election.resign)
+step("elect", election.elect)
+step("leader", lambda: (election.leader.label, election.leader.meta, election.guarantee))
+step("send to itself", lambda: election.send("leader", 1))
+step("publish", lambda: (election.publish("first").index, election.value))
+for size in (65534, 65535):
+    step("send much", lambda size=size: election.send("all", "x" * size))
+step("publish too much", lambda: election.publish("x" * 65535))
+step("tick", lambda: election.run_once("job", 1, lambda run: run.attempt))
+step("the same tick", lambda: election.run_once("job", 1, lambda run: "again"))
+step("retry", lambda: election.run_once("job", 2, interrupt, retry=True))
+step("jobs", lambda: [(record.tick, record.attempt) for record in election.jobs()])
+step("resign", drain)
+step("elect", election.elect)
+step("transfer to itself", lambda: election.transfer(election.id))
+step("stop", election.stop)
+for event in events:
+    if event.kind not in ("members", "leader", "warning"):
+        print(event.kind, event.reason, event.previous, event.role, event.value, event.connected)
+print(election.metrics()["elected"], election.metrics()["defeated_by"], sorted(election.metrics()))
+
+with TestElection(drain_limit=0.001) as hasty:
+    hasty.elect()
+
+    @hasty.leader_only()
+    def outstay():
+        hasty.resign()
+        until(lambda: hasty.role == "follower")
+
+    step("resign beyond the drain limit", outstay)
+    step("a tick of a standby", lambda: hasty.run_once("job", 1, print, grace=0.001))

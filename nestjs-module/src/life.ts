@@ -170,9 +170,10 @@ export class ElectionLife implements OnModuleDestroy, BeforeApplicationShutdown 
 
   /** Without a listener a SIGTERM ends the process at once: no hook runs, and leader work is cut off in the middle. */
   private warnWithoutHooks(): void {
-    if (!this.registry.warnsOfSignals || process.listenerCount('SIGTERM') > 0) return;
+    const signal = process.platform === 'win32' ? 'SIGINT' : 'SIGTERM'; // Windows delivers no SIGTERM
+    if (!this.registry.warnsOfSignals || process.listenerCount(signal) > 0) return;
     this.logger.warn(
-      'Shutdown hooks are off: on SIGTERM leader work is cut off and the successor has to find out by itself. ' +
+      `Shutdown hooks are off: on ${signal} leader work is cut off and the successor has to find out by itself. ` +
         'Call app.enableShutdownHooks().',
     );
   }

@@ -7,11 +7,19 @@ from __future__ import annotations
 
 import contextlib
 import signal
+import sys
 import threading
 from collections.abc import Iterator
 from types import FrameType
 
 _PATIENCE_S = 5.0  # for a broker that does not answer
+
+
+def _signal_again(thread: int, number: int) -> None:
+    if sys.platform == "win32":
+        signal.raise_signal(number)  # its handler runs when the main thread's call returns
+    else:
+        signal.pthread_kill(thread, number)
 
 
 @contextlib.contextmanager
@@ -37,7 +45,7 @@ def signals_deferred() -> Iterator[None]:
         if deferred:
             release()
             return
-        timer = threading.Timer(_PATIENCE_S, signal.pthread_kill, (threading.get_ident(), number))
+        timer = threading.Timer(_PATIENCE_S, _signal_again, (threading.get_ident(), number))
         deferred.append((number, timer))
         timer.start()
 

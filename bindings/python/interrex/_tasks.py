@@ -1,4 +1,4 @@
-"""How tasks wait for an election: their loop watches the event descriptor; no thread waits.
+"""How tasks wait for an election: their loop watches the event descriptor (`_watching`).
 
 Events are taken when the descriptor is readable, applied, and everyone who waits looks anew at what
 they wait for. Bodies that lead hear of the end of their leadership. Nothing here blocks.
@@ -29,6 +29,7 @@ from interrex._errors import InterrexError
 from interrex._life import Life
 from interrex._requests import Pending, Request
 from interrex._types import Event, RawEvent, Token, Version
+from interrex._watching import watch
 from interrex._work import Work
 
 T = TypeVar("T")
@@ -75,7 +76,7 @@ class Tasks:
         self._claiming = threading.Lock()
         self._asking = threading.RLock()  # no answer is applied before its request is known
         self._loop: asyncio.AbstractEventLoop | None = None
-        self._watched: int | None = None  # the descriptor that the loop watches
+        self._watched: Callable[[], object] | None = None  # ends the watch, if there is one
         self._reader: Callable[[], Reader | None] = lambda: None
         self._pulse_timer: asyncio.TimerHandle | None = None
         self._waiters: set[asyncio.Future[None]] = set()
@@ -184,10 +185,10 @@ class Tasks:
     def _watch(self, loop: asyncio.AbstractEventLoop) -> None:
         if self._watched is not None:
             return
-        self._watched = self.life.handle.event_fd()
+        descriptor = self.life.handle.event_fd()
         reader = Reader(self)
         self._reader = weakref.ref(reader)
-        loop.add_reader(self._watched, reader)
+        self._watched = watch(loop, descriptor, reader)
         self._send_pulse()
 
     def _detach(self) -> None:
@@ -198,7 +199,7 @@ class Tasks:
             self._pulse_timer.cancel()
             self._pulse_timer = None
         if self._loop is not None and self._watched is not None and not self._loop.is_closed():
-            self._loop.remove_reader(self._watched)
+            self._watched()
         self._watched = None
 
     def _is_idle(self) -> bool:

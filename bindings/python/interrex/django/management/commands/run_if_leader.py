@@ -36,6 +36,11 @@ class Command(BaseCommand):  # type: ignore[misc]
         command: list[str] = given["command"]
         if not command:
             raise CommandError("which command is to be run? manage.py run_if_leader COMMAND [ARGS]")
+        if sys.platform == "win32":
+            raise CommandError(
+                "run_if_leader does not run on Windows: its watchdog needs POSIX processes and "
+                "signals. Use WSL or a Linux container, or call Election.lead() in the command."
+            )
         options = {"name": command[0], **getattr(settings, "INTERREX", {})}
         options["name"] = given["name"] or options["name"]
         try:

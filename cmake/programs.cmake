@@ -101,6 +101,16 @@ target_include_directories(test_engine_alone PRIVATE core core/include)
 target_link_libraries(test_engine_alone PRIVATE interrex_flags)
 add_test(NAME engine/alone COMMAND test_engine_alone)
 
+# The command with the portable keeper, for tests/cli/test_run_portable.py.
+if(TARGET interrex_command)
+  set(keeper_sources ${command_sources})
+  list(FILTER keeper_sources INCLUDE REGEX "/core/os/command/")
+  interrex_program(interrex-portable "${keeper_sources}" tests)
+  target_sources(interrex-portable
+                 PRIVATE "$<FILTER:$<TARGET_OBJECTS:interrex_command>,EXCLUDE,/core/os/command/>")
+  target_compile_definitions(interrex-portable PRIVATE IRX_PORTABLE)
+endif()
+
 # The longest ones begin first, so that the others run beside them.
 foreach(longest IN ITEMS "chaos/agreement_lease" "chaos/agreement_quorum" "chaos/postgres_servers"
                          "chaos/redis" "medium/contract" "medium/postgres_servers" "sim/seeds")

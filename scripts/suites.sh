@@ -65,7 +65,10 @@ suite_python() {
     early python/test_pages.py
 }
 
-suite_cli() { pytest_files tests/cli/test_*.py; }
+suite_cli() {
+    scripts/build.sh interrex-portable
+    pytest_files tests/cli/test_*.py
+}
 
 suite_nest() {
     local file name

@@ -3,10 +3,10 @@
 #include "base/utf8.h"
 #include "base/written.h"
 #include "cli/cli.h"
+#include "os/terminal.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { ANSWER_MS = 5000, DEPTH_MAX = 1000 /* as in Node.js and Python */ };
 
@@ -223,7 +223,7 @@ int cli_value(cli_arguments *arguments)
     } else if (value->version.term == 0) {
         cli_say("no value was published");
         exit_status = CLI_NOT_SO;
-    } else if (isatty(STDOUT_FILENO)) {
+    } else if (irx__terminal_is_present()) {
         cli_print_foreign(value->data, value->length, true);
         fputc('\n', stdout);
     } else {

@@ -4,14 +4,14 @@
 #include "cli/http.h"
 
 #include "cli/cli.h"
+#include "os/listener.h"
+#include "os/socket.h"
 
 #include <errno.h>
 #include <ev.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 enum { PLACES = 64 };
 
@@ -22,7 +22,6 @@ enum { EVENTS_A_STREAM = 10 };
 #define REQUEST_WITHIN_S 5.0
 #define ANSWER_WITHIN_S 5.0
 #define CLOSE_WITHIN_S 1.0
-#define SCARCE_S 0.1
 
 typedef enum phase { FREE, ASKED, ANSWERING, PAUSING, CLOSING } phase;
 
@@ -44,7 +43,7 @@ struct cli_http {
     pthread_t thread;
     irx_election *election;
     const char *hosts; /* allowed besides localhost and addresses; null: any */
-    struct ev_io listener;
+    irx__listener listener;
     struct ev_async end;
     uint64_t came;
     connection places[PLACES];
@@ -56,7 +55,7 @@ static void release(connection *c)
 {
     ev_io_stop(c->http->loop, &c->ready);
     ev_timer_stop(c->http->loop, &c->limit);
-    close(c->ready.fd);
+    irx__socket_close(c->ready.fd);
     free(c->answer.bytes);
     c->answer = (cli_answer){0};
     c->phase = FREE;
@@ -96,9 +95,10 @@ static void refuse(connection *c, int status)
 
 static void read_request(connection *c)
 {
-    ssize_t got = recv(c->ready.fd, c->request + c->used, sizeof c->request - c->used, 0);
+    ssize_t got =
+        irx__socket_receive(c->ready.fd, c->request + c->used, sizeof c->request - c->used);
     if (got <= 0) {
-        if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
+        if (got == 0 || errno != EAGAIN) {
             release(c);
         }
         return;
@@ -119,10 +119,9 @@ static void read_request(connection *c)
 static void send_rest(connection *c)
 {
     const cli_answer *answer = &c->answer;
-    ssize_t sent =
-        send(c->ready.fd, answer->bytes + c->sent, answer->length - c->sent, MSG_NOSIGNAL);
+    ssize_t sent = irx__socket_send(c->ready.fd, answer->bytes + c->sent, answer->length - c->sent);
     if (sent < 0) {
-        if (errno != EAGAIN && errno != EINTR) {
+        if (errno != EAGAIN) {
             release(c);
         }
         return;
@@ -134,7 +133,7 @@ static void send_rest(connection *c)
     if (answer->live && ++c->events < EVENTS_A_STREAM) {
         enter(c, PAUSING, 0, EVENT_EVERY_S);
     } else {
-        shutdown(c->ready.fd, SHUT_WR);
+        irx__socket_shutdown(c->ready.fd, false);
         enter(c, CLOSING, EV_READ, CLOSE_WITHIN_S);
     }
 }
@@ -142,8 +141,8 @@ static void send_rest(connection *c)
 /* A socket that is closed with something unread takes back what was answered. */
 static void read_on(connection *c)
 {
-    ssize_t got = recv(c->ready.fd, c->request, sizeof c->request, 0);
-    if (got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR)) {
+    ssize_t got = irx__socket_receive(c->ready.fd, c->request, sizeof c->request);
+    if (got == 0 || (got < 0 && errno != EAGAIN)) {
         release(c);
     }
 }
@@ -191,18 +190,9 @@ static connection *make_room(cli_http *http)
     return oldest;
 }
 
-static void on_client(struct ev_loop *loop, struct ev_io *watcher, int events)
+static void on_client(void *owner, int fd)
 {
-    cli_http *http = watcher->data;
-    (void)loop;
-    (void)events;
-    int fd = accept4(watcher->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-    if (fd < 0) {
-        if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-            ev_sleep(SCARCE_S); /* the client still waits, and is announced again at once */
-        }
-        return;
-    }
+    cli_http *http = owner;
     connection *c = make_room(http);
     c->http = http;
     c->number = ++http->came;
@@ -230,10 +220,9 @@ static void *serve(void *argument)
 
 static void watch(cli_http *http, int fd)
 {
-    ev_io_init(&http->listener, on_client, fd, EV_READ);
+    static const irx__listener_hooks hooks = {.accepted = on_client};
+    irx__listener_open(&http->listener, http->loop, fd, &hooks, http);
     ev_async_init(&http->end, on_end);
-    http->listener.data = http;
-    ev_io_start(http->loop, &http->listener);
     ev_async_start(http->loop, &http->end);
 }
 
@@ -259,9 +248,11 @@ cli_http *cli_http_begin(const char *address, const char *hosts, irx_election *e
     }
     cli_say("no thread for --http: %s", strerror(errno));
     *exit_status = CLI_INTERNAL;
-    close(fd);
     if (loop) {
+        irx__listener_close(&http->listener);
         ev_loop_destroy(loop);
+    } else {
+        irx__socket_close(fd);
     }
     free(http);
     return NULL;
@@ -279,7 +270,7 @@ void cli_http_end(cli_http *http)
             release(c);
         }
     }
-    close(http->listener.fd);
+    irx__listener_close(&http->listener);
     ev_loop_destroy(http->loop);
     free(http);
 }

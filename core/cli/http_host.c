@@ -3,10 +3,10 @@
 #include "base/digits.h"
 #include "cli/cli.h"
 #include "cli/http.h"
+#include "os/address.h"
+#include "os/libc.h"
 
-#include <arpa/inet.h>
 #include <string.h>
-#include <strings.h>
 
 static const char NAME_LETTERS[] =
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";

@@ -3,11 +3,11 @@
 #include "cli/http_request.h"
 
 #include "base/digits.h"
+#include "os/libc.h"
 
 #include <ctype.h>
 #include <llhttp/llhttp.h>
 #include <string.h>
-#include <strings.h>
 
 typedef struct reading {
     cli_request *request;

@@ -1,13 +1,13 @@
 /* The verb jobs: the last run of each job in an election's ledger, and the deletion of a record. */
 #include "runtime/jobs.h"
 
-#include "base/clock.h"
 #include "base/utf8.h"
 #include "cli/cli.h"
+#include "os/clock.h"
+#include "os/terminal.h"
 
 #include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { GRACE_MS = 20000, NAME_WIDTH_MAX = 48 };
 
@@ -96,7 +96,7 @@ static int list(const cli_arguments *arguments, irx_election *election, table *t
         irx__jobs_each(election, print_json, NULL);
         return CLI_DONE;
     }
-    t->width = isatty(STDOUT_FILENO) ? (t->width > 3 ? t->width : 3) : 0;
+    t->width = irx__terminal_is_present() ? (t->width > 3 ? t->width : 3) : 0;
     if (t->width > 0) {
         print_cells(t,
                     (const char *const[]){"JOB", "TICK", "OUTCOME", "DURATION", "NEXT", "RUNNER"});

@@ -1,82 +1,55 @@
-/* The side of `interrex run`: forks the keeper and talks to it. */
+/* Decides what the command learns of its leadership, and when it is told to end and killed. */
 #include "cli/keeper.h"
 
-#include "base/clock.h"
-#include "cli/orders.h"
+#include "cli/cli.h"
 #include "interrex_engine.h"
+#include "os/clock.h"
 
-#include <errno.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
-#include <unistd.h>
+#include <inttypes.h>
 
-bool cli_keeper_begin(cli_keeper *keeper, char **command)
+bool cli_keeper_begin(irx__process_keeper *keeper, char **command)
 {
-    int ends[2];
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
-        return false;
+    const irx__process_plan plan = {command, "INTERREX_STOP_FD", cli_say};
+    return irx__process_begin(keeper, &plan);
+}
+
+void cli_keeper_start(const irx__process_keeper *keeper, irx_token token, const int64_t *tick,
+                      irx__process_limits limits)
+{
+    irx__process_order order = {
+        .kind = IRX__PROCESS_START,
+        .limits = limits,
+        .variables = {{"INTERREX_TOKEN", ""}, {"INTERREX_TERM", ""}, {"INTERREX_TICK", ""}},
+    };
+    const size_t room = sizeof order.variables[0].value;
+    cli_token_text(&token, order.variables[0].value);
+    snprintf(order.variables[1].value, room, "%" PRIu64, token.term);
+    if (tick) {
+        snprintf(order.variables[2].value, room, "%" PRId64, *tick);
+    } else {
+        order.variables[2].name[0] = '\0';
     }
-    keeper->pid = fork();
-    if (keeper->pid == 0) {
-        close(ends[0]);
-        cli_guard(ends[1], command);
-    }
-    close(ends[1]);
-    keeper->fd = ends[0];
-    return keeper->pid > 0;
+    irx__process_send(keeper, &order);
 }
 
-/* A keeper that is gone is noticed by reading. */
-static void say(const cli_keeper *keeper, const cli_order *order)
+void cli_keeper_limit(const irx__process_keeper *keeper, irx__process_limits limits)
 {
-    ssize_t sent = send(keeper->fd, order, sizeof *order, MSG_NOSIGNAL);
-    (void)sent;
+    irx__process_send(keeper, &(irx__process_order){.kind = IRX__PROCESS_LIMIT, .limits = limits});
 }
 
-void cli_keeper_start(const cli_keeper *keeper, irx_token token, cli_limits limits)
+void cli_keeper_signal(const irx__process_keeper *keeper, int number)
 {
-    say(keeper, &(cli_order){.kind = CLI_START, .token = token, .limits = limits});
-}
-
-void cli_keeper_limit(const cli_keeper *keeper, cli_limits limits)
-{
-    say(keeper, &(cli_order){.kind = CLI_LIMIT, .limits = limits});
-}
-
-void cli_keeper_signal(const cli_keeper *keeper, int number)
-{
-    say(keeper, &(cli_order){.kind = CLI_SIGNAL, .signal = number});
-}
-
-void cli_keeper_report_orphans(const cli_keeper *keeper)
-{
-    say(keeper, &(cli_order){.kind = CLI_ORPHANS});
-}
-
-int cli_keeper_take(const cli_keeper *keeper, cli_ended *ended)
-{
-    ssize_t length = recv(keeper->fd, ended, sizeof *ended, MSG_DONTWAIT);
-    if (length < 0) {
-        return errno == EAGAIN || errno == EINTR ? 0 : -1;
-    }
-    return length == sizeof *ended ? 1 : -1;
-}
-
-void cli_keeper_end(cli_keeper *keeper)
-{
-    if (keeper->pid > 0) {
-        close(keeper->fd);
-        waitpid(keeper->pid, NULL, 0);
-    }
+    irx__process_send(keeper, &(irx__process_order){.kind = IRX__PROCESS_SIGNAL, .signal = number});
 }
 
 /* Of the longest time that a leadership had left: the command is told to end, and killed, before it is
  * over. */
 enum { TELL_AT_PERCENT = 40, KILL_AT_PERCENT = 15 };
 
-cli_limits cli_limits_of(int64_t until_ns, int64_t longest_ns, int64_t drained_ns, int signal)
+irx__process_limits cli_limits_of(int64_t until_ns, int64_t longest_ns, int64_t drained_ns,
+                                  int signal)
 {
-    cli_limits limits = {IRX_NEVER, IRX_NEVER, signal};
+    irx__process_limits limits = {IRX_NEVER, IRX_NEVER, signal};
     if (until_ns != IRX_NEVER) {
         limits.tell_at_ns = until_ns - longest_ns / 100 * TELL_AT_PERCENT;
         limits.kill_at_ns = until_ns - longest_ns / 100 * KILL_AT_PERCENT;

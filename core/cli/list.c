@@ -2,12 +2,12 @@
  * after a sign of life. Many elections are watched at once, so that those waits overlap. */
 #include "base/json.h"
 #include "cli/backends.h"
+#include "os/terminal.h"
 #include "runtime/state.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { BATCH = 200, HASH_DIGITS = 16, NAME_WIDTH = 28, LABEL_WIDTH = 28 };
 
@@ -33,7 +33,7 @@ static bool is_job_ledger(const cli_names *all, const char *name)
 
 static void print_cells(const char *name, const char *leader, const char *term, const char *members)
 {
-    if (isatty(STDOUT_FILENO)) {
+    if (irx__terminal_is_present()) {
         printf("%-*s  %-*s  %-13s  %s\n", NAME_WIDTH, name, LABEL_WIDTH, leader, term, members);
     } else {
         printf("%s\t%s\t%s\t%s\n", name, leader, term, members);
@@ -116,7 +116,7 @@ static int print_chosen(cli_arguments *arguments, const cli_names *all)
         cli_say("no election was found in the namespace %s",
                 arguments->options->settings.namespace_name);
         worst = worst ? worst : CLI_NOT_SO;
-    } else if (!arguments->given[CLI_JSON] && isatty(STDOUT_FILENO)) {
+    } else if (!arguments->given[CLI_JSON] && irx__terminal_is_present()) {
         print_cells("ELECTION", "LEADER", "TERM", "MEMBERS");
     }
     for (size_t i = 0; i < chosen.count; i += BATCH) {

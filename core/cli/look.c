@@ -1,12 +1,13 @@
 /* The verbs that only look: status, members, watch. A terminal gets columns; a pipe gets lines with tabs,
  * or one JSON object each. */
-#include "base/clock.h"
 #include "cli/cli.h"
+#include "os/clock.h"
+#include "os/libc.h"
+#include "os/terminal.h"
 #include "runtime/state.h"
 
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 enum { SHORT_ID = 8, LABEL_WIDTH = 28 };
 
@@ -58,7 +59,7 @@ int cli_members(cli_arguments *arguments)
         irx_election_close(election);
         return CLI_INTERNAL;
     }
-    bool columns = isatty(STDOUT_FILENO);
+    bool columns = irx__terminal_is_present();
     for (size_t i = 0; i < count; i++) {
         char id[33];
         irx_id_print(members[i].session, id);

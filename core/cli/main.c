@@ -1,11 +1,10 @@
 /* The command `interrex`: finds the verb, reads its options, and leaves the rest to it. */
 #include "cli/cli.h"
 #include "cli/watchdog.h"
+#include "os/terminal.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
 const cli_verb cli_verbs[] = {
     {"run", CLI_RUN, "COMMAND [ARGUMENT]...", "run a command only while this process leads", 1,
@@ -55,19 +54,13 @@ static const cli_verb *find(const char *name)
     return NULL;
 }
 
-/* What is opened next would be taken for the one that is missing, also by the command that runs. */
-static void open_missing(void)
-{
-    int fd;
-    do {
-        fd = open("/dev/null", O_RDWR);
-    } while (fd >= 0 && fd <= STDERR_FILENO);
-    close(fd);
-}
-
 int main(int count, char **words)
 {
-    open_missing();
+    words = irx__terminal_begin(&count, words);
+    if (!words) {
+        cli_say("cannot read the command line: %s", strerror(errno));
+        return CLI_INTERNAL;
+    }
     const char *first = count > 1 ? words[1] : "";
     if (strcmp(first, "--help") == 0 || strcmp(first, "-h") == 0 || strcmp(first, "help") == 0) {
         cli_help(stdout);

@@ -3,8 +3,8 @@
 #include "cli/names.h"
 
 #include "cli/backends.h"
+#include "os/pattern.h"
 
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -88,7 +88,7 @@ bool cli_names_have(const cli_names *all, const char *name)
 bool cli_name_matches(const char *name, const char *const *words, int count)
 {
     for (int i = 0; i < count; i++) {
-        if (strcmp(words[i], name) == 0 || fnmatch(words[i], name, 0) == 0) {
+        if (strcmp(words[i], name) == 0 || irx__pattern_matches(words[i], name)) {
             return true;
         }
     }

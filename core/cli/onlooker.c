@@ -1,7 +1,7 @@
 /* Looks at an election without taking part in it. The store is asked a few times a second. Nothing is
  * written there but what names the store itself, if no election was ever held in it. */
-#include "base/clock.h"
 #include "cli/backends.h"
+#include "os/clock.h"
 #include "runtime/state.h"
 
 #include <stdlib.h>

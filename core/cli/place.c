@@ -4,13 +4,15 @@
 #include "base/setting.h"
 #include "cli/backends.h"
 #include "medium/registry.h"
+#include "os/environment.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 const char *cli_url(const cli_arguments *arguments)
 {
-    const char *given = arguments->given[CLI_URL], *inherited = getenv("INTERREX_URL");
+    const char *given = arguments->given[CLI_URL],
+               *inherited = irx__environment_get("INTERREX_URL");
     return given ? given : inherited ? inherited : IRX_URL_DEFAULT;
 }
 

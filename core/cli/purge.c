@@ -53,7 +53,8 @@ static int choose(purge *p, const cli_names *all)
 
 /* ---- one after the other --------------------------------------------------------------------- */
 
-static void tell(const purge *p, const char *name, const char *became, const irx_leader *leader)
+static void print_outcome(const purge *p, const char *name, const char *became,
+                          const irx_leader *leader)
 {
     char text[IRX_NAME_MAX + 1];
     if (p->arguments->given[CLI_JSON]) {
@@ -171,7 +172,7 @@ static int treat(purge *p, const char *name)
     if (p->refused) {
         return CLI_UNAVAILABLE;
     }
-    tell(p, name, became, &leader);
+    print_outcome(p, name, became, &leader);
     return CLI_DONE;
 }
 

@@ -4,19 +4,16 @@
  * HTTP. */
 #include "cli/run.h"
 
-#include "base/clock.h"
-#include "cli/family.h"
 #include "cli/http.h"
-#include "cli/notify.h"
-#include "cli/signals.h"
 #include "interrex_engine.h"
+#include "os/clock.h"
+#include "os/service.h"
+#include "os/signals.h"
 #include "runtime/options.h"
 #include "runtime/state.h"
 
 #include <errno.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 /* -n looks this often for a sign of life of the record's holder, and waits this many timeouts for its
  * leadership to come back. */
@@ -29,7 +26,7 @@ static void tell(cli_runner *r, const char *what, const char *whom)
     if (!r->quiet && !r->leaving) {
         cli_say("%s: %s%s", r->name, whom, what);
     }
-    cli_notify("STATUS=%s%s", whom, what);
+    irx__service_notify("STATUS=%s%s", whom, what);
 }
 
 static void leader_known(cli_runner *r, const irx_leader *leader)
@@ -60,7 +57,7 @@ static void take_event(cli_runner *r, const irx_event *event)
     case IRX_STARTED:
         r->started = true;
         r->unreachable_ns = IRX_NEVER;
-        cli_notify("READY=1");
+        irx__service_notify("READY=1");
         break;
     case IRX_ELECTED:
         r->leads = true;
@@ -115,34 +112,29 @@ static void take_events(cli_runner *r)
 
 static void take_signals(cli_runner *r)
 {
-    int number;
-    while ((number = cli_signal_next()) != 0) {
-        bool ends = number == SIGTERM || number == SIGINT || number == SIGQUIT;
-        if (number == SIGCHLD) {
-            while (waitpid(-1, NULL, WNOHANG) > 0) {
-                continue; /* as the first process of a container this one gets everybody's orphans */
-            }
-        } else if (r->running && !ends) {
-            cli_keeper_signal(&r->keeper, number);
-        } else if (ends || number == SIGHUP) {
-            r->signal = number;
+    for (irx__signal one; irx__signals_next(&one);) {
+        if (one.meaning == IRX__SIGNAL_CHILD) {
+            irx__process_reap();
+        } else if (r->running && one.meaning != IRX__SIGNAL_STOP) {
+            cli_keeper_signal(&r->keeper, one.number);
+        } else if (one.meaning != IRX__SIGNAL_OTHER) {
+            r->signal = one.number;
             r->leave_ns = 0;
-            cli_run_leave(r, 128 + number);
+            cli_run_leave(r, 128 + one.number);
         }
     }
 }
 
 static void take_keeper(cli_runner *r)
 {
-    cli_ended ended;
-    int taken = r->keeper.fd < 0 ? 0 : cli_keeper_take(&r->keeper, &ended);
+    irx__process_ended ended;
+    int taken = r->keeper.fd < 0 ? 0 : irx__process_take(&r->keeper, &ended);
     if (taken > 0) {
         cli_run_ended(r, &ended);
     } else if (taken < 0) {
         cli_say("the process that keeps the command was killed, so the command was, too");
-        cli_family_kill(0, 0, NULL);
-        close(r->keeper.fd);
-        r->keeper.fd = -1;
+        irx__process_end(&r->keeper);
+        irx__process_sweep(&r->keeper);
         if (r->running && r->tick.is_used) {
             cli_tick_end(&r->tick, r->election, IRX_JOB_INTERRUPTED);
         } else if (r->running) {
@@ -196,11 +188,11 @@ static int64_t advance(cli_runner *r, bool *stopping)
     cli_run_begin(r);
     if (r->leaving && !*stopping && (now_ns >= r->leave_ns || !r->leads)) {
         *stopping = true;
-        cli_notify("STOPPING=1");
+        irx__service_notify("STOPPING=1");
         irx_election_stop(r->election);
     }
     if (r->running) {
-        cli_limits limits = cli_run_limits(r);
+        irx__process_limits limits = cli_run_limits(r);
         cli_keeper_limit(&r->keeper, limits);
         if (limits.tell_at_ns != IRX_NEVER) {
             next_ns = earlier(next_ns, now_ns + r->longest_ns * CLI_LOOK_PERCENT / 100);
@@ -222,10 +214,10 @@ static void go(cli_runner *r)
 {
     bool stopping = false;
     while (!r->stopped || r->running) {
-        struct pollfd ready[] = {{.fd = irx_election_event_fd(r->election), .events = POLLIN},
-                                 {.fd = r->keeper.fd, .events = POLLIN}};
-        cli_wait(ready, 2, advance(r, &stopping));
-        cli_notify("WATCHDOG=1");
+        irx__signals_fd ready[] = {{.fd = irx_election_event_fd(r->election)},
+                                   {.fd = r->keeper.fd}};
+        irx__signals_wait(ready, advance(r, &stopping));
+        irx__service_notify("WATCHDOG=1");
         take_signals(r);
         take_keeper(r);
         take_events(r);
@@ -234,13 +226,17 @@ static void go(cli_runner *r)
 
 int cli_run(cli_arguments *arguments)
 {
+    if (arguments->rest[0] && irx__process_refusal()) {
+        cli_say("%s; use run --http without a command, a library, or WSL", irx__process_refusal());
+        return CLI_USAGE;
+    }
     bool patient = !arguments->given[CLI_NO_WAIT] && !arguments->given[CLI_WAIT] &&
                    !arguments->given[CLI_TICK];
     cli_runner r = {
         .arguments = arguments,
         .name = arguments->options->settings.name,
         .quiet = arguments->given[CLI_QUIET] || !patient,
-        .watchdog_ns = cli_notify_begin(),
+        .watchdog_ns = irx__service_begin(),
         .drain_limit_ns = arguments->options->settings.drain_limit_ms * MILLISECOND_NS,
         .give_up_ns = IRX_NEVER,
         .unreachable_ns = IRX_NEVER,
@@ -254,15 +250,17 @@ int cli_run(cli_arguments *arguments)
     if (arguments->given[CLI_WAIT] && !arguments->given[CLI_TICK]) {
         r.give_up_ns = irx__clock_boot_ns() + cli_time(arguments->given[CLI_WAIT]) * MILLISECOND_NS;
     }
-    cli_family_adopt();
     if (arguments->rest[0] && !cli_keeper_begin(&r.keeper, arguments->rest)) {
         cli_say("no process for the command: %s", strerror(errno));
         return CLI_INTERNAL;
     }
-    cli_signals_begin(
-        (const int[]){SIGCHLD, SIGTERM, SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2, SIGWINCH, 0});
+    if (!irx__signals_catch()) {
+        cli_say("cannot catch signals: %s", strerror(errno));
+        irx__process_end(&r.keeper);
+        return CLI_INTERNAL;
+    }
     if (!cli_make(arguments->given[CLI_URL], arguments->options, &r.election)) {
-        cli_keeper_end(&r.keeper);
+        irx__process_end(&r.keeper);
         return CLI_USAGE;
     }
     cli_http *http = NULL;
@@ -277,6 +275,6 @@ int cli_run(cli_arguments *arguments)
     }
     cli_http_end(http);
     irx_election_close(r.election);
-    cli_keeper_end(&r.keeper);
+    irx__process_end(&r.keeper);
     return r.exit_status;
 }

@@ -16,7 +16,7 @@ typedef struct cli_runner {
     irx_election *election;
     const char *name; /* of the election */
     bool quiet;
-    cli_keeper keeper;
+    irx__process_keeper keeper;
     int64_t drain_limit_ns;
     int64_t watchdog_ns; /* 0: none */
 
@@ -49,10 +49,10 @@ void cli_run_leave(cli_runner *r, int exit_status);
 int cli_run_conflict(const cli_runner *r);
 /* Is this the leadership under which the command began? */
 bool cli_run_is_under(const cli_runner *r, irx_token token);
-cli_limits cli_run_limits(cli_runner *r);
+irx__process_limits cli_run_limits(cli_runner *r);
 /* Starts the command if it is due, and may run. */
 void cli_run_begin(cli_runner *r);
-void cli_run_ended(cli_runner *r, const cli_ended *ended);
+void cli_run_ended(cli_runner *r, const irx__process_ended *ended);
 /* Asks the job ledger for the tick, and takes its answer. */
 void cli_run_ask(cli_runner *r);
 void cli_run_answered(cli_runner *r, const irx_event *answer);

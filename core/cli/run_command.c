@@ -1,10 +1,9 @@
 /* When the command of `run` begins, until when it may run, and what follows from its end. */
-#include "base/clock.h"
 #include "cli/run.h"
 #include "interrex_engine.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
-#include <sys/wait.h>
 
 #define SECOND_NS (1000 * MILLISECOND_NS)
 
@@ -33,13 +32,13 @@ bool cli_run_is_under(const cli_runner *r, irx_token token)
     return token.term == r->token.term && irx_id_equal(token.incarnation, r->token.incarnation);
 }
 
-cli_limits cli_run_limits(cli_runner *r)
+irx__process_limits cli_run_limits(cli_runner *r)
 {
     irx_status status;
     int64_t until_ns = irx__clock_boot_ns();
     irx_election_status(r->election, &status);
     if (!cli_run_is_under(r, status.token)) {
-        return (cli_limits){0, 0, r->signal};
+        return (irx__process_limits){0, 0, r->signal};
     }
     if (status.remaining_ms == INT64_MAX) {
         until_ns = IRX_NEVER;
@@ -117,7 +116,7 @@ void cli_run_begin(cli_runner *r)
         return;
     }
     r->drained_ns = IRX_NEVER;
-    cli_limits limits = cli_run_limits(r);
+    irx__process_limits limits = cli_run_limits(r);
     if (limits.tell_at_ns <= now_ns) { /* it would be told to end at once: only a renewal helps */
         if (!r->tick.is_used) {
             irx_election_work_end(r->election);
@@ -131,12 +130,8 @@ void cli_run_begin(cli_runner *r)
     if (r->arguments->given[CLI_AT_LEAST]) {
         r->leave_ns += cli_time(r->arguments->given[CLI_AT_LEAST]) * MILLISECOND_NS;
     }
-    cli_keeper_start(&r->keeper, r->token, limits);
-}
-
-static int shell_status(int status)
-{
-    return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+    const int64_t *tick = r->arguments->given[CLI_TICK] ? &r->tick.once.tick : NULL;
+    cli_keeper_start(&r->keeper, r->token, tick, limits);
 }
 
 static void pause_before_restart(cli_runner *r, int status)
@@ -155,9 +150,9 @@ static void pause_before_restart(cli_runner *r, int status)
     r->pause_s = 2 * r->pause_s < PAUSE_MOST_S ? 2 * r->pause_s : PAUSE_MOST_S;
 }
 
-void cli_run_ended(cli_runner *r, const cli_ended *ended)
+void cli_run_ended(cli_runner *r, const irx__process_ended *ended)
 {
-    const int status = shell_status(ended->status);
+    const int status = ended->status;
     bool is_cut_short = ended->told;
     r->running = false;
     if (r->tick.is_used) {

@@ -2,23 +2,12 @@
 #include "base/url_shown.h"
 #include "base/utf8.h"
 #include "cli/cli.h"
+#include "os/terminal.h"
 
-#include <poll.h>
 #include <stdarg.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { LINE_MAX_BYTES = 1024 };
-
-/* A pipe that is full has a reader that sleeps: the line is lost, as leadership must not wait for it. */
-static void write_line(const char *line, size_t length)
-{
-    struct pollfd error = {.fd = STDERR_FILENO, .events = POLLOUT};
-    if (poll(&error, 1, 0) == 1 && (error.revents & POLLOUT)) {
-        ssize_t written = write(STDERR_FILENO, line, length);
-        (void)written;
-    }
-}
 
 void cli_print_foreign(const void *bytes, size_t length, bool keep_lines)
 {
@@ -41,7 +30,7 @@ void cli_say(const char *format, ...)
     used = strlen(line);
     irx__make_printable(line);
     line[used] = '\n';
-    write_line(line, used + 1);
+    irx__terminal_write_error(line, used + 1);
 }
 
 const char *cli_masked(const char *word)

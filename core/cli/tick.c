@@ -1,12 +1,10 @@
 /* Turns the options of `run` into a request to the job ledger. run.c acts on its answer. */
 #include "cli/tick.h"
 
-#include "base/clock.h"
 #include "base/digits.h"
+#include "os/clock.h"
 #include "runtime/options.h"
 
-#include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { MINUTE_MS = 60000 };
@@ -66,12 +64,9 @@ void cli_tick_init(cli_tick *tick, const cli_arguments *arguments)
                  .retry = given[CLI_RETRY]},
     };
     if (given[CLI_TICK]) {
-        char text[24];
         const int64_t wait_ms = given[CLI_WAIT] ? cli_time(given[CLI_WAIT]) : 0;
         read_tick(given[CLI_TICK], &tick->once.tick);
         tick->once.grace_ms = given[CLI_WAIT] && wait_ms == 0 ? 1 : wait_ms;
-        snprintf(text, sizeof text, "%" PRId64, tick->once.tick);
-        setenv("INTERREX_TICK", text, 1);
     } else if (tick->is_used) {
         tick->once.window = cli_time(given[CLI_AT_LEAST]);
     }

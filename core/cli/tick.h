@@ -13,7 +13,7 @@ typedef struct cli_tick {
 
 /* Refuses options that make no tick, or contradict it. 0, or an exit status, and the error was told. */
 int cli_tick_check(const cli_arguments *arguments);
-/* Takes the tick as of now. With --tick the command finds it in $INTERREX_TICK. */
+/* Takes the tick as of now. */
 void cli_tick_init(cli_tick *tick, const cli_arguments *arguments);
 /* 0, or an exit status, and the error was told. */
 int cli_tick_ask(cli_tick *tick, const cli_arguments *arguments, irx_election *election);

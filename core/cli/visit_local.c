@@ -2,49 +2,54 @@
 #include "cli/names.h"
 #include "medium/local/escape.h"
 #include "medium/local/root.h"
+#include "os/file.h"
+#include "os/path.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <limits.h>
 #include <string.h>
-#include <sys/stat.h>
 
-static void tell_name(const char *start, const char *end, cli_tell_name *tell, void *to)
+enum { ENTRY_MAX = 255 };
+
+/* A long name is split over two directories: the first ends in "~" and is `start` for the second. */
+typedef struct directory {
+    cli_names *all;
+    const char *path;
+    const char *start;
+    int failure; /* an errno */
+} directory;
+
+static int read_directory(cli_names *all, const char *path, const char *start);
+
+static void take_entry(void *argument, const char *entry)
 {
-    char escaped[2 * NAME_MAX + 1], name[IRX_NAME_MAX + 1];
-    snprintf(escaped, sizeof escaped, "%s%s", start, end);
-    if (irx__unescape_text(escaped, strlen(escaped), name, sizeof name)) {
-        tell(to, name, strlen(name), 0);
+    directory *d = argument;
+    char inner[IRX__PATH_MAX], escaped[2 * ENTRY_MAX + 1], name[IRX_NAME_MAX + 1];
+    irx__file_info info;
+    snprintf(inner, sizeof inner, "%s/%s", d->path, entry);
+    if (d->failure || *entry == '.' || irx__file_stat_at(IRX__FILE_CWD, inner, 0, &info) != 0 ||
+        !info.is_directory) {
+        return;
+    }
+    snprintf(escaped, sizeof escaped, "%s%s", d->start, entry);
+    const size_t length = strlen(escaped);
+    if (escaped[length - 1] != '~') {
+        if (irx__unescape_text(escaped, length, name, sizeof name)) {
+            cli_names_take(d->all, name, strlen(name), 0);
+        }
+    } else if (!*d->start && length > 1) {
+        escaped[length - 1] = '\0';
+        d->failure = read_directory(d->all, inner, escaped);
     }
 }
 
-/* A long name is split over two directories: the first ends in "~" and is `start` for the second.
- * Returns 0 or an errno. */
-// NOLINTNEXTLINE(misc-no-recursion): two levels at most
-static int read_directory(const char *path, const char *start, cli_tell_name *tell, void *to)
+/* Returns 0 or an errno. */
+static int read_directory(cli_names *all, const char *path, const char *start)
 {
-    DIR *directory = opendir(path);
-    if (!directory) {
+    directory d = {all, path, start, 0};
+    if (irx__file_list(IRX__FILE_CWD, path, take_entry, &d) != 0) {
         return errno == ENOENT ? 0 : errno;
     }
-    int failure = 0;
-    for (struct dirent *entry; !failure && (entry = readdir(directory));) {
-        char inner[PATH_MAX], *last = entry->d_name + strlen(entry->d_name) - 1;
-        struct stat status;
-        snprintf(inner, sizeof inner, "%s/%s", path, entry->d_name);
-        if (entry->d_name[0] == '.' || lstat(inner, &status) != 0 || !S_ISDIR(status.st_mode)) {
-            continue;
-        }
-        if (*last != '~') {
-            tell_name(start, entry->d_name, tell, to);
-        } else if (!*start) {
-            char first[NAME_MAX + 1];
-            snprintf(first, sizeof first, "%.*s", (int)(last - entry->d_name), entry->d_name);
-            failure = *first ? read_directory(inner, first, tell, to) : 0;
-        }
-    }
-    closedir(directory);
-    return failure;
+    return d.failure;
 }
 
 bool cli_list_local(cli_names *all, const irx__settings *settings, const irx_url *url)
@@ -55,7 +60,7 @@ bool cli_list_local(cli_names *all, const irx__settings *settings, const irx_url
         cli_say_error(&error);
         return false;
     }
-    const int failure = read_directory(root.path, "", cli_names_take, all);
+    const int failure = read_directory(all, root.path, "");
     if (failure) {
         cli_say("cannot read %s: %s", root.path, strerror(failure));
     }

@@ -1,11 +1,11 @@
 /* Asks a Redis server what the library itself never asks. It must not answer for it: what was refused is
  * told as such. */
-#include "base/clock.h"
 #include "base/digits.h"
 #include "cli/names.h"
 #include "cli/visits.h"
 #include "medium/redis/internal.h"
 #include "medium/registry.h"
+#include "os/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  *   interrex --watchdog                  prints the protocol's version
  *   interrex --watchdog FD TERM INCARNATION DRAIN_LIMIT_MS COMMAND [ARGUMENT]...
  *
- * FD is a SOCK_SEQPACKET socket with one message in each packet:
+ * FD is a stream socket with one message in each line:
  *
  *   until NS      the deadline on the boot-time clock; the first one starts the command
  *   drain 0       the leadership is being given up
@@ -15,24 +15,25 @@
  * because of the leadership. The socket closes when no process of the command is left. */
 #include "cli/watchdog.h"
 
-#include "base/clock.h"
 #include "base/digits.h"
 #include "cli/cli.h"
-#include "cli/family.h"
 #include "cli/keeper.h"
-#include "cli/signals.h"
 #include "interrex_engine.h"
+#include "os/clock.h"
+#include "os/signals.h"
+#include "os/socket.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
+
+/* A fork of the parent may hold the socket open after the parent has died. */
+#define PARENT_CHECK_NS INT64_C(100000000)
 
 typedef struct watchdog {
     int fd;
-    cli_keeper keeper;
+    char input[256]; /* the start of a line whose end has not arrived */
+    size_t input_length;
+    irx__process_keeper keeper;
     irx_token token;
     int64_t drain_limit_ns;
     int64_t until_ns;   /* the leadership's deadline */
@@ -40,7 +41,7 @@ typedef struct watchdog {
     int64_t drained_ns; /* when a command that was asked to end is killed */
     bool started;
     bool ended;
-    cli_ended outcome; /* of the command's own process */
+    irx__process_ended outcome; /* of the command's own process */
 } watchdog;
 
 static bool read_number(const char *text, uint64_t most, uint64_t *number)
@@ -48,7 +49,7 @@ static bool read_number(const char *text, uint64_t most, uint64_t *number)
     return irx__read_number((irx__span){text, strlen(text)}, most, number);
 }
 
-static cli_limits limits_of(const watchdog *w)
+static irx__process_limits limits_of(const watchdog *w)
 {
     return cli_limits_of(w->until_ns, w->longest_ns, w->drained_ns, SIGTERM);
 }
@@ -72,20 +73,14 @@ static void renew(watchdog *w, int64_t until_ns)
         cli_keeper_limit(&w->keeper, limits_of(w));
     } else {
         w->started = true;
-        cli_keeper_start(&w->keeper, w->token, limits_of(w));
+        cli_keeper_start(&w->keeper, w->token, NULL, limits_of(w));
     }
 }
 
-/* False: the parent is gone, sent something unknown, or cancelled the command before its start. */
-static bool take_parent(watchdog *w)
+/* False: the message is unknown, or cancels the command before its start. */
+static bool take_message(watchdog *w, irx__span rest)
 {
-    char message[64];
-    ssize_t length = recv(w->fd, message, sizeof message - 1, 0);
-    if (length <= 0) {
-        return length < 0 && errno == EINTR;
-    }
-    message[length] = '\0';
-    irx__span rest = {message, (size_t)length}, word;
+    irx__span word;
     uint64_t number;
     if (!irx__span_cut(&rest, ' ', &word) || !irx__read_number(rest, INT64_MAX, &number)) {
         return false;
@@ -97,7 +92,7 @@ static bool take_parent(watchdog *w)
     } else if (irx__span_is(word, "signal") && number < NSIG) {
         if (!w->started) {
             w->ended = true;
-            w->outcome.status = (int)number; /* as waitpid reports a death by that signal */
+            w->outcome.status = 128 + (int)number;
             return false;
         }
         cli_keeper_signal(&w->keeper, (int)number);
@@ -107,11 +102,30 @@ static bool take_parent(watchdog *w)
     return true;
 }
 
+/* False: the parent is gone, or take_message says so. */
+static bool take_parent(watchdog *w)
+{
+    const ssize_t length =
+        irx__socket_receive(w->fd, w->input + w->input_length, sizeof w->input - w->input_length);
+    if (length <= 0) {
+        return length < 0 && errno == EAGAIN;
+    }
+    irx__span rest = {w->input, w->input_length + (size_t)length}, line;
+    while (irx__span_cut(&rest, '\n', &line)) {
+        if (!take_message(w, line)) {
+            return false;
+        }
+    }
+    memmove(w->input, line.text, line.length);
+    w->input_length = line.length;
+    return line.length < sizeof w->input;
+}
+
 /* False: nothing of the command is left, or the keeper is gone. */
 static bool take_keeper(watchdog *w)
 {
-    cli_ended ended;
-    int taken = cli_keeper_take(&w->keeper, &ended);
+    irx__process_ended ended;
+    int taken = irx__process_take(&w->keeper, &ended);
     if (taken <= 0) {
         return taken == 0;
     }
@@ -129,38 +143,26 @@ static bool take_keeper(watchdog *w)
 static void reply(const watchdog *w)
 {
     char message[32];
-    int status = w->outcome.status;
-    int length = snprintf(message, sizeof message, "%s %d", w->outcome.told ? "stopped" : "ended",
-                          WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
-    ssize_t sent = send(w->fd, message, (size_t)length, MSG_NOSIGNAL);
-    (void)sent;
+    int length = snprintf(message, sizeof message, "%s %d\n", w->outcome.told ? "stopped" : "ended",
+                          w->outcome.status);
+    irx__socket_send(w->fd, message, (size_t)length);
 }
 
 static int watch(watchdog *w, char **command)
 {
-    /* A fork of the parent may hold the socket open after the parent has died. */
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    cli_family_adopt();
-    if (!cli_keeper_begin(&w->keeper, command)) {
+    /* systemd signals every process of a service. Only the parent acts on that. */
+    if (!cli_keeper_begin(&w->keeper, command) || !irx__signals_block()) {
         cli_say("cannot start the watchdog: %s", strerror(errno));
         return CLI_INTERNAL;
     }
-    /* systemd signals every process of a service. Only the parent acts on that. */
-    sigset_t all;
-    sigfillset(&all);
-    sigprocmask(SIG_BLOCK, &all, NULL);
-    cli_keeper_report_orphans(&w->keeper);
-    for (bool going = true; going;) {
-        struct pollfd ready[] = {{.fd = w->keeper.fd, .events = POLLIN},
-                                 {.fd = w->fd, .events = POLLIN}};
-        if (poll(ready, 2, -1) < 0) {
-            going = errno == EINTR;
-        } else {
-            going = ready[0].revents ? take_keeper(w) : take_parent(w);
-        }
+    irx__process_send(&w->keeper, &(irx__process_order){.kind = IRX__PROCESS_ORPHANS});
+    for (bool going = true; going && irx__process_has_parent();) {
+        irx__signals_fd ready[] = {{.fd = w->keeper.fd}, {.fd = w->fd}};
+        irx__signals_wait(ready, irx__clock_boot_ns() + PARENT_CHECK_NS);
+        going = ready[0].is_ready ? take_keeper(w) : !ready[1].is_ready || take_parent(w);
     }
-    cli_keeper_end(&w->keeper);
-    cli_family_kill(0, 0, NULL); /* what a killed keeper left behind */
+    irx__process_end(&w->keeper);
+    irx__process_sweep(&w->keeper);
     if (!w->ended) {
         return CLI_INTERNAL;
     }
@@ -170,8 +172,12 @@ static int watch(watchdog *w, char **command)
 
 int cli_watchdog(int count, char **words)
 {
+    if (irx__process_refusal()) {
+        cli_say("%s", irx__process_refusal());
+        return CLI_USAGE;
+    }
     if (count == 0) {
-        puts("interrex watchdog 1");
+        puts("interrex watchdog 2");
         return CLI_DONE;
     }
     watchdog w = {.drained_ns = IRX_NEVER};
@@ -180,7 +186,7 @@ int cli_watchdog(int count, char **words)
         !read_number(words[1], UINT64_MAX, &w.token.term) ||
         !irx_id_parse(words[2], &w.token.incarnation) ||
         !read_number(words[3], INT64_MAX / 2000000, &drain_limit_ms) ||
-        fcntl((int)fd, F_SETFD, FD_CLOEXEC) != 0) {
+        !irx__process_follow_parent((int)fd)) {
         cli_say("--watchdog is internal to the Interrex packages; use interrex run");
         return CLI_USAGE;
     }

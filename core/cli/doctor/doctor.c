@@ -5,12 +5,12 @@
 #include "base/json.h"
 #include "base/utf8.h"
 #include "cli/backends.h"
+#include "os/environment.h"
+#include "os/terminal.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
 enum { FOUND_MAX = 1024, CHECK_WIDTH = 12, COLUMN = 7 + 2 + CHECK_WIDTH + 2 };
 
@@ -173,13 +173,11 @@ int cli_doctor(cli_arguments *arguments)
     if (!cli_read_url(arguments, &url, &class)) {
         return CLI_USAGE;
     }
-    struct winsize window = {0};
-    ioctl(STDOUT_FILENO, TIOCGWINSZ, &window);
     doctor d = {
         .settings = &arguments->options->settings,
         .json = arguments->given[CLI_JSON],
-        .width = window.ws_col,
-        .colours = isatty(STDOUT_FILENO) && !getenv("NO_COLOR"),
+        .width = irx__terminal_width(),
+        .colours = !irx__environment_get("NO_COLOR") && irx__terminal_has_colours(),
         .loop = ev_loop_new(EVFLAG_AUTO),
         .pace = irx__default_pace(class),
         .safe = class->guarantee_safe,
@@ -190,7 +188,7 @@ int cli_doctor(cli_arguments *arguments)
     }
     doctor_tell(&d, "url", DOCTOR_OK, NULL, "%s (%s)", url.shown,
                 given ? "--url"
-                : getenv("INTERREX_URL")
+                : irx__environment_get("INTERREX_URL")
                     ? "$INTERREX_URL"
                     : "by default, as neither --url nor $INTERREX_URL is given");
     cli_backend_of(class)->diagnose(&d, &url);

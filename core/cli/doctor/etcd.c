@@ -1,9 +1,9 @@
 /* What is right and wrong with an etcd cluster, as the member says that answers. */
-#include "base/clock.h"
 #include "cli/visits.h"
 #include "medium/etcd/internal.h"
 #include "medium/etcd/target.h"
 #include "medium/registry.h"
+#include "os/clock.h"
 
 #include <string.h>
 
@@ -32,7 +32,7 @@ static void take_history(void *to, const irx__etcd_history *history)
         return;
     }
     s->quota_bytes = history->quota_bytes;
-    const double daily_bytes = RENEWAL_BYTES * (24 * 3600e3 / IRX__HEARTBEAT_MS);
+    const double daily_bytes = (double)RENEWAL_BYTES * (24 * 3600e3 / (double)IRX__HEARTBEAT_MS);
     const double days = (double)(history->quota_bytes - history->used_bytes) / daily_bytes;
     const bool worries = irx__etcd_history_worries(history, irx__clock_wall_ns());
     const char *advice = irx__etcd_history_tell(history, story);

@@ -1,9 +1,9 @@
 /* What is right and wrong with a Kubernetes cluster: it is asked which rights we have, and nothing is
  * written. */
-#include "base/clock.h"
 #include "cli/doctor/doctor.h"
 #include "medium/kubernetes/internal.h"
 #include "medium/registry.h"
+#include "os/clock.h"
 
 #define PROBE "interrex-doctor" /* a Lease that is never made */
 

@@ -5,13 +5,13 @@
 #include "medium/local/file_system.h"
 #include "medium/local/root.h"
 #include "medium/registry.h"
+#include "os/account.h"
+#include "os/file.h"
+#include "os/path.h"
+#include "os/terminal.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 static const char elsewhere[] = "name one directory for all: by $INTERREX_DIR or "
                                 "local:///directory; a systemd service makes one "
@@ -20,10 +20,12 @@ static const char elsewhere[] = "name one directory for all: by $INTERREX_DIR or
 /* Opens the directory, or the nearest one above it that is there. */
 static int open_nearest(char *path)
 {
+    const int flags = IRX__FILE_READ | IRX__FILE_DIRECTORY | IRX__FILE_FOLLOW;
+    const size_t root_length = irx__path_root_length(path);
     int fd;
-    while ((fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0 && strlen(path) > 1) {
-        char *slash = strrchr(path, '/');
-        slash[slash == path ? 1 : 0] = '\0';
+    while ((fd = irx__file_open(IRX__FILE_CWD, path, flags)) < 0 && strlen(path) > root_length) {
+        const size_t length = irx__path_directory_length(path);
+        path[length > root_length ? length - 1 : root_length] = '\0';
     }
     return fd;
 }
@@ -41,16 +43,16 @@ static void tell_locks(doctor *d, const irx__local_root *root)
                : (there ? irx__local_root_judge : irx__local_check_file_system)(fd, path, &error);
     if (failed) {
         doctor_tell(d, "locks", DOCTOR_PROBLEM, elsewhere, "%s", error.text);
-    } else if (access(path, W_OK | X_OK) != 0) {
+    } else if (!irx__file_allows(path, IRX__FILE_WRITE | IRX__FILE_DIRECTORY)) {
+        char user[IRX__ACCOUNT_MAX];
+        irx__account_name(user);
         doctor_tell(d, "locks", DOCTOR_PROBLEM, "let the user who runs the members write there",
-                    "user %u may not write in %s", (unsigned)geteuid(), path);
+                    "user %s may not write in %s", user, path);
     } else {
         doctor_tell(d, "locks", DOCTOR_OK, NULL, "this kernel's own, in %s%s", path,
                     there ? "" : ", where the first member makes the directory");
     }
-    if (fd >= 0) {
-        close(fd);
-    }
+    irx__file_close(fd);
 }
 
 static void tell_company(doctor *d, const irx__local_root *root)
@@ -62,11 +64,11 @@ static void tell_company(doctor *d, const irx__local_root *root)
                     root->base);
         return;
     }
-    struct stat stat;
-    if (lstat(root->base, &stat) == 0) {
-        doctor_tell(d, "company", DOCTOR_OK, NULL,
-                    "whoever shares it gets %ju:%ju from: stat -L -c %%d:%%i %s",
-                    (uintmax_t)stat.st_dev, (uintmax_t)stat.st_ino, root->base);
+    const char *command = IRX__TERMINAL_IDENTITY_COMMAND;
+    irx__file_info info;
+    if (command && irx__file_stat_at(IRX__FILE_CWD, root->base, 0, &info) == 0) {
+        doctor_tell(d, "company", DOCTOR_OK, NULL, "whoever shares it gets %ju:%ju from: %s %s",
+                    (uintmax_t)info.device, (uintmax_t)info.inode, command, root->base);
     }
 }
 

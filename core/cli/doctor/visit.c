@@ -1,9 +1,9 @@
 /* Opens a store as an election does, with a loop of its own and no election: what the library finds
  * out by itself, refuses and warns of is then told in its own words. Decides what is slow, and when a
  * clock goes wrong. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "cli/doctor/doctor.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -18,6 +18,7 @@ from interrex._interrex import now
 
 _REPORT_EVERY_S = 0.05
 _NEVER_NS = 2**63 - 1
+_NO_SIGPIPE = getattr(socket, "MSG_NOSIGNAL", 0)  # Python on macOS may lack it
 
 
 class Watchdog:
@@ -27,7 +28,7 @@ class Watchdog:
         self, program: str, command: Sequence[str], leadership: Leadership, drain_limit: float
     ) -> None:
         self._leadership = leadership
-        self._socket, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        self._socket, theirs = socket.socketpair()
         self._socket.setblocking(False)
         with theirs:
             settings = (theirs.fileno(), *leadership.token, round(drain_limit * 1000))
@@ -70,6 +71,6 @@ class Watchdog:
     def _say(self, message: str) -> None:
         with contextlib.suppress(OSError):  # `wait` notices a watchdog that is gone
             try:
-                self._socket.send(message.encode(), socket.MSG_NOSIGNAL)
+                self._socket.send(f"{message}\n".encode(), _NO_SIGPIPE)
             except BlockingIOError:
                 self._process.kill()  # it has stopped reading; its keeper then kills the command

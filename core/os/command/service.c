@@ -1,7 +1,8 @@
 /* Speaks systemd's notification protocol: a datagram of lines, to a socket that the environment
  * names. */
-#include "cli/notify.h"
+#include "os/service.h"
 
+#ifdef __linux__
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -14,7 +15,7 @@
 static struct sockaddr_un manager;
 static socklen_t manager_length; /* 0: there is none */
 
-int64_t cli_notify_begin(void)
+int64_t irx__service_begin(void)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     const char *watchdog_us = getenv("WATCHDOG_USEC");
@@ -34,7 +35,7 @@ int64_t cli_notify_begin(void)
     return every_ns > 0 ? every_ns : 0;
 }
 
-void cli_notify(const char *format, ...)
+void irx__service_notify(const char *format, ...)
 {
     if (manager_length == 0) {
         return;
@@ -52,3 +53,17 @@ void cli_notify(const char *format, ...)
         close(fd);
     }
 }
+
+#else
+
+int64_t irx__service_begin(void)
+{
+    return 0;
+}
+
+void irx__service_notify(const char *format, ...)
+{
+    (void)format;
+}
+
+#endif

@@ -3,6 +3,7 @@
  * timerfd on the boot-time clock expires. */
 #include "cmocka_all.h"
 #include "handles.h"
+#include "os/clock.h"
 #include "runtime/election.h"
 
 #include <sys/syscall.h>
@@ -57,10 +58,16 @@ static bool leads_after_sleeping(irx_election *e, time_t seconds)
 }
 
 /* The next renewal is further away than the test waits, so only the sleep can wake the thread. */
-static irx_election *open_leader(void)
+static irx_election *open_leader(const char *url)
 {
+    irx_election *first = open_election(url, "first", NULL);
+    pthread_mutex_lock(&first->loop->lock);
+    first->loop->phase_ns =
+        irx__clock_boot_ns(); /* renewals fall on this grid, else a random one */
+    pthread_mutex_unlock(&first->loop->lock);
     irx_election *e =
-        open_election("memory:sleep", "x", "heartbeat_ms", "60000", "timeout_ms", "600000", NULL);
+        open_election(url, "x", "heartbeat_ms", "60000", "timeout_ms", "600000", NULL);
+    irx_election_close(first);
     irx_election_start(e);
     await_leading(e);
     expect_event(e, IRX_ELECTED);
@@ -70,7 +77,7 @@ static irx_election *open_leader(void)
 static void a_leader_that_slept_past_its_lease_is_none_at_once_and_is_told(void **state)
 {
     (void)state;
-    irx_election *e = open_leader();
+    irx_election *e = open_leader("memory:night");
     sleep_ms(50); /* lets the thread fall asleep; the test holds without it, but proves less */
     assert_false(leads_after_sleeping(e, 3600));
     irx_event *event = await_event(e, IRX_DEFEATED);
@@ -82,7 +89,7 @@ static void a_leader_that_slept_past_its_lease_is_none_at_once_and_is_told(void 
 static void a_sleep_within_the_lease_keeps_the_leadership(void **state)
 {
     (void)state;
-    irx_election *e = open_leader();
+    irx_election *e = open_leader("memory:nap");
     assert_true(leads_after_sleeping(e, 90));
     irx_election_close(e);
 }

@@ -2,7 +2,7 @@
 #include "cmocka_all.h"
 #include "fuse_mount.h"
 #include "handles.h"
-#include "medium/local/file_system.h"
+#include "os/file_system.h"
 #include "temp.h"
 
 #include <sched.h>
@@ -25,12 +25,12 @@ static void locks_of_this_kernel_are_told_from_others(void **state)
                                         0x794c7630 /* overlay */, 0x2fc12fc1 /* zfs */,
                                         0xf2f52010 /* f2fs */,    0x858458f6 /* ramfs */};
     for (size_t i = 0; i < sizeof foreign / sizeof *foreign; i++) {
-        assert_non_null(irx__local_foreign_locks(foreign[i]));
+        assert_non_null(irx__file_system_foreign_type(foreign[i]));
     }
     for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
-        assert_null(irx__local_foreign_locks(own[i]));
+        assert_null(irx__file_system_foreign_type(own[i]));
     }
-    assert_string_equal(irx__local_foreign_locks(0x6969), "NFS");
+    assert_string_equal(irx__file_system_foreign_type(0x6969), "NFS");
 }
 
 /* A mount of its own for the child; what it does there nobody else sees. */

@@ -4,16 +4,17 @@
 
 #include "base/error.h"
 #include "medium/kubernetes/kubeconfig.h"
+#include "os/file.h"
+#include "os/path.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
 /* Reads the first word of a file. False, with errno, where there is none. */
 static bool read_word(const char *path, char *word, size_t room)
 {
-    FILE *file = fopen(path, "re");
+    FILE *file = irx__file_stream(path);
     if (!file) {
         return false;
     }
@@ -44,7 +45,7 @@ static int out_of_memory(irx_error *error)
 static int read_account(const irx__kube_target *target, irx__kube_place *place,
                         irx__kube_cluster *cluster, irx_error *error)
 {
-    char path[PATH_MAX];
+    char path[IRX__PATH_MAX];
     strcpy(place->server, target->server);
     if (!target->account[0]) {
         return 0;

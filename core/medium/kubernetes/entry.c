@@ -4,6 +4,7 @@
 
 #include "base/digits.h"
 #include "base/error.h"
+#include "os/path.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -99,8 +100,9 @@ irx__kube_entry irx__kube_entry_named(irx__kube_entry of, const char *kind, cons
 
 char *irx__kube_entry_path(irx__kube_entry of, const char *key)
 {
-    const char *said = irx__kube_entry_text(of, key), *slash = strrchr(of.path, '/');
-    const int directory = slash && said[0] != '/' ? (int)(slash + 1 - of.path) : 0;
+    const char *said = irx__kube_entry_text(of, key);
+    const int directory =
+        irx__path_is_absolute(said) ? 0 : (int)irx__path_directory_length(of.path);
     char *path;
     if (!said[0]) {
         return NULL;

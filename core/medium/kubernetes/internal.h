@@ -101,7 +101,6 @@ typedef struct irx__kube_pause {
 typedef struct irx__kube_login {
     void (*ended)(irx_medium *medium, const irx_error *failure); /* null failure: it succeeded */
     irx__kube_child *child;                                      /* null: it is not running */
-    ev_io watcher;
     int64_t renew_ns;
     int64_t expires_ns;    /* 0: there is no credential */
     unsigned count;        /* of credentials so far */

@@ -5,6 +5,8 @@
 
 #include "base/error.h"
 #include "medium/kubernetes/yaml_tree.h"
+#include "os/file.h"
+#include "os/path.h"
 
 #include <errno.h>
 
@@ -46,7 +48,7 @@ static file *load(irx__span path, irx_error *error)
     }
     memcpy(loaded->path, path.text, path.length);
     loaded->root = (entry){loaded->path, NULL, error};
-    FILE *stream = fopen(loaded->path, "re");
+    FILE *stream = irx__file_stream(loaded->path);
     if (stream) {
         parse(stream, loaded);
     }
@@ -198,7 +200,7 @@ int irx__kubeconfig_read(const irx__kube_target *target, irx__kube_place *place,
     file *files = NULL, **end = &files;
     irx_error why = {0};
     for (bool more = true; more && !why.code; end = *end ? &(*end)->next : end) {
-        more = irx__span_cut(&rest, ':', &path);
+        more = irx__span_cut(&rest, IRX__PATH_LIST_SEPARATOR, &path);
         *end = load(path, &why);
     }
     if (!why.code && files) {

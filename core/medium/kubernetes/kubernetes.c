@@ -136,6 +136,7 @@ static void kube_forked(irx_medium *medium)
         irx__http_forked(medium->lanes[i].http);
     }
     irx__http_forked(medium->news.http);
+    irx__kube_child_forked(medium->login.child);
 }
 
 /* ---- seats ----------------------------------------------------------------------------------- */

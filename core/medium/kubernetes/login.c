@@ -4,9 +4,9 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "medium/kubernetes/internal.h"
+#include "os/libc.h"
 
 #include <errno.h>
-#include <sys/wait.h>
 
 enum {
     EARLY_MAX_S = 60, /* how long before its expiry a credential is renewed, at most */
@@ -93,10 +93,10 @@ static bool went_wrong(irx_medium *medium, const irx__kube_outcome *outcome, irx
         detail = strerror(outcome->start_error);
     } else if (outcome->stopped) {
         snprintf(what, sizeof what, "%s", outcome->stopped);
-    } else if (WIFSIGNALED(outcome->status)) {
-        snprintf(what, sizeof what, "was killed by signal %d", WTERMSIG(outcome->status));
-    } else if (WEXITSTATUS(outcome->status) != 0) {
-        snprintf(what, sizeof what, "exited with status %d", WEXITSTATUS(outcome->status));
+    } else if (outcome->end.signal) {
+        snprintf(what, sizeof what, "was killed by signal %d", outcome->end.signal);
+    } else if (outcome->end.status != 0) {
+        snprintf(what, sizeof what, "exited with status %u", (unsigned)outcome->end.status);
     } else {
         return false;
     }
@@ -175,17 +175,11 @@ static const char *take_output(irx_medium *medium, const irx__kube_outcome *outc
     return fault;
 }
 
-static void on_end(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_end(void *owner, const irx__kube_outcome *outcome)
 {
-    irx_medium *medium = watcher->data;
+    irx_medium *medium = owner;
     irx__kube_login *login = &medium->login;
-    const irx__kube_outcome *outcome = irx__kube_child_outcome(login->child);
     irx_error why = {0};
-    (void)loop;
-    (void)events;
-    if (!outcome) {
-        return;
-    }
     const char *fault = went_wrong(medium, outcome, &why) ? NULL : take_output(medium, outcome);
     if (fault) {
         describe(medium, IRX_EAUTH, fault, NULL, &why);
@@ -211,11 +205,9 @@ bool irx__kube_login_keep(irx_medium *medium, int64_t now_ns, irx_error *why)
         (irx__kube_login_is_valid(medium, now_ns) && now_ns < login->renew_ns)) {
         return true;
     }
-    ev_init(&login->watcher, on_end);
-    login->watcher.data = medium;
-    login->child = irx__kube_child_start(&medium->cluster.plugin, &login->watcher);
+    login->child =
+        irx__kube_child_start(medium->server.config.loop, &medium->cluster.plugin, on_end, medium);
     if (login->child) {
-        ev_io_start(medium->server.config.loop, &login->watcher);
         return true;
     }
     describe(medium, IRX_ESYSTEM, "could not be started", strerror(errno), why);
@@ -236,7 +228,6 @@ void irx__kube_login_rejected(irx_medium *medium, unsigned count)
 
 void irx__kube_login_stop(irx_medium *medium)
 {
-    ev_io_stop(medium->server.config.loop, &medium->login.watcher);
     irx__kube_child_free(medium->login.child);
     medium->login.child = NULL;
 }

@@ -2,6 +2,8 @@
  * drop a field that somebody else wrote. */
 #include "medium/kubernetes/object.h"
 
+#include "os/libc.h"
+
 #include <time.h>
 
 static yyjson_val *find(yyjson_val *object, const char *path)

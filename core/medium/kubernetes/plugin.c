@@ -6,8 +6,10 @@
 #include "base/date.h"
 #include "medium/kubernetes/object.h"
 #include "medium/server/tls_internal.h"
+#include "os/environment.h"
+#include "os/path.h"
 
-#include <unistd.h>
+#include <stdio.h>
 
 #define GROUP "client.authentication.k8s.io/"
 
@@ -34,8 +36,9 @@ static char *read_command(irx__kube_entry exec)
     if (!command[0]) {
         irx__kube_entry_refuse(exec, "exec has no command");
     }
-    char *path = strchr(command, '/') ? irx__kube_entry_path(exec, "command") : NULL;
-    char *here = path && path[0] != '/' ? getcwd(NULL, 0) : NULL, *whole;
+    char *path =
+        irx__path_directory_length(command) > 0 ? irx__kube_entry_path(exec, "command") : NULL;
+    char *here = path && !irx__path_is_absolute(path) ? irx__path_current() : NULL, *whole;
     if (here && asprintf(&whole, "%s/%s", here, path) >= 0) {
         free(path);
         path = whole;
@@ -60,10 +63,9 @@ static void read_arguments(irx__kube_entry exec, irx__kube_words *arguments)
 
 static void set(irx__kube_entry exec, irx__kube_words *all, const char *name, const char *value)
 {
-    const size_t length = strlen(name);
     char *variable;
     for (size_t i = all->count; i-- > 0;) {
-        if (strncmp(all->list[i], name, length) == 0 && all->list[i][length] == '=') {
+        if (irx__environment_sets(all->list[i], name)) {
             free(all->list[i]);
             all->list[i] = all->list[--all->count];
         }
@@ -71,11 +73,20 @@ static void set(irx__kube_entry exec, irx__kube_words *all, const char *name, co
     append(exec, all, value && asprintf(&variable, "%s=%s", name, value) >= 0 ? variable : NULL);
 }
 
+typedef struct heir {
+    irx__kube_entry exec;
+    irx__kube_words *all;
+} heir;
+
+static void inherit(void *argument, const char *variable)
+{
+    const heir *to = argument;
+    append(to->exec, to->all, strdup(variable));
+}
+
 static void read_environment(irx__kube_entry exec, irx__kube_words *all)
 {
-    for (char **variable = environ; variable && *variable; variable++) {
-        append(exec, all, strdup(*variable));
-    }
+    irx__kube_entry_need(exec, irx__environment_list(inherit, &(heir){exec, all}));
     yyjson_mut_arr_iter items =
         yyjson_mut_arr_iter_with(irx__kube_entry_get(exec, "env", YYJSON_TYPE_ARR));
     for (yyjson_mut_val *node; (node = yyjson_mut_arr_iter_next(&items));) {
@@ -150,7 +161,7 @@ void irx__kube_plugin_read(irx__kube_entry exec, irx__kube_entry cluster, const 
 {
     const char *version = irx__kube_entry_text(exec, "apiVersion");
     const char *mode = irx__kube_entry_text(exec, "interactiveMode");
-    const char *path = getenv("PATH");
+    const char *path = irx__environment_get("PATH");
     const bool is_beta = strcmp(version, GROUP "v1beta1") == 0;
     plugin->version = is_beta ? GROUP "v1beta1" : GROUP "v1";
     if (strcmp(version, plugin->version) != 0) {

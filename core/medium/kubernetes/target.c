@@ -6,9 +6,10 @@
 #include "base/error.h"
 #include "base/url_parts.h"
 #include "medium/kubernetes/names.h"
+#include "os/environment.h"
+#include "os/path.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define POD_ACCOUNT "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -42,7 +43,7 @@ const irx__url_parameter irx__kube_parameters[] = {
 
 static const char *variable(const char *name)
 {
-    const char *value = getenv(name);
+    const char *value = irx__environment_get(name);
     return value && value[0] ? value : NULL;
 }
 
@@ -69,7 +70,7 @@ static int use_pod(const irx_url *url, irx__kube_target *target, irx_error *erro
 
 static int choose_source(const irx_url *url, irx__kube_target *target, irx_error *error)
 {
-    const char *paths = variable("KUBECONFIG"), *home = variable("HOME");
+    const char *paths = variable("KUBECONFIG"), *home = irx__path_home();
     if ((target->server[0] || target->account[0]) &&
         (target->kubeconfig[0] || target->context[0])) {
         return refuse(url, "give either server and account, or kubeconfig and context", error);

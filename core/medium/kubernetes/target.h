@@ -11,7 +11,7 @@ typedef struct irx__kube_target {
     char namespace_name[IRX__KUBE_LABEL_MAX + 1];
     char server[512];      /* "https://host:port" */
     char account[1024];    /* the directory of a service account */
-    char kubeconfig[2048]; /* paths, with colons between them */
+    char kubeconfig[2048]; /* paths, separated as in $PATH */
     char context[256];
     bool is_pod; /* `server` is that of the cluster in which this process runs */
 } irx__kube_target;

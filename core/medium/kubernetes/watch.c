@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "medium/kubernetes/internal.h"
+#include "os/libc.h"
 
 #include <inttypes.h>
 

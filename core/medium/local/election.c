@@ -7,16 +7,13 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "medium/local/files.h"
+#include "os/file.h"
 
 #include <assert.h>
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 enum { TABLE_TEXT_MAX = 64 << 20, FILE_MAX = IRX__LOCAL_NAME_MAX + 16 };
 
@@ -65,21 +62,11 @@ static int replace_file(irx__local_work *w, const char *name, const char *text, 
 int irx__local_make_election(irx__local_work *w)
 {
     const irx__local_root *root = root_of(w);
-    char path[IRX__LOCAL_NAME_MAX];
-    char *slash;
-    snprintf(path, sizeof path, "%s", w->seat->path);
-    if ((slash = strchr(path, '/'))) {
-        *slash = '\0';
-        if (mkdirat(root->fd, path, 0700) != 0 && errno != EEXIST) {
-            return irx__error_system(w->why, errno, "make directory", root->path, path);
-        }
-        *slash = '/';
+    int code = irx__local_make(root->fd, w->seat->path, root->path, w->why);
+    if (code == 0) {
+        irx__local_hints_listen(w->seat);
     }
-    if (mkdirat(root->fd, path, 0700) != 0 && errno != EEXIST) {
-        return irx__error_system(w->why, errno, "make directory", root->path, path);
-    }
-    irx__local_hints_listen(w->seat);
-    return 0;
+    return code;
 }
 
 /* ---- the published value --------------------------------------------------------------------- */
@@ -157,7 +144,7 @@ int irx__local_drop_value(irx__local_work *w)
 {
     char file[FILE_MAX];
     file_of(w, "value", file);
-    if (unlinkat(root_of(w)->fd, file, 0) != 0 && errno != ENOENT) {
+    if (irx__file_remove(root_of(w)->fd, file) != 0 && errno != ENOENT) {
         return irx__error_system(w->why, errno, "remove", root_of(w)->path, file);
     }
     return 0;
@@ -262,11 +249,11 @@ void irx__local_touch(irx__local_work *w)
     }
     w->seat->touched_ns = now_ns;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        utimensat(root->fd, file_of(w, names[i], file), NULL, AT_SYMLINK_NOFOLLOW);
+        irx__file_touch(root->fd, file_of(w, names[i], file));
     }
-    utimensat(root->fd, "~epoch", NULL, AT_SYMLINK_NOFOLLOW);
+    irx__file_touch(root->fd, "~epoch");
     if (w->seat->presence.fd >= 0) {
-        futimens(w->seat->presence.fd, NULL);
+        irx__file_touch(w->seat->presence.fd, NULL);
     }
 }
 
@@ -277,26 +264,27 @@ void irx__local_work_free(irx__local_work *w)
     w->value = NULL;
 }
 
+typedef struct session_visitor {
+    void (*each)(void *argument, irx_id session);
+    void *argument;
+} session_visitor;
+
+static void visit_file(void *argument, const char *name)
+{
+    const session_visitor *visitor = argument;
+    irx_id session;
+    if (irx_id_parse(name, &session)) {
+        visitor->each(visitor->argument, session);
+    }
+}
+
 int irx__local_each_session(const irx__local_root *root, const char *election,
                             void (*each)(void *argument, irx_id session), void *argument,
                             irx_error *error)
 {
-    int fd = openat(root->fd, election, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    DIR *directory = fd >= 0 ? fdopendir(fd) : NULL;
-    if (!directory) {
-        int number = errno;
-        if (fd >= 0) {
-            close(fd);
-        }
-        return number == ENOENT ? 0
-                                : irx__error_system(error, number, "list", root->path, election);
+    session_visitor visitor = {each, argument};
+    if (irx__file_list(root->fd, election, visit_file, &visitor) == 0 || errno == ENOENT) {
+        return 0;
     }
-    for (struct dirent *entry; (entry = readdir(directory));) {
-        irx_id session;
-        if (irx_id_parse(entry->d_name, &session)) {
-            each(argument, session);
-        }
-    }
-    closedir(directory);
-    return 0;
+    return irx__error_system(error, errno, "list", root->path, election);
 }

@@ -18,7 +18,8 @@ typedef struct irx__local_work {
     void *value;         /* its bytes, where the seat has an older one */
     size_t value_length;
     uint64_t join;
-    bool rings; /* the others have to be told of a row that says something new */
+    bool rings;   /* the others have to be told of a row that says something new */
+    bool is_news; /* the record, the value or who is a member has changed */
     irx_outcome status;
 } irx__local_work;
 

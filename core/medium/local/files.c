@@ -1,17 +1,16 @@
 /* Decides how small files are read and replaced so that nobody ever sees half of one: written
- * beside, then renamed. A file system that tears files at a power cut may leave an empty one, which
- * counts as none. It must never wait. */
+ * beside, then renamed. A file system that tears files at a power cut may leave an empty one, or
+ * on Windows one of zeros, which counts as none. It must never wait. */
 #include "medium/local/files.h"
 
 #include "base/error.h"
+#include "medium/local/text.h"
+#include "os/file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 static int foreign(irx_error *error, const char *where, const char *file, const char *what)
 {
@@ -19,31 +18,11 @@ static int foreign(irx_error *error, const char *where, const char *file, const 
                           what);
 }
 
-/* Reads up to `size` bytes; the number read, or -1. */
-static ssize_t read_all(int fd, char *text, size_t size)
-{
-    size_t at = 0;
-    while (at < size) {
-        ssize_t got = read(fd, text + at, size - at);
-        if (got < 0 && errno == EINTR) {
-            continue;
-        }
-        if (got < 0) {
-            return -1;
-        }
-        if (got == 0) {
-            break;
-        }
-        at += (size_t)got;
-    }
-    return (ssize_t)at;
-}
-
 /* 0, 1 where there is no such file, or an error. */
-static int open_plain(int directory, const char *file, int *fd, struct stat *stat,
+static int open_plain(int directory, const char *file, int *fd, irx__file_info *stat,
                       const char *where, irx_error *error)
 {
-    *fd = openat(directory, file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    *fd = irx__file_open(directory, file, IRX__FILE_READ);
     if (*fd < 0 && errno == ENOENT) {
         return 1;
     }
@@ -54,13 +33,13 @@ static int open_plain(int directory, const char *file, int *fd, struct stat *sta
         return irx__error_system(error, errno, "open", where, file);
     }
     int code = 0;
-    if (fstat(*fd, stat) != 0) {
+    if (irx__file_stat(*fd, stat) != 0) {
         code = irx__error_system(error, errno, "look at", where, file);
-    } else if (!S_ISREG(stat->st_mode)) {
+    } else if (!stat->is_regular) {
         code = foreign(error, where, file, "no plain file");
     }
     if (code != 0) {
-        close(*fd);
+        irx__file_close(*fd);
     }
     return code;
 }
@@ -69,9 +48,13 @@ static int open_plain(int directory, const char *file, int *fd, struct stat *sta
 static int read_text(int fd, char *text, size_t size, const char *where, const char *file,
                      irx_error *error)
 {
-    ssize_t length = read_all(fd, text, size);
+    ptrdiff_t length = irx__file_read(fd, text, size);
     if (length < 0) {
         return irx__error_system(error, errno, "read", where, file);
+    }
+    if (IRX__FILE_CRASH_LEAVES_ZEROS && length > 0 && text[0] == 0 &&
+        memcmp(text, text + 1, (size_t)length - 1) == 0) {
+        length = 0;
     }
     if (memchr(text, 0, (size_t)length)) {
         return foreign(error, where, file, "it carries a zero byte");
@@ -99,49 +82,33 @@ static int read_whole(int fd, const char *file, size_t size, char **text, const 
 int irx__local_read(int directory, const char *file, size_t most, char **text, const char *where,
                     irx_error *error)
 {
-    struct stat stat;
+    irx__file_info stat;
     int fd;
     int code = open_plain(directory, file, &fd, &stat, where, error);
     if (code != 0) {
         return code;
     }
-    if (stat.st_size < 0 || (uintmax_t)stat.st_size > most) {
+    if (stat.size > most) {
         code = foreign(error, where, file, "too large");
     } else {
-        code = read_whole(fd, file, (size_t)stat.st_size, text, where, error);
+        code = read_whole(fd, file, (size_t)stat.size, text, where, error);
     }
-    close(fd);
+    irx__file_close(fd);
     return code;
 }
 
 int irx__local_read_head(int directory, const char *file, char *text, size_t room,
                          const char *where, irx_error *error)
 {
-    struct stat stat;
+    irx__file_info stat;
     int fd;
     int code = open_plain(directory, file, &fd, &stat, where, error);
     if (code != 0) {
         return code;
     }
     code = read_text(fd, text, room - 1, where, file, error);
-    close(fd);
+    irx__file_close(fd);
     return code;
-}
-
-bool irx__local_write(int fd, const char *text, size_t length)
-{
-    while (length > 0) {
-        ssize_t written = write(fd, text, length);
-        if (written < 0 && errno == EINTR) {
-            continue;
-        }
-        if (written <= 0) {
-            return false;
-        }
-        text += written;
-        length -= (size_t)written;
-    }
-    return true;
 }
 
 int irx__local_replace(int directory, const char *file, const char *text, size_t length,
@@ -150,21 +117,36 @@ int irx__local_replace(int directory, const char *file, const char *text, size_t
     char beside[512];
     int code = 0;
     snprintf(beside, sizeof beside, "%s.new", file);
-    int fd = openat(directory, beside, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0666);
+    int fd =
+        irx__file_open(directory, beside,
+                       IRX__FILE_WRITE | IRX__FILE_CREATE | IRX__FILE_UMASK | IRX__FILE_TRUNCATE);
     if (fd < 0) {
         return irx__error_system(error, errno, "write", where, file);
     }
-    if (!irx__local_write(fd, text, length)) {
+    if (irx__file_write(fd, text, length) != 0) {
         code = irx__error_system(error, errno, "write", where, file);
     }
-    if (close(fd) != 0 && code == 0) {
+    if (irx__file_close(fd) != 0 && code == 0) {
         code = irx__error_system(error, errno, "write", where, file);
     }
-    if (code == 0 && renameat(directory, beside, directory, file) != 0) {
+    if (code == 0 && irx__file_rename(directory, beside, file) != 0) {
         code = irx__error_system(error, errno, "replace", where, file);
     }
     if (code != 0) {
-        unlinkat(directory, beside, 0);
+        irx__file_remove(directory, beside);
     }
     return code;
+}
+
+int irx__local_make(int directory, const char *name, const char *where, irx_error *error)
+{
+    char path[IRX__LOCAL_NAME_MAX];
+    for (size_t length = 0; name[length];) {
+        length += 1 + strcspn(name + length + 1, "/");
+        snprintf(path, sizeof path, "%.*s", (int)length, name);
+        if (irx__file_make_directory(directory, path) != 0 && errno != EEXIST) {
+            return irx__error_system(error, errno, "make directory", where, path);
+        }
+    }
+    return 0;
 }

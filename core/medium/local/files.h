@@ -19,7 +19,7 @@ int irx__local_read_head(int directory, const char *file, char *text, size_t roo
 int irx__local_replace(int directory, const char *file, const char *text, size_t length,
                        const char *where, irx_error *error);
 
-/* Writes all of it, or says why not (errno). */
-bool irx__local_write(int fd, const char *text, size_t length);
+/* Makes the directory of a name (irx__local_name), which may have two parts, where it is missing. */
+int irx__local_make(int directory, const char *name, const char *where, irx_error *error);
 
 #endif

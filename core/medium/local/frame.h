@@ -21,7 +21,7 @@ typedef struct irx__frame {
 
 typedef enum irx__framed { IRX__FRAMED, IRX__FRAMED_PARTLY, IRX__FRAMED_FOREIGN } irx__framed;
 
-/* Writes one into `frame`, which has IRX__FRAME_MAX bytes; returns its size. `election` null: to
+/* Writes one into `frame`, where IRX__FRAME_MAX bytes suffice; returns its size. `election` null: to
  * one session. 1 to IRX__FRAME_BYTES_MAX bytes. */
 size_t irx__frame_write(const char *election, const void *bytes, size_t length,
                         unsigned char *frame);

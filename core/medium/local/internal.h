@@ -9,6 +9,8 @@
 #include "medium/local/root.h"
 #include "medium/local/text.h"
 #include "medium/medium.h"
+#include "os/endpoint.h"
+#include "os/listener.h"
 
 #include <ev.h>
 
@@ -37,6 +39,8 @@ typedef struct irx__local_listener {
     struct irx__local_listener *previous;
     irx_medium *medium;
     int fd;
+    bool is_stranger; /* it has yet to send the line's secret */
+    bool brought_news;
     unsigned char *come; /* what came and is no whole frame yet */
     size_t count;
     size_t room;
@@ -50,8 +54,9 @@ typedef struct irx__local_seat {
     irx__local_presence presence;
     char path[IRX__LOCAL_NAME_MAX]; /* of the election, below the root */
     int64_t touched_ns;
-    int wd; /* inotify's name of the election's directory; -1: not listened to */
+    int wd; /* the watch of the election's directory; -1: not listened to */
     bool hinted;
+    bool has_news;       /* for the other processes (news.c) */
     unsigned impatience; /* checks left that follow at once: something was heard */
     irx__local_link *link;
     struct ev_timer check;
@@ -64,14 +69,17 @@ struct irx_medium {
     int lock_fd;     /* of the lock file, while an operation writes; here so that a forked child can
                         close it */
     bool is_checked; /* the root, in this turn: enough for what acquires nothing */
-    int inotify_fd;
-    bool is_deaf; /* said so: no hints */
+    int notify_fd;
+    bool is_deaf;      /* said so: no hints */
+    bool spreads_news; /* the platform has no notifications (news.c) */
+    bool has_news;     /* some seat may have */
+    bool is_hinted;    /* some seat may be */
     struct ev_io heard;
-    int line_fd;    /* the line of this process: a listening socket */
+    irx__listener called; /* the line of this process */
+    irx__endpoint endpoint;
     irx_id line;    /* its name, the same for as long as the medium is open */
     bool is_mute;   /* said so: no line */
     uint64_t round; /* counts broadcasts */
-    struct ev_io called;
     IRX__QUEUE(irx__local_listener) listeners;
     IRX__QUEUE(irx__local_link) links;
 };
@@ -98,10 +106,10 @@ int irx__local_check(irx_medium *medium, irx_error *error);
  * instead, and no message reaches this process. */
 void irx__local_line_open(irx_medium *medium);
 void irx__local_line_close(irx_medium *medium);
-/* Accepts callers again, where descriptors had run out. */
-void irx__local_line_listen(irx_medium *medium);
 /* Connects to another process's line; -1: nobody answers. */
 int irx__local_line_call(const irx__local_root *root, irx_id line);
+/* Names every line in the directory, this process's too. */
+void irx__local_each_line(irx_medium *medium, void (*each)(irx_medium *medium, irx_id line));
 
 /* link.c: connections to other processes' lines. */
 /* Joins the seat to the connection to a line, to hear of its end; false where there is none. */
@@ -122,11 +130,22 @@ void irx__local_hints_close(irx_medium *medium);
 void irx__local_hints_renew(irx_medium *medium); /* the directories are others now */
 void irx__local_hints_listen(irx__local_seat *seat);
 void irx__local_hints_ignore(irx__local_seat *seat);
+void irx__local_hints_tell(irx_medium *medium, const bool *closed);
+
+/* news.c: hints over the lines. All of these do nothing unless the medium `spreads_news`. */
+/* The seat has changed its election. The others are told by the next irx__local_news_spread. */
+void irx__local_news_note(irx__local_seat *seat);
+void irx__local_news_spread(irx_medium *medium);
+/* False if the frame is a message. */
+bool irx__local_news_take(irx_medium *medium, const irx__frame *frame);
+/* A process that exchanged news with this one has hung up. */
+void irx__local_news_lost(irx_medium *medium);
 
 /* watch.c: has the presence of a session ended? */
 void irx__local_watch_init(irx__local_seat *seat);
 void irx__local_watch(irx__local_seat *seat, irx_id session, int64_t every_ns);
 void irx__local_unwatch(irx__local_seat *seat);
 void irx__local_watch_heard(irx__local_seat *seat); /* something happened: look at once */
+void irx__local_watch_look(irx__local_seat *seat);  /* the same, but only once */
 
 #endif

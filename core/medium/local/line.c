@@ -1,75 +1,49 @@
 /* Decides how a process lets others notice its death and say something to it: it listens on a
  * stream socket, and whoever connects sees a hang-up when the process ends, however it ends. A
  * hang-up proves nothing (the lock does); it only says when to look. What callers say are frames
- * (frame.c); one who says anything else is hung up on. The socket's path is short whatever
- * the directory's: it goes through the opened directory. */
+ * (frame.c); one who says anything else is hung up on. */
 #include "base/error.h"
 #include "medium/local/internal.h"
+#include "os/file.h"
+#include "os/socket.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
-#include <unistd.h>
 
-enum { BACKLOG = 1024, LINE_FILE_MAX = 40, READ_ROOM = 16384 };
+enum { READ_ROOM = 16384, STRANGERS_MAX = 64 };
 
-static void line_file(irx_id line, char file[LINE_FILE_MAX])
+static irx__endpoint_place place_of(const irx__local_root *root, irx_id line)
 {
-    char digits[33];
-    irx_id_print(line, digits);
-    snprintf(file, LINE_FILE_MAX, "~%s", digits);
-}
-
-static bool address_of(const irx__local_root *root, const char *file, struct sockaddr_un *address)
-{
-    *address = (struct sockaddr_un){.sun_family = AF_UNIX};
-#ifdef __linux__
-    int length = snprintf(address->sun_path, sizeof address->sun_path, "/proc/self/fd/%d/%s",
-                          root->fd, file);
-#else
-    int length = snprintf(address->sun_path, sizeof address->sun_path, "%s/%s", root->path, file);
-#endif
-    return length < (int)sizeof address->sun_path;
-}
-
-static int make_socket(void)
-{
-    int fd = socket(AF_UNIX, SOCK_STREAM, 0);
-    if (fd < 0) {
-        return -1;
-    }
-    if (fcntl(fd, F_SETFD, FD_CLOEXEC) != 0 || fcntl(fd, F_SETFL, O_NONBLOCK) != 0) {
-        close(fd);
-        return -1;
-    }
-#ifdef SO_NOSIGPIPE
-    setsockopt(fd, SOL_SOCKET, SO_NOSIGPIPE, &(int){1}, sizeof(int));
-#endif
-    return fd;
+    irx__endpoint_place place = {root->fd, root->path, "~"};
+    irx_id_print(line, place.name + 1);
+    return place;
 }
 
 int irx__local_line_call(const irx__local_root *root, irx_id line)
 {
-    char file[LINE_FILE_MAX];
-    struct sockaddr_un address;
-    line_file(line, file);
-    int fd = address_of(root, file, &address) ? make_socket() : -1;
-    if (fd < 0) {
-        return -1;
+    const irx__endpoint_place place = place_of(root, line);
+    return irx__endpoint_connect(&place);
+}
+
+typedef struct line_visitor {
+    irx_medium *medium;
+    void (*each)(irx_medium *medium, irx_id line);
+} line_visitor;
+
+static void visit_file(void *argument, const char *name)
+{
+    const line_visitor *visitor = argument;
+    irx_id line;
+    if (name[0] == '~' && irx_id_parse(name + 1, &line)) {
+        visitor->each(visitor->medium, line);
     }
-    if (connect(fd, (struct sockaddr *)&address, sizeof address) != 0) {
-        int number = errno;
-        close(fd);
-        errno = number;
-        return -1;
-    }
-    return fd;
+}
+
+void irx__local_each_line(irx_medium *medium, void (*each)(irx_medium *medium, irx_id line))
+{
+    irx__file_list(medium->root.fd, ".", visit_file, &(line_visitor){medium, each});
 }
 
 /* ---- who calls us ---------------------------------------------------------------------------- */
@@ -78,7 +52,7 @@ static void hang_up(irx__local_listener *listener)
 {
     IRX__QUEUE_REMOVE(&listener->medium->listeners, listener);
     ev_io_stop(listener->medium->turn.config.loop, &listener->readable);
-    close(listener->fd);
+    irx__socket_close(listener->fd);
     free(listener->come);
     free(listener);
 }
@@ -102,12 +76,24 @@ static bool make_room(irx__local_listener *listener, size_t size)
 /* Takes the whole frames out of what came. False: it is none of ours. */
 static bool take_frames(irx__local_listener *listener)
 {
-    size_t at = 0;
+    const irx__endpoint *endpoint = &listener->medium->endpoint;
+    size_t at = listener->is_stranger ? endpoint->secret_length : 0;
     irx__frame frame;
     irx__framed framed;
+    if (listener->count < at) {
+        return true;
+    }
+    if (listener->is_stranger && !irx__endpoint_admits(endpoint, listener->come)) {
+        return false;
+    }
+    listener->is_stranger = false;
     while ((framed = irx__frame_read(listener->come + at, listener->count - at, &frame)) ==
            IRX__FRAMED) {
-        irx__local_take_frame(listener->medium, &frame);
+        if (irx__local_news_take(listener->medium, &frame)) {
+            listener->brought_news = true;
+        } else {
+            irx__local_take_frame(listener->medium, &frame);
+        }
         at += frame.size;
     }
     listener->count -= at;
@@ -132,88 +118,59 @@ static void on_listener(struct ev_loop *loop, struct ev_io *watcher, int events)
         hang_up(listener);
         return;
     }
-    ssize_t got =
-        recv(listener->fd, listener->come + listener->count, listener->room - listener->count, 0);
-    if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) {
+    ssize_t got = irx__socket_receive(listener->fd, listener->come + listener->count,
+                                      listener->room - listener->count);
+    if (got < 0 && errno == EAGAIN) {
         return;
     }
     listener->count += got > 0 ? (size_t)got : 0;
+    if (got <= 0 && listener->brought_news) {
+        irx__local_news_lost(listener->medium);
+    }
     if (got <= 0 || !take_frames(listener)) {
         hang_up(listener);
     }
 }
 
-static void on_call(struct ev_loop *loop, struct ev_io *watcher, int events)
+/* Where every user can connect, silent connections must not use up this process's sockets. */
+static void limit_strangers(const irx_medium *medium)
 {
-    irx_medium *medium = watcher->data;
-    (void)events;
-    int fd = accept(medium->line_fd, NULL, NULL);
-    if (fd < 0) {
-        /* Out of descriptors, say. Callers wait in the backlog, and see a hang-up from there too;
-         * what they say waits with them. */
-        if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED) {
-            ev_io_stop(loop, watcher);
-        }
-        return;
+    irx__local_listener *oldest = NULL;
+    unsigned count = 0;
+    for (irx__local_listener *one = medium->listeners.first; one; one = one->next) {
+        oldest = one->is_stranger ? one : oldest;
+        count += one->is_stranger;
     }
+    if (count >= STRANGERS_MAX) {
+        hang_up(oldest);
+    }
+}
+
+static void on_call(void *owner, int fd)
+{
+    irx_medium *medium = owner;
+    const bool is_stranger = medium->endpoint.secret_length > 0;
     irx__local_listener *listener = malloc(sizeof *listener);
-    if (!listener || fcntl(fd, F_SETFD, FD_CLOEXEC) != 0 || fcntl(fd, F_SETFL, O_NONBLOCK) != 0) {
-        free(listener);
-        close(fd);
+    if (!listener) {
+        irx__socket_close(fd);
         return;
     }
-    *listener = (irx__local_listener){.medium = medium, .fd = fd};
+    if (is_stranger) {
+        limit_strangers(medium);
+    }
+    *listener = (irx__local_listener){.medium = medium, .fd = fd, .is_stranger = is_stranger};
     IRX__QUEUE_PREPEND(&medium->listeners, listener);
     ev_io_init(&listener->readable, on_listener, fd, EV_READ);
     listener->readable.data = listener;
-    ev_io_start(loop, &listener->readable);
+    ev_io_start(medium->turn.config.loop, &listener->readable);
 }
 
 /* ---- our own line ---------------------------------------------------------------------------- */
 
-/* Removes the sockets of processes that are gone. One is named only after it listens, so refusal
- * means death. */
-static void sweep(const irx__local_root *root)
+static void sweep(irx_medium *medium, irx_id line)
 {
-    int fd = openat(root->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *directory = fd >= 0 ? fdopendir(fd) : NULL;
-    if (!directory) {
-        if (fd >= 0) {
-            close(fd);
-        }
-        return;
-    }
-    for (struct dirent *entry; (entry = readdir(directory));) {
-        irx_id line;
-        if (entry->d_name[0] != '~' || !irx_id_parse(entry->d_name + 1, &line)) {
-            continue;
-        }
-        int other = irx__local_line_call(root, line);
-        if (other >= 0) {
-            close(other);
-        } else if (errno == ECONNREFUSED) {
-            unlinkat(root->fd, entry->d_name, 0);
-        }
-    }
-    closedir(directory);
-}
-
-static bool listen_at(irx_medium *medium, const char *file)
-{
-    char beside[LINE_FILE_MAX + 4];
-    struct sockaddr_un address;
-    snprintf(beside, sizeof beside, "%s.new", file);
-    if (!address_of(&medium->root, beside, &address) ||
-        bind(medium->line_fd, (struct sockaddr *)&address, sizeof address) != 0) {
-        return false;
-    }
-    /* Whatever the umask says: nobody else says anything here. */
-    if (fchmodat(medium->root.fd, beside, 0600, 0) == 0 && listen(medium->line_fd, BACKLOG) == 0 &&
-        renameat(medium->root.fd, beside, medium->root.fd, file) == 0) {
-        return true;
-    }
-    unlinkat(medium->root.fd, beside, 0);
-    return false;
+    const irx__endpoint_place place = place_of(&medium->root, line);
+    irx__endpoint_sweep(&place);
 }
 
 /* Once: watchers ask, and messages may be lost. */
@@ -229,52 +186,32 @@ static void warn(irx_medium *medium, int number)
         &warning, IRX_ESYSTEM,
         "no socket in %s (%s): deaths are noticed later than they could be, and messages "
         "do not reach this process",
-        medium->root.path, strerror(number));
+        medium->root.path, irx__socket_strerror(number));
     sink->warning(sink->owner, &warning);
 }
 
 void irx__local_line_open(irx_medium *medium)
 {
-    char file[LINE_FILE_MAX];
-    sweep(&medium->root);
-    line_file(medium->line, file);
-    medium->line_fd = make_socket();
-    if (medium->line_fd < 0 || !listen_at(medium, file)) {
-        int number = errno;
-        if (medium->line_fd >= 0) {
-            close(medium->line_fd);
-        }
-        medium->line_fd = -1;
-        warn(medium, number);
+    static const irx__listener_hooks hooks = {.accepted = on_call};
+    const irx__endpoint_place place = place_of(&medium->root, medium->line);
+    irx__local_each_line(medium, sweep);
+    int fd = irx__endpoint_listen(&medium->endpoint, &place);
+    if (fd < 0) {
+        warn(medium, errno);
         return;
     }
-    ev_io_init(&medium->called, on_call, medium->line_fd, EV_READ);
-    medium->called.data = medium;
-    ev_io_start(medium->turn.config.loop, &medium->called);
-}
-
-void irx__local_line_listen(irx_medium *medium)
-{
-    if (medium->line_fd >= 0) {
-        ev_io_start(medium->turn.config.loop, &medium->called);
-    }
+    irx__listener_open(&medium->called, medium->turn.config.loop, fd, &hooks, medium);
 }
 
 void irx__local_line_close(irx_medium *medium)
 {
-    char file[LINE_FILE_MAX];
     while (medium->listeners.first) {
         hang_up(medium->listeners.first);
     }
     irx__messages_drop(&medium->turn.inbox, NULL);
-    if (medium->line_fd < 0) {
-        return;
+    if (irx__listener_socket(&medium->called) >= 0) {
+        const irx__endpoint_place place = place_of(&medium->root, medium->line);
+        irx__endpoint_remove(&medium->endpoint, &place);
+        irx__listener_close(&medium->called);
     }
-    line_file(medium->line, file);
-    if (medium->root.fd >= 0) {
-        unlinkat(medium->root.fd, file, 0);
-    }
-    ev_io_stop(medium->turn.config.loop, &medium->called);
-    close(medium->line_fd);
-    medium->line_fd = -1;
 }

@@ -4,23 +4,18 @@
  * nobody. Once something was said, it stays until the other end closes: two connections could swap
  * what is said. It must never wait. */
 #include "medium/local/internal.h"
+#include "os/socket.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-#ifndef MSG_NOSIGNAL
-#define MSG_NOSIGNAL 0 /* SO_NOSIGPIPE is set instead */
-#endif
 
 static void end_link(irx__local_link *link)
 {
     IRX__QUEUE_REMOVE(&link->medium->links, link);
     ev_io_stop(link->medium->turn.config.loop, &link->readable);
     ev_io_stop(link->medium->turn.config.loop, &link->writable);
-    close(link->fd);
+    irx__socket_close(link->fd);
     irx__messages_drop(&link->out, NULL);
     free(link->written);
     free(link);
@@ -39,6 +34,9 @@ static void on_hang_up(struct ev_loop *loop, struct ev_io *watcher, int events)
             mine->link = NULL;
             irx__local_watch_heard(mine);
         }
+    }
+    if (link->is_spoken) {
+        irx__local_news_lost(medium);
     }
     end_link(link);
 }
@@ -69,7 +67,7 @@ static irx__local_link *make(irx_medium *medium, irx_id line)
     }
     irx__local_link *link = malloc(sizeof *link);
     if (!link) {
-        close(fd);
+        irx__socket_close(fd);
         errno = ENOMEM;
         return NULL;
     }
@@ -123,11 +121,8 @@ static void flush(irx__local_link *link)
     while (!link->is_broken &&
            (link->written || (link->written = irx__messages_take(&link->out)))) {
         const irx__message_kept *now = link->written;
-        ssize_t sent = send(link->fd, now->bytes + link->at, now->length - link->at, MSG_NOSIGNAL);
-        if (sent < 0 && errno == EINTR) {
-            continue;
-        }
-        if (sent < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == ENOBUFS)) {
+        ssize_t sent = irx__socket_send(link->fd, now->bytes + link->at, now->length - link->at);
+        if (sent < 0 && (errno == EAGAIN || errno == ENOBUFS)) {
             ev_io_start(loop, &link->writable);
             return;
         }

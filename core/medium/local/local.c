@@ -2,17 +2,19 @@
  * the kernel. It decides nothing: operations are carried out in the loop's next turn (turn.c);
  * one that meets another process's writing waits a moment for it, then fails as unavailable. A
  * session's presence is a lock (lock.c), a process's death is heard on its line (line.c, watch.c),
- * changes come as hints (hints.c), messages over the line (messages.c). The layout of the directory
+ * changes come as hints (hints.c, news.c), messages over the line (messages.c). The layout of the directory
  * is in root.c. */
 #include "base/error.h"
 #include "medium/local/files.h"
 #include "medium/local/internal.h"
+#include "os/file.h"
+#include "os/notify.h"
+#include "os/socket.h"
 
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 int irx__local_check(irx_medium *medium, irx_error *error)
 {
@@ -64,6 +66,7 @@ static void give_up(irx_medium *medium, irx_seat *seat, const irx_op *op, irx_re
     irx__local_refuse(medium, op, IRX_EUNAVAILABLE, result);
     if (op->kind == IRX_OP_RELEASE && irx_id_equal(mine->presence.session, op->session)) {
         irx__local_presence_drop(&medium->root, mine->path, &mine->presence);
+        irx__local_news_note(mine);
     }
 }
 
@@ -71,7 +74,7 @@ static void give_up(irx_medium *medium, irx_seat *seat, const irx_op *op, irx_re
 static void end_turn(irx_medium *medium)
 {
     medium->is_checked = false;
-    irx__local_line_listen(medium);
+    irx__local_news_spread(medium);
 }
 
 static const irx__turn_work work = {
@@ -80,6 +83,7 @@ static const irx__turn_work work = {
     .give_up = give_up,
     .send = irx__local_send,
     .gather = end_turn,
+    .tell = irx__local_hints_tell,
 };
 
 /* ---- the class ------------------------------------------------------------------------------- */
@@ -90,7 +94,7 @@ static int local_open(const irx_medium_config *config, irx_medium **medium, irx_
     if (!made) {
         return irx__error_set(error, IRX_ENOMEM, "no memory for a medium");
     }
-    made->lock_fd = made->inotify_fd = made->line_fd = -1;
+    made->lock_fd = made->notify_fd = -1;
     made->line = irx__random_id();
     int code = irx__local_root_name(&made->root, config->url, config->namespace_name, error);
     if (code == 0) {
@@ -137,7 +141,11 @@ static void local_detach(irx_medium *medium, irx_seat *seat)
     irx__turn_detach(medium, seat);
     if (!medium->turn.is_fork) {
         irx__local_unwatch(mine);
+        if (mine->presence.fd >= 0) {
+            irx__local_news_note(mine);
+        }
         irx__local_presence_drop(&medium->root, mine->path, &mine->presence);
+        irx__local_news_spread(medium);
         irx__local_hints_ignore(mine);
     }
     IRX__QUEUE_REMOVE(&medium->seats, seat);
@@ -173,8 +181,14 @@ static void local_close(irx_medium *medium)
 /* Only closes: an unlock here would be the parent's, whose lock it is. What is in memory stays. */
 static void shut(int *fd)
 {
+    irx__file_close(*fd);
+    *fd = -1;
+}
+
+static void shut_socket(int *fd)
+{
     if (*fd >= 0) {
-        close(*fd);
+        irx__socket_close(*fd);
     }
     *fd = -1;
 }
@@ -186,14 +200,15 @@ static void local_forked(irx_medium *medium)
         shut(&irx__local_seat_of(seat)->presence.fd);
     }
     for (irx__local_link *link = medium->links.first; link; link = link->next) {
-        shut(&link->fd);
+        shut_socket(&link->fd);
     }
     for (irx__local_listener *one = medium->listeners.first; one; one = one->next) {
-        shut(&one->fd);
+        shut_socket(&one->fd);
     }
     shut(&medium->lock_fd);
-    shut(&medium->line_fd);
-    shut(&medium->inotify_fd);
+    irx__listener_forked(&medium->called);
+    irx__notify_close(medium->notify_fd);
+    medium->notify_fd = -1;
     shut(&medium->root.fd);
 }
 

@@ -7,15 +7,12 @@
 #include "base/error.h"
 #include "medium/local/files.h"
 #include "medium/local/text.h"
+#include "os/file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 enum { FILE_PATH_MAX = IRX__LOCAL_NAME_MAX + 48 };
 
@@ -28,9 +25,10 @@ static void session_file(const char *election, irx_id session, char file[FILE_PA
 
 static bool is_at(const irx__local_root *root, const char *file, int fd)
 {
-    struct stat open_one, named;
-    return fstat(fd, &open_one) == 0 && fstatat(root->fd, file, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
-           open_one.st_dev == named.st_dev && open_one.st_ino == named.st_ino;
+    irx__file_info open_one, named;
+    return irx__file_stat(fd, &open_one) == 0 &&
+           irx__file_stat_at(root->fd, file, 0, &named) == 0 && open_one.device == named.device &&
+           open_one.inode == named.inode;
 }
 
 static void release(int *fd)
@@ -38,8 +36,8 @@ static void release(int *fd)
     if (*fd < 0) {
         return;
     }
-    flock(*fd, LOCK_UN);
-    close(*fd);
+    irx__file_unlock(*fd);
+    irx__file_close(*fd);
     *fd = -1;
 }
 
@@ -50,15 +48,15 @@ int irx__local_lock(const irx__local_root *root, const char *election, int *fd, 
     char file[FILE_PATH_MAX];
     snprintf(file, sizeof file, "%s/lock", election);
     /* Read-only is enough for a flock, and its closing is no event for those who listen. */
-    int flags = O_RDONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW;
+    int flags = IRX__FILE_READ | IRX__FILE_CREATE;
     for (int round = 0; round < 2; round++) {
-        *fd = openat(root->fd, file, flags, 0600);
+        *fd = irx__file_open(root->fd, file, flags);
         if (*fd < 0) {
             return irx__error_system(error, errno, "open", root->path, file);
         }
-        if (flock(*fd, LOCK_EX | LOCK_NB) != 0) {
+        if (irx__file_lock(*fd, true) != 0) {
             int number = errno;
-            close(*fd);
+            irx__file_close(*fd);
             *fd = -1;
             return number == EWOULDBLOCK
                        ? 1
@@ -92,13 +90,14 @@ static int lock_session(const irx__local_root *root, const char *file,
                         irx__local_presence *presence, irx_id socket, irx_error *error)
 {
     char digits[34];
-    presence->fd = openat(root->fd, file, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    presence->fd =
+        irx__file_open(root->fd, file, IRX__FILE_READ | IRX__FILE_WRITE | IRX__FILE_CREATE);
     if (presence->fd < 0) {
         return irx__error_system(error, errno, "make", root->path, file);
     }
-    if (flock(presence->fd, LOCK_EX | LOCK_NB) != 0) {
+    if (irx__file_lock(presence->fd, true) != 0) {
         int number = errno;
-        close(presence->fd);
+        irx__file_close(presence->fd);
         presence->fd = -1;
         return number == EWOULDBLOCK
                    ? irx__error_set(error, IRX_EUNAVAILABLE, "%s/%s is locked by another process",
@@ -108,11 +107,11 @@ static int lock_session(const irx__local_root *root, const char *file,
     irx_id_print(socket, digits);
     digits[32] = '\n';
     digits[33] = '\0';
-    if (ftruncate(presence->fd, 0) == 0 && irx__local_write(presence->fd, digits, 33)) {
+    if (irx__file_truncate(presence->fd) == 0 && irx__file_write(presence->fd, digits, 33) == 0) {
         return 0;
     }
     int code = irx__error_system(error, errno, "write", root->path, file);
-    unlinkat(root->fd, file, 0);
+    irx__file_remove(root->fd, file);
     release(&presence->fd);
     return code;
 }
@@ -139,10 +138,8 @@ void irx__local_presence_ring(const irx__local_root *root, const char *election,
 {
     char file[FILE_PATH_MAX];
     session_file(election, session, file);
-    int fd = openat(root->fd, file, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (fd >= 0) {
-        close(fd);
-    }
+    int fd = irx__file_open(root->fd, file, IRX__FILE_WRITE);
+    irx__file_close(fd);
 }
 
 void irx__local_presence_drop(const irx__local_root *root, const char *election,
@@ -151,7 +148,7 @@ void irx__local_presence_drop(const irx__local_root *root, const char *election,
     char file[FILE_PATH_MAX];
     if (presence->fd >= 0 && root->fd >= 0) {
         session_file(election, presence->session, file);
-        unlinkat(root->fd, file, 0);
+        irx__file_remove(root->fd, file);
     }
     release(&presence->fd);
     presence->session = (irx_id){0, 0};
@@ -162,12 +159,12 @@ int irx__local_presence_ended(const irx__local_root *root, const char *election,
 {
     char file[FILE_PATH_MAX];
     session_file(election, session, file);
-    int fd = openat(root->fd, file, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    int fd = irx__file_open(root->fd, file, IRX__FILE_READ);
     if (fd < 0) {
         return errno == ENOENT ? 1 : irx__error_system(error, errno, "open", root->path, file);
     }
     int code = 1;
-    if (flock(fd, LOCK_SH | LOCK_NB) != 0) {
+    if (irx__file_lock(fd, false) != 0) {
         code = errno == EWOULDBLOCK ? 0 : irx__error_system(error, errno, "lock", root->path, file);
     }
     release(&fd);
@@ -195,5 +192,5 @@ void irx__local_presence_clear(const irx__local_root *root, const char *election
 {
     char file[FILE_PATH_MAX];
     session_file(election, session, file);
-    unlinkat(root->fd, file, 0);
+    irx__file_remove(root->fd, file);
 }

@@ -132,6 +132,7 @@ static int apply_record(irx__local_work *w)
         .kernel = true,
     };
     w->status = irx__ledger_apply(&w->ledger, w->op, &facts, &changed);
+    w->is_news = changed && w->op->kind != IRX_OP_RENEW;
     return changed ? write_change(w) : 0;
 }
 
@@ -152,6 +153,7 @@ static int apply_table(irx__local_work *w)
     }
     if (w->op->kind == IRX_OP_JOIN || w->op->kind == IRX_OP_STRIKE) {
         changed = drop_gone(w);
+        w->is_news = w->is_news || changed;
         irx__local_each_session(&w->medium->root, w->seat->path, clear_gone, w, NULL);
     } else {
         changed = irx__table_remove(&w->table, w->op->session);
@@ -256,6 +258,7 @@ int irx__local_operate(irx_medium *medium, irx__local_seat *seat, const irx_op *
     /* Whoever may become the leader by it must not do so in a directory that was just replaced. */
     bool acquires =
         op->kind == IRX_OP_CREATE || op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE;
+    irx_id present = seat->presence.session;
     int code = medium->is_checked && !acquires ? 0 : irx__local_check(medium, why);
     if (code == 0) {
         code = operate(&w);
@@ -272,6 +275,9 @@ int irx__local_operate(irx_medium *medium, irx__local_seat *seat, const irx_op *
     }
     if (code != 1) {
         end_presence(&w, code);
+    }
+    if ((code == 0 && (w.is_news || w.rings)) || !irx_id_equal(present, seat->presence.session)) {
+        irx__local_news_note(seat);
     }
     irx__local_work_free(&w);
     if (code == 0) {

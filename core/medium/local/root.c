@@ -4,7 +4,7 @@
  * this kernel (file_system.c). An epoch belongs to one device and inode: a directory that
  * was removed, moved in from elsewhere or restored from a copy gets a new one.
  *
- *     <base>/                    0700, $INTERREX_DIR or /tmp/interrex-<uid>
+ *     <base>/                    0700, $INTERREX_DIR or the platform's default
  *     <base>/<namespace>/        the opened directory
  *         ~epoch                 "interrex-epoch 1 <epoch> <device> <inode>"
  *         ~<32 digits>           a socket for each living process (line.c), 0600
@@ -23,15 +23,16 @@
 #include "medium/local/file_system.h"
 #include "medium/local/files.h"
 #include "medium/local/text.h"
+#include "os/account.h"
+#include "os/environment.h"
+#include "os/file.h"
+#include "os/path.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #define EPOCH_FILE "~epoch"
 
@@ -47,33 +48,41 @@ int irx__local_read_url(const char *text, const char *rest, irx_url *url, irx_er
     if (*rest == '\0') {
         return 0;
     }
-    if (strncmp(rest, "///", 3) != 0 || rest[3] == '\0') {
+    if (strncmp(rest, "//", 2) != 0 || !irx__path_is_absolute(rest + 2) || rest[3] == '\0') {
         return irx__error_set(
             error, IRX_ECONFIG,
             "url \"%s\": it must be local: or local:///directory, an absolute path", url->shown);
     }
     int failed = irx__url_split_query(url, rest + 2, &path, NULL, NULL, error);
-    if (failed) {
-        return failed;
+    if (!failed) {
+        failed = irx__url_decode(url, "path", path, target->path, sizeof target->path, error);
     }
-    return irx__url_decode(url, "path", path, target->path, sizeof target->path, error);
+    if (!failed) {
+        irx__path_from_url(target->path);
+    }
+    return failed;
 }
 
 int irx__local_root_name(irx__local_root *root, const irx_url *url, const char *namespace_name,
                          irx_error *error)
 {
     const char *path = ((const irx__local_target *)url->target)->path;
-    const char *named = path[0] ? path : getenv("INTERREX_DIR");
+    const char *named = path[0] ? path : irx__environment_get("INTERREX_DIR");
     char namespace_path[IRX__LOCAL_NAME_MAX];
-    int length;
+    int length = 0;
     *root = (irx__local_root){.fd = -1};
     root->is_default = !named || !*named;
     if (root->is_default) {
-        length = snprintf(root->base, sizeof root->base, "/tmp/interrex-%u", (unsigned)geteuid());
+        if (irx__path_rendezvous(root->base, sizeof root->base) != 0) {
+            return irx__error_set(error, IRX_ECONFIG,
+                                  "this user has no default directory (%s): name one by "
+                                  "INTERREX_DIR or local:///dir",
+                                  strerror(errno));
+        }
     } else {
         /* An absolute path stays as it is: other members may use the directory of that name. */
-        irx__span base =
-            *named == '/' ? (irx__span){named, strlen(named)} : irx__setting_value(named);
+        irx__span base = irx__path_is_absolute(named) ? (irx__span){named, strlen(named)}
+                                                      : irx__setting_value(named);
         length = snprintf(root->base, sizeof root->base, "%.*s", (int)base.length, base.text);
     }
     if (length >= (int)sizeof root->base) {
@@ -81,10 +90,10 @@ int irx__local_root_name(irx__local_root *root, const irx_url *url, const char *
                               "the directory of \"%s\" has %d bytes; at most %zu are possible",
                               url->shown, length, sizeof root->base - 1);
     }
-    if (root->base[0] != '/') {
+    if (!irx__path_is_absolute(root->base)) {
         return irx__error_set(error, IRX_ECONFIG,
-                              "INTERREX_DIR=\"%s\" must be an absolute path (it begins with /)",
-                              root->base);
+                              "INTERREX_DIR=\"%s\" must be an absolute path (%s)", root->base,
+                              IRX__PATH_ABSOLUTE_RULE);
     }
     irx__local_name(namespace_name, namespace_path);
     snprintf(root->path, sizeof root->path, "%s/%s", root->base, namespace_path);
@@ -93,29 +102,29 @@ int irx__local_root_name(irx__local_root *root, const irx_url *url, const char *
 
 void irx__local_root_close(irx__local_root *root)
 {
-    if (root->fd >= 0) {
-        close(root->fd);
-    }
+    irx__file_close(root->fd);
     root->fd = -1;
 }
 
 static int check_owner(int fd, const char *path, irx_error *error)
 {
-    struct stat stat;
-    if (fstat(fd, &stat) != 0) {
+    irx__account_rights rights;
+    char user[IRX__ACCOUNT_MAX];
+    if (irx__account_rights_of(fd, &rights) != 0) {
         return irx__error_system(error, errno, "look at", path, "");
     }
-    if (stat.st_uid != geteuid() && stat.st_uid != 0) {
+    if (!rights.is_owner_trusted) {
+        irx__account_name(user);
         return irx__error_set(error, IRX_EAUTH,
-                              "directory %s belongs to user %u, not to user %u who runs this: "
+                              "directory %s belongs to user %s, not to user %s who runs this: "
                               "name another one (local:///dir)",
-                              path, (unsigned)stat.st_uid, (unsigned)geteuid());
+                              path, rights.owner, user);
     }
-    if (stat.st_mode & S_IWOTH) {
+    if (rights.is_public) {
         return irx__error_set(error, IRX_EAUTH,
-                              "directory %s may be written by everybody (mode %04o), who could "
-                              "forge a leader: use a directory of your own, or chmod o-w",
-                              path, (unsigned)(stat.st_mode & 07777));
+                              "directory %s may be written by everybody (%s), who could "
+                              "forge a leader: use a directory of your own, or %s",
+                              path, rights.grant, rights.remedy);
     }
     return 0;
 }
@@ -131,20 +140,20 @@ int irx__local_root_judge(int fd, const char *path, irx_error *error)
 static int open_directory(int at, const char *path, const char *shown, int extra_flags,
                           irx_error *error)
 {
-    int flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC | extra_flags;
-    int fd = openat(at, path, flags);
+    int flags = IRX__FILE_READ | IRX__FILE_DIRECTORY | extra_flags;
+    int fd = irx__file_open(at, path, flags);
     if (fd < 0 && errno == ENOENT) {
-        if (mkdirat(at, path, 0700) != 0 && errno != EEXIST) {
+        if (irx__file_make_directory(at, path) != 0 && errno != EEXIST) {
             return irx__error_system(error, errno, "make directory", shown, "");
         }
-        fd = openat(at, path, flags);
+        fd = irx__file_open(at, path, flags);
     }
     if (fd < 0) {
         return irx__error_system(error, errno, "open directory", shown, "");
     }
     int code = irx__local_root_judge(fd, shown, error);
     if (code != 0) {
-        close(fd);
+        irx__file_close(fd);
         return code;
     }
     return fd;
@@ -200,16 +209,16 @@ static int draw_epoch(const irx__local_root *root, irx_error *error)
         return code;
     }
     irx_id other;
-    if (linkat(root->fd, beside, root->fd, EPOCH_FILE, 0) != 0) {
+    if (irx__file_rename_new(root->fd, beside, EPOCH_FILE) != 0) {
         int number = errno;
         if (number != EEXIST) {
             code = irx__error_system(error, number, "make", root->path, EPOCH_FILE);
         } else if (read_epoch(root, &other, NULL) != 0 &&
-                   renameat(root->fd, beside, root->fd, EPOCH_FILE) != 0) {
+                   irx__file_rename(root->fd, beside, EPOCH_FILE) != 0) {
             code = irx__error_system(error, errno, "replace", root->path, EPOCH_FILE);
         }
+        irx__file_remove(root->fd, beside);
     }
-    unlinkat(root->fd, beside, 0);
     return code;
 }
 
@@ -233,40 +242,41 @@ static int find_epoch(irx__local_root *root, irx_error *error)
 
 static int open_root(irx__local_root *root, irx_error *error)
 {
-    struct stat stat;
+    irx__file_info stat;
     /* A default path that is a link is somebody's trap in /tmp; a link that was named was meant. */
-    int base =
-        open_directory(AT_FDCWD, root->base, root->base, root->is_default ? O_NOFOLLOW : 0, error);
+    int base = open_directory(IRX__FILE_CWD, root->base, root->base,
+                              root->is_default ? 0 : IRX__FILE_FOLLOW, error);
     if (base < 0) {
         return base;
     }
-    int fd =
-        open_directory(base, root->path + strlen(root->base) + 1, root->path, O_NOFOLLOW, error);
-    close(base);
+    const char *name = root->path + strlen(root->base) + 1;
+    int code = strchr(name, '/') ? irx__local_make(base, name, root->base, error) : 0;
+    int fd = code != 0 ? code : open_directory(base, name, root->path, 0, error);
+    irx__file_close(base);
     if (fd < 0) {
         return fd;
     }
-    if (fstat(fd, &stat) != 0) {
-        close(fd);
+    if (irx__file_stat(fd, &stat) != 0) {
+        irx__file_close(fd);
         return irx__error_system(error, errno, "look at", root->path, "");
     }
     root->fd = fd;
-    root->device = stat.st_dev;
-    root->inode = stat.st_ino;
+    root->device = stat.device;
+    root->inode = stat.inode;
     return 0;
 }
 
 static bool is_in_place(const irx__local_root *root)
 {
-    struct stat stat;
-    return root->fd >= 0 && fstatat(AT_FDCWD, root->path, &stat, AT_SYMLINK_NOFOLLOW) == 0 &&
-           stat.st_dev == root->device && stat.st_ino == root->inode;
+    irx__file_info stat;
+    return root->fd >= 0 && irx__file_stat_at(IRX__FILE_CWD, root->path, 0, &stat) == 0 &&
+           stat.device == root->device && stat.inode == root->inode;
 }
 
 int irx__local_root_check(irx__local_root *root, bool *changed, irx_error *error)
 {
-    dev_t device = root->device;
-    ino_t inode = root->inode;
+    uint64_t device = root->device;
+    uint64_t inode = root->inode;
     int code = 0;
     if (!is_in_place(root)) {
         irx__local_root_close(root);

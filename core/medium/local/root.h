@@ -5,12 +5,10 @@
 #include "base/url.h"
 #include "interrex_types.h"
 
-#include <sys/types.h>
-
 typedef struct irx__local_root {
     int fd; /* of the namespace's directory; -1: not open */
-    dev_t device;
-    ino_t inode;
+    uint64_t device;
+    uint64_t inode;
     irx_id epoch;
     bool is_default;                               /* the directory was not named by anybody */
     char base[1024];                               /* the directory of the URL */

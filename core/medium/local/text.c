@@ -11,6 +11,7 @@
 
 #include "base/digits.h"
 #include "medium/local/escape.h"
+#include "os/file.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -49,17 +50,51 @@ enum { FIELD_COUNT = sizeof FIELDS / sizeof *FIELDS };
 
 /* ---- names and labels ------------------------------------------------------------------------ */
 
-void irx__local_name(const char *name, char path[IRX__LOCAL_NAME_MAX])
+static void split_name(const char *encoded, size_t first, char path[IRX__LOCAL_NAME_MAX])
 {
-    char encoded[3 * IRX_NAME_MAX + 1];
-    size_t length = irx__escape(name, strlen(name), "/~.", encoded);
-    size_t first = length;
-    if (length > COMPONENT_MAX) {
-        first = COMPONENT_MAX;
+    if (strlen(encoded) > first) {
         snprintf(path, IRX__LOCAL_NAME_MAX, "%.*s~/%s", (int)first, encoded, encoded + first);
     } else {
         snprintf(path, IRX__LOCAL_NAME_MAX, "%s", encoded);
     }
+}
+
+/* What Windows takes for a device in every directory. */
+static bool is_device(const char *name)
+{
+    const size_t length = strlen(name);
+    if (length == 4 && name[3] >= '0' && name[3] <= '9') {
+        return strncmp(name, "com", 3) == 0 || strncmp(name, "lpt", 3) == 0;
+    }
+    return strcmp(name, "con") == 0 || strcmp(name, "prn") == 0 || strcmp(name, "aux") == 0 ||
+           strcmp(name, "nul") == 0;
+}
+
+void irx__local_restricted_name(const char *name, char path[IRX__LOCAL_NAME_MAX])
+{
+    char encoded[3 * IRX_NAME_MAX + 1] = "";
+    size_t length = 0;
+    for (const char *at = name; *at; at++) {
+        const bool is_plain =
+            (*at >= 'a' && *at <= 'z') || (*at >= '0' && *at <= '9') || strchr("-_+=,@", *at);
+        const char itself[] = {*at, '\0'};
+        const bool escapes = !is_plain || (at == name && is_device(name));
+        length += irx__escape(at, 1, escapes ? itself : "", encoded + length);
+    }
+    /* The second part must not be as short as a device's name. */
+    const bool ends_short = length > COMPONENT_MAX && length <= COMPONENT_MAX + 4;
+    split_name(encoded, ends_short ? COMPONENT_MAX - 4 : COMPONENT_MAX, path);
+}
+
+void irx__local_name(const char *name, char path[IRX__LOCAL_NAME_MAX])
+{
+    char encoded[3 * IRX_NAME_MAX + 1];
+    if (IRX__FILE_NAMES_ARE_RESTRICTED) {
+        irx__local_restricted_name(name, path);
+        return;
+    }
+    irx__escape(name, strlen(name), "/~.", encoded);
+    split_name(encoded, COMPONENT_MAX, path);
 }
 
 /* ---- printing -------------------------------------------------------------------------------- */

@@ -17,6 +17,9 @@ enum {
  * carry become %XX, and what is too long for one name goes on in a subdirectory ("…~/…"), which no
  * other name can mean. */
 void irx__local_name(const char *name, char path[IRX__LOCAL_NAME_MAX]);
+/* What that is on macOS and Windows, whose file systems ignore case, normalize Unicode or reserve
+ * names. */
+void irx__local_restricted_name(const char *name, char path[IRX__LOCAL_NAME_MAX]);
 
 /* Both print into `text` and return the length; the room must suffice. */
 size_t irx__local_print_record(const irx_record *record, char text[IRX__LOCAL_RECORD_MAX]);

@@ -86,11 +86,15 @@ void irx__local_unwatch(irx__local_seat *seat)
     seat->impatience = 0;
 }
 
+void irx__local_watch_look(irx__local_seat *seat)
+{
+    if (!irx_id_none(seat->seat->watched)) {
+        schedule(seat, 0.);
+    }
+}
+
 void irx__local_watch_heard(irx__local_seat *seat)
 {
-    if (irx_id_none(seat->seat->watched)) {
-        return;
-    }
-    seat->impatience = IMPATIENCE;
-    schedule(seat, 0.);
+    seat->impatience = irx_id_none(seat->seat->watched) ? 0 : IMPATIENCE;
+    irx__local_watch_look(seat);
 }

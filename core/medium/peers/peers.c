@@ -9,6 +9,7 @@
 #include "medium/peers/peer.h"
 #include "medium/peers/target.h"
 #include "os/address.h"
+#include "os/path.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -34,7 +35,7 @@ static int read_path(const irx_url *url, const char *what, irx__span text, char 
                      irx_error *error)
 {
     int failed = irx__url_decode(url, what, text, path, size, error);
-    if (!failed && path[0] != '/') {
+    if (!failed && !irx__path_is_absolute(path)) {
         return irx__error_set(error, IRX_ECONFIG, "url \"%s\": %s must be an absolute path",
                               url->shown, what);
     }

@@ -5,9 +5,11 @@
 #include "os/platform.h"
 
 #ifdef IRX_OS_WINDOWS
+#ifndef WIN32_LEAN_AND_MEAN
+#define WIN32_LEAN_AND_MEAN
+#endif
 #include <stdint.h>
-#include <windows.h>
-#include <winsock2.h> /* before <windows.h>, which would bring the older Winsock */
+#include <winsock2.h> /* includes <windows.h>, which alone would bring the older Winsock */
 
 /* Sets errno to the equivalent of GetLastError(), and returns -1. */
 int irx__windows_fail(void);

@@ -4,8 +4,8 @@
 
 #include "base/digits.h"
 #include "medium/server/record.h"
+#include "os/libc.h"
 
-#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 

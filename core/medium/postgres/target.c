@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/url_parts.h"
+#include "os/libc.h"
 
 #include <stdio.h>
 #include <string.h>

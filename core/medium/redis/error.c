@@ -4,6 +4,7 @@
 #include "medium/redis/error.h"
 
 #include "base/error.h"
+#include "os/libc.h"
 
 #include <string.h>
 

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { WORD = 6, DIGITS = 32, SAID_MAX = WORD + DIGITS + 2 + IRX__LINE_ADDRESS_MAX };
+enum { VERB = 6, DIGITS = 32, SAID_MAX = VERB + DIGITS + 2 + IRX__LINE_ADDRESS_MAX };
 
 static void say(irx_medium *medium, irx_id to, const char *text)
 {
@@ -46,18 +46,18 @@ bool irx__redis_hear_of_line(irx_medium *medium, const char *bytes, size_t lengt
 {
     char text[SAID_MAX] = "";
     irx_id process;
-    if (length < WORD + DIGITS || length >= sizeof text || memcmp(bytes, "line", 4) != 0) {
+    if (length < VERB + DIGITS || length >= sizeof text || memcmp(bytes, "line", 4) != 0) {
         return false;
     }
     memcpy(text, bytes, length);
-    text[WORD + DIGITS] = '\0';
-    if (!irx_id_parse(text + WORD, &process)) {
+    text[VERB + DIGITS] = '\0';
+    if (!irx_id_parse(text + VERB, &process)) {
         return false;
     }
     if (text[4] == '?') {
         answer(medium, process);
     } else {
-        irx__server_call(medium, process, text + WORD + DIGITS + 1);
+        irx__server_call(medium, process, text + VERB + DIGITS + 1);
     }
     return true;
 }

@@ -3,7 +3,8 @@
 #include "medium/server/openssl.h"
 
 #include "base/error.h"
-#include "base/library.h"
+#include "os/library.h"
+#include "os/library_names.h"
 
 #include <pthread.h>
 #include <stdbool.h>
@@ -40,12 +41,6 @@ const char *irx__openssl_version(void)
 
 #else
 
-#ifdef __APPLE__
-#define LIBRARY "libssl.3.dylib"
-#else
-#define LIBRARY "libssl.so.3"
-#endif
-
 static irx__openssl library;
 
 /* The system's configuration holds for the system's library. Python may use the same one, and its
@@ -57,8 +52,8 @@ static bool fill(void)
 #define X(type, name, arguments) {#name, &library.name},
     static const irx__symbol symbols[] = {IRX_OPENSSL_MAP(X)};
 #undef X
-    return irx__library_load(LIBRARY, "3.0", symbols, sizeof symbols / sizeof symbols[0], why,
-                             sizeof why);
+    return irx__library_load(irx__library_libssl(), "3.0", symbols,
+                             sizeof symbols / sizeof symbols[0], why, sizeof why);
 }
 
 const char *irx__openssl_version(void)

@@ -52,7 +52,8 @@ ssize_t irx__tls_read(irx__tls *tls, void *to, size_t room, irx_error *error);
 /* Seals all of it: 0, or negative likewise. */
 int irx__tls_write(irx__tls *tls, const void *bytes, size_t length, irx_error *error);
 
-/* The file of the authorities that this machine trusts; null if it has none. Needs no OpenSSL. */
+/* The authorities that this machine trusts, as a path or PEM text; null if it has none. Needs no
+ * OpenSSL. */
 const char *irx__tls_system_bundle(void);
 /* What irx_set_default_ca was last given, or null. The text lives as long as the process. */
 const char *irx__tls_default_ca(void);

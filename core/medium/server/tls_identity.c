@@ -3,7 +3,9 @@
 #include "base/digits.h"
 #include "base/error.h"
 #include "base/pem.h"
+#include "base/written.h"
 #include "medium/server/tls_internal.h"
+#include "os/file.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -12,25 +14,40 @@
 
 enum { CTRL_CHAIN_CERTIFICATE = 89 };
 
+/* Stops at a zero, which no text has: the path may name an endless device. Returns an errno. */
+static int copy_text(FILE *from, FILE *to)
+{
+    char piece[4096];
+    size_t length;
+    do {
+        length = fread(piece, 1, sizeof piece, from);
+        if (ferror(from)) {
+            return errno;
+        }
+        fwrite(piece, 1, length, to);
+    } while (!feof(from) && !memchr(piece, '\0', length));
+    return 0;
+}
+
 static char *read_file(const char *path)
 {
-    char *text = NULL;
-    size_t room = 0;
-    FILE *file = fopen(path, "re");
+    irx__written written;
+    FILE *file = irx__file_stream(path);
     if (!file) {
         return NULL;
     }
-    errno = 0;
-    if (getdelim(&text, &room, '\0', file) < 0) { /* the whole: text has no zero */
-        int number = errno ? errno : ENODATA;
-        free(text);
-        text = NULL;
-        errno = number;
-    }
-    int number = errno;
+    FILE *to = irx__written_begin(&written);
+    int number = to ? copy_text(file, to) : ENOMEM;
     fclose(file);
-    errno = number;
-    return text;
+    if (to && !irx__written_end(&written, to)) {
+        number = ENOMEM;
+    }
+    if (number == 0 && written.length > 0) {
+        return written.text;
+    }
+    free(written.text);
+    errno = number != 0 ? number : ENODATA;
+    return NULL;
 }
 
 int irx__tls_pem(const char *key, const char *setting, char **text, irx_error *error)

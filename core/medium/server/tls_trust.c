@@ -4,45 +4,30 @@
 #include "base/digits.h"
 #include "base/error.h"
 #include "medium/server/tls_internal.h"
+#include "os/environment.h"
+#include "os/file.h"
+#include "os/libc.h"
+#include "os/trust.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 enum { VERIFY_NOTHING = 0, VERIFY_SERVER = 1, PARTIAL_CHAIN = 0x80000 };
 
-/* Where systems keep the authorities that they believe: Debian and Alpine, Red Hat, SUSE, an older
- * Red Hat, BSD and macOS. */
-static const char *const bundles[] = {
-    "/etc/ssl/certs/ca-certificates.crt",
-    "/etc/pki/tls/certs/ca-bundle.crt",
-    "/etc/ssl/ca-bundle.pem",
-    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
-    "/etc/ssl/cert.pem",
-};
-
 const char *irx__tls_system_bundle(void)
 {
-    const char *file = getenv("SSL_CERT_FILE");
-    if (file && *file != '\0') {
-        return file;
-    }
-    for (size_t i = 0; i < sizeof bundles / sizeof bundles[0]; i++) {
-        if (access(bundles[i], R_OK) == 0) {
-            return bundles[i];
-        }
-    }
-    return NULL;
+    const char *file = irx__environment_get("SSL_CERT_FILE");
+    return file && *file != '\0' ? file : irx__trust_system();
 }
 
 /* The authorities as PEM text or a path, or null; *folder is one of OpenSSL's kind, or null. */
 static const char *authorities(const irx__access *access, const char **folder)
 {
     const char *given = irx__shared_text_read(access->tls_ca);
-    struct stat status;
-    *folder = given ? NULL : getenv("SSL_CERT_DIR");
-    if (given && stat(given, &status) == 0 && S_ISDIR(status.st_mode)) {
+    irx__file_info info;
+    *folder = given ? NULL : irx__environment_get("SSL_CERT_DIR");
+    if (given && irx__file_stat_at(IRX__FILE_CWD, given, IRX__FILE_FOLLOW, &info) == 0 &&
+        info.is_directory) {
         *folder = given;
         return NULL;
     }

@@ -21,8 +21,19 @@ void *irx__library_open(const char *file, char *why, size_t why_size)
     return handle;
 }
 
+/* Like dlsym, it also searches the DLLs that this one imports: half of OpenSSL is in libcrypto. */
 void *irx__library_symbol(void *handle, const char *name)
 {
-    return (void *)GetProcAddress(handle, name);
+    const char *base = handle;
+    const IMAGE_NT_HEADERS *headers = (const void *)(base + ((IMAGE_DOS_HEADER *)handle)->e_lfanew);
+    const IMAGE_DATA_DIRECTORY table =
+        headers->OptionalHeader.DataDirectory[IMAGE_DIRECTORY_ENTRY_IMPORT];
+    FARPROC found = GetProcAddress(handle, name);
+    for (const IMAGE_IMPORT_DESCRIPTOR *each = (const void *)(base + table.VirtualAddress);
+         !found && table.Size > 0 && each->Name; each++) {
+        HMODULE imported = GetModuleHandleA(base + each->Name);
+        found = imported ? GetProcAddress(imported, name) : NULL;
+    }
+    return (void *)found;
 }
 #endif

@@ -5,32 +5,13 @@
 #include "base/error.h"
 #include "medium/postgres/error.h"
 #include "medium/postgres/libpq/connection_internal.h"
+#include "os/socket.h"
 
-#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#ifdef __linux__
-#include <linux/tcp.h>
-#endif
 
 /* ---- sending --------------------------------------------------------------------------------- */
-
-uint64_t irx__pg_received(const irx__pg_connection *connection)
-{
-#ifdef __linux__
-    struct tcp_info info;
-    socklen_t length = sizeof info;
-    memset(&info, 0, sizeof info);
-    if (getsockopt(connection->fd, IPPROTO_TCP, TCP_INFO, &info, &length) == 0) {
-        return info.tcpi_bytes_received;
-    }
-#else
-    (void)connection;
-#endif
-    return 0;
-}
 
 /* libpq adds to what it said of an earlier statement. */
 static const char *last_line(const char *message)
@@ -148,7 +129,7 @@ static void begin_statement(irx__pg_connection *connection, unsigned number)
 {
     connection->busy = true;
     connection->number = number;
-    connection->received = irx__pg_received(connection);
+    connection->received = irx__socket_received(connection->fd);
 }
 
 void irx__pg_ask(irx__pg_connection *connection, const irx__pg_statement *statement, int count,

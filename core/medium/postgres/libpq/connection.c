@@ -5,9 +5,9 @@
  * `serial`. */
 #include "base/error.h"
 #include "medium/postgres/libpq/connection_internal.h"
+#include "os/socket.h"
 
 #include <string.h>
-#include <unistd.h>
 
 /* ---- failing --------------------------------------------------------------------------------- */
 
@@ -126,7 +126,7 @@ void irx__pg_close(irx__pg_connection *connection)
 void irx__pg_forked(irx__pg_connection *connection)
 {
     if (connection->fd >= 0) {
-        close(connection->fd);
+        irx__socket_close(connection->fd);
         connection->fd = -1;
     }
 }

@@ -30,9 +30,6 @@ void irx__pg_send_kept(irx__pg_connection *connection);
 /* Forgets the statement under way. */
 void irx__pg_drop_statement(irx__pg_connection *connection);
 void irx__pg_free_results(const irx__libpq *pq, struct pg_result **results, int count);
-/* How many bytes the socket has received so far; 0 where the system does not say, as for a Unix
- * socket, behind which is a server of this machine. */
-uint64_t irx__pg_received(const irx__pg_connection *connection);
 
 /* ---- receive.c: what comes back -------------------------------------------------------------- */
 

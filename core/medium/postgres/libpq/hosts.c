@@ -6,8 +6,8 @@
 
 #include "base/error.h"
 #include "base/queue.h"
+#include "os/libc.h"
 
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,16 +60,8 @@ static bool take_entry(const char **list, char *to, size_t room)
 
 static bool is_numeric(const char *name)
 {
-    struct addrinfo hints;
-    struct addrinfo *found = NULL;
-
-    memset(&hints, 0, sizeof hints);
-    hints.ai_flags = AI_NUMERICHOST;
-    if (getaddrinfo(name, NULL, &hints, &found) != 0) {
-        return false;
-    }
-    freeaddrinfo(found);
-    return true;
+    irx__address ignored;
+    return irx__address_parse(name, 0, &ignored);
 }
 
 static void classify(host *each)
@@ -270,12 +262,10 @@ bool irx__pg_hosts_any(const irx__pg_hosts *hosts)
 
 static void write_address(FILE *to, const entry *from)
 {
-    char text[NUMERIC_MAX] = "";
+    char text[IRX__ADDRESS_TEXT_MAX];
     if (from->address == SIZE_MAX) {
         fputs(from->host->address, to);
-    } else if (getnameinfo((const struct sockaddr *)&from->host->found.list[from->address].address,
-                           from->host->found.list[from->address].length, text, sizeof text, NULL, 0,
-                           NI_NUMERICHOST) == 0) {
+    } else if (irx__address_format(&from->host->found.list[from->address], text)) {
         fputs(text, to);
     }
 }

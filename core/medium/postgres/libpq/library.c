@@ -1,11 +1,11 @@
 /* Fills the table of libpq's functions: with those that are linked in, or with the system's. Decides
- * under which name that is looked for, and what a person is told who lacks it. */
+ * what a person is told who lacks it. */
 #include "medium/postgres/libpq/library.h"
 
 #include "base/error.h"
-#include "base/library.h"
+#include "os/library.h"
+#include "os/library_names.h"
 
-#include <dlfcn.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -33,12 +33,6 @@ static bool fill(void)
 
 #else
 
-#ifdef __APPLE__
-#define LIBRARY "libpq.5.dylib"
-#else
-#define LIBRARY "libpq.so.5"
-#endif
-
 static irx__libpq library;
 
 static bool fill(void)
@@ -46,12 +40,12 @@ static bool fill(void)
 #define X(type, name, arguments) {"PQ" #name, &library.name},
     static const irx__symbol symbols[] = {IRX_LIBPQ_MAP(X)};
 #undef X
-    void *handle = irx__library_load(LIBRARY, "12", symbols, sizeof symbols / sizeof symbols[0],
-                                     why, sizeof why);
+    void *handle = irx__library_load(irx__library_libpq(), "12", symbols,
+                                     sizeof symbols / sizeof symbols[0], why, sizeof why);
     if (!handle) {
         return false;
     }
-    void *pending = dlsym(handle, "SSL_pending");
+    void *pending = irx__library_symbol(handle, "SSL_pending");
     memcpy(&library.ssl_pending, &pending, sizeof pending);
     return true;
 }

@@ -138,6 +138,7 @@ void irx__pg_advance(irx__pg_connection *connection)
     ev_io_stop(connection->loop, &connection->reading);
     ev_io_stop(connection->loop, &connection->writing);
     connection->fd = -1;
+    irx__pg_place_rewind(connection->place);
     polled = connection->pq->connectPoll(connection->pg);
     if (polled == IRX_PQ_POLL_OK) {
         opened(connection);

@@ -369,6 +369,11 @@ int irx__pg_place_parameters(const irx__pg_place *place, irx__pg_parameters *par
     return 0;
 }
 
+void irx__pg_place_rewind(const irx__pg_place *place)
+{
+    irx__trust_file_rewind(&place->trust.joined);
+}
+
 void irx__pg_parameters_free(irx__pg_parameters *parameters)
 {
     irx__pg_host_texts_free(&parameters->hosts);

@@ -52,4 +52,7 @@ int irx__pg_place_parameters(const irx__pg_place *place, irx__pg_parameters *par
                              irx_error *error);
 void irx__pg_parameters_free(irx__pg_parameters *parameters);
 
+/* Before each step of connecting, in which libpq may read the authorities. */
+void irx__pg_place_rewind(const irx__pg_place *place);
+
 #endif

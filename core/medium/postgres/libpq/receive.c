@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "medium/postgres/error.h"
 #include "medium/postgres/libpq/connection_internal.h"
+#include "os/socket.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -233,7 +234,7 @@ void irx__pg_step(irx__pg_connection *connection, bool readable)
         irx__pg_explain_loss(connection, &error);
         irx__pg_fail_now(connection, &error);
     } else if (connection->busy &&
-               irx__pg_received(connection) > connection->received + ANSWER_MAX) {
+               irx__socket_received(connection->fd) > connection->received + ANSWER_MAX) {
         irx__error_set(&error, IRX_ETOOLARGE,
                        "%.160s: an answer is larger than 16 MiB: values and members' metadata of "
                        "many elections; less is asked at once from now on",

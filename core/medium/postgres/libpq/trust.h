@@ -3,8 +3,7 @@
 #define IRX_POSTGRES_TRUST_H
 
 #include "base/url.h"
-
-#include <stdio.h>
+#include "os/trust.h"
 
 /* What the URL and the environment say of TLS; a text that is not given is null. */
 typedef struct irx__pg_tls_settings {
@@ -19,7 +18,7 @@ typedef struct irx__pg_tls_settings {
 typedef struct irx__pg_trust {
     bool without_sslcert;   /* the URL's sslcert is no client certificate */
     char authorities[1024]; /* for sslrootcert; empty: libpq chooses */
-    FILE *joined;           /* what `authorities` names, if it is a file of ours; else null */
+    irx__trust_file joined; /* what `authorities` names, if it is a file of ours */
 } irx__pg_trust;
 
 /* 0, or IRX_ECONFIG if the authorities' file is needed and cannot be read. */

@@ -3,6 +3,7 @@
 #define IRX_CLI_H
 
 #include "interrex.h"
+#include "os/libc.h"
 
 #include <stdio.h>
 

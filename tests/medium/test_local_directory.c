@@ -2,6 +2,7 @@
 #include "cmocka_all.h"
 #include "local_child.h"
 #include "local_place.h"
+#include "os/platform.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -47,6 +48,7 @@ static void removed_directory_is_another_store(void **state)
     peer_end(other);
 }
 
+#ifdef IRX_OS_LINUX /* only inotify sees it */
 /* Nobody has to ask: the removal itself is a hint. */
 static void removal_hints(void **state)
 {
@@ -59,6 +61,7 @@ static void removal_hints(void **state)
     assert_true(peer_wait(where->loop, &s->hints, hints + 1));
     peer_end(s);
 }
+#endif
 
 static void removed_election_has_no_record(void **state)
 {
@@ -287,7 +290,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(removed_directory_is_another_store),
+#ifdef IRX_OS_LINUX
         TEST(removal_hints),
+#endif
         TEST(removed_election_has_no_record),
         TEST(removed_epoch_is_another_epoch),
         TEST(many_at_once_agree_on_the_epoch),

@@ -4,6 +4,7 @@
 #include "local_child.h"
 #include "local_place.h"
 #include "medium/inprocess/messages.h"
+#include "os/platform.h"
 
 #include <ev.h>
 #include <fcntl.h>
@@ -65,8 +66,13 @@ static void elections_share_their_lines(void **state)
         peer_tell_all(b[i], "and back");
         assert_true(peer_heard(a[i], 1, b[i], "and back"));
     }
-    /* Two connections, each with two ends in this process. */
+    /* Two connections, each with two ends in this process. Where hints go over them, joining
+     * has made them already. */
+#ifdef IRX_OS_LINUX
     assert_int_equal(count_descriptors(), before + 4);
+#else
+    assert_int_equal(count_descriptors(), before);
+#endif
     for (int i = ELECTIONS - 1; i > 0; i--) {
         peer_free(a[i]);
         peer_free(b[i]);

@@ -3,6 +3,7 @@
  * repeated for a bounded time. */
 #include "os/file.h"
 
+#include "os/path.h"
 #include "os/windows/system.h"
 
 #ifdef IRX_OS_WINDOWS
@@ -277,9 +278,9 @@ int irx__file_list(int at, const char *path, void (*each)(void *argument, const 
                    void *argument)
 {
     WIN32_FIND_DATAW entry;
-    const int fd = irx__file_open(at, path, IRX__FILE_READ | IRX__FILE_DIRECTORY);
-    wchar_t *pattern = fd >= 0 ? irx__windows_path(fd, "*") : NULL;
-    irx__file_close(fd);
+    char all[IRX__PATH_MAX];
+    snprintf(all, sizeof all, "%s/*", path);
+    wchar_t *pattern = irx__windows_path(at, all);
     if (!pattern) {
         return -1;
     }

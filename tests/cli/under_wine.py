@@ -1,0 +1,99 @@
+"""The Windows build of the command, beside Linux members. `make test-windows` runs this file."""
+
+import contextlib
+import io
+import json
+import re
+import signal
+import subprocess
+
+from private_servers import LIMIT, eventually
+
+from interrex import Election
+
+from .command import ROOT, Place, clean_environment
+from .test_http import Sidecar
+
+COMMAND = [ROOT / "scripts/wine.sh", ROOT / "build/windows/site-packages/bin/interrex.exe"]
+LASTING = {"heartbeat": 0.1, "timeout": 60}
+NAME = "größe 日本"
+
+
+@contextlib.contextmanager
+def started(*words, **environment):
+    """The streams are bytes, so that a carriage return would show."""
+    with subprocess.Popen(
+        [*COMMAND, *words],
+        env=clean_environment(LC_ALL="C.UTF-8", **environment),
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+    ) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def ask(*words, **environment):
+    with started(*words, **environment) as process:
+        output, errors = process.communicate(timeout=LIMIT)
+    return process.returncode, output.decode(), errors.decode()
+
+
+@contextlib.contextmanager
+def sidecar(*words):
+    with started("run", "--http", "0", "--label", "windows", *words) as process:
+        process.stderr = io.TextIOWrapper(process.stderr, encoding="utf-8")
+        yield Sidecar(process)
+
+
+def test_the_observing_verbs_speak_utf8(redis):
+    place = Place(redis.url, NAME).arguments
+    with Election(NAME, url=redis.url, label="čelo", **LASTING) as election:
+        eventually(election.is_leader)
+        term = election.term
+        assert ask("status", *place)[:2] == (0, f"čelo leads, term {term}, 1 member\n")
+        assert ask("members", *place)[1].startswith("čelo\tleader\t")
+        assert ask("list", "[f-h]rö*", INTERREX_URL=redis.url)[1] == f"{NAME}\tčelo\t{term}\t1\n"
+        with started("watch", *place) as watch:
+            line = watch.stdout.readline().decode()
+        assert re.fullmatch(rf"[\d-]{{10}}T[\d:]{{8}}[+-]\d{{4}} čelo leads, term {term}\n", line)
+    assert ask("purge", "--url", redis.url, "gr*")[:2] == (0, f"{NAME}\tforgotten\n")
+
+
+def test_doctor_examines_a_server(redis):
+    _, output, _ = ask("doctor", "--json", "--url", redis.url)
+    checks = {json.loads(line)["check"] for line in output.splitlines()}
+    assert {"url", "round trip", "guarantee"} <= checks
+
+
+def test_doctor_and_list_read_a_local_directory(tmp_path):
+    url = f"local:///Z:{tmp_path}/élections"
+    assert "where the first member makes the directory" in ask("doctor", "--url", url)[1]
+    with sidecar("--url", url, "--name", NAME) as one:
+        eventually(one.leads)
+        assert ask("list", "--url", url)[1].startswith(f"{NAME}\twindows\t")
+        assert ask("doctor", "--url", url)[0] == 0
+
+
+def test_the_sidecar_hands_over_on_ctrl_c(redis):
+    times = ["--heartbeat", "100ms", "--timeout", "60"]
+    with sidecar(*Place(redis.url).arguments, *times) as one:
+        eventually(one.leads)
+        with Election("x", url=redis.url, **LASTING) as standby:
+            one.process.send_signal(signal.SIGINT)  # Wine turns it into Ctrl-C
+            assert one.process.wait(LIMIT) == 130  # given only after the election has stopped
+            eventually(standby.is_leader)
+
+
+def test_run_refuses_a_command():
+    status, output, errors = ask("run", "--url", "memory:", "--name", "x", "--", "cmd", "/c", "ver")
+    assert (status, output) == (64, "")
+    assert errors.startswith("interrex: running a command is not supported on Windows")
+
+
+def test_options_may_follow_operands_and_a_wrong_one_is_named():
+    status, _, errors = ask("transfer", "somebody", "--nmae", "x")
+    assert status == 64
+    assert errors == "interrex: transfer has no option --nmae; did you mean --name?\n"

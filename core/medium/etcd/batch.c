@@ -9,6 +9,7 @@
  *
  * Decides what fits into a batch. It must never send anything twice that may have been applied. */
 #include "medium/etcd/internal.h"
+#include "os/libc.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -67,6 +67,17 @@ FLOORS = ("include", "os", "base", "engine", "ledger", "ticks", "medium", "runti
 GROUND_OF_MEDIA = ("server", "inprocess")
 SHARED_BY_MEDIA = (*GROUND_OF_MEDIA, "majority", "http", "document")  # which stand on that ground
 
+# The C and C++ that must compile unchanged on every platform.
+ABOVE_THE_OS = ("core/**/*.[ch]", "bindings/**/*.[ch]", "bindings/**/*.cc")
+PORTABLE_HEADERS = (
+    "assert|ctype|errno|float|inttypes|limits|math|stdalign|stdarg|stdatomic|stdbool|stddef"
+    "|stdint|stdio|stdlib|string|time"  # ISO C, without <signal.h>
+    "|getopt|pthread|sys/types"  # MinGW has these too
+    r"|ev|(hiredis|libyaml|llhttp|yyjson)/\w+|interrex\w*|napi|Python|structmember"
+)
+# A memory stream on Windows works only through the macros of os/libc.h.
+STREAM_CALL = re.compile(r"\b(open_memstream|v?fprintf|fputs|f?putc|fwrite|ftell)\s*\(")
+
 
 def floor_rules() -> Iterator[Rule]:
     for height, floor in enumerate(FLOORS):
@@ -103,6 +114,31 @@ def floor_rules() -> Iterator[Rule]:
 
 RULES = [
     *floor_rules(),
+    Rule(
+        "one OS layer: conditions",
+        "Only core/os asks which platform this is. Put the difference behind one of its headers.",
+        where=ABOVE_THE_OS,
+        besides=("core/os/*",),
+        forbidden=r"\b(IRX_OS_(LINUX|POSIX|PORTABLE|DARWIN|WINDOWS)|IRX_PORTABLE|_WIN(32|64))\b"
+        r"|\b(_MSC_VER|__(linux|unix|APPLE|MACH|MINGW\d+|CYGWIN|GLIBC|\w+BSD)(__)?)\b"
+        r"|#\s*(el)?if.*\b(SO|SOCK|MSG|TCP|O|F|CLOCK|RTLD)_[A-Z]",
+    ),
+    Rule(
+        "one OS layer: headers",
+        "Only core/os includes a system header that differs between Linux, macOS and Windows.",
+        where=ABOVE_THE_OS,
+        besides=("core/os/*",),
+        within="includes",
+        forbidden=r'<.*\.h>|"os/(linux|posix|windows)/',
+        allowed=rf"<({PORTABLE_HEADERS})\.h>",
+    ),
+    Rule(
+        "one OS layer: calls",
+        "On Windows these do not take UTF-8. Use os/environment.h and os/file.h.",
+        where=ABOVE_THE_OS,
+        besides=("core/os/*",),
+        forbidden=r"(?<![\w.>])(getenv|fopen)\s*\(",
+    ),
     Rule(
         "one clock",
         "Only the clock of core/os reads a clock; everything else is told the time.",
@@ -299,6 +335,25 @@ def files_named(root: pathlib.Path) -> Iterator[str]:
                     )
 
 
+def streams(root: pathlib.Path) -> Iterator[str]:
+    """A file of the core that writes to a stream includes os/libc.h, directly or not."""
+
+    def sees_libc(path: pathlib.Path, seen: set[str]) -> bool:
+        names = set(re.findall(r'"(.+)"', "\n".join(view(path, "includes")))) - seen
+        seen |= names
+        headers = (root / "core" / name for name in names)
+        return "os/libc.h" in names or any(h.exists() and sees_libc(h, seen) for h in headers)
+
+    for path in sorted(root.glob("core/**/*.c")):
+        lines = enumerate(view(path, "code"), 1)
+        number = next((number for number, line in lines if STREAM_CALL.search(line)), None)
+        if number and not path.is_relative_to(root / "core/os") and not sees_libc(path, set()):
+            yield (
+                f"{path.relative_to(root)}:{number}: one OS layer: streams: os/libc.h is not "
+                "included\n    Without it, writing to a memory stream crashes on Windows."
+            )
+
+
 def long_files(root: pathlib.Path) -> Iterator[str]:
     """A source has one topic, and so few lines."""
     for name in sorted(files(root)):
@@ -313,7 +368,7 @@ def long_files(root: pathlib.Path) -> Iterator[str]:
 
 
 def main(root: pathlib.Path) -> int:
-    checks = (violations, engine_order, paths_told, files_named, long_files)
+    checks = (violations, engine_order, paths_told, files_named, streams, long_files)
     found = [violation for check in checks for violation in check(root)]
     rules = len(RULES) + len(checks) - 1
     print(*found, sep="\n") if found else print(f"{rules} rules, no violation")

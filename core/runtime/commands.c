@@ -1,7 +1,7 @@
 /* Passes the application's commands on to the engine, in the order of asking: a start waits until
  * the stop before it has ended. It decides only that order; the engine decides what a stop or a
  * resignation does. */
-#include "base/clock.h"
+#include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 

@@ -3,9 +3,9 @@
  * every step. */
 #include "runtime/drive.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/utf8.h"
+#include "os/clock.h"
 #include "runtime/election.h"
 #include "runtime/inbox.h"
 

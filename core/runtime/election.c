@@ -3,10 +3,10 @@
  * thread's own fields, except by a call on that thread. */
 #include "runtime/election.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/setting.h"
 #include "medium/registry.h"
+#include "os/clock.h"
 #include "os/environment.h"
 #include "os/thread.h"
 #include "runtime/drive.h"

@@ -4,8 +4,8 @@
  * says so. */
 #include "runtime/events.h"
 
-#include "base/clock.h"
 #include "base/error.h"
+#include "os/clock.h"
 #include "os/thread.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* The job ledger as JSON, the same in every language, on the status page and in the command. */
-#include "base/clock.h"
 #include "base/json.h"
 #include "base/written.h"
+#include "os/clock.h"
 #include "runtime/election.h"
 #include "runtime/jobs.h"
 

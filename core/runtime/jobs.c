@@ -3,9 +3,9 @@
  * ticks/rules.c. */
 #include "runtime/jobs.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "engine/session.h"
+#include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 #include "runtime/pages.h"

@@ -1,7 +1,7 @@
 /* Answers "am I the leader?" in the caller's thread, and takes what the application says about its
  * leadership. The answers need no other thread: past the deadline they are no, even if the loop
  * thread stands still. */
-#include "base/clock.h"
+#include "os/clock.h"
 #include "runtime/election.h"
 
 enum { PULSE_EVERY_NS = 1000000 };

@@ -4,9 +4,9 @@
  * credential, nor keep one but the newest. */
 #include "runtime/login.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/setting.h"
+#include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 

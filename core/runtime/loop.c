@@ -3,8 +3,8 @@
  * application, hold its lock while asleep, or scan all elections to find one. */
 #include "runtime/loop.h"
 
-#include "base/clock.h"
 #include "base/error.h"
+#include "os/clock.h"
 #include "os/thread.h"
 #include "runtime/drive.h"
 #include "runtime/hub.h"

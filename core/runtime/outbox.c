@@ -3,8 +3,8 @@
  * did not arrive if it may have. */
 #include "runtime/outbox.h"
 
-#include "base/clock.h"
 #include "base/error.h"
+#include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 

@@ -1,9 +1,9 @@
 /* Runs the elections that hold the job ledger's pages. It decides nothing about ticks. */
 #include "runtime/pages.h"
 
-#include "base/clock.h"
 #include "base/digits.h"
 #include "base/error.h"
+#include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 

@@ -1,6 +1,6 @@
 /* What an application may know of its election: status, history, metrics. The answers are copies of
  * what the loop thread said last, and never ask the medium. They stay readable after a stop. */
-#include "base/clock.h"
+#include "os/clock.h"
 #include "runtime/election.h"
 
 #include <stdlib.h>

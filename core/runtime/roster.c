@@ -1,9 +1,9 @@
 /* The member table as the application sees it: a copy of the last one received, in the order of
  * joining, with what each member says of itself and when it was seen last. It decides nothing about
  * members. */
-#include "base/clock.h"
 #include "base/utf8.h"
 #include "engine/member.h"
+#include "os/clock.h"
 #include "runtime/election.h"
 #include "runtime/state.h"
 

@@ -1,5 +1,5 @@
 /* Elections whose server restarts, hangs, goes silent, is followed by another one, or is full. */
-#include "base/clock.h"
+#include "os/clock.h"
 #include "postgres.h"
 #include "proxy.h"
 

@@ -2,8 +2,8 @@
  * both, under either protocol and either takeover, and the leaderships that follow must be as many,
  * in the same order of reasons for their ends. Among the real ones no two overlap under safe, and
  * terms grow with time. Who is next may differ: that depends on when each has read last. */
-#include "base/clock.h"
 #include "cmocka_all.h"
+#include "os/clock.h"
 #include "proxy.h"
 #include "redis_server.h"
 #include "sim.h"

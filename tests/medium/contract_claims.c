@@ -1,7 +1,7 @@
 /* READ, CREATE, CLAIM: what a record is, and who may become its holder. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "contract.h"
+#include "os/clock.h"
 
 /* An election that nobody created has no record, and READ says so without making one. */
 static void read_of_nothing_is_absent(contract *c)

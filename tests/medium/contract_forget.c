@@ -1,7 +1,7 @@
 /* An election that nobody takes part in leaves the store, and the next one under its name is a new one. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "contract.h"
+#include "os/clock.h"
 
 /* Terms begin with a millisecond of the store's clock, which has to be over. */
 static irx_outcome forget(peer_seat *s)

@@ -1,9 +1,9 @@
 /* local: processes that are killed, stopped or forked in the middle of it. */
-#include "base/clock.h"
 #include "cmocka_all.h"
 #include "local_child.h"
 #include "local_place.h"
 #include "medium/local/internal.h"
+#include "os/clock.h"
 
 #include <signal.h>
 #include <stdio.h>

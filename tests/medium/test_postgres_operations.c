@@ -1,7 +1,7 @@
 /* Operations of many elections at one PostgreSQL server: what goes together in one statement, and
  * in which order. */
-#include "base/clock.h"
 #include "base/error.h"
+#include "os/clock.h"
 #include "postgres_peers.h"
 #include "postgres_session.h"
 

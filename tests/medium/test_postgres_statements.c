@@ -1,9 +1,9 @@
 /* Each operation's statement on a real server against the rules of the ledger as C has them: what
  * irx__ledger_apply and irx__table_join say is what PostgreSQL must answer. */
-#include "base/clock.h"
 #include "cmocka_all.h"
 #include "ledger/ledger.h"
 #include "ledger/table.h"
+#include "os/clock.h"
 #include "postgres_ledger.h"
 
 #include <inttypes.h>

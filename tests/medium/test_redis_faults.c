@@ -1,8 +1,8 @@
 /* What goes wrong with a Redis server and the way to it, and what the medium says then: what surely
  * was not applied is FAILED, what may have been is UNKNOWN, each with a code and a story. Against
  * real servers. */
-#include "base/clock.h"
 #include "medium/registry.h"
+#include "os/clock.h"
 #include "proxy.h"
 #include "redis_lone.h"
 

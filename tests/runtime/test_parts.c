@@ -1,8 +1,8 @@
 /* The small parts of the runtime, each by itself: deadlines, snapshot, recorder. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/heap.h"
 #include "cmocka_all.h"
+#include "os/clock.h"
 #include "runtime/recorder.h"
 #include "runtime/snapshot.h"
 

@@ -1,11 +1,11 @@
 /* Elections that share a connection: whatever made one of them find that the medium did not answer
  * in time, the others hear before anything else happens that the connection was given up; and a
  * connection that nobody needs any more is closed, whatever was the last to need it. */
-#include "base/clock.h"
 #include "bent.h"
 #include "cmocka_all.h"
 #include "handles.h"
 #include "medium/inprocess/turn.h"
+#include "os/clock.h"
 #include "runtime/drive.h"
 
 static irx_election *finder, *other; /* they share a connection; the other leads */

@@ -1,8 +1,8 @@
 /* An application that falls silent under a live background thread gives its leadership up, and any
  * sign of life is heard at once. */
-#include "base/clock.h"
 #include "cmocka_all.h"
 #include "handles.h"
+#include "os/clock.h"
 #include "runtime/election.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "handles.h"
 
-#include "base/clock.h"
 #include "cmocka_all.h"
+#include "os/clock.h"
 
 #include <ftw.h>
 #include <stdio.h>

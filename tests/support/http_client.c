@@ -1,9 +1,9 @@
 /* See http_client.h. */
 #include "http_client.h"
 
-#include "base/clock.h"
 #include "cmocka_all.h"
 #include "handles.h"
+#include "os/clock.h"
 
 #include <arpa/inet.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* What a seat asks of its medium and says to others: each with what all of them carry. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "cmocka_all.h"
+#include "os/clock.h"
 #include "peer.h"
 
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* See redis_rig.h. It records what the medium tells and answers nothing. */
 #include "redis_rig.h"
 
-#include "base/clock.h"
 #include "cmocka_all.h"
 #include "medium/registry.h"
+#include "os/clock.h"
 
 #include <ev.h>
 #include <stdio.h>

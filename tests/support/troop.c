@@ -2,8 +2,8 @@
  * earlier. */
 #include "troop.h"
 
-#include "base/clock.h"
 #include "cmocka_all.h"
+#include "os/clock.h"
 
 #include <fcntl.h>
 #include <signal.h>

@@ -5,9 +5,9 @@
  * serves them all. Interpreters other than the main one are refused where Python lets us say so:
  * nothing tests them. The limited API has no critical sections, so what is built with it asks for
  * the global lock; what is built for a free-threaded Python has them, and does without. */
-#include "base/clock.h"
 #include "binding.h"
 #include "medium/registry.h"
+#include "os/clock.h"
 
 /* Numbers from <moduleobject.h> of 3.12 and 3.13, which the limited API of 3.11 hides. */
 enum { SLOT_MULTIPLE_INTERPRETERS = 3, SLOT_GIL = 4 };

@@ -3,10 +3,10 @@
  * another one, and one that was restored under another cluster token. One that went back to an
  * earlier state without that is found by its revision, which never falls, and gets a new epoch from
  * whoever notices. It must never show a credential. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/etcd/internal.h"
 #include "medium/etcd/target.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

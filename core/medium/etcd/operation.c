@@ -2,10 +2,10 @@
  * from a fresh reading. One that does is carried out on what is known of its election, and once more
  * where that was out of date; nothing was applied then, so this is no second try. Decides only what an
  * answer says: FAILED where surely nothing was applied, UNKNOWN where it may have been. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/etcd/internal.h"
 #include "medium/server/answer.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 

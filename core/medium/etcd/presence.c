@@ -2,9 +2,9 @@
  * in time. Before it is there the watch stands, so that nothing is missed from then on. Decides how
  * long a lease is, and gives it up before etcd can have ended it. That another's has ended is for
  * etcd to say. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/etcd/internal.h"
+#include "os/clock.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

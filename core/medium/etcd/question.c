@@ -1,8 +1,8 @@
 /* How anything is asked: the headers, the answer read, and a lane ended that gives none. Decides
  * nothing about elections, and never asks twice. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/etcd/internal.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Warns, long before the quota is exhausted, of an etcd that keeps every renewal. Decides how often a
  * process that renews a leadership reads the metrics, and how often it repeats the warning. Whatever
  * becomes of that reading must never affect an election. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/etcd/internal.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 

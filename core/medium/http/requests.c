@@ -2,10 +2,10 @@
  * to, in order, and a request is told that its deadline passed. Decides how much may be queued or awaited;
  * it must never look into an answer, nor ask anything anew. Any callback may close the connection:
  * nothing here may use it afterwards without comparing `serial`. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/http/internal.h"
 #include "medium/medium.h"
+#include "os/clock.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -3,9 +3,9 @@
  * to know. */
 #include "medium/inprocess/kept.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/seat.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

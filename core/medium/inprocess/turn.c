@@ -4,8 +4,8 @@
  * was closed. */
 #include "medium/inprocess/turn.h"
 
-#include "base/clock.h"
 #include "base/error.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

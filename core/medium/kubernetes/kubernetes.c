@@ -1,9 +1,9 @@
 /* The medium `kubernetes:`: an election is a Lease of coordination.k8s.io/v1. This file holds the
  * object, its seats and its one channel. An API server vouches for no process, so there is no presence,
  * and it is no place for messages. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/kubernetes/internal.h"
+#include "os/clock.h"
 
 #define API "/apis/coordination.k8s.io/v1"
 

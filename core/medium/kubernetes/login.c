@@ -1,9 +1,9 @@
 /* Decides when a kubeconfig's credential plugin runs: before the first request, shortly before its
  * credential expires, and after the server has rejected that. Requests go on with the old credential
  * while it is valid. It must never show a credential, or a secret that the plugin was given. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/kubernetes/internal.h"
+#include "os/clock.h"
 #include "os/libc.h"
 
 #include <errno.h>

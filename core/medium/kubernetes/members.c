@@ -1,8 +1,8 @@
 /* Keeps a seat's member table: by a list at first, then by what the watch tells. Kubernetes has no
  * presence, so members renew their Leases and delete those of the dead. These chores go beside the
  * engine's operations and at their pace: they must never hold up a renewal. */
-#include "base/clock.h"
 #include "medium/kubernetes/internal.h"
+#include "os/clock.h"
 
 #define CHORE_LIMIT_NS (10 * IRX__KUBE_SECOND_NS)
 

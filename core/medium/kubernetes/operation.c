@@ -4,11 +4,11 @@
  * never come from what was known before its operation began.
  *
  *     [list the members] -> [write our row] -> [read] <-> [write] -> [delete our row] -> tell */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/kubernetes/internal.h"
 #include "medium/seat.h"
 #include "medium/server/answer.h"
+#include "os/clock.h"
 
 static void begin(irx_seat *seat, bool is_late);
 static void apply(irx_seat *seat, bool is_fresh);

@@ -1,9 +1,9 @@
 /* Keeps the pauses that the API server asks for with Retry-After. A pause applies to requests that
  * matter no more than the one that was refused: a server that is still filling its watch cache refuses
  * lists and watches, and that must never cost a leader its renewals. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/kubernetes/internal.h"
+#include "os/clock.h"
 
 /* An API server asks for 32 s at most. A gateway's "an hour" would suspend the election as long. */
 enum { PAUSE_MAX_S = 60 };

@@ -2,9 +2,9 @@
  * whatever is due soonest. A request that has waited too long is refused here, because a time-out would
  * cost all elections their connections. Requests also wait here for a pause to end, or for a credential.
  * It must never send anything twice. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/kubernetes/internal.h"
+#include "os/clock.h"
 
 #include <stdarg.h>
 

@@ -1,9 +1,9 @@
 /* One watch for the Leases of all seats. Decides what is a reason to look: a Lease that has another
  * holder or value, and a holder that falls silent. Nothing that it hears reaches the engine as a record,
  * so a watch that is lost, late or refused costs time and never a leadership. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/kubernetes/internal.h"
+#include "os/clock.h"
 #include "os/libc.h"
 
 #include <inttypes.h>

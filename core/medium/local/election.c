@@ -4,9 +4,9 @@
  * which has happened or has not. It must never decide whether an operation applies. */
 #include "medium/local/election.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/local/files.h"
+#include "os/clock.h"
 #include "os/file.h"
 
 #include <assert.h>

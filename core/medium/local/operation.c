@@ -5,11 +5,11 @@
  * from a session before its lock was seen free. A leader whose own presence file was removed under
  * it gets it back while the record is still its own; where that is impossible, it is told that
  * there is no record. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/local/election.h"
 #include "medium/local/internal.h"
 #include "medium/seat.h"
+#include "os/clock.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* From an operation of the engine to one for each server, and from their answers to one result. What is
  * asked, and what the answers say together, is majority.c's. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/majority/internal.h"
 #include "medium/seat.h"
 #include "medium/server/answer.h"
+#include "os/clock.h"
 
 /* ---- asking ---------------------------------------------------------------------------------- */
 

@@ -1,10 +1,10 @@
 /* The bytes of the published value among several servers: sends them where heritage.c says, and hands them
  * to the seat. It must never write a version with the bytes of another one. */
-#include "base/clock.h"
 #include "medium/majority/internal.h"
 #include "medium/majority/standing.h"
 #include "medium/seat.h"
 #include "medium/server/answer.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,12 +3,12 @@
  * makes up for it. Who answers nothing at all is gone. */
 #include "medium/peers/courier.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/peers/exchange.h"
 #include "medium/peers/keeper.h"
 #include "medium/peers/target.h"
 #include "medium/server/answer.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 

@@ -2,9 +2,9 @@
  * each says what it expects. A guest has no connection: it is here for as long as it was heard of lately. */
 #include "medium/peers/desk.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/queue.h"
+#include "os/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /* It knows no connection, and no network. */
 #include "medium/peers/exchange.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/peers/peers.h"
 #include "medium/seat.h"
 #include "medium/server/answer.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

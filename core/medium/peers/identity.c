@@ -3,10 +3,10 @@
  *
  * A question from an earlier process proves nothing, because the network may deliver it after a restart. So
  * its sender has to connect again, which only a running process can do. */
-#include "base/clock.h"
 #include "base/digits.h"
 #include "base/error.h"
 #include "medium/peers/keeper.h"
+#include "os/clock.h"
 
 #include <string.h>
 

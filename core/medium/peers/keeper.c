@@ -1,8 +1,8 @@
 /* Finds the election that an operation is about, and has kept.c decide. */
 #include "medium/peers/keeper.h"
 
-#include "base/clock.h"
 #include "base/error.h"
+#include "os/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,12 +2,12 @@
  * never wait for a guest, nor keep more of one than a frame. */
 #include "medium/peers/listener.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/queue.h"
 #include "medium/majority/internal.h"
 #include "medium/peers/keeper.h"
 #include "medium/peers/stream.h"
+#include "os/clock.h"
 #include "os/listener.h"
 #include "os/socket.h"
 

@@ -2,8 +2,8 @@
  * that does not complete. When a list takes effect is for majority/changes.c to decide. */
 #include "medium/peers/roster.h"
 
-#include "base/clock.h"
 #include "base/error.h"
+#include "os/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
 /* Decides when the state is written, and holds answers back until it is. No answer may show a term or a value
  * that a restart would lose. One write is under way at a time, and the next one covers all changes since. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/written.h"
 #include "medium/peers/keeper.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 

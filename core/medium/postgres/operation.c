@@ -4,11 +4,11 @@
  * nothing: that one is asked again by itself, and waits for the row. What the answers say is
  * result.c's. */
 #include "base/base64.h"
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/postgres/question.h"
 #include "medium/postgres/tasks.h"
 #include "medium/postgres/text.h"
+#include "os/clock.h"
 
 #include <assert.h>
 #include <stdio.h>

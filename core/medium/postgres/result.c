@@ -2,10 +2,10 @@
  * FAILED where surely nothing was applied, UNKNOWN where it may have been; and whether what was
  * learned in the greeting still holds. It must never tell a result twice, nor to a seat that has
  * left. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/postgres/answer.h"
 #include "medium/postgres/tasks.h"
+#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,13 +2,13 @@
  * only what an answer says: FAILED where surely nothing was applied, UNKNOWN where it may have
  * been. It never sends an operation twice, but for the one case where the server says that it had
  * no script to run and so ran none. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/redis/arguments.h"
 #include "medium/redis/error.h"
 #include "medium/redis/target.h"
 #include "medium/redis/value.h"
 #include "medium/seat.h"
+#include "os/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

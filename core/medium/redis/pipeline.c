@@ -4,10 +4,10 @@
  * its asynchronous layer is not used, since that ends the process by an assertion when a server says
  * something unexpected, and one late reply kills the whole context. Any callback may close the
  * connection: nothing here may use it afterwards without comparing `serial`. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/medium.h"
 #include "medium/redis/connection_internal.h"
+#include "os/clock.h"
 
 #include <hiredis/sds.h>
 #include <stdlib.h>

@@ -2,10 +2,10 @@
  * fail-overs. It decides nothing, and opens no connection by itself. */
 #include "medium/redis/sentinel.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/redis/target.h"
 #include "medium/redis/value.h"
+#include "os/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

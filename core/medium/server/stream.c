@@ -3,10 +3,10 @@
  * in stream_io.c uses it afterwards without comparing `serial`. */
 #include "medium/server/stream.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/medium.h"
 #include "medium/server/stream_io.h"
+#include "os/clock.h"
 #include "os/socket.h"
 
 #include <errno.h>

@@ -1,2 +1,0 @@
-/* See os/clock.h. */
-#include "os/clock.h"

@@ -1,2 +1,0 @@
-/* See os/library.h. */
-#include "os/library.h"

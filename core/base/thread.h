@@ -1,2 +1,0 @@
-/* See os/thread.h. */
-#include "os/thread.h"

@@ -3,7 +3,6 @@
 #include "medium/etcd/txn.h"
 
 #include "base/base64.h"
-#include "os/libc.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

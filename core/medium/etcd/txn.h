@@ -4,6 +4,7 @@
 #define IRX_ETCD_TXN_H
 
 #include "interrex_types.h"
+#include "os/libc.h"
 
 #include <stdio.h>
 

@@ -3,6 +3,7 @@
 #include "medium/peers/peers.h"
 #include "peers_script.h"
 
+#include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 

@@ -69,7 +69,7 @@ static void add_root(const CERT_CONTEXT *certificate)
     roots = larger;
     if (CryptBinaryToStringA(bytes, certificate->cbCertEncoded, format, roots + roots_length,
                              &size)) {
-        roots_length += size;
+        roots_length += strlen(roots + roots_length); /* Wine may report one byte too many */
     }
     roots[roots_length] = '\0';
 }

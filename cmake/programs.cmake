@@ -61,7 +61,8 @@ set(parts_of_chaos_agreement lease quorum)
 set(parts_of_chaos_postgres servers sessions)
 
 file(GLOB test_sources CONFIGURE_DEPENDS tests/base/test_*.c tests/engine/test_*.c
-     tests/runtime/test_*.c tests/medium/test_*.c tests/chaos/test_*.c tests/sim/test_*.c)
+     tests/runtime/test_*.c tests/medium/test_*.c tests/chaos/test_*.c tests/sim/test_*.c
+     tests/os/test_*.c)
 add_custom_target(engine_tests) # what scripts/mutants.sh builds
 foreach(source IN LISTS test_sources)
   cmake_path(GET source STEM topic)
@@ -99,6 +100,16 @@ set_target_properties(test_engine_alone PROPERTIES RUNTIME_OUTPUT_DIRECTORY
 target_include_directories(test_engine_alone PRIVATE core core/include)
 target_link_libraries(test_engine_alone PRIVATE interrex_flags)
 add_test(NAME engine/alone COMMAND test_engine_alone)
+
+# The command with the portable keeper, for tests/cli/test_run_portable.py.
+if(TARGET interrex_command)
+  set(keeper_sources ${command_sources})
+  list(FILTER keeper_sources INCLUDE REGEX "/core/os/command/")
+  interrex_program(interrex-portable "${keeper_sources}" tests)
+  target_sources(interrex-portable
+                 PRIVATE "$<FILTER:$<TARGET_OBJECTS:interrex_command>,EXCLUDE,/core/os/command/>")
+  target_compile_definitions(interrex-portable PRIVATE IRX_PORTABLE)
+endif()
 
 # The longest ones begin first, so that the others run beside them.
 foreach(longest IN ITEMS "chaos/agreement_lease" "chaos/agreement_quorum" "chaos/postgres_servers"

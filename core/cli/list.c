@@ -1,14 +1,13 @@
 /* The verb list: the elections of a namespace and who leads each. Like status, it names a leader only
  * after a sign of life. Many elections are watched at once, so that those waits overlap. */
 #include "base/json.h"
-#include "cli/names.h"
-#include "medium/registry.h"
+#include "cli/backends.h"
+#include "os/terminal.h"
 #include "runtime/state.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { BATCH = 200, HASH_DIGITS = 16, NAME_WIDTH = 28, LABEL_WIDTH = 28 };
 
@@ -34,7 +33,7 @@ static bool is_job_ledger(const cli_names *all, const char *name)
 
 static void print_cells(const char *name, const char *leader, const char *term, const char *members)
 {
-    if (isatty(STDOUT_FILENO)) {
+    if (irx__terminal_is_present()) {
         printf("%-*s  %-*s  %-13s  %s\n", NAME_WIDTH, name, LABEL_WIDTH, leader, term, members);
     } else {
         printf("%s\t%s\t%s\t%s\n", name, leader, term, members);
@@ -88,21 +87,14 @@ static int print_batch(cli_arguments *arguments, char (*names)[IRX_NAME_MAX + 1]
 
 static int refuse(const irx_medium_class *class)
 {
-    if (class == &irx__medium_kubernetes) {
-        cli_say("on Kubernetes, list elections with kubectl get leases -L interrex/election");
-        return CLI_USAGE;
+    const cli_backend *backend = cli_backend_of(class);
+    if (backend->list_advice) {
+        cli_say("%s", backend->list_advice);
+    } else {
+        cli_say("%s: cannot list its elections; use interrex status --name NAME",
+                class->schemes[0]);
     }
-    if (class == &irx__medium_redis || class == &irx__medium_redis_quorum) {
-        cli_say("Redis did not list its keys: list needs the SCAN command, and does not support "
-                "Redis Cluster");
-        return CLI_UNAVAILABLE;
-    }
-    if (class == &irx__medium_postgres || class == &irx__medium_etcd) {
-        cli_say("the backend did not list its elections: run interrex doctor to see why");
-        return CLI_UNAVAILABLE;
-    }
-    cli_say("%s: cannot list its elections; use interrex status --name NAME", class->schemes[0]);
-    return CLI_USAGE;
+    return backend->list ? CLI_UNAVAILABLE : CLI_USAGE;
 }
 
 static int print_chosen(cli_arguments *arguments, const cli_names *all)
@@ -124,7 +116,7 @@ static int print_chosen(cli_arguments *arguments, const cli_names *all)
         cli_say("no election was found in the namespace %s",
                 arguments->options->settings.namespace_name);
         worst = worst ? worst : CLI_NOT_SO;
-    } else if (!arguments->given[CLI_JSON] && isatty(STDOUT_FILENO)) {
+    } else if (!arguments->given[CLI_JSON] && irx__terminal_is_present()) {
         print_cells("ELECTION", "LEADER", "TERM", "MEMBERS");
     }
     for (size_t i = 0; i < chosen.count; i += BATCH) {
@@ -140,7 +132,7 @@ int cli_list(cli_arguments *arguments)
 {
     const irx_medium_class *class;
     irx_url url;
-    if (!doctor_read_url(arguments, &url, &class)) {
+    if (!cli_read_url(arguments, &url, &class)) {
         return CLI_USAGE;
     }
     cli_names all = {0};

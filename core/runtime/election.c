@@ -3,10 +3,12 @@
  * thread's own fields, except by a call on that thread. */
 #include "runtime/election.h"
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/setting.h"
 #include "medium/registry.h"
+#include "os/clock.h"
+#include "os/environment.h"
+#include "os/thread.h"
 #include "runtime/drive.h"
 #include "runtime/fork.h"
 
@@ -20,7 +22,7 @@ enum { CLOSE_LIMIT_MS = 50, RELEASE_LIMIT_MS = 1000, PENDING_MAX = 64 };
 /* No URL: $INTERREX_URL, else this host's directory, which is worth a warning. */
 static int choose_url(irx_election *e, const char *url, bool *assumed, irx_error *error)
 {
-    const char *inherited = url ? NULL : getenv("INTERREX_URL");
+    const char *inherited = url ? NULL : irx__environment_get("INTERREX_URL");
     if (inherited && irx__setting_value(inherited).length == 0) {
         return irx__error_set(error, IRX_ECONFIG,
                               "INTERREX_URL is set but empty: it must say where the election is "
@@ -84,11 +86,7 @@ static void free_shared(irx_election *e)
 
 static void make_locks(irx_election *e)
 {
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&e->quiet_changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    irx__thread_cond_init(&e->quiet_changed);
     pthread_mutex_init(&e->lock, NULL);
 }
 
@@ -365,7 +363,7 @@ static void wait_until_quiet(irx_election *e)
     pthread_mutex_unlock(&e->lock);
     irx__loop_poke(e->loop, e);
     pthread_mutex_lock(&e->lock);
-    while (!e->quiet && !pthread_cond_timedwait(&e->quiet_changed, &e->lock, &until)) {
+    while (!e->quiet && !irx__thread_cond_wait(&e->quiet_changed, &e->lock, &until)) {
         continue;
     }
     if (!e->quiet && (leads || hurries)) {

@@ -1,9 +1,9 @@
 /* The medium `kubernetes:`: an election is a Lease of coordination.k8s.io/v1. This file holds the
  * object, its seats and its one channel. An API server vouches for no process, so there is no presence,
  * and it is no place for messages. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/kubernetes/internal.h"
+#include "os/clock.h"
 
 #define API "/apis/coordination.k8s.io/v1"
 
@@ -136,6 +136,7 @@ static void kube_forked(irx_medium *medium)
         irx__http_forked(medium->lanes[i].http);
     }
     irx__http_forked(medium->news.http);
+    irx__kube_child_forked(medium->login.child);
 }
 
 /* ---- seats ----------------------------------------------------------------------------------- */

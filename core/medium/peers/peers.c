@@ -8,10 +8,11 @@
 #include "medium/peers/listener.h"
 #include "medium/peers/peer.h"
 #include "medium/peers/target.h"
+#include "os/address.h"
+#include "os/path.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/un.h>
 
 enum { PEERS_MIN = 3 };
 
@@ -34,7 +35,7 @@ static int read_path(const irx_url *url, const char *what, irx__span text, char 
                      irx_error *error)
 {
     int failed = irx__url_decode(url, what, text, path, size, error);
-    if (!failed && path[0] != '/') {
+    if (!failed && !irx__path_is_absolute(path)) {
         return irx__error_set(error, IRX_ECONFIG, "url \"%s\": %s must be an absolute path",
                               url->shown, what);
     }
@@ -43,9 +44,14 @@ static int read_path(const irx_url *url, const char *what, irx__span text, char 
 
 static int read_peer(const irx_url *url, irx__span host, irx__url_server *server, irx_error *error)
 {
+    if (is_unix(url) && irx__address_path_max() == 0) {
+        return irx__error_set(error, IRX_EUNSUPPORTED,
+                              "url \"%s\": Unix sockets are not supported on this system; use "
+                              "peers://host:port",
+                              url->shown);
+    }
     if (is_unix(url)) {
-        return read_path(url, "socket", host, server->host,
-                         sizeof((struct sockaddr_un *)0)->sun_path, error);
+        return read_path(url, "socket", host, server->host, irx__address_path_max() + 1, error);
     }
     int failed = irx__url_host(url, host, server, error);
     if (!failed && server->port == 0) {
@@ -213,14 +219,14 @@ irx__keeper *irx__keeper_beside(const irx_medium_config *part)
 
 static void peers_close(irx_medium *medium)
 {
-    irx__listener_end(medium->own);
+    irx__peers_listener_end(medium->own);
     medium->own = NULL;
     irx__quorum_close(medium);
 }
 
 static int begin_store(irx_medium *medium, const irx__peers_target *target, irx_error *error)
 {
-    medium->own = irx__listener_begin(medium, target);
+    medium->own = irx__peers_listener_begin(medium, target);
     irx__keeper *keeper = medium->own;
     if (!keeper) {
         return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
@@ -256,7 +262,7 @@ static int peers_open(const irx_medium_config *config, irx_medium **medium, irx_
 static void peers_forked(irx_medium *medium)
 {
     if (medium->own) {
-        irx__listener_forked(medium->own);
+        irx__peers_listener_forked(medium->own);
     }
     irx__quorum_forked(medium);
 }

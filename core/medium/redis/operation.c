@@ -2,13 +2,13 @@
  * only what an answer says: FAILED where surely nothing was applied, UNKNOWN where it may have
  * been. It never sends an operation twice, but for the one case where the server says that it had
  * no script to run and so ran none. */
-#include "base/clock.h"
 #include "base/error.h"
 #include "medium/redis/arguments.h"
 #include "medium/redis/error.h"
 #include "medium/redis/target.h"
 #include "medium/redis/value.h"
 #include "medium/seat.h"
+#include "os/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -233,14 +233,14 @@ void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     irx__redis_connection *connection = irx__redis_command(medium);
     op_request *request;
 
-    if (connection->state != IRX_REDIS_READY) {
+    if (connection->stream.state != IRX_STREAM_READY) {
         return; /* its end is told, or about to be */
     }
     request = calloc(1, sizeof *request);
     if (!request) {
         irx_error error;
         irx__error_set(&error, IRX_ENOMEM, "out of memory for an operation");
-        irx__redis_fail(connection, &error);
+        irx__stream_fail(&connection->stream, &error);
         return;
     }
     request->base.reply = answered;

@@ -1,0 +1,197 @@
+/* The verb doctor: says what a store is, what it allows, and what an election held there is worth. It
+ * decides how findings are told and what the exit status is; the files beside it look. */
+#include "cli/doctor/doctor.h"
+
+#include "base/json.h"
+#include "base/utf8.h"
+#include "cli/backends.h"
+#include "os/environment.h"
+#include "os/terminal.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { FOUND_MAX = 1024, CHECK_WIDTH = 12, COLUMN = 7 + 2 + CHECK_WIDTH + 2 };
+
+/* ---- findings -------------------------------------------------------------------------------- */
+
+static void print_json(const char *check, const char *state, const char *found, const char *mend)
+{
+    printf("{\"check\":\"%s\",\"state\":\"%s\",\"found\":", check, state);
+    irx__json_text(stdout, found, strlen(found));
+    fputs(",\"mend\":", stdout);
+    if (mend[0]) {
+        irx__json_text(stdout, mend, strlen(mend));
+    } else {
+        fputs("null", stdout);
+    }
+    puts("}");
+}
+
+void doctor_tell(doctor *d, const char *check, doctor_state state, const char *mend,
+                 const char *format, ...)
+{
+    static const char *const names[] = {"ok", "warning", "problem"};
+    static const char *const colours[] = {"\033[32m", "\033[33m", "\033[31m"};
+    char found[FOUND_MAX] = "", remedy[FOUND_MAX];
+    va_list arguments;
+    if (d->server) {
+        snprintf(found, sizeof found, "%.300s: ", d->server);
+    }
+    size_t used = strlen(found);
+    va_start(arguments, format);
+    vsnprintf(found + used, sizeof found - used, format, arguments);
+    va_end(arguments);
+    irx__make_printable(found);
+    snprintf(remedy, sizeof remedy, "%s", mend ? mend : "");
+    irx__make_printable(remedy);
+    if (d->silent) {
+        return;
+    }
+    if (state == DOCTOR_PROBLEM && d->exit_status == CLI_DONE) {
+        d->exit_status = CLI_NOT_SO;
+    }
+    if (d->json) {
+        print_json(check, names[state], found, remedy);
+    } else {
+        printf("%s%-7s%s  %-*s  ", d->colours ? colours[state] : "", names[state],
+               d->colours ? "\033[0m" : "", CHECK_WIDTH, check);
+        cli_wrap(stdout, found, COLUMN, d->width);
+        if (remedy[0]) {
+            printf("%*s> ", COLUMN, "");
+            cli_wrap(stdout, remedy, COLUMN + 2, d->width);
+        }
+    }
+    fflush(stdout);
+}
+
+static const char *mend_server(int code)
+{
+    switch (code) {
+    case IRX_EUNREACHABLE:
+        return "start the server, or correct host and port in the URL; a firewall may be between";
+    case IRX_EAUTH:
+        return "check the user and password; if they are right, grant what \"Permissions\" on the "
+               "backend's page in docs/ lists";
+    case IRX_EUNAVAILABLE:
+        return "name the server that takes writes, where this one is a copy; else see its log";
+    case IRX_EFOREIGN: return "use another --namespace, or see what it is and move it away";
+    case IRX_ETLS: return "renew the certificate, or say by --tls-ca whose signature counts";
+    case IRX_EFULL:
+        return "set maxmemory-policy to noeviction, and maxmemory so that there is room";
+    default: return "do as it says: the URL, a version or an option is not right";
+    }
+}
+
+static const char *mend_peer(int code)
+{
+    switch (code) {
+    case IRX_EUNREACHABLE:
+        return "start that peer, or correct its host and port in the URL; a firewall may be "
+               "between, or another program there";
+    case IRX_EAUTH: return "give all peers, and this URL, the same secret: see docs/peers.md";
+    case IRX_EFOREIGN:
+        return "give that peer a port that no other program has, and all peers the same version";
+    default: return mend_server(code);
+    }
+}
+
+void doctor_tell_error(doctor *d, const char *check, doctor_state state, const irx_error *why)
+{
+    const char *server = d->server;
+    const char *mend = d->is_peer ? mend_peer(why->code) : mend_server(why->code);
+    if (why->code == IRX_EUNREACHABLE && strstr(why->text, "certificate")) { /* libpq's words */
+        mend = "name the root CA by sslrootcert, and use a host name that the certificate has";
+    } else if (why->code == IRX_EUNSUPPORTED && state == DOCTOR_WARNING) {
+        mend = "elections work; use another server if this limit matters";
+    }
+    d->server = NULL; /* the text names it */
+    doctor_tell(d, check, state, mend, "%s", why->text);
+    d->server = server;
+}
+
+void doctor_tell_guarantee(doctor *d, const irx_medium_class *class, const char *raise)
+{
+    static const char *const worth[] = {
+        [IRX_GUARANTEE_NONE] = "nothing is promised",
+        [IRX_GUARANTEE_KERNEL] = "the kernel excludes a second leader in this directory",
+        [IRX_GUARANTEE_EXCLUSIVE] = "never two leaders at an instant, while clocks run alike and "
+                                    "one server at a time takes writes",
+        [IRX_GUARANTEE_MAJORITY] = "never two leaders at an instant, whatever becomes of less than "
+                                   "half of the servers",
+        [IRX_GUARANTEE_TERM] = "one leader per term, and two at an instant only if the store loses "
+                               "sight of a living one",
+    };
+    irx_guarantee fast = class->watch ? class->guarantee_fast : d->safe;
+    if (fast == d->safe) {
+        doctor_tell(d, "guarantee", DOCTOR_OK, raise, "%s: %s", irx_guarantee_text(fast),
+                    worth[fast]);
+        return;
+    }
+    doctor_tell(
+        d, "guarantee", DOCTOR_OK,
+        class->leases_presence
+            ? "the option takeover=safe raises it, and costs little time here"
+            : "the option takeover=safe raises it; a leader that died is then succeeded after "
+              "the time-out, not at once",
+        "%s with takeover=fast, the default (%s); %s with takeover=safe (%s)",
+        irx_guarantee_text(fast), worth[fast], irx_guarantee_text(d->safe), worth[d->safe]);
+}
+
+/* ---- backends with nothing to examine -------------------------------------------------------- */
+
+void doctor_memory(doctor *d, const irx_url *url)
+{
+    (void)url;
+    doctor_tell(d, "medium", DOCTOR_WARNING,
+                "name a store that processes share: local:, redis://, postgres://, etcd://",
+                "it lives in one process, and no other takes part: for tests");
+}
+
+void doctor_host(doctor *d, const irx_url *url)
+{
+    (void)url;
+    doctor_tell(d, "connection", DOCTOR_WARNING, "look at `connected` there",
+                "the application carries what members say, and only it can tell what arrives");
+}
+
+void doctor_other(doctor *d, const irx_url *url)
+{
+    (void)url;
+    doctor_tell(d, "medium", DOCTOR_WARNING, "interrex status shows whether it can be reached",
+                "doctor has no checks for this backend");
+}
+
+/* ---- the verb -------------------------------------------------------------------------------- */
+
+int cli_doctor(cli_arguments *arguments)
+{
+    const char *given = arguments->given[CLI_URL];
+    const irx_medium_class *class;
+    irx_url url;
+    if (!cli_read_url(arguments, &url, &class)) {
+        return CLI_USAGE;
+    }
+    doctor d = {
+        .settings = &arguments->options->settings,
+        .json = arguments->given[CLI_JSON],
+        .width = irx__terminal_width(),
+        .colours = !irx__environment_get("NO_COLOR") && irx__terminal_has_colours(),
+        .loop = ev_loop_new(EVFLAG_AUTO),
+        .pace = irx__default_pace(class),
+        .safe = class->guarantee_safe,
+    };
+    if (!d.loop) {
+        cli_say("%s", irx_error_text(IRX_ENOMEM));
+        return CLI_INTERNAL;
+    }
+    doctor_tell(&d, "url", DOCTOR_OK, NULL, "%s (%s)", url.shown,
+                given ? "--url"
+                : irx__environment_get("INTERREX_URL")
+                    ? "$INTERREX_URL"
+                    : "by default, as neither --url nor $INTERREX_URL is given");
+    cli_backend_of(class)->diagnose(&d, &url);
+    ev_loop_destroy(d.loop);
+    return d.exit_status;
+}

@@ -3,10 +3,6 @@
 #ifndef IRX_OS_RENDEZVOUS_H
 #define IRX_OS_RENDEZVOUS_H
 
-#include <stdbool.h>
-
-bool irx__rendezvous_is_supported(void);
-
 /* A listening socket of os/socket.h, or -1. */
 int irx__rendezvous_listen(const char *name);
 

@@ -18,11 +18,6 @@ static irx__address address_of(const char *name)
     return address;
 }
 
-bool irx__rendezvous_is_supported(void)
-{
-    return true;
-}
-
 int irx__rendezvous_listen(const char *name)
 {
     const irx__address address = address_of(name);

@@ -45,11 +45,6 @@ static void sweep(const char *directory)
     closedir(entries);
 }
 
-bool irx__rendezvous_is_supported(void)
-{
-    return true;
-}
-
 int irx__rendezvous_listen(const char *name)
 {
     char path[PATH_SIZE];

@@ -6,11 +6,6 @@
 
 #ifdef IRX_OS_WINDOWS
 
-bool irx__rendezvous_is_supported(void)
-{
-    return false;
-}
-
 int irx__rendezvous_listen(const char *name)
 {
     (void)name;

@@ -90,8 +90,10 @@ planted 'files that comments name' bindings/node/election.js '// The rest is in 
 planted 'files that comments name' bindings/python/interrex/aio.py '"""As `_tasks.py` does."""'
 
 harmless core/medium/seat.c '/* As medium/seat.c, seat.c and <ev.h> say, and Node.js; medium/*/watch.c too. */'
-harmless core/os/posix/wakeup.c $'#ifdef IRX_OS_LINUX\n#include <sys/eventfd.h>'
-harmless core/runtime/state.c $'#include "os/libc.h"\n#include <pthread.h>\nfputs("_WIN32", to);'
+harmless core/os/posix/wakeup.c '#ifdef IRX_OS_LINUX'
+harmless core/os/posix/wakeup.c '#include <sys/eventfd.h>'
+harmless core/runtime/loop.c '#include <pthread.h>'
+harmless core/runtime/state.c 'name = "_WIN32";'
 harmless core/os/posix/clock.c 'clock_gettime(CLOCK_BOOTTIME, &t);'
 harmless core/medium/redis/redis.c '/* no retry here: time(NULL) is not ours */ ev_timer_start(l, &c->deadline);'
 harmless core/engine/lease.c '#include "engine/engine.h"'

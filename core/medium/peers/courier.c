@@ -97,7 +97,7 @@ static void on_attempt(struct ev_loop *loop, struct ev_timer *timer, int events)
         timer->repeat = fmin(at->pause_s, at->left_s);
         at->left_s -= at->pause_s;
         at->pause_s = fmax(at->pause_s, fmin(2 * at->pause_s, beat_s));
-        ev_timer_again(loop, timer);
+        ev_timer_again(loop, &at->attempt);
         greet(medium, at);
         return;
     }

@@ -24,7 +24,7 @@ def bare(tmp_path_factory):
 
 
 def output(code, first_on_path):
-    path = os.pathsep.join(map(str, (first_on_path, HERE)))
+    path = os.pathsep.join(map(str, (first_on_path, HERE, os.environ.get("PYTHONPATH", HERE))))
     done = subprocess.run(
         [sys.executable, "-W", "error::ResourceWarning", "-c", code],
         env={**os.environ, "PYTHONPATH": path},

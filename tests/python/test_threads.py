@@ -1,8 +1,8 @@
 """Many threads on one election, and many elections one after the other."""
 
 import gc
+import mmap
 import os
-import resource
 import threading
 import weakref
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -220,4 +220,4 @@ def test_dropping_is_closing(url, name):
 
 def resident_kib():
     with open("/proc/self/statm") as file:
-        return int(file.read().split()[1]) * resource.getpagesize() // 1024
+        return int(file.read().split()[1]) * mmap.PAGESIZE // 1024

@@ -7,6 +7,8 @@ set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)
 set(INTERREX_BUILD_COMMAND ON)
 add_subdirectory("${root}" library)
+string(TOLOWER "${CMAKE_SYSTEM_NAME}" system)
+include("${system}.cmake")
 
 # A module and the command bring their OpenSSL and their libpq along, since a slim image has neither. The library takes the
 # system's, which the system keeps up to date.
@@ -18,29 +20,27 @@ target_include_directories(interrex_inside PRIVATE "${root}/core/include" "${roo
 target_link_libraries(interrex_inside PRIVATE interrex_flags
                                       PUBLIC "${CMAKE_BINARY_DIR}/libpq/libpq.a"
                                              "${CMAKE_BINARY_DIR}/openssl/libssl.a"
-                                             "${CMAKE_BINARY_DIR}/openssl/libcrypto.a")
+                                             "${CMAKE_BINARY_DIR}/openssl/libcrypto.a"
+                                             ${system_dlls})
 
 # Objects come before the library, which has the same functions and is not asked for them any more.
 target_sources(interrex_command PRIVATE $<TARGET_OBJECTS:interrex_inside>)
 target_link_libraries(interrex_command PRIVATE interrex_inside)
-target_link_options(interrex_command PRIVATE -pie -s LINKER:--gc-sections)
+target_link_options(interrex_command PRIVATE ${command_link_options})
 
 # A module exports what its host looks for and nothing else, so that it meets no other copy of anything.
 function(published_module name output_directory exports)
   add_library(
     ${name} MODULE ${ARGN} "$<FILTER:$<TARGET_OBJECTS:interrex_core>,EXCLUDE,/(openssl|libpq/library)\\.c>"
                    $<TARGET_OBJECTS:interrex_third_party>)
-  set(map "${CMAKE_CURRENT_BINARY_DIR}/${name}.map")
-  file(WRITE "${map}" "{ global: ${exports}; local: *; };\n")
   set_target_properties(${name} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY "${output_directory}"
                                            C_STANDARD 11 C_EXTENSIONS OFF CXX_STANDARD 17
-                                           CXX_STANDARD_REQUIRED ON LINK_DEPENDS "${map}")
+                                           CXX_STANDARD_REQUIRED ON)
   target_include_directories(${name} PRIVATE "${root}/core/include" "${root}/core")
   target_include_directories(${name} SYSTEM PRIVATE "${root}/third_party"
                                                     "${root}/third_party/libev")
   target_link_libraries(${name} PRIVATE interrex_inside Threads::Threads m ${CMAKE_DL_LIBS})
-  target_link_options(${name} PRIVATE "LINKER:--version-script=${map}" LINKER:-Bsymbolic
-                                     LINKER:--gc-sections)
+  published_exports(${name} ${exports})
 endfunction()
 
 file(STRINGS "${root}/core/flags.txt" flags_all REGEX "^all ")
@@ -48,7 +48,7 @@ list(TRANSFORM flags_all REPLACE "^[a-z]+ +" "")
 
 file(GLOB addon_sources CONFIGURE_DEPENDS "${root}/bindings/node/*.cc")
 published_module(interrex "${CMAKE_BINARY_DIR}/node"
-                 "napi_register_module_v1; node_api_module_get_api_version_v1" ${addon_sources})
+                 "napi_register_module_v1;node_api_module_get_api_version_v1" ${addon_sources})
 set_target_properties(interrex PROPERTIES SUFFIX .node)
 target_compile_options(interrex PRIVATE ${flags_all} -fexceptions)
 target_compile_definitions(interrex PRIVATE NAPI_VERSION=8 NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS)
@@ -62,8 +62,12 @@ function(python_extension name folder suffix headers)
   target_link_libraries(${name} PRIVATE interrex_flags)
   target_include_directories(${name} SYSTEM PRIVATE ${headers})
 endfunction()
-python_extension(_interrex python .abi3.so "${PYTHON_HEADERS}")
+python_extension(_interrex python ${extension_suffix} "${PYTHON_HEADERS}")
 target_compile_definitions(_interrex PRIVATE Py_LIMITED_API=0x030B0000)
+if(WIN32)
+  import_node_api(interrex)
+  import_python_api(_interrex)
+endif()
 if(FREE_THREADED_HEADERS)
   python_extension(_interrex_free_threaded free-threaded .so "${FREE_THREADED_HEADERS}")
 endif()

@@ -22,26 +22,49 @@ common=(base64 cryptohash_openssl encnames fe_memutils hmac_openssl ip jsonapi l
 port=(chklocale explicit_bzero getpeereid inet_net_ntop noblock pg_bitutils pg_strong_random pgsleep pgstrcasecmp pqsignal
     snprintf strerror strlcat strlcpy timingsafe_bcmp)
 
+system=linux sockets=/var/run/postgresql settings=/etc/postgresql-common generated=()
+system_flags=(-D_GNU_SOURCE -DHAVE_STRCHRNUL -DHAVE_STRSIGNAL)
+case $target in
+*-musl) system_flags+=(-DSTRERROR_R_INT) ;;
+darwin-*)
+    system=darwin sockets=/tmp settings=/etc
+    system_flags=(-D_FORTIFY_SOURCE=0 -DHAVE_STRSIGNAL -DHAVE_GETPEEREID -DHAVE_DECL_STRLCAT -DHAVE_DECL_STRLCPY)
+    mapfile -t port < <(printf '%s\n' "${port[@]}" | grep -vxE 'getpeereid|strlcat|strlcpy')
+    ;;
+win32-*)
+    system=win32 sockets=/tmp settings='C:/Program Files/PostgreSQL/etc' # only an administrator can write there
+    system_flags=(-DWIN32 -DHAVE_SOCKLEN_T -D_POSIX_THREAD_SAFE_FUNCTIONS -Iinclude/port/win32)
+    # libpq has pthread functions of its own, with other types than those of winpthreads, which the core uses.
+    for name in self {get,set}specific mutex_{init,lock,unlock}; do system_flags+=("-Dpthread_$name=pq_pthread_$name"); done
+    # libpq opens no file unless it finds this function, which only the server calls and Wine 8 lacks.
+    sed '/"NtFlushBuffersFileEx"/d' "$sources/port/win32ntdll.c" >"$build/win32ntdll.c"
+    generated=("$build/win32ntdll")
+    client+=(pthread-win32 win32)
+    port+=(dirmod inet_aton open win32common win32env win32error win32gai_strerror win32setlocale win32stat)
+    ;;
+esac
+
 # The crate's settings name an older version, and sockets and pg_service.conf are where distributions have them.
 sed -E '/PG_(MAJOR|MINOR)?VERSION/d' "$crate/additional_include/pg_config.h" >"$build/include/pg_config.h"
-cp "$sources/include/port/linux.h" "$build/include/pg_config_os.h"
-sed 's|"/tmp"|"/var/run/postgresql"|' "$sources/include/pg_config_manual.h" >"$build/include/pg_config_manual.h"
-sed 's|SYSCONFDIR .*|SYSCONFDIR "/etc/postgresql-common"|' "$crate/additional_include/pg_config_paths.h" \
+[ $system != win32 ] ||
+    sed -i -e 's/SIZEOF_LONG 8/SIZEOF_LONG 4\n#define SIZEOF_LONG_LONG 8/' -e '/HAVE_INET_ATON/d' "$build/include/pg_config.h"
+cp "$sources/include/port/$system.h" "$build/include/pg_config_os.h"
+sed "s|\"/tmp\"|\"$sockets\"|" "$sources/include/pg_config_manual.h" >"$build/include/pg_config_manual.h"
+sed "s|SYSCONFDIR .*|SYSCONFDIR \"$settings\"|" "$crate/additional_include/pg_config_paths.h" \
     >"$build/include/pg_config_paths.h"
 
 version=$(sed -nE 's/^version = ".*libpq-([0-9.]+)"/\1/p' "$crate/Cargo.toml")
 flags=(-c -std=gnu11 -Os -g0 -w -fPIC -fvisibility=hidden -ffunction-sections -fdata-sections -fno-sanitize=undefined
-    -DFRONTEND -D_GNU_SOURCE -DUSE_OPENSSL=1 -DHAVE_INET_PTON -DHAVE_STRCHRNUL -DHAVE_STRSIGNAL
+    -DFRONTEND -DUSE_OPENSSL=1 -DHAVE_INET_PTON "${system_flags[@]}"
     "-DPG_VERSION=\"$version\"" "-DPG_VERSION_STR=\"PostgreSQL $version\"" "-DPG_MAJORVERSION=\"${version%.*}\""
     "-DPG_MAJORVERSION_NUM=${version%.*}" "-DPG_MINORVERSION_NUM=${version#*.}"
     "-DPG_VERSION_NUM=$(printf '%d%04d' "${version%.*}" "${version#*.}")"
     "-I$build/include" -Iinclude "-I$crate/additional_include" -Iport "-I$openssl/include" "-I$root/.toolchain/openssl/include"
     "-ffile-prefix-map=$root=.")
-[[ $target != *-musl ]] || flags+=(-DSTRERROR_R_INT)
 
 cd "$sources"
 export BUILD=$build
-printf '%s\n' "${client[@]/#/interfaces/libpq/}" "${common[@]/#/common/}" "${port[@]/#/port/}" |
+printf '%s\n' "${client[@]/#/interfaces/libpq/}" "${common[@]/#/common/}" "${port[@]/#/port/}" "${generated[@]}" |
     xargs -P "$(nproc)" -I {} sh -c 'cc "$@" "$0.c" -o "$BUILD/$(basename "$0").o"' {} "${flags[@]}"
 ar rcs "$build/libpq.a" "$build"/*.o
 echo "$pins" >"$build/.pins"

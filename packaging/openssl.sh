@@ -22,6 +22,7 @@ without=(
 # Small, as the assembly does the work; and the linker leaves out each function that nothing calls.
 flags='-Os -g0 -w -fvisibility=hidden -ffunction-sections -fdata-sections -fomit-frame-pointer -fno-sanitize=undefined
     -fno-unwind-tables -fno-asynchronous-unwind-tables'
+settings=/etc/ssl
 
 # ---- the build -----------------------------------------------------------------------------------------
 
@@ -33,11 +34,26 @@ cd "$build"
 case $target in
 x64*) platform=linux-x86_64 ;;
 arm64*) platform=linux-aarch64 ;;
+darwin-*)
+    platform=darwin64-${target#darwin-}
+    platform=${platform/x64/x86_64}
+    flags+=' -fno-omit-frame-pointer' # required by the ABI
+    ;;
+win32-x64)
+    platform=mingw64
+    flags+=' -fasynchronous-unwind-tables'       # required by the ABI
+    settings='C:/Program Files/Common Files/SSL' # any user could create C:/etc/ssl and put an authority there
+    ;;
 esac
+# Plain C where no test runs the assembly on the real system. Without this macro, its AES leaks keys through the cache.
+if [[ $platform != linux-* ]]; then
+    without+=(asm)
+    flags+=' -DOPENSSL_AES_CONST_TIME'
+fi
 # OpenSSL keeps the day and the command by which it was compiled: no day, and a command without a path.
 export SOURCE_DATE_EPOCH=0
 perl "$(realpath --relative-to=. "$sources")/Configure" "$platform" CC=cc AR=ar RANLIB=ranlib CFLAGS="${flags//$'\n'/ }" \
-    --prefix=/usr --openssldir=/etc/ssl "${without[@]/#/no-}" >log
+    --prefix=/usr --openssldir="$settings" "${without[@]/#/no-}" >log
 # The assembly is made for what the compiler says it can do. To one that says no more than that it is clang, it is without the
 # variants for AVX, which are as large as all the rest, for the sake of gigabytes a second.
 mapfile -t assembly < <(sed -nE 's/^([^ ]+\.s):.*/\1/p' Makefile)

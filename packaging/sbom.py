@@ -61,6 +61,7 @@ def main(version: str) -> None:
         crate("openssl", openssl, "Apache-2.0"),
         crate("libpq", libpq, "PostgreSQL"),
         library("libc++ (zig)", ZIG[1], "Apache-2.0 WITH LLVM-exception"),
+        library("mingw-w64 (zig)", ZIG[1], "ZPL-2.1 AND MIT AND BSD-3-Clause"),
     ]
     made = datetime.fromtimestamp(int(os.environ["SOURCE_DATE_EPOCH"]), UTC)
     whole = {"type": "library", "bom-ref": "interrex", "name": "interrex", "version": version}

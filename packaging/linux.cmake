@@ -1,0 +1,12 @@
+# How the published files are linked for Linux.
+set(extension_suffix .abi3.so)
+set(command_link_options -pie -s LINKER:--gc-sections)
+
+# published_exports(MODULE SYMBOL...)
+function(published_exports name)
+  set(map "${CMAKE_CURRENT_BINARY_DIR}/${name}.map")
+  file(WRITE "${map}" "{ global: ${ARGN}; local: *; };\n")
+  set_target_properties(${name} PROPERTIES LINK_DEPENDS "${map}")
+  target_link_options(${name} PRIVATE "LINKER:--version-script=${map}" LINKER:-Bsymbolic
+                                     LINKER:--gc-sections)
+endfunction()

@@ -29,8 +29,14 @@ jobs:
         with:
           name: dist
           path: dist
-  publish:
+  macos:
     needs: build
+    uses: ./.github/workflows/macos.yml
+  windows:
+    needs: build
+    uses: ./.github/workflows/windows.yml
+  publish:
+    needs: [build, macos, windows]
     runs-on: ubuntu-latest
     environment: release # where a person has to agree
     permissions:

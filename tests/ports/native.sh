@@ -1,0 +1,75 @@
+#!/usr/bin/env bash
+# The steps of the macOS and Windows workflows, which use the packages in dist/ on the system that they are for.
+#   native.sh install            into build/native and the current Python
+#   native.sh elect BACKEND...   from Node.js, Python and the command, on local: and on these servers: postgres, redis
+#   native.sh compile            the source builds
+# It runs in macOS's bash 3.2 and in Git Bash.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+root=$PWD
+mkdir -p build/native
+cd build/native
+
+free_port() { python -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1], end="")'; }
+
+install_packages() {
+    echo '{ "private": true }' >package.json
+    npm install --legacy-peer-deps "$root"/dist/*.tgz
+    python -m pip install --no-index --only-binary :all: --find-links "$root/dist" interrex
+    # The versions without their hashes, which would make pip refuse the dependencies that only this system has.
+    sed -nE 's/^([a-z][a-z0-9_.-]*)(\[.*\])?(==[^ ]+).*/\1\3/p' "$root/requirements-dev.txt" >requirements.txt
+    python -m pip install --quiet -r requirements.txt
+    cp "$root"/tests/package/matrix/project/elect.{cjs,py} .
+}
+
+start_postgres() {
+    local port
+    port=$(free_port)
+    initdb --auth=trust --username=interrex postgres >/dev/null
+    pg_ctl start --wait -D postgres -l postgres.log -o "-h 127.0.0.1 -p $port"
+    urls+=("postgres://interrex@127.0.0.1:$port/postgres")
+}
+
+start_redis() {
+    local port
+    port=$(free_port)
+    redis-server --bind 127.0.0.1 --port "$port" --save '' >redis.log &
+    redis=$!
+    until redis-cli -p "$port" ping >/dev/null 2>&1; do kill -0 "$redis" && sleep 0.1 || exit; done
+    urls+=("redis://127.0.0.1:$port")
+}
+
+stop_servers() {
+    [ ! -e postgres/postmaster.pid ] || pg_ctl stop -D postgres -m immediate
+    [ -z "${redis:-}" ] || kill "$redis"
+    rm -rf postgres
+}
+
+elect() {
+    local backend url urls=(local:)
+    trap stop_servers EXIT
+    for backend; do "start_$backend"; done
+    node elect.cjs "${urls[@]}"
+    python elect.py "${urls[@]}"
+    for url in "${urls[@]}"; do
+        grep 'nobody leads' <<<"$(npx --no interrex status --name nobody --url "$url" 2>&1)"
+    done
+}
+
+compile() {
+    (cd node_modules/interrex && cp bindings/node/binding.gyp . && npx --yes node-gyp rebuild --jobs max)
+    node elect.cjs local: | grep build/Release/interrex.node
+    python -m pip install --force-reinstall "$root"/dist/interrex-[0-9]*.tar.gz
+    python elect.py local:
+    tar -xf "$root"/dist/libinterrex-*.tar.gz
+    cmake -S libinterrex-* -B library
+    cmake --build library --parallel 4
+    library/interrex --version
+}
+
+case ${1:-} in
+install) install_packages ;;
+elect) elect "${@:2}" ;;
+compile) compile ;;
+*) echo 'usage: native.sh install | elect [BACKEND...] | compile' >&2 && exit 2 ;;
+esac

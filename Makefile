@@ -1,10 +1,10 @@
 # `make build` and `make test` on a bare Debian 12 (root, with git and make) bring in all they need.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: build demo test test-more test-all test-kubernetes bench picture packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
+.PHONY: build demo test test-more test-all test-kubernetes test-portable test-windows bench picture packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
 
 # What is asked for by name runs in full.
-test-all sanitize servers fuzz model mutants: export INTERREX_TESTS = all
+test-all test-portable sanitize servers fuzz model mutants: export INTERREX_TESTS = all
 
 help: ## what can be made
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' Makefile | expand -t 24
@@ -25,17 +25,27 @@ test: build ## linters and the tests of every language, with one line of totals 
 
 test-more: build ## the rest of CI: compatibility, and a share of sanitizers, packaging, fuzzing and proofs
 	@scripts/bootstrap.sh valgrind spin clang-14 libclang-rt-14-dev clang-tidy-14 shellcheck abigail-tools libfaketime
-	@scripts/test.sh mutants fuzz model compat package packed new sanitize servers recipes
+	@scripts/test.sh mutants fuzz model compat package packed new sanitize servers recipes cross portable
 
-test-all: ## test and test-more in full instead of CI's share, Kubernetes, the published packages, linearizability
-	@$(MAKE) -j1 --keep-going test test-more test-kubernetes
+test-all: ## test and test-more in full instead of CI's share, Kubernetes, Windows, the published packages, linearizability
+	@$(MAKE) -j1 --keep-going test test-more test-kubernetes test-windows
 	@scripts/test.sh published
+	@scripts/test.sh binaries
 	@scripts/test.sh linearizability
 
 test-kubernetes: build ## elections on a real API server, beside client-go; needs micromamba or conda
 	@scripts/kube-apiserver.sh
 	@scripts/go.sh tests/kubernetes/programs
 	@scripts/test.sh kubernetes
+
+test-portable: build ## the C, Node and Python tests over the portable POSIX code that macOS runs
+	@scripts/test.sh portable
+
+test-windows: build ## the Windows packages under Wine, on real servers; needs micromamba or conda
+	@scripts/wine.sh
+	@scripts/windows-packages.sh
+	@scripts/test.sh windows
+	@scripts/with-env.sh tests/windows/run
 
 bench: build ## fail-over times and costs, beside other packages
 	@scripts/build.sh all

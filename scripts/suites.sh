@@ -161,6 +161,47 @@ suite_recipes() {
     computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py
 }
 
+suite_cross() { computes cross-check scripts/cross-check.sh; }
+
+# The C, Node and Python tests over the portable POSIX code, which macOS runs. The engine and the simulator use no OS layer.
+suite_portable() {
+    local build=$PWD/build/portable file programs=() files=() installs=()
+    local over=(-u NODE_EXTRA_CA_CERTS "INTERREX_ADDON=$build/Release/interrex.node" "PYTHONPATH=$build/python" "${limited[@]}")
+    if [ "${INTERREX_TESTS:-}" = all ]; then
+        programs=(all) files=(tests/node/*.test.{js,mjs} tests/python/test_*.py)
+    else
+        programs=(interrex_{node,python} test_os_{child,endpoint,file} test_medium_local_{death,messages} test_runtime_fork)
+        files=(tests/node/04-hand-over.test.js tests/python/test_loops.py)
+    fi
+    echo 'build: the portable POSIX implementation'
+    configure build/portable -DINTERREX_PORTABLE=ON "$(quickly -O0)" -DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0 \
+        "$(grep '^INTERREX_NODE_HEADERS' build/CMakeCache.txt | sed 's/^/-D/')" \
+        "$(grep '^INTERREX_PYTHON_HEADERS' build/CMakeCache.txt | sed 's/^/-D/')"
+    compile build/portable "${programs[@]}"
+    find "$build/python" \( -name '*.py' -o -name '*.pyi' \) -delete
+    tar -C bindings/python --exclude='*.so' --exclude=__pycache__ -c interrex | tar -C "$build/python" -x
+
+    if [ "${programs[0]}" = all ]; then
+        c_tests portable/ build/portable '^(engine|sim)/' "${limited[@]}"
+        computes portable/install-browser scripts/bootstrap.sh chromium-headless-shell
+        installs=(portable/install-browser)
+        for file in node/queues nest-apps/{10,11,12}; do
+            computes "portable/install-${file#*/}" nestjs-module/smoke/locked.sh "../../tests/$file"
+            installs+=("portable/install-${file#*/}")
+        done
+        early "${installs[@]}"
+    else
+        for file in "${programs[@]:2}"; do waits "portable/$file" "${limited[@]}" "build/portable/tests/$file"; done
+    fi
+    for file in "${files[@]}"; do
+        case $file in
+        *.py) waits "portable/${file#tests/}" "${over[@]}" pytest -q -p no:cacheprovider "$file" ;;
+        *) waits "portable/${file#tests/}" "${over[@]}" node --test --test-reporter=spec "$file" ;;
+        esac
+        needs "portable/${file#tests/}" "${installs[@]}"
+    done
+}
+
 suite_new() { computes lint/new scripts/lint-new.sh; }
 suite_fuzz() { computes fuzz scripts/fuzz.sh; }
 suite_mutants() { computes mutants scripts/mutants.sh; }
@@ -170,6 +211,18 @@ suite_model() { computes model scripts/model.sh; }
 
 # It puts prebuilds into the checkout for a while, which the other package tests must not find.
 suite_published() { computes package/published.sh tests/package/published.sh; }
+
+# Likewise.
+suite_binaries() {
+    computes binaries/pack DIST="$PWD/build/binaries" packaging/run darwin-arm64 darwin-x64 win32-x64
+    computes binaries/check DIST=build/binaries pytest -q -p no:cacheprovider tests/ports/test_binaries.py
+    needs binaries/check binaries/pack
+}
+
+# After scripts/windows-packages.sh.
+suite_windows() {
+    waits windows/nest "${offline[@]}" node --test --test-reporter=spec tests/ports/nest/failover.test.js
+}
 
 suite_kubernetes() { waits kubernetes pytest -q tests/kubernetes; }
 

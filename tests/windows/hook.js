@@ -107,6 +107,7 @@ function install() {
     return words ? new Child(words, options) : spawn(program, args, options);
   };
   childProcess.execFileSync = (program, ...rest) => {
+    if (program === 'flock') return Buffer.alloc(0); // installs the queue libraries, as `run` has
     const run = forLinux(program, rest[0]);
     if (!run) return execFileSync(program, ...rest);
     const { cwd, input } = rest.find((it) => !Array.isArray(it)) ?? {};

@@ -23,7 +23,7 @@ import subprocess
 import sys
 import threading
 
-PROGRAMS = ["redis-server", "setpriv", "etcdctl", "psql", "openssl", "promtool", "base64", "flock"]
+PROGRAMS = ["redis-server", "setpriv", "etcdctl", "psql", "openssl", "promtool", "base64"]
 PROGRAMS += ["git", "free-port", "certificates", "private_postgres.py"]
 
 

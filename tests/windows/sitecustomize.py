@@ -1,8 +1,16 @@
-"""Wine lacks these TCP options, and the Redis client sets all that Python names."""
+"""Wine lacks the TCP keep-alive options, which the Redis client sets."""
 
 import os
 import socket
 
+_setsockopt = socket.socket.setsockopt
+
+
+def setsockopt(self, level, option, *value):
+    keep_alive = (socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT)
+    if level != socket.IPPROTO_TCP or option not in keep_alive:
+        _setsockopt(self, level, option, *value)
+
+
 if "WINEPREFIX" in os.environ:
-    for name in ("TCP_KEEPIDLE", "TCP_KEEPINTVL", "TCP_KEEPCNT"):
-        vars(socket).pop(name, None)
+    socket.socket.setsockopt = setsockopt

@@ -1,6 +1,6 @@
 """Ctrl-C makes a Windows program hand over to a member on Linux. Wine turns SIGINT into Ctrl-C.
 
-With takeover="safe" and so long a timeout, only a release lets the standby lead in time.
+With takeover="safe", the standby finds the record vacant only after a release.
 """
 
 import os
@@ -18,7 +18,7 @@ INSTALLED = ROOT / "build/windows"
 START_LIMIT_S = 90.0
 
 NODE_OPTIONS = """
-const options = { name: 'billing', takeover: 'safe', heartbeat: 100, timeout: 600000 };
+const options = { name: 'billing', takeover: 'safe', heartbeat: 100, timeout: 10000 };
 """
 NODE = """
 const election = new (require('interrex').Election)(options);
@@ -35,7 +35,7 @@ NestFactory.createApplicationContext(Application).then((app) => app.enableShutdo
 """
 PYTHON_OPTIONS = """
 import asyncio, interrex
-options = dict(name="billing", takeover="safe", heartbeat=0.1, timeout=600)
+options = dict(name="billing", takeover="safe", heartbeat=0.1, timeout=10)
 """
 THREADS = """
 with interrex.Election(**options) as election, election.lead() as leadership:
@@ -56,16 +56,16 @@ PROGRAMS = {
 }
 
 
-@pytest.fixture
-def url(tmp_path):
-    server = RedisServer(tmp_path)
+@pytest.fixture(scope="module")
+def url(tmp_path_factory):
+    server = RedisServer(tmp_path_factory.mktemp("redis"))
     yield server.url
     server.end()
 
 
 @pytest.mark.parametrize("program", PROGRAMS)
 def test_ctrl_c_hands_over(program, url, tmp_path):
-    options = {"url": url, "takeover": "safe", "heartbeat": 0.1, "timeout": 600}
+    options = {"url": url, "takeover": "safe", "heartbeat": 0.1, "timeout": 10}
     variables = {"INTERREX_URL": url, "PYTHONPATH": str(INSTALLED / "site-packages")}
     with (
         (tmp_path / "log").open("wb") as log,
@@ -86,6 +86,7 @@ def test_ctrl_c_hands_over(program, url, tmp_path):
                 assert not standby.is_leader()
                 leader.send_signal(signal.SIGINT)
                 eventually(standby.is_leader)
+                assert "claims: vacant" in standby.history()
             leader.wait(LIMIT)
         finally:
             leader.kill()

@@ -92,7 +92,7 @@ class WindowsPopen(Popen):
         elif number == signal.SIGKILL:
             self._is_killed = True
             self.kill()
-        else:
+        elif number != 0:  # which only probes on POSIX, but is Ctrl-C for the console here
             super().send_signal(number)
 
     def wait(self, timeout=None) -> int:

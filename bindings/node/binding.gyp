@@ -4,7 +4,7 @@
 # On macOS, gyp reads xcode_settings and ignores cflags and ldflags.
 {
   "variables": {"interrex_command%": 0},
-  "target_defaults": {"cflags": ["-fPIC"], "xcode_settings": {"MACOSX_DEPLOYMENT_TARGET": "11.0"}},
+  "target_defaults": {"cflags": ["-fPIC"]},
   "targets": [
     {
       "target_name": "interrex_third_party",

@@ -183,7 +183,8 @@ static void strangers_keep_nobody_from_hearing_the_end(void **state)
     rig *leader = present();
     for (int i = 0; i < STRANGERS; i++) {
         assert_true(irx__link_open(&strangers[i], r->loop, process_of(leader)));
-        if (i % 2) {
+        /* The last is silent, or the count would depend on the order of a loop's events. */
+        if (i % 2 == 0) {
             assert_int_equal(send(strangers[i].fd, "hello", 5, 0), 5);
         }
         ev_io_stop(r->loop, &strangers[i]);

@@ -274,14 +274,13 @@ static void too_many_changes_are_refused_whole(void **state)
 }
 
 /* The third voter is down, and the fourth was just added: its joining makes the leader look. */
-static void a_leader_that_reads_before_it_has_the_new_voter_leads_on(void **state)
+static void read_before_the_new_voter_is_taken(irx_op_kind kind)
 {
-    (void)state;
     const irx_record own = {.term = 7, .session = {0, 9}, .beat = 5};
-    irx__majority m = {.count = 4, .led.term = 7, .result = {.has_record = true, .record = own}};
+    irx__majority m = {.count = 4, .led.term = 7, .known = own};
     irx_op asks[IRX_MAJORITY_SERVERS_MAX];
     irx_result shown;
-    irx__majority_ask(&m, &(irx_op){.kind = IRX_OP_READ, .id = 1, .session = own.session}, 0, asks);
+    irx__majority_ask(&m, &(irx_op){.kind = kind, .id = 1, .session = own.session}, 0, asks);
     for (int i = 0; i < 2; i++) {
         irx__majority_answer(&m, i, &(irx_result){.id = 1, .has_record = true, .record = own}, 0,
                              &shown);
@@ -289,6 +288,37 @@ static void a_leader_that_reads_before_it_has_the_new_voter_leads_on(void **stat
     assert_int_equal(irx__majority_answer(&m, 3, &(irx_result){.id = 1}, 0, &shown),
                      IRX_VERDICT_RESULT);
     assert_true(shown.has_record && irx_id_equal(shown.record.session, own.session));
+}
+
+static void a_leader_that_reads_before_it_has_the_new_voter_leads_on(void **state)
+{
+    (void)state;
+    read_before_the_new_voter_is_taken(IRX_OP_READ);
+    read_before_the_new_voter_is_taken(IRX_OP_JOIN);
+    read_before_the_new_voter_is_taken(IRX_OP_STRIKE);
+}
+
+/* The only voter has added a second, which misses one renewal and has no record at the next. */
+static void a_failed_renewal_while_a_new_voter_connects_costs_no_leadership(void **state)
+{
+    (void)state;
+    const irx_record own = {.term = 7, .session = {0, 9}, .beat = 5};
+    irx__majority m = {.count = 2, .vacant = 1, .led.term = 7};
+    irx_op asks[IRX_MAJORITY_SERVERS_MAX];
+    irx_result shown;
+    for (uint64_t id = 1; id <= 3; id++) {
+        const irx_op op = {
+            .kind = IRX_OP_RENEW, .id = id, .session = own.session, .term = 7, .beat = 5};
+        const irx_result second = {.id = id, .status = id < 3 ? IRX_RESULT_FAILED : IRX_RESULT_OK};
+        m.vacant = id == 1 ? 1 : 0;
+        irx__majority_ask(&m, &op, 0, asks);
+        irx__majority_answer(&m, 1, &second, 0, &shown);
+        irx__majority_answer(&m, 0, &(irx_result){.id = id, .has_record = true, .record = own}, 0,
+                             &shown);
+        assert_true(m.decided);
+    }
+    assert_true(shown.has_record && irx_id_equal(shown.record.session, own.session));
+    assert_int_equal(shown.record.beat, own.beat);
 }
 
 int main(void)
@@ -308,6 +338,7 @@ int main(void)
         cmocka_unit_test(a_store_seals_only_for_the_leader_that_holds_its_record),
         cmocka_unit_test(too_many_changes_are_refused_whole),
         cmocka_unit_test(a_leader_that_reads_before_it_has_the_new_voter_leads_on),
+        cmocka_unit_test(a_failed_renewal_while_a_new_voter_connects_costs_no_leadership),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -258,6 +258,9 @@ static irx__verdict judge(irx__majority *m, const irx_result *last, irx_result *
     }
     irx__verdict verdict = m->decided ? IRX_VERDICT_NEWS : conclude(m, last, result);
     m->result = *result;
+    if (!is_hopeless(m)) {
+        m->known = result->has_record ? result->record : (irx_record){0};
+    }
     return verdict;
 }
 

@@ -86,6 +86,7 @@ typedef struct irx__majority {
     bool unclear;      /* a server may have done what it was asked for, and will not say */
     irx_token led;     /* the last token that was handed to the engine */
     irx_result result; /* and the last result */
+    irx_record known;  /* that of the last operation that a majority answered; all zero: none */
     uint64_t highest_term;
     int64_t longest_hold_ns;
     /* The engine wanted to claim, and too few servers could be taken: it is to wait for a hold, or

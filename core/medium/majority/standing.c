@@ -114,12 +114,13 @@ static bool find_regaining(const irx__majority *m, irx_record *record)
         own += answered && irx__is_held_by(s, m->op.session) && irx__is_current(m, s) ? 1 : 0;
         blank += answered && irx__has_lost_data(m, s) ? 1 : 0;
     }
-    *record = m->result.record;
-    /* A hint makes a leader read between its renewals, as when a new voter joins. */
-    bool leads = m->op.kind == IRX_OP_RENEW
-                     ? record->term == m->op.term
-                     : m->op.kind == IRX_OP_READ && record->term == m->led.term;
-    return leads && own > 0 && own + blank >= irx__majority_least(m) && m->result.has_record &&
+    *record = m->known; /* operations may have failed since, while the new server was connecting */
+    /* A leader also reads between its renewals: after a hint, or with a change of the member table. */
+    const irx_op_kind kind = m->op.kind;
+    const bool reads = kind == IRX_OP_READ || kind == IRX_OP_JOIN || kind == IRX_OP_STRIKE;
+    bool leads =
+        kind == IRX_OP_RENEW ? record->term == m->op.term : reads && record->term == m->led.term;
+    return leads && own > 0 && own + blank >= irx__majority_least(m) &&
            irx_id_equal(record->session, m->op.session) && !irx__is_outranked(m, record->term);
 }
 

@@ -79,7 +79,7 @@ static inline irx_medium_config config_of(const irx_url *url)
         .namespace_name = "fuzz",
         .heartbeat_ns = 1000000000,
         .max_members = 2,
-        .loop = ev_loop_new(EVBACKEND_EPOLL),
+        .loop = ev_loop_new(EVFLAG_NOENV),
         .sink.warning = on_warning,
     };
 }

@@ -54,9 +54,9 @@ bench: build ## fail-over times and costs, beside other packages
 picture: build ## the fail-over that README shows, from a new one
 	@scripts/with-env.sh bench/failover/record
 
-packages: ## all that is published, in dist/
+packages: ## all that is published, in dist/; TARGETS="x64 darwin-arm64" builds only these
 	@scripts/bootstrap.sh binutils-aarch64-linux-gnu binutils-x86-64-linux-gnu
-	@packaging/run
+	@packaging/run $(TARGETS)
 
 install-matrix: build packages ## what is published, installed as strangers do: managers, versions, machines
 	@scripts/bootstrap.sh qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross debootstrap lintian

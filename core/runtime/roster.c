@@ -134,8 +134,9 @@ int64_t irx__state_renewed_ns(irx_election *e)
 static void describe(const irx_election *e, size_t which, int64_t now_ns, irx_member_info *info)
 {
     const irx_member *member = &e->roster.members[which];
-    bool leads = irx_id_equal(member->session, e->leader.session);
     bool self = irx_id_equal(member->session, e->session);
+    /* The snapshot is published a moment before `leader` follows. */
+    bool leads = irx_id_equal(member->session, e->leader.session) || (self && irx__holds(e, NULL));
     *info = (irx_member_info){
         .session = member->session,
         .role = leads ? IRX_ROLE_LEADER : IRX_ROLE_FOLLOWER,

@@ -77,11 +77,27 @@ static void what_a_member_says_of_itself_is_a_value_or_a_text(void **state)
     irx_election_close(e);
 }
 
+static void the_member_list_shows_the_own_leadership_at_once(void **state)
+{
+    (void)state;
+    for (int round = 0; round < 100; round++) {
+        irx_election *e = open_election("memory:state", "at once", "timeout_ms", "60000", NULL);
+        const int64_t until_ms = now_ms() + PATIENCE_MS;
+        irx_election_start(e);
+        while (!irx_election_is_leader(e)) { /* no pause, so as to look within the step */
+            assert_true(now_ms() < until_ms);
+        }
+        expect(e, "\"role\":\"leader\"");
+        irx_election_close(e);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_election_tells_its_state_from_before_its_start_to_after_its_stop),
         cmocka_unit_test(what_a_member_says_of_itself_is_a_value_or_a_text),
+        cmocka_unit_test(the_member_list_shows_the_own_leadership_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

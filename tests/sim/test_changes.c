@@ -321,6 +321,29 @@ static void a_failed_renewal_while_a_new_voter_connects_costs_no_leadership(void
     assert_int_equal(shown.record.beat, own.beat);
 }
 
+/* Of five voters, one shows the own leadership, one lost its data, and three show two others. */
+static void a_leader_that_cannot_regain_a_majority_is_shown_the_loss(void **state)
+{
+    (void)state;
+    const irx_record own = {.term = 7, .session = {0, 9}, .beat = 5};
+    irx__majority m = {.count = 5, .led.term = 7, .known = own};
+    irx_op asks[IRX_MAJORITY_SERVERS_MAX];
+    irx_result shown = {0};
+    irx__majority_ask(&m, &(irx_op){.kind = IRX_OP_READ, .id = 1, .session = own.session}, 0, asks);
+    const irx_record records[] = {own,
+                                  {0},
+                                  {.term = 6, .session = {0, 3}, .beat = 1},
+                                  {.term = 6, .session = {0, 3}, .beat = 1},
+                                  {.term = 5, .session = {0, 4}, .beat = 1}};
+    for (int i = 0; i < 5; i++) {
+        const irx_result answer = {.id = 1, .has_record = i != 1, .record = records[i]};
+        irx__majority_answer(&m, i, &answer, 0, &shown);
+    }
+    assert_true(m.decided);
+    assert_true(shown.has_record && shown.record.contested);
+    assert_false(irx_id_equal(shown.record.session, own.session));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +362,7 @@ int main(void)
         cmocka_unit_test(too_many_changes_are_refused_whole),
         cmocka_unit_test(a_leader_that_reads_before_it_has_the_new_voter_leads_on),
         cmocka_unit_test(a_failed_renewal_while_a_new_voter_connects_costs_no_leadership),
+        cmocka_unit_test(a_leader_that_cannot_regain_a_majority_is_shown_the_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -47,7 +47,7 @@ done <"$work/added"
 
 # The flags come from core/flags.txt, because headers and programs that a test compiles are in no build's database.
 check_clang_tidy() {
-    local file status=0 flags dialect options
+    local file flags dialect options
     scripts/embed.py "$work/interrex_embedded.h" || return
     mapfile -t flags < <(sed -nE 's/^(all|own) +(-[DU])/\2/p' core/flags.txt)
     flags+=(-Icore/include -Icore -Itests -Itests/support -Itests/sim -I"$work"
@@ -59,9 +59,9 @@ check_clang_tidy() {
         [ "$(language "$file")" = c ] || dialect=(-xc++ -std=c++17 -DNAPI_VERSION=8)
         # cmocka does not declare that a failed assertion ends the test, so the analyser walks on past assert_non_null.
         ! is_test "$file" || options=('--checks=-clang-analyzer-core.NullDereference,-clang-analyzer-core.NonNullParamChecker')
-        clang-tidy-14 --quiet "${options[@]}" "$file" -- "${dialect[@]}" "${flags[@]}" || status=1
-    done
-    return $status
+        printf '%q ' clang-tidy-14 --quiet "${options[@]}" "$file" -- "${dialect[@]}" "${flags[@]}"
+        printf '\0'
+    done | xargs -0 -n 1 -P "$(nproc)" bash -c
 }
 
 check_shellcheck() {

@@ -202,7 +202,7 @@ suite_portable() {
     done
 }
 
-suite_new() { computes lint/new scripts/lint-new.sh; }
+suite_new() { computes lint/new scripts/lint-new.sh && early lint/new; }
 suite_fuzz() { computes fuzz scripts/fuzz.sh; }
 suite_mutants() { computes mutants scripts/mutants.sh; }
 suite_model() { computes model scripts/model.sh; }

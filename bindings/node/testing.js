@@ -10,8 +10,8 @@ const { argumentError } = require('./arguments.js');
 const { Election } = require('./election.js');
 const { INTERRUPTED } = require('./once.js');
 
-// A test may stand still for long, in a debugger above all.
-const PATIENT = { url: 'memory:', heartbeat: 20_000, timeout: 600_000, stallLimit: 0 };
+// A test may stand still for long, in a debugger above all. The heartbeat is short because setMeta() waits for one.
+const PATIENT = { url: 'memory:', heartbeat: 100, timeout: 600_000, stallLimit: 0 };
 
 const GIVEN_UP = ['resigned', 'transferred', 'stopped'];
 

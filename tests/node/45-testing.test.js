@@ -132,3 +132,16 @@ it('keeps the process alive until stop(), or not at all', async (t) => {
     assert.deepEqual({ code, lines, errors }, { code: 0, lines: ['done'], errors: '' });
   }
 });
+
+it(
+  'stores one meta after another within the usual limit of a unit test',
+  { timeout: 10_000 },
+  async (t) => {
+    const election = new TestElection({ label: 'me' });
+    t.after(() => election.stop());
+    await election.elect();
+    await election.setMeta({ step: 1 });
+    await election.setMeta({ step: 2 });
+    assert.deepEqual(election.members().find(({ label }) => label === 'me').meta, { step: 2 });
+  },
+);

@@ -80,3 +80,11 @@ def test_asyncio_has_it_too() -> None:
             assert not election.is_leader()
 
     asyncio.run(main())
+
+
+def test_it_stores_one_meta_after_another_within_the_usual_limit_of_a_unit_test() -> None:
+    with TestElection(label="me") as election:
+        election.elect()
+        election.set_meta({"step": 1}, timeout=10.0)
+        election.set_meta({"step": 2}, timeout=10.0)
+        assert [m.meta for m in election.members() if m.label == "me"] == [{"step": 2}]

@@ -42,7 +42,8 @@ Loss = Literal[
 ]
 
 # A test may stand still for long, in a debugger above all.
-_HEARTBEAT_S, _TIMEOUT_S = 20.0, 600.0
+# The heartbeat is short because set_meta() waits for one.
+_HEARTBEAT_S, _TIMEOUT_S = 0.1, 600.0
 
 
 class _Handle:

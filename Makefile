@@ -1,7 +1,7 @@
 # `make build` and `make test` on a bare Debian 12 (root, with git and make) bring in all they need.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: build demo test test-more test-all test-kubernetes test-portable test-windows bench picture packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
+.PHONY: build demo docs test test-more test-all test-kubernetes test-portable test-windows bench picture packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
 
 # What is asked for by name runs in full.
 test-all test-portable sanitize servers fuzz model mutants: export INTERREX_TESTS = all
@@ -19,6 +19,10 @@ demo: ## leaders killed under a stream of events, watched from the outside
 	@scripts/bootstrap.sh --demo
 	@scripts/build.sh interrex_node interrex_python
 	@scripts/with-env.sh examples/bull-producer/demo
+
+docs: build ## the manual and the API references as a searchable site, in build/site
+	@scripts/bootstrap.sh doxygen
+	@scripts/site/build.sh
 
 test: build ## linters and the tests of every language, with one line of totals at the end
 	@scripts/test.sh
@@ -89,7 +93,7 @@ model: ## the models of the protocols, every state within their bounds
 mutants: bootstrap ## leave each rule of the protocol out, and show what notices
 	@scripts/mutants.sh
 
-lock: bootstrap ## renew package-lock.json and requirements-dev.txt
+lock: bootstrap ## renew package-lock.json, requirements-dev.txt and the site's locks
 	@scripts/lock.sh
 
 clean: ## remove what was built; fetched tools and packages stay

@@ -29,20 +29,50 @@
 #define EV_WIN32_HANDLE_TO_FD(handle) ((int)(handle))
 #define EV_WIN32_CLOSE_FD(fd) closesocket((SOCKET)(fd))
 
-/* For Winsock, FD_SETSIZE is how many sockets a set holds. libev also asserts that each descriptor
- * is below it, which a SOCKET is not in a process with a thousand handles. So the sets get their
- * size here, and the assertion sees another value. */
-#define FD_SETSIZE 4096
+/* Winsock's fd_set is a count and an array, and select takes one of any length. libev allocates and
+ * copies only sizeof(fd_set), and FD_SET drops what does not fit, so both steps are replaced. The
+ * macros expand inside libev's select backend, where vec_* are the loop's sets and vec_max is spare. */
 #include <limits.h>
+#include <stddef.h>
+#include <string.h>
 #include <winsock2.h>
 
-static void add_socket(SOCKET socket, fd_set *set)
+enum { SET_SIZE_AT_FIRST = FD_SETSIZE };
+
+static void *ev_realloc(void *ptr, long size); /* libev's, which aborts without memory */
+
+static size_t set_bytes(size_t sockets)
 {
-    FD_SET(socket, set);
+    return offsetof(fd_set, fd_array) + sockets * sizeof(SOCKET);
+}
+
+/* All of a loop's sets have room for SET_SIZE_AT_FIRST << *doublings sockets. */
+static void add_socket(SOCKET socket, void **to, void **sets[], int *doublings)
+{
+    if (((fd_set *)*to)->fd_count == (u_int)SET_SIZE_AT_FIRST << *doublings) {
+        const size_t bytes = set_bytes((size_t)SET_SIZE_AT_FIRST << ++*doublings);
+        for (; *sets; sets++) {
+            **sets = ev_realloc(**sets, (long)bytes);
+        }
+    }
+    fd_set *set = *to;
+    set->fd_array[set->fd_count++] = socket;
+}
+
+static fd_set *copy_set(fd_set *to, const fd_set *from)
+{
+    return memcpy(to, from, set_bytes(from->fd_count));
 }
 
 #undef FD_SET
-#define FD_SET add_socket
+#define FD_SET(socket, set)                                                                        \
+    add_socket(socket, (set) == vec_ri ? &vec_ri : &vec_wi,                                        \
+               (void **[]){&vec_ri, &vec_ro, &vec_wi, &vec_wo, &vec_eo, NULL}, &vec_max)
+#define select(ignored, readable, writable, failed, timeout)                                       \
+    select(0, copy_set(readable, vec_ri), copy_set(writable, vec_wi), copy_set(failed, vec_wi),    \
+           timeout)
+
+/* libev asserts that each descriptor is below this, which a SOCKET need not be. */
 #undef FD_SETSIZE
 #define FD_SETSIZE INT_MAX
 #endif

@@ -1,5 +1,5 @@
-/* Sockets that the processes of one host find by a name: abstract sockets on Linux, and socket
- * files of the user on macOS. Windows has none. A name has at most 32 letters and digits. */
+/* Sockets that the processes of one host find by a name: abstract sockets on Linux, socket files of
+ * the user on macOS, and loopback ports on Windows. A name has at most 32 letters and digits. */
 #ifndef IRX_OS_RENDEZVOUS_H
 #define IRX_OS_RENDEZVOUS_H
 

@@ -30,6 +30,8 @@ set_up() {
         --override-channels --channel conda-forge "${packages[@]}"
     wine wineboot --init
     wine winecfg -v win10 # Node.js refuses older versions
+    # Every stat of a file would ask this service, another process, for the volume's serial number.
+    wine reg add 'HKLM\System\CurrentControlSet\Services\MountMgr' /v Start /t REG_DWORD /d 4 /f
     echo "${packages[*]}" >"$home/.pins"
 }
 

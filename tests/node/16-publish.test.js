@@ -167,7 +167,10 @@ onSharedMedia((place) => {
        election.start();`,
       { name, url: place.url },
     );
-    assert.equal((await child.ended()).signal, 'SIGKILL');
+    const { code, signal, errors } = await child.ended();
+    // Windows reports a signal only to the process that sent it.
+    if (process.platform === 'win32') assert.deepEqual([code, errors], [1, '']);
+    else assert.equal(signal, 'SIGKILL');
     const successor = await leading(t, { name, url: place.url });
     await until(() => successor.value?.position === 42, 'the successor has it');
   });

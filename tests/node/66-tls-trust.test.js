@@ -36,7 +36,7 @@ function issue(name, issuer, { isCa = false, key = newKey() } = {}) {
     'req',
     '-x509',
     '-config',
-    os.devNull,
+    write(''),
     '-subj',
     `/CN=${name}`,
     '-key',

@@ -1,5 +1,5 @@
 'use strict';
-// Loaded before a Node test under Wine: sends the servers and tools that it starts to launcher.py, on Linux.
+// Loaded before a Node test under Wine, and its children: sends the servers and tools that it starts to launcher.py, on Linux.
 
 const childProcess = require('node:child_process');
 const { randomBytes } = require('node:crypto');
@@ -88,21 +88,47 @@ function serve(parent) {
   });
 }
 
-/** Starts a Node.js for which Ctrl-C stands in for the signals that Windows lacks. */
-function withCtrlC(spawn, args, options) {
-  const mark = `mark-${randomBytes(16).toString('hex')}`; // by which the launcher finds its Linux process
-  const words = args.map((word) => word.replace(/'SIG(TERM|USR2)'/g, "'SIGINT'"));
-  const child = spawn(process.execPath, ['--conditions', mark, ...words], options);
+const marks = new Map(); // by a child's process id: the argument by which the launcher finds its Linux process
+
+/** Starts a Node.js that can be paused, and for which Ctrl-C stands in for a SIGTERM that it handles. */
+function withSignals(spawn, args, options) {
+  const mark = `mark-${randomBytes(16).toString('hex')}`;
+  const words = args.map((word) => word.replaceAll("'SIGTERM'", "'SIGINT'"));
+  const own = ['--conditions', mark, '--require', __filename];
+  const child = spawn(process.execPath, [...own, ...words], options);
+  marks.set(child.pid, mark);
+  const isHandled = !args.includes('-e') || args.some((word) => word.includes("'SIGTERM'"));
   const kill = child.kill.bind(child);
-  child.kill = (signal) =>
-    /^SIG(INT|TERM|USR2)$/.test(signal) ? Boolean(askSync({ interrupt: mark })) : kill(signal);
+  child.kill = (asked) => {
+    const signal = asked === 'SIGTERM' && isHandled ? 'SIGINT' : asked;
+    return /^SIG(INT|CONT)$/.test(signal) ? Boolean(askSync({ mark, signal }).pid) : kill(signal);
+  };
   return child;
+}
+
+/** A child pauses itself with SIGSTOP, and its parent sees that in /proc. */
+function installPauses() {
+  const { kill } = process;
+  process.kill = (pid, signal) => {
+    if (pid !== process.pid || signal !== 'SIGSTOP') return kill(pid, signal);
+    const mark = process.execArgv.find((word) => word.startsWith('mark-'));
+    return Boolean(askSync({ mark, signal }).pid);
+  };
+  const { readFileSync } = fs;
+  fs.readFileSync = (file, options) => {
+    const mark =
+      typeof file === 'string' && marks.get(Number(/^\/proc\/(\d+)\/stat$/.exec(file)?.[1]));
+    return readFileSync(
+      mark ? `Z:/proc/${askSync({ mark, signal: null }).pid}/stat` : file,
+      options,
+    );
+  };
 }
 
 function install() {
   const { spawn, execFile, execFileSync } = childProcess;
   childProcess.spawn = (program, args, options) => {
-    if (program === process.execPath) return withCtrlC(spawn, args, options);
+    if (program === process.execPath) return withSignals(spawn, args, options);
     const words = forLinux(program, args);
     return words ? new Child(words, options) : spawn(program, args, options);
   };
@@ -141,5 +167,6 @@ if (workerData === __filename) {
   serve(parentPort);
 } else {
   install();
+  installPauses();
   workAroundWine();
 }

@@ -8,6 +8,7 @@ JSON with the token, and so is its answer:
     {"run": argv, "cwd", "input"}   {"status", "stdout", "stderr"}
     {"pid", "signal": "SIGSTOP"}    {}
     {"interrupt": mark}             {}; Ctrl-C to the Windows program with that random argument
+    {"mark", "signal": name|null}   {"pid"} on Linux of that program, null after its end
     {"pid", "wait": seconds|null}   {"status"}, which is null while it runs
 """
 
@@ -25,6 +26,7 @@ import threading
 
 PROGRAMS = ["redis-server", "setpriv", "etcdctl", "psql", "openssl", "promtool", "base64"]
 PROGRAMS += ["git", "free-port", "certificates", "private_postgres.py"]
+PROGRAMS += ["mariadbd", "mariadb-install-db"]
 
 
 def process_with(mark: str) -> int:
@@ -87,6 +89,13 @@ class Request(socketserver.StreamRequestHandler):
             with contextlib.suppress(ProcessLookupError):  # it has ended
                 os.kill(process_with(asked["interrupt"]), signal.SIGINT)
             self.answer()
+        elif "mark" in asked:
+            pid = None
+            with contextlib.suppress(ProcessLookupError):
+                pid = process_with(asked["mark"])
+                if asked["signal"]:
+                    os.kill(pid, signal.Signals[asked["signal"]])
+            self.answer(pid=pid)
         elif "signal" in asked:
             self.server.children[asked["pid"]].send_signal(signal.Signals[asked["signal"]])
             self.answer()

@@ -12,6 +12,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { until } = require('../support/elections.js');
 const { startProxy } = require('../support/proxy.js');
 const { startRedis } = require('../support/redis.js');
+const { RECEIVER_OPTIONS, kill } = require('../support/sigusr2.js');
 const { COPIES, Redis } = require('./libraries.js');
 
 const MEMBERS = 3;
@@ -26,6 +27,7 @@ class Producer {
     this.term = 0;
     this.lines = [];
     const args = [
+      ...RECEIVER_OPTIONS,
       path.join(__dirname, 'producer.js'),
       JSON.stringify({ ...settings, port: proxy.port }),
     ];
@@ -82,7 +84,7 @@ async function play(t, { copy, rounds, fenced = true, seed = 0 }) {
       await victim.kill();
       await join();
     } else if (end === 'stopped') {
-      victim.process.kill('SIGUSR2');
+      kill(victim.process, 'SIGUSR2');
       await until(() => victim.has('stops'), 'it stops');
     } else victim.proxy.silence();
     const successor = await until(leader, `a successor, ${end} in round ${round}`);

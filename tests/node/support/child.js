@@ -6,6 +6,7 @@ const { spawn } = require('node:child_process');
 const path = require('node:path');
 const readline = require('node:readline');
 const { LIMIT_MS } = require('./elections.js');
+const { RECEIVER_OPTIONS, kill } = require('./sigusr2.js');
 
 const root = path.join(__dirname, '..', '..', '..');
 
@@ -21,7 +22,7 @@ function runFile(t, file, environment) {
 }
 
 function watch(t, args, environment) {
-  const child = spawn(process.execPath, args, {
+  const child = spawn(process.execPath, [...RECEIVER_OPTIONS, ...args], {
     cwd: root,
     env: { ...process.env, ...environment },
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -48,7 +49,7 @@ function watch(t, args, environment) {
   });
   return {
     pid: child.pid,
-    kill: (signal) => child.kill(signal),
+    kill: (signal) => kill(child, signal),
     lines,
     ended: () =>
       limited(ended, () => `the child did not end; it wrote ${lines.join(' | ')} ${errors}`),

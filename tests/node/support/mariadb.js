@@ -1,5 +1,5 @@
 'use strict';
-// A real MariaDB server in a directory of its own, on a socket there.
+// A real MariaDB server in a directory of its own, on a socket there. A client on Windows reaches it on a free port.
 
 const { execFile, spawn } = require('node:child_process');
 const fs = require('node:fs');
@@ -8,8 +8,11 @@ const path = require('node:path');
 const { promisify } = require('node:util');
 const mysql = require('mysql2/promise');
 const { until } = require('./elections.js');
+const { freePort } = require('./redis.js');
 
-const user = process.getuid() === 0 ? ['--user=root'] : [];
+const IS_WINDOWS = process.platform === 'win32';
+const isRoot = IS_WINDOWS ? os.userInfo().username === 'root' : process.getuid() === 0;
+const user = isRoot ? ['--user=root'] : [];
 
 async function startMariadb() {
   const directory = fs.mkdtempSync(
@@ -20,11 +23,13 @@ async function startMariadb() {
   const login = '--auth-root-authentication-method=normal';
   await promisify(execFile)('mariadb-install-db', [...own, login, '--skip-test-db']);
   const socketPath = path.join(directory, 'socket');
-  const server = spawn('mariadbd', [...own, `--socket=${socketPath}`, '--skip-networking'], {
+  const port = IS_WINDOWS && (await freePort());
+  const network = port ? [`--port=${port}`, '--bind-address=127.0.0.1'] : ['--skip-networking'];
+  const server = spawn('mariadbd', [...own, `--socket=${socketPath}`, ...network], {
     stdio: 'ignore',
   });
   const gone = new Promise((resolve) => server.once('exit', resolve));
-  const root = { socketPath, user: 'root' };
+  const root = { ...(port ? { host: '127.0.0.1', port } : { socketPath }), user: 'root' };
   const ask = async () => {
     const client = await mysql.createConnection(root);
     await client.query('CREATE DATABASE IF NOT EXISTS app');

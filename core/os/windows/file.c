@@ -68,17 +68,26 @@ static bool is_link(int fd, DWORD attributes)
             IsReparseTagNameSurrogate(tag.ReparseTag));
 }
 
+/* Not by irx__file_stat, which also asks for the volume: local: opens files at every heartbeat. */
 static int check_opened(int fd, int flags)
 {
-    irx__file_info info;
-    if (irx__file_stat(fd, &info) != 0) {
+    FILE_BASIC_INFO about;
+    if (!GetFileInformationByHandleEx(irx__windows_handle(fd), FileBasicInfo, &about,
+                                      sizeof about)) {
+        return irx__windows_fail();
+    }
+    const bool wants_directory = flags & IRX__FILE_DIRECTORY;
+    if (is_link(fd, about.FileAttributes) ||
+        (wants_directory && !(about.FileAttributes & FILE_ATTRIBUTE_DIRECTORY))) {
+        errno = wants_directory ? ENOTDIR : ELOOP;
         return -1;
     }
-    if (flags & IRX__FILE_DIRECTORY ? !info.is_directory : !info.is_directory && !info.is_regular) {
-        errno = flags & IRX__FILE_DIRECTORY ? ENOTDIR : ELOOP;
-        return -1;
+    LARGE_INTEGER size;
+    if (!(flags & IRX__FILE_TRUNCATE) ||
+        (GetFileSizeEx(irx__windows_handle(fd), &size) && size.QuadPart == 0)) {
+        return 0;
     }
-    return flags & IRX__FILE_TRUNCATE && info.size > 0 ? irx__file_truncate(fd) : 0;
+    return irx__file_truncate(fd);
 }
 
 int irx__file_open(int at, const char *path, int flags)

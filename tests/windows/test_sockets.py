@@ -1,20 +1,26 @@
-"""One loop serves any number of sockets, although Winsock's fd_set has a fixed size."""
+"""The loop and its wake-ups on Winsock, by small C programs."""
 
 import pathlib
 import subprocess
 
 ROOT = pathlib.Path(__file__).parents[2]
-COMPILE = '. packaging/zig.sh && "$zig" cc -target x86_64-windows-gnu -O2 -w "$@"'
+COMPILE = '. packaging/zig.sh && "$zig" cc -target x86_64-windows-gnu -O2 -s -fno-sanitize=undefined -w "$@"'
 FLAGS = ["-fno-strict-aliasing", "-DEV_STAT_ENABLE=0", "-Icore", "-Ithird_party/libev"]
-SOURCES = ["tests/windows/many_sockets.c", "core/os/libev/ev.c", "core/os/address.c"]
+SOURCES = ["core/os/libev/ev.c", "core/os/address.c"]
 SOURCES += ["core/os/windows/socket.c", "core/os/windows/wakeup.c"]
-SOCKETS = 4200
 
 
-def test_every_socket_is_served(tmp_path):
-    program = tmp_path / "many_sockets.exe"
-    arguments = [*FLAGS, *SOURCES, "-lws2_32", "-o", program]
-    subprocess.run(["bash", "-c", COMPILE, "compile", *arguments], cwd=ROOT, check=True)
-    command = [ROOT / "scripts/wine.sh", program, str(SOCKETS)]
-    said = subprocess.check_output(command, text=True, timeout=300)
-    assert said == f"{SOCKETS} readable, {SOCKETS} writable\n"
+def output_of(name, folder, *arguments):
+    program = folder / f"{name}.exe"
+    words = [*FLAGS, f"tests/windows/{name}.c", *SOURCES, "-lws2_32", "-o", program]
+    subprocess.run(["bash", "-c", COMPILE, "compile", *words], cwd=ROOT, check=True)
+    command = [ROOT / "scripts/wine.sh", program, *arguments]
+    return subprocess.check_output(command, text=True, timeout=300)
+
+
+def test_a_loop_serves_thousands_of_sockets(tmp_path):
+    assert output_of("many_sockets", tmp_path, "4200") == "4200 readable, 4200 writable\n"
+
+
+def test_racing_signals_never_leave_a_wakeup_deaf(tmp_path):
+    assert output_of("racing_signals", tmp_path) == "2000 of 2000\n"

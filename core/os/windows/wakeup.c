@@ -55,10 +55,8 @@ static int prepare(SOCKET end)
 {
     const BOOL on = TRUE;
     const struct linger reset = {.l_onoff = 1}; /* closing leaves no port in TIME_WAIT */
-    u_long nonblocking = 1;
     setsockopt(end, IPPROTO_TCP, TCP_NODELAY, (const char *)&on, sizeof on);
     setsockopt(end, SOL_SOCKET, SO_LINGER, (const char *)&reset, sizeof reset);
-    ioctlsocket(end, (long)FIONBIO, &nonblocking);
     SetHandleInformation((HANDLE)end, HANDLE_FLAG_INHERIT, 0);
     return (int)end;
 }
@@ -77,6 +75,9 @@ int irx__wakeup_open(irx__wakeup *wakeup)
         closesocket(writer);
         return failure == WSAEMFILE ? EMFILE : failure == WSAENOBUFS ? ENOMEM : EIO;
     }
+    /* The writer stays blocking, since its buffer cannot fill. Wine refuses a non-blocking send while
+     * another thread is still returning from its own. */
+    ioctlsocket(reader, (long)FIONBIO, &(u_long){1});
     wakeup->fd = prepare(reader);
     wakeup->write_fd = prepare(writer);
     return 0;
@@ -84,8 +85,9 @@ int irx__wakeup_open(irx__wakeup *wakeup)
 
 void irx__wakeup_signal(irx__wakeup *wakeup)
 {
-    if (wakeup->fd >= 0 && !atomic_exchange(&wakeup->pending, true)) {
-        send((SOCKET)wakeup->write_fd, "", 1, 0);
+    if (wakeup->fd >= 0 && !atomic_exchange(&wakeup->pending, true) &&
+        send((SOCKET)wakeup->write_fd, "", 1, 0) != 1) {
+        atomic_store(&wakeup->pending, false); /* or no later signal would be sent either */
     }
 }
 

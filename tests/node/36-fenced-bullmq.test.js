@@ -125,8 +125,10 @@ for (const copy of ['bullmq-6', 'bullmq-5', 'bullmq-5-first']) {
 async function extra(t, name, ...args) {
   const port = await freePort();
   const config = path.join(server.directory, `${name}.conf`);
-  fs.writeFileSync(config, `port ${port}\nbind 127.0.0.1\ndir ${server.directory}\nsave ""\n`);
-  const child = spawn('redis-server', [config, ...args], { stdio: 'ignore' });
+  fs.writeFileSync(config, `port ${port}\nbind 127.0.0.1\nsave ""\n`);
+  const child = spawn('redis-server', [config, '--dir', server.directory, ...args], {
+    stdio: 'ignore',
+  });
   const ended = new Promise((resolve) => child.once('exit', resolve));
   const client = new Redis(port, { retryStrategy: () => 20 });
   client.on('error', () => {});

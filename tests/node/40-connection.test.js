@@ -28,10 +28,6 @@ describe('the settings of a connection', () => {
         'redis://a:6379/0',
       ],
       [
-        { path: '/run/a b/redis.sock', password: 'p' },
-        'redis+socket://:p@/run/a%20b/redis.sock?db=0',
-      ],
-      [
         { url: 'redis://u:p%2F@a:1/3?family=6', host: 'b', ...IDLE },
         'redis://u:p%2F@a:1/3?family=6',
       ],
@@ -42,7 +38,6 @@ describe('the settings of a connection', () => {
       [new Redis('rediss://:p@a', IDLE), 'rediss://:p@a:6379/0'],
       [{ redis: { host: 'bull' } }, 'redis://bull:6379/0'],
       [new Redis('redis://:p@a:6380/5', IDLE), 'redis://:p@a:6380/5'],
-      [new Redis('/run/redis.sock', IDLE), 'redis+socket:///run/redis.sock?db=0'],
       [
         new Redis({ keyPrefix: 'shop:', ...IDLE }),
         'redis://localhost:6379/0',
@@ -50,6 +45,14 @@ describe('the settings of a connection', () => {
       ],
     ])
       assert.equal(place(redis, more), url);
+  });
+
+  it('may name a Unix socket', () => {
+    assert.equal(
+      place({ path: '/run/a b/redis.sock', password: 'p' }),
+      'redis+socket://:p@/run/a%20b/redis.sock?db=0',
+    );
+    assert.equal(place(new Redis('/run/redis.sock', IDLE)), 'redis+socket:///run/redis.sock?db=0');
   });
 
   it('that would lead elsewhere are refused by name, and a password is never told', () => {

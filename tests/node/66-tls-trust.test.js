@@ -72,6 +72,8 @@ async function listen(t, options = {}) {
       });
     },
   );
+  // Wine may never close the connection of a client that is killed while it reads.
+  server.on('connection', (socket) => socket.unref());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close());
   return { visits, address: `127.0.0.1:${server.address().port}` };

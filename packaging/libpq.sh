@@ -36,6 +36,8 @@ win32-*)
     system_flags=(-DWIN32 -DHAVE_SOCKLEN_T -D_POSIX_THREAD_SAFE_FUNCTIONS -Iinclude/port/win32)
     # libpq has pthread functions of its own, with other types than those of winpthreads, which the core uses.
     for name in self {get,set}specific mutex_{init,lock,unlock}; do system_flags+=("-Dpthread_$name=pq_pthread_$name"); done
+    # Two functions are replaced by those of core/os/windows/system.h, which no DLL exports.
+    system_flags+=(-Dgetenv=irx__windows_getenv -Dconnect=irx__windows_connect -DWINSOCK_API_LINKAGE=)
     # libpq opens no file unless it finds this function, which only the server calls and Wine 8 lacks.
     sed '/"NtFlushBuffersFileEx"/d' "$sources/port/win32ntdll.c" >"$build/win32ntdll.c"
     generated=("$build/win32ntdll")

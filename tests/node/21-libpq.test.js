@@ -37,6 +37,12 @@ describe('TLS inside Node, which has an OpenSSL of its own', () => {
     }
   });
 
+  it('takes a password that the program has put into process.env', async (t) => {
+    process.env.PGPASSWORD = new URL(place.server.url).password;
+    t.after(() => delete process.env.PGPASSWORD);
+    await leading(t, { name: freshName(), url: place.server.url.replace(/:[^:]*@/, '@') });
+  });
+
   // Where both happen to be of one version, as on many a machine of a developer, nothing else would show it.
   it('is done by the OpenSSL that libpq was built for, not by that of Node', async (t) => {
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-bindings-'));

@@ -47,6 +47,14 @@ const char *irx__environment_get(const char *name)
     return value ? keep(value) : NULL;
 }
 
+const char *irx__windows_getenv(const char *name)
+{
+    char *room = calloc(VALUE_MAX, 1);
+    char *value = room && GetEnvironmentVariableA(name, room, VALUE_MAX) > 0 ? _strdup(room) : NULL;
+    free(room);
+    return value ? keep(value) : NULL;
+}
+
 bool irx__environment_list(void (*each)(void *argument, const char *variable), void *argument)
 {
     wchar_t *block = GetEnvironmentStringsW();

@@ -2,6 +2,8 @@
  * which has 32 significant bits at most, so it fits an int. */
 #include "os/socket.h"
 
+#include "os/windows/system.h"
+
 #ifdef IRX_OS_WINDOWS
 
 #include <errno.h>
@@ -117,11 +119,16 @@ static int create(const irx__address *address)
 }
 
 /* Windows repeats a refused SYN for two seconds, which on loopback cannot help. */
-static void refuse_at_once(int fd)
+int WSAAPI irx__windows_connect(SOCKET fd, const struct sockaddr *to, int length)
 {
+    irx__address address = {.length = length};
     TCP_INITIAL_RTO_PARAMETERS once = {TCP_INITIAL_RTO_UNSPECIFIED_RTT,
                                        TCP_INITIAL_RTO_NO_SYN_RETRANSMISSIONS};
-    (void)control(fd, SIO_TCP_INITIAL_RTO, &once, sizeof once, NULL, 0);
+    memcpy(&address.address, to, (size_t)length);
+    if (irx__address_is_loopback(&address)) {
+        (void)control((int)fd, SIO_TCP_INITIAL_RTO, &once, sizeof once, NULL, 0);
+    }
+    return connect(fd, to, length);
 }
 
 int irx__socket_connect(const irx__address *to, unsigned silence_ms)
@@ -133,10 +140,7 @@ int irx__socket_connect(const irx__address *to, unsigned silence_ms)
     if (silence_ms > 0) {
         irx__socket_tune(fd, silence_ms);
     }
-    if (irx__address_is_loopback(to)) {
-        refuse_at_once(fd);
-    }
-    if (connect((SOCKET)fd, (const struct sockaddr *)&to->address, to->length) != 0 &&
+    if (irx__windows_connect((SOCKET)fd, (const struct sockaddr *)&to->address, to->length) != 0 &&
         WSAGetLastError() != WSAEWOULDBLOCK) {
         return fail_and_close(fd);
     }

@@ -30,6 +30,13 @@ static inline HANDLE irx__windows_handle(int fd)
 
 /* Attributes that keep other users out of a new file or directory. Null with errno. */
 SECURITY_ATTRIBUTES *irx__windows_private(void);
+
+/* As connect, but a refusal on loopback is reported at once. The packages' libpq calls it too. */
+int WSAAPI irx__windows_connect(SOCKET fd, const struct sockaddr *to, int length);
+
+/* The getenv of the packages' libpq. It sees what Node.js sets, and keeps the C runtime's encoding, in
+ * which libpq opens files. */
+const char *irx__windows_getenv(const char *name);
 #endif
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "base/url_query.h"
 #include "os/libc.h"
+#include "os/path.h"
 
 #include <string.h>
 
@@ -163,7 +164,10 @@ static void put_url(writer *w, const char *text, const irx__url_parameter *known
                              !memchr(text, '=', (size_t)(colon - text));
     const char *authority = has_slashes ? colon + 3 : text;
     const char *path = has_slashes ? authority + strcspn(authority, "/?") : text;
-    const char *suspect = has_slashes && !at ? suspect_port(authority) : NULL;
+    /* On Windows, the colon of "local://C:\directory" belongs to a drive. */
+    const bool is_path =
+        strncmp(text, "local://", strlen("local://")) == 0 && irx__path_is_absolute(authority);
+    const char *suspect = has_slashes && !at && !is_path ? suspect_port(authority) : NULL;
     const char *login_end = memrchr(text, '@', strcspn(text, "?"));
 
     /* Up to an '@', only delimiters count: what is shown must not depend on a password's letters. */

@@ -143,6 +143,10 @@ FILE *irx__file_stream(const char *path)
 {
     wchar_t *wide = irx__windows_path(IRX__FILE_CWD, path);
     FILE *stream = wide ? _wfopen(wide, L"rbN") : NULL;
+    const DWORD attributes = wide && !stream ? GetFileAttributesW(wide) : INVALID_FILE_ATTRIBUTES;
+    if (attributes != INVALID_FILE_ATTRIBUTES && (attributes & FILE_ATTRIBUTE_DIRECTORY)) {
+        errno = EISDIR; /* Windows says that access is denied */
+    }
     free(wide);
     return stream;
 }

@@ -222,6 +222,7 @@ suite_binaries() {
 # After scripts/windows-packages.sh.
 suite_windows() {
     waits windows/nest "${offline[@]}" node --test --test-reporter=spec tests/ports/nest/failover.test.js
+    pytest_files tests/cli/under_wine.py
 }
 
 suite_kubernetes() { waits kubernetes pytest -q tests/kubernetes; }

@@ -77,6 +77,10 @@ class Program:
     def signal(self, number: int) -> None:
         self.process.send_signal(number)
 
+    def is_paused(self) -> bool:
+        pid = getattr(self.process, "linux_pid", self.process.pid)  # which differ under Wine
+        return ") T " in pathlib.Path(f"/proc/{pid}/stat").read_text()
+
     def finish(self, status: int = 0) -> str:
         """What was left to say on stdout, after an exit with this status and a clean stderr.
 

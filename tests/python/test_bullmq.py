@@ -9,7 +9,7 @@ import time
 
 import pytest
 from bullmq import FlowProducer, Job, Queue, Worker
-from conftest import LIMIT
+from conftest import LIMIT, eventually
 from pages import ROOT
 
 from interrex import ConfigError, Election, NotLeaderError, aio, fence
@@ -346,7 +346,7 @@ async def test_a_paused_leader_is_refused_after_its_successor_has_written(
     given = {"name": election, "url": shared_redis.url, "queue": name, "prefix": prefix}
     sleeper = programs(SLEEPER, json.dumps(given))
     assert sleeper.line() == "stopping"
-    os.waitid(os.P_PID, sleeper.process.pid, os.WSTOPPED)
+    eventually(sleeper.is_paused)
     plain = queue_of(None, opts={"prefix": prefix})
     first = origin(await Job.fromId(plain, "1"))
 

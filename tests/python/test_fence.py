@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import json
-import pathlib
 import signal
 import threading
 import urllib.error
@@ -76,8 +75,7 @@ def paused(programs, own_redis, name):
     def overtake(parts, where, write):
         program = programs(WRITER.format(**parts), name, own_redis.url, where)
         assert program.line() == "checked"
-        stat = pathlib.Path(f"/proc/{program.process.pid}/stat")
-        eventually(lambda: ") T " in stat.read_text())
+        eventually(program.is_paused)
         with (
             Election(name, url=own_redis.url, **SWIFT) as successor,
             successor.lead(timeout=LIMIT) as leadership,

@@ -277,7 +277,7 @@ def test_a_pod_owns_its_lease_only_where_it_exists(server, join, monkeypatch, wh
     middle = base64.urlsafe_b64encode(json.dumps(claims | {"x": "???>>>"}).encode())
     (here / "token").write_bytes(b"e30." + middle.rstrip(b"=") + b".c2ln")
     (here / "namespace").write_text("shop")
-    (here / "ca.crt").symlink_to("ca.pem")
+    (here / "ca.crt").write_bytes((here / "ca.pem").read_bytes())
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(server.server_port))
     url = f"kubernetes:{'//test' * (where == 'other namespace')}?account={here}"

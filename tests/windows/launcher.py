@@ -7,8 +7,7 @@ JSON with the token, and so is its answer:
     {"start": argv, "cwd", "log"}   {"pid"}; the connection is its input, with "pipe" its output
     {"run": argv, "cwd", "input"}   {"status", "stdout", "stderr"}
     {"pid", "signal": "SIGSTOP"}    {}
-    {"interrupt": mark}             {}; Ctrl-C to the Windows program with that random argument
-    {"mark", "signal": name|null}   {"pid"} on Linux of that program, null after its end
+    {"mark", "signal": name|null}   {"pid"} on Linux of the program with that argument, or null
     {"pid", "wait": seconds|null}   {"status"}, which is null while it runs
 """
 
@@ -85,10 +84,6 @@ class Request(socketserver.StreamRequestHandler):
             how = {"input": asked.get("input") or "", "capture_output": True, "text": True}
             done = subprocess.run(**self.command(asked["run"], asked), **how)
             self.answer(status=done.returncode, stdout=done.stdout, stderr=done.stderr)
-        elif "interrupt" in asked:
-            with contextlib.suppress(ProcessLookupError):  # it has ended
-                os.kill(process_with(asked["interrupt"]), signal.SIGINT)
-            self.answer()
         elif "mark" in asked:
             pid = None
             with contextlib.suppress(ProcessLookupError):

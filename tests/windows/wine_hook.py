@@ -6,15 +6,15 @@ Where there is no launcher, a test that needs one of them is skipped.
 import json
 import os
 import signal
-import socket
 import subprocess
 import sys
 import types
 import uuid
 
 import pytest
+from launcher_client import SETTING, ask, send
 
-SETTING = json.loads(os.environ["INTERREX_TEST_LAUNCHER"])
+PAUSE = "os.kill(os.getpid(), signal.SIGSTOP)"
 _popen, _run = subprocess.Popen, subprocess.run
 
 
@@ -28,18 +28,6 @@ def for_linux(command) -> list[str] | None:
     if "port" not in SETTING:
         pytest.skip(f"{os.path.basename(words[0])} runs on Linux")
     return words
-
-
-def send(**request) -> socket.socket:
-    connection = socket.create_connection(("127.0.0.1", SETTING["port"]))
-    line = json.dumps({"token": SETTING["token"], **request}, default=os.fspath)
-    connection.sendall(line.encode() + b"\n")
-    return connection
-
-
-def ask(**request) -> dict:
-    with send(**request) as connection, connection.makefile() as answer:
-        return json.loads(answer.readline())
 
 
 class Child:
@@ -74,26 +62,43 @@ class Popen(_popen):
 
 
 class WindowsPopen(Popen):
-    """Sends Ctrl-C to a Python program for SIGINT and SIGTERM, and terminates it for SIGKILL."""
+    """Sends Ctrl-C to a Python program for SIGINT and SIGTERM, and terminates it for SIGKILL.
+
+    SIGSTOP and SIGCONT go to its Linux process.
+    """
 
     def __init__(self, args, *rest, **options) -> None:
         self._mark = f"mark-{uuid.uuid4().hex}"  # by which the launcher finds its Linux process
         self._is_killed = False
         if isinstance(args, list) and args[0] == sys.executable:
+            pause = f"__import__('launcher_client').ask(mark='{self._mark}', signal='SIGSTOP')"
             words = [os.fspath(word).replace(".SIGTERM", ".SIGINT") for word in args[1:]]
+            words = [word.replace(PAUSE, pause) for word in words]
             args = [sys.executable, "-X", self._mark, *words]
         super().__init__(args, *rest, **options)
 
+    def _signal_on_linux(self, name: str | None) -> int:
+        if "port" not in SETTING:
+            pytest.skip("Windows has no such signal, and Ctrl-C would reach the whole console")
+        return ask(mark=self._mark, signal=name)["pid"]
+
+    @property
+    def linux_pid(self) -> int:
+        return self._signal_on_linux(None)
+
     def send_signal(self, number) -> None:
         if number in (signal.SIGINT, signal.SIGTERM):
-            if "port" not in SETTING:
-                pytest.skip("Ctrl-C would reach the whole console")
-            ask(interrupt=self._mark)
+            self._signal_on_linux("SIGINT")
+        elif number in (signal.SIGSTOP, signal.SIGCONT):
+            self._signal_on_linux("SIGSTOP" if number == signal.SIGSTOP else "SIGCONT")
         elif number == signal.SIGKILL:
             self._is_killed = True
             self.kill()
         elif number != 0:  # which only probes on POSIX, but is Ctrl-C for the console here
             super().send_signal(number)
+
+    def terminate(self) -> None:
+        self.send_signal(signal.SIGTERM)
 
     def wait(self, timeout=None) -> int:
         status = super().wait(timeout)
@@ -119,4 +124,5 @@ def pytest_configure() -> None:
     subprocess.Popen, subprocess.run = Popen, run
     if sys.platform == "win32":
         subprocess.Popen, signal.SIGKILL = WindowsPopen, 9
+        signal.SIGSTOP, signal.SIGCONT = 19, 18
     private_servers.signal = types.SimpleNamespace(SIGSTOP="SIGSTOP", SIGCONT="SIGCONT")

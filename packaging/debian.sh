@@ -66,7 +66,7 @@ TEXT
 
 control interrex admin 'Multi-Arch: foreign
 Depends: libc6 (>= 2.28)
-Suggests: redis-server' 'run a command on exactly one of several machines' <<'TEXT'
+Suggests: redis-server' 'run a command on the elected leader of several machines' <<'TEXT'
 Exactly one of several processes leads; the others stand by and take over
 when it ends, hangs or is cut off. The command interrex runs a program only
 while it leads, shows who leads, and has a leader hand over.

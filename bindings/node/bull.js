@@ -12,7 +12,7 @@ function clientOf(queue, gate) {
   const { lua, numberOfKeys } = client?.scriptsSet?.addJob ?? {};
   if (typeof lua !== 'string' || !(numberOfKeys > 0))
     throw configError(
-      "the queue can't be fenced: it has no script addJob. Bull 4.12.6 and newer have, on ioredis",
+      "the queue can't be fenced: it has no addJob script. Fencing needs Bull 4.12.6 or newer, on ioredis",
     );
   const scripts = new Map([CLAIMING, ['addJob', { lua, numberOfKeys }]]);
   const fenced = fence(client, scripts, (key) => gate.stands(key));
@@ -38,7 +38,7 @@ const METHODS = {
 
 function fencedQueue(queue, election, options = {}) {
   if (typeof queue?.add !== 'function' || typeof queue.nextRepeatableJob !== 'function')
-    throw configError("the queue can't be fenced: it is no Queue of Bull 4");
+    throw configError("the queue can't be fenced: it is not a Bull 4 Queue");
   gateOf(queue, election, options, () => {
     const gate = new Gate(election, queue.keyPrefix, options, () => client);
     const client = clientOf(queue, gate);

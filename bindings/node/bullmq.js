@@ -22,7 +22,7 @@ const ADDS = /^(add(?!Log\b)|updateJobScheduler|updateRepeatableJob)/;
 
 function unknown(why) {
   return configError(
-    `the queue can't be fenced: ${why}. BullMQ ${MAJORS.join(' and ')} on Redis can`,
+    `the queue can't be fenced: ${why}. Fencing supports BullMQ ${MAJORS.join(' and ')} on Redis`,
   );
 }
 
@@ -47,7 +47,7 @@ function exchange(part, gate) {
     typeof connection?.loadCommands !== 'function' ||
     typeof connection.client?.then !== 'function'
   )
-    throw unknown('it has no connection to Redis as BullMQ makes it');
+    throw unknown('it has no BullMQ connection to Redis');
   const scripts = scriptsOf(connection);
   const client = connection.client.then((it) => fence(it, scripts, (key) => gate.stands(key)));
   client.catch(() => {}); // told by the queue, and to whoever adds
@@ -55,7 +55,7 @@ function exchange(part, gate) {
   // The scripts of BullMQ 5 keep the client that was there when they were made.
   if (!part.scripts) return;
   const makeScripts = part.createScripts ?? part.setScripts;
-  if (typeof makeScripts !== 'function') throw unknown('its scripts can not be made anew');
+  if (typeof makeScripts !== 'function') throw unknown('its scripts cannot be redefined');
   makeScripts.call(part);
 }
 
@@ -92,7 +92,7 @@ const FLOW_PRODUCER = {
 function fencedQueue(queue, election, options = {}) {
   const isQueue = typeof queue?.upsertJobScheduler === 'function';
   if (!isQueue && typeof queue?.getFlow !== 'function')
-    throw unknown('it is no Queue or FlowProducer that has job schedulers');
+    throw unknown('it is not a Queue or FlowProducer with job schedulers');
   gateOf(queue, election, options, () => {
     const main = queue.backend ?? queue;
     const prefix = queue.opts?.prefix ?? 'bull';

@@ -19,7 +19,7 @@ function checkTransport({ transport }, url) {
   };
   if (!isHost(url)) {
     if (transport === undefined) return;
-    refuse('transport goes with a url that begins with host:, as in host:a,b,c?self=a');
+    refuse('transport requires a url that begins with host:, as in host:a,b,c?self=a');
   }
   if (typeof transport?.send !== 'function')
     refuse(
@@ -38,7 +38,7 @@ function withVoters({ voters, label }, url) {
     throw configError(`voters is ${shown(voters)}: ${rule}`, 'voters');
   };
   const bare = /^host:(?:\?(.*))?$/i.exec(url ?? asText(process.env.INTERREX_URL) ?? '');
-  if (bare === null) refuse('it goes with a host: url that lists none, as in host:?self=a');
+  if (bare === null) refuse('it requires a host: url that lists no voters, as in host:?self=a');
   if (!Array.isArray(voters) || !voters.every(fitsUrl))
     refuse('it must be an array of names without any of , ? & #');
   const query = bare[1] ? bare[1].split('&') : [];
@@ -98,7 +98,7 @@ class Carrier {
     if (!isWanted()) return;
     if (!(state instanceof Uint8Array))
       throw configError(
-        'transport.restore() must give the Uint8Array that persist() got, or null',
+        'transport.restore() must return the Uint8Array that persist() received, or null',
         'transport',
       );
     this.#handle.restore(state);

@@ -58,7 +58,7 @@ function ofClient(client) {
   }
   if (typeof client.defineCommand === 'function' && client.options) return { ...client.options };
   throw configError(
-    'redis is a client, and none of ioredis: give {host, port, username, password, db}, or a URL as url',
+    'redis is a client, but not an ioredis client: give {host, port, username, password, db}, or a URL as url',
     'redis',
   );
 }
@@ -117,7 +117,7 @@ function checkNames(settings) {
       );
     if (!isPlaced) {
       throw configError(
-        `redis.${name} does not say where the server is, and redis.host is not given: give it, if it is 'localhost', too`,
+        `redis.${name} does not identify the server, and redis.host is missing: set it, even if it is 'localhost'`,
       );
     }
   }
@@ -144,17 +144,17 @@ const settingsOf = (given) => converted(unwrapped(given), READERS);
 /** What can't be honoured. */
 function checkSupported({ sentinels, role: preferred, natMap, Connector, keyPrefix }, namespace) {
   const unsupported = [
-    [sentinels && preferred === 'slave', 'role', 'elections are held on the primary'],
-    [natMap, 'natMap', 'it connects to the address that it is told'],
-    [Connector, 'Connector', 'it connects by itself alone'],
+    [sentinels && preferred === 'slave', 'role', 'elections always use the primary'],
+    [natMap, 'natMap', 'Interrex connects to the address as given'],
+    [Connector, 'Connector', 'Interrex opens its own connections'],
   ].find(([value]) => value !== undefined && value !== null && value !== false);
   if (unsupported) {
     const [, name, why] = unsupported;
-    throw new InterrexError(`redis.${name} is not built into this version: ${why}`, 'UNSUPPORTED');
+    throw new InterrexError(`redis.${name} is not supported: ${why}`, 'UNSUPPORTED');
   }
   if (keyPrefix && namespace === undefined) {
     throw configError(
-      `redis.keyPrefix is ${shown(keyPrefix)}, which an election's keys don't get: say what they begin with by the ` +
+      `redis.keyPrefix is ${shown(keyPrefix)}, which does not apply to an election's keys: set their prefix with the ` +
         'option namespace, the same for all members. "interrex" is the default',
       'redis.keyPrefix',
     );

@@ -14,7 +14,7 @@ function checkAddress(to) {
   const isText = typeof to === 'string';
   const shown = isText ? JSON.stringify(to) : `a value of type ${typeof to}`;
   throw argumentError(
-    `send() goes to 'leader', 'followers', 'all' or the id of a member (32 hex digits), not to ${shown}`,
+    `send() takes 'leader', 'followers', 'all' or the id of a member (32 hex digits), not ${shown}`,
     isText ? 'ERR_INVALID_ARG_VALUE' : 'ERR_INVALID_ARG_TYPE',
   );
 }
@@ -24,15 +24,16 @@ function retell(error, to) {
   if (error.code === 'NO_MEMBER') {
     error.message =
       to === 'leader'
-        ? 'no leader is known here to send to'
-        : `nobody in this election has the id ${to}`;
+        ? 'cannot send to the leader: no leader is known'
+        : `no member of this election has the id ${to}`;
   } else if (error.code === 'STATE') {
     error.message =
       to === 'leader'
-        ? 'this member leads: a message to the leader would be to itself'
-        : 'this is the id of the sender itself';
+        ? 'this member is the leader, and cannot send a message to itself'
+        : 'this is the id of the sender: a member cannot send a message to itself';
   } else if (error.code === 'UNSUPPORTED') {
-    error.message = 'this medium carries no messages: send them by the network that carries host:';
+    error.message =
+      'this backend does not support messages: send them over the transport that host: uses';
   }
   return error;
 }
@@ -133,7 +134,7 @@ class Conversation {
           ? `the message from ${from}`
           : `the published value ${version.term}.${version.index}`;
       return new InterrexError(
-        `${what} is no JSON (${data.length} bytes: ${error.message}): it is dropped`,
+        `${what} is not valid JSON (${data.length} bytes: ${error.message}): it is dropped`,
         'FOREIGN',
       );
     }

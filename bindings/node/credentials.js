@@ -11,9 +11,7 @@ function checkAnswer(answer) {
   const { username, password, expiresInMs: given = 0 } = answer ?? {};
   const expiresInMs = asNumber(given);
   if (!isText(password) || !(username === undefined || isText(username)))
-    throw new TypeError(
-      'it must give { username, password, expiresInMs }, of which password is needed',
-    );
+    throw new TypeError('it must return { username, password, expiresInMs }; password is required');
   if (typeof expiresInMs !== 'number' || !(expiresInMs >= 0))
     throw new TypeError(`expiresInMs is ${shown(expiresInMs)}: it must be 0 or more`);
   return [username ?? null, password, expiresInMs];

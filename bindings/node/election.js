@@ -24,8 +24,8 @@ const { show } = require('./show.js');
 const { Waiters, deferred } = require('./waiters.js');
 
 const OBSERVER =
-  'this member was opened with candidate: false or hidden: true and never leads: leave that out, or wait for the ' +
-  'leader event where it is enough to know who leads';
+  'this member was opened with candidate: false or hidden: true and never leads: remove that option, or listen for ' +
+  'the leader event to learn who leads';
 
 const stopped = (what = 'the election is stopped') => new InterrexError(what, 'STOPPED');
 
@@ -105,7 +105,7 @@ class Election extends EventEmitter {
     const starting = this.#starting;
     this.#starting = null;
     if (starting !== null) {
-      starting.reject(stopped('the election was stopped before it took part'));
+      starting.reject(stopped('the election was stopped before it joined'));
       this.#waiters.reject(stopped());
     }
     if (this.#stopping !== null) return this.#stopping.promise;
@@ -374,7 +374,7 @@ class Election extends EventEmitter {
     this.#pulse.stop();
     this.#handle.idle();
     this.#endings.resolve();
-    this.#requests.end(stopped('the election was stopped before this was done'));
+    this.#requests.end(stopped('the election was stopped before the operation completed'));
     const stopping = this.#stopping;
     const starting = this.#starting;
     this.#stopping = null;
@@ -386,7 +386,7 @@ class Election extends EventEmitter {
     }
     // Nobody asked: it could not take part.
     this.#starting = null;
-    starting?.reject(this.#lastError ?? stopped('the election ended before it took part'));
+    starting?.reject(this.#lastError ?? stopped('the election ended before it joined'));
     this.#waiters.reject(stopped());
   }
 

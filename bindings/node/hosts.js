@@ -35,7 +35,7 @@ function authoritiesOf(option, servers, defaultPort) {
   if (Array.isArray(servers) && servers.length > 0)
     return servers.map((server, i) => authorityOf(`${option}[${i}]`, server, defaultPort)).join();
   throw configError(
-    `${option} is ${shown(servers)}: it must be a list of {host, port}, with one at least`,
+    `${option} is ${shown(servers)}: it must be a non-empty list of {host, port}`,
     option,
   );
 }
@@ -53,7 +53,7 @@ function sentinelUrl(settings, credentials, db) {
   }
   if (!name) {
     throw configError(
-      'redis.name is missing: it is what the sentinels call the primary, "mymaster" for instance',
+      'redis.name is missing: it is the name of the primary in Sentinel, such as "mymaster"',
       'redis.name',
     );
   }

@@ -1,5 +1,5 @@
 'use strict';
-// Interrex for Node: exactly one of several instances leads.
+// Interrex for Node: leader election.
 
 const native = require('./native.js');
 const { Election } = require('./election.js');

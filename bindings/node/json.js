@@ -13,7 +13,7 @@ const DEPTH_MAX = 1000;
 const TOO_DEEP = `it is nested too deeply, and the limit is ${DEPTH_MAX} levels`;
 
 function unfit(what, why) {
-  const story = `the ${what} can not be carried as JSON: ${why}`;
+  const story = `the ${what} cannot be serialized as JSON: ${why}`;
   return argumentError(story, 'ERR_INVALID_ARG_VALUE');
 }
 

@@ -13,8 +13,8 @@ function checkFunction(fn, caller) {
   if (typeof fn !== 'function') throw argumentError(`${caller}() takes a function`);
   if (types.isGeneratorFunction(fn)) {
     throw argumentError(
-      `${caller}() takes a function that works when it is called, and a generator does not: iterate over it with ` +
-        'for await inside the function',
+      `${caller}() cannot take a generator function, whose work starts after the call: iterate over it with ` +
+        'for await inside an async function',
     );
   }
 }
@@ -33,9 +33,9 @@ async function settle(fn, leadership) {
   const value = await fn(leadership);
   if (!isLazy(value)) return value;
   throw argumentError(
-    'the function gave a generator, an async iterable, a stream or an observable, whose work would run after ' +
-      'leadership: take it to its end inside the function (for await, pipeline() of node:stream/promises, ' +
-      'lastValueFrom()), and give what came of it',
+    'the function returned a generator, an async iterable, a stream or an observable, whose work would run after ' +
+      'leadership ends: consume it inside the function (for await, pipeline() of node:stream/promises, ' +
+      'lastValueFrom()), and return the result',
     'ERR_INVALID_RETURN_VALUE',
   );
 }

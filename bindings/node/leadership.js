@@ -66,7 +66,7 @@ function grant(handle, token) {
   return {
     leadership,
     is: (other) => sameToken(other, token),
-    drain: (reason) => draining.abort(why('is given up', reason)),
+    drain: (reason) => draining.abort(why('is being given up', reason)),
     end: (reason) => {
       draining.abort(why('is over', reason));
       over.abort(why('is over', reason));

@@ -20,16 +20,14 @@ function promClient() {
     return require('prom-client');
   } catch (error) {
     if (error.code !== 'MODULE_NOT_FOUND') throw error;
-    throw configError(
-      'metrics for Prometheus need the package prom-client: npm install prom-client',
-    );
+    throw configError('Prometheus metrics need the package prom-client: npm install prom-client');
   }
 }
 
 function prometheus(registry = promClient().register) {
   if (typeof registry?.registerMetric !== 'function')
     throw configError(
-      'prometheus() takes a Registry of prom-client, or nothing for its default one',
+      'prometheus() takes a prom-client Registry, or no argument for the default registry',
     );
   const { Counter, Gauge } = promClient();
   for (const metric of native.metrics()) {

@@ -69,27 +69,29 @@ function command(root) {
 
 /** What is wrong with a file, if anything. The system's loader looks less closely: a library that is cut off ends the process. */
 function flaw(file) {
-  if (path.extname(file) !== '.node') return 'the name of an addon ends in .node';
+  if (path.extname(file) !== '.node') return "an addon's file name must end in .node";
   const head = Buffer.alloc(64);
   const descriptor = fs.openSync(file, 'r');
   try {
     const read = fs.readSync(descriptor, head, 0, head.length, 0);
     if (process.platform !== 'linux') return null;
-    if (head.readUInt32BE(0) !== 0x7f454c46) return 'it is no library of Linux';
-    if (read < head.length) return `it is cut off: ${read} bytes are there`;
+    if (head.readUInt32BE(0) !== 0x7f454c46) return 'not an ELF shared library';
+    if (read < head.length) return `it is truncated to ${read} bytes`;
     const machine = ELF_MACHINES[process.arch];
     if (machine && head.readUInt16LE(18) !== machine) {
-      return `it was built for another processor than ${process.arch}`;
+      return `it was built for an architecture other than ${process.arch}`;
     }
     if (head.readUInt16BE(4) !== ELF_64_BIT_LITTLE_ENDIAN) return null; // built here: its header has another layout
     const entry = head.readUInt16LE(58);
     const whole = Number(head.readBigUInt64LE(40)) + entry * head.readUInt16LE(60);
     const { size } = fs.fstatSync(descriptor);
-    if (size < whole) return `it is cut off: ${size} of ${whole} bytes are there`;
+    if (size < whole) return `it is truncated to ${size} of ${whole} bytes`;
     // A machine that lost its power while it wrote the file can leave zeros in it, up to the file's end.
     const last = Buffer.alloc(entry);
     fs.readSync(descriptor, last, 0, entry, whole - entry);
-    return whole > 0 && last.every((byte) => byte === 0) ? 'its end was never written' : null;
+    return whole > 0 && last.every((byte) => byte === 0)
+      ? 'the end of the file was never written'
+      : null;
   } finally {
     fs.closeSync(descriptor);
   }
@@ -105,16 +107,16 @@ function open(file, version, advice) {
   } catch (error) {
     if (error.code === 'ERR_DLOPEN_DISABLED') {
       throw unsupported(
-        `interrex can not load its addon ${file}: this Node.js may load none. Start it without --no-addons, and where it ` +
+        `interrex cannot load its addon ${file}: addons are disabled. Start Node.js without --no-addons, and if it ` +
           'has --permission, with --allow-addons too',
       );
     }
     wrong = error.message;
   }
   if (addon && version && addon.version !== version) {
-    wrong = `it is of version ${addon.version}, and this package of version ${version}`;
+    wrong = `the addon is version ${addon.version}, but this package is version ${version}`;
   }
-  if (wrong) throw unsupported(`interrex can not load its addon ${file}: ${wrong}. ${advice}`);
+  if (wrong) throw unsupported(`interrex cannot load its addon ${file}: ${wrong}. ${advice}`);
   addon.file = file;
   return addon;
 }
@@ -131,7 +133,7 @@ function load(found) {
   if (found === null) {
     const where = typeof __filename === 'string' ? __filename : process.argv[1];
     throw unsupported(
-      `interrex was bundled into ${where}, and its compiled addon can not be in a bundle. Leave it out, and install ` +
+      `interrex was bundled into ${where}, but its native addon cannot be bundled. Mark it as external, and install ` +
         'it where the bundle runs: --external:interrex (esbuild), externalsType: "commonjs", ' +
         'externals: /^interrex(\\/|$)/ (webpack), external: [/^interrex(\\/|$)/] (Rollup, Vite, tsup)',
     );
@@ -141,18 +143,18 @@ function load(found) {
   const compiles = process.platform !== 'win32'; // the addon for Windows is cross-compiled
   const built = path.join(root, 'build', 'Release', 'interrex.node');
   if (compiles && isThere(built)) {
-    return open(built, version, `Build it again for ${name}:\n    ${command(root)}`);
+    return open(built, version, `Rebuild it for ${name}:\n    ${command(root)}`);
   }
   const prebuilt = path.join(root, 'prebuilds', name, 'interrex.node');
   if (isThere(prebuilt)) {
     const orBuild = compiles ? `, or build it:\n    ${command(root)}` : '';
-    return open(prebuilt, version, `Install interrex again${orBuild}`);
+    return open(prebuilt, version, `Reinstall interrex${orBuild}`);
   }
   const advice = compiles
-    ? `elsewhere one command builds it, with a C++17 compiler, make and Python 3 at hand:\n    ${command(root)}`
+    ? `on other platforms, build it with a C++17 compiler, make and Python 3:\n    ${command(root)}`
     : 'on Windows, install the published package and use an x64 Node.js, or start this program in WSL or in a Linux container';
   throw unsupported(
-    `interrex has no compiled addon for ${name}: there is no ${prebuilt}. It comes compiled for ${RUNS_ON}; ${advice}`,
+    `interrex has no native addon for ${name}: there is no ${prebuilt}. It is prebuilt for ${RUNS_ON}; ${advice}`,
   );
 }
 

@@ -12,7 +12,7 @@ function schema(options = {}) {
   const text = native.schema(name, namespace);
   if (text === null) {
     throw configError(
-      `schema ${JSON.stringify(name)} and namespace ${JSON.stringify(namespace)} make no table's name in PostgreSQL: ` +
+      `schema ${JSON.stringify(name)} and namespace ${JSON.stringify(namespace)} do not form a valid PostgreSQL table name: ` +
         'a schema has up to 63 bytes, a namespace 1 to 56',
     );
   }

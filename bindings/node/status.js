@@ -33,7 +33,7 @@ async function tell(election, response) {
 /** A handler `(request, response)`: it answers with the page, and the page's EventSource with what changes. */
 function statusPage(election) {
   if (typeof election?.[STATE] !== 'function') {
-    throw configError('statusPage() takes an election, the one whose leader it is to show');
+    throw configError('statusPage() takes an election');
   }
   return (request, response) => {
     const live = request.headers.accept === 'text/event-stream' && request.method === 'GET';

@@ -131,8 +131,8 @@ class TestElection extends Election {
     const losses = Object.keys(this.metrics().defeatedBy).filter((it) => !GIVEN_UP.includes(it));
     if (!losses.includes(reason)) {
       throw argumentError(
-        `depose() takes the reason of a loss, not ${String(reason)}: they are ${losses.join(', ')}. What gives leadership ` +
-          'up is resign(), transfer() and stop()',
+        `depose() takes a loss reason, not ${String(reason)}: the reasons are ${losses.join(', ')}. To give up ` +
+          'leadership, use resign(), transfer() or stop()',
         'ERR_INVALID_ARG_VALUE',
       );
     }

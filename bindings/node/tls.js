@@ -32,7 +32,7 @@ function pemOf(option, value) {
     return text.join('\n');
   }
   throw configError(
-    `${option} must be PEM text, or the path of a file that has it; it is ${typeof value === 'string' ? 'a string' : shown(value)}`,
+    `${option} must be PEM text, or the path of a PEM file; it is ${typeof value === 'string' ? 'a string' : shown(value)}`,
     option,
   );
 }

@@ -72,7 +72,7 @@ static int meaning(int number)
 int irx__error_system(irx_error *error, int number, const char *doing, const char *where,
                       const char *file)
 {
-    return irx__error_set(error, meaning(number), "can not %s %s%s%s: %s", doing, where,
+    return irx__error_set(error, meaning(number), "cannot %s %s%s%s: %s", doing, where,
                           *file ? "/" : "", file, strerror(number));
 }
 

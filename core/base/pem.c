@@ -158,7 +158,7 @@ int irx__pem_restore(const char *key, char **text, irx_error *error)
     free(*text);
     *text = NULL;
     if (!to || !irx__written_end(&restored, to)) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for a certificate");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a certificate");
     }
     if (wrong) {
         free(restored.text);

@@ -49,9 +49,9 @@ int irx__url_begin(const char *text, const irx__url_parameter *known, irx_url *u
 {
     memset(url, 0, sizeof *url);
     if (!text || *text == '\0') {
-        return irx__error_set(error, IRX_ECONFIG,
-                              "url is empty: it must say where the election is held, as in "
-                              "redis://localhost or local:");
+        return irx__error_set(
+            error, IRX_ECONFIG,
+            "url is empty: it must name a backend, such as redis://localhost or local:");
     }
     if (strnlen(text, URL_LENGTH_MAX + 1) > URL_LENGTH_MAX) {
         return irx__error_set(error, IRX_ECONFIG, "url is longer than %d characters",

@@ -30,7 +30,7 @@ int irx__url_decode(const irx_url *url, const char *part, irx__span from, char *
         }
         if (c < ' ' || c == 0x7f) {
             return irx__error_set(error, IRX_ECONFIG,
-                                  "url \"%s\": the %s holds a control character (%%%02X)",
+                                  "url \"%s\": the %s contains a control character (%%%02X)",
                                   url->shown, part, (unsigned)c);
         }
         if (used + 1 >= size) {

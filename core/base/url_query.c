@@ -119,13 +119,13 @@ static int read_parameter(const irx_url *url, const char *query, irx__span param
     if (parameter.length <= name.length + 1 || stands_before(query, name)) {
         return irx__error_set(error, IRX_ECONFIG, "url \"%s\": the query parameter %s %s",
                               url->shown, row->name,
-                              parameter.length <= name.length + 1 ? "is empty" : "stands twice");
+                              parameter.length <= name.length + 1 ? "is empty" : "is given twice");
     }
     irx__span value = {name.text + name.length + 1, parameter.length - name.length - 1};
     const char *mark = row->plain ? memchr(value.text, '?', value.length) : NULL;
     if (mark && mark[strcspn(mark, "=&")] == '=') {
         return irx__error_set(error, IRX_ECONFIG,
-                              "url \"%s\": a second '?' follows %s: join parameters by '&'",
+                              "url \"%s\": a second '?' follows %s: join parameters with '&'",
                               url->shown, row->name);
     }
     return row->take(url, row, value, target, error);

@@ -26,19 +26,19 @@ static int await_settled(irx_election *election, uint64_t ticket)
             return code ? CLI_UNAVAILABLE : CLI_DONE;
         }
     }
-    cli_say("the store did not answer within %d s", ANSWER_MS / 1000);
+    cli_say("the backend did not respond within %d s", ANSWER_MS / 1000);
     return CLI_UNAVAILABLE;
 }
 
 static int refuse(int code)
 {
     if (code == IRX_ENOMEMBER) {
-        cli_say("nobody leads");
+        cli_say("no leader");
         return CLI_NOT_SO;
     }
     cli_say("%s", code != IRX_EUNSUPPORTED ? irx_error_text(code)
-                                           : "this medium carries no messages; for another leader, "
-                                             "stop the leader's process instead");
+                                           : "this backend does not support messages; to change "
+                                             "the leader, stop the leader's process");
     return CLI_UNAVAILABLE;
 }
 
@@ -88,11 +88,11 @@ static int await_change(irx_election *election, const irx_leader *before, irx_id
         }
     }
     if (vacant) {
-        puts("nobody leads");
+        puts("no leader");
         return CLI_DONE;
     }
-    cli_say("%s still leads: its work may take longer to end, or it is of a version that can't be "
-            "asked",
+    cli_say("%s is still the leader: its work may take longer to finish, or its version does not "
+            "support this request",
             before->label);
     return CLI_UNAVAILABLE;
 }
@@ -111,10 +111,10 @@ static int ask_leader(cli_arguments *arguments, const char *successor)
     if (successor && !cli_find_member(election, successor, &to)) {
         exit_status = CLI_NOT_SO;
     } else if (successor && !to.candidate) {
-        cli_say("%s only observes, and never leads", to.label);
+        cli_say("%s is an observer and cannot lead", to.label);
         exit_status = CLI_NOT_SO;
     } else if (successor && irx_id_equal(to.session, status.leader.session)) {
-        printf("%s leads already\n", to.label);
+        printf("%s is already the leader\n", to.label);
     } else {
         int failed = irx_election_ask_to_yield(election, to.session, &ticket);
         exit_status = failed ? refuse(failed) : await_settled(election, ticket);

@@ -51,7 +51,8 @@ static const cli_backend backends[] = {
     {.class = &irx__medium_kubernetes,
      .diagnose = doctor_kubernetes,
      .list_advice = "on Kubernetes, list elections with kubectl get leases -L interrex/election",
-     .purge_advice = "kubectl does that there: kubectl delete leases -l interrex/election=NAME"},
+     .purge_advice =
+         "on Kubernetes, delete elections with kubectl delete leases -l interrex/election=NAME"},
     {.class = &irx__medium_redis_quorum,
      .diagnose = doctor_redis_quorum,
      .list = cli_list_redis_quorum,

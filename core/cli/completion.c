@@ -300,6 +300,6 @@ int cli_completion(cli_arguments *arguments)
             return CLI_DONE;
         }
     }
-    cli_say("there is no completion for %s: bash, zsh and fish have one", asked);
+    cli_say("no completion for %s: the supported shells are bash, zsh and fish", asked);
     return CLI_USAGE;
 }

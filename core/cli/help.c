@@ -32,7 +32,7 @@ static void row(FILE *to, const char *left, const char *right)
 
 void cli_help(FILE *to)
 {
-    fputs("interrex: exactly one of several processes leads\n\n"
+    fputs("interrex: leader election for commands and services\n\n"
           "  interrex run --name nightly --url redis://localhost -- ./report.sh\n\n"
           "Commands:\n",
           to);
@@ -41,7 +41,8 @@ void cli_help(FILE *to)
         snprintf(left, sizeof left, "%s %s", verb->name, verb->operands);
         row(to, left, verb->help);
     }
-    fputs("\n--name and --url say which election is meant. For more: interrex COMMAND --help\n",
+    fputs("\n"
+          "--name and --url select the election. For options: interrex COMMAND --help\n",
           to);
 }
 
@@ -126,12 +127,16 @@ void cli_help_verb(FILE *to, const cli_verb *verb)
             continue;
         }
         if (entry.of_library && !of_library) {
-            fputs("\nOf the election:\n", to);
+            fputs("\n"
+                  "Election options:\n",
+                  to);
             of_library = true;
         }
         option_row(to, &entry.option);
     }
     if (of_library) {
-        fputs("\nTimes are seconds, or have a unit: 300ms, 1.5s, 2m, 1h, 1d.\n", to);
+        fputs("\n"
+              "Times are in seconds, or take a unit: 300ms, 1.5s, 2m, 1h, 1d.\n",
+              to);
     }
 }

@@ -246,7 +246,7 @@ cli_http *cli_http_begin(const char *address, const char *hosts, irx_election *e
             return http;
         }
     }
-    cli_say("no thread for --http: %s", strerror(errno));
+    cli_say("cannot start a thread for --http: %s", strerror(errno));
     *exit_status = CLI_INTERNAL;
     if (loop) {
         irx__listener_close(&http->listener);

@@ -41,7 +41,7 @@ int cli_http_listen(const char *text, bool *is_loopback, int *exit_status)
 {
     irx__address address;
     if (!find(text, &address)) {
-        cli_say("--http is \"%s\": it must be a port, or an address and a port, as 8080, "
+        cli_say("--http is \"%s\": it must be a port, or an address and a port, such as 8080, "
                 "0.0.0.0:8080 or [::1]:8080",
                 text);
         *exit_status = CLI_USAGE;
@@ -50,7 +50,7 @@ int cli_http_listen(const char *text, bool *is_loopback, int *exit_status)
     *is_loopback = irx__address_is_loopback(&address);
     int fd = irx__socket_listen(irx__socket_bind(&address));
     if (fd < 0) {
-        cli_say("--http is \"%s\", where it can't listen: %s", text, irx__socket_strerror(errno));
+        cli_say("--http is \"%s\": cannot listen there: %s", text, irx__socket_strerror(errno));
         *exit_status = CLI_UNAVAILABLE;
         return -1;
     }

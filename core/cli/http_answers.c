@@ -52,7 +52,7 @@ static int nothing(void *argument)
 /* Where the background thread hangs nobody is answered, which whoever asks takes for a no. */
 static int tell_health(FILE *to, irx_election *election)
 {
-    fputs("it answers\n", to);
+    fputs("alive\n", to);
     return irx__loop_call(election->loop, nothing, NULL);
 }
 
@@ -60,7 +60,7 @@ static int tell_readiness(FILE *to, irx_election *election)
 {
     irx_status status;
     irx_election_status(election, &status);
-    fputs(status.connected ? "it takes part\n" : "it does not reach the store\n", to);
+    fputs(status.connected ? "ready\n" : "not connected to the backend\n", to);
     return status.connected ? 200 : 503;
 }
 
@@ -198,11 +198,11 @@ static int write_body(FILE *to, irx_election *election, const page *found, int s
     if (found) {
         return found->tell(to, election);
     }
-    fputs(status == 404
-              ? "There are /leader, /healthz, /readyz, /caught-up, /metrics, /events and /.\n"
+    fputs(status == 404 ? "Not found. The paths are /leader, /healthz, /readyz, /caught-up, "
+                          "/metrics, /events and /.\n"
           : status == 403
               ? "This host name is not allowed: use localhost, or add it with --http-host.\n"
-              : "This is no request that is understood here.\n",
+              : "The request is malformed or not supported.\n",
           to);
     return status;
 }

@@ -66,8 +66,8 @@ bool cli_http_hosts_check(const char *hosts)
         const bool has_port = irx__span_cut(&port, ':', &name);
         if (name.length == 0 || strspn(name.text, NAME_LETTERS) < name.length ||
             (has_port && !irx__read_number(port, UINT16_MAX, &number))) {
-            cli_say("--http-host is \"%s\": it must be host names with commas between them, as "
-                    "billing.internal,billing",
+            cli_say("--http-host is \"%s\": it must be a comma-separated list of host names, such "
+                    "as billing.internal,billing",
                     hosts);
             return false;
         }

@@ -118,7 +118,7 @@ int cli_jobs(cli_arguments *arguments)
     if (exit_status == CLI_DONE && !t.wanted) {
         exit_status = list(arguments, election, &t);
     } else if (exit_status == CLI_DONE && t.count == 0) {
-        cli_say("no job is called \"%s\"; interrex jobs lists them", t.wanted);
+        cli_say("no job is named \"%s\"; interrex jobs lists them", t.wanted);
         exit_status = CLI_NOT_SO;
     } else if (exit_status == CLI_DONE) {
         exit_status = ask(election, IRX_ONCE_RESET, t.wanted);

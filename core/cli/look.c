@@ -33,7 +33,7 @@ int cli_status(cli_arguments *arguments)
         printf("%s leads, term %llu, %zu member%s\n", status.leader.label,
                (unsigned long long)status.leader.term, count, count == 1 ? "" : "s");
     } else {
-        printf("nobody leads, %zu member%s\n", count, count == 1 ? "" : "s");
+        printf("no leader, %zu member%s\n", count, count == 1 ? "" : "s");
     }
     irx_election_close(election);
     return led ? CLI_DONE : CLI_NOT_SO;
@@ -93,7 +93,7 @@ static void tell(const cli_arguments *arguments, const irx_event *event)
         irx__state_leader(stdout, &event->leader);
         puts("}");
     } else if (event->kind == IRX_LEADER && irx_id_none(event->leader.session)) {
-        printf("%s nobody leads\n", at);
+        printf("%s no leader\n", at);
     } else if (event->kind == IRX_LEADER) {
         printf("%s %s leads, term %llu\n", at, event->leader.label,
                (unsigned long long)event->leader.term);

@@ -9,28 +9,25 @@
 const cli_verb cli_verbs[] = {
     {"run", CLI_RUN, "COMMAND [ARGUMENT]...", "run a command only while this process leads", 1,
      INT32_MAX, cli_run},
-    {"list", CLI_LIST, "[NAME]...", "the elections and their leaders, by name or pattern", 0,
+    {"list", CLI_LIST, "[NAME]...", "list elections and their leaders, by name or pattern", 0,
      INT32_MAX, cli_list},
-    {"status", CLI_STATUS, "", "who leads", 0, 0, cli_status},
-    {"members", CLI_MEMBERS, "", "who takes part", 0, 0, cli_members},
-    {"jobs", CLI_JOBS, "", "the last run of each scheduled job", 0, 0, cli_jobs},
-    {"watch", CLI_WATCH, "", "what happens, until it is interrupted", 0, 0, cli_watch},
-    {"resign", CLI_RESIGN, "", "have the leader give leadership up", 0, 0, cli_resign},
-    {"transfer", CLI_TRANSFER, "MEMBER", "have the leader hand over to a member, by label or id", 1,
-     1, cli_transfer},
+    {"status", CLI_STATUS, "", "show the current leader", 0, 0, cli_status},
+    {"members", CLI_MEMBERS, "", "list the members", 0, 0, cli_members},
+    {"jobs", CLI_JOBS, "", "show the last run of each scheduled job", 0, 0, cli_jobs},
+    {"watch", CLI_WATCH, "", "print events until interrupted", 0, 0, cli_watch},
+    {"resign", CLI_RESIGN, "", "ask the leader to resign", 0, 0, cli_resign},
+    {"transfer", CLI_TRANSFER, "MEMBER", "transfer leadership to a member, by label or id", 1, 1,
+     cli_transfer},
     {"send", CLI_SEND, "TEXT", "send a message to members", 1, 1, cli_send},
-    {"value", CLI_VALUE, "", "print the value that the leaders published", 0, 0, cli_value},
-    {"purge", CLI_PURGE, "NAME...",
-     "have the store forget elections that nobody takes part in, by name or pattern", 0, INT32_MAX,
-     cli_purge},
-    {"doctor", CLI_DOCTOR, "", "what is right and wrong with the store, and how to mend it", 0, 0,
-     cli_doctor},
-    {"schema", CLI_PRINTS, "", "print the SQL of the table that elections need in PostgreSQL", 0, 0,
-     cli_schema},
+    {"value", CLI_VALUE, "", "print the published value", 0, 0, cli_value},
+    {"purge", CLI_PURGE, "NAME...", "delete elections that have no members, by name or pattern", 0,
+     INT32_MAX, cli_purge},
+    {"doctor", CLI_DOCTOR, "", "check the backend and suggest fixes", 0, 0, cli_doctor},
+    {"schema", CLI_PRINTS, "", "print the SQL that creates the PostgreSQL table", 0, 0, cli_schema},
     {"fence", CLI_PRINTS, "redis|postgres|mysql",
-     "print what has a store refuse writes of a leader of before", 1, 1, cli_fence},
-    {"completion", CLI_PRINTS, "bash|zsh|fish", "print what completes this command in a shell", 1,
-     1, cli_completion},
+     "print the script that rejects writes from stale leaders", 1, 1, cli_fence},
+    {"completion", CLI_PRINTS, "bash|zsh|fish", "print a shell completion script", 1, 1,
+     cli_completion},
     {"man", CLI_PRINTS, "", "print the manual page: interrex man | man -l -", 0, 0, cli_man},
     {0},
 };
@@ -47,9 +44,9 @@ static const cli_verb *find(const char *name)
     }
     size_t nearest = irx_nearest_name(name, names, count);
     if (nearest < count) {
-        cli_say("there is no command %s; did you mean %s?", cli_masked(name), names[nearest]);
+        cli_say("unknown command %s; did you mean %s?", cli_masked(name), names[nearest]);
     } else {
-        cli_say("there is no command %s; interrex --help lists them", cli_masked(name));
+        cli_say("unknown command %s; interrex --help lists the commands", cli_masked(name));
     }
     return NULL;
 }
@@ -90,7 +87,7 @@ int main(int count, char **words)
     }
     irx_options_free(arguments.options);
     if (status == CLI_DONE && (fflush(stdout) != 0 || ferror(stdout))) {
-        cli_say("the output can't be written: %s", strerror(errno));
+        cli_say("cannot write the output: %s", strerror(errno));
         return CLI_INTERNAL;
     }
     return status;

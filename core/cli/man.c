@@ -89,15 +89,16 @@ static void print_exit_statuses(void)
         int status;
         const char *meaning;
     } rows[] = {
-        {CLI_DONE, "It is done."},
+        {CLI_DONE, "Success."},
         {CLI_NOT_SO,
-         "Nobody leads, there is no value, or no such member. run: somebody else leads."},
-        {CLI_USAGE, "The command line is wrong."},
-        {CLI_UNAVAILABLE, "The store can't be reached, or somebody did not answer."},
-        {CLI_INTERNAL, "Something failed in interrex itself."},
-        {CLI_LOST, "run \\-\\-once or \\-\\-tick: leadership ended before the command did, or "
-                   "nobody ran the tick in time."},
-        {126, "run: the command can't be run; 127: there is none; from 128 on: a signal ended it."},
+         "There is no leader, no value, or no such member. run: another process is the leader."},
+        {CLI_USAGE, "The command line is invalid."},
+        {CLI_UNAVAILABLE, "The backend is unreachable, or a member did not respond."},
+        {CLI_INTERNAL, "Internal error."},
+        {CLI_LOST, "run \\-\\-once or \\-\\-tick: leadership ended before the command finished, or "
+                   "no host ran the tick in time."},
+        {126, "run: the command cannot be executed; 127: it was not found; 128 and above: a signal "
+              "ended it."},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         printf(".TP\n\\fB%d\\fR\n%s\n", rows[i].status, rows[i].meaning);
@@ -109,72 +110,83 @@ static void print_exit_statuses(void)
 static const char begins[] =
     ".TH INTERREX 1 \"\" \"Interrex " IRX_VERSION "\" \"User Commands\"\n"
     ".SH NAME\n"
-    "interrex \\- run a command on exactly one of several machines, and see who leads\n"
+    "interrex \\- run a command on the elected leader, and inspect elections\n"
     ".SH SYNOPSIS\n"
     "\\fBinterrex run \\-\\-name\\fR \\fINAME\\fR [\\fIOPTION\\fR]... \\fB\\-\\-\\fR "
-    "\\fICOMMAND\\fR "
-    "[\\fIARGUMENT\\fR]...\n"
+    "\\fICOMMAND\\fR [\\fIARGUMENT\\fR]...\n"
     ".br\n"
     "\\fBinterrex\\fR \\fICOMMAND\\fR [\\fIOPTION\\fR]... [\\fIOPERAND\\fR]\n"
     ".SH DESCRIPTION\n"
-    "Of all processes that take part in an election, exactly one leads. The others stand by, and "
-    "one of "
-    "them takes over when the leader ends, hangs or is cut off. An election is known by its name "
-    "and by "
-    "the URL of the store where it is held: a directory of this machine, a Redis or a PostgreSQL "
-    "server.\n"
+    "The processes in an election choose a leader. The others stand by, and one of them takes over "
+    "when the leader exits, hangs or is disconnected. With the default takeover, two leaders can "
+    "overlap briefly; \\fBinterrex doctor\\fR reports the guarantee that a backend gives. An "
+    "election is identified by its name and the URL of its backend, such as a local directory, "
+    "Redis or PostgreSQL.\n"
     ".PP\n"
-    "\\fBinterrex run\\fR takes part in an election, and runs a command only while it leads. The "
-    "other "
-    "commands look at an election without taking part, or ask something of its members, whichever "
-    "language they are written in.\n"
+    "\\fBinterrex run\\fR joins an election, and runs a command only while it is the leader. The "
+    "other commands inspect an election without joining it, or send requests to its members, "
+    "whichever language those are written in.\n"
     ".SH COMMANDS\n";
 
 static const char options_begin[] =
     ".SH OPTIONS\n"
-    "What follows \\-\\- is no option. Times are "
-    "seconds, or have a unit: 300ms, 1.5s, "
-    "2m, 1h, 1d. An option that only some commands take names them.\n";
+    "Arguments after \\-\\- are not options. Times are in seconds, or take a unit: 300ms, 1.5s, "
+    "2m, 1h, 1d. An option that applies to only some commands lists them.\n";
 
 static const char environment[] =
     ".SH ENVIRONMENT\n"
-    ".TP\n\\fBINTERREX_URL\\fR\n"
-    "Where the election is held, unless \\-\\-url says so.\n"
-    ".TP\n\\fBINTERREX_DIR\\fR\n"
-    "The directory for a URL of local: that names none.\n"
+    ".TP\n"
+    "\\fBINTERREX_URL\\fR\n"
+    "The backend's URL, unless \\-\\-url is given.\n"
+    ".TP\n"
+    "\\fBINTERREX_DIR\\fR\n"
+    "The directory for a local: URL that has no path.\n"
     ".PP\n"
-    "The command that \\fBinterrex run\\fR runs finds these:\n"
-    ".TP\n\\fBINTERREX_TERM\\fR\n"
-    "The number of this leadership. Each one has a higher number than the last.\n"
-    ".TP\n\\fBINTERREX_TOKEN\\fR\n"
-    "The fencing token: the term, a hyphen, and the life of the store's record. What the command "
-    "writes "
-    "to can refuse a leader of an older one.\n"
-    ".TP\n\\fBINTERREX_TICK\\fR\n"
+    "\\fBinterrex run\\fR sets these for its command:\n"
+    ".TP\n"
+    "\\fBINTERREX_TERM\\fR\n"
+    "The number of this leadership, which is higher than that of the previous one.\n"
+    ".TP\n"
+    "\\fBINTERREX_TOKEN\\fR\n"
+    "The fencing token: the term, a hyphen, and the incarnation of the election's record. A "
+    "resource can use it to reject writes from a stale leader.\n"
+    ".TP\n"
+    "\\fBINTERREX_TICK\\fR\n"
     "With \\-\\-tick: the tick, which for minute is a Unix time in milliseconds.\n"
-    ".TP\n\\fBINTERREX_STOP_FD\\fR\n"
-    "The number of a file descriptor that can be read as soon as the command has to end.\n"
+    ".TP\n"
+    "\\fBINTERREX_STOP_FD\\fR\n"
+    "A file descriptor that becomes readable when the command must stop.\n"
     ".SH EXIT STATUS\n"
-    "\\fBinterrex run\\fR exits with the status of its command, or 128 and the number of the "
-    "signal that "
-    "ended it. Otherwise:\n";
+    "\\fBinterrex run\\fR exits with the status of its command, or 128 plus the number of the "
+    "signal that ended it. Otherwise:\n";
 
 static const char ends[] =
     ".SH EXAMPLES\n"
-    "Make a report on one of several machines that all have this line in their crontab:\n"
-    ".PP\n.nf\n.RS\n"
+    "Run a report on one of several machines that all have this line in their crontab:\n"
+    ".PP\n"
+    ".nf\n"
+    ".RS\n"
     "interrex run \\-\\-tick minute \\-\\-name nightly \\-\\- ./report.sh\n"
-    ".RE\n.fi\n.PP\n"
-    "Keep one worker running, wherever there is a machine left:\n"
-    ".PP\n.nf\n.RS\n"
+    ".RE\n"
+    ".fi\n"
+    ".PP\n"
+    "Keep a worker running as long as any machine is up:\n"
+    ".PP\n"
+    ".nf\n"
+    ".RS\n"
     "interrex run \\-\\-restart \\-\\-name worker \\-\\- ./worker\n"
-    ".RE\n.fi\n.PP\n"
-    "See who leads, and have it hand over before its machine goes down:\n"
-    ".PP\n.nf\n.RS\n"
+    ".RE\n"
+    ".fi\n"
+    ".PP\n"
+    "Show the leader, and make it resign before its machine shuts down:\n"
+    ".PP\n"
+    ".nf\n"
+    ".RS\n"
     "export INTERREX_URL=redis://db.example\n"
     "interrex status \\-\\-name worker\n"
     "interrex resign \\-\\-name worker\n"
-    ".RE\n.fi\n"
+    ".RE\n"
+    ".fi\n"
     ".SH SEE ALSO\n"
     "\\fBflock\\fR(1), \\fBcrontab\\fR(5), \\fBsystemd.service\\fR(5)\n";
 
@@ -185,7 +197,7 @@ int cli_man(cli_arguments *arguments)
     print_commands();
     fputs(options_begin, stdout);
     print_options(false);
-    fputs(".SS Of the election\n", stdout);
+    fputs(".SS Election options\n", stdout);
     print_options(true);
     fputs(environment, stdout);
     print_exit_statuses();

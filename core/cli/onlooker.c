@@ -42,8 +42,7 @@ bool cli_make(const char *url, const irx_options *options, irx_election **electi
     if (irx_election_receive(*election, "", "", 0) == IRX_EUNSUPPORTED) {
         return true;
     }
-    cli_say(
-        "host: needs a program that carries what members say: this command has no such network");
+    cli_say("host: needs a transport from the application, which this command does not have");
     irx_election_close(*election);
     return false;
 }
@@ -186,8 +185,8 @@ bool cli_find_member(irx_election *election, const char *word, irx_member_info *
     }
     irx_members_free(members);
     if (matches != 1) {
-        cli_say(matches == 0 ? "no member is called %s; interrex members lists them"
-                             : "several members are called %s: say the beginning of one's id",
+        cli_say(matches == 0 ? "no member is named %s; interrex members lists them"
+                             : "several members are named %s: give a prefix of the member's id",
                 word);
     }
     return matches == 1;

@@ -12,43 +12,43 @@
 
 const cli_option cli_options[CLI_KEYS + 1] = {
     [CLI_URL] = {"url", 'u', "URL", CLI_EVERY,
-                 "where the election is held; $INTERREX_URL by default, else local:"},
+                 "the backend's URL; the default is $INTERREX_URL, or else local:"},
     [CLI_NO_WAIT] = {"no-wait", 'n', NULL, CLI_RUN,
-                     "give up if another process leads and is alive"},
+                     "give up if another live process is the leader"},
     [CLI_WAIT] = {"wait", 'w', "TIME", CLI_RUN,
-                  "give up if this process does not lead by then; with --tick, if nobody has run "
-                  "it by then (60s)"},
+                  "give up if not elected within this time; with --tick, if no host has run the "
+                  "tick by then (60s)"},
     [CLI_CONFLICT_STATUS] = {"conflict-exit-code", 'E', "NUMBER", CLI_RUN,
-                             "exit status where -n or -w gave up; 1 by default"},
+                             "exit status when -n or -w gives up; 1 by default"},
     [CLI_ONCE] = {"once", 0, NULL, CLI_RUN,
-                  "exit with 75 where leadership is lost, instead of standing by again"},
-    [CLI_RESTART] = {"restart", 0, NULL, CLI_RUN, "run the command again when it has ended"},
+                  "exit with 75 when leadership is lost, instead of standing by again"},
+    [CLI_RESTART] = {"restart", 0, NULL, CLI_RUN, "restart the command when it exits"},
     [CLI_AT_LEAST] = {"at-least", 0, "TIME", CLI_RUN,
-                      "lead for that long, even if the command ends sooner"},
+                      "keep leadership for at least this long, even if the command exits sooner"},
     [CLI_TICK] = {"tick", 0, "TICK", CLI_RUN,
                   "run the command once for this tick among all hosts: minute (the nearest full "
-                  "one), or a number"},
+                  "minute), or a number"},
     [CLI_RETRY] = {"retry", 0, NULL, CLI_RUN, "with --tick: run it again if it is interrupted"},
     [CLI_JOB] = {"job", 0, "JOB", CLI_RUN,
-                 "with --tick: the job's name; the election's by default"},
+                 "with --tick: the job's name; the election's name by default"},
     [CLI_RESET] = {"reset", 0, "JOB", CLI_JOBS,
                    "delete the job's record, so that any tick can run again"},
-    [CLI_QUIET] = {"quiet", 'q', NULL, CLI_RUN, "say errors only; -n, -w and --tick do so, too"},
-    [CLI_HTTP] =
-        {"http", 0, "ADDRESS", CLI_RUN,
-         "answer GET /leader and /metrics there, as 8080 or 0.0.0.0:8080; then the command "
-         "may be left out"},
+    [CLI_QUIET] = {"quiet", 'q', NULL, CLI_RUN, "print errors only; implied by -n, -w and --tick"},
+    [CLI_HTTP] = {"http", 0, "ADDRESS", CLI_RUN,
+                  "serve GET /leader and /metrics at this address, such as 8080 or 0.0.0.0:8080; "
+                  "the command is then optional"},
     [CLI_HTTP_HOST] =
         {"http-host", 0, "NAMES", CLI_RUN,
          "with --http: answer requests for these host names, besides localhost and IP addresses"},
     [CLI_TO] = {"to", 't', "WHOM", CLI_SEND,
-                "leader (by default), followers, all, or a member's label or id"},
-    [CLI_DRY_RUN] = {"dry-run", 0, NULL, CLI_PURGE, "only say which ones, and who leads"},
+                "the recipient: leader (the default), followers, all, or a member's label or id"},
+    [CLI_DRY_RUN] = {"dry-run", 0, NULL, CLI_PURGE,
+                     "list the elections and their leaders, but delete nothing"},
     [CLI_OLDER_THAN] = {"older-than", 0, "TIME", CLI_PURGE,
-                        "only those that nobody has led for so long"},
+                        "only elections that have had no leader for this long"},
     [CLI_JSON] = {"json", 'j', NULL, CLI_LOOKS | CLI_SEND | CLI_DOCTOR | CLI_PURGE,
-                  "speak JSON, an object a line"},
-    [CLI_HELP] = {"help", 'h', NULL, CLI_EVERY | CLI_PRINTS, "show this"},
+                  "print JSON, one object per line"},
+    [CLI_HELP] = {"help", 'h', NULL, CLI_EVERY | CLI_PRINTS, "show this help"},
     [CLI_KEYS] = {0},
 };
 
@@ -221,7 +221,7 @@ static int check_values(const cli_arguments *arguments)
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
         const char *text = arguments->given[times[i]];
         if (text && cli_time(text) < 0) {
-            cli_say("--%s is \"%s\": it must be a time, as 1.5, 300ms, 10s or 2m",
+            cli_say("--%s is \"%s\": it must be a duration, such as 1.5, 300ms, 10s or 2m",
                     cli_options[times[i]].name, text);
             return CLI_USAGE;
         }
@@ -237,15 +237,16 @@ static int check_values(const cli_arguments *arguments)
 static int check_rest(const cli_arguments *arguments, const cli_verb *verb)
 {
     if (arguments->rest_count < verb->rest_least && !arguments->given[CLI_HTTP]) {
-        cli_say("%s needs more: interrex %s [OPTION]... %s", verb->name, verb->name,
+        cli_say("%s is missing an argument: interrex %s [OPTION]... %s", verb->name, verb->name,
                 verb->operands);
         return CLI_USAGE;
     }
     if (arguments->rest_count > verb->rest_most) {
         const char *word = arguments->rest[verb->rest_most];
         cli_say("%s does not take \"%s\": %s", verb->name, cli_masked(word),
-                verb->rest_most == 0 && strstr(word, "://") ? "a URL follows --url"
-                                                            : "a text of several words is quoted");
+                verb->rest_most == 0 && strstr(word, "://")
+                    ? "pass a URL with --url"
+                    : "quote an argument that contains spaces");
         return CLI_USAGE;
     }
     const irx_error *error = irx_options_error(arguments->options);
@@ -270,13 +271,13 @@ int cli_read(int count, char **words, const cli_verb *verb, cli_arguments *argum
             return refuse_unknown(&all, verb, optopt > ' ' && optopt < 0x7f ? letter : word);
         }
         if (value == ':') {
-            cli_say("%s needs a value: interrex %s --help says which", word, verb->name);
+            cli_say("%s needs a value: see interrex %s --help", word, verb->name);
             return CLI_USAGE;
         }
         value = key_of(value);
         int row = find_row(&all, value);
         if (all.seen[row]) {
-            cli_say("--%s is given twice: which one is meant?", all.rows[row].name);
+            cli_say("--%s is given twice", all.rows[row].name);
             return CLI_USAGE;
         }
         all.seen[row] = true;

@@ -40,8 +40,8 @@ static int choose(purge *p, const cli_names *all)
         if (!all->listed && whole) {
             cli_names_add(&p->chosen, p->words[i]);
         } else if (!all->listed) {
-            cli_say("this store does not list its elections (a cluster never does, and Redis "
-                    "wants the right to SCAN): give whole names");
+            cli_say("cannot list the elections (Redis needs the SCAN permission, and Redis Cluster "
+                    "is not supported): give full names");
             return CLI_UNAVAILABLE;
         } else if (whole && !cli_names_have(all, p->words[i])) {
             cli_say("there is no election %s", p->words[i]);
@@ -198,13 +198,13 @@ int cli_purge(cli_arguments *arguments)
         return CLI_USAGE;
     }
     if (!backend->can_purge) {
-        cli_say(
-            "nothing is to be purged with %s:, where elections take little or end by themselves",
-            class->schemes[0]);
+        cli_say("purge is not supported on %s:, where elections use little space or expire",
+                class->schemes[0]);
         return CLI_USAGE;
     }
     if (age && !backend->has_last_use) {
-        cli_say("%s keeps no times: --older-than can't be told there", class->schemes[0]);
+        cli_say("--older-than is not supported on %s, which stores no timestamps",
+                class->schemes[0]);
         return CLI_USAGE;
     }
     purge p = {

@@ -132,7 +132,7 @@ static void take_keeper(cli_runner *r)
     if (taken > 0) {
         cli_run_ended(r, &ended);
     } else if (taken < 0) {
-        cli_say("the process that keeps the command was killed, so the command was, too");
+        cli_say("the command's supervisor process was killed, so the command was killed too");
         irx__process_end(&r->keeper);
         irx__process_sweep(&r->keeper);
         if (r->running && r->tick.is_used) {
@@ -178,9 +178,8 @@ static int64_t advance(cli_runner *r, bool *stopping)
         irx_status status;
         irx_election_status(r->election, &status);
         if (r->started && status.connected && !r->led_by_other && r->arguments->given[CLI_WAIT]) {
-            cli_say(
-                "%s: nobody leads yet; a new election may need a whole --timeout, so give -w more",
-                r->name);
+            cli_say("%s: no leader yet; a new election can take a full --timeout, so increase -w",
+                    r->name);
         }
         cli_run_leave(r, !status.connected ? CLI_UNAVAILABLE : cli_run_conflict(r));
     }
@@ -251,7 +250,7 @@ int cli_run(cli_arguments *arguments)
         r.give_up_ns = irx__clock_boot_ns() + cli_time(arguments->given[CLI_WAIT]) * MILLISECOND_NS;
     }
     if (arguments->rest[0] && !cli_keeper_begin(&r.keeper, arguments->rest)) {
-        cli_say("no process for the command: %s", strerror(errno));
+        cli_say("cannot create a process for the command: %s", strerror(errno));
         return CLI_INTERNAL;
     }
     if (!irx__signals_catch()) {

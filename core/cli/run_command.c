@@ -85,7 +85,7 @@ static void tick_interrupted(cli_runner *r)
         cli_run_ask(r);
         return;
     }
-    cli_say("%s: leadership ended before the command did, which is not run again", r->name);
+    cli_say("%s: leadership ended before the command finished; it will not be run again", r->name);
     r->leave_ns = 0; /* the ledger keeps the others out for the rest of --at-least */
     cli_run_leave(r, CLI_LOST);
 }
@@ -144,7 +144,7 @@ static void pause_before_restart(cli_runner *r, int status)
         irx_election_work_failed(r->election);
     }
     if (!r->quiet) {
-        cli_say("%s: the command ended with status %d, and starts again in %d s", r->name, status,
+        cli_say("%s: the command exited with status %d; restarting in %d s", r->name, status,
                 (int)r->pause_s);
     }
     r->pause_s = 2 * r->pause_s < PAUSE_MOST_S ? 2 * r->pause_s : PAUSE_MOST_S;

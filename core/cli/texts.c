@@ -21,7 +21,7 @@ int cli_fence(cli_arguments *arguments)
 {
     const char *text = irx_fence(arguments->rest[0]);
     if (!text) {
-        cli_say("there is no fence for %s, but for redis, postgres and mysql", arguments->rest[0]);
+        cli_say("no fencing script for %s: choose redis, postgres or mysql", arguments->rest[0]);
         return CLI_USAGE;
     }
     fputs(text, stdout);

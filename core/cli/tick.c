@@ -36,8 +36,8 @@ int cli_tick_check(const cli_arguments *arguments)
     }
     for (size_t i = 0; text && i < sizeof excluded / sizeof excluded[0]; i++) {
         if (arguments->given[excluded[i]]) {
-            cli_say("--%s can't be combined with --tick, which runs the command once and exits "
-                    "with 0 where another host ran it",
+            cli_say("--%s cannot be combined with --tick, which runs the command once and exits "
+                    "with 0 if another host ran it",
                     cli_options[excluded[i]].name);
             return CLI_USAGE;
         }

@@ -57,7 +57,7 @@ static opening never_held(const irx_engine *e)
     if ((at_once && lifeless) || IRX__LEFT_OUT(NEVER_HELD_WAIT)) {
         return after(e->sight_ns, "never held");
     }
-    return after(e->never_held_ns + irx__hold(e), "never held for a hold");
+    return after(e->never_held_ns + irx__hold(e), "never held for the takeover delay");
 }
 
 /* The way that the record leaves open, its epoch aside. */
@@ -90,7 +90,7 @@ static opening record_opening(const irx_engine *e)
         votes.by_votes = true;
         return votes;
     }
-    return after(e->sight_ns + irx__hold(e), "unchanged for a hold");
+    return after(e->sight_ns + irx__hold(e), "unchanged for the takeover delay");
 }
 
 static bool is_successor(const irx_engine *e)
@@ -125,7 +125,7 @@ static bool overtakes(const irx_engine *e)
 static opening opening_now(const irx_engine *e)
 {
     if (overtakes(e)) {
-        return after(e->sight_ns, "it is a register");
+        return after(e->sight_ns, "chosen by another election");
     }
     opening way = record_opening(e);
     if (!way.open) {

@@ -44,7 +44,7 @@ void irx__guard_application(irx_engine *e)
         return;
     }
     e->stalled = stalled && IRX__RULE(STALLED_RESTS);
-    irx__trace(e, stalled ? "the application is silent" : "the application lives again");
+    irx__trace(e, stalled ? "the application is stalled" : "the application is responsive again");
     if (stalled && irx__leads(e) && IRX__RULE(HOST_STALLED)) {
         irx__lead_end(e, IRX_REASON_HOST_STALLED);
     }

@@ -39,7 +39,7 @@ void irx__lead_begin(irx_engine *e, const irx_record *record)
     }
     if (fast && !irx_id_none(op->process) && !irx_id_equal(op->process, e->process) &&
         IRX__RULE(PRESENCE_OF_CLAIM)) {
-        irx__trace(e, "the claim was made under a presence that is gone");
+        irx__trace(e, "the claim was made under a presence that has ended");
         return;
     }
     irx_role previous = e->role;
@@ -182,7 +182,7 @@ void irx__drain_begin(irx_engine *e, irx_reason reason, irx_id successor)
     e->successor = successor;
     e->drain_until_ns = e->now_ns + e->options.drain_limit_ns;
     e->drain_published = false;
-    irx__trace(e, "gives term %llu up (%s)", (unsigned long long)e->token.term,
+    irx__trace(e, "gives up term %llu (%s)", (unsigned long long)e->token.term,
                irx_reason_text(reason));
     e->role = IRX_ROLE_DRAINING;
     irx__publish(e);

@@ -60,7 +60,7 @@ void irx__members_look(irx_engine *e)
      * the table of a result is never older than our JOIN. */
     if (e->joined && !e->options.hidden && !listed && input->kind == IRX_IN_RESULT &&
         e->flight.kind == IRX__OP_NONE) {
-        irx__trace(e, "not as it joined among the members; joins again");
+        irx__trace(e, "missing or outdated in the member table; rejoining");
         e->joined = false;
     }
 }

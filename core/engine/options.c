@@ -31,7 +31,7 @@ int irx_engine_options_check(const irx_engine_options *o, irx_error *error)
     const int64_t ms = IRX__MILLISECOND_NS;
     if (o->protocol == IRX_PROTOCOL_QUORUM && o->kernel) {
         return refuse(error, "protocol", "quorum",
-                      "it has no meaning where the kernel excludes a second leader; use lease");
+                      "it does not apply where the kernel prevents a second leader; use lease");
     }
 #define X(NAME, name, least, most)                                                                 \
     if (o->name##_ns < (least) * ms || o->name##_ns > (most) * ms) {                               \

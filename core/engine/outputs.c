@@ -111,7 +111,8 @@ void irx__tell_leader(irx_engine *e)
         memcpy(leader.label, e->record.label, sizeof leader.label);
     }
     if (irx_id_none(leader.session) && e->running && irx__held_by_other(e)) {
-        irx__trace(e, "knows no leader: no news of term %llu", (unsigned long long)e->record.term);
+        irx__trace(e, "knows no leader: no renewal seen in term %llu",
+                   (unsigned long long)e->record.term);
     }
     e->told_leader = leader;
     irx__event(e, IRX_LEADER)->event.leader = leader;

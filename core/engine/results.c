@@ -29,7 +29,7 @@ static void back_off(irx_engine *e, const char *how, int code)
         e->retry_at_ns = e->retry_at_ns < heartbeat_ns ? e->retry_at_ns : heartbeat_ns;
         e->renew_at_ns = e->retry_at_ns;
     }
-    irx__trace(e, "%s %s (%s); again in %lld ms", NAMES[e->flight.op.kind], how,
+    irx__trace(e, "%s %s (%s); retrying in %lld ms", NAMES[e->flight.op.kind], how,
                irx_error_name(code),
                (long long)((e->retry_at_ns - e->now_ns) / IRX__MILLISECOND_NS));
     irx__trouble_refused(e, e->flight.op.kind, code);
@@ -64,7 +64,7 @@ static void joined(irx_engine *e, uint64_t join)
     if (!e->told_started) {
         e->told_started = true;
         if (e->options.hidden) {
-            irx__trace(e, "looks on");
+            irx__trace(e, "started as a hidden observer");
         } else {
             irx__trace(e, "joined as member %llu", (unsigned long long)join);
         }

@@ -105,7 +105,7 @@ static void yield(irx_engine *e, const irx_message *asked)
     bool named = !irx_id_none(asked->successor);
     if (!irx__same_token(asked->token, e->token) ||
         (named && !(successor && successor->candidate))) {
-        irx__trace(e, "is asked to give up term %llu, and does not",
+        irx__trace(e, "ignores a request to give up term %llu",
                    (unsigned long long)asked->token.term);
         return;
     }

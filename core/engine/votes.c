@@ -217,7 +217,7 @@ static bool is_genuine(irx_engine *e, const irx_message *message)
         IRX__LEFT_OUT(GENUINE)) {
         return true;
     }
-    irx__trace(e, "a message under another presence than its sender's is dropped");
+    irx__trace(e, "dropped a message whose presence is not its sender's");
     e->hinted = true;
     return false;
 }

@@ -1,4 +1,4 @@
-/* Interrex: exactly one of several instances leads.
+/* Interrex: leader election for C.
  *
  *     irx_options *options = irx_options_new();
  *     irx_options_set(options, "name", "billing");

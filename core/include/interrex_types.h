@@ -156,27 +156,27 @@ typedef enum irx_audience {
 #define IRX_ERROR_MAP(X)                                                                           \
     X(OK, 0, "OK", "success")                                                                      \
     X(ECONFIG, -1, "CONFIG", "an option or URL is missing, unknown or unsafe")                     \
-    X(EMISMATCH, -2, "MISMATCH", "another member of this election uses other settings")            \
-    X(EUNSUPPORTED, -3, "UNSUPPORTED", "this version, or this medium, does not have it")           \
+    X(EMISMATCH, -2, "MISMATCH", "another member of this election uses different settings")        \
+    X(EUNSUPPORTED, -3, "UNSUPPORTED", "not supported by this version or backend")                 \
     X(ENOMEM, -4, "NO_MEMORY", "out of memory")                                                    \
     X(EFORKED, -5, "FORKED",                                                                       \
-      "the election was started before a fork; make a new one in this process")                    \
+      "the election was started before a fork; create a new one in this process")                  \
     X(ESTATE, -6, "STATE", "the election is not in a state that allows this call")                 \
     X(ESTOPPED, -7, "STOPPED", "the election is stopped")                                          \
-    X(ENOTLEADER, -8, "NOT_LEADER", "this member does not lead")                                   \
+    X(ENOTLEADER, -8, "NOT_LEADER", "this member is not the leader")                               \
     X(ENOMEMBER, -9, "NO_MEMBER", "no such member in this election")                               \
-    X(ETIMEOUT, -10, "TIMEOUT", "it did not happen in time")                                       \
-    X(EUNREACHABLE, -11, "UNREACHABLE", "the medium can not be reached")                           \
-    X(EAUTH, -12, "AUTH", "the medium refused the credentials or the right")                       \
-    X(EUNAVAILABLE, -13, "UNAVAILABLE", "the medium can not take writes at present")               \
-    X(EFULL, -14, "FULL", "the medium has no room")                                                \
-    X(EFOREIGN, -15, "FOREIGN", "the medium holds something that is not ours under our name")      \
-    X(EPROTOCOL, -16, "PROTOCOL", "the medium answered something that makes no sense")             \
-    X(ESYSTEM, -17, "SYSTEM", "the operating system refused")                                      \
-    X(EOVERFLOW, -18, "OVERFLOW", "events were dropped because nobody took them")                  \
-    X(ETOOLARGE, -19, "TOO_LARGE", "it is larger than the limit")                                  \
-    X(ETLS, -20, "TLS", "no trusted connection to the medium can be made by TLS")                  \
-    X(EMISSED, -21, "MISSED", "a tick of a job was not run, or not finished")
+    X(ETIMEOUT, -10, "TIMEOUT", "the operation timed out")                                         \
+    X(EUNREACHABLE, -11, "UNREACHABLE", "the backend is unreachable")                              \
+    X(EAUTH, -12, "AUTH", "authentication failed or permission denied")                            \
+    X(EUNAVAILABLE, -13, "UNAVAILABLE", "the backend cannot accept writes at present")             \
+    X(EFULL, -14, "FULL", "the backend is full")                                                   \
+    X(EFOREIGN, -15, "FOREIGN", "the backend holds foreign data under this election's name")       \
+    X(EPROTOCOL, -16, "PROTOCOL", "the backend sent an invalid response")                          \
+    X(ESYSTEM, -17, "SYSTEM", "a system call failed")                                              \
+    X(EOVERFLOW, -18, "OVERFLOW", "events were dropped because the application did not read them") \
+    X(ETOOLARGE, -19, "TOO_LARGE", "the size limit is exceeded")                                   \
+    X(ETLS, -20, "TLS", "cannot establish a trusted TLS connection to the backend")                \
+    X(EMISSED, -21, "MISSED", "a job's tick was not run, or did not finish")
 
 /* How the last run of a job ended. */
 #define IRX_JOB_OUTCOME_MAP(X)                                                                     \

@@ -110,7 +110,7 @@ int irx__table_put(irx__table *table, const irx_member *row, const void *meta, i
 {
     irx_member put = *row;
     if (make_row(table) != 0 || make_room(table, put.meta_length) != 0) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for a table of %zu members",
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a table of %zu members",
                               table->count + 1);
     }
     if (put.meta_length > 0) {

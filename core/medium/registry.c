@@ -90,7 +90,7 @@ int irx__medium_read_url(const char *text, irx_url *url, const irx_medium_class 
     char *trimmed = strndup(value.text, value.length);
     if (!trimmed) {
         memset(url, 0, sizeof *url);
-        return irx__error_set(error, IRX_ENOMEM, "no memory for a URL");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a URL");
     }
     int failed = read_url(trimmed, url, class, error);
     const char *damage = failed ? irx__setting_damage(trimmed) : NULL;

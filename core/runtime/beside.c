@@ -11,7 +11,7 @@ irx_election *irx__election_beside(irx_election *owner, const char *name, size_t
 {
     irx_election *e = irx__election_allocate();
     if (!e) {
-        irx__error_set(error, IRX_ENOMEM, "no memory for the job ledger");
+        irx__error_set(error, IRX_ENOMEM, "out of memory for the job ledger");
         return NULL;
     }
     e->owner = owner;

@@ -245,7 +245,7 @@ static void start_timed_out(irx_election *e)
 {
     irx_event event = {.kind = IRX_ERROR};
     irx__error_set(&event.error, IRX_ETIMEOUT,
-                   "not taking part after %lld ms, which is the time-out of a start%s%s",
+                   "could not join the election within the start timeout of %lld ms%s%s",
                    (long long)e->settings.start_timeout_ms, e->story.code ? ": " : "",
                    e->story.code ? e->story.text : "");
     event.error.option = "start_timeout_ms";

@@ -25,8 +25,8 @@ static int choose_url(irx_election *e, const char *url, bool *assumed, irx_error
     const char *inherited = url ? NULL : irx__environment_get("INTERREX_URL");
     if (inherited && irx__setting_value(inherited).length == 0) {
         return irx__error_set(error, IRX_ECONFIG,
-                              "INTERREX_URL is set but empty: it must say where the election is "
-                              "held, as in redis://localhost or local:");
+                              "INTERREX_URL is set but empty: it must name a backend, such as "
+                              "redis://localhost or local:");
     }
     *assumed = !url && !inherited;
     url = url ? url : inherited ? inherited : IRX_URL_DEFAULT;
@@ -38,7 +38,7 @@ static int configure(irx_election *e, const char *url, const irx_options *option
                      irx_error *error)
 {
     if (!options) {
-        return irx__error_set(error, IRX_ECONFIG, "options are missing: name, at least, is needed");
+        return irx__error_set(error, IRX_ECONFIG, "options are missing: name is required");
     }
     if (options->error.code) {
         if (error) {
@@ -130,7 +130,7 @@ int irx__election_attach(irx_election *e, irx_error *error)
     const char *voters = e->owner ? e->owner->voters : e->voters;
     e->due.at_ns = IRX_NEVER;
     if (irx__heap_add(&e->loop->deadlines, &e->due)) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for an election");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for an election");
     }
     int failed = irx__hub_join(e, error);
     if (failed) {
@@ -198,8 +198,8 @@ static void warn_of_assumption(irx_election *e)
 {
     irx_event event = {.kind = IRX_WARNING};
     irx__error_set(&event.error, IRX_ECONFIG,
-                   "no url given and INTERREX_URL is not set: the election is held on this host "
-                   "alone (local:), among processes that see the same directory %.256s",
+                   "no url given and INTERREX_URL is not set: the election is limited to this host "
+                   "(local:), among processes that share the directory %.256s",
                    e->hub->class->place(e->hub->medium));
     irx__events_push(&e->events, &event);
 }
@@ -226,12 +226,12 @@ int irx_election_open(irx_election **election, const char *url, const irx_option
         *error = (irx_error){0};
     }
     if (!election) {
-        return irx__error_set(error, IRX_ECONFIG, "there is no place to put the election");
+        return irx__error_set(error, IRX_ECONFIG, "the output pointer for the election is null");
     }
     *election = NULL;
     irx_election *e = irx__election_allocate();
     if (!e) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for an election");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for an election");
     }
     bool assumed = false;
     int failed = configure(e, url, options, &assumed, error);

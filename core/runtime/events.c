@@ -76,7 +76,7 @@ static void report_overflow(irx__events *events, irx_event *event)
 {
     *event = (irx_event){.kind = IRX_WARNING};
     irx__error_set(&event->error, IRX_EOVERFLOW,
-                   "%llu events were dropped because nobody took them",
+                   "%llu events were dropped because the application did not read them",
                    (unsigned long long)events->unreported);
     events->unreported = 0;
     events->overflowing = true;

@@ -270,7 +270,7 @@ void irx__hub_disconnect(irx__hub *hub, irx_channel channel, uint64_t generation
         return;
     }
     irx__error_set(&at->lost_why, IRX_EUNREACHABLE,
-                   "the connection was given up: the medium did not answer in time");
+                   "the connection was closed: the backend did not answer in time");
     if (hub->class->explain_silence) {
         hub->class->explain_silence(hub->medium, &at->lost_why);
     }

@@ -310,7 +310,7 @@ static int check(irx_election *e, const irx_once *once, const uint64_t *ticket, 
     }
     if (!e->class->has_value) {
         return irx__error_set(error, IRX_EUNSUPPORTED,
-                              "%s: has no published value, which the job ledger needs",
+                              "%s: does not support a published value, which the job ledger needs",
                               e->class->schemes[0]);
     }
     return 0;
@@ -333,7 +333,7 @@ int irx_election_once_begin(irx_election *e, const irx_once *once, uint64_t *tic
     }
     irx__event_slot *told = jobs && ticket ? irx__event_new(IRX_SETTLED, NULL, 0) : NULL;
     if (!jobs || (ticket && !told)) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for a tick");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a tick");
     }
     if (ticket) {
         *ticket = number;

@@ -82,7 +82,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     (void)events;
     irx__hub_begin(hub);
     if (hub->asking.asked) {
-        fail(hub, "the application gave none within 10 s");
+        fail(hub, "the application provided none within 10 s");
     } else {
         ask(hub);
     }

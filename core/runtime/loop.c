@@ -188,7 +188,7 @@ int irx__loop_start(irx__loop **loop, irx_error *error)
 {
     irx__loop *made = calloc(1, sizeof *made);
     if (!made) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for the background thread");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for the background thread");
     }
     pthread_mutex_init(&made->lock, NULL);
     pthread_mutex_init(&made->calls_lock, NULL);
@@ -201,7 +201,8 @@ int irx__loop_start(irx__loop **loop, irx_error *error)
     }
     if (failed) {
         free_loop(made);
-        return irx__error_set(error, IRX_ESYSTEM, "no background thread: %s", strerror(failed));
+        return irx__error_set(error, IRX_ESYSTEM, "cannot start the background thread: %s",
+                              strerror(failed));
     }
     irx__thread_name(made->thread, "interrex");
     *loop = made;

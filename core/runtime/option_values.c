@@ -154,9 +154,9 @@ static int read_text(void *setting, const irx_option *option, const char *value,
     }
     if (option->kind == IRX_OPTION_TEXT &&
         !irx__is_printable(value, length)) { /* it would garble a log */
-        return irx__error_option(error, option->key, NULL,
-                                 "has a control character or a malformed one: it must be printable "
-                                 "UTF-8 text");
+        return irx__error_option(
+            error, option->key, NULL,
+            "has a control character or invalid UTF-8: it must be printable UTF-8 text");
     }
     memcpy(setting, value, length + 1);
     return 0;
@@ -172,7 +172,7 @@ static int read_pem(void *setting, const irx_option *option, const char *value, 
     }
     return irx__shared_text_set(setting, value)
                ? 0
-               : irx__error_set(error, IRX_ENOMEM, "no memory for an option");
+               : irx__error_set(error, IRX_ENOMEM, "out of memory for an option");
 }
 
 static int read_value(void *setting, const irx_option *option, const char *value, irx_error *error)
@@ -222,7 +222,7 @@ int irx__option_read(irx__settings *settings, const irx__option_row *row, const 
     irx__span trimmed = trim(row, value);
     char *copy = NULL; /* the defaults need none, so they can't fail */
     if (trimmed.text[trimmed.length] != '\0' && !(copy = strndup(trimmed.text, trimmed.length))) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for an option");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for an option");
     }
     value = without_secret(option, copy ? copy : trimmed.text);
     int failed = read_value(setting, option, value, error);

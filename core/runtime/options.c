@@ -84,29 +84,31 @@ static int check_medium(const irx__settings *settings, const irx_medium_class *m
     if (settings->takeover == IRX_TAKEOVER_FAST && !has_fast(medium)) {
         return irx__error_option(
             error, "takeover", "fast",
-            "it needs a medium that sees a process end; %s: does not, use safe",
+            "it needs a backend that detects process exits; %s: does not, use safe",
             medium->schemes[0]);
     }
     if (settings->protocol == IRX_PROTOCOL_QUORUM && !medium->has_quorum && !medium->has_voters) {
-        return irx__error_option(error, "protocol", "quorum",
-                                 "it needs a medium that carries heartbeats between members; %s: "
-                                 "does not, use lease",
-                                 medium->schemes[0]);
+        return irx__error_option(
+            error, "protocol", "quorum",
+            "it needs a backend that carries heartbeats between members; %s: does not, use lease",
+            medium->schemes[0]);
     }
     if (settings->ephemeral && !medium->forgets) {
-        return irx__error_option(error, "ephemeral", "true",
-                                 "%s: keeps what little an election takes there: leave it out",
-                                 medium->schemes[0]);
+        return irx__error_option(
+            error, "ephemeral", "true",
+            "%s: does not delete elections, which use little space there: remove the option",
+            medium->schemes[0]);
     }
     if (settings->access.asks_login && !medium->has_login) {
-        return irx__error_option(error, "credentials", NULL,
-                                 "is of no use with %s:, where nobody logs in: leave it out",
-                                 medium->schemes[0]);
+        return irx__error_option(
+            error, "credentials", NULL,
+            "does not apply to %s:, which has no authentication: remove the option",
+            medium->schemes[0]);
     }
     const char *key = irx__access_tls_option(&settings->access);
     if (key && !medium->has_tls) {
         return irx__error_option(error, key, NULL,
-                                 "is for rediss: alone: a %s: URL says itself whether it uses TLS",
+                                 "does not apply to %s:, where only the URL can ask for TLS",
                                  medium->schemes[0]);
     }
     return 0;
@@ -118,7 +120,7 @@ int irx__options_resolve(const irx__settings *settings, const irx_medium_class *
     if (settings->name[0] == '\0') {
         return irx__error_option(
             error, "name", NULL,
-            "is missing: members with the same URL, namespace and name contend");
+            "is missing: it identifies the election, together with the URL and namespace");
     }
     int failed = check_medium(settings, medium, error);
     if (failed) {
@@ -162,8 +164,8 @@ bool irx__options_doubt(const irx__settings *settings, const char *directory, ir
         const char *oddity = irx__setting_oddity((irx__span){text, strlen(text)});
         if (oddity) {
             irx__error_set(warning, IRX_ECONFIG,
-                           "%s %s, and is used as it is: members that spell it differently hold "
-                           "a separate election",
+                           "%s %s, and is used as it is: members that spell it differently join a "
+                           "separate election",
                            selectors[i].name, oddity);
             return true;
         }

@@ -207,7 +207,7 @@ static void take_publish(irx_election *e, irx__request *request)
     }
     if (command->state != IRX__HUB_UP) {
         finish(e, request, IRX_EUNREACHABLE,
-               "the medium is not connected: the value was not written");
+               "the backend is not connected: the value was not written");
         return;
     }
     irx_op op = {
@@ -305,7 +305,7 @@ void irx__outbox_cut(irx_election *e)
             finish_open(
                 e, at, IRX_EUNREACHABLE,
                 at->kind == IRX__REQUEST_SEND
-                    ? "the connection to the medium was lost: the message may have been lost"
+                    ? "the connection to the backend was lost: the message may have been lost"
                     : NULL);
         }
     }

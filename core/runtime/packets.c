@@ -68,8 +68,8 @@ static int call_medium(irx_election *e, call asked)
     if (!e->class->receive) {
         return irx__error_set(
             asked.error, IRX_EUNSUPPORTED,
-            "only host: takes voters and a saved state from the application; "
-            "on peers://, restart each process with another list or with dir= in its URL");
+            "only host: accepts voters and a saved state from the application; on peers://, "
+            "restart each process with another list or with dir= in its URL");
     }
     asked.election = e;
     return irx__loop_call(e->loop, in_batch, &asked);
@@ -80,8 +80,9 @@ static int call_medium(irx_election *e, call asked)
 static int set_voters(const call *asked, const irx__hub *hub)
 {
     char *kept = strdup(asked->text);
-    int code = kept ? hub->class->set_voters(hub->medium, kept, false, asked->error)
-                    : irx__error_set(asked->error, IRX_ENOMEM, "no memory for a list of voters");
+    int code = kept
+                   ? hub->class->set_voters(hub->medium, kept, false, asked->error)
+                   : irx__error_set(asked->error, IRX_ENOMEM, "out of memory for a list of voters");
     if (code != 0) {
         free(kept);
         return code;
@@ -102,7 +103,7 @@ static int set_voters(const call *asked, const irx__hub *hub)
 static int change_voter(const call *asked, const irx__hub *hub)
 {
     if (*asked->text == '\0' || strchr(asked->text, ',')) {
-        return irx__error_set(asked->error, IRX_ECONFIG, "\"%.64s\" is not the name of one voter",
+        return irx__error_set(asked->error, IRX_ECONFIG, "\"%.64s\" is not a single voter's name",
                               asked->text);
     }
     irx__written list;
@@ -117,7 +118,7 @@ static int change_voter(const call *asked, const irx__hub *hub)
         fputs(asked->text, to);
     }
     if (!to || !irx__written_end(&list, to)) {
-        return irx__error_set(asked->error, IRX_ENOMEM, "no memory for a list of voters");
+        return irx__error_set(asked->error, IRX_ENOMEM, "out of memory for a list of voters");
     }
     call whole = *asked;
     whole.text = list.text;

@@ -12,15 +12,15 @@ const char *irx__request_failure(const irx__request *request, int code)
         return publish ? "the election was stopped: the value may have been written"
                : request->kind == IRX__REQUEST_META
                    ? "the election was stopped before the member's row was written"
-                   : "the election was stopped before the message left";
-    case IRX_ENOTLEADER: return "this member does not lead: the value was not written";
-    case IRX_ENOMEMBER: return "nobody received the message: no such member is present";
+                   : "the election was stopped before the message was sent";
+    case IRX_ENOTLEADER: return "this member is not the leader: the value was not written";
+    case IRX_ENOMEMBER: return "the message was not delivered: no such member is present";
     case IRX_ETIMEOUT:
-        return publish ? "the medium did not answer in time: the value may have been written"
-                       : "the medium did not answer in time: the message may have been lost";
+        return publish ? "the backend did not answer in time: the value may have been written"
+                       : "the backend did not answer in time: the message may have been lost";
     case IRX_EUNREACHABLE:
-        return publish ? "the connection to the medium was lost: the value may have been written"
-                       : "the medium is not connected: the message did not leave";
+        return publish ? "the connection to the backend was lost: the value may have been written"
+                       : "the backend is not connected: the message was not sent";
     default: return irx_error_text(code);
     }
 }

@@ -13,7 +13,7 @@ int irx__runtime_enter(irx_election *e, irx_error *error)
 {
     irx__runtime *runtime = &irx__runtime_state;
     if (irx__fork_watch()) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory to watch for forks");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for the fork handlers");
     }
     pthread_mutex_lock(&runtime->lock);
     int failed = runtime->loop ? 0 : irx__loop_start(&runtime->loop, error);

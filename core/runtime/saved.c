@@ -89,7 +89,7 @@ int irx__saved_restore(irx_election *e, const void *state, size_t length, irx_er
     int code = saved ? split(saved, state, length) : IRX_ENOMEM;
     if (code != 0) {
         irx__error_set(error, code, "the restored state %s",
-                       code == IRX_ENOMEM ? "does not fit into memory" : "is damaged");
+                       code == IRX_ENOMEM ? "does not fit in memory" : "is damaged");
     } else {
         code =
             e->class->restore(e->hub->medium, saved->parts[0].state, saved->parts[0].length, error);

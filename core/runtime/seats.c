@@ -51,7 +51,7 @@ static int make_hub(const irx_election *e, irx__hub **hub, irx_error *error)
 {
     irx__hub *made = calloc(1, sizeof *made);
     if (!made) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     made->loop = e->loop;
     made->url = e->url;

@@ -123,7 +123,7 @@ static void record_call(irx__ticks *ticks, irx__call *call, irx__verdict verdict
     }
     char *schedule = call->once.schedule ? strdup(call->once.schedule) : NULL;
     if (call->once.schedule && !schedule) {
-        fail(ticks, call, IRX_ENOMEM, "no memory for a tick");
+        fail(ticks, call, IRX_ENOMEM, "out of memory for a tick");
         return;
     }
     irx__report_before_write(ticks, call, record);

@@ -142,7 +142,7 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, uint64_t ticket, v
     irx__job *job = call ? irx__job_get(ticks, once->mode == IRX_ONCE_READ ? "" : once->job) : NULL;
     if (!job) {
         free(call);
-        return irx__error_set(error, IRX_ENOMEM, "no memory for a tick");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a tick");
     }
     call->job = job;
     call->once = *once;

@@ -8,8 +8,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Nobody leads {{ $labels.name }}
-          description: Its members run, and none was elected for a minute. See whether they are connected.
+          summary: No leader in {{ $labels.name }}
+          description: Its members are running, but none has been elected for a minute. Check that they are connected.
 
       - alert: ElectionWithTwoLeaders
         expr: sum by (name) (interrex_is_leader) > 1
@@ -17,22 +17,22 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $value }} processes lead {{ $labels.name }}'
-          description: They hold their elections in different places. Compare the URL and the namespace that each was given.
+          description: They probably use different backends. Compare their URLs and namespaces.
 
       - alert: ElectionUnsettled
         expr: max by (name) (changes(interrex_term[10m])) > 5
         labels: { severity: warning }
         annotations:
           summary: The leader of {{ $labels.name }} changed {{ $value }} times in 10 minutes
-          description: interrex_defeated_total tells why each leadership ended.
+          description: interrex_defeated_total shows why each leadership ended.
 
       - alert: ElectionMemberDisconnected
         expr: interrex_connected == 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} is cut off from the election {{ $labels.name }}'
-          description: It can not lead, nor follow. Its log says why it does not connect.
+          summary: '{{ $labels.instance }} is disconnected from the election {{ $labels.name }}'
+          description: It cannot lead or follow. Its log has the connection error.
 
       - alert: ElectionMediumErrors
         expr: |
@@ -41,8 +41,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of what {{ $labels.instance }} asks the store of {{ $labels.name }} fails'
-          description: The store is slow, out of room or refuses; a leader loses its lease if that goes on.
+          summary: '{{ $value | humanizePercentage }} of the backend operations of {{ $labels.instance }} in {{ $labels.name }} fail'
+          description: The backend is slow, full or rejecting requests. If that continues, the leader loses its lease.
 
       # The second half catches a failure before the first scrape, which increase() cannot see.
       - alert: LeaderWorkFailed

@@ -7,7 +7,7 @@ const election = new Election({ name: 'example', url: process.env.INTERREX_URL ?
 process.once('SIGTERM', () => election.stop());
 process.once('SIGINT', () => election.stop());
 
-election.on('leader', (leader) => console.log(leader ? `${leader.label} leads` : 'nobody leads'));
+election.on('leader', (leader) => console.log(leader ? `${leader.label} leads` : 'no leader'));
 election.on('defeated', ({ reason }) => console.log(`no longer the leader: ${reason}`));
 election.on('elected', ({ term }) => console.log(`leading, term ${term}`));
 

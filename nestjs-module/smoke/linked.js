@@ -22,7 +22,7 @@ try {
     const run = (...flags) => spawnSync(process.execPath, [...flags, file], { encoding: 'utf8' });
     const linked = run();
     assert.equal(linked.status, 1, linked.stdout);
-    assert.match(linked.stdout, /another copy of @nestjs\/core than this application/);
+    assert.match(linked.stdout, /a different copy of @nestjs\/core than this application/);
     const kept = run('--preserve-symlinks', '--preserve-symlinks-main');
     assert.equal(kept.status, 0, kept.stdout + kept.stderr);
   }

@@ -181,11 +181,11 @@ async function main() {
   const alone = await start(new ExpressAdapter(), { url }, []);
   const [refused, , nobody] = await alone.get('only');
   assert.equal(refused, 503);
-  assert.match(nobody.message, /nobody is known to lead/);
+  assert.match(nobody.message, /no leader is known/);
   const [calm, , degraded] = await alone.get('ready');
   assert.equal(calm, 200);
   assert.equal(degraded.details.election.status, wanted === '12' ? 'degraded' : 'up');
-  assert.match(degraded.details.election.message, /not reached/);
+  assert.match(degraded.details.election.message, /is unreachable/);
   const [alarmed, , down] = await alone.get('strict');
   assert.equal(alarmed, 503);
   assert.equal(down.error.election.status, 'down');

@@ -53,8 +53,8 @@ export class Beginning {
   /** A hook that awaits what begins after it keeps the boot from ending. */
   private warn(): void {
     this.logger.warn(
-      `A leadership has been waited for since ${PATIENCE_MS / 1000} s, and the application is not up yet: elections begin ` +
-        'when the boot is over. A hook of the boot must not await whenLeader() or lead(); forRoot must not be loaded lazily.',
+      `A call has waited ${PATIENCE_MS / 1000} s for leadership, but the application is not up yet: elections start ` +
+        'after bootstrap. A bootstrap hook must not await whenLeader() or lead(); forRoot must not be loaded lazily.',
     );
   }
 }

@@ -147,7 +147,7 @@ function keepMetadata(decorator: string, metadataKey: symbol, value: { name?: st
 function refuseGenerator(decorator: string, key: string | symbol, method: Method): void {
   if (/^(Async)?GeneratorFunction$/.test(method.constructor.name)) {
     throw new TypeError(
-      `${decorator} stands on ${String(key)}, a generator, whose work begins after the call: return a promise`,
+      `${decorator} is applied to ${String(key)}, a generator, whose work begins after the call: return a promise`,
     );
   }
 }
@@ -160,5 +160,5 @@ function methodOf(
 ): Method {
   const method: unknown = descriptor?.value;
   if (typeof method === 'function' && typeof target !== 'function') return method as Method;
-  throw new TypeError(`${decorator} stands on ${String(key)}, which is not a method of instances`);
+  throw new TypeError(`${decorator} is applied to ${String(key)}, which is not an instance method`);
 }

@@ -11,9 +11,9 @@ export const discovery: FactoryProvider<DiscoveryService> = {
     // Every application has one; but its class is the token, and another copy's class is another token.
     if (modules === undefined) {
       throw new Error(
-        '@interrex/nestjs has found another copy of @nestjs/core than this application, and can see no provider of it. ' +
-          'That is so where its folder is a link into a project with packages of its own (npm link, a file: dependency ' +
-          'on a checkout). Install what npm pack makes of it instead, or start Node.js with --preserve-symlinks.',
+        '@interrex/nestjs resolved a different copy of @nestjs/core than this application, and cannot see its providers. ' +
+          'This happens when its folder is a link into a project with its own packages (npm link, a file: dependency ' +
+          'on a checkout). Install the output of npm pack instead, or start Node.js with --preserve-symlinks.',
       );
     }
     return new DiscoveryService(modules);

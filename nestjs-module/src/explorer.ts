@@ -60,7 +60,7 @@ export class LeaderElectionExplorer implements OnModuleInit {
       .filter(({ token }) => token === ElectionRegistry);
     if (registries.length > 1) {
       throw new InterrexError(
-        'LeaderElectionModule.forRoot stands twice in this application: use forFeature for further elections',
+        'LeaderElectionModule.forRoot is imported twice in this application: use forFeature for further elections',
         'CONFIG',
       );
     }
@@ -140,7 +140,7 @@ export class LeaderElectionExplorer implements OnModuleInit {
       this.registry.named(name, where);
       if (event === null) continue;
       this.logger.warn(
-        `${where} is never called: ${wrapper.name} is request-scoped or transient, and has no one instance to call. ` +
+        `${where} is never called: ${wrapper.name} is request-scoped or transient, so it has no single instance. ` +
           'Move the method to a provider of the default scope.',
       );
     }

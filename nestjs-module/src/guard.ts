@@ -78,7 +78,7 @@ function refusalOf(election: Election): Refusal {
     error: 'Service Unavailable',
     message:
       leader === null
-        ? `Only the leader of ${name} serves this, and nobody is known to lead`
+        ? `Only the leader of ${name} serves this, and no leader is known`
         : `Only the leader of ${name} serves this, which is ${leader}`,
     leader,
   };

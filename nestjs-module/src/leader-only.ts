@@ -83,7 +83,7 @@ export async function callAsLeader(
   if (options.else === undefined || options.else === 'skip') return undefined;
   if (options.else !== 'throw') return options.else;
   throw new InterrexError(
-    `${where} runs on the leader only, and this instance does not lead`,
+    `${where} runs on the leader only, and this instance is not the leader`,
     'NOT_LEADER',
   );
 }
@@ -114,8 +114,8 @@ export function registryOf(instance: object | null | undefined, where: string): 
   }
   if (module === undefined) {
     throw new InterrexError(
-      `${what}this instance was made by new, and not by Nest, so that there is no election to ask: ` +
-        'make it a provider and get it from the application (what a factory or a value provides is known after init()). ' +
+      `${what}this instance was created with new, not by Nest, so it has no election: ` +
+        'make it a provider and get it from the application (factory and value providers are recognized after init()). ' +
         `${IN_TESTS} beside it.`,
       'STATE',
     );
@@ -141,7 +141,7 @@ export function electionIn(module: ModuleRef | undefined, who: string, name?: st
   if (registry !== undefined) return registry.named(name, who);
   throw new InterrexError(
     module === undefined
-      ? `${who} was made by new, and not by Nest, so that there is no election to ask: name its class (for all routes: APP_GUARD)`
+      ? `${who} was created with new, not by Nest, so it has no election: pass its class instead (for all routes: APP_GUARD)`
       : `${who}: no LeaderElectionModule is part of this application: import LeaderElectionModule.forRoot()`,
     'CONFIG',
   );

@@ -159,7 +159,9 @@ export class ElectionLife implements OnModuleDestroy, BeforeApplicationShutdown 
     if (this.stopping !== undefined || this.hasFailed) return;
     this.awaitsServer = true;
     this.hasFailed = true;
-    this.logger.warn('The server does not listen: this instance takes no part until it does.');
+    this.logger.warn(
+      'The server is not listening: this instance will not join the election until it is.',
+    );
     void this.registry.stop();
   }
 
@@ -173,7 +175,7 @@ export class ElectionLife implements OnModuleDestroy, BeforeApplicationShutdown 
     const signal = process.platform === 'win32' ? 'SIGINT' : 'SIGTERM'; // Windows delivers no SIGTERM
     if (!this.registry.warnsOfSignals || process.listenerCount(signal) > 0) return;
     this.logger.warn(
-      `Shutdown hooks are off: on ${signal} leader work is cut off and the successor has to find out by itself. ` +
+      `Shutdown hooks are off: on ${signal}, leader work is killed and leadership is not handed over. ` +
         'Call app.enableShutdownHooks().',
     );
   }

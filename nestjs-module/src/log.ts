@@ -7,14 +7,16 @@ import type { Logger } from '@nestjs/common';
 import type { Election } from 'interrex';
 
 export function logElection(election: Election, name: string, logger: Logger): void {
-  election.on('elected', ({ term }) => logger.log(`${name}: this instance leads (term ${term})`));
+  election.on('elected', ({ term }) =>
+    logger.log(`${name}: this instance is now the leader (term ${term})`),
+  );
   election.on('defeated', ({ term, reason }) =>
-    logger.log(`${name}: this instance leads no more (term ${term}, ${reason})`),
+    logger.log(`${name}: this instance is no longer the leader (term ${term}, ${reason})`),
   );
   election.on('leader', (leader) =>
     logger.debug(
       leader === null
-        ? `${name}: nobody is known to lead`
+        ? `${name}: no leader is known`
         : `${name}: ${leader.label} leads (term ${leader.term})`,
     ),
   );
@@ -30,7 +32,7 @@ function logTrouble(election: Election, name: string, logger: Logger): void {
   });
   election.on('warning', (warning) => logger.warn(`${name}: ${warning.message}`));
   election.on('connected', (connected) => {
-    if (connected && away) logger.log(`${name}: the store answers again`);
+    if (connected && away) logger.log(`${name}: the backend is reachable again`);
     away &&= !connected;
   });
 }

@@ -69,13 +69,13 @@ export function checkAsync(options: object): void {
   const stray = keys.find((key) => !BESIDE_MAKERS.includes(key));
   if (stray !== undefined) {
     throw new InterrexError(
-      `LeaderElectionModule.forRootAsync: ${stray} stands beside the factory, where it is not read: let the factory return it`,
+      `LeaderElectionModule.forRootAsync: ${stray} is ignored next to the factory: return it from the factory`,
       'CONFIG',
     );
   }
   if (!MAKERS.some((key) => (options as Record<string, unknown>)[key] != null)) {
     throw new InterrexError(
-      'LeaderElectionModule.forRootAsync: useFactory, useClass or useExisting must say who makes the options',
+      'LeaderElectionModule.forRootAsync: one of useFactory, useClass or useExisting is required',
       'CONFIG',
     );
   }
@@ -85,14 +85,14 @@ export function checkAsync(options: object): void {
 export function checkMade(options: LeaderElectionOptions<string> | null | undefined): void {
   if (typeof options !== 'object' || options === null) {
     throw new InterrexError(
-      `LeaderElectionModule.forRootAsync: what the factory made is ${shown(options)}: it must return { name, url, … }`,
+      `LeaderElectionModule.forRootAsync: the factory's result is ${shown(options)}: it must return { name, url, … }`,
       'CONFIG',
     );
   }
   if ('isGlobal' in options) {
     throw new InterrexError(
-      'LeaderElectionModule.forRootAsync: isGlobal is among what the factory made, where it comes too late: ' +
-        'it stands beside useFactory, useClass or useExisting',
+      'LeaderElectionModule.forRootAsync: the factory returned isGlobal, which is too late to apply it: ' +
+        'set it next to useFactory, useClass or useExisting',
       'CONFIG',
     );
   }
@@ -103,7 +103,7 @@ export function checkFeature(options: object): void {
   const stray = ['isGlobal', 'waitForStart'].find((key) => key in options);
   if (stray === undefined) return;
   throw new InterrexError(
-    `LeaderElectionModule.forFeature: ${stray} is an option of forRoot, and counts for all elections`,
+    `LeaderElectionModule.forFeature: ${stray} is an option of forRoot, and applies to all elections`,
     'CONFIG',
   );
 }

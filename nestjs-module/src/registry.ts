@@ -62,7 +62,7 @@ export class ElectionRegistry {
           `LeaderElectionModule.forFeature({ name: '${name}' }): ` +
             (known.asked === undefined
               ? 'forRoot already has an election of this name'
-              : 'another module asks for this election with other options'),
+              : 'another module registers this election with different options'),
           'CONFIG',
         );
       }

@@ -67,7 +67,7 @@ export function LeaderCron(
     if (catchUp === true && (typeof cronTime !== 'string' || !cron.name)) {
       throw new TypeError(
         `${where} has catchUp, and ${cron.name ? 'a date' : 'no name'}: ` +
-          'what is made up is a job with a cron expression and a name, under which its ticks are remembered',
+          'catching up requires a cron expression, and a name under which the ticks are recorded',
       );
     }
     if (grace !== undefined && !(typeof grace === 'number' && grace > 0)) {

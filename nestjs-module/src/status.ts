@@ -53,8 +53,8 @@ export class LeaderStatusModule {
         const election = this.registry.find(name);
         if (election === undefined) {
           throw new InterrexError(
-            `LeaderStatusModule.forRoot({ election: '${name}' }): there is no election of this name, ` +
-              `but ${this.registry.names.join(', ')}`,
+            `LeaderStatusModule.forRoot({ election: '${name}' }): there is no election of this name; ` +
+              `the elections are ${this.registry.names.join(', ')}`,
             'CONFIG',
           );
         }

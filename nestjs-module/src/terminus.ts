@@ -58,7 +58,7 @@ export class LeaderHealthIndicator {
       return catchingUp === 'down' ? down(key, behind) : resultOf(key, degraded, behind);
     }
     if (connected) return resultOf(key, failed && failing === 'degraded' ? degraded : 'up', detail);
-    const message = 'The store of the election is not reached: this instance can not be elected';
+    const message = 'The backend of the election is unreachable: this instance cannot be elected';
     if (disconnected === 'down') return down(key, { ...detail, message });
     return resultOf(key, degraded, { ...detail, message });
   }

@@ -211,7 +211,7 @@ describe('a server', () => {
     assert.equal(service.role, 'stopped');
     assert.deepEqual(service.election.history(), []);
     assert.deepEqual(calls, []);
-    assert.match(logger.lines.join('\n'), /warn The server does not listen/);
+    assert.match(logger.lines.join('\n'), /warn The server is not listening/);
     await app.listen(0);
     await service.whenLeader();
   });
@@ -283,7 +283,7 @@ describe('a server', () => {
     await assert.rejects(app.listen(0), /a hook of the framework/);
     assert.equal(service.isLeader(), false);
     await until('it stopped', () => service.role === 'stopped');
-    assert.equal(logger.lines.filter((line) => /does not listen/.test(line)).length, 1);
+    assert.equal(logger.lines.filter((line) => /is not listening/.test(line)).length, 1);
     ready = true;
     await app.listen(0);
     await service.whenLeader();

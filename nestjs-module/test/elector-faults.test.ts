@@ -226,7 +226,7 @@ describe('electors on a server of their own', () => {
     const dataSource = await dataSourceOn(server, { url: server.url.replace('postgres@', 'app@') });
     const one = await elector(dataSource, { lockId: freshLock() });
     await leaderOf(one);
-    await until('it is said', () => logger.lines.some((line) => /could not be made/.test(line)));
+    await until('it is said', () => logger.lines.some((line) => /could not be created/.test(line)));
     assert.match(logger.lines.join('\n'), /warn the view public\.leader_lease .*permission denied/);
   });
 

@@ -151,7 +151,7 @@ describe('LeaderElectorModule', () => {
     const imports = [place, LeaderElectorModule.forRoot(config)];
     const application = await boot({ imports }, logger);
     assert.equal(application.get(LeaderElectorService).amILeader(), false);
-    assert.match(logger.lines.join('\n'), /^warn nobody is known to lead .* boot goes on/);
+    assert.match(logger.lines.join('\n'), /^warn no leader is known .* startup continues/);
     await application.close();
   });
 
@@ -207,7 +207,7 @@ describe('LeaderElectorModule', () => {
     await assert.rejects(
       boot({ imports: [database(), LeaderElectorModule.forRootAsync({ useFactory })] }),
       (error: unknown) =>
-        error instanceof InterrexError && /let it stand beside useFactory/.test(error.message),
+        error instanceof InterrexError && /set it next to useFactory/.test(error.message),
     );
   });
 

@@ -81,7 +81,7 @@ describe('the options of an elector', () => {
       [{ leaseDuration: 3_600_000 }, /leaseDuration is 3600000.* to 600000/],
       [{ renewalInterval: 1 }, /renewalInterval is 1/],
       [{ jitterRange: -1 }, /jitterRange is -1/],
-      [{ baseCleanInterval: [5] }, /baseCleanInterval is of the type object/],
+      [{ baseCleanInterval: [5] }, /baseCleanInterval is of type object/],
       [{ lockId: NaN }, /lockId is NaN/],
       [{ lockId: null }, /lockId is null/],
       [{ lockId: 1n }, /lockId is 1n: it must be a whole number/],
@@ -183,7 +183,7 @@ describe('the settings of a DataSource', () => {
     assert.throws(
       () => url({ url: broken }),
       (error: unknown) =>
-        refused(/can not be read/)(error) && !/sec|ret@/.test((error as Error).message),
+        refused(/cannot be parsed/)(error) && !/sec|ret@/.test((error as Error).message),
     );
   });
 

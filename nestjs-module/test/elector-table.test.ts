@@ -143,7 +143,7 @@ describe('leader_lease', () => {
     });
     await elector(dataSource, { lockId, schema });
     await until('both are said', () => logger.lines.length === 2);
-    assert.match(logger.lines[0]!, /could not be made/);
+    assert.match(logger.lines[0]!, /could not be created/);
     assert.match(logger.lines[1]!, /in use by 'old-one'/);
   });
 

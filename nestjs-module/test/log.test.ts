@@ -30,8 +30,8 @@ describe('the log', () => {
     const of = (level: string) =>
       logger.quiet.filter((line) => line.startsWith(`${level} ${name}`));
     assert.deepEqual(of('log'), [
-      `log ${name}: this instance leads (term ${term})`,
-      `log ${name}: this instance leads no more (term ${term}, stopped)`,
+      `log ${name}: this instance is now the leader (term ${term})`,
+      `log ${name}: this instance is no longer the leader (term ${term}, stopped)`,
     ]);
     assert.ok(of('debug').includes(`debug ${name}: the one leads (term ${term})`));
     assert.ok(of('debug').some((line) => line.endsWith('becomes follower')));
@@ -52,7 +52,7 @@ describe('the log', () => {
       const logger = new RecordingLogger();
       const app = await bootWith({ name: uniqueName(), url: server.url }, {}, logger);
       const { election } = app.get(LeaderElectionService);
-      const recoveries = () => logger.quiet.filter((line) => /answers again/.test(line));
+      const recoveries = () => logger.quiet.filter((line) => /is reachable again/.test(line));
       for (const outage of [1, 2]) {
         await election.whenLeader();
         await server.kill();

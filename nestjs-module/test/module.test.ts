@@ -178,14 +178,14 @@ describe('LeaderElectionModule', () => {
           ],
         },
       ),
-      config(/asks for this election with other options/),
+      config(/registers this election with different options/),
     );
     await assert.rejects(
       bootWith(
         { name },
         { imports: [LeaderElectionModule.forRoot({ name: other, url: 'memory:' })] },
       ),
-      config(/forRoot stands twice/),
+      config(/forRoot is imported twice/),
     );
   });
 
@@ -195,17 +195,17 @@ describe('LeaderElectionModule', () => {
         () => LeaderElectionModule.forRoot(undefined as never),
         /forRoot: the options are undefined/,
       ],
-      [() => LeaderElectionModule.forRootAsync({}), /forRootAsync: useFactory, useClass or/],
+      [() => LeaderElectionModule.forRootAsync({}), /forRootAsync: one of useFactory, useClass or/],
       [
         () => LeaderElectionModule.forRootAsync({ useFactory: () => undefined as never }),
-        /forRootAsync: what the factory made is undefined/,
+        /forRootAsync: the factory's result is undefined/,
       ],
       [
         () =>
           LeaderElectionModule.forRootAsync({
             useFactory: () => ({ name: 'x', url: 'memory:', isGlobal: false }),
           }),
-        /forRootAsync: isGlobal is among what the factory made/,
+        /forRootAsync: the factory returned isGlobal/,
       ],
       [
         () =>
@@ -213,7 +213,7 @@ describe('LeaderElectionModule', () => {
             useFactory: () => ({ name: 'x', url: 'memory:' }),
             waitForStart: true,
           } as never),
-        /forRootAsync: waitForStart stands beside the factory/,
+        /forRootAsync: waitForStart is ignored next to the factory/,
       ],
       [
         () => LeaderElectionModule.forFeature({ name: 'x', waitForStart: true } as never),

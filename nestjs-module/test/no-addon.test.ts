@@ -52,7 +52,7 @@ describe('without an addon', () => {
     const imports = [LeaderElectionModule.forRoot({ name: 'billing', url: 'memory:', meta: 1 })];
     await assert.rejects(
       Test.createTestingModule({ imports }).setLogger(new RecordingLogger()).compile(),
-      { code: 'UNSUPPORTED', message: /can not load its addon .*missing\.node/ },
+      { code: 'UNSUPPORTED', message: /cannot load its addon .*missing\.node/ },
     );
   });
 });

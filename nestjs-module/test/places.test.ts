@@ -68,7 +68,7 @@ describe('a decorator', () => {
   };
   for (const [said, load] of Object.entries(refusals)) {
     it(`says so: ${said}`, () => {
-      assert.throws(load, new TypeError(`${said}, which is not a method of instances`));
+      assert.throws(load, new TypeError(`${said}, which is not an instance method`));
     });
   }
 

@@ -145,7 +145,7 @@ describe('with PostgreSQL', () => {
     const booted = await bootWith(options, {}, logger);
     await until('the table is asked for', () =>
       logger.lines.some((line) =>
-        line.includes('"migrated_ledger", and this member is not to create it'),
+        line.includes('"migrated_ledger", and table creation is turned off'),
       ),
     );
     await server.say(schema({ namespace }));

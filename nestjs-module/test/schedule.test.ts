@@ -331,7 +331,7 @@ describe('@LeaderCron', () => {
         }
       }
       return Getter;
-    }, /@LeaderCron stands on work, which is not a method of instances/);
+    }, /@LeaderCron is applied to work, which is not an instance method/);
     class Plain {
       // @ts-expect-error: it returns no promise
       @LeaderCron(EACH_SECOND)

@@ -104,7 +104,7 @@ describe('@LeaderOnly says what is missing', () => {
   it('where an instance was made by new', async () => {
     await assert.rejects(
       new Work().method(),
-      refused('STATE', /Work\.method is @LeaderOnly, and this instance was made by new/),
+      refused('STATE', /Work\.method is @LeaderOnly, and this instance was created with new/),
     );
   });
 

@@ -14,7 +14,7 @@ describe('a URL in the place of the options', () => {
     const imports = [LeaderElectionModule.forRootAsync({ useFactory: () => url })];
     await assert.rejects(
       Test.createTestingModule({ imports }).compile(),
-      /what the factory made is a string: it must/,
+      /the factory's result is a string: it must/,
     );
   });
 });

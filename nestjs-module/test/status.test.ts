@@ -43,6 +43,9 @@ describe('LeaderStatusModule', () => {
 
   it('fails the boot where there is no such election', async () => {
     const page = LeaderStatusModule.forRoot({ path: 'leader', election: 'biling' });
-    await assert.rejects(bootWith({ name: uniqueName() }, { imports: [page] }), /no election.*but/);
+    await assert.rejects(
+      bootWith({ name: uniqueName() }, { imports: [page] }),
+      /no election.*the elections are/,
+    );
   });
 });

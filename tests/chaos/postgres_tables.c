@@ -139,7 +139,7 @@ void a_table_that_is_not_to_be_created(void **state)
     said(server, "", "DROP TABLE interrex_ledger; GRANT CREATE ON SCHEMA public TO worker");
     unsigned first = add_by(postgres_server_port(server), given);
     troop_await_error(members, first, IRX_EFOREIGN);
-    assert_non_null(strstr(members->members[first].error.text, "this member is not to create it"));
+    assert_non_null(strstr(members->members[first].error.text, "table creation is turned off"));
     said(server, "t", "SELECT to_regclass('interrex_ledger') IS NULL");
     give_table(server);
     troop_await_leader(members, TROOP_MAX);

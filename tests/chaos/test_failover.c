@@ -116,7 +116,7 @@ static void fail_over(redis_server *from, redis_server *to)
         fail_msg("it ended with \"%s\"", irx_reason_text(reason));
     }
     troop_await_error(members, leader, IRX_EUNAVAILABLE);
-    assert_non_null(strstr(members->members[leader].error.text, "it is a replica"));
+    assert_non_null(strstr(members->members[leader].error.text, "the server is a replica"));
 }
 
 /* Everybody is at this primary, and nobody at the other server. */

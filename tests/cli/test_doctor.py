@@ -61,7 +61,7 @@ def test_an_etcd_member_that_is_down(doctor, etcd, hosts):
 def test_mistakes_in_an_etcd_url(etcd):
     for url, advice in {
         f"etcd://127.0.0.1:{etcd.peer_port}": "client port",
-        f"etcds://127.0.0.1:{etcd.port}": "does it speak TLS",
+        f"etcds://127.0.0.1:{etcd.port}": "does this port use TLS",
         "etcd://http://a:2379": "without a scheme",
         "etcd://a:2379,etcd://b:2379": "without a scheme",
     }.items():
@@ -133,7 +133,7 @@ def test_who_hears_at_once_of_a_leaders_end(doctor, redis):
         elsewhere.sendall(b"SUBSCRIBE interrex:presence:" + b"7" * 32 + b"\r\n")
         elsewhere.recv(100)
         found = doctor("--url", redis.url)[1]["links"]["found"]
-        assert found.startswith("processes that take part now: 2, on this machine: 1;")
+        assert found.startswith("participating processes: 2, on this machine: 1;")
 
 
 def test_an_eviction_that_may_drop_the_record(doctor, redis):
@@ -183,13 +183,13 @@ def test_peers(doctor):
     try:
         eventually(lambda: doctor("--url", url)[0] == 0)
         _, found = doctor("--url", url)
-        assert "2 of 3 peers are there" in found["majority"]["found"]
+        assert "2 of 3 peers are reachable" in found["majority"]["found"]
     finally:
         for member in members:
             member.terminate()
             member.wait()
     status, found = doctor("--url", url)
-    assert "0 of 3 peers are there" in found["majority"]["found"]
+    assert "0 of 3 peers are reachable" in found["majority"]["found"]
 
 
 def test_a_peer_that_is_none_of_ours():
@@ -213,7 +213,7 @@ def test_a_peer_that_is_none_of_ours():
 
     try:
         eventually(lambda: "secret" in mends("theirs")[0])
-        assert "a port that no other program has" in mends("theirs")[1]
+        assert "a port that no other program uses" in mends("theirs")[1]
         assert "start that peer" in mends("theirs")[2]
     finally:
         other.shutdown()
@@ -224,11 +224,13 @@ def test_a_peer_that_is_none_of_ours():
 
 def test_what_an_application_carries(doctor):
     url = "host:a,b,c?self=a"
-    assert "the application carries" in doctor("--url", url)[1]["connection"]["found"]
+    assert (
+        "the application provides the transport" in doctor("--url", url)[1]["connection"]["found"]
+    )
     for command in (["run", "true"], ["status"]):
         said = interrex(command[0], "--name", "billing", "--url", url, *command[1:])
         assert said.returncode == 64
-        assert "no such network" in said.stderr
+        assert "needs a transport" in said.stderr
 
 
 # ---- postgres ------------------------------------------------------------------------------------

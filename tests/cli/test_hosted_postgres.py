@@ -291,5 +291,5 @@ def test_a_table_that_is_made_during_the_first_look_is_not_foreign(server: Postg
         END $race$ LANGUAGE plpgsql""")
     url = f"{server.url}&options=-c%20search_path%3Draced,pg_catalog"
     ran = command("status", "--name", "raced", "--url", url)
-    assert "not one of ours" not in ran.stderr
+    assert "not an Interrex table" not in ran.stderr
     assert server.say("SELECT to_regclass('raced.interrex_ledger')") == "raced.interrex_ledger"

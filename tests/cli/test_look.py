@@ -48,7 +48,7 @@ def test_status_says_who_leads(place, members):
 
 def test_status_tells_scripts_that_nobody_leads(place):
     asked = place.ask("status")
-    assert (asked.returncode, asked.stdout) == (1, "nobody leads, 0 members\n")
+    assert (asked.returncode, asked.stdout) == (1, "no leader, 0 members\n")
 
 
 def test_peers_that_differ_for_a_moment_still_show_who_leads():
@@ -111,15 +111,15 @@ def test_transfer_and_resign(place, members):
     assert place.ask("resign").stdout.startswith("two leads, term ")
     eventually(two.is_leader)  # the record says so before its own process has heard of it
     assert place.ask("transfer", one.id[:8]).stdout.startswith("one leads, term ")
-    assert place.ask("transfer", "one").stdout == "one leads already\n"
+    assert place.ask("transfer", "one").stdout == "one is already the leader\n"
     assert place.ask("transfer", "two").stdout.startswith("two leads, term ")
 
 
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        (["transfer", "nobody"], "no member is called nobody"),
-        (["transfer", "three"], "three only observes"),
+        (["transfer", "nobody"], "no member is named nobody"),
+        (["transfer", "three"], "three is an observer"),
         (["value"], "no value was published"),
     ],
 )
@@ -150,7 +150,7 @@ def test_watch_tells_each_change(place, members):
             assert " one leads, term " in process.stdout.readline()
             members[0].transfer(members[1].id)
             while " two leads, term " not in (line := process.stdout.readline()):
-                assert "nobody leads" in line
+                assert "no leader" in line
         finally:
             process.terminate()
             process.wait(LIMIT)
@@ -159,7 +159,7 @@ def test_watch_tells_each_change(place, members):
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        (["stats"], "there is no command stats; did you mean status?"),
+        (["stats"], "unknown command stats; did you mean status?"),
         (["status"], "--name is missing"),
         (["status", "--nmae", "x"], "did you mean --name?"),
         (["status", "--name", "x", "--name", "y"], "--name is given twice"),
@@ -172,7 +172,10 @@ def test_watch_tells_each_change(place, members):
         (["status", "--name", "x", "y"], 'does not take "y"'),
         (["run", "--name", "x"], "COMMAND"),
         (["run", "--name", "x", "--timeout", "5ms", "true"], '--timeout is "5" ms: it must be'),
-        (["run", "--name", "x", "--wait", "soon", "true"], '--wait is "soon": it must be a time'),
+        (
+            ["run", "--name", "x", "--wait", "soon", "true"],
+            '--wait is "soon": it must be a duration',
+        ),
         (["run", "--name", "x", "-E", "no", "true"], 'code is "no": it must be a number'),
         (["status", "--name", "x", "--url", "redsi://h"], "redis"),
     ],

@@ -96,7 +96,7 @@ def test_an_age_is_the_time_since_somebody_led(url):
     if url.startswith("etcd"):
         asked = interrex("purge", "--url", url, "--older-than", "1h", "job")
         assert (asked.returncode, asked.stdout) == (64, "")
-        assert "keeps no times" in asked.stderr
+        assert "stores no timestamps" in asked.stderr
         return
     assert states(url, "--older-than", "1h", "job") == {}
     eventually(lambda: states(url, "--older-than", "1s", "--dry-run", "job"))
@@ -123,7 +123,7 @@ def test_whole_names_need_no_list(redis):
     assert purge(redis.url, "job") == ["job\tforgotten"]
     asked = interrex("purge", "--url", redis.url, "*")
     assert (asked.returncode, asked.stdout) == (69, "")
-    assert "give whole names" in asked.stderr
+    assert "give full names" in asked.stderr
 
 
 def test_a_cluster_takes_whole_names(tmp_path):
@@ -159,8 +159,8 @@ def test_nothing_of_an_ephemeral_election_stays(redis):
     [
         ([], "purge needs names or patterns"),
         (["y", "--name", "x"], "either --name NAME, or interrex purge NAME..."),
-        (["--url", "local:", "x"], "nothing is to be purged with local:"),
-        (["--older-than", "long", "x"], '--older-than is "long": it must be a time'),
+        (["--url", "local:", "x"], "purge is not supported on local:"),
+        (["--older-than", "long", "x"], '--older-than is "long": it must be a duration'),
     ],
 )
 def test_what_it_can_not_do_is_refused(words, told):

@@ -242,7 +242,7 @@ def test_a_silent_store_does_not_start_it_again_and_again(far, redis, tmp_path):
 def test_a_restart_says_how_the_last_one_ended(place):
     with place.running("--restart", "sh", "-c", "exit 3") as run:
         said = [run.stderr.readline() for _ in range(2)]
-    assert said[1] == "interrex: x: the command ended with status 3, and starts again in 1 s\n"
+    assert said[1] == "interrex: x: the command exited with status 3; restarting in 1 s\n"
 
 
 def test_options_may_follow_operands_but_not_the_command(place):

@@ -52,7 +52,7 @@ def test_a_failure_is_its_hosts_status_and_is_listed_and_reset(place):
     name, tick, outcome, _, due, runner = place.ask("jobs").stdout.rstrip("\n").split("\t")
     assert (name, tick[-4:], outcome, due, runner) == ("a report", ":00Z", "failed", "-", "web-1")
     unknown = place.ask("jobs", "--reset", "another")
-    assert (unknown.returncode, 'no job is called "another"' in unknown.stderr) == (1, True)
+    assert (unknown.returncode, 'no job is named "another"' in unknown.stderr) == (1, True)
     assert place.ask("jobs", "--reset", "a report").returncode == 0
     assert place.ask("jobs").returncode == 1
 
@@ -82,7 +82,7 @@ def test_a_dropped_subscription_starts_nothing_twice(redis, place, tmp_path, lin
         pid_in(tmp_path / "pid")
         redis.call("client", "kill", "type", "pubsub")
         assert process.wait(LIMIT) == 75
-        assert "is not run again" in process.stderr.read()
+        assert "will not be run again" in process.stderr.read()
     assert place.ask("run", *line, "sh", "-c", "echo >> starts").returncode in (0, 1)
     assert (tmp_path / "starts").read_text() == "\n"
 
@@ -107,7 +107,7 @@ def test_no_wait_tells_a_dead_holder_from_a_live_one(anywhere, tmp_path, takeove
         holder.send_signal(signal.SIGKILL)
     eventually(lambda: holder.poll() is not None)
     if takeover == "fast":
-        assert anywhere.ask("status").stdout.startswith("nobody leads")
+        assert anywhere.ask("status").stdout.startswith("no leader")
     after = anywhere.ask("run", *line, "-n", "echo", "ran")
     assert (after.returncode, after.stdout) == (0, "ran\n")
 
@@ -127,7 +127,7 @@ def test_no_wait_ends_when_its_store_is_gone(redis, place, tmp_path):
         (["--tick", ""], '--tick is ""'),
         (["--tick", "9007199254740992"], "from 0 to 2^53 - 1"),
         (["--retry"], "--retry needs --tick"),
-        (["--tick", "1", "-n"], "--no-wait can't be combined with --tick"),
+        (["--tick", "1", "-n"], "--no-wait cannot be combined with --tick"),
         (["--tick", "1", "--job", ""], "the job name is empty"),
         (["--tick", "1", "--job", "a\x1b[2J"], "without control characters"),
     ],

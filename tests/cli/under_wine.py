@@ -70,7 +70,7 @@ def test_doctor_examines_a_server(redis):
 
 def test_doctor_and_list_read_a_local_directory(tmp_path):
     url = f"local:///Z:{tmp_path}/élections"
-    assert "where the first member makes the directory" in ask("doctor", "--url", url)[1]
+    assert "the first member will create the directory" in ask("doctor", "--url", url)[1]
     with sidecar("--url", url, "--name", NAME) as one:
         eventually(one.leads)
         assert ask("list", "--url", url)[1].startswith(f"{NAME}\twindows\t")

@@ -154,7 +154,7 @@ static void a_claim_under_an_old_presence_is_none(void **state)
     driver_channel_down(d, IRX_CHANNEL_PRESENCE, 1);
     driver_ok(d);
     assert_false(driver_leads(d));
-    assert_true(driver_traced(d, "under a presence that is gone"));
+    assert_true(driver_traced(d, "under a presence that has ended"));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

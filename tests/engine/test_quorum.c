@@ -199,7 +199,7 @@ static void a_message_under_another_presence_is_dropped(void **state)
     call.presence = irx_presence_digest(id_of(77));
     driver_message(d, call);
     assert_int_equal(d->sends, 0);
-    assert_true(driver_traced(d, "another presence"));
+    assert_true(driver_traced(d, "whose presence is not its sender's"));
     driver_answer(d, IRX_RESULT_OK, &record); /* it reads: the row may be old */
     call.presence = irx_presence_digest(id_of(30));
     driver_message(d, call);

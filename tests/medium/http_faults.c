@@ -34,19 +34,19 @@ void nonsense_ends_it(void **state)
     static const char alert[] = "\x15\x03\x01\x00\x02\x02\x16";
     ask();
     say_bytes(alert, sizeof alert - 1);
-    PROTOCOL_FAILURE("it does not speak HTTP (does it ask for TLS?)");
+    PROTOCOL_FAILURE("the server does not speak HTTP (does it require TLS?)");
     ask();
     say("-ERR unknown command 'GET'\r\n");
-    PROTOCOL_FAILURE("it does not speak HTTP (does it ask for TLS?)");
+    PROTOCOL_FAILURE("the server does not speak HTTP (does it require TLS?)");
     connect_client();
     say("SSH-2.0-OpenSSH_9.2\r\n");
-    PROTOCOL_FAILURE("it does not speak HTTP");
+    PROTOCOL_FAILURE("the server does not speak HTTP");
     ask();
     say(OK "Transfer-Encoding: chunked\r\n\r\nx\r\n");
-    PROTOCOL_FAILURE("an answer is no HTTP: Invalid character in chunk size");
+    PROTOCOL_FAILURE("a response is not valid HTTP: Invalid character in chunk size");
     ask();
     say("HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n");
-    PROTOCOL_FAILURE("it goes on in another protocol (status 101)");
+    PROTOCOL_FAILURE("the server switched protocols (status 101)");
 }
 
 void lengths_have_to_be_right(void **state)
@@ -62,7 +62,7 @@ void lengths_have_to_be_right(void **state)
         say(wrong[i]);
         http_client_expect(client, "failed.");
         assert_int_equal(client->why.code, IRX_EPROTOCOL);
-        assert_non_null(strstr(client->why.text, "http://test: an answer is no HTTP: "));
+        assert_non_null(strstr(client->why.text, "http://test: a response is not valid HTTP: "));
     }
     ask(); /* the rest of the body is no answer */
     say(OK "Content-Length: 1\r\n\r\nabc");
@@ -79,20 +79,20 @@ void answers_have_to_be_asked_for(void **state)
     say(one);
     say(one);
     http_client_expect_failure(client, "1 200 a.failed.", IRX_EPROTOCOL,
-                               "http://test: it answers 200 where nothing was asked");
+                               "http://test: the server sent an unsolicited response (status 200)");
     connect_client();
     say("HTTP/1.1 408 Request Timeout\r\n");
     http_client_run(client);
     http_client_get(client, 1, "/", false, 0);
     http_client_run(client);
     say("Content-Length: 0\r\n\r\n");
-    PROTOCOL_FAILURE("it answers 408 where nothing was asked");
+    PROTOCOL_FAILURE("the server sent an unsolicited response (status 408)");
     ask();
     client->word = "1 200";
     client->end = HTTP_ASK_ANEW; /* which has not left when the second one is read */
     say(OK "Content-Length: 1\r\n\r\na" OK "Content-Length: 1\r\n\r\na");
     http_client_expect_failure(client, "1 200 a.failed.", IRX_EPROTOCOL,
-                               "http://test: it answers 200 where nothing was asked");
+                               "http://test: the server sent an unsolicited response (status 200)");
 }
 
 /* Says it until the client has had enough. */
@@ -115,24 +115,24 @@ void nothing_is_endless(void **state)
     ask();
     say(OK);
     say_without_end("Header: value\r\n");
-    PROTOCOL_FAILURE("an answer has more than 65536 bytes of headers");
+    PROTOCOL_FAILURE("a response has more than 65536 bytes of headers");
     ask();
     say(OK "Header:");
     say_without_end("                                                                ");
-    PROTOCOL_FAILURE("an answer has more than 65536 bytes of headers");
+    PROTOCOL_FAILURE("a response has more than 65536 bytes of headers");
     ask();
     say(OK "Content-Length: 16777217\r\n\r\n");
-    PROTOCOL_FAILURE("an answer is larger than 16777216 bytes");
+    PROTOCOL_FAILURE("a response is larger than 16777216 bytes");
     ask();
     say(OK "\r\n");
     say_without_end(many);
-    PROTOCOL_FAILURE("an answer is larger than 16777216 bytes");
+    PROTOCOL_FAILURE("a response is larger than 16777216 bytes");
     connect_client();
     http_client_get(client, 1, "/", true, 0);
     http_client_run(client);
     say(OK "\r\n");
     say_without_end(many);
-    PROTOCOL_FAILURE("a line of an answer is larger than 16777216 bytes");
+    PROTOCOL_FAILURE("a line of a response is larger than 16777216 bytes");
 }
 
 void who_takes_nothing_is_left(void **state)
@@ -147,5 +147,5 @@ void who_takes_nothing_is_left(void **state)
         ev_run(client->loop, EVRUN_NOWAIT);
     }
     http_client_expect_failure(client, "failed.", IRX_EUNAVAILABLE,
-                               "http://test: the server takes or answers no requests");
+                               "http://test: the server is not reading or answering requests");
 }

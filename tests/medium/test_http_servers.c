@@ -147,7 +147,7 @@ static void tls_and_plain_do_not_mix(void **state)
     http_client_get(c, 1, "/404", false, 0);
     http_client_expect_failure(
         c, "failed.", IRX_EUNREACHABLE,
-        "http://test: the server closed the connection (does it ask for TLS?)");
+        "http://test: the server closed the connection (does it require TLS?)");
     http_client_free(c);
 }
 

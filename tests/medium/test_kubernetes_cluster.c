@@ -137,7 +137,7 @@ static void urls_that_will_not_do(void **state)
     (void)state;
     must_refuse("kubernetes:shop", "//");
     must_refuse("kubernetes://10.0.0.1:6443", "?server=");
-    must_refuse("kubernetes://shop/billing", "option name");
+    must_refuse("kubernetes://shop/billing", "name option");
     must_refuse("kubernetes:?server=https://me:hunter2%40api", "must be https://");
     must_refuse("kubernetes:?namespace=shop", "kubernetes://NAMESPACE");
     must_refuse("kubernetes:?token=hunter2", "token");

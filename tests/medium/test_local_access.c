@@ -47,9 +47,9 @@ static void everybodys_directory_is_refused(void **state)
 {
     place *where = *state;
     assert_int_equal(chmod(where->directory, 0777), 0);
-    is_refused(where, where->directory, IRX_EAUTH, "written by everybody (mode 0777)");
+    is_refused(where, where->directory, IRX_EAUTH, "writable by everyone (mode 0777)");
     assert_int_equal(chmod(where->directory, 01777), 0);
-    is_refused(where, where->directory, IRX_EAUTH, "written by everybody (mode 1777)");
+    is_refused(where, where->directory, IRX_EAUTH, "writable by everyone (mode 1777)");
     assert_int_equal(chmod(where->directory, 0755), 0);
     peer_end(place_member(where, "billing"));
 }

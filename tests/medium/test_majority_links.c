@@ -196,14 +196,14 @@ static void lost_connections_are_counted_and_named(void **state)
     (void)state;
     lose(1);
     lose(2);
-    assert_string_equal(rig.error.text, "no majority: 1 of 3 reachable, but 2 of the 3 have to "
-                                        "answer; missing: store 1, store 2 (it ended)");
+    assert_string_equal(rig.error.text, "no majority: 1 of 3 reachable, but 2 of the 3 must "
+                                        "respond; missing: store 1, store 2 (it ended)");
 }
 
 static void silent_stores_are_counted_and_named(void **state)
 {
     (void)state;
-    static const char expected[] = "no majority: 1 of 3 reachable, but 2 of the 3 have to answer; "
+    static const char expected[] = "no majority: 1 of 3 reachable, but 2 of the 3 must respond; "
                                    "missing: store 0, store 2";
     static const irx_error silent = {.code = IRX_EUNREACHABLE, .text = "no answer"};
     irx__quorum_seat *mine = rig.seat.data;

@@ -54,7 +54,7 @@ static void a_port_in_use_is_named(void **state)
     int port = ntohs(at.sin_port);
     snprintf(url, sizeof url, "peers://127.0.0.1:%d,127.0.0.2:%d,127.0.0.3:%d?self=127.0.0.1:%d",
              port, port, port, port);
-    snprintf(expected, sizeof expected, "can't listen at 127.0.0.1:%d: Address already in use",
+    snprintf(expected, sizeof expected, "cannot listen at 127.0.0.1:%d: Address already in use",
              port);
     irx_election *member = join(url);
     irx_event *event = await_event(member, IRX_WARNING);
@@ -75,7 +75,7 @@ static void who_is_none_of_them_is_told(void **state)
     irx_election *member = join(url);
     irx_event *event = await_event(member, IRX_ERROR);
     assert_non_null(strstr(event->error.text, "its URL has no self="));
-    assert_non_null(strstr(event->error.text, "2 of the 3 have to answer"));
+    assert_non_null(strstr(event->error.text, "2 of the 3 must respond"));
     irx_event_free(event);
     irx_election_close(member);
 }

@@ -393,7 +393,7 @@ static void under_safe_a_hold_is_waited_for(void **state)
     (void)state;
     takeover = "safe";
     char *history = follow_the_dead();
-    assert_non_null(strstr(history, "claims: unchanged for a hold"));
+    assert_non_null(strstr(history, "claims: unchanged for the takeover delay"));
     free(history);
 }
 

@@ -28,7 +28,7 @@ static const lack lacks[] = {
     {"DROP TABLE interrex_ledger; CREATE VIEW interrex_ledger AS SELECT 'x'::text AS name;"
      "GRANT SELECT, INSERT, UPDATE ON interrex_ledger TO worker",
      IRX_EFOREIGN, "interrex_ledger"},
-    {"DROP TABLE interrex_ledger", IRX_EAUTH, "may not make it: run GRANT CREATE ON SCHEMA"},
+    {"DROP TABLE interrex_ledger", IRX_EAUTH, "may not create it: run GRANT CREATE ON SCHEMA"},
 };
 
 static void mend(void)

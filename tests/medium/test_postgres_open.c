@@ -45,7 +45,7 @@ static void refusals_say_what_helps(void **state)
     client_refused(text, IRX_ECONFIG, "create it");
     snprintf(text, sizeof text, "postgres://nobody:s3cret@127.0.0.1:%d/postgres",
              postgres_server_port(server));
-    client_refused(text, IRX_EAUTH, "no such user");
+    client_refused(text, IRX_EAUTH, "the user does not exist");
     fake f = {0};
     fake_listen(&f);
     close(f.fd);
@@ -221,7 +221,8 @@ static void a_host_that_hangs_comes_last_next_time(void **state)
     irx__pg_open(&other.c);
     assert_false(client_comes_up(k));
     assert_int_equal(k->why.code, IRX_EUNREACHABLE);
-    snprintf(hosts, sizeof hosts, "let nobody in within 2 s (host 127.0.0.1, port %d)", f.port);
+    snprintf(hosts, sizeof hosts, "the login did not complete within 2 s (host 127.0.0.1, port %d)",
+             f.port);
     assert_non_null(strstr(k->why.text, hosts));
     assert_true(peer_wait(loop, &other.failed, 1));
     client_open(k);
@@ -261,7 +262,7 @@ static void tls_and_passwords(void **state)
     memcpy(at, ":s3cret@", 8);
     client_refused(text, IRX_EAUTH, "password is wrong");
     memmove(at, at + 7, strlen(at + 7) + 1);
-    client_refused(text, IRX_EAUTH, "asks for a password");
+    client_refused(text, IRX_EAUTH, "a password is required");
     postgres_server_stop(secure);
 }
 

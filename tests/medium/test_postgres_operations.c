@@ -238,7 +238,7 @@ static void whose_turn_does_not_come_is_refused(void **state)
     irx_result result = peer_do(c.seats[1], &op);
     assert_int_equal(result.status, IRX_RESULT_FAILED);
     assert_int_equal(result.error_code, IRX_EUNAVAILABLE);
-    assert_non_null(strstr(c.seats[1]->why.text, "too much else was asked"));
+    assert_non_null(strstr(c.seats[1]->why.text, "too many concurrent requests"));
     assert_true(c.p->up[IRX_CHANNEL_COMMAND]);
     /* All that was said goes out: a slow machine needs longer for it than a READ may wait. */
     const unsigned *sents = &c.seats[0]->sents;

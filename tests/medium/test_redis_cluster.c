@@ -110,7 +110,7 @@ static void a_slot_that_moves_is_waited_for_and_followed(void **state)
     for (int channel = 0; channel < 2; channel++) {
         assert_true(rig_wait(r, &r->downs[channel], 1));
         rig_assert_says(&r->why[channel], IRX_EUNAVAILABLE,
-                        "has moved this election to 127.0.0.1:");
+                        "the cluster moved this election to 127.0.0.1:");
     }
     come_to(after);
     assert_false(irx_id_equal(r->id[IRX_CHANNEL_COMMAND], epoch));
@@ -143,7 +143,7 @@ static void an_attempt_is_not_sent_around_for_ever(void **state)
     redis_server_say(all->nodes[owner], "CLUSTER SETSLOT %d NODE %s", slot, id);
     for (int channel = 0; channel < 2; channel++) {
         assert_false(rig_up(r, (irx_channel)channel));
-        rig_assert_says(&r->why[channel], IRX_EUNAVAILABLE, "send us from one to the other");
+        rig_assert_says(&r->why[channel], IRX_EUNAVAILABLE, "too many cluster redirections");
     }
     sharded_redis_move_slot(all, RECORD, owner);
     come_to(owner);
@@ -199,7 +199,7 @@ static void a_slot_without_an_owner_is_told(void **state)
 {
     (void)state;
     redis_server_say(server, "CLUSTER DELSLOTSRANGE 0 16383");
-    assert_refused("redis+cluster", IRX_EUNAVAILABLE, "its cluster is down");
+    assert_refused("redis+cluster", IRX_EUNAVAILABLE, "the cluster is down");
 }
 
 static void the_documented_rights_suffice(void **state)

@@ -149,10 +149,10 @@ static void a_database_of_ones_own(void **state)
 static void a_password(void **state)
 {
     (void)state;
-    assert_refused(url(":s3cret@", ""), IRX_EAUTH, "no password set");
+    assert_refused(url(":s3cret@", ""), IRX_EAUTH, "default user has none");
     redis_server_say(server, "CONFIG SET requirepass s3cret");
     take_part_at(url(":s3cret@", ""));
-    assert_refused(url("", ""), IRX_EAUTH, "asks for a password");
+    assert_refused(url("", ""), IRX_EAUTH, "a password is required");
     assert_refused(url(":wr0ng@", ""), IRX_EAUTH, "wrong");
     assert_refused(url("nobody:s3cret@", ""), IRX_EAUTH, "wrong");
 }

@@ -167,7 +167,7 @@ static void neither_connection_is_made_to_a_replica(void **state)
     demote();
     for (int channel = 0; channel < 2; channel++) {
         assert_false(rig_up(r, (irx_channel)channel));
-        rig_assert_says(&r->why[channel], IRX_EUNAVAILABLE, "it is a replica");
+        rig_assert_says(&r->why[channel], IRX_EUNAVAILABLE, "the server is a replica");
         rig_assert_says(&r->why[channel], IRX_EUNAVAILABLE, "primary");
     }
     promote();
@@ -207,7 +207,7 @@ static void presence_does_not_stay_at_the_server_before(void **state)
     assert_true(rig_wait(far, &far->downs[IRX_CHANNEL_COMMAND], 2));
     assert_true(rig_up(far, IRX_CHANNEL_COMMAND));
     assert_true(rig_wait(far, &far->downs[IRX_CHANNEL_PRESENCE], 1));
-    rig_assert_says(&far->why[IRX_CHANNEL_PRESENCE], IRX_EUNAVAILABLE, "another server");
+    rig_assert_says(&far->why[IRX_CHANNEL_PRESENCE], IRX_EUNAVAILABLE, "a different server");
     assert_true(rig_up(far, IRX_CHANNEL_PRESENCE));
     assert_string_not_equal(redis_server_say(other, "PUBSUB CHANNELS *"), "");
     rig_run_ms(far, 50);

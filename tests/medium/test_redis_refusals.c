@@ -85,7 +85,7 @@ static void a_server_that_can_not_save_refuses_writes(void **state)
         rig_run_ms(r, 10);
     }
     renew(&held, 1);
-    assert_told(IRX_RESULT_FAILED, IRX_EUNAVAILABLE, "can not save to disk");
+    assert_told(IRX_RESULT_FAILED, IRX_EUNAVAILABLE, "cannot save to disk");
     redis_server_say(server, "CONFIG SET save %s", "");
     assert_int_equal(renew(&held, 1), IRX_RESULT_OK);
 }
@@ -159,7 +159,7 @@ static void a_record_of_another_type_is_foreign_and_left_alone(void **state)
     (void)state;
     rig_up_both(r);
     redis_server_say(server, "SET interrex:{billing} theirs");
-    assert_foreign("\"interrex:{billing}\" is not ours: it is not a hash");
+    assert_foreign("\"interrex:{billing}\" is not an Interrex key: it is not a hash");
     assert_string_equal(redis_server_say(server, "GET interrex:{billing}"), "theirs");
     redis_server_say(server, "DEL interrex:{billing}");
     redis_server_say(server, "HSET interrex:{billing} theirs 1");

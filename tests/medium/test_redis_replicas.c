@@ -56,7 +56,7 @@ static void assert_unheard(const irx_op *op, irx_outcome outcome)
     irx_op hurried = *op;
     hurried.deadline_ns -= (RIG_WAIT_MS / 2 - 1000) * (int64_t)RIG_MS;
     assert_int_equal(rig_do(r, seat, &hurried)->status, outcome);
-    rig_assert_says(&seat->why, IRX_EUNAVAILABLE, "0 of its replicas have this, not 1");
+    rig_assert_says(&seat->why, IRX_EUNAVAILABLE, "0 replicas acknowledged the write, not 1");
 }
 
 static void what_no_replica_has_does_not_count(void **state)
@@ -155,7 +155,7 @@ static void a_replica_says_that_it_is_one(void **state)
     snprintf(url, sizeof url, "%s?replicas=1", redis_server_url(replica));
     rig *other = rig_open(url, "interrex");
     assert_false(rig_up(other, IRX_CHANNEL_COMMAND));
-    rig_assert_says(&other->why[IRX_CHANNEL_COMMAND], IRX_EUNAVAILABLE, "it is a replica");
+    rig_assert_says(&other->why[IRX_CHANNEL_COMMAND], IRX_EUNAVAILABLE, "the server is a replica");
     rig_close(other);
 }
 

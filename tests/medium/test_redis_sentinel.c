@@ -65,7 +65,7 @@ static void a_replaced_primary_is_left_at_once(void **state)
     }
     for (int channel = 0; channel < 2; channel++) {
         assert_true(rig_wait(r, &r->downs[channel], 1));
-        rig_assert_says(&r->why[channel], IRX_EUNAVAILABLE, "there was a fail-over");
+        rig_assert_says(&r->why[channel], IRX_EUNAVAILABLE, "there was a failover");
     }
     come_to(watched_redis_await_failover(all, 0));
     assert_false(irx_id_equal(r->id[IRX_CHANNEL_COMMAND], epoch));
@@ -140,7 +140,8 @@ static void without_sentinels_all_goes_on_and_a_warning_says_so(void **state)
     assert_int_equal(r->downs[IRX_CHANNEL_COMMAND] + r->downs[IRX_CHANNEL_PRESENCE], 0);
 
     assert_false(rig_up(r, IRX_CHANNEL_COMMAND));
-    rig_assert_says(&r->why[IRX_CHANNEL_COMMAND], IRX_EUNREACHABLE, "no sentinel says where");
+    rig_assert_says(&r->why[IRX_CHANNEL_COMMAND], IRX_EUNREACHABLE,
+                    "no sentinel reports the primary's address");
     redis_server_restart(all->sentinels[2], true);
     come_to(0);
 }
@@ -208,7 +209,7 @@ static void server_and_sentinel_have_credentials_of_their_own(void **state)
 static void a_name_that_no_sentinel_knows_is_told(void **state)
 {
     (void)state;
-    assert_refused("", "mian", IRX_ECONFIG, "no primary called \"mian\"");
+    assert_refused("", "mian", IRX_ECONFIG, "no primary named \"mian\"");
 }
 
 /* A way that swallows all: the answer has a limit, which leaves time for another one. */

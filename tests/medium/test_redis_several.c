@@ -71,7 +71,7 @@ static void one_server_may_be_missing(void **state)
     redis_server_kill(servers[0]);
     irx_event *event = await_event(a, IRX_WARNING);
     assert_non_null(strstr(event->error.text, redis_server_url(servers[0])));
-    assert_non_null(strstr(event->error.text, "goes on with the others"));
+    assert_non_null(strstr(event->error.text, "continues with the others"));
     irx_event_free(event);
     irx_election *b = join();
     await_following(b);

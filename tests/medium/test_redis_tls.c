@@ -114,11 +114,12 @@ static void certificates_that_will_not_do(void **state)
     (void)state;
     irx__access access = believing();
     show("expired.pem");
-    expect_refusal(by_name(), &access, IRX_ETLS, "its certificate expired on ");
+    expect_refusal(by_name(), &access, IRX_ETLS, "the server's certificate expired on ");
     show("elsewhere.pem");
     access = believing();
-    expect_refusal(by_name(), &access, IRX_ETLS,
-                   "its certificate is not for localhost, but for DNS:redis.example.com: connect");
+    expect_refusal(
+        by_name(), &access, IRX_ETLS,
+        "the server's certificate is not for localhost, but for DNS:redis.example.com: connect");
     access = believing();
     expect_refusal(redis_server_tls_url(server), &access, IRX_ETLS,
                    "its certificate is not for 127.0.0.1, but for DNS:redis.example.com: connect");
@@ -127,7 +128,7 @@ static void certificates_that_will_not_do(void **state)
     expect_up(by_name(), &access);
     show("server.pem");
     access = (irx__access){.tls_verify = true}; /* the authorities of this machine */
-    expect_refusal(by_name(), &access, IRX_ETLS, "signed by an authority that is not known here");
+    expect_refusal(by_name(), &access, IRX_ETLS, "signed by an unknown authority");
     access = (irx__access){0};
     expect_up(by_name(), &access);
 }
@@ -137,7 +138,7 @@ static void a_server_that_asks_who_we_are(void **state)
     (void)state;
     irx__access access = believing();
     assert_string_equal(redis_server_say(server, "CONFIG SET tls-auth-clients yes"), "OK");
-    expect_refusal(by_name(), &access, IRX_EAUTH, "it asks for a certificate of ours");
+    expect_refusal(by_name(), &access, IRX_EAUTH, "the server requires a client certificate");
     access = believing();
     access.tls_cert = file("client.pem");
     access.tls_key = file("key.pem");
@@ -156,13 +157,12 @@ static void the_wrong_port(void **state)
     rig *only = rig_open(redis_server_url(plain), "interrex");
     assert_true(rig_up(only, IRX_CHANNEL_COMMAND));
     snprintf(url, sizeof url, "rediss://127.0.0.1:%d", redis_server_port(plain));
-    expect_refusal(url, &access, IRX_ETLS, "speaks no TLS at this port");
+    expect_refusal(url, &access, IRX_ETLS, "does not use TLS on this port");
     rig_close(only);
     redis_server_stop(plain);
     access = (irx__access){.tls_verify = true};
     snprintf(url, sizeof url, "redis%s", redis_server_tls_url(server) + strlen("rediss"));
-    expect_refusal(url, &access, IRX_EUNREACHABLE,
-                   "if it speaks TLS at this port, write rediss://");
+    expect_refusal(url, &access, IRX_EUNREACHABLE, "if this port uses TLS, write rediss://");
 }
 
 /* Nobody answers the first word of the handshake. */
@@ -174,7 +174,7 @@ static void a_handshake_that_never_ends(void **state)
     proxy *silent = proxy_start(redis_server_port(server));
     proxy_silence(silent, true);
     snprintf(url, sizeof url, "rediss://127.0.0.1:%d", proxy_port(silent));
-    expect_refusal(url, &access, IRX_EUNREACHABLE, "TLS was not agreed on");
+    expect_refusal(url, &access, IRX_EUNREACHABLE, "the TLS handshake did not complete");
     proxy_stop(silent);
 }
 
@@ -218,10 +218,10 @@ static void a_primary_that_a_sentinel_names(void **state)
     irx__access access = believing();
     expect_up(url, &access);
     access = (irx__access){.tls_verify = true};
-    expect_refusal(url, &access, IRX_ETLS, "signed by an authority that is not known here");
+    expect_refusal(url, &access, IRX_ETLS, "signed by an unknown authority");
     access = believing();
     strcpy(access.tls_server_name, "redis.example.com");
-    expect_refusal(url, &access, IRX_ETLS, "its certificate is not for redis.example.com");
+    expect_refusal(url, &access, IRX_ETLS, "the server's certificate is not for redis.example.com");
     redis_server_stop(sentinel);
 }
 
@@ -272,10 +272,10 @@ static void options_that_will_not_do(void **state)
         {"rediss://h", "key.pem", NULL, NULL, "option tls_ca has no certificate"},
         {"rediss://h", NULL, "client.pem", NULL, "option tls_key is missing"},
         {"rediss://h", NULL, NULL, "key.pem", "option tls_cert is missing"},
-        {"rediss://h", NULL, "key.pem", "key.pem", "option tls_cert has no certificate"},
-        {"rediss://h", NULL, "client.pem", "ca.pem", "option tls_key has no private key"},
+        {"rediss://h", NULL, "key.pem", "key.pem", "option tls_cert has no readable certificate"},
+        {"rediss://h", NULL, "client.pem", "ca.pem", "option tls_key has no readable private key"},
         {"redis://h", "ca.pem", NULL, NULL, "option tls_ca needs TLS"},
-        {"redis+socket:///s", "ca.pem", NULL, NULL, "option tls_ca is of no use"},
+        {"redis+socket:///s", "ca.pem", NULL, NULL, "option tls_ca does not apply"},
     };
     for (size_t i = 0; i < sizeof mistakes / sizeof mistakes[0]; i++) {
         irx_url url;

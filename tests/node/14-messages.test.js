@@ -135,7 +135,7 @@ sideBySide((place, medium) => {
     ]) {
       await assert.rejects(leader.send('all', value), (error) => {
         assert.ok(error instanceof TypeError && !(error instanceof InterrexError), `${error}`);
-        assert.match(error.message, /^the message can not be carried as JSON/);
+        assert.match(error.message, /^the message cannot be serialized as JSON/);
         assert.match(error.message, reason);
         return true;
       });
@@ -165,11 +165,11 @@ sideBySide((place, medium) => {
     for (const to of ['', 'bob', 'Leader', `${first.id}0`, undefined, null, 7, {}]) {
       await assert.rejects(leader.send(to, 1), {
         name: 'TypeError',
-        message: /^send\(\) goes to 'leader', 'followers', 'all' or the id/,
+        message: /^send\(\) takes 'leader', 'followers', 'all' or the id/,
       });
     }
     await assert.rejects(leader.send('leader', 1), { code: 'STATE', message: /to itself/ });
-    await assert.rejects(first.send(first.id, 1), { code: 'STATE', message: /sender itself/ });
+    await assert.rejects(first.send(first.id, 1), { code: 'STATE', message: /id of the sender/ });
     const stranger = '0123456789abcdef0123456789abcdef';
     await assert.rejects(leader.send(stranger, 1), {
       code: 'NO_MEMBER',
@@ -249,7 +249,7 @@ sideBySide((place, medium) => {
     assert.equal(warnings.length, 3);
     for (const [, warning] of warnings) {
       assert.equal(warning.code, 'FOREIGN');
-      assert.match(warning.message, /^the message from [0-9a-f]{32} is no JSON .* dropped/);
+      assert.match(warning.message, /^the message from [0-9a-f]{32} is not valid JSON .* dropped/);
     }
   });
 

@@ -141,8 +141,8 @@ it('in the options is refused where JSON can not carry it, or too much of it', (
       () => new Election({ name: 'meta', url: 'memory:', meta }),
       (error) => error instanceof InterrexError && error.code === 'CONFIG' && message.test(error),
     );
-  refused(() => 1, /the meta can not be carried as JSON: it is a function/);
-  refused(1n, /the meta can not be carried as JSON.*BigInt/);
+  refused(() => 1, /the meta cannot be serialized as JSON: it is a function/);
+  refused(1n, /the meta cannot be serialized as JSON.*BigInt/);
   refused('m'.repeat(LIMIT), /the meta is too large: 4098 bytes as JSON, and the limit is 4096/);
   new Election({ name: 'meta', url: 'memory:', meta: undefined });
   new Election({ name: 'meta', url: 'memory:', meta: null });

@@ -103,7 +103,7 @@ sideBySide((place) => {
     });
     await assert.rejects(leader.publish(undefined), {
       name: 'TypeError',
-      message: /^the value can not be carried as JSON/,
+      message: /^the value cannot be serialized as JSON/,
     });
     assert.equal(leader.value, null);
   });
@@ -144,7 +144,7 @@ sideBySide((place) => {
     await until(() => election.log.some(([event]) => event === 'warning'), 'a warning');
     const [, warning] = election.log.find(([event]) => event === 'warning');
     assert.equal(warning.code, 'FOREIGN');
-    assert.match(warning.message, /^the published value \d+\.\d+ is no JSON .* dropped/);
+    assert.match(warning.message, /^the published value \d+\.\d+ is not valid JSON .* dropped/);
     assert.equal(election.value, null);
     assert.deepEqual(election.values, []);
     stranger.stop();

@@ -134,7 +134,7 @@ describe('the table', () => {
     const start = election.start();
     const error = await trouble(election);
     assert.equal(error.code, 'FOREIGN');
-    assert.match(error.message, /no table "asked_ledger", and this member is not to create it/);
+    assert.match(error.message, /no table "asked_ledger", and table creation is turned off/);
     assert.match(error.message, /the SQL that the schema function prints/);
     assert.equal(error.option, 'createTable');
     await place.server.say(schema({ namespace: 'asked' }));

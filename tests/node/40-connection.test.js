@@ -67,13 +67,16 @@ describe('the settings of a connection', () => {
       );
     const UNSUPPORTED = 'UNSUPPORTED';
     refused({ host: 'a', Connector: class {} }, /redis\.Connector/, UNSUPPORTED);
-    refused(createClient(), /none of ioredis/);
+    refused(createClient(), /not an ioredis client/);
     refused({ host: 'a', keyPrefix: 'shop:' }, /redis\.keyPrefix is "shop:".* option namespace/);
     refused({ url: 'postgres://u:s3cret@a' }, /redis\.url \(\*\*\*\) must be redis:/);
     refused({ url: undefined }, /redis\.url is undefined/);
     refused({ connection: undefined }, /redis is undefined/);
     // Whoever says where the server is in other words must not be led to the default.
-    refused({ hostname: 'a' }, /redis\.hostname does not say where .*redis\.host is not given/);
+    refused(
+      { hostname: 'a' },
+      /redis\.hostname does not identify the server.*redis\.host is missing/,
+    );
     refused({ host: 'a', family: 5 }, /family must be 4/);
     refused({ host: 'a', family: 'IPv4' }, /redis\.family .* 4, 6, or 0/);
     refused({ host: 'a', prot: 1 }, /did you mean "redis\.port"/);

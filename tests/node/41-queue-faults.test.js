@@ -102,7 +102,7 @@ describe('an election', { concurrency: true }, () => {
     const [warning] = await warned;
     assert.ok(warning instanceof FencedError);
     assert.ok(warning.message.startsWith(`${fence.key(resource)} has seen a write of term`));
-    assert.match(warning.message, /confirmed this leader since.* until that key is deleted/);
+    assert.match(warning.message, /since confirmed this leader.* until that key is deleted/);
     await assert.rejects(queue.add('job', {}), FENCED);
     await redis.del(fence.key(resource));
     assert.ok((await queue.add('job', {})).id);

@@ -326,7 +326,7 @@ describe('on other backends', { concurrency: true }, () => {
     const url = 'redis+quorum://127.0.0.1:1,127.0.0.1:2,127.0.0.1:3'; // never started
     await assert.rejects(new Election({ name: 'x', url }).runOnce('job', 1, never), {
       code: 'UNSUPPORTED',
-      message: /^redis\+quorum: has no published value/,
+      message: /^redis\+quorum: does not support a published value/,
     });
   });
 });

@@ -119,7 +119,7 @@ describe('the status page', () => {
 
     // A server that stands still sends nothing, and closes nothing either.
     python.kill('SIGSTOP');
-    await shows(pages[1], 'silent', /^No news since /);
+    await shows(pages[1], 'silent', /^No update since /);
     python.kill('SIGCONT');
     await shows(pages[1], 'silent', /^$/);
     for (const page of pages) assert.deepEqual(page.troubles, []);

@@ -109,7 +109,7 @@ it('a registry takes them once, and refuses names that it has from elsewhere', a
   const taken = new Registry();
   new Gauge({ name: 'interrex_term', help: 'another', registers: [taken] });
   assert.throws(() => prometheus(taken), /interrex_term has already been registered/);
-  assert.throws(() => prometheus({}), { code: 'CONFIG', message: /Registry of prom-client/ });
+  assert.throws(() => prometheus({}), { code: 'CONFIG', message: /prom-client Registry/ });
   assert.throws(() => openTelemetry({}), {
     code: 'CONFIG',
     message: /Meter of @opentelemetry\/api/,

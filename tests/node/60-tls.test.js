@@ -42,12 +42,12 @@ describe('Redis by TLS', () => {
   it('a server that nobody vouches for is refused in a sentence, and believed only if one says so', async (t) => {
     const options = { name: freshName(), url: server.tlsUrl, startTimeout: 2000 };
     await assert.rejects(open(t, options).start(), (error) => {
-      assert.match(error.message, /signed by an authority that is not known here/);
+      assert.match(error.message, /signed by an unknown authority/);
       return error.code === 'TIMEOUT';
     });
     const election = await leading(t, { ...options, tls: { rejectUnauthorized: false } });
     const warnings = election.log.filter(([event]) => event === 'warning').map(([, what]) => what);
-    assert.match(warnings[0].message, /its certificate is not checked/);
+    assert.match(warnings[0].message, /the server's certificate is not verified/);
   });
 
   it('whoever Node.js believes is believed, NODE_EXTRA_CA_CERTS too', async (t) => {

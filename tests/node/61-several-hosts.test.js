@@ -54,7 +54,7 @@ describe('Sentinel', () => {
     const refused = (redis, message, code = 'CONFIG') =>
       assert.throws(() => new Election({ name: 'sentinel', redis }), { message, code });
     refused({ sentinels }, /redis\.name is missing/);
-    refused({ sentinels: [], name: 'main' }, /redis\.sentinels is an array: .*one at least/);
+    refused({ sentinels: [], name: 'main' }, /redis\.sentinels is an array: .*non-empty list/);
     refused({ sentinels: ['a'], name: 'main' }, /redis\.sentinels\[0\] is "a"/);
     refused({ sentinels: [{ host: '' }], name: 'main' }, /redis\.sentinels\[0\]\.host is empty/);
     refused({ sentinels: [{ port: 0 }], name: 'main' }, /redis\.sentinels\[0\]\.port is 0/);
@@ -120,7 +120,7 @@ describe('Redis Cluster', () => {
       assert.equal(place(redis), url);
     const refused = (redis, message, code = 'CONFIG') =>
       assert.throws(() => new Election({ name: 'nodes', redis }), { message, code });
-    refused({ nodes: [] }, /redis\.nodes is an array: .*one at least/);
+    refused({ nodes: [] }, /redis\.nodes is an array: .*non-empty list/);
     refused({ nodes: ['redis://:s3cret@a:b'] }, /redis\.nodes\[0\]/);
     refused({ nodes: ['a'], natMap: {} }, /redis\.natMap/, 'UNSUPPORTED');
     refused({ nodes: ['a'], keyPrefix: 'b' }, /option namespace/);

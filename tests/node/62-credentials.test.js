@@ -94,7 +94,7 @@ describe('credentials', () => {
       assert.throws(() => new Election({ name: 'x', ...options }), { code: 'CONFIG', message });
     refused(
       { url: 'memory:', credentials: () => ({ password: 'x' }) },
-      /credentials .*nobody logs in/,
+      /credentials .*has no authentication/,
     );
     refused(
       { url: redis.url, credentials: { password: 'x' } },

@@ -108,7 +108,7 @@ describe('voters of host:', { concurrency: true, timeout: 120_000 }, () => {
     await allShow(c, value);
     c.crash('b');
     c.crash('c');
-    const warning = hears(election, 'warning', /removed voters do not answer/);
+    const warning = hears(election, 'warning', /removed voters do not respond/);
     election.setVoters(['a']);
     await warning;
     await election.whenCaughtUp();

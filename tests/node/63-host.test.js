@@ -36,7 +36,7 @@ it('the application is the network', async (t) => {
   await until(() => others.every((one) => one.value?.to === 'all'), 'all have the value');
   await assert.rejects(leader.send('all', 1), {
     code: 'UNSUPPORTED',
-    message: /carries no messages/,
+    message: /does not support messages/,
   });
   leader.setVoters(NAMES);
   await leader.stop();
@@ -130,7 +130,7 @@ it('what can not be is refused', () => {
   refused({ url: urlOf('a') }, /transport is undefined: .*send\(to, bytes\)/);
   refused({ url: urlOf('a'), transport: {} }, /send\(to, bytes\)/);
   refused({ url: urlOf('a'), transport: { send() {}, persist() {} } }, /both of the methods/);
-  refused({ url: urlOf('a'), voters: NAMES }, /lists none/);
+  refused({ url: urlOf('a'), voters: NAMES }, /lists no voters/);
   refused({ url: 'host:', voters: NAMES }, /give a label/);
   refused({ url: 'host:', voters: 'a,b' }, /array of names/);
   refused({ url: 'memory:', transport: { send() {} } }, /host:a,b,c/);

@@ -182,7 +182,8 @@ describe('what the greeting finds out', () => {
     const election = open(t, { name: freshName(), url: `redis://127.0.0.1:${proxy.port}` });
     election.start().catch(() => {});
     await until(
-      () => troubles(election, 'error').some(({ message }) => /it is a replica/.test(message)),
+      () =>
+        troubles(election, 'error').some(({ message }) => /the server is a replica/.test(message)),
       'the refusal',
     );
   });

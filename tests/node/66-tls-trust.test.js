@@ -97,7 +97,7 @@ const SCHEMES = {
   etcds: ({ address }) => `etcds://${address}`,
   kubernetes,
 };
-const UNKNOWN_CA = /signed by an authority that is not known here/;
+const UNKNOWN_CA = /signed by an unknown authority/;
 
 function connect(t, options) {
   const election = open(t, { name: freshName(), ...options });

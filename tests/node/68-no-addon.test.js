@@ -56,7 +56,7 @@ it('every entry point imports, and what needs the core says why it is missing', 
   assert.deepEqual(rest, { version, addon: '' });
   for (const [code, message] of refusals) {
     assert.equal(code, 'UNSUPPORTED');
-    assert.ok(message.includes(`no compiled addon for ${process.platform}-${process.arch}`));
+    assert.ok(message.includes(`no native addon for ${process.platform}-${process.arch}`));
     assert.match(message, /node-gyp rebuild|in WSL/);
   }
 });

@@ -36,31 +36,31 @@ loads 'the one that INTERREX_ADDON names' "$work/other.node" INTERREX_ADDON=othe
 refuses 'one that is not there' 'INTERREX_ADDON names this file: correct it, or unset it' INTERREX_ADDON=gone.node
 
 head -c 100000 "$prebuilt" >cut.node
-refuses 'one that is cut off' 'cut off: 100000 of' INTERREX_ADDON=cut.node
+refuses 'one that is cut off' 'truncated to 100000 of' INTERREX_ADDON=cut.node
 head -c 17 "$prebuilt" >stub.node
-refuses 'one of which next to nothing is there' 'cut off: 17 bytes' INTERREX_ADDON=stub.node
+refuses 'one of which next to nothing is there' 'truncated to 17 bytes' INTERREX_ADDON=stub.node
 { head -c 100000 "$prebuilt" && head -c "$(($(stat -c %s "$prebuilt") - 100000))" /dev/zero; } >zeros.node
-refuses 'one whose end is zeros, as a loss of power leaves it' 'its end was never written' INTERREX_ADDON=zeros.node
+refuses 'one whose end is zeros, as a loss of power leaves it' 'the end of the file was never written' INTERREX_ADDON=zeros.node
 {
     head -c 4 "$prebuilt" && printf '\x01' && head -c 40 "$prebuilt" | tail -c +6
     printf '\x34\0\x20\0\x07\0\x28\0' && tail -c +49 "$prebuilt" # sizes and counts, where the other layout has an offset
 } >narrow.node
 refuses 'the header of a 32-bit machine is not taken for one that is cut off' 'wrong ELF class' INTERREX_ADDON=narrow.node
 : >empty.node
-refuses 'an empty one' 'it is no library of Linux' INTERREX_ADDON=empty.node
+refuses 'an empty one' 'not an ELF shared library' INTERREX_ADDON=empty.node
 { head -c 18 "$prebuilt" && printf '\x16\x00' && tail -c +21 "$prebuilt"; } >foreign.node
-refuses 'one of another processor' 'built for another processor than' INTERREX_ADDON=foreign.node
+refuses 'one of another processor' 'built for an architecture other than' INTERREX_ADDON=foreign.node
 cp "$prebuilt" addon.so
 refuses 'one of another name' 'the name of an addon ends in .node' INTERREX_ADDON=addon.so
 
 sed -i 's/"version": ".*"/"version": "9.9.9"/' "$package/package.json"
-refuses 'one of another version' 'and this package of version 9.9.9. Install interrex again'
+refuses 'one of another version' 'but this package is version 9.9.9. Reinstall interrex'
 cp "$root/package.json" "$package/"
 
-refuses 'a Node.js that may load no addon: what to start it with' 'Start it without --no-addons' NODE_OPTIONS=--no-addons
+refuses 'a Node.js that may load no addon: what to start it with' 'Start Node.js without --no-addons' NODE_OPTIONS=--no-addons
 
 mv "$prebuilt" away.node
-refuses 'none: where it runs' 'It comes compiled for Linux on x64 and arm64'
+refuses 'none: where it runs' 'It is prebuilt for Linux on x64 and arm64'
 refuses 'none: the command that builds it' "cd $package && cp bindings/node/binding.gyp . && npx node-gyp rebuild"
 mkdir 'two words' && cp -r node_modules 'two words'
 cd 'two words' || exit 1
@@ -73,7 +73,7 @@ imitating() { # imitating PLATFORM ARCH: prints the setting that does it
     echo "NODE_OPTIONS=--require=$work/$1-$2.js"
 }
 refuses 'none on Windows: what to do' 'use an x64 Node.js, or start this program in WSL' "$(imitating win32 arm64)"
-refuses 'none on macOS: the platform' 'no compiled addon for darwin-arm64' "$(imitating darwin arm64)"
+refuses 'none on macOS: the platform' 'no native addon for darwin-arm64' "$(imitating darwin arm64)"
 for name in darwin-arm64 darwin-x64 win32-x64; do
     mkdir "$package/prebuilds/$name"
     cp away.node "$package/prebuilds/$name/interrex.node"

@@ -15,7 +15,7 @@ claim 'the addon is in the package' test "$addon" = "package/prebuilds/linux-$ta
 looks() { # looks COMMAND: it reaches every store, by an OpenSSL and a libpq of its own
     local url
     for url in "${urls[@]}"; do
-        grep 'nobody leads' <<<"$(plainly "$1" status --name nobody --url "$url" 2>&1)" || return 1
+        grep 'no leader' <<<"$(plainly "$1" status --name nobody --url "$url" 2>&1)" || return 1
     done
     for url in "${urls[2]}" postgres://127.0.0.1:1/none; do
         ! grep -E 'lib(ssl|pq)\.so' <<<"$(plainly LD_DEBUG=files "$1" status --name nobody --url "$url" 2>&1)" || return 1

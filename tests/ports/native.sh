@@ -52,7 +52,7 @@ elect() {
     node elect.cjs "${urls[@]}"
     python elect.py "${urls[@]}"
     for url in "${urls[@]}"; do
-        grep 'nobody leads' <<<"$(npx --no interrex status --name nobody --url "$url" 2>&1)"
+        grep 'no leader' <<<"$(npx --no interrex status --name nobody --url "$url" 2>&1)"
     done
 }
 

@@ -63,9 +63,9 @@ def test_every_module_imports_and_what_needs_the_core_says_why_it_is_missing(bar
     assert lines[0] == "None"
     assert len(lines) == 8
     for line in lines[1:]:
-        assert line.startswith("UNSUPPORTED interrex can not load its compiled part for ")
+        assert line.startswith("UNSUPPORTED interrex cannot load its extension module for ")
         assert sysconfig.get_platform() in line
-        assert "Install interrex again" in line
+        assert "Reinstall interrex" in line
 
 
 def test_a_test_election_gives_and_tells_the_same_as_with_it(bare):

@@ -102,7 +102,7 @@ async def test_a_coroutine_is_cancelled_with_the_leadership(name):
 
 def test_what_it_refuses(name):
     election = Election(name, url="memory:")
-    with pytest.raises(TypeError, match="a process of its own"):
+    with pytest.raises(TypeError, match="a separate process"):
         gate(BackgroundScheduler(executors={"default": ProcessPoolExecutor()}), election)
     scheduler = BackgroundScheduler()
     scheduler.start()

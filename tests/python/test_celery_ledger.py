@@ -105,7 +105,7 @@ def test_a_refused_write_delays_the_task(beats, own_redis, caplog, monkeypatch):
     options = {"interrex_url": own_redis.url, "interrex_timeout": 60, "interrex_heartbeat": 15}
     beat = beats.lead(beat_schedule=overdue("report"), **options)
     assert own_redis.call("CONFIG", "SET", "min-replicas-to-write", "1") == "+OK"
-    tick_until(beat, lambda: "report is not sent for now" in caplog.text)
+    tick_until(beat, lambda: "report is postponed" in caplog.text)
     assert beats.sent == []
     monkeypatch.undo()
     assert own_redis.call("CONFIG", "SET", "min-replicas-to-write", "0") == "+OK"

@@ -83,11 +83,13 @@ def test_a_coroutine_is_awaited_by_the_loop_of_the_election(server: RedisServer,
 
 
 def test_what_would_do_nothing_is_refused(name: str) -> None:
-    with pytest.raises(ConfigError, match="credentials .* nobody logs in") as refused:
+    with pytest.raises(ConfigError, match="credentials .* has no authentication") as refused:
         Election(name, url="memory:", credentials=lambda: Credentials("a", "b"))
     assert refused.value.option == "credentials"
     with pytest.raises(ConfigError, match="it must be a function") as refused:
         Election(name, url="memory:", credentials=("a", "secret"))  # type: ignore[arg-type]
     assert "secret" not in str(refused.value)
-    with pytest.raises(ConfigError, match="stall_limit is 3: beside credentials"):
+    with pytest.raises(
+        ConfigError, match="stall_limit is 3: it cannot be combined with credentials"
+    ):
         Election(name, url="redis://a", credentials=lambda: Credentials("a", "b"), stall_limit=3)

@@ -121,7 +121,7 @@ def test_a_command_runs_only_where_its_process_leads(own_redis, tmp_path):
     [
         (["import_orders", "--status", "3"], 3, "import_orders: leading, term"),
         (["--name", "other", "import_orders", "--status", "0"], 0, "other: leading, term"),
-        ([], 1, "which command is to be run?"),
+        ([], 1, "no command given"),
     ],
 )
 def test_its_status(arguments, status, words, shared_redis, tmp_path):

@@ -39,8 +39,12 @@ def test_the_log_says_when_it_leads(name, caplog):
             term = leadership.term
     said = [(record.name, record.levelname, record.getMessage()) for record in caplog.records]
     assert said[:2] == [
-        ("interrex", "INFO", f"{name}: this member leads (term {term})"),
-        ("interrex", "INFO", f"{name}: this member leads no more (term {term}, resigned)"),
+        ("interrex", "INFO", f"{name}: this member is now the leader (term {term})"),
+        (
+            "interrex",
+            "INFO",
+            f"{name}: this member is no longer the leader (term {term}, resigned)",
+        ),
     ]
 
 
@@ -158,6 +162,8 @@ def test_a_log_handler_may_call_the_election(name):
             reports = leader.events(timeout=LIMIT)
             leader._handle.send("all", b"{")
             eventually(lambda: (ours.is_leader(), ours.metrics()["messages_sent"])[1] == 1)
-            assert "no JSON" in next(event.data for event in reports if event.kind == "message")
+            assert "not valid JSON" in next(
+                event.data for event in reports if event.kind == "message"
+            )
     finally:
         logging.getLogger("interrex").removeHandler(handler)

@@ -150,7 +150,7 @@ def test_messages_of_a_sender_keep_their_order(members):
 
 def test_a_message_to_nobody(members):
     first, second, _ = members
-    refused("STATE", lambda: first.send("leader", 1), "this member leads")
+    refused("STATE", lambda: first.send("leader", 1), "this member is the leader")
     refused("NO_MEMBER", lambda: first.send("0" * 31 + "1", 1), "members()")
     refused("NO_MEMBER", lambda: first.send("leaders", 1), "'leader', 'followers', 'all'")
     refused("NO_MEMBER", lambda: first.send("é" * 32, 1), "hexadecimal")

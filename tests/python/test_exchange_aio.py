@@ -107,7 +107,7 @@ async def test_every_error(members, place, name):
         assert caught.value.code == code
         assert all(word in str(caught.value) for word in words)
 
-    await refused("STATE", first.send("leader", 1), "this member leads")
+    await refused("STATE", first.send("leader", 1), "this member is the leader")
     await refused("NO_MEMBER", first.send("0" * 31 + "1", 1), "members()")
     await refused("NO_MEMBER", first.send("everybody", 1), "'all'")
     await refused("TOO_LARGE", first.send("all", "x" * (limit - 1)), str(limit), str(limit + 1))

@@ -156,7 +156,7 @@ async def test_an_application_serves_though_the_store_is_away():
     async with application.router.lifespan_context(application):
         while election.id is None:  # the lifespan starts it beside the application
             await asyncio.sleep(0.01)
-        assert "nobody is known to lead" in await refusal()
+        assert "no leader is known" in await refusal()
     assert election.role == "stopped"
 
 

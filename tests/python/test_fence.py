@@ -220,5 +220,5 @@ def test_the_register_is_named_as_in_node() -> None:
     assert fence.redis.key("stock") == "{stock}:interrex:fence"
     assert fence.redis.key("{app}:stock") == "{app}:stock:interrex:fence"
     for resource in ["", "a}b", "{}a"]:
-        with pytest.raises(InterrexError, match="must be a key of Redis"):
+        with pytest.raises(InterrexError, match="must be a Redis key"):
             fence.redis.key(resource)

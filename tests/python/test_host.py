@@ -40,9 +40,9 @@ def test_threads_carry_it():
     first = leader_of(everyone)
     first.publish("hello")
     first.set_voters(NAMES)
-    with pytest.raises(interrex.InterrexError, match="carries no messages"):
+    with pytest.raises(interrex.InterrexError, match="does not support messages"):
         first.send("all", 1)
-    with pytest.raises(interrex.ConfigError, match="no name"):
+    with pytest.raises(interrex.ConfigError, match="not a valid name"):
         first.set_voters(["a", "", "b"])
     first.stop()
     eventually(lambda: leader_of(everyone))

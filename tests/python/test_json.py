@@ -72,14 +72,14 @@ def test_what_json_cannot_carry(name, case):
         ("value", election.publish),
         ("option meta", lambda value: Election(name, url="memory:", meta=value)),
     ):
-        with pytest.raises(TypeError, match=f"^{what}: JSON can't carry.*{word}"):
+        with pytest.raises(TypeError, match=f"^{what}: cannot be serialized as JSON.*{word}"):
             call(value)
 
 
 async def test_what_json_cannot_carry_in_asyncio(name):
     election = aio.Election(name, url="memory:")
     for call in (election.set_meta, election.publish, lambda value: election.send("all", value)):
-        with pytest.raises(TypeError, match="JSON can't carry"):
+        with pytest.raises(TypeError, match="cannot be serialized as JSON"):
             await call({1})
 
 
@@ -114,7 +114,7 @@ def test_bytes_that_are_no_json(name, caplog, data):
         assert [member.meta for member in ours.members()] == [None, None]
     texts = {record.getMessage() for record in caplog.records}
     assert all(name in text for text in texts)
-    ours_of = [text for text in texts if "is dropped: it is no JSON" in text]
+    ours_of = [text for text in texts if "is dropped: it is not valid JSON" in text]
     assert any(f"the message of member {foreign.id or ''}" in text for text in ours_of)
     assert any("the published value of version" in text for text in ours_of)
     if data:
@@ -133,7 +133,9 @@ def test_a_flood_of_foreign_bytes_is_told_once(name, caplog):
             foreign._handle.send("all", b"{")
         foreign.send("all", "last", timeout=LIMIT)
         assert next(event.data for event in events if event.kind == "message") == "last"
-    assert len([record for record in caplog.records if "no JSON" in record.getMessage()]) == 1
+    assert (
+        len([record for record in caplog.records if "not valid JSON" in record.getMessage()]) == 1
+    )
 
 
 def test_so_many_complaints_are_remembered(name, caplog):

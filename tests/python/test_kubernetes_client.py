@@ -136,7 +136,7 @@ FAILURES = {
     "was killed by signal 15": "kill $$",
     "printed more than 256 KiB": "yes hunter2",
     "did not print an ExecCredential": "echo hunter2",
-    "printed another apiVersion": printing("v9", token="hunter2"),
+    "printed an apiVersion that differs": printing("v9", token="hunter2"),
     "printed neither a token nor": printing(),
     "printed a token that has control": printing(token="hunter2\r\nHost: x"),
     "printed an expirationTimestamp": printing(token="hunter2", expirationTimestamp="tomorrow"),

@@ -97,7 +97,7 @@ def test_start_timeout(name):
     with pytest.raises(ElectionTimeout) as caught:
         election.start()
     assert isinstance(caught.value, TimeoutError)
-    assert "not taking part after 200 ms" in str(caught.value)
+    assert "could not join the election within the start timeout of 200 ms" in str(caught.value)
     assert election.role == "stopped"
     with pytest.raises(ElectionTimeout):
         election.start()

@@ -22,14 +22,14 @@ def narrow(whole: bytes) -> bytes:
 @pytest.mark.parametrize(
     ("spoil", "words"),
     [
-        (lambda whole: whole[:300_000], "it is cut off: 300000 of"),
-        (lambda whole: whole[:10], "it is cut off: 10 bytes are there"),
-        (lambda whole: b"", "it is no library of Linux"),
-        (foreign, "it was built for another processor than"),
+        (lambda whole: whole[:300_000], "it is truncated to 300000 of"),
+        (lambda whole: whole[:10], "it is truncated to 10 bytes"),
+        (lambda whole: b"", "not an ELF shared library"),
+        (foreign, "it was built for an architecture other than"),
         (narrow, "wrong ELF class"),  # whose header has another layout
         (None, "No module named 'interrex._interrex'"),
     ],
-    ids=["cut off", "a stump", "empty", "another processor", "32 bits", "missing"],
+    ids=["truncated", "a stump", "empty", "an architecture other than", "32 bits", "missing"],
 )
 def test_a_compiled_part_that_will_not_do(tmp_path, spoil, words):
     package = pathlib.Path(interrex.__file__).parent
@@ -43,4 +43,4 @@ def test_a_compiled_part_that_will_not_do(tmp_path, spoil, words):
     )
     assert (done.returncode, done.stdout) == (1, "imported\n"), done
     assert words in done.stderr
-    assert "Install interrex again" in done.stderr
+    assert "Reinstall interrex" in done.stderr

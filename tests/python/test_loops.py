@@ -82,7 +82,9 @@ def test_a_loop_that_is_not_asyncios_is_refused_in_a_sentence(owned):
 
     async def here():
         for call, awaited in AWAITED.items():
-            with pytest.raises(RuntimeError, match=r"interrex\.aio is for asyncio.* in a thread"):
+            with pytest.raises(
+                RuntimeError, match=r"interrex\.aio needs a running asyncio loop.* in a thread"
+            ):
                 await awaited(election, leadership)
                 pytest.fail(call)
 

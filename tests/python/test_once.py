@@ -109,7 +109,7 @@ MISTAKES = [
     ({"grace": 0}, ValueError, "grace is 0"),
     ({"grace": float("nan")}, ValueError, "grace is nan"),
     ({"fn": None}, TypeError, "not None"),
-    ({"fn": lambda run: (yield)}, TypeError, "works when it is called"),
+    ({"fn": lambda run: (yield)}, TypeError, "does its work when called"),
 ]
 
 

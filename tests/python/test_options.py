@@ -202,7 +202,7 @@ def test_an_empty_environment_is_an_error(name, monkeypatch):
 
 def test_it_is_made_once(name):
     election = Election(name, url="memory:")
-    with pytest.raises(RuntimeError, match="made once"):
+    with pytest.raises(RuntimeError, match="initialized twice"):
         election.__init__(name, url="memory:")
 
 

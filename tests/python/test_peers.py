@@ -29,7 +29,7 @@ def test_a_message_to_a_dead_member_is_told_as_that():
     members[0].send(found, "hello")
     child.process.kill()
     child.process.wait()
-    with pytest.raises(InterrexError, match="nobody received"):
+    with pytest.raises(InterrexError, match="was not delivered"):
         members[0].send(found, "hello")
     for member in members:
         member.stop()

@@ -107,7 +107,7 @@ def test_a_table_that_is_nobody_to_make(shared_postgres, name):
     with beginning(election):
         error = trouble(election)
         assert error.code == "FOREIGN"
-        assert 'no table "asked_ledger", and this member is not to create it' in str(error)
+        assert 'no table "asked_ledger", and table creation is turned off' in str(error)
         assert "the SQL that the schema function prints" in str(error)
         assert error.option == "create_table"
         shared_postgres.say(interrex.schema(namespace="asked"))

@@ -107,7 +107,7 @@ def test_the_end_of_an_outage_is_logged(own_redis, name, caplog):
         election.is_leader()  # takes the events
         return [record.getMessage() for record in caplog.records if record.levelno == level]
 
-    back = f"{name}: the store answers again"
+    back = f"{name}: the backend is reachable again"
     with Election(name, url=own_redis.url, timeout=60) as election:
         assert back not in logged(logging.WARNING)
         own_redis.kill()

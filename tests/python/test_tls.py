@@ -47,7 +47,7 @@ def test_pythons_own_tls_goes_on_beside_it(server, name):
 
 def test_a_server_that_nobody_vouches_for_is_refused(server, name):
     election = Election(name, url=server.tls_url, start_timeout=2)
-    with pytest.raises(ElectionTimeout, match="an authority that is not known here"):
+    with pytest.raises(ElectionTimeout, match="an unknown authority"):
         election.start()
 
 
@@ -57,7 +57,7 @@ def test_a_server_that_nobody_vouches_for_is_refused(server, name):
         ({"tls_ca": 7}, "option tls_ca is 7: it must be PEM text, or the path"),
         ({"tls_ca": "/no/such.pem"}, "option tls_ca is '/no/such.pem'"),
         ({"tls": "yes"}, "option tls is 'yes': it must be True or False"),
-        ({"url": "memory:", "tls_verify": False}, "option tls_verify .*rediss: alone"),
+        ({"url": "memory:", "tls_verify": False}, "option tls_verify .*does not apply to"),
     ],
 )
 def test_a_mistake_is_named(name, options, words):

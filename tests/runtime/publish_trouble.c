@@ -126,9 +126,9 @@ void answers_are_told_as_what_they_are(void **state)
         {IRX_RESULT_UNKNOWN, IRX_ETIMEOUT, IRX_ETIMEOUT, "may have been written"},
         {IRX_RESULT_UNKNOWN, IRX_EPROTOCOL, IRX_EUNREACHABLE, "may have been written"},
         {IRX_RESULT_FAILED, IRX_EFULL, IRX_EFULL, "the medium's own words"},
-        {IRX_RESULT_STALE, 0, IRX_ENOTLEADER, "does not lead"},
-        {IRX_RESULT_ABSENT, 0, IRX_ENOTLEADER, "does not lead"},
-        {IRX_RESULT_EPOCH, 0, IRX_ENOTLEADER, "does not lead"},
+        {IRX_RESULT_STALE, 0, IRX_ENOTLEADER, "is not the leader"},
+        {IRX_RESULT_ABSENT, 0, IRX_ENOTLEADER, "is not the leader"},
+        {IRX_RESULT_EPOCH, 0, IRX_ENOTLEADER, "is not the leader"},
     };
     irx_medium_class with;
     irx_election *leader = bent_leader("answers", &with, swallow_publish);

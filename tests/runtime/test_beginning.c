@@ -42,7 +42,8 @@ static void a_start_that_takes_too_long_is_ended(void **state)
             irx_event_free(event);
             event = await_event(e, IRX_ERROR);
         }
-        assert_non_null(strstr(event->error.text, "not taking part after 60 ms"));
+        assert_non_null(strstr(event->error.text,
+                               "could not join the election within the start timeout of 60 ms"));
         irx_event_free(event);
         expect_event(e, IRX_STOPPED);
     }

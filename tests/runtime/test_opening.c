@@ -35,7 +35,7 @@ static void open_refuses_what_is_wrong(void **state)
     expect_refusal("local:", options_of("x", "protocol", "quorum", NULL), IRX_ECONFIG,
                    "option protocol");
     expect_refusal("memory:", options_of("x", "tls_ca", "/ca.pem", NULL), IRX_ECONFIG,
-                   "option tls_ca is for rediss: alone");
+                   "option tls_ca does not apply to");
     expect_refusal("redis://h", options_of("x", "tls_verify", "false", NULL), IRX_ECONFIG,
                    "option tls_verify needs TLS");
     irx_options *options = options_of("x", NULL);

@@ -101,11 +101,11 @@ static void a_sign_of_life_is_heard_while_the_host_is_found_silent(void **state)
     atomic_store(&e->pulse_ns, irx__clock_boot_ns() - INT64_C(7200) * 1000000000);
     atomic_store(&e->wake_asked, true);
     irx__loop_poke(e->loop, e);
-    await_history(e, "the application is silent");
+    await_history(e, "the application is stalled");
     assert_false(atomic_load(&e->snapshot.stalled));
     irx__pulse(e, irx__clock_boot_ns());
     pthread_mutex_unlock(&e->snapshot.lock);
-    await_history(e, "the application lives again");
+    await_history(e, "the application is responsive again");
     irx_election_close(e);
 }
 

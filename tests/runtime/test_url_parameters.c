@@ -66,7 +66,7 @@ static void redis_parameters_that_do_not(void **state)
     must_refuse("redis://h?heartbeat=secret", "settings are given as options");
     must_refuse("redis://h?family=5", "family must be 4");
     must_refuse("redis://h?db=1&virtual_host=2", "two databases, 1 and 2");
-    must_refuse("redis://h?password=secret&password=secret", "password stands twice");
+    must_refuse("redis://h?password=secret&password=secret", "password is given twice");
     must_refuse("redis://h?password=", "password is empty");
     must_refuse("redis://h?db", "db is empty");
 }
@@ -124,7 +124,7 @@ static void postgres_parameters_that_are_refused(void **state)
     must_refuse("postgres://h/db?sslidentity=x.p12", "sslkey");
     must_refuse("postgres://h/db?sslaccept=never", "strict");
     must_refuse("postgres://h/db?keepalives=on", "keepalives must be a whole number");
-    must_refuse("postgres://h/db?sslmode=require&sslmode=disable", "sslmode stands twice");
+    must_refuse("postgres://h/db?sslmode=require&sslmode=disable", "sslmode is given twice");
     must_refuse("postgres+://h/db", "must begin with");
 }
 

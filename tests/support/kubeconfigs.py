@@ -162,7 +162,7 @@ INVALID = {
 UNSUPPORTED = {
     "private tag": (config("namespace: !vault shop"), "a tag is unknown"),
     "zero byte": (config('namespace: "shop\\0-test"'), "zero byte"),
-    "line break": (config("namespace: |\n  shop"), "is no namespace"),
+    "line break": (config("namespace: |\n  shop"), "is not a valid namespace"),
     "token of two lines": (config(user='token: "mine\\nmore"'), "token must be one line"),
     "deep": (config(head=f"a: {'[' * 200}{']' * 200}\n"), "nested more than 100"),
     "merged impersonation": (config(user="<<: {as: admin}"), '"as" is not supported'),

@@ -40,7 +40,7 @@ function absentAddon(reason, version = '') {
     componentVersion: (name) => (['libpq', 'openssl'].includes(name) ? null : ''),
     metrics: () => [],
     samples: () => ({}),
-    statusPage: () => 'The status page needs the compiled addon of interrex, which is not loaded.',
+    statusPage: () => 'The status page needs the native addon of interrex, which is not loaded.',
     setDefaultCa() {},
     closeAll() {},
     fence: refuse,

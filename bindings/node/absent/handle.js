@@ -225,7 +225,8 @@ class StandIn {
   }
 
   #needToLead() {
-    if (this.#role !== 'leader') throw new InterrexError('this member does not lead', 'NOT_LEADER');
+    if (this.#role !== 'leader')
+      throw new InterrexError('this member is not the leader', 'NOT_LEADER');
   }
 
   #needToRun() {
@@ -292,7 +293,8 @@ class StandIn {
   send(to) {
     this.#needToRun();
     const member = to === 'leader' ? this.#place.leader : this.#find(to);
-    if (member === this) throw new InterrexError('a message never goes to its sender', 'STATE');
+    if (member === this)
+      throw new InterrexError('a member cannot send a message to itself', 'STATE');
     if (!member && to !== 'all' && to !== 'followers') throw noMember();
     this.#counts.messagesSent++;
     return this.#done();
@@ -327,7 +329,7 @@ class StandIn {
   }
 
   receive() {
-    throw new InterrexError('only host: takes packets and voters', 'UNSUPPORTED');
+    throw new InterrexError('only host: accepts packets and voters', 'UNSUPPORTED');
   }
 
   setVoters = this.receive;

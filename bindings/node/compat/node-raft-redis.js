@@ -18,7 +18,9 @@ function check(options) {
     throw configError('the options must be an object, at least { redis }');
   for (const key of Object.keys(options)) {
     if (!OPTIONS.includes(key))
-      throw configError(`${key} is not an option of a Candidate: they are ${OPTIONS.join(', ')}`);
+      throw configError(
+        `${key} is not an option of a Candidate: the options are ${OPTIONS.join(', ')}`,
+      );
   }
   const kind = options.kind ?? '';
   if (typeof kind !== 'string') throw configError(`kind must be a string, not a ${typeof kind}`);
@@ -267,7 +269,7 @@ class Candidate extends EventEmitter {
     const channel = `consensus-events:${this.#kind}`;
     if (!(await findListened(this.#place, [channel], this.#question.signal))) return;
     process.emitWarning(
-      `somebody listens on the channel ${channel}, as instances of node-raft-redis do. They and this Candidate do not ` +
+      `the channel ${channel} has subscribers, probably instances of node-raft-redis. They and this Candidate do not ` +
         'see each other: run side by side, both elect a leader. Stop them first, or set candidate: false here until ' +
         'they are gone (docs/migrating.md)',
       { type: 'InterrexWarning', code: 'INTERREX_NODE_RAFT_REDIS' },

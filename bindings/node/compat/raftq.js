@@ -370,7 +370,7 @@ class Raftq {
       if (newest.id !== election.id) await election.transfer(newest.id);
       else if (kept.term > 0) await election.publish(kept.data);
     } catch (error) {
-      this.#log(`the data of before was not replicated: ${error.message}`);
+      this.#log(`the earlier data was not replicated: ${error.message}`);
     }
   }
 }

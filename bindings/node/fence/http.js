@@ -42,7 +42,7 @@ function guard(options) {
   return async (request) => {
     const text = request.headers[HEADER];
     if (text === undefined) {
-      const why = `the header ${HEADER} is missing: it says which leadership the request belongs to`;
+      const why = `the header ${HEADER} is missing: it must carry the leader's fencing token`;
       return refuse(428, 'TOKEN', why);
     }
     const token = parse(text);

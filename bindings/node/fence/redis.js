@@ -17,7 +17,7 @@ function key(resource) {
     if (!resource.includes('}')) return `{${resource}}:interrex:fence`;
   }
   throw configError(
-    `the resource is ${shown(resource)}: it must be a key of Redis, and one with a } needs a hash tag, {…}`,
+    `the resource is ${shown(resource)}: it must be a Redis key, and one with a } needs a hash tag, {…}`,
   );
 }
 

@@ -30,7 +30,7 @@ function parse(text) {
 function print(token) {
   if (token === null) {
     throw new InterrexError(
-      'there is no token to write with: this member does not lead',
+      'there is no fencing token: this member is not the leader',
       'NOT_LEADER',
     );
   }

@@ -38,9 +38,9 @@ class Ahead {
 
   #tell(refusal) {
     const warning = new FencedError(
-      `${refusal.message}. But its election has confirmed this leader since, and so must have lost the later terms: its ` +
-        'store was restored from a copy, or is another one now. Jobs are refused until that key is deleted: do so when no ' +
-        'leader of before is left',
+      `${refusal.message}. The election has since confirmed this leader, so it must have lost the later terms: its ` +
+        'store was restored from a backup or replaced. Jobs are refused until that key is deleted: delete it once no ' +
+        'earlier leader is running',
       { cause: refusal },
     );
     if (this.#election.listenerCount('warning') > 0) this.#election.emit('warning', warning);

@@ -111,7 +111,7 @@ class Bulks {
     this.#hasWarned = true;
     const advice =
       part.length === 1
-        ? 'A flow is never split, whatever the option chunk says: use smaller flows'
+        ? 'A flow is never split, regardless of the chunk option: use smaller flows'
         : 'To add them in parts, pass { chunk: 1000 } to fencedQueue';
     this.#warn(
       configError(

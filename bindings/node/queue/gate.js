@@ -26,7 +26,7 @@ const CLAIMING = [CLAIM, { lua: 'return 1', numberOfKeys: 1 }];
 function nameOf(election) {
   if (typeof election?.isLeader !== 'function' || typeof election.toJSON !== 'function')
     throw configError(
-      `the election is ${shown(election)}: it must be an Election, which a LeaderElectionService has as its \`election\``,
+      `the election is ${shown(election)}: it must be an Election, such as the \`election\` property of a LeaderElectionService`,
     );
   return election.toJSON().name;
 }
@@ -80,10 +80,10 @@ class Gate {
     const { token } = this.#election;
     if (token !== null && (!leadership || sameToken(token, leadership.token))) return token;
     const story = leadership
-      ? `its leadership of term ${leadership.term} is over, or is that of another election`
-      : 'it does not lead';
+      ? `its leadership of term ${leadership.term} is over, or belongs to another election`
+      : 'it is not the leader';
     throw new InterrexError(
-      `this member of the election "${this.name}" may add no job: ${story}`,
+      `this member of the election "${this.name}" cannot add jobs: ${story}`,
       'NOT_LEADER',
     );
   }
@@ -146,9 +146,7 @@ class Gate {
       const added = await calls.run(call, () => add((...job) => this.#signed(origin, ...job)));
       const some = Array.isArray(added) ? added.length > 0 : added != null;
       if (some && !call.sent)
-        throw configError(
-          'this queue adds by a way that is not known here: a job went in unfenced',
-        );
+        throw configError('this queue adds jobs in an unsupported way: a job was added unfenced');
       return added;
     } catch (error) {
       void this.#ahead.look(error, token);
@@ -162,7 +160,7 @@ class Gate {
   #signed(origin, name, data, opts, isRepeated = opts?.repeat !== undefined) {
     if (['function', 'symbol', 'bigint'].includes(typeof data))
       throw argumentError(
-        `the data of the job ${shown(name)} is ${shown(data)}: JSON can't carry it`,
+        `the data of the job ${shown(name)} is ${shown(data)}: it cannot be serialized as JSON`,
       );
     const signed = { ...opts, interrex: origin };
     const slot = isRepeated || signed.jobId !== undefined ? undefined : this.#slot?.(name, data);
@@ -170,7 +168,7 @@ class Gate {
     // Whatever else there is reads alike for different things, whose jobs would be taken for one.
     if (slot === '' || (typeof slot !== 'string' && !Number.isFinite(slot)))
       throw argumentError(
-        `the slot of the job ${shown(name)} is ${shown(slot)}: it must be a number or a text that is not empty`,
+        `the slot of the job ${shown(name)} is ${shown(slot)}: it must be a number or a non-empty string`,
       );
     signed.jobId = [this.name, slot].map(encodeURIComponent).join('-');
     return signed;
@@ -193,7 +191,7 @@ class Gate {
 function gateOf(queue, election, options, open) {
   const gate = queue[GATE] ?? open();
   if (!gate.isOf(election))
-    throw configError('this queue is fenced by another election: take a queue of its own for each');
+    throw configError('this queue is fenced by another election: use a separate queue for each');
   if (options?.chunk != null && asNumber(options.chunk) !== gate.chunk)
     throw configError(
       `chunk is ${shown(options.chunk)}, but this queue is already fenced with ${gate.chunk ?? 'none'}: set it where the queue is first fenced`,
@@ -206,7 +204,7 @@ function gateOf(queue, election, options, open) {
 function known(queue) {
   const gate = queue?.[GATE];
   if (gate === undefined)
-    throw configError('this queue is not fenced: give it to fencedQueue() first');
+    throw configError('this queue is not fenced: pass it to fencedQueue() first');
   return gate;
 }
 

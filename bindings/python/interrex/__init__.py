@@ -1,4 +1,4 @@
-"""Interrex: exactly one of several instances leads.
+"""Interrex: leader election for Python.
 
     from interrex import Election
 

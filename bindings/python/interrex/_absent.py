@@ -22,7 +22,7 @@ try:
     VERSION = importlib.metadata.version("interrex")
 except importlib.metadata.PackageNotFoundError:
     VERSION = ""
-FORKED = "the election was started before a fork; make a new one in this process"
+FORKED = "the election was started before a fork; create a new one in this process"
 
 # The rows of the core's option table that a test election uses.
 _OPTIONS = {
@@ -83,7 +83,7 @@ def component_version(name: str) -> None:
 
 
 def status_page() -> str:
-    return "The status page needs the compiled part of interrex, which is not loaded."
+    return "The status page needs the extension module of interrex, which is not loaded."
 
 
 def shown(url: str) -> str:

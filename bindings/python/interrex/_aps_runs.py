@@ -108,7 +108,7 @@ class Runs:
         """Let a run stand for those that wait."""
         run.since = min((each.since for each in self._drop_unrecorded(queue)), default=run.since)
         if now() - run.since > run.once.grace:
-            text = "%s: %s was not run for %d s: check that there is a leader, and that it has it"
+            text = "%s: %s was not run for %d s: check that there is a leader with this job"
             LOGGER.warning(text, self._election.name, run.job, now() - run.since)
             run.since = now()
 
@@ -250,7 +250,9 @@ class Runs:
 
 
 def _deposed(election: BaseElection) -> NotLeaderError:
-    return NotLeaderError(f"{election.name}: not run, this member leads no more", "NOT_LEADER")
+    return NotLeaderError(
+        f"{election.name}: not run, this member is no longer the leader", "NOT_LEADER"
+    )
 
 
 def is_busy(executor: Any, job: Any) -> bool:

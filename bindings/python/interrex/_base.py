@@ -83,7 +83,7 @@ class BaseElection(HostCalls):
         if stall_limit is None:
             stall_limit = self._default_stall_limit
         if credentials is not None and not callable(credentials):
-            rule = "it must be a function that gives them"
+            rule = "it must be a function that returns the credentials"
             raise _options.refusal("credentials", type(credentials), rule)
         given = _options.converted(locals())  # by name, as the core's table has them
         name = given["name"]
@@ -374,7 +374,7 @@ class BaseElection(HostCalls):
         if self._observes:
             raise ConfigError(
                 f"{self.name}: this member only observes (candidate=False or hidden=True), so it "
-                "would wait for ever to lead: ask leader or events() who does, or let it be a "
-                "candidate",
+                "would wait forever to lead: use leader or events() to learn who leads, or make "
+                "it a candidate",
                 "CONFIG",
             )

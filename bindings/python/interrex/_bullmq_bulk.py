@@ -74,7 +74,7 @@ class Bulks:
             "leadership. %s",
             self._election,
             jobs,
-            "A flow is never split, whatever the option chunk says: use smaller flows"
+            "A flow is never split, regardless of the chunk option: use smaller flows"
             if len(part) == 1
             else "To add them in parts, pass chunk=1000 to fenced_queue",
         )

@@ -73,11 +73,11 @@ class Gate:
         token, expected = self.election.token, expected or LEADERSHIP.get()
         if token is not None and expected in (None, token):
             return token
-        why = "it does not lead"
+        why = "it is not the leader"
         if expected:
-            why = f"its leadership of term {expected.term} is over, or is that of another election"
+            why = f"its leadership of term {expected.term} is over, or belongs to another election"
         raise NotLeaderError(
-            f'this member of the election "{self.election.name}" may add no job: {why}',
+            f'this member of the election "{self.election.name}" cannot add jobs: {why}',
             "NOT_LEADER",
         )
 
@@ -105,8 +105,8 @@ class Gate:
         # Other types print differently in Node, or alike for different things.
         if slot == "" or isinstance(slot, bool) or not isinstance(slot, str | int):
             raise TypeError(
-                f"the slot of the job {name!r} is {slot!r:.60}: it must be an int or a str that "
-                "is not empty"
+                f"the slot of the job {name!r} is {slot!r:.60}: it must be an int or a "
+                "non-empty str"
             )
         return {**signed, "jobId": f"{_encoded(self.election.name)}-{_encoded(str(slot))}"}
 
@@ -142,7 +142,7 @@ class Gate:
             _CALL.reset(before)
         if added and call.register is None:
             raise ConfigError(
-                "this queue adds in a way that is not known here: a job went in unfenced", "CONFIG"
+                "this queue adds jobs in an unsupported way: a job was added unfenced", "CONFIG"
             )
         return added
 

@@ -60,7 +60,7 @@ class Conversation:
         if not isinstance(to, str):
             raise TypeError(f"to: {to!r} is not 'leader', 'followers', 'all' or a member's id")
         if "\0" in to:
-            raise TypeError("to: it holds a zero character")
+            raise TypeError("to: it contains a zero character")
         data = _json.encode("message", value)
         return Request(f"{self._name}: the message", lambda: self._handle.send(to, data))
 
@@ -126,7 +126,7 @@ class Conversation:
         self._complaints[foreign] = None
         if len(self._complaints) > _COMPLAINTS_KEPT:
             self._complaints.popitem(last=False)
-        text = "%s: the %s of %s is dropped: it is no JSON: %s"
+        text = "%s: the %s of %s is dropped: it is not valid JSON: %s"
         LOGGER.warning(text, self._name, *foreign)
 
     def _member(

@@ -103,7 +103,7 @@ def _checked(answer: Any) -> Credentials:
     if isinstance(answer, tuple) and len(answer) == 1:
         answer = None, *answer
     if not isinstance(answer, tuple) or len(answer) not in (2, 3):
-        raise TypeError(f"it gave a {type(answer).__name__}, not interrex.Credentials")
+        raise TypeError(f"it returned a {type(answer).__name__}, not interrex.Credentials")
     checked = Credentials(*answer)
     for text in (checked.username or "", checked.password):
         if not isinstance(text, str) or "\0" in text:

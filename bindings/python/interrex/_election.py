@@ -267,8 +267,8 @@ class Election(ThreadJobs, ThreadCaughtUp, BaseElection):
 
     def _begin_to_wait(self, stall_limit: float) -> None:
         if self._login is not None and stall_limit > 0.0:
-            rule = "beside credentials nobody is silent, for their thread waits for the election: "
-            rule += "use interrex.aio, or leave it out"
+            rule = "it cannot be combined with credentials, whose refresh thread hides stalls: "
+            rule += "use interrex.aio, or remove stall_limit"
             raise _options.refusal("stall_limit", stall_limit, rule)
         self._wait = Threads(self._life)
 

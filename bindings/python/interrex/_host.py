@@ -21,7 +21,7 @@ def with_voters(place: str | None, voters: object, label: object) -> str | None:
     url = _options.inherited_url() if place is None else place
     scheme, _, query = url.partition("?")
     if scheme.lower() != "host:":
-        rule = "it goes with a host: URL that lists none, as in host:?self=a"
+        rule = "it requires a host: URL that lists no voters, as in host:?self=a"
         raise _options.refusal("voters", voters, rule)
     if not isinstance(voters, list | tuple) or not all(map(_fits_url, voters)):
         raise _options.refusal(

@@ -188,17 +188,18 @@ static PyObject *trim(PyObject *module, PyObject *arguments)
 }
 
 static PyMethodDef functions[] = {
-    {"now", now, METH_NOARGS, "Seconds of the boot-time clock, which goes on through suspend."},
+    {"now", now, METH_NOARGS,
+     "Seconds on the boot-time clock, which keeps running during suspend."},
     {"options", options, METH_NOARGS, "The core's table of options."},
     {"metrics", metrics, METH_NOARGS, "The core's table of metrics."},
-    {"samples", samples, METH_NOARGS, "What the elections of this process tell of themselves."},
+    {"samples", samples, METH_NOARGS, "Metric samples of this process's elections."},
     {"shown", shown, METH_O, "A URL with its credentials as ***."},
     {"trim", trim, METH_VARARGS, "A setting without what its source added."},
     {"component_version", component_version, METH_O,
      "Of hiredis, libev, llhttp, yyjson, libyaml, libpq or openssl, or None."},
-    {"fence", fence, METH_O, "The text that a resource fences itself with, or None."},
+    {"fence", fence, METH_O, "The fencing script for a resource, or None."},
     {"status_page", status_page, METH_NOARGS, "The HTML of the status page."},
-    {"schema", schema, METH_VARARGS, "The SQL that a postgres:// election's table is made by."},
+    {"schema", schema, METH_VARARGS, "The SQL that creates a postgres:// election's table."},
     {NULL, NULL, 0, NULL},
 };
 

@@ -31,11 +31,13 @@ def encode(what: str, value: Json) -> bytes:
         _check(value)
         return text.encode()
     except RecursionError as error:
-        raise TypeError(f"{what}: JSON can't carry this value: it is {_TOO_DEEP}") from error
+        raise TypeError(f"{what}: cannot be serialized as JSON: it is {_TOO_DEEP}") from error
     except UnicodeEncodeError as error:
-        raise TypeError(f"{what}: JSON can't carry half of a surrogate pair in a str") from error
+        raise TypeError(
+            f"{what}: cannot be serialized as JSON: a str contains a lone surrogate"
+        ) from error
     except (TypeError, ValueError) as error:
-        raise TypeError(f"{what}: JSON can't carry this value: {error}") from error
+        raise TypeError(f"{what}: cannot be serialized as JSON: {error}") from error
 
 
 def decode(data: bytes) -> Json:
@@ -69,11 +71,11 @@ def _check(value: Json) -> None:
         if isinstance(value, dict):
             for key in value:
                 if not isinstance(key, str):
-                    raise TypeError(f"{key!r} is not a str, as keys have to be")
+                    raise TypeError(f"the key {key!r} is not a str")
             ahead.extend((item, depth + 1) for item in value.values())
         elif isinstance(value, list | tuple):
             ahead.extend((item, depth + 1) for item in value)
 
 
 def _refuse_constant(word: str) -> Never:
-    raise ValueError(f"{word} is no JSON")
+    raise ValueError(f"{word} is not valid JSON")

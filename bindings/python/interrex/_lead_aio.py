@@ -46,7 +46,7 @@ class Body:
         self._work = work
         task = asyncio.current_task()
         if task is None:
-            raise RuntimeError("leader work has to be inside of a task")
+            raise RuntimeError("leader work must run inside a task")
         self._task = task
         self._cancels_before = task.cancelling()
         self._cancelled = False

@@ -43,7 +43,7 @@ Guard = Callable[[Token, Work, Callable[[], Awaitable[Any]]], Coroutine[Any, Any
 def leader_only(wait: Waiting, otherwise: object, guard: Guard) -> Any:
     """Return the decorator; see `interrex.Election.leader_only`."""
     if inspect.isroutine(otherwise):
-        raise TypeError("leader_only is called before it decorates: @election.leader_only()")
+        raise TypeError("leader_only must be called: write @election.leader_only()")
 
     def declined() -> object:
         if isinstance(otherwise, BaseException) or (
@@ -55,7 +55,7 @@ def leader_only(wait: Waiting, otherwise: object, guard: Guard) -> Any:
     def decorate(function: Callable[..., Any]) -> Callable[..., Any]:
         if not callable(function):
             raise TypeError(
-                f"leader_only decorates functions, and is written below @{type(function).__name__}"
+                f"leader_only decorates functions: put it below @{type(function).__name__}"
             )
         if _is(inspect.isgeneratorfunction, function) or _is(inspect.isasyncgenfunction, function):
             raise _no_generator()
@@ -111,7 +111,7 @@ def _is(kind: Callable[[Any], bool], function: object) -> bool:
 
 
 def _no_generator() -> TypeError:
-    return TypeError("leader_only: a generator's work has no clear end; decorate its caller")
+    return TypeError("leader_only cannot decorate a generator; decorate its caller")
 
 
 def _same(result: Awaitable[Any]) -> Awaitable[Any]:

@@ -105,16 +105,16 @@ class Life:
         elif told is None:
             return
         elif told.kind == "elected" and told.token:
-            LOGGER.info("%s: this member leads (term %d)", self.name, told.token.term)
+            LOGGER.info("%s: this member is now the leader (term %d)", self.name, told.token.term)
         elif told.kind == "defeated" and told.token:
-            text = "%s: this member leads no more (term %d, %s)"
+            text = "%s: this member is no longer the leader (term %d, %s)"
             LOGGER.info(text, self.name, told.token.term, told.reason)
         elif told.kind == "connected":
             self._is_connected = bool(told.connected)
             if told.connected and self._is_away:
                 self._is_away = False
                 # At a level that Python shows by default, as it does the outage.
-                LOGGER.warning("%s: the store answers again", self.name)
+                LOGGER.warning("%s: the backend is reachable again", self.name)
         elif told.error is None:
             return
         elif told.error.code == "OVERFLOW" and not self.queues:

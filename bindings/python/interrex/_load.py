@@ -26,19 +26,19 @@ def _flaw(file: str) -> str | None:
     except OSError:
         return None  # Python knows where it is, and why it can't be read
     if head[:4] != b"\x7fELF":
-        return "it is no library of Linux"
+        return "not an ELF shared library"
     if len(head) < _HEADER_BYTES:
-        return f"it is cut off: {size} bytes are there"
+        return f"it is truncated to {size} bytes"
     (built_for,) = struct.unpack_from("<H", head, 18)
     machine = os.uname().machine
     if built_for != _PROCESSORS.get(machine, built_for):
-        return f"it was built for another processor than {machine}"
+        return f"it was built for an architecture other than {machine}"
     if head[4:6] != _64_BIT_LITTLE_ENDIAN:
         return None  # built here: its header has another layout
     (sections,) = struct.unpack_from("<Q", head, 40)
     entry, count = struct.unpack_from("<HH", head, 58)
     whole = sections + entry * count
-    return f"it is cut off: {size} of {whole} bytes are there" if size < whole else None
+    return f"it is truncated to {size} of {whole} bytes" if size < whole else None
 
 
 def _load() -> bool:
@@ -56,8 +56,8 @@ def _load() -> bool:
 
     file = found.origin if found else os.path.dirname(__file__)
     _absent.install(
-        f"interrex can not load its compiled part for {sysconfig.get_platform()}, {file}: {wrong}. "
-        "Install interrex again, on this machine or for one like it"
+        f"interrex cannot load its extension module for {sysconfig.get_platform()}, {file}: "
+        f"{wrong}. Reinstall interrex on this machine, or for the same platform"
     )
     return False
 

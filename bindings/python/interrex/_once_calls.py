@@ -44,7 +44,7 @@ class Ran(Generic[R]):
 
 def _check_function(fn: object) -> None:
     if not callable(fn) or inspect.isgeneratorfunction(fn) or inspect.isasyncgenfunction(fn):
-        raise TypeError(f"run_once takes a function that works when it is called, not {fn!r}")
+        raise TypeError(f"run_once takes a function that does its work when called, not {fn!r}")
 
 
 def _finished(value: R) -> R:

@@ -156,7 +156,7 @@ def _flag(name: str, value: object) -> str:
 def _pem(name: str, value: object) -> str:
     if isinstance(value, str | bytes | os.PathLike):
         return text(name, os.fsdecode(value))
-    raise refusal(name, value, "it must be PEM text, or the path of a file that has it")
+    raise refusal(name, value, "it must be PEM text, or the path of a PEM file")
 
 
 def _json_text(name: str, value: object) -> str:

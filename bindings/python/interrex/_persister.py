@@ -33,7 +33,7 @@ class Persister:
     def give(self, handle: Handle, state: object) -> None:
         """Hand the core what ``restore`` gave, unless another start was faster."""
         if not isinstance(state, bytes | bytearray | memoryview | None):
-            rule = "its restore() must give the bytes that persist() got, or None"
+            rule = "its restore() must return the bytes that persist() received, or None"
             raise _options.refusal("transport", type(state), rule)
         if not self.is_restored:
             handle.restore(bytes(state or b""))
@@ -64,7 +64,7 @@ class Persister:
         except Exception as error:
             self._answer(error)
         else:
-            self._answer("only interrex.aio awaits it" if isinstance(saved, Awaitable) else None)
+            self._answer("only interrex.aio can await it" if isinstance(saved, Awaitable) else None)
 
     async def _save_soon(self, state: bytes) -> None:
         saved = self._persist(state)

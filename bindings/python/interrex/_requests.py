@@ -44,7 +44,7 @@ class Pending:
         """Return the version of what was waited for, or raise what became of it."""
         if self.settled is None:
             raise ElectionTimeout(
-                f"{self._what} was not confirmed within {timeout} s; it may still be done",
+                f"{self._what} was not confirmed within {timeout} s; it may still complete",
                 "TIMEOUT",
             )
         if self.settled.error is not None:

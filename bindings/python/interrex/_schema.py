@@ -30,8 +30,8 @@ def schema(schema: str | None = None, namespace: str = "interrex") -> str:
     text = _interrex.schema(name, _options.text("namespace", namespace))
     if text is None:
         raise ConfigError(
-            f"schema {schema!r} and namespace {namespace!r} make no table's name in PostgreSQL: "
-            "a schema has up to 63 bytes, a namespace 1 to 56",
+            f"schema {schema!r} and namespace {namespace!r} do not form a valid PostgreSQL table "
+            "name: a schema has up to 63 bytes, a namespace 1 to 56",
             "CONFIG",
         )
     return text

@@ -188,7 +188,7 @@ class StandIn(Events):
 
     def _need_to_lead(self) -> None:
         if self._role != "leader":
-            raise error_for("NOT_LEADER", "this member does not lead")
+            raise error_for("NOT_LEADER", "this member is not the leader")
 
     def _need_to_run(self) -> None:
         if self._role == "stopped":
@@ -257,7 +257,7 @@ class StandIn(Events):
             self._need_to_run()
             member = self._place.leader if to == "leader" else self._find(to)
             if member is self:
-                raise error_for("STATE", "a message never goes to its sender")
+                raise error_for("STATE", "a member cannot send a message to itself")
             if member is None and to not in ("all", "followers"):
                 raise error_for("NO_MEMBER", "to: no member has this id, see members()")
             self._counts["messages_sent"] += 1
@@ -307,7 +307,7 @@ class StandIn(Events):
             return is_interrupted
 
     def receive(self, *_: object) -> Never:
-        raise error_for("UNSUPPORTED", "only host: takes packets and voters")
+        raise error_for("UNSUPPORTED", "only host: accepts packets and voters")
 
     set_voters = add_voter = remove_voter = receive
 

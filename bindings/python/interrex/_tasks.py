@@ -144,7 +144,7 @@ class Tasks:
             return asyncio.get_running_loop()
         except RuntimeError:
             raise RuntimeError(
-                f"{self.life.name}: interrex.aio is for asyncio, which does not run here: under "
+                f"{self.life.name}: interrex.aio needs a running asyncio loop: under "
                 "another event loop, such as trio's, call interrex.Election in a thread"
             ) from None
 

@@ -129,8 +129,8 @@ class Threads:
         here = threading.get_ident()
         if self._is_amidst():
             raise RuntimeError(
-                f"{self.life.name}: a signal handler can't wait for the election in the midst of "
-                "the call that it interrupted: let it stop or resign, or leave this to the program"
+                f"{self.life.name}: a signal handler cannot wait for the election during the "
+                "call that it interrupted: only stop or resign there, and wait outside the handler"
             )
         try:
             self._amid.add(here)

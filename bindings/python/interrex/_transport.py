@@ -99,7 +99,7 @@ class Transport:
     def _send_blocking(self, to: str, data: bytes) -> None:
         try:
             if isinstance(self._send(to, data), Awaitable):
-                raise TypeError("a transport that has to be awaited needs interrex.aio")
+                raise TypeError("an async transport needs interrex.aio")
         except Exception as error:
             self._note(error)
         else:
@@ -160,7 +160,7 @@ def transport_of(given: Send | Sender | None, place: str) -> Transport | None:
     if not place.lower().startswith("host:"):
         if given is None:
             return None
-        rule = "it goes with a URL that begins with host:, as in host:a,b,c?self=a"
+        rule = "it requires a URL that begins with host:, as in host:a,b,c?self=a"
         raise _options.refusal("transport", given, rule)
     send = given if callable(given) else getattr(given, "send", None)
     if not callable(send):

@@ -61,7 +61,9 @@ def gate(scheduler: Scheduler, election: BaseElection) -> Scheduler:
     """
     made: Any = scheduler
     if made.running:
-        raise RuntimeError("gate a scheduler before it is started: its jobs run everywhere by now")
+        raise RuntimeError(
+            "gate a scheduler before it is started: its jobs are already running on every instance"
+        )
     _Gate(made, election)
     return scheduler
 
@@ -125,7 +127,7 @@ class _Gate:
             self._advance()
             self._sweep()
         except Exception:  # it would end the scheduler's thread, and this member would lead on
-            LOGGER.exception("%s: the scheduler failed, and tries again", self._election.name)
+            LOGGER.exception("%s: the scheduler failed; retrying", self._election.name)
         return min(_LOOK_UP.total_seconds(), float("inf") if seconds is None else seconds)
 
     def _advance(self) -> None:
@@ -143,8 +145,8 @@ class _Gate:
     def _gate_executor(self, executor: Any) -> None:
         if isinstance(executor, ProcessPoolExecutor):
             raise TypeError(
-                f"{self._election.name}: a job in a process of its own can't be leader work: let "
-                "this scheduler have threads or an asyncio loop"
+                f"{self._election.name}: a job in a separate process cannot be leader work: use "
+                "a thread pool or asyncio executor for this scheduler"
             )
         submit = executor.submit_job
 

@@ -120,14 +120,16 @@ def _commands_of(queue: Any) -> dict[str, Any]:
     if not isinstance(queue, Queue | FlowProducer):
         why = f"{queue!r:.60} is not a Queue or FlowProducer"
     elif not isinstance(commands, dict):
-        why = "it has no connection to Redis as BullMQ 3 makes it"
+        why = "it has no BullMQ 3 connection to Redis"
     elif not is_shared:
-        why = "it keeps its scripts in an unknown place"
+        why = "its scripts cannot be found"
     elif missing := [name for name in _REQUIRED if name not in commands]:
         why = f"it has no script {missing[0]}"
     else:
         return commands
-    raise ConfigError(f"the queue can't be fenced: {why}. PyPI's bullmq 3 on Redis can", "CONFIG")
+    raise ConfigError(
+        f"the queue can't be fenced: {why}. Fencing supports PyPI's bullmq 3 on Redis", "CONFIG"
+    )
 
 
 def _guard_queue(queue: Any, gate: Gate) -> None:

@@ -202,7 +202,7 @@ static PyObject *handle_transfer(PyObject *object, PyObject *session)
     irx_id id;
     if (!irx_id_parse(text, &id)) {
         return irx__py_raise(IRX_ENOMEMBER,
-                             "id: 32 hexadecimal digits name a member, see members()");
+                             "id: a member's id has 32 hexadecimal digits, see members()");
     }
     election = irx__py_opened(object); /* reading a text may have let others in */
     return election ? answer(irx_election_transfer(election, id)) : NULL;

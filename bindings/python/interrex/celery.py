@@ -110,7 +110,7 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
             self._step_down()
             if error.code not in ("TIMEOUT", "STOPPED"):
                 raise
-            LOGGER.warning("beat: nothing is sent for now: %s", error)
+            LOGGER.warning("beat: sending is paused: %s", error)
             return
         self._leadership = leadership
         self._led = self._make(ledger=ledger)
@@ -148,7 +148,9 @@ class _Led:
             def revive(self, channel: Any) -> None:
                 """Go on with a new connection: what was to be sent may be somebody else's now."""
                 if not ledger.leads():
-                    raise NotLeaderError("this beat leads no more, and sends nothing", "NOT_LEADER")
+                    raise NotLeaderError(
+                        "this beat is no longer the leader, and sends nothing", "NOT_LEADER"
+                    )
                 super().revive(channel)
 
         super().__init__(*args, app=app, Producer=Producer, **kwargs)  # type: ignore[call-arg]
@@ -182,7 +184,7 @@ class _Led:
             self._sending.enter_context(signals_deferred())
             self._run = self._ledger.claim(entry, seconds)
         except Exception as error:  # of whatever broker, or of the ledger
-            LOGGER.warning("beat: %s is not sent for now: %s", entry.name, error)
+            LOGGER.warning("beat: %s is postponed: %s", entry.name, error)
             if getattr(error, "code", None) == "FULL":  # it would be no better in a second
                 return False, seconds
             self.failures += 1
@@ -236,8 +238,8 @@ def _settings(app: Any) -> tuple[type, dict[str, Any]]:
     scheduler = symbol_by_name(given.pop("scheduler", "celery.beat:PersistentScheduler"))
     if scheduler is LeaderScheduler:
         raise ConfigError(
-            f"{_PREFIX}scheduler is the LeaderScheduler itself: name the one that it is to run, or "
-            "leave it out, and set beat_scheduler",
+            f"{_PREFIX}scheduler is the LeaderScheduler itself: set it to the scheduler to wrap, "
+            "or leave it out, and set beat_scheduler",
             "CONFIG",
         )
     if "name" not in given:
@@ -258,8 +260,8 @@ def _settings(app: Any) -> tuple[type, dict[str, Any]]:
             given["url"] = broker
         elif "INTERREX_URL" not in os.environ:
             raise ConfigError(
-                f"the beats need a place for their election, and the broker is not one Redis: set "
-                f"{_PREFIX}url, or $INTERREX_URL, to the URL of a Redis or a PostgreSQL",
+                "beat needs a backend for its election, and the broker is not a single Redis "
+                f"server: set {_PREFIX}url, or $INTERREX_URL, to a Redis or PostgreSQL URL",
                 "CONFIG",
             )
     return scheduler, given

@@ -22,7 +22,7 @@ static const char *size_text(int code, const char *what, size_t length, size_t l
         return text;
     }
     if (code == IRX_EFULL) {
-        snprintf(text, room, "%s was refused: %d requests of this election are under way already",
+        snprintf(text, room, "%s was refused: %d requests of this election are already in progress",
                  what, (int)IRX_REQUESTS_MAX);
         return text;
     }
@@ -99,14 +99,15 @@ static bool audience_from(const char *to, irx_audience *audience, irx_id *member
 static const char *send_text(int code, irx_audience audience)
 {
     if (code == IRX_ENOMEMBER) {
-        return audience == IRX_TO_LEADER ? "no leader is known to send to"
+        return audience == IRX_TO_LEADER ? "cannot send to the leader: no leader is known"
                                          : "to: no member has this id, see members()";
     }
     if (code == IRX_ESTATE && audience == IRX_TO_LEADER) {
-        return "this member leads: a message never goes to its sender";
+        return "this member is the leader, and cannot send a message to itself";
     }
     if (code == IRX_EUNSUPPORTED) {
-        return "this medium carries no messages: send them by the network that carries host:";
+        return "this backend does not support messages: send them over the transport that host: "
+               "uses";
     }
     return NULL;
 }

@@ -108,9 +108,9 @@ def _refuse_others(function: str, election: object) -> None:
 def _refusal(election: Election) -> HTTPException:
     leader = election.leader
     if election.id is None:
-        who = "this worker's election has not started, which is for lifespan(election) to do"
+        who = "this worker's election has not started: use lifespan(election) to start it"
     else:
-        who = f"{leader.label} leads" if leader else "nobody is known to lead"
+        who = f"{leader.label} leads" if leader else "no leader is known"
     detail = {
         "code": "NOT_LEADER",
         "message": f"{election.name}: only the leader answers this; {who}",
@@ -124,7 +124,11 @@ async def _start(election: Election) -> None:
         await election.start()
     except InterrexError as error:
         if error.code != "STOPPED":
-            LOGGER.error("%s: this worker takes no part, and never leads: %s", election.name, error)
+            LOGGER.error(
+                "%s: this worker could not join the election, and will never lead: %s",
+                election.name,
+                error,
+            )
 
 
 async def _work(
@@ -165,7 +169,9 @@ async def _work(
                 LOGGER.error("%s: this worker cannot run the job: %s", election.name, error)
                 return
             election._handle.work_failed()
-            LOGGER.exception("%s: the leader's job failed; the next one tries", election.name)
+            LOGGER.exception(
+                "%s: the leader's job failed; the next leader will retry", election.name
+            )
             # A lone worker is elected again at once, and would otherwise fail in a tight loop.
             delay = 2 * delay if now() - began < _RESET_AFTER_S else 0.0
             delay = min(max(delay, _FIRST_DELAY_S), _LONGEST_DELAY_S)

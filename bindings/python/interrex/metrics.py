@@ -40,9 +40,9 @@ class Collector(_Collector):
     def __init__(self) -> None:
         if os.environ.get("PROMETHEUS_MULTIPROC_DIR"):
             LOGGER.warning(
-                "PROMETHEUS_MULTIPROC_DIR is set: MultiProcessCollector leaves the metrics of "
-                "elections out, and a registry beside it tells those of the process that answers; "
-                "serve each process's own registry at an address of its own"
+                "PROMETHEUS_MULTIPROC_DIR is set: MultiProcessCollector omits election metrics, "
+                "and a separate registry reports only the process that responds; "
+                "serve each process's own registry at its own address"
             )
 
     def describe(self) -> Iterable[_Family]:

@@ -32,7 +32,8 @@ static int owner_init(PyObject *object, PyObject *args, PyObject *kwargs)
     }
     IRX_ALONE_END();
     if (made) {
-        PyErr_SetString(PyExc_RuntimeError, "an election is made once: __init__ was called again");
+        PyErr_SetString(PyExc_RuntimeError,
+                        "an election cannot be initialized twice: __init__ was called again");
         return -1;
     }
     return 0;

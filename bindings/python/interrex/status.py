@@ -44,7 +44,7 @@ def page(election: BaseElection) -> Callable[[Scope, Receive, Send], Awaitable[N
 
     async def application(scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] != "http":
-            raise RuntimeError(f"the status page answers HTTP alone, not {scope['type']}")
+            raise RuntimeError(f"the status page supports only HTTP, not {scope['type']}")
         live = (b"accept", b"text/event-stream") in scope["headers"] and scope["method"] == "GET"
         kind = b"text/event-stream" if live else b"text/html; charset=utf-8"
         headers = [*_HEADERS, (b"content-type", kind)]

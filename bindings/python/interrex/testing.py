@@ -147,7 +147,7 @@ class _Decided(_Anywhere):
     def _lose(self, reason: Loss) -> Token | None:
         if reason not in get_args(Loss):
             losses = ", ".join(get_args(Loss))
-            raise ValueError(f"depose() takes the reason of a loss, not {reason!r}: {losses}")
+            raise ValueError(f"depose() takes a loss reason, not {reason!r}: {losses}")
         return self._life.lose(reason)
 
     def _is_succeeded(self, token: Token) -> bool:

@@ -70,17 +70,17 @@ static const char *mend_server(int code)
 {
     switch (code) {
     case IRX_EUNREACHABLE:
-        return "start the server, or correct host and port in the URL; a firewall may be between";
+        return "start the server, correct the host and port in the URL, or check the firewall";
     case IRX_EAUTH:
         return "check the user and password; if they are right, grant what \"Permissions\" on the "
                "backend's page in docs/ lists";
     case IRX_EUNAVAILABLE:
-        return "name the server that takes writes, where this one is a copy; else see its log";
-    case IRX_EFOREIGN: return "use another --namespace, or see what it is and move it away";
-    case IRX_ETLS: return "renew the certificate, or say by --tls-ca whose signature counts";
-    case IRX_EFULL:
-        return "set maxmemory-policy to noeviction, and maxmemory so that there is room";
-    default: return "do as it says: the URL, a version or an option is not right";
+        return "if this is a replica, use the primary's address; otherwise check the server's log";
+    case IRX_EFOREIGN:
+        return "use another --namespace, or inspect the conflicting data and move it away";
+    case IRX_ETLS: return "renew the certificate, or pass its CA with --tls-ca";
+    case IRX_EFULL: return "set maxmemory-policy to noeviction, and set maxmemory high enough";
+    default: return "correct the URL, version or option that the error names";
     }
 }
 
@@ -88,11 +88,12 @@ static const char *mend_peer(int code)
 {
     switch (code) {
     case IRX_EUNREACHABLE:
-        return "start that peer, or correct its host and port in the URL; a firewall may be "
-               "between, or another program there";
-    case IRX_EAUTH: return "give all peers, and this URL, the same secret: see docs/peers.md";
+        return "start that peer, or correct its host and port in the URL; check for a firewall, or "
+               "another program on that port";
+    case IRX_EAUTH: return "use the same secret for all peers and in this URL: see docs/peers.md";
     case IRX_EFOREIGN:
-        return "give that peer a port that no other program has, and all peers the same version";
+        return "give that peer a port that no other program uses, and run the same version on all "
+               "peers";
     default: return mend_server(code);
     }
 }
@@ -102,7 +103,7 @@ void doctor_tell_error(doctor *d, const char *check, doctor_state state, const i
     const char *server = d->server;
     const char *mend = d->is_peer ? mend_peer(why->code) : mend_server(why->code);
     if (why->code == IRX_EUNREACHABLE && strstr(why->text, "certificate")) { /* libpq's words */
-        mend = "name the root CA by sslrootcert, and use a host name that the certificate has";
+        mend = "set sslrootcert to the root CA, and use a host name that the certificate lists";
     } else if (why->code == IRX_EUNSUPPORTED && state == DOCTOR_WARNING) {
         mend = "elections work; use another server if this limit matters";
     }
@@ -114,14 +115,14 @@ void doctor_tell_error(doctor *d, const char *check, doctor_state state, const i
 void doctor_tell_guarantee(doctor *d, const irx_medium_class *class, const char *raise)
 {
     static const char *const worth[] = {
-        [IRX_GUARANTEE_NONE] = "nothing is promised",
-        [IRX_GUARANTEE_KERNEL] = "the kernel excludes a second leader in this directory",
-        [IRX_GUARANTEE_EXCLUSIVE] = "never two leaders at an instant, while clocks run alike and "
-                                    "one server at a time takes writes",
-        [IRX_GUARANTEE_MAJORITY] = "never two leaders at an instant, whatever becomes of less than "
-                                   "half of the servers",
-        [IRX_GUARANTEE_TERM] = "one leader per term, and two at an instant only if the store loses "
-                               "sight of a living one",
+        [IRX_GUARANTEE_NONE] = "no guarantee",
+        [IRX_GUARANTEE_KERNEL] = "the kernel prevents a second leader in this directory",
+        [IRX_GUARANTEE_EXCLUSIVE] = "never two leaders at once, provided that clocks run at the "
+                                    "same rate and only one server accepts writes",
+        [IRX_GUARANTEE_MAJORITY] =
+            "never two leaders at once, even if a minority of the servers fails",
+        [IRX_GUARANTEE_TERM] = "one leader per term; two can overlap only if the store loses "
+                               "contact with a live leader",
     };
     irx_guarantee fast = class->watch ? class->guarantee_fast : d->safe;
     if (fast == d->safe) {
@@ -129,14 +130,13 @@ void doctor_tell_guarantee(doctor *d, const irx_medium_class *class, const char 
                     worth[fast]);
         return;
     }
-    doctor_tell(
-        d, "guarantee", DOCTOR_OK,
-        class->leases_presence
-            ? "the option takeover=safe raises it, and costs little time here"
-            : "the option takeover=safe raises it; a leader that died is then succeeded after "
-              "the time-out, not at once",
-        "%s with takeover=fast, the default (%s); %s with takeover=safe (%s)",
-        irx_guarantee_text(fast), worth[fast], irx_guarantee_text(d->safe), worth[d->safe]);
+    doctor_tell(d, "guarantee", DOCTOR_OK,
+                class->leases_presence
+                    ? "takeover=safe strengthens the guarantee, and adds little delay here"
+                    : "takeover=safe strengthens the guarantee; failover then waits for the "
+                      "timeout instead of being immediate",
+                "%s with takeover=fast, the default (%s); %s with takeover=safe (%s)",
+                irx_guarantee_text(fast), worth[fast], irx_guarantee_text(d->safe), worth[d->safe]);
 }
 
 /* ---- backends with nothing to examine -------------------------------------------------------- */
@@ -145,15 +145,15 @@ void doctor_memory(doctor *d, const irx_url *url)
 {
     (void)url;
     doctor_tell(d, "medium", DOCTOR_WARNING,
-                "name a store that processes share: local:, redis://, postgres://, etcd://",
-                "it lives in one process, and no other takes part: for tests");
+                "use a backend that processes can share: local:, redis://, postgres://, etcd://",
+                "this backend is for tests: it is limited to one process");
 }
 
 void doctor_host(doctor *d, const irx_url *url)
 {
     (void)url;
-    doctor_tell(d, "connection", DOCTOR_WARNING, "look at `connected` there",
-                "the application carries what members say, and only it can tell what arrives");
+    doctor_tell(d, "connection", DOCTOR_WARNING, "check `connected` in the application",
+                "the application provides the transport, so doctor cannot check it");
 }
 
 void doctor_other(doctor *d, const irx_url *url)
@@ -190,7 +190,7 @@ int cli_doctor(cli_arguments *arguments)
                 given ? "--url"
                 : irx__environment_get("INTERREX_URL")
                     ? "$INTERREX_URL"
-                    : "by default, as neither --url nor $INTERREX_URL is given");
+                    : "the default, because neither --url nor $INTERREX_URL is set");
     cli_backend_of(class)->diagnose(&d, &url);
     ev_loop_destroy(d.loop);
     return d.exit_status;

@@ -28,7 +28,7 @@ static void take_history(void *to, const irx__etcd_history *history)
     if (!history) {
         doctor_tell(s->doctor, "history", DOCTOR_OK,
                     "make sure that etcd runs with " IRX__ETCD_COMPACTION,
-                    "not checked: its /metrics did not tell its quota and its last compaction");
+                    "not checked: /metrics did not report the quota and the last compaction");
         return;
     }
     s->quota_bytes = history->quota_bytes;
@@ -67,7 +67,7 @@ static void take_status(void *to, const irx__etcd_answer *answer)
                 version.text ? version.text : "");
     doctor_tell(d, "size", is_large ? DOCTOR_WARNING : DOCTOR_OK,
                 is_large ? "compact and defragment it, or raise --quota-backend-bytes" : NULL,
-                "its database has %lld MiB", (long long)(size_bytes >> 20));
+                "the database size is %lld MiB", (long long)(size_bytes >> 20));
     yyjson_arr_foreach(yyjson_obj_get(answer->root, "errors"), i, count, error)
     {
         doctor_tell(d, "alarm", DOCTOR_PROBLEM,
@@ -87,10 +87,10 @@ static void ask_status(look *s)
     }
     if (d->refusals[IRX_CHANNEL_COMMAND].code == IRX_EAUTH) {
         doctor_tell(d, "server", DOCTOR_OK, NULL,
-                    "not checked: only root may ask for its size and its alarms");
+                    "not checked: only root may read the database size and alarms");
     } else {
         doctor_tell(d, "server", DOCTOR_WARNING, "see etcdctl endpoint status",
-                    "it did not tell its size and its alarms");
+                    "etcd did not report its database size and alarms");
     }
 }
 

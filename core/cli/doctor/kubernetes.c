@@ -75,7 +75,7 @@ static void tell_rights(visit *v)
     for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
         if (!ask_right(v, verbs[i])) {
             doctor_tell(v->doctor, "rights", DOCTOR_WARNING, "see kubectl auth can-i --list",
-                        "the server does not tell them");
+                        "the server did not report the permissions");
             return;
         }
         if (!yyjson_get_bool(yyjson_obj_get(yyjson_obj_get(v->answer.root, "status"), "allowed"))) {
@@ -83,10 +83,11 @@ static void tell_rights(visit *v)
         }
     }
     if (missing[0]) {
-        doctor_tell(v->doctor, "rights", DOCTOR_PROBLEM, "bind the Role of docs/kubernetes.md",
-                    "missing for the Leases of %s: %s", where, missing);
+        doctor_tell(v->doctor, "rights", DOCTOR_PROBLEM, "bind the Role from docs/kubernetes.md",
+                    "missing for Leases in %s: %s", where, missing);
     } else {
-        doctor_tell(v->doctor, "rights", DOCTOR_OK, NULL, "all that the Leases of %s need", where);
+        doctor_tell(v->doctor, "rights", DOCTOR_OK, NULL,
+                    "all permissions for Leases in %s are granted", where);
         try_to_write(v);
     }
 }

@@ -13,9 +13,9 @@
 #include <errno.h>
 #include <string.h>
 
-static const char elsewhere[] = "name one directory for all: by $INTERREX_DIR or "
-                                "local:///directory; a systemd service makes one "
-                                "by RuntimeDirectory=, containers share a volume of this host";
+static const char elsewhere[] =
+    "give all members the same directory with $INTERREX_DIR or local:///directory; use "
+    "RuntimeDirectory= in a systemd service, or a shared host volume in containers";
 
 /* Opens the directory, or the nearest one above it that is there. */
 static int open_nearest(char *path)
@@ -46,11 +46,12 @@ static void tell_locks(doctor *d, const irx__local_root *root)
     } else if (!irx__file_allows(path, IRX__FILE_WRITE | IRX__FILE_DIRECTORY)) {
         char user[IRX__ACCOUNT_MAX];
         irx__account_name(user);
-        doctor_tell(d, "locks", DOCTOR_PROBLEM, "let the user who runs the members write there",
-                    "user %s may not write in %s", user, path);
+        doctor_tell(d, "locks", DOCTOR_PROBLEM,
+                    "grant write access to the user who runs the members",
+                    "user %s cannot write to %s", user, path);
     } else {
-        doctor_tell(d, "locks", DOCTOR_OK, NULL, "this kernel's own, in %s%s", path,
-                    there ? "" : ", where the first member makes the directory");
+        doctor_tell(d, "locks", DOCTOR_OK, NULL, "local kernel locks, in %s%s", path,
+                    there ? "" : " (the first member will create the directory)");
     }
     irx__file_close(fd);
 }
@@ -59,16 +60,17 @@ static void tell_company(doctor *d, const irx__local_root *root)
 {
     if (root->is_default) {
         doctor_tell(d, "company", DOCTOR_WARNING, elsewhere,
-                    "another user, a systemd service with PrivateTmp=yes and each container have "
-                    "another %s, and would lead on their own",
+                    "other users, systemd services with PrivateTmp=yes and containers each see a "
+                    "different %s, and would elect their own leader",
                     root->base);
         return;
     }
     const char *command = IRX__TERMINAL_IDENTITY_COMMAND;
     irx__file_info info;
     if (command && irx__file_stat_at(IRX__FILE_CWD, root->base, 0, &info) == 0) {
-        doctor_tell(d, "company", DOCTOR_OK, NULL, "whoever shares it gets %ju:%ju from: %s %s",
-                    (uintmax_t)info.device, (uintmax_t)info.inode, command, root->base);
+        doctor_tell(d, "company", DOCTOR_OK, NULL,
+                    "processes that share it get %ju:%ju from: %s %s", (uintmax_t)info.device,
+                    (uintmax_t)info.inode, command, root->base);
     }
 }
 
@@ -83,9 +85,10 @@ void doctor_local(doctor *d, const irx_url *url)
         return;
     }
     doctor_tell(d, "directory", DOCTOR_OK, NULL, "%s, %s", root.base,
-                target->path[0]   ? "which the URL names"
-                : root.is_default ? "as neither the URL nor $INTERREX_DIR names one"
-                                  : "from $INTERREX_DIR");
+                target->path[0] ? "from the URL"
+                : root.is_default
+                    ? "the default, because neither the URL nor $INTERREX_DIR names one"
+                    : "from $INTERREX_DIR");
     tell_locks(d, &root);
     tell_company(d, &root);
     doctor_tell_guarantee(d, &irx__medium_local, NULL);

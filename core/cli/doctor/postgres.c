@@ -50,7 +50,7 @@ static void tell_server(doctor *d, const look *s)
     doctor_tell(d, "server", DOCTOR_OK, NULL, "PostgreSQL %s", s->cells[1]);
     doctor_tell(d, "commits", DOCTOR_OK, NULL, "synchronous_commit is %s: %s%s", commits,
                 waits ? "each renewal waits for "
-                      : "a renewal is on this server's disk when it counts",
+                      : "each renewal waits for this server's disk only",
                 waits ? standbys : "");
 }
 
@@ -60,8 +60,8 @@ static void tell_durability(doctor *d, const irx__pg_greeting *greeting)
         doctor_tell(d, "fsync", DOCTOR_OK, NULL, "on");
     } else {
         doctor_tell(d, "fsync", DOCTOR_WARNING, "set fsync to on, and reload the server",
-                    "off: where the machine crashes the server may forget who leads, so that "
-                    "takeover=safe is worth no more than fast");
+                    "off: after a machine crash the server may lose the leader's record, so "
+                    "takeover=safe is no safer than fast");
     }
 }
 
@@ -69,15 +69,17 @@ static void tell_durability(doctor *d, const irx__pg_greeting *greeting)
 static void tell_missing_table(doctor *d, const irx__pg_greeting *greeting, const look *s)
 {
     if (!d->settings->create_table) {
-        doctor_tell(d, "table", DOCTOR_PROBLEM, "have its owner run the SQL that irx_schema prints",
-                    "there is none, and with create_table off no member makes it");
+        doctor_tell(d, "table", DOCTOR_PROBLEM,
+                    "have the schema's owner run the SQL that the schema function prints",
+                    "the table does not exist, and create_table is off");
     } else if (s->cells[4][0] != '1') {
         doctor_tell(d, "table", DOCTOR_PROBLEM, greeting->remedy,
-                    "there is none, and this user may not make it; its owner may also run the SQL "
-                    "that irx_schema prints");
+                    "the table does not exist, and this user may not create it; alternatively, the "
+                    "schema's owner can run the SQL that the schema function prints");
     } else {
-        doctor_tell(d, "table", DOCTOR_OK, NULL,
-                    "there is none yet: the first member makes it, and may do so");
+        doctor_tell(
+            d, "table", DOCTOR_OK, NULL,
+            "the table does not exist yet: the first member will create it, and has permission to");
     }
 }
 
@@ -89,7 +91,7 @@ static void tell_presence(doctor *d, const irx_medium *medium)
         irx__pg_pooler_error(medium, &pooler);
         doctor_tell(
             d, "pooler", DOCTOR_WARNING,
-            "name the server itself in the URL, or add pooler=session if this proxy keeps sessions",
+            "connect to the server directly, or add pooler=session if this proxy pools by session",
             "%s", pooler.text);
     } else if (why->code && !d->refusals[IRX_CHANNEL_COMMAND].code) {
         doctor_tell_error(d, "presence", DOCTOR_WARNING, why);
@@ -166,17 +168,17 @@ void doctor_postgres(doctor *d, const irx_url *url)
     } else if (missing || doctor_reached(d)) {
         ask_more(d, medium, &greeting, missing);
         if (!missing) {
-            doctor_tell(d, "table", DOCTOR_OK, NULL, "%s is there, with all rights that are needed",
+            doctor_tell(d, "table", DOCTOR_OK, NULL, "%s exists, with all required privileges",
                         medium->texts.ledger);
         }
         tell_durability(d, &greeting);
         tell_presence(d, medium);
         bool plural = irx__pg_place_is_plural(medium->place);
         d->safe = greeting.durable && !plural ? IRX_GUARANTEE_EXCLUSIVE : IRX_GUARANTEE_TERM;
-        doctor_tell_guarantee(d, class,
-                              plural ? "name one host in the URL, and takeover=safe never has two "
-                                       "leaders"
-                                     : "with fsync on, takeover=safe never has two leaders");
+        doctor_tell_guarantee(
+            d, class,
+            plural ? "with a single host in the URL, takeover=safe never has two leaders"
+                   : "with fsync on, takeover=safe never has two leaders");
     }
     doctor_close(d, class, medium);
 }

@@ -12,7 +12,7 @@ static bool look_at_peer(doctor *d, const irx_url *url)
     irx_medium *medium = doctor_open(d, &irx__medium_peer, url, "interrex");
     bool reached = doctor_reached(d);
     if (reached) {
-        doctor_tell(d, "reached", DOCTOR_OK, NULL, "it answers as a peer");
+        doctor_tell(d, "reached", DOCTOR_OK, NULL, "it responds as a peer");
     }
     if (medium) {
         doctor_close(d, &irx__medium_peer, medium);
@@ -25,8 +25,9 @@ static void tell_majority(doctor *d, const irx_medium_class *class, int reached,
 {
     bool enough = 2 * reached > count;
     doctor_tell(d, "majority", enough ? DOCTOR_OK : DOCTOR_PROBLEM,
-                enough ? NULL : "bring back those that are missing: nobody can lead without",
-                "%d of %d %s are there, %d are needed", reached, count,
+                enough ? NULL
+                       : "restore the missing ones: no leader can be elected without a majority",
+                "%d of %d %s are reachable, %d are needed", reached, count,
                 d->is_peer ? "peers" : "servers", count / 2 + 1);
     if (reached == 0) {
         d->exit_status = CLI_UNAVAILABLE;

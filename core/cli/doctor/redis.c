@@ -85,12 +85,13 @@ static void tell_memory(doctor *d, const answer *info)
     read_field(info, "maxmemory_policy", policy);
     if (!d->may_evict && policy[0]) { /* a hosted service may keep it to itself */
         doctor_tell(d, "eviction", DOCTOR_OK, NULL,
-                    "no record is dropped: maxmemory-policy is %s%s", policy,
-                    most == 0 ? ", and there is no maxmemory" : "");
+                    "records cannot be evicted: maxmemory-policy is %s%s", policy,
+                    most == 0 ? ", and maxmemory is not set" : "");
     }
     if (most > 0 && used > most / 10 * 9) {
-        doctor_tell(d, "memory", DOCTOR_WARNING, "raise maxmemory, or keep less there",
-                    "%llu of %llu MiB are used; where it is full nobody can claim or renew",
+        doctor_tell(d, "memory", DOCTOR_WARNING, "raise maxmemory, or store less data",
+                    "%llu of %llu MiB are used; when memory is full, no member can acquire or "
+                    "renew leadership",
                     used >> 20, most >> 20);
     }
 }
@@ -106,19 +107,18 @@ static void tell_persistence(doctor *d, irx_medium *medium, const answer *info)
     if (text[0] == '1') {
         ask(d, medium, (const char *const[]){"CONFIG", "GET", "appendfsync", NULL}, &setting);
         doctor_tell(d, "persistence", DOCTOR_OK, NULL,
-                    "appendonly is on (%s): terms and published values outlive a restart",
-                    setting.text[0] ? setting.text : "how often it is synced it does not tell us");
+                    "appendonly is on (%s): terms and published values survive a restart",
+                    setting.text[0] ? setting.text : "appendfsync is unknown");
         return;
     }
     ask(d, medium, (const char *const[]){"CONFIG", "GET", "save", NULL}, &setting);
     bool saves = strlen(setting.text) > strlen("save ");
     doctor_tell(
         d, "persistence", DOCTOR_OK,
-        "set appendonly to yes if published values have to outlive a restart",
-        "appendonly is off%s%.100s: a restart forgets %s; elections then begin anew, after a "
-        "time-out",
-        saves ? ", snapshots by " : "", saves ? setting.text : "",
-        saves ? "what came after the last snapshot" : "who led and the published value");
+        "set appendonly to yes if published values must survive a restart",
+        "appendonly is off%s%.100s: a restart loses %s; elections then resume after a timeout",
+        saves ? ", snapshots: " : "", saves ? setting.text : "",
+        saves ? "changes since the last snapshot" : "the leader's record and the published value");
 }
 
 static void tell_rights(doctor *d)
@@ -128,7 +128,7 @@ static void tell_rights(doctor *d)
         doctor_tell_error(d, "presence", DOCTOR_WARNING, why);
     } else {
         doctor_tell(d, "rights", DOCTOR_OK, NULL,
-                    "scripts may run, and presence and messages may be subscribed to");
+                    "the user may run scripts, and subscribe to presence and message channels");
     }
 }
 
@@ -161,9 +161,9 @@ static void tell_links(doctor *d, irx_medium *medium)
     }
     if (all > 0) {
         doctor_tell(d, "links", DOCTOR_OK, NULL,
-                    "processes that take part now: %d, on this machine: %d; where a leader dies, "
-                    "those beside it know at once, and others ask every %d ms (the numbers include "
-                    "all databases of this server)",
+                    "participating processes: %d, on this machine: %d; when a leader dies, "
+                    "processes on its machine notice at once, and others poll every %d ms (the "
+                    "counts cover all databases of this server)",
                     all, here, (int)d->settings->probe_ms);
     }
 }
@@ -223,8 +223,8 @@ static void try_each(doctor *d, const irx_url *url)
         d->server = one.shown;
         irx_medium *medium = enter(d, &one);
         if (doctor_reached(d)) {
-            doctor_tell(d, "connection", DOCTOR_OK, NULL, "it leads to %s:%u", medium->place.host,
-                        (unsigned)medium->place.port);
+            doctor_tell(d, "connection", DOCTOR_OK, NULL, "it resolves to %s:%u",
+                        medium->place.host, (unsigned)medium->place.port);
         }
         doctor_close(d, &irx__medium_redis, medium);
         d->server = NULL;
@@ -238,9 +238,8 @@ void doctor_redis(doctor *d, const irx_url *url)
         doctor_tell_guarantee(
             d, &irx__medium_redis,
             one ? "exclusive needs a server whose scripts can read its identity from INFO"
-                : "a primary that is cut off keeps its leader for a while; one "
-                  "server with takeover=safe, or redis+quorum:// over three, "
-                  "never has two");
+                : "a partitioned primary keeps its leader for a while; a single server with "
+                  "takeover=safe, or redis+quorum:// with three, never has two leaders");
     }
     try_each(d, url);
 }

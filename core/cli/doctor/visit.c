@@ -96,7 +96,7 @@ static bool comes_up(doctor *d, const irx_medium_class *class, irx_medium *mediu
         class->connect(medium, channel, attempt);
         run(d, &d->answered[channel], LIMIT_MS);
         if (!d->answered[channel]) {
-            irx__error_set(why, IRX_EUNREACHABLE, "no answer came within %d s", LIMIT_MS / 1000);
+            irx__error_set(why, IRX_EUNREACHABLE, "no response within %d s", LIMIT_MS / 1000);
         }
         if (why->code != IRX_EUNREACHABLE && why->code != IRX_EUNAVAILABLE) {
             break;
@@ -183,15 +183,14 @@ static void tell_round_trips(doctor *d, const sample samples[ROUNDS])
     doctor_state state = median > operation_us / 2                   ? DOCTOR_PROBLEM
                          : largest > d->pace.heartbeat_ms * 1000 / 2 ? DOCTOR_WARNING
                                                                      : DOCTOR_OK;
-    doctor_tell(
-        d, "round trip", state,
-        state == DOCTOR_OK ? NULL
-                           : "set profile=wide, or larger heartbeat and timeout, for all "
-                             "members; or a store that is nearer",
-        "median %.1f ms, largest %.1f ms of %d; by default a leader renews every %d ms, and "
-        "is succeeded after %d ms",
-        (double)median / 1e3, (double)largest / 1e3, ROUNDS, (int)d->pace.heartbeat_ms,
-        (int)d->pace.timeout_ms);
+    doctor_tell(d, "round trip", state,
+                state == DOCTOR_OK ? NULL
+                                   : "set profile=wide, or a longer heartbeat and timeout, on all "
+                                     "members; or use a closer server",
+                "median %.1f ms, maximum %.1f ms of %d; by default a leader renews every %d ms, "
+                "and is replaced after %d ms",
+                (double)median / 1e3, (double)largest / 1e3, ROUNDS, (int)d->pace.heartbeat_ms,
+                (int)d->pace.timeout_ms);
 }
 
 static const sample *quickest(const sample *samples, int count)
@@ -215,13 +214,14 @@ static void tell_clock(doctor *d, const sample samples[ROUNDS])
     double off = theirs / ours - 1;
     double bound = d->settings->drift_ppm / 1e6;
     bool wrong = off - unsure > bound || off + unsure < -bound;
-    doctor_tell(d, "clock", wrong ? DOCTOR_PROBLEM : DOCTOR_OK,
-                wrong ? "run it again, as a clock may just have been set; then see to the time of "
-                        "both machines (chronyc tracking), or set a larger drift for all members"
-                      : NULL,
-                "the store's goes %+.2f %% against this machine's, give or take %.2f %%; an "
-                "election bears %.2f %%",
-                off * 100, unsure * 100, bound * 100);
+    doctor_tell(
+        d, "clock", wrong ? DOCTOR_PROBLEM : DOCTOR_OK,
+        wrong ? "run doctor again, in case a clock was just set; then check time synchronization "
+                "on both machines (chronyc tracking), or set a larger drift on all members"
+              : NULL,
+        "the server's clock rate differs from this machine's by %+.2f %%, give or take %.2f %%; an "
+        "election tolerates %.2f %%",
+        off * 100, unsure * 100, bound * 100);
 }
 
 void doctor_measure(doctor *d, int64_t (*ask)(doctor *d, void *whom), void *whom)
@@ -235,8 +235,8 @@ void doctor_measure(doctor *d, int64_t (*ask)(doctor *d, void *whom), void *whom
         samples[i].took_ns = irx__clock_boot_ns() - samples[i].sent_ns;
         if (samples[i].store_us < 0) {
             doctor_tell(d, "round trip", DOCTOR_PROBLEM,
-                        "see the server's log, and what is between it and this machine",
-                        "of %d questions the answer to number %d did not come", ROUNDS, i + 1);
+                        "check the server's log and the network path to it",
+                        "of %d requests, number %d got no response", ROUNDS, i + 1);
             return;
         }
     }

@@ -17,19 +17,19 @@ static const struct {
     int code;
     const char *story;
 } refusals[] = {
-    {"user name is empty", IRX_ETCD_NAMELESS, IRX_EAUTH, "it asks who we are: write etcd://user:password@host"},
+    {"user name is empty", IRX_ETCD_NAMELESS, IRX_EAUTH, "authentication is required: write etcd://user:password@host"},
     {"authentication failed", IRX_ETCD_REFUSED, IRX_EAUTH, "the user name or password is wrong"},
-    {"invalid auth token", IRX_ETCD_LOGIN, IRX_EAUTH, "the login is over; it begins anew"},
-    {"revision of auth store is old", IRX_ETCD_LOGIN, IRX_EAUTH, "users or roles have changed; the login begins anew"},
-    {"permission denied", IRX_ETCD_REFUSED, IRX_EAUTH, "the user lacks a right; docs/etcd.md has the role that suffices"},
-    {"authentication is not enabled", IRX_ETCD_AUTH_OFF, IRX_EAUTH, "its authentication is off"},
-    {"CommonName of client", IRX_ETCD_REFUSED, IRX_EAUTH, "where there are users, its JSON gateway takes only client certificates without a common name"},
-    {"too many operations", IRX_ETCD_TOO_MANY, IRX_EFULL, "it takes too few operations at once (--max-txn-ops)"},
+    {"invalid auth token", IRX_ETCD_LOGIN, IRX_EAUTH, "the auth token expired; logging in again"},
+    {"revision of auth store is old", IRX_ETCD_LOGIN, IRX_EAUTH, "users or roles have changed; logging in again"},
+    {"permission denied", IRX_ETCD_REFUSED, IRX_EAUTH, "permission denied; docs/etcd.md lists the required role"},
+    {"authentication is not enabled", IRX_ETCD_AUTH_OFF, IRX_EAUTH, "authentication is disabled"},
+    {"CommonName of client", IRX_ETCD_REFUSED, IRX_EAUTH, "with authentication enabled, the JSON gateway accepts only client certificates without a common name"},
+    {"too many operations", IRX_ETCD_TOO_MANY, IRX_EFULL, "the server allows too few operations per transaction (--max-txn-ops)"},
     /* The transaction that crosses the quota may be applied, and is answered so all the same. */
-    {"mvcc: database space exceeded", IRX_ETCD_UNCLEAR, IRX_EFULL, "its quota is used up: compact and defragment it, then disarm the alarm"},
-    {"request is too large", IRX_ETCD_REFUSED, IRX_EFULL, "this is more than it takes at once (--max-request-bytes)"},
-    {"too many requests", IRX_ETCD_REFUSED, IRX_EUNAVAILABLE, "it has too much to do"},
-    {"requested lease not found", IRX_ETCD_REFUSED, IRX_EUNAVAILABLE, "it took this process for dead"},
+    {"mvcc: database space exceeded", IRX_ETCD_UNCLEAR, IRX_EFULL, "the storage quota is used up: compact and defragment etcd, then disarm the alarm"},
+    {"request is too large", IRX_ETCD_REFUSED, IRX_EFULL, "the request exceeds the server's limit (--max-request-bytes)"},
+    {"too many requests", IRX_ETCD_REFUSED, IRX_EUNAVAILABLE, "the server is overloaded"},
+    {"requested lease not found", IRX_ETCD_REFUSED, IRX_EUNAVAILABLE, "this process's lease has expired"},
 };
 /* clang-format on */
 
@@ -57,15 +57,15 @@ static int explain(const char *shown, unsigned status, irx__span body,
     if (status == 404) {
         *meaning = IRX_ETCD_REFUSED;
         return irx__error_set(error, IRX_EPROTOCOL,
-                              "%.160s has no JSON gateway: name the client port (2379) of an "
-                              "etcd 3.4 or newer, with enable-grpc-gateway (HTTP 404)",
+                              "%.160s has no JSON gateway: use the client port (2379) of etcd 3.4 "
+                              "or newer, with enable-grpc-gateway (HTTP 404)",
                               shown);
     }
     /* No leader, no quorum, or too late for us to know. A stream has said 200 before it fails. */
     const bool ails = status >= 500 || status == 200;
     *meaning = ails ? IRX_ETCD_AILING : IRX_ETCD_UNCLEAR;
     return irx__error_set(error, ails ? IRX_EUNAVAILABLE : IRX_EPROTOCOL,
-                          "%.160s answered an error: %s (HTTP %u)", shown, words, status);
+                          "%.160s returned an error: %s (HTTP %u)", shown, words, status);
 }
 
 int irx__etcd_read(const char *shown, unsigned status, const char *body, size_t length,

@@ -86,7 +86,7 @@ static void take_answer(irx_medium *medium, irx__etcd_answer *answer)
     irx__etcd_presences present = {0};
     if (batch->lists && !irx__etcd_learn_presences(medium, answer, batch->items, &present)) {
         irx__etcd_fail(&medium->lanes[IRX_ETCD_COMMAND], IRX_EPROTOCOL,
-                       "its list of presences could not be read");
+                       "the list of presences cannot be read");
         return;
     }
     for (size_t i = 0; i < batch->count; i++) {

@@ -187,7 +187,7 @@ static int make_lane(irx_medium *medium, irx__etcd_lane *lane, irx_error *error)
     lane->medium = medium;
     if (key && !tls) {
         return irx__error_option(error, key, NULL,
-                                 "needs TLS, which etcd:// does not ask for: write etcds://");
+                                 "needs TLS, which etcd:// does not use: write etcds://");
     }
     irx__etcd_member(config->url, 0, &lane->server);
     if (tls) {
@@ -196,7 +196,7 @@ static int make_lane(irx_medium *medium, irx__etcd_lane *lane, irx_error *error)
     if (code == 0) {
         lane->http = irx__http_new(config->loop, &hooks, medium, config->url->shown,
                                    irx__user_timeout_ms(config->heartbeat_ns), lane->tls);
-        code = lane->http ? 0 : irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        code = lane->http ? 0 : irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     return code;
 }
@@ -207,7 +207,7 @@ static int etcd_open(const irx_medium_config *config, irx_medium **to, irx_error
     int code = 0;
     *to = NULL;
     if (!medium) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     medium->server = (irx__server){.config = *config, .release = release};
     for (size_t i = 0; i < IRX_ETCD_LANES && code == 0; i++) {

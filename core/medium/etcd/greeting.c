@@ -58,7 +58,7 @@ static void logged_in(irx_medium *medium, irx__etcd_question *question,
     if (lane->login) {
         ready(lane);
     } else {
-        irx__etcd_fail(lane, IRX_EPROTOCOL, "it gave no token to log in with");
+        irx__etcd_fail(lane, IRX_EPROTOCOL, "it has no auth token");
     }
 }
 
@@ -113,7 +113,7 @@ bool irx__etcd_is_same(irx_medium *medium, const irx__etcd_answer *answer)
         return true;
     }
     irx__etcd_fail(&medium->lanes[IRX_ETCD_COMMAND], IRX_EUNAVAILABLE,
-                   "another cluster answers there now, or this one was emptied or restored");
+                   "the cluster was replaced, emptied or restored");
     return false;
 }
 
@@ -131,7 +131,7 @@ static void told_epoch(irx_medium *medium, irx__etcd_question *question,
     free(found.value);
     if (!ours) {
         irx__etcd_fail(question->lane, IRX_EFOREIGN,
-                       "the key of our epoch says something else: use another namespace");
+                       "the epoch key holds foreign data: use another namespace");
         return;
     }
     id.lo ^= answer->cluster.lo;

@@ -257,7 +257,7 @@ static int learn(const irx_medium *medium, irx__etcd_seat *mine, size_t asked,
     free(found->value);
     if (code != 0) {
         irx__error_set(error, code, "%.160s: %s '%s/%s/%s'", medium->server.config.url->shown,
-                       code == IRX_ENOMEM ? "out of memory for" : "something else wrote",
+                       code == IRX_ENOMEM ? "out of memory for" : "another program wrote",
                        medium->server.config.namespace_name, kinds[asked], mine->seat->name);
     }
     return code;
@@ -274,7 +274,7 @@ int irx__etcd_learn(const irx_medium *medium, irx__etcd_seat *mine, const irx_op
             continue;
         }
         if (!irx__etcd_find(answer, item++, &found)) {
-            code = irx__answer_senseless(error, "a transaction without its parts");
+            code = irx__answer_senseless(error, "a transaction response is incomplete");
         } else if (i == ASKS_SELF) {
             mine->absent = found.count == 0 ? op->process : (irx_id){0, 0};
             free(found.value);

@@ -64,7 +64,7 @@ static void take_end(irx_medium *medium, irx_id process)
 {
     if (irx_id_equal(process, medium->process)) {
         irx__etcd_fail(&medium->lanes[IRX_ETCD_NEWS], IRX_EUNAVAILABLE,
-                       "the key of our presence was deleted; it begins anew");
+                       "this process's presence key was deleted; reconnecting");
     } else {
         irx__server_gone(medium, process);
     }

@@ -166,7 +166,7 @@ void irx__etcd_call_answered(irx_medium *medium, irx__etcd_seat *mine,
     if (!call->is_send && !mine->is_guess) {
         take_reading(medium, mine, answer, present);
     } else if (!inner.root) {
-        irx__answer_senseless(&why, "a transaction without its parts");
+        irx__answer_senseless(&why, "a transaction response is incomplete");
         tell_failure(medium, mine, IRX_RESULT_UNKNOWN, &why);
     } else if (call->is_send) {
         tell(medium, mine, NULL, irx__etcd_succeeded(&inner) ? 0 : IRX_ENOMEMBER, NULL);

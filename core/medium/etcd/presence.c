@@ -73,7 +73,7 @@ static void renewed(irx_medium *medium, irx__etcd_question *question,
 {
     if (irx__etcd_number(yyjson_obj_get(answer->root, "result"), "TTL") == 0) {
         irx__etcd_fail(question->lane, IRX_EUNAVAILABLE,
-                       "the lease of our presence was not renewed in time; it begins anew");
+                       "this process's presence lease was not renewed in time; reconnecting");
     } else {
         count_lease(medium);
     }
@@ -143,7 +143,8 @@ static void heard(void *owner, irx__http_request *request, const char *line, siz
     size_t i, count;
     if (!result || yyjson_get_bool(yyjson_obj_get(result, "canceled"))) {
         const char *reason = yyjson_get_str(yyjson_obj_get(result, "cancel_reason"));
-        irx__etcd_fail(lane, IRX_EUNAVAILABLE, reason ? reason : "it tells no more what changes");
+        irx__etcd_fail(lane, IRX_EUNAVAILABLE,
+                       reason ? reason : "the watch stopped delivering changes");
     } else if (request->expire && yyjson_get_bool(yyjson_obj_get(result, "created"))) {
         request->expire = NULL; /* it may be silent from now on */
         medium->lease.asked_ns = irx__clock_boot_ns();
@@ -173,7 +174,7 @@ static void ended(void *owner, irx__http_request *request, unsigned status, cons
         return;
     }
     irx__etcd_answer_free(&answer);
-    irx__etcd_fail(lane, IRX_EUNAVAILABLE, "it ended the watch");
+    irx__etcd_fail(lane, IRX_EUNAVAILABLE, "the server ended the watch");
 }
 
 static void never_began(void *owner, irx__http_request *request)

@@ -52,8 +52,8 @@ int irx__etcd_read_url(const char *text, const char *rest, irx_url *url, irx_err
     failed = failed ? failed : read_hosts(url, authority, target, error);
     if (!failed && path.length > 1) {
         failed = irx__error_set(error, IRX_ECONFIG,
-                                "url \"%s\": nothing may stand behind the hosts: the option "
-                                "namespace says where in etcd the elections are",
+                                "url \"%s\": nothing may follow the hosts: use the namespace "
+                                "option to set the key prefix",
                                 url->shown);
     }
     return failed;

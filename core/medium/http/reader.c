@@ -55,14 +55,15 @@ static int on_head(llhttp_t *parser)
     irx__http_reader *reader = parser->data;
     reader->status = parser->status_code;
     if (!reader->is_asked) {
-        return refuse(reader, "it answers %u where nothing was asked", reader->status);
+        return refuse(reader, "the server sent an unsolicited response (status %u)",
+                      reader->status);
     }
     if (reader->status == HTTP_STATUS_SWITCHING_PROTOCOLS) {
-        return refuse(reader, "it goes on in another protocol (status %u)", reader->status);
+        return refuse(reader, "the server switched protocols (status %u)", reader->status);
     }
     reader->by_line = reader->wants_lines && reader->status == HTTP_STATUS_OK;
     if (!reader->by_line && parser->content_length > IRX__HTTP_BODY_MAX) {
-        return refuse(reader, "an answer is larger than %u bytes", IRX__HTTP_BODY_MAX);
+        return refuse(reader, "a response is larger than %u bytes", IRX__HTTP_BODY_MAX);
     }
     return 0;
 }
@@ -73,11 +74,11 @@ static int on_body(llhttp_t *parser, const char *bytes, size_t length)
     reader->head = bytes + length;
     reader->head_before = 0;
     if (!reader->by_line && irx__bytes_left(&reader->body) + length > IRX__HTTP_BODY_MAX) {
-        return refuse(reader, "an answer is larger than %u bytes", IRX__HTTP_BODY_MAX);
+        return refuse(reader, "a response is larger than %u bytes", IRX__HTTP_BODY_MAX);
     }
     return irx__bytes_add(&reader->body, bytes, length)
                ? 0
-               : refuse(reader, "no memory for an answer with status %u", reader->status);
+               : refuse(reader, "out of memory for a response with status %u", reader->status);
 }
 
 static int on_end(llhttp_t *parser)
@@ -139,9 +140,9 @@ static void parse(irx__http_reader *reader)
     llhttp_errno_t status = llhttp_execute(&reader->parser, reader->fed, reader->left);
     if (status != HPE_OK && status != HPE_PAUSED) {
         if (!reader->reason[0] && !reader->is_spoken) {
-            snprintf(reader->reason, sizeof reader->reason, "it does not speak HTTP");
+            snprintf(reader->reason, sizeof reader->reason, "the server does not speak HTTP");
         } else if (!reader->reason[0]) {
-            snprintf(reader->reason, sizeof reader->reason, "an answer is no HTTP: %s",
+            snprintf(reader->reason, sizeof reader->reason, "a response is not valid HTTP: %s",
                      llhttp_get_error_reason(&reader->parser));
         }
         return;
@@ -155,7 +156,7 @@ static void parse(irx__http_reader *reader)
     reader->fed = end;
     reader->head_before += (size_t)(end - reader->head);
     if (reader->head_before > IRX__HTTP_HEAD_MAX) {
-        refuse(reader, "an answer has more than %u bytes of headers", IRX__HTTP_HEAD_MAX);
+        refuse(reader, "a response has more than %u bytes of headers", IRX__HTTP_HEAD_MAX);
     }
 }
 
@@ -201,7 +202,7 @@ static irx__http_found find(irx__http_reader *reader)
             return IRX_HTTP_ANSWER;
         }
         if (irx__bytes_left(&reader->body) > IRX__HTTP_BODY_MAX) {
-            refuse(reader, "a line of an answer is larger than %u bytes", IRX__HTTP_BODY_MAX);
+            refuse(reader, "a line of a response is larger than %u bytes", IRX__HTTP_BODY_MAX);
         }
         if (reader->reason[0]) { /* after the lines that were good */
             return IRX_HTTP_BAD;

@@ -85,7 +85,8 @@ void irx__http_send(irx__http *http, irx__http_request *request, const char *met
     }
     if (http->awaited > AWAITED_MAX ||
         irx__bytes_left(&http->stream.output) + length > UNSENT_MAX) {
-        irx__error_set(&error, IRX_EUNAVAILABLE, "%.160s: the server takes or answers no requests",
+        irx__error_set(&error, IRX_EUNAVAILABLE,
+                       "%.160s: the server is not reading or answering requests",
                        http->stream.shown);
         irx__http_fail(http, &error);
     } else if (!add_request(http, method, path, headers, body, length)) {
@@ -124,7 +125,7 @@ static void fail_for(irx__http *http, int code, const char *what)
 {
     irx_error error;
     bool is_strange = http->sent > 0 && !http->reader.is_spoken && !http->stream.tls;
-    irx__error_set(&error, code, "%s%s", what, is_strange ? " (does it ask for TLS?)" : "");
+    irx__error_set(&error, code, "%s%s", what, is_strange ? " (does it require TLS?)" : "");
     irx__stream_fail_with(&http->stream, error.code, error.text);
 }
 

@@ -69,7 +69,7 @@ static void refuse(irx_result *result, irx_outcome status, irx_error *why, const
 {
     result->status = status;
     result->error_code =
-        irx__error_set(why, IRX_ENOMEM, "no memory for what '%s' holds", seat->name);
+        irx__error_set(why, IRX_ENOMEM, "out of memory for the data of '%s'", seat->name);
 }
 
 /* Room for a value of any length: one of no bytes is a value too. */

@@ -62,7 +62,7 @@ static void tell_no_memory(irx__turn *turn)
     turn->out_of_memory = false;
     command->up = false;
     irx__calls_drop(&turn->calls, NULL);
-    irx__error_set(&why, IRX_ENOMEM, "no memory to queue a call");
+    irx__error_set(&why, IRX_ENOMEM, "out of memory for a call");
     sink->down(sink->owner, IRX_CHANNEL_COMMAND, command->generation, &why);
 }
 

@@ -13,7 +13,7 @@ static int explain(unsigned status, const char *message, const char **advice)
         return IRX_EAUTH;
     }
     if (status == 403 && strstr(message, " cannot ")) {
-        *advice = "bind the Role of docs/kubernetes.md";
+        *advice = "bind the Role from docs/kubernetes.md";
         return IRX_EAUTH;
     }
     if (status == 403 && strstr(message, "exceeded quota")) {
@@ -25,9 +25,9 @@ static int explain(unsigned status, const char *message, const char **advice)
         return IRX_EPROTOCOL;
     }
     *advice = status == 404   ? "check the namespace and the server"
-              : status == 429 ? "the API server has too much to do"
-              : status >= 500 ? "the API server is in trouble"
-                              : "the API server refused";
+              : status == 429 ? "the API server is overloaded"
+              : status >= 500 ? "the API server failed"
+                              : "the API server refused the request";
     return IRX_EUNAVAILABLE;
 }
 

@@ -39,7 +39,7 @@ const char *irx__kube_token(irx__kube_cluster *cluster)
 
 static int out_of_memory(irx_error *error)
 {
-    return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+    return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
 }
 
 static int read_account(const irx__kube_target *target, irx__kube_place *place,
@@ -114,8 +114,8 @@ static int take_namespace(const irx_url *url, const char *found, irx__kube_clust
         irx__show((irx__span){name, length}, shown);
         return irx__error_set(
             error, IRX_ECONFIG,
-            "url \"%.160s\": \"%s\" is no namespace: write kubernetes://NAMESPACE", url->shown,
-            shown);
+            "url \"%.160s\": \"%s\" is not a valid namespace: write kubernetes://NAMESPACE",
+            url->shown, shown);
     }
     memcpy(cluster->namespace_name, name, length);
     return 0;
@@ -130,8 +130,7 @@ static int take_options(const irx__access *given, irx__access *access, irx_error
 {
     const char *key = given->asks_login ? "credentials" : irx__access_tls_option(given);
     if (key && !access->tls) {
-        return irx__error_option(error, key, NULL,
-                                 "needs an API server that is reached by https://");
+        return irx__error_option(error, key, NULL, "needs an https:// API server");
     }
     if (given->tls_server_name[0]) {
         strcpy(access->tls_server_name, given->tls_server_name);

@@ -104,14 +104,14 @@ static int prepare(irx_medium *medium, irx_error *error)
     for (size_t i = 0; whole && i < IRX__KUBE_LANES; i++) {
         whole = irx__kube_lane_init(&medium->lanes[i], medium, &hooks);
     }
-    return whole ? 0 : irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+    return whole ? 0 : irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
 }
 
 static int kube_open(const irx_medium_config *config, irx_medium **to, irx_error *error)
 {
     *to = calloc(1, sizeof **to);
     if (!*to) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     (*to)->server = (irx__server){.config = *config, .release = release};
     irx__kube_pool_init(*to);

@@ -92,12 +92,13 @@ const char *irx__kube_lease_read(yyjson_val *object, uint64_t highest_term, irx_
         return "has a strategy, so the API server chooses its holder: use another name";
     }
     if (irx__kube_number(object, IRX__KUBE_DURATION) > LONGEST_S) {
-        return "lasts longer than 12 minutes, and is no election's: use another name";
+        return "lasts longer than 12 minutes, so it does not belong to an election: use another "
+               "name";
     }
     if (note.length > 0 &&
         (irx__document_read_record(note, &record) != 0 ||
          !irx__read_number(irx__kube_text(object, OUR_TRANSITIONS), INT32_MAX, &ours))) {
-        return "has annotations that Interrex did not write so: remove interrex/record from it";
+        return "has annotations that Interrex did not write: remove interrex/record from it";
     }
     *lease = (irx__kube_lease){.object = object, .our_term = record.term};
 

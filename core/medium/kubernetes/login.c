@@ -166,7 +166,7 @@ static const char *take_output(irx_medium *medium, const irx__kube_outcome *outc
     if (!fault && !take_certificate(medium, &credential)) {
         fault = "printed a certificate and a key that are damaged or do not match";
     } else if (!fault && !set_or_clear(&medium->cluster.token, credential.token)) {
-        fault = "printed a token for which there is no memory";
+        fault = "printed a token, but there is not enough memory to store it";
     } else if (!fault) {
         medium->login.count++;
         medium->login.expires_ns = irx__clock_boot_ns() + lifetime_ns(&credential);

@@ -215,7 +215,7 @@ const char *irx__kube_credential_read(yyjson_val *root, const char *version,
         return "did not print an ExecCredential in JSON";
     }
     if (!irx__span_is(irx__kube_text(root, "apiVersion"), version)) {
-        return "printed another apiVersion than the kubeconfig's exec section has";
+        return "printed an apiVersion that differs from the kubeconfig's exec section";
     }
     if (credential->certificate[0] || credential->key[0]) {
         if (!strstr(credential->certificate, "-----BEGIN ") ||

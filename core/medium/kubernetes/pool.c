@@ -104,7 +104,7 @@ static void refuse_late(irx_medium *medium)
         } else {
             irx__error_set(
                 &answer.why, IRX_EUNAVAILABLE,
-                "%.160s: requests pile up; if that lasts, lengthen heartbeat and timeout",
+                "%.160s: requests are piling up; if this persists, increase heartbeat and timeout",
                 medium->place);
         }
         tell(medium, request, &answer);

@@ -106,7 +106,7 @@ int irx__kube_read_url(const char *text, const char *rest, irx_url *url, irx_err
     if (path.length > 1 || (name.length > 0 && !irx__kube_is_namespace(name))) {
         return refuse(url,
                       "only a Kubernetes namespace may follow the //: up to 63 lower-case letters, "
-                      "digits and '-'. The option name says which Lease, and ?server= which server",
+                      "digits and '-'. The name option selects the Lease, and ?server= the server",
                       error);
     }
     memcpy(target->namespace_name, name.text, name.length);

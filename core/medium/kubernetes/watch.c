@@ -119,7 +119,7 @@ static void ended(void *owner, irx__http_request *sent, unsigned status, const c
     irx_medium *medium = owner;
     const irx_sink *sink = &medium->server.config.sink;
     const irx__kube_answer answer =
-        irx__kube_answer_read("without a watch hand-overs are slow", status, body, length);
+        irx__kube_answer_read("without a watch, handovers are slow", status, body, length);
     irx__kube_pause_note((irx__kube_sent *)sent, status, &answer.why);
     yyjson_doc_free(answer.document);
     end(medium);

@@ -34,13 +34,13 @@ static const char *file_of(const irx__local_work *w, const char *name, char file
 static int refuse_foreign(irx__local_work *w, const char *file, const char *what)
 {
     return irx__error_set(w->why, IRX_EFOREIGN,
-                          "%s/%s is not %s of Interrex, or was damaged: move it away",
+                          "%s/%s is not %s written by Interrex, or is damaged: move it away",
                           root_of(w)->path, file, what);
 }
 
 static int refuse_memory(irx__local_work *w, const char *what)
 {
-    return irx__error_set(w->why, IRX_ENOMEM, "no memory for the %s of '%s'", what,
+    return irx__error_set(w->why, IRX_ENOMEM, "out of memory for the %s of '%s'", what,
                           w->seat->seat->name);
 }
 
@@ -224,10 +224,10 @@ int irx__local_write_table(irx__local_work *w)
     size_t length = irx__local_print_table(&w->table, text, room);
     int code = 0;
     if (length > TABLE_TEXT_MAX) {
-        code = irx__error_set(w->why, IRX_EFULL,
-                              "the %zu members of '%s' say more of themselves than the %d bytes "
-                              "that a file of them may have",
-                              w->table.count, w->seat->seat->name, (int)TABLE_TEXT_MAX);
+        code = irx__error_set(
+            w->why, IRX_EFULL,
+            "the metadata of the %zu members of '%s' exceeds the member file's limit of %d bytes",
+            w->table.count, w->seat->seat->name, (int)TABLE_TEXT_MAX);
     }
     if (code == 0) {
         code = replace_file(w, "members", text, length);

@@ -16,14 +16,14 @@ int irx__local_check_file_system(int fd, const char *path, irx_error *error)
     char name[IRX__FILE_SYSTEM_NAME_MAX];
     int is_foreign = irx__file_system_is_foreign(fd, name);
     if (is_foreign < 0) {
-        return irx__error_system(error, errno, "look at the file system of", path, "");
+        return irx__error_system(error, errno, "inspect the file system of", path, "");
     }
     if (!is_foreign) {
         return 0;
     }
-    return irx__error_set(error, IRX_ECONFIG,
-                          "directory %s is on %s, where locks are not this host's kernel's and two "
-                          "could lead: name one on a disk of this host or in its memory "
-                          "(local:///dir, INTERREX_DIR), or a server (redis://, postgres://)",
-                          path, name);
+    return irx__error_set(
+        error, IRX_ECONFIG,
+        "directory %s is on %s, where locks are not local and two members could lead: use a local "
+        "disk or tmpfs (local:///dir, INTERREX_DIR), or a server (redis://, postgres://)",
+        path, name);
 }

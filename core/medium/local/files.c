@@ -14,8 +14,8 @@
 
 static int foreign(irx_error *error, const char *where, const char *file, const char *what)
 {
-    return irx__error_set(error, IRX_EFOREIGN, "%s/%s is not ours: %s; move it away", where, file,
-                          what);
+    return irx__error_set(error, IRX_EFOREIGN, "%s/%s is not an Interrex file: %s; move it away",
+                          where, file, what);
 }
 
 /* 0, 1 where there is no such file, or an error. */
@@ -34,9 +34,9 @@ static int open_plain(int directory, const char *file, int *fd, irx__file_info *
     }
     int code = 0;
     if (irx__file_stat(*fd, stat) != 0) {
-        code = irx__error_system(error, errno, "look at", where, file);
+        code = irx__error_system(error, errno, "inspect", where, file);
     } else if (!stat->is_regular) {
-        code = foreign(error, where, file, "no plain file");
+        code = foreign(error, where, file, "not a regular file");
     }
     if (code != 0) {
         irx__file_close(*fd);
@@ -57,7 +57,7 @@ static int read_text(int fd, char *text, size_t size, const char *where, const c
         length = 0;
     }
     if (memchr(text, 0, (size_t)length)) {
-        return foreign(error, where, file, "it carries a zero byte");
+        return foreign(error, where, file, "it contains a zero byte");
     }
     text[length] = '\0';
     return length == 0;
@@ -145,7 +145,7 @@ int irx__local_make(int directory, const char *name, const char *where, irx_erro
         length += 1 + strcspn(name + length + 1, "/");
         snprintf(path, sizeof path, "%.*s", (int)length, name);
         if (irx__file_make_directory(directory, path) != 0 && errno != EEXIST) {
-            return irx__error_system(error, errno, "make directory", where, path);
+            return irx__error_system(error, errno, "create directory", where, path);
         }
     }
     return 0;

@@ -91,9 +91,8 @@ static void warn(irx_medium *medium, const char *what)
     }
     medium->is_deaf = true;
     irx__error_set(&warning, IRX_ESYSTEM,
-                   "%s: %s; changes in %s are noticed later than they could be (see "
-                   "/proc/sys/fs/inotify)",
-                   what, strerror(errno), medium->root.path);
+                   "%s: %s; changes in %s will be noticed late (see /proc/sys/fs/inotify)", what,
+                   strerror(errno), medium->root.path);
     sink->warning(sink->owner, &warning);
 }
 

@@ -182,11 +182,10 @@ static void warn(irx_medium *medium, int number)
         return;
     }
     medium->is_mute = true;
-    irx__error_set(
-        &warning, IRX_ESYSTEM,
-        "no socket in %s (%s): deaths are noticed later than they could be, and messages "
-        "do not reach this process",
-        medium->root.path, irx__socket_strerror(number));
+    irx__error_set(&warning, IRX_ESYSTEM,
+                   "cannot create a socket in %s (%s): crashes will be noticed late, and this "
+                   "process cannot receive messages",
+                   medium->root.path, irx__socket_strerror(number));
     sink->warning(sink->owner, &warning);
 }
 

@@ -60,9 +60,10 @@ static void give_up(irx_medium *medium, irx_seat *seat, const irx_op *op, irx_re
                     irx_error *why)
 {
     irx__local_seat *mine = irx__local_seat_of(seat);
-    irx__error_set(why, IRX_EUNAVAILABLE,
-                   "%s/%s/lock is held by another process, which does not go on (is it stopped?)",
-                   medium->root.path, mine->path);
+    irx__error_set(
+        why, IRX_EUNAVAILABLE,
+        "%s/%s/lock is held by another process that is making no progress (is it stopped?)",
+        medium->root.path, mine->path);
     irx__local_refuse(medium, op, IRX_EUNAVAILABLE, result);
     if (op->kind == IRX_OP_RELEASE && irx_id_equal(mine->presence.session, op->session)) {
         irx__local_presence_drop(&medium->root, mine->path, &mine->presence);
@@ -92,7 +93,7 @@ static int local_open(const irx_medium_config *config, irx_medium **medium, irx_
 {
     irx_medium *made = calloc(1, sizeof *made);
     if (!made) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     made->lock_fd = made->notify_fd = -1;
     made->line = irx__random_id();
@@ -123,7 +124,7 @@ static int local_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
 {
     irx__local_seat *made = calloc(1, sizeof *made);
     if (!made) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for election '%s'", seat->name);
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for election '%s'", seat->name);
     }
     made->medium = medium;
     made->seat = seat;

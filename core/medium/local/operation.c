@@ -270,8 +270,8 @@ int irx__local_operate(irx_medium *medium, irx__local_seat *seat, const irx_op *
         irx__local_hand_value(&w);
     }
     if (code == 0 && w.has_table && irx__seat_take_table(seat->seat, &w.table) != 0) {
-        code =
-            irx__error_set(why, IRX_ENOMEM, "no memory for the members of '%s'", seat->seat->name);
+        code = irx__error_set(why, IRX_ENOMEM, "out of memory for the members of '%s'",
+                              seat->seat->name);
     }
     if (code != 1) {
         end_presence(&w, code);

@@ -75,7 +75,7 @@ int irx__local_root_name(irx__local_root *root, const irx_url *url, const char *
     if (root->is_default) {
         if (irx__path_rendezvous(root->base, sizeof root->base) != 0) {
             return irx__error_set(error, IRX_ECONFIG,
-                                  "this user has no default directory (%s): name one by "
+                                  "this user has no default directory (%s): set one with "
                                   "INTERREX_DIR or local:///dir",
                                   strerror(errno));
         }
@@ -87,8 +87,8 @@ int irx__local_root_name(irx__local_root *root, const irx_url *url, const char *
     }
     if (length >= (int)sizeof root->base) {
         return irx__error_set(error, IRX_ECONFIG,
-                              "the directory of \"%s\" has %d bytes; at most %zu are possible",
-                              url->shown, length, sizeof root->base - 1);
+                              "the directory of \"%s\" has %d bytes; the limit is %zu", url->shown,
+                              length, sizeof root->base - 1);
     }
     if (!irx__path_is_absolute(root->base)) {
         return irx__error_set(error, IRX_ECONFIG,
@@ -111,19 +111,19 @@ static int check_owner(int fd, const char *path, irx_error *error)
     irx__account_rights rights;
     char user[IRX__ACCOUNT_MAX];
     if (irx__account_rights_of(fd, &rights) != 0) {
-        return irx__error_system(error, errno, "look at", path, "");
+        return irx__error_system(error, errno, "inspect", path, "");
     }
     if (!rights.is_owner_trusted) {
         irx__account_name(user);
         return irx__error_set(error, IRX_EAUTH,
-                              "directory %s belongs to user %s, not to user %s who runs this: "
-                              "name another one (local:///dir)",
+                              "directory %s belongs to user %s, not to the current user %s: use "
+                              "another one (local:///dir)",
                               path, rights.owner, user);
     }
     if (rights.is_public) {
         return irx__error_set(error, IRX_EAUTH,
-                              "directory %s may be written by everybody (%s), who could "
-                              "forge a leader: use a directory of your own, or %s",
+                              "directory %s is writable by everyone (%s), so any user could forge "
+                              "a leader: use a directory of your own, or %s",
                               path, rights.grant, rights.remedy);
     }
     return 0;
@@ -144,7 +144,7 @@ static int open_directory(int at, const char *path, const char *shown, int extra
     int fd = irx__file_open(at, path, flags);
     if (fd < 0 && errno == ENOENT) {
         if (irx__file_make_directory(at, path) != 0 && errno != EEXIST) {
-            return irx__error_system(error, errno, "make directory", shown, "");
+            return irx__error_system(error, errno, "create directory", shown, "");
         }
         fd = irx__file_open(at, path, flags);
     }
@@ -231,7 +231,7 @@ static int find_epoch(irx__local_root *root, irx_error *error)
             code = read_epoch(root, &root->epoch, error);
         }
         if (code == 1) {
-            code = irx__error_set(error, IRX_EUNAVAILABLE, "%s/%s changes under our hands",
+            code = irx__error_set(error, IRX_EUNAVAILABLE, "%s/%s keeps changing while it is read",
                                   root->path, EPOCH_FILE);
         }
     }
@@ -258,7 +258,7 @@ static int open_root(irx__local_root *root, irx_error *error)
     }
     if (irx__file_stat(fd, &stat) != 0) {
         irx__file_close(fd);
-        return irx__error_system(error, errno, "look at", root->path, "");
+        return irx__error_system(error, errno, "inspect", root->path, "");
     }
     root->fd = fd;
     root->device = stat.device;

@@ -130,7 +130,8 @@ static void warn(irx__part *part, const irx_error *why)
         return;
     }
     part->warned = true;
-    irx__error_set(&warning, why->code, "%.400s; the election goes on with the others", why->text);
+    irx__error_set(&warning, why->code, "%.400s; the election continues with the others",
+                   why->text);
     sink->warning(sink->owner, &warning);
 }
 

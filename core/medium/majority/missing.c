@@ -40,10 +40,9 @@ static bool describe(const irx_medium *medium, const bool *is_missing, bool is_c
             left--;
         }
     }
-    irx__error_set(
-        error, IRX_EUNREACHABLE,
-        "no majority: %s%d of %d reachable, but %d of the %d have to answer; missing: %s",
-        is_certain ? "" : "at most ", left, count, count / 2 + 1, count, names);
+    irx__error_set(error, IRX_EUNREACHABLE,
+                   "no majority: %s%d of %d reachable, but %d of the %d must respond; missing: %s",
+                   is_certain ? "" : "at most ", left, count, count / 2 + 1, count, names);
     return left <= count / 2;
 }
 

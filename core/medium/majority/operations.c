@@ -156,7 +156,7 @@ static void tell(irx_medium *medium, irx_seat *seat, irx_result *result, const i
     }
     /* After a change of the voters, the answer that ends a hopeless operation may be a good one. */
     static const irx_error missing = {.code = IRX_EUNREACHABLE,
-                                      .text = "no majority of the voters answers"};
+                                      .text = "no majority of the voters responds"};
     bool has_failed = result->status == IRX_RESULT_FAILED || result->status == IRX_RESULT_UNKNOWN;
     why = has_failed && result->error_code == 0 ? &missing : result->error_code != 0 ? why : NULL;
     if (medium->telling) {

@@ -132,7 +132,7 @@ int irx__quorum_open(const irx_medium_config *config, const irx__majority_kind *
     int code = 0;
     *to = NULL;
     if (!medium) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     medium->server = (irx__server){.config = *config, .release = release};
     medium->kind = kind;

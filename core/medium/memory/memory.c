@@ -100,7 +100,7 @@ static int memory_open(const irx_medium_config *config, irx_medium **medium, irx
     char key[sizeof target->name + IRX_NAMESPACE_MAX + 2];
     irx_medium *made = calloc(1, sizeof *made);
     if (!made) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     int code = irx__turn_begin(made, config, &work, error);
     if (code != 0) {

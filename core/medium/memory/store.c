@@ -118,7 +118,7 @@ int irx__memory_open(irx__memory_user *user, const char *key, irx_error *error)
         IRX__QUEUE_PREPEND(&store->users, user);
     }
     pthread_mutex_unlock(&lock);
-    return store ? 0 : irx__error_set(error, IRX_ENOMEM, "no memory for a store");
+    return store ? 0 : irx__error_set(error, IRX_ENOMEM, "out of memory for a store");
 }
 
 void irx__memory_leave(irx__memory_user *user)
@@ -184,7 +184,7 @@ int irx__memory_attach(irx__memory_user *user, irx_seat *seat, irx_error *error)
         return 0;
     }
     free(mine);
-    return irx__error_set(error, IRX_ENOMEM, "no memory for election '%s'", seat->name);
+    return irx__error_set(error, IRX_ENOMEM, "out of memory for election '%s'", seat->name);
 }
 
 void irx__memory_detach(irx__memory_user *user, irx_seat *seat)

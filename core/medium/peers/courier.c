@@ -283,7 +283,7 @@ static int courier_open(const irx_medium_config *config, irx_medium **to, irx_er
 {
     irx_medium *medium = *to = calloc(1, sizeof *medium);
     if (!medium) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     medium->server = (irx__server){.config = *config, .release = release};
     medium->whole = irx__host_of(config);

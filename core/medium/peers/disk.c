@@ -136,8 +136,8 @@ int irx__disk_lock(irx__disk *disk, irx_error *error)
         return fail(disk, errno, "lock", error);
     }
     return irx__error_set(error, IRX_EUNAVAILABLE,
-                          "%.240s is in use by another member with the same self: this one votes "
-                          "once that one is closed",
+                          "%.240s is in use by another member with the same self: this member "
+                          "cannot vote until that one is closed",
                           disk->path);
 }
 
@@ -171,7 +171,7 @@ int irx__disk_open(struct ev_loop *loop, const char *directory, uint64_t name,
     char lock[NAME_SIZE];
     irx__disk *disk = malloc(sizeof *disk);
     if (!disk) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     *disk =
         (irx__disk){.holders = 1, .lock_fd = -1, .loop = loop, .written = written, .owner = owner};

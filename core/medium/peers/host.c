@@ -41,7 +41,7 @@ static int read_name(const irx_url *url, irx__span name, char *into, size_t size
         char why[160];
         name = url && url->doubtful ? (irx__span){"***", 3} : name;
         snprintf(why, sizeof why,
-                 "\"%.*s\" is no name: it must have 1 to %zu characters and no '/'",
+                 "\"%.*s\" is not a valid name: it must have 1 to %zu characters and no '/'",
                  (int)(name.length < 64 ? name.length : 64), name.text, size - 1);
         return refuse(url, why, error);
     }
@@ -330,7 +330,7 @@ static int host_open(const irx_medium_config *config, irx_medium **to, irx_error
     }
     irx__quorum_close(medium);
     *to = NULL;
-    return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+    return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
 }
 
 static const char *const schemes[] = {"host", NULL};

@@ -36,7 +36,7 @@ irx__kept_election *irx__keeper_find(irx__keeper *keeper, const char *name)
 static bool operate(irx__keeper *keeper, const irx__ask *ask, irx__reply *reply)
 {
     static const irx_error full = {.code = IRX_EFULL,
-                                   .text = "that peer has no room for another election"};
+                                   .text = "that peer cannot accept another election"};
     irx__kept_election *election = irx__keeper_find(keeper, ask->name);
     if (!election) {
         irx__reply_fail(reply, IRX_RESULT_FAILED, &full);

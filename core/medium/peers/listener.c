@@ -239,7 +239,7 @@ static void warn(irx__peers_listener *listener, int why)
         snprintf(port, sizeof port, ":%d", self->port);
     }
     irx__error_set(&warning, IRX_ESYSTEM,
-                   "peers: nobody can reach this member: it can't listen at %s%.255s%s%s: %s",
+                   "peers: this member is unreachable: cannot listen at %s%.255s%s%s: %s",
                    six ? "[" : "", self->host, six ? "]" : "", port, irx__socket_strerror(why));
     irx__server_enter(whole);
     sink->warning(sink->owner, &warning);

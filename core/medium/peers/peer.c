@@ -121,7 +121,7 @@ static void on_ended(irx__peer_stream *stream, const irx_error *why)
 {
     irx_medium *medium = stream->owner;
     lose(medium, channel_of(stream), why ? why->code : IRX_EUNREACHABLE,
-         why ? why->text : "the connection was ended");
+         why ? why->text : "the connection was closed");
 }
 
 static void on_attempt_over(struct ev_loop *loop, struct ev_timer *timer, int events)
@@ -154,8 +154,7 @@ static void take_answer(irx_medium *medium, irx__wire *frame)
     irx__wire_reply(frame, &reply);
     if (frame->bad || !first) {
         irx__reply_free(&reply);
-        lose(medium, IRX_CHANNEL_COMMAND, IRX_EPROTOCOL,
-             "it answered something that makes no sense");
+        lose(medium, IRX_CHANNEL_COMMAND, IRX_EPROTOCOL, "it sent an invalid response");
         return;
     }
     IRX__QUEUE_REMOVE(&medium->asked, first);
@@ -204,7 +203,7 @@ static void on_heard(irx__peer_stream *stream, irx__wire *frame)
             tell_sent(medium, got_it ? 0 : IRX_ENOMEMBER);
         }
         break;
-    default: lose(medium, which, IRX_EPROTOCOL, "it said something that makes no sense");
+    default: lose(medium, which, IRX_EPROTOCOL, "it sent an invalid message");
     }
     irx__server_leave(medium);
 }
@@ -297,7 +296,7 @@ static int peer_open(const irx_medium_config *config, irx_medium **to, irx_error
     }
     if (!medium || !medium->resolver) {
         free(medium);
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     ev_init(&medium->deadline, on_deadline);
     medium->deadline.data = medium;

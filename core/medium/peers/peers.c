@@ -76,7 +76,7 @@ int irx__peers_refuse_login(const irx_url *url, irx__span list, irx_error *error
     }
     return irx__error_set(
         error, IRX_ECONFIG,
-        "url \"%s\": no '@' may stand in the list; for a password use &secret=", url->shown);
+        "url \"%s\": the list must not contain '@'; for a password use &secret=", url->shown);
 }
 
 int irx__peers_take_secret(const irx_url *url, const irx__url_parameter *parameter, irx__span value,
@@ -149,7 +149,7 @@ static int check_hosts(const irx_url *url, const irx__peers_target *target, irx_
     }
     if (!is_one) {
         return irx__error_set(error, IRX_ECONFIG,
-                              "url \"%s\": self must be one of the peers, as it stands there",
+                              "url \"%s\": self must be one of the peers, spelled as in the list",
                               url->shown);
     }
     if (target->directory[0] != '\0' && target->self.host[0] == '\0') {
@@ -158,11 +158,10 @@ static int check_hosts(const irx_url *url, const irx__peers_target *target, irx_
                               url->shown);
     }
     if (is_far && !is_unix(url) && target->secret[0] == '\0') {
-        return irx__error_set(
-            error, IRX_ECONFIG,
-            "url \"%s\": peers on several machines need a secret in common, as in "
-            "&secret=<any long text>",
-            url->shown);
+        return irx__error_set(error, IRX_ECONFIG,
+                              "url \"%s\": peers on several machines need a shared secret, as in "
+                              "&secret=<any long text>",
+                              url->shown);
     }
     return 0;
 }
@@ -183,9 +182,9 @@ static int peers_read_url(const char *text, const char *rest, irx_url *url, irx_
         path.length = 0;
     }
     if (path.length > 1 || authority.length >= sizeof target->hosts) {
-        return irx__error_set(
-            error, IRX_ECONFIG,
-            "url \"%s\": after the peers only ?self=, &dir= and &secret= may stand", url->shown);
+        return irx__error_set(error, IRX_ECONFIG,
+                              "url \"%s\": only ?self=, &dir= and &secret= may follow the peers",
+                              url->shown);
     }
     memcpy(target->hosts, authority.text, authority.length);
     return check_hosts(url, target, error);
@@ -229,7 +228,7 @@ static int begin_store(irx_medium *medium, const irx__peers_target *target, irx_
     medium->own = irx__peers_listener_begin(medium, target);
     irx__keeper *keeper = medium->own;
     if (!keeper) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     for (int i = 0; i < medium->count; i++) {
         const irx__url_server *peer = &irx__peers_target_of(&medium->parts[i].url)->other;
@@ -248,7 +247,7 @@ static int peers_open(const irx_medium_config *config, irx_medium **medium, irx_
         return code;
     }
     if (target->self.host[0] == '\0') {
-        (*medium)->outsider = "this process is none of the peers, as its URL has no self=";
+        (*medium)->outsider = "this process is not one of the peers, because its URL has no self=";
         return 0;
     }
     code = begin_store(*medium, target, error);

@@ -73,7 +73,7 @@ int irx__roster_want(irx__roster *roster, char names[][IRX__VOTER_NAME_SIZE], in
     drop_unlisted_names(roster);
     for (int i = 0; i < count; i++) {
         if (!add_name(roster, names[i], &voters)) {
-            return irx__error_set(error, IRX_ENOMEM, "no memory for a list of voters");
+            return irx__error_set(error, IRX_ENOMEM, "out of memory for a list of voters");
         }
     }
     if (is_first) {
@@ -139,14 +139,13 @@ void irx__roster_advance(irx__roster *roster, irx_medium *medium)
 {
     static const irx_error stranded = {
         .code = IRX_EUNREACHABLE,
-        .text =
-            "the removed voters do not answer, and the others are no majority without them: "
-            "going on with the new list. The removed voters must stay stopped, and a value that "
-            "only they had is lost"};
+        .text = "the removed voters do not respond, and the others have no majority without them: "
+                "continuing with the new list. The removed voters must stay stopped, and a value "
+                "that only they had is lost"};
     static const irx_error waits = {
         .code = IRX_EUNAVAILABLE,
-        .text = "a change of voters is not complete, and later ones wait for it: it takes a leader "
-                "and a majority of the new list that have been told the same change"};
+        .text = "a change of voters is incomplete and blocks later ones: it needs a leader and a "
+                "majority of the new list that have been given the same change"};
     static const irx__majority unseated = {0};
     const irx_seat *seat = medium->server.seats.first;
     const irx__majority *m = seat ? &((const irx__quorum_seat *)seat->data)->majority : &unseated;

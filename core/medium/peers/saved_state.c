@@ -134,5 +134,5 @@ int irx__saved_read(irx__keeper *keeper, const void *bytes, size_t length, const
     }
     /* It is saved again before it is shown: its writer may have died before the last sync. */
     keeper->changes++;
-    return wire.bad ? refuse(keeper, where, "can't be read by this version", error) : 0;
+    return wire.bad ? refuse(keeper, where, "cannot be read by this version", error) : 0;
 }

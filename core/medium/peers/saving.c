@@ -44,7 +44,7 @@ int irx__keeper_restore(irx__keeper *keeper, const void *state, size_t length, i
 {
     if (keeper->disk) {
         return irx__error_set(error, IRX_ECONFIG,
-                              "the state goes to the URL's dir= or to a persister: leave one out");
+                              "the URL's dir= cannot be combined with a persister: remove one");
     }
     if (keeper->has_answered) {
         return irx__error_set(
@@ -61,7 +61,7 @@ int irx__keeper_restore(irx__keeper *keeper, const void *state, size_t length, i
 bool irx__keeper_has_state(irx__keeper *keeper, irx__reply *reply)
 {
     static const irx_error busy = {.code = IRX_EUNAVAILABLE,
-                                   .text = "a write from before its stop is still under way"};
+                                   .text = "a write from before the stop is still in progress"};
     irx_error why;
     if (!keeper->disk || keeper->has_disk_alone) {
         return true;
@@ -153,7 +153,7 @@ static void warn_if_slow(irx__keeper *keeper)
 {
     static const irx_error slow = {
         .code = IRX_ETIMEOUT,
-        .text = "saving the state takes longer than a heartbeat, and this voter answers nobody "
+        .text = "saving the state takes longer than a heartbeat, and this voter cannot respond "
                 "meanwhile: use faster storage, or a longer heartbeat and timeout",
     };
     if (irx__clock_boot_ns() - keeper->writing_since_ns > keeper->config->heartbeat_ns) {
@@ -213,7 +213,7 @@ void irx__keeper_saved(void *owner, const irx_error *failure)
 void irx__keeper_answer(irx__keeper *keeper, void *guest, uint64_t number, irx__reply *reply)
 {
     static const irx_error crowded = {.code = IRX_EFULL,
-                                      .text = "too many answers wait for a write"};
+                                      .text = "too many responses are waiting for a write"};
     bool may_write = keeper->saves && (!keeper->disk || keeper->has_disk_alone);
     if (!may_write || keeper->saved == keeper->changes) {
         keeper->say(guest, number, irx__put_reply, reply);

@@ -147,13 +147,13 @@ static bool take_greeting(irx__peer_stream *stream, irx__wire *frame)
     irx__wire_greeting(frame, &theirs);
     if (!is_one || frame->bad) {
         end_with(stream, IRX_EFOREIGN,
-                 "somebody else answers there, or another version of this library");
+                 "another program, or another version of Interrex, is listening there");
         return false;
     }
     if (theirs.is_sealed != secret) {
         end_with(stream, IRX_EAUTH,
                  secret ? "that peer has no secret"
-                        : "that peer has a secret: all of them need the same");
+                        : "that peer has a secret: all peers need the same one");
         return false;
     }
     if (secret && irx__seal_key(stream->secret, stream->calls ? stream->drawn : theirs.draw,
@@ -179,7 +179,7 @@ static bool take_frame(irx__peer_stream *stream, const unsigned char *bytes, siz
         if (length < IRX__SEAL ||
             !irx__seal_is_good(stream->key, !stream->calls, stream->listened++, bytes + IRX__SEAL,
                                length - IRX__SEAL, bytes)) {
-            end_with(stream, IRX_EAUTH, "that peer has another secret");
+            end_with(stream, IRX_EAUTH, "that peer has a different secret");
             return false;
         }
         frame.at += IRX__SEAL;
@@ -203,7 +203,7 @@ static bool take_frames(irx__peer_stream *stream)
             (size_t)head[0] << 24 | (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
         size_t most = stream->is_greeted ? stream->frame_max : GREETING_MAX;
         if (length > most) {
-            end_with(stream, IRX_EFOREIGN, "what came is no frame of a peer");
+            end_with(stream, IRX_EFOREIGN, "the data received is not a peer frame");
             return false;
         }
         if (stream->in_used - at < HEAD + length) {

@@ -76,7 +76,7 @@ static int read_value(irx__span cell, const char *ledger, const char *name, irx_
                       irx_error *error)
 {
     if (!answer->result.has_record) {
-        return irx__answer_senseless(error, "a value is of no record");
+        return irx__answer_senseless(error, "a value has no record");
     }
     if (cell.length / 2 > IRX_VALUE_MAX || answer->result.record.value.term == 0) {
         return irx__pg_foreign(error, ledger, name, "value", cell);
@@ -94,11 +94,11 @@ static int read_head(const irx__pg_rows *rows, int row, size_t count, const char
 {
     uint64_t index = 0;
     if (rows->columns != COLUMN_COUNT || row < 0 || row >= rows->rows) {
-        return irx__answer_senseless(error, "it has other columns");
+        return irx__answer_senseless(error, "it has unexpected columns");
     }
     if (count == 0 ||
         !irx__read_exact_number(cell_of(rows, row, COLUMN_INDEX), count - 1, &index)) {
-        return irx__answer_senseless(error, "it answers what was not asked");
+        return irx__answer_senseless(error, "it does not match the request");
     }
     whose->index = (size_t)index;
     irx__span status = cell_of(rows, row, COLUMN_STATUS);
@@ -110,10 +110,10 @@ static int read_head(const irx__pg_rows *rows, int row, size_t count, const char
                               name, ledger);
     }
     if (!irx__read_id(cell_of(rows, row, COLUMN_PRESENT), false, &result->epoch)) {
-        return irx__answer_senseless(error, "it tells no epoch");
+        return irx__answer_senseless(error, "it has no epoch");
     }
     if (!irx__read_exact_number(cell_of(rows, row, COLUMN_JOIN), IRX__NUMBER_MAX, &result->join)) {
-        return irx__answer_senseless(error, "a join number is no number");
+        return irx__answer_senseless(error, "a join number is not a number");
     }
     return 0;
 }
@@ -191,7 +191,7 @@ int irx__pg_read_greeting(const irx__pg_rows *rows, irx__pg_greeting *greeting, 
 
     *greeting = (irx__pg_greeting){0};
     if (rows->rows != 1 || rows->columns != GREETING_COUNT) {
-        return irx__answer_senseless(error, "the greeting has other columns");
+        return irx__answer_senseless(error, "the handshake has unexpected columns");
     }
     for (int i = 0; i < GREETING_COUNT; i++) {
         part[i] = cell_of(rows, 0, i);
@@ -205,10 +205,11 @@ int irx__pg_read_greeting(const irx__pg_rows *rows, irx__pg_greeting *greeting, 
         !irx__read_exact_number(part[GREETING_BACKEND], INT32_MAX, &backend) ||
         !part[GREETING_REMEDY].text ||
         !irx__read_flag(part[GREETING_READ_ONLY], &greeting->read_only)) {
-        return irx__answer_senseless(error, "a part of the greeting is not what it should be");
+        return irx__answer_senseless(error, "a part of the handshake is invalid");
     }
     if ((ledger != 0 && !greeting->standby) == irx_id_none(greeting->epoch)) {
-        return irx__answer_senseless(error, "the greeting tells no epoch, or one of no table");
+        return irx__answer_senseless(error,
+                                     "the handshake has no epoch, or an epoch without a table");
     }
     greeting->ledger_oid = (uint32_t)ledger;
     greeting->backend = (int)backend;

@@ -18,52 +18,52 @@ static const struct {
     bool harmless;
     const char *story;
 } refusals[] = {
-    {"08P01", IRX_EPROTOCOL, false, "the two do not understand each other, or a pooler gave up waiting"},
-    {"08", IRX_EUNREACHABLE, false, "its connection failed"},
-    {"0A000", IRX_EUNSUPPORTED, true, "it can not do that: its version, or a changed table"},
-    {"22021", IRX_ECONFIG, true, "its encoding can not hold a name: use a database in UTF8"},
-    {"22P05", IRX_ECONFIG, true, "its encoding can not hold a name: use a database in UTF8"},
-    {"22", IRX_EFOREIGN, true, "the table holds something that is not ours: use another namespace"},
-    {"23", IRX_EFOREIGN, true, "a constraint of the table forbids it: use the table as the schema function prints it"},
-    {"25006", IRX_EUNAVAILABLE, true, "it is a standby or read-only: use the primary's address"},
-    {"25", IRX_EUNAVAILABLE, true, "its transaction is in the wrong state"},
-    {"26000", IRX_EUNAVAILABLE, true, "it forgot a prepared statement: a pooler, or DISCARD ALL; a transaction pooler must not have pooler=session"},
+    {"08P01", IRX_EPROTOCOL, false, "protocol violation, or a pooler timed out"},
+    {"08", IRX_EUNREACHABLE, false, "the connection failed"},
+    {"0A000", IRX_EUNSUPPORTED, true, "the server does not support the statement: check its version, and whether the table was altered"},
+    {"22021", IRX_ECONFIG, true, "the database encoding cannot represent a name: use a UTF8 database"},
+    {"22P05", IRX_ECONFIG, true, "the database encoding cannot represent a name: use a UTF8 database"},
+    {"22", IRX_EFOREIGN, true, "the table contains foreign data: use another namespace"},
+    {"23", IRX_EFOREIGN, true, "a table constraint was violated: create the table as the schema function prints it"},
+    {"25006", IRX_EUNAVAILABLE, true, "the server is a standby or read-only: use the primary's address"},
+    {"25", IRX_EUNAVAILABLE, true, "the transaction is in an invalid state"},
+    {"26000", IRX_EUNAVAILABLE, true, "a prepared statement was lost to a pooler or DISCARD ALL; do not use pooler=session with a transaction pooler"},
     {"28P01", IRX_EAUTH, true, "the user name or the password is wrong"},
-    {"28000", IRX_EAUTH, true, "pg_hba.conf does not let this user in from here, or there is no such user"},
-    {"28", IRX_EAUTH, true, "it refuses the credentials"},
-    {"3D000", IRX_ECONFIG, true, "there is no such database: create it, or name another one in the URL"},
-    {"3F000", IRX_EFOREIGN, true, "the schema is missing, or the right of USAGE: let the election create it, or run the SQL that the schema function prints"},
-    {"40003", IRX_EPROTOCOL, false, "it does not know whether the statement was applied"},
-    {"40", IRX_EUNAVAILABLE, true, "the statement met another one and was rolled back"},
-    {"42501", IRX_EAUTH, true, "a right is missing: GRANT USAGE ON SCHEMA, SELECT, INSERT, UPDATE ON the table (for ephemeral elections DELETE, too), EXECUTE ON FUNCTION pg_control_system()"},
-    {"42P01", IRX_EFOREIGN, true, "the table is missing, or USAGE of its schema: let the election create it, or run the SQL that the schema function prints"},
+    {"28000", IRX_EAUTH, true, "pg_hba.conf does not admit this user from this host, or the user does not exist"},
+    {"28", IRX_EAUTH, true, "the server rejected the credentials"},
+    {"3D000", IRX_ECONFIG, true, "the database does not exist: create it, or name another one in the URL"},
+    {"3F000", IRX_EFOREIGN, true, "the schema or its USAGE privilege is missing: let the election create it, or run the SQL that the schema function prints"},
+    {"40003", IRX_EPROTOCOL, false, "it is unknown whether the statement was applied"},
+    {"40", IRX_EUNAVAILABLE, true, "the statement conflicted with another and was rolled back"},
+    {"42501", IRX_EAUTH, true, "permission denied: GRANT USAGE ON SCHEMA, SELECT, INSERT, UPDATE ON the table (for ephemeral elections DELETE, too), EXECUTE ON FUNCTION pg_control_system()"},
+    {"42P01", IRX_EFOREIGN, true, "the table is missing, or USAGE on its schema: let the election create it, or run the SQL that the schema function prints"},
     {"42703", IRX_EFOREIGN, true, "a column is missing: let the election create it, or run the SQL that the schema function prints"},
-    {"42883", IRX_EUNSUPPORTED, true, "it lacks a function that is needed: its version is too old"},
-    {"42704", IRX_EUNSUPPORTED, true, "it lacks something that is needed: its version is too old"},
-    {"42P04", IRX_EUNAVAILABLE, true, "somebody else created it at this moment"},
-    {"42P05", IRX_EUNAVAILABLE, true, "a statement is prepared already: a pooler hands connections around"},
-    {"42P06", IRX_EUNAVAILABLE, true, "somebody else created it at this moment"},
-    {"42P07", IRX_EUNAVAILABLE, true, "somebody else created it at this moment"},
-    {"42710", IRX_EUNAVAILABLE, true, "somebody else created it at this moment"},
-    {"42", IRX_EFOREIGN, true, "the table is not as the schema function prints it, or the server is no PostgreSQL"},
-    {"53100", IRX_EFULL, true, "its disk is full"},
-    {"53200", IRX_EUNAVAILABLE, true, "it has no memory left, or too few lock slots (max_locks_per_transaction)"},
-    {"53300", IRX_EUNAVAILABLE, true, "it has no connection to spare (max_connections, or a limit of the user or database)"},
-    {"53", IRX_EUNAVAILABLE, true, "a limit of its configuration is reached"},
-    {"54", IRX_EFULL, true, "it is more than the server can hold"},
-    {"55P03", IRX_EUNAVAILABLE, true, "somebody's transaction holds the row, or the lock that every NOTIFY takes at its commit (see pg_locks), or lock_timeout is too short"},
-    {"55000", IRX_EUNAVAILABLE, true, "it is a standby, or not in a state to do that: use the primary's address"},
-    {"55", IRX_EUNAVAILABLE, true, "it is not in a state to do that"},
-    {"57014", IRX_EUNAVAILABLE, true, "it cancelled the statement (statement_timeout, or pg_cancel_backend)"},
-    {"57P01", IRX_EUNREACHABLE, false, "an administrator ended the connection, or it is shutting down"},
-    {"57P02", IRX_EUNREACHABLE, false, "it restarts after a crash of one of its processes"},
-    {"57P03", IRX_EUNAVAILABLE, true, "it is starting up, recovering or shutting down"},
+    {"42883", IRX_EUNSUPPORTED, true, "the server lacks a required function: its version is too old"},
+    {"42704", IRX_EUNSUPPORTED, true, "the server lacks a required feature: its version is too old"},
+    {"42P04", IRX_EUNAVAILABLE, true, "another session created it concurrently"},
+    {"42P05", IRX_EUNAVAILABLE, true, "a statement is already prepared: a pooler is sharing connections"},
+    {"42P06", IRX_EUNAVAILABLE, true, "another session created it concurrently"},
+    {"42P07", IRX_EUNAVAILABLE, true, "another session created it concurrently"},
+    {"42710", IRX_EUNAVAILABLE, true, "another session created it concurrently"},
+    {"42", IRX_EFOREIGN, true, "the table differs from what the schema function prints, or the server is not PostgreSQL"},
+    {"53100", IRX_EFULL, true, "the server's disk is full"},
+    {"53200", IRX_EUNAVAILABLE, true, "the server is out of memory or lock slots (max_locks_per_transaction)"},
+    {"53300", IRX_EUNAVAILABLE, true, "too many connections (max_connections, or a limit of the user or database)"},
+    {"53", IRX_EUNAVAILABLE, true, "a configured limit of the server was reached"},
+    {"54", IRX_EFULL, true, "a size limit of the server was exceeded"},
+    {"55P03", IRX_EUNAVAILABLE, true, "another transaction holds the row, or the lock that every NOTIFY takes at commit (see pg_locks), or lock_timeout is too short"},
+    {"55000", IRX_EUNAVAILABLE, true, "the server is a standby, or not in the required state: use the primary's address"},
+    {"55", IRX_EUNAVAILABLE, true, "the server is not in the required state"},
+    {"57014", IRX_EUNAVAILABLE, true, "the server cancelled the statement (statement_timeout, or pg_cancel_backend)"},
+    {"57P01", IRX_EUNREACHABLE, false, "an administrator ended the connection, or the server is shutting down"},
+    {"57P02", IRX_EUNREACHABLE, false, "the server is restarting after a crash of one of its processes"},
+    {"57P03", IRX_EUNAVAILABLE, true, "the server is starting up, recovering or shutting down"},
     {"57P04", IRX_EUNREACHABLE, false, "the database was dropped"},
-    {"57P05", IRX_EUNREACHABLE, false, "it ends idle connections: set idle_session_timeout to 0 for this user"},
+    {"57P05", IRX_EUNREACHABLE, false, "the server ends idle connections: set idle_session_timeout to 0 for this user"},
     {"57", IRX_EUNAVAILABLE, false, "an operator intervened"},
-    {"58", IRX_EUNAVAILABLE, false, "its operating system or disk fails: see its log"},
-    {"P0", IRX_EFOREIGN, true, "a trigger or a function of somebody else refuses it"},
-    {"XX", IRX_EPROTOCOL, false, "it reports an internal error: see its log"},
+    {"58", IRX_EUNAVAILABLE, false, "the server's operating system or disk failed: see its log"},
+    {"P0", IRX_EFOREIGN, true, "a third-party trigger or function rejected the statement"},
+    {"XX", IRX_EPROTOCOL, false, "the server reported an internal error: see its log"},
 };
 /* clang-format on */
 
@@ -106,9 +106,8 @@ int irx__pg_explain(const char *sqlstate, const char *message, const char *shown
         }
     }
     *harmless = false;
-    return irx__error_set(error, IRX_EPROTOCOL,
-                          "%.120s answered an error we do not expect: %.5s %s", shown_url, sqlstate,
-                          said);
+    return irx__error_set(error, IRX_EPROTOCOL, "%.120s returned an unexpected error: %.5s %s",
+                          shown_url, sqlstate, said);
 }
 
 /* ---- attempts -------------------------------------------------------------------------------- */
@@ -164,29 +163,26 @@ int irx__pg_explain_attempt(const char *message, bool needs_password, const char
         line[length] = '\0';
         if (is_about_a_setting(sqlstate)) {
             irx__pg_said(said, line);
-            return irx__error_set(
-                error, IRX_ECONFIG,
-                "%.120s: it refuses a setting that comes with the connection: see "
-                "options= in the URL, and PGOPTIONS (PostgreSQL %s: %s)",
-                shown_url, sqlstate, said);
+            return irx__error_set(error, IRX_ECONFIG,
+                                  "%.120s: the server rejected a connection setting: see options= "
+                                  "in the URL, and PGOPTIONS (PostgreSQL %s: %s)",
+                                  shown_url, sqlstate, said);
         }
         return irx__pg_explain(sqlstate, line, shown_url, &harmless, error);
     }
     irx__pg_said(said, message);
     if (needs_password) {
-        return irx__error_set(
-            error, IRX_EAUTH,
-            "%.120s: it asks for a password: write postgres://user:password@host, "
-            "or use a passfile (libpq: %s)",
-            shown_url, said);
+        return irx__error_set(error, IRX_EAUTH,
+                              "%.120s: a password is required: write "
+                              "postgres://user:password@host, or use a passfile (libpq: %s)",
+                              shown_url, said);
     }
     if (strncmp(message, "invalid ", 8) == 0) {
         return irx__error_set(error, IRX_ECONFIG, "url %.120s: %s", shown_url, said);
     }
     if (strstr(message, "session is ") || strstr(message, "server is ")) {
         return irx__error_set(error, IRX_EUNAVAILABLE,
-                              "%.120s: none of the servers is what target_session_attrs asks for "
-                              "(libpq: %s)",
+                              "%.120s: no server matches target_session_attrs (libpq: %s)",
                               shown_url, said);
     }
     return irx__error_set(error, IRX_EUNREACHABLE, "%.120s: %s", shown_url, said);

@@ -36,9 +36,9 @@ static int64_t lock_ms(const irx_medium *medium)
 void irx__pg_pooler_error(const irx_medium *medium, irx_error *error)
 {
     irx__error_set(error, IRX_EUNSUPPORTED,
-                   "%.120s: this is a pooler: leaders are elected through it, but one that dies is "
-                   "missed only when its lease runs out, and no message arrives; for that name the "
-                   "server itself in the URL, or add pooler=session if it keeps sessions",
+                   "%.120s: this is a pooler: elections work, but a dead leader is noticed only "
+                   "when its lease expires, and messages are not delivered; connect to the server "
+                   "directly, or add pooler=session if it pools by session",
                    medium->server.config.url->shown);
 }
 
@@ -72,11 +72,11 @@ static int refuse_server(irx_medium *medium, irx_channel channel, irx_error *err
     }
     if (greeting->read_only && connection->pooled) {
         irx__pg_place_blame(medium->place, connection->turn);
-        return irx__error_set(error, IRX_EUNAVAILABLE,
-                              "%.120s: behind this pooler sessions are read-only: turn "
-                              "default_transaction_read_only off for this user, or name a pooler "
-                              "that leads to the primary",
-                              shown);
+        return irx__error_set(
+            error, IRX_EUNAVAILABLE,
+            "%.120s: sessions behind this pooler are read-only: turn default_transaction_read_only "
+            "off for this user, or use a pooler that connects to the primary",
+            shown);
     }
     return 0;
 }
@@ -86,25 +86,25 @@ static int refuse(const irx_medium *medium, const irx__pg_greeting *greeting, ir
     const char *shown = medium->server.config.url->shown;
     const char *ledger = medium->texts.ledger;
     if (greeting->ledger_oid == 0) {
-        irx__error_set(
-            error, IRX_EFOREIGN,
-            "%.100s: there is no table %.130s%s: have its owner run the SQL that the "
-            "schema function prints",
-            shown, ledger,
-            medium->server.config.create_table ? "" : ", and this member is not to create it");
+        irx__error_set(error, IRX_EFOREIGN,
+                       "%.100s: there is no table %.130s%s: have its owner run the SQL that the "
+                       "schema function prints",
+                       shown, ledger,
+                       medium->server.config.create_table ? ""
+                                                          : ", and table creation is turned off");
         error->option = "create_table";
         return error->code;
     }
     if (strncmp(greeting->missing, "column ", strlen("column ")) == 0) {
         return irx__error_set(error, IRX_EFOREIGN,
-                              "%.120s: the table %.80s is not one of ours: it has no %.70s of our "
-                              "type; use another namespace or schema, or drop the table",
+                              "%.120s: the table %.80s is not an Interrex table: it has no %.70s "
+                              "of the right type; use another namespace or schema, or drop it",
                               shown, ledger, greeting->missing);
     }
     if (greeting->missing[0] != '\0') {
         return irx__error_set(
             error, IRX_EAUTH,
-            "%.100s: the role lacks the right %.10s: have the owner of %.60s run %.190s", shown,
+            "%.100s: the role lacks permission %.10s: have the owner of %.60s run %.190s", shown,
             greeting->missing, ledger, greeting->remedy);
     }
     return 0;
@@ -115,7 +115,7 @@ static void refuse_creation(const irx_medium *medium, const irx__pg_greeting *gr
                             irx_error *error)
 {
     irx__error_set(error, IRX_EAUTH,
-                   "%.80s: there is no table %.50s, and the role may not make it: run %.120s, or "
+                   "%.80s: there is no table %.50s, and the role may not create it: run %.120s, or "
                    "have its owner run the SQL that the schema function prints",
                    medium->server.config.url->shown, medium->texts.ledger, greeting->remedy);
     error->option = "create_table";

@@ -206,9 +206,8 @@ static void tell_late(irx_medium *medium, const irx__pg_task *task, bool waits)
     const char *shown = medium->server.config.url->shown;
     irx_error why;
     if (waits && is_outpaced(medium, task)) {
-        irx__error_set(
-            &why, IRX_EUNAVAILABLE, "%.160s: too much else was asked at the same time; %s", shown,
-            task->op.kind == IRX_OP_PUBLISH ? "the value was not written" : "this is asked again");
+        irx__error_set(&why, IRX_EUNAVAILABLE, "%.160s: too many concurrent requests; %s", shown,
+                       task->op.kind == IRX_OP_PUBLISH ? "the value was not written" : "retrying");
         irx__pg_tell_failure(medium, task, IRX_RESULT_FAILED, &why);
     } else {
         irx__error_set(&why, IRX_ETIMEOUT, "%.160s did not answer in time", shown);

@@ -129,11 +129,9 @@ const irx__url_parameter irx__pg_url_parameters[] = {
     IRX__URL_PLAIN("ssl", take_ssl),
     IRX__URL_PLAIN("sslaccept", take_sslaccept),
     {.name = "database", .take = hand_on, .detail = "dbname"},
-    IRX__URL_REFUSED("search_path", "is not taken: write schema=, which says where the table lies"),
-    IRX__URL_REFUSED(
-        "sslidentity",
-        "is not taken, as libpq reads no PKCS #12: name certificate and key by sslcert and "
-        "sslkey"),
+    IRX__URL_REFUSED("search_path", "is not supported: use schema= to say where the table is"),
+    IRX__URL_REFUSED("sslidentity", "is not supported, because libpq cannot read PKCS #12: give "
+                                    "the certificate and key with sslcert and sslkey"),
     /* libpq */
     IRX__URL_MASKED("application_name", hand_on),
     IRX__URL_PLAIN("channel_binding", hand_on),

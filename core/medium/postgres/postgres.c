@@ -151,7 +151,7 @@ static int postgres_open(const irx_medium_config *config, irx_medium **to, irx_e
 
     *to = NULL;
     if (!medium) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     medium->server = (irx__server){.config = *config, .release = release};
     code = irx__pg_texts_make(&medium->texts, irx__pg_target_of(config->url)->schema,

@@ -144,7 +144,7 @@ static void tell_held(irx_medium *medium, const irx__pg_task *task)
 {
     irx_error why;
     irx__error_set(&why, IRX_EUNAVAILABLE,
-                   "%.120s: somebody's transaction holds the row of \"%.128s\" (see pg_locks)",
+                   "%.120s: another transaction holds the row of \"%.128s\" (see pg_locks)",
                    medium->server.config.url->shown, task->seat->name);
     irx__pg_tell_failure(medium, task, IRX_RESULT_FAILED, &why);
 }
@@ -200,7 +200,7 @@ static void tell_rest(irx_medium *medium, const irx__pg_task *task, const irx__p
         return;
     }
     if (outcome->rows) {
-        irx__error_set(&why, IRX_EPROTOCOL, "%.160s left a question without an answer",
+        irx__error_set(&why, IRX_EPROTOCOL, "%.160s left a request unanswered",
                        medium->server.config.url->shown);
     }
     if (task->op.kind == IRX_OP_READ || (!outcome->rows && outcome->harmless)) {
@@ -295,7 +295,7 @@ void irx__pg_answered(irx_medium *medium, const irx__pg_outcome *outcome)
         return;
     }
     if (another) {
-        irx__error_set(&why, IRX_EUNAVAILABLE, "%.120s: the table %.120s is not the same any more",
+        irx__error_set(&why, IRX_EUNAVAILABLE, "%.120s: the table %.120s has been replaced",
                        medium->server.config.url->shown, medium->texts.ledger);
     }
     if (another || misplaced || (!planned && lacks_table(outcome))) {

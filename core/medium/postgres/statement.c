@@ -46,8 +46,8 @@ static int check_names(names *named, const char *schema, const char *namespace_n
     size_t room = sizeof named->table - sizeof suffix;
     if (strlen(schema) > IDENTIFIER_MAX || strstr(schema, body_quote)) {
         return irx__error_set(error, IRX_ECONFIG,
-                              "schema \"%.80s\" can not be used: PostgreSQL's names have up to %d "
-                              "bytes, and \"%s\" is ours",
+                              "schema \"%.80s\" cannot be used: PostgreSQL's names have up to %d "
+                              "bytes, and \"%s\" is reserved",
                               schema, IDENTIFIER_MAX, body_quote);
     }
     if (namespace_name[0] == '\0' || strlen(namespace_name) > room) {

@@ -258,7 +258,7 @@ static void waited(irx__pg_line *line, const irx__pg_rows *rows)
         rows->rows == 1 && rows->columns == 1 ? rows->cell(rows->source, 0, 0, &length) : NULL;
     if (!had || length != 1 || (had[0] != 't' && had[0] != 'f')) {
         irx_error error;
-        irx__error_set(&error, IRX_EPROTOCOL, "%.160s gave an answer that makes no sense",
+        irx__error_set(&error, IRX_EPROTOCOL, "%.160s sent an invalid response",
                        line->medium->server.config.url->shown);
         irx__pg_fail(&line->connection, &error);
     } else if (had[0] == 't' && !irx_id_none(line->process)) {

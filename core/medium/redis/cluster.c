@@ -47,10 +47,9 @@ bool irx__cluster_sends_on(irx_medium *medium, irx_channel channel, const redisR
         return false;
     }
     cluster->sent_on[channel] = cluster->hops[channel]++ < HOPS_MAX;
-    irx__error_set(&why, IRX_EUNAVAILABLE,
-                   "%.160s: its nodes send us from one to the other, at last to %.180s:%u",
-                   medium->server.config.url->shown, cluster->owner.host,
-                   (unsigned)cluster->owner.port);
+    irx__error_set(
+        &why, IRX_EUNAVAILABLE, "%.160s: too many cluster redirections, the last to %.180s:%u",
+        medium->server.config.url->shown, cluster->owner.host, (unsigned)cluster->owner.port);
     irx__stream_fail(&medium->connections[channel].stream, &why);
     return true;
 }
@@ -62,7 +61,7 @@ bool irx__cluster_moved(irx_medium *medium, const redisReply *reply, irx_error *
     if (!cluster || !irx__place_moved(reply, &medium->place, &cluster->owner)) {
         return false;
     }
-    irx__error_set(why, IRX_EUNAVAILABLE, "%.160s: it has moved this election to %.180s:%u",
+    irx__error_set(why, IRX_EUNAVAILABLE, "%.160s: the cluster moved this election to %.180s:%u",
                    medium->server.config.url->shown, cluster->owner.host,
                    (unsigned)cluster->owner.port);
     return true;
@@ -153,15 +152,14 @@ int irx__cluster_open(irx_medium *medium, irx_error *error)
     irx__url_server server;
 
     if (strstr(medium->server.config.namespace_name, "{}")) {
-        return irx__error_set(
-            error, IRX_ECONFIG,
-            "namespace \"%.64s\": on a Redis Cluster it can't hold {}, which would "
-            "part the keys of an election",
-            medium->server.config.namespace_name);
+        return irx__error_set(error, IRX_ECONFIG,
+                              "namespace \"%.64s\": on Redis Cluster it cannot contain {}, which "
+                              "would spread an election's keys over slots",
+                              medium->server.config.namespace_name);
     }
     irx__cluster *cluster = medium->cluster = calloc(1, sizeof *cluster);
     if (!cluster) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     while (rest.length > 0) {
         int failed = irx__redis_next_host(url, &rest, &server, error);

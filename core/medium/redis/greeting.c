@@ -121,7 +121,7 @@ static void warn_of_server(irx_medium *medium, const irx__redis_greeting *greeti
 
     if (greeting->evicts) {
         irx__error_set(&error, IRX_EFULL,
-                       "%.160s may drop our keys to make room: its maxmemory-policy is %s; set "
+                       "%.160s may evict election keys: its maxmemory-policy is %s; set "
                        "noeviction, or a volatile- policy (a lost record ends a leadership)",
                        shown, greeting->policy);
         warn(medium, &medium->warned_eviction, &error);
@@ -137,8 +137,8 @@ static void warn_of_server(irx_medium *medium, const irx__redis_greeting *greeti
     if (irx__redis_command(medium)->stream.serial == serial && medium->tls &&
         !medium->server.config.access->tls_verify) {
         irx__error_set(&error, IRX_ETLS,
-                       "%.160s: its certificate is not checked, so anybody on the way there can "
-                       "read and change what is said; give its authority (tls ca) instead",
+                       "%.160s: the server's certificate is not verified, so the connection can be "
+                       "intercepted; give its CA (tls ca) instead",
                        shown);
         warn(medium, &medium->warned_unchecked, &error);
     }
@@ -149,11 +149,12 @@ static void warn_of_server(irx_medium *medium, const irx__redis_greeting *greeti
 static bool is_as_called(irx_medium *medium, irx_channel channel, bool cluster)
 {
     if (cluster && !medium->cluster) {
-        fail(medium, channel, IRX_EUNSUPPORTED,
-             "it is a node of a Redis Cluster: write redis+cluster:// in place of redis://");
+        fail(
+            medium, channel, IRX_EUNSUPPORTED,
+            "the server is a node of a Redis Cluster: write redis+cluster:// in place of redis://");
     } else if (!cluster && medium->cluster) {
         fail(medium, channel, IRX_EUNSUPPORTED,
-             "it is no Redis Cluster: write redis:// in place of redis+cluster://");
+             "the server is not a Redis Cluster: write redis:// in place of redis+cluster://");
     }
     return cluster == !!medium->cluster;
 }
@@ -170,7 +171,7 @@ static bool adapt(irx_medium *medium, const irx__redis_greeting *greeting)
     }
     if (irx__redis_target_of(medium->server.config.url)->votes) {
         fail(medium, IRX_CHANNEL_COMMAND, IRX_EUNSUPPORTED,
-             "it does not let scripts identify the server (INFO), which redis+quorum:// needs to "
+             "the server does not let scripts identify it (INFO), which redis+quorum:// needs to "
              "notice lost writes");
         return false;
     }
@@ -203,7 +204,7 @@ static bool is_info(irx_medium *medium, irx_channel channel, const redisReply *r
     if (reply->type == REDIS_REPLY_ERROR) {
         irx__redis_refused(medium, channel, reply);
     } else if (reply->type != REDIS_REPLY_STRING) {
-        fail(medium, channel, IRX_EPROTOCOL, "INFO gave no text");
+        fail(medium, channel, IRX_EPROTOCOL, "the reply to INFO is not a string");
     }
     return reply->type == REDIS_REPLY_STRING;
 }
@@ -291,7 +292,7 @@ static bool presence_checked(void *owner, irx__redis_request *request, const red
     }
     if (strstr(reply->str, "\nrole:") && !strstr(reply->str, "\nrole:master")) {
         fail(medium, IRX_CHANNEL_PRESENCE, IRX_EUNAVAILABLE,
-             "it is a replica, which can not vouch for presence: use the primary's address");
+             "the server is a replica, which cannot track presence: use the primary's address");
     } else {
         note_server(medium, reply->str);
     }

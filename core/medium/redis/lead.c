@@ -27,7 +27,7 @@ void irx__redis_lead(irx_medium *medium, const irx__place *place, const char *ro
                                              medium->place.port, irx__redis_located, medium);
     }
     if (!medium->resolver) {
-        irx__error_set(&why, IRX_ENOMEM, "out of memory for a look-up");
+        irx__error_set(&why, IRX_ENOMEM, "out of memory for a lookup");
         irx__redis_located(medium, NULL, &why);
     } else if (irx__resolver_ask(medium->resolver, &why) != 0) {
         irx__redis_located(medium, NULL, &why);

@@ -123,7 +123,7 @@ static void tell_brief(const irx_medium *medium, const op_request *request, cons
     irx_error why;
     int code = irx__redis_read_brief(reply, op->kind, &brief, &why);
     if (code == 0 && !(request->may_be_brief && mine->known)) {
-        code = irx__answer_senseless(&why, "it leaves out what was not sent along");
+        code = irx__answer_senseless(&why, "it is abbreviated, but a full reply was requested");
     }
     if (code != 0) {
         tell_failure(medium, request, unclear(request), &why);
@@ -183,7 +183,7 @@ static bool is_replicated(irx_medium *medium, const redisReply *count, irx_error
         return true;
     }
     irx__error_set(why, IRX_EUNAVAILABLE,
-                   "%.160s: %lld of its replicas have this, not %u (replicas=%u)", shown,
+                   "%.160s: %lld replicas acknowledged the write, not %u (replicas=%u)", shown,
                    count->integer, wanted, wanted);
     return false;
 }
@@ -198,7 +198,7 @@ static bool answered(void *owner, irx__redis_request *base, const redisReply *re
     }
     if (request->refused) {
         irx_error full;
-        irx__error_set(&full, IRX_EFULL, "%.160s does not take what waits for it already",
+        irx__error_set(&full, IRX_EFULL, "%.160s is not reading the commands already queued for it",
                        medium->server.config.url->shown);
         tell_failure(medium, request, IRX_RESULT_FAILED, &full);
         return false;

@@ -135,8 +135,9 @@ static int take_sentinel(const irx_url *url, const irx__url_parameter *parameter
 {
     irx__redis_target *target = into;
     if (!strstr(url->scheme, "+sentinel")) {
-        return irx__error_set(error, IRX_ECONFIG, "url \"%s\": %s is for redis+sentinel:// alone",
-                              url->shown, parameter->name);
+        return irx__error_set(error, IRX_ECONFIG,
+                              "url \"%s\": %s applies only to redis+sentinel://", url->shown,
+                              parameter->name);
     }
     return strcmp(parameter->name, "sentinel_username") == 0
                ? irx__url_decode(url, parameter->name, value, target->sentinel_user,

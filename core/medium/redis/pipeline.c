@@ -42,7 +42,7 @@ static void lose(irx__stream *stream, int code, const char *what)
     irx_error why;
     irx__error_set(&why, code, "%s%s", what,
                    stream->state == IRX_STREAM_GREETING && !stream->tls && !is_local
-                       ? "; if it speaks TLS at this port, write rediss://"
+                       ? "; if this port uses TLS, write rediss://"
                        : "");
     irx__stream_lose(stream, why.code, why.text);
 }
@@ -110,8 +110,8 @@ void irx__redis_send(irx__redis_connection *connection, irx__redis_request *requ
         await_reply(connection, request);
     }
     if (connection->awaited > AWAITED_MAX || irx__bytes_left(&stream->output) > UNSENT_MAX) {
-        irx__error_set(&error, IRX_EUNREACHABLE, "%.160s: the server takes or answers no commands",
-                       stream->shown);
+        irx__error_set(&error, IRX_EUNREACHABLE,
+                       "%.160s: the server is not reading or answering commands", stream->shown);
         irx__stream_fail(stream, &error);
     } else if (!add_command(&stream->output, argc, argv, lengths)) {
         irx__error_set(&error, IRX_ENOMEM, "%.160s: out of memory for a command", stream->shown);
@@ -223,7 +223,7 @@ void irx__redis_received(irx__stream *stream, const char *bytes, size_t length)
         lose(stream, reader->err == REDIS_ERR_OOM ? IRX_ENOMEM : IRX_EPROTOCOL, reader->errstr);
     } else if (reader->len > UNREAD_MAX) {
         irx_error why;
-        irx__error_set(&why, IRX_EPROTOCOL, "an answer is larger than %d bytes", UNREAD_MAX);
+        irx__error_set(&why, IRX_EPROTOCOL, "a reply is larger than %d bytes", UNREAD_MAX);
         irx__stream_fail_with(stream, why.code, why.text);
     }
 }

@@ -100,7 +100,7 @@ void irx__redis_pushed(irx_medium *medium, const redisReply *reply)
         return;
     }
     if (!irx__redis_read_push(reply, &push)) {
-        irx__error_set(&error, IRX_EPROTOCOL, "%.160s pushed something that is no message",
+        irx__error_set(&error, IRX_EPROTOCOL, "%.160s pushed something that is not a message",
                        medium->server.config.url->shown);
         irx__stream_fail(&connection->stream, &error);
     } else if (push.said) {
@@ -176,7 +176,7 @@ static bool counted(void *owner, irx__redis_request *request, const redisReply *
             medium->server.config.sink.warning(medium->server.config.sink.owner, &error);
         }
     } else if (!irx__redis_read_gone(reply, tell_gone, medium)) {
-        irx__error_set(&error, IRX_EPROTOCOL, "%.160s did not say which processes are gone",
+        irx__error_set(&error, IRX_EPROTOCOL, "%.160s did not report which processes are gone",
                        medium->server.config.url->shown);
         irx__stream_fail(&irx__redis_command(medium)->stream, &error);
     }

@@ -12,7 +12,7 @@ int irx__redis_read_record(const redisReply *list, const char *key, irx_record *
                            irx_error *error)
 {
     if (!irx__redis_is_array(list, IRX__FIELDS)) {
-        return irx__answer_senseless(error, "a record is no list of its fields");
+        return irx__answer_senseless(error, "a record is not a list of its fields");
     }
     for (int field = 0; field < IRX__FIELDS; field++) {
         const redisReply *found = list->element[field];
@@ -86,7 +86,7 @@ int irx__redis_read_members(const redisReply *list, const char *key, irx__answer
 {
     size_t rows = list->elements / 2;
     if (!irx__redis_is_array(list, 0) || list->elements % 2 != 0 || rows > IRX_REDIS_MEMBERS_MAX) {
-        return irx__answer_senseless(error, "a member table is no list of at most 16384 rows");
+        return irx__answer_senseless(error, "a member table is not a list of at most 16384 rows");
     }
     int code = irx__answer_begin_members(answer, rows, metas_room(list), error);
     if (code == 0) {

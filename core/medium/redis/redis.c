@@ -45,7 +45,7 @@ static void unasked(void *owner, irx__redis_connection *connection, const redisR
     } else if (reply->type == REDIS_REPLY_ERROR) {
         irx__redis_refused(medium, IRX_CHANNEL_COMMAND, reply);
     } else {
-        irx__error_set(&error, IRX_EPROTOCOL, "%.160s answered a question that nobody asked",
+        irx__error_set(&error, IRX_EPROTOCOL, "%.160s sent an unsolicited reply",
                        medium->server.config.url->shown);
         irx__stream_fail(&connection->stream, &error);
     }
@@ -82,8 +82,8 @@ void irx__redis_arrived(irx_medium *medium, const char *server)
 
     if (strcmp(known, server) != 0 && left_behind) {
         irx__error_set(&why, IRX_EUNAVAILABLE,
-                       "%.160s: another server answers there now, which does not know of the "
-                       "presence at the one before; it begins anew",
+                       "%.160s: a different server now responds, which does not have this "
+                       "process's presence; reconnecting",
                        medium->server.config.url->shown);
         give_presence_up(medium, &why);
     }
@@ -191,10 +191,10 @@ static int fix_socket(irx_medium *medium, irx_error *error)
                               shown);
     }
     if (!irx__address_of_path(path, &medium->addresses.list[0])) {
-        return irx__error_set(error, IRX_ECONFIG,
-                              "url %.160s: the socket's path has %zu characters, the system takes "
-                              "at most %zu",
-                              shown, strlen(path), irx__address_path_max());
+        return irx__error_set(
+            error, IRX_ECONFIG,
+            "url %.160s: the socket's path has %zu characters; the system allows at most %zu",
+            shown, strlen(path), irx__address_path_max());
     }
     medium->addresses.count = 1;
     medium->fixed = true;
@@ -221,7 +221,7 @@ static int find_server(irx_medium *medium, irx_error *error)
     uint16_t port = server->port != 0 ? server->port : DEFAULT_PORT;
     medium->resolver = irx__resolver_new(medium->server.config.loop, server->host, port,
                                          irx__redis_located, medium);
-    return medium->resolver ? 0 : irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+    return medium->resolver ? 0 : irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
 }
 
 /* Where an option and the URL say the same the option counts. */
@@ -256,7 +256,7 @@ static int fix_tls(irx_medium *medium, irx_error *error)
 {
     const irx__redis_target *target = irx__redis_target_of(medium->server.config.url);
     if (!join_access(medium)) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     const char *key = irx__access_tls_option(&medium->access);
     if (!key && !target->tls) {
@@ -264,11 +264,11 @@ static int fix_tls(irx_medium *medium, irx_error *error)
     }
     if (target->path[0] != '\0') {
         return irx__error_option(error, key, NULL,
-                                 "is of no use with redis+socket:, which never leaves this host");
+                                 "does not apply to redis+socket:, which never leaves this host");
     }
     if (!medium->access.tls && !target->tls) {
         return irx__error_option(error, key, NULL,
-                                 "needs TLS, which redis:// does not ask for: write rediss://");
+                                 "needs TLS, which redis:// does not use: write rediss://");
     }
     return irx__tls_client_open(&medium->access, target->server.host, &medium->tls, error);
 }
@@ -280,7 +280,7 @@ static int redis_open(const irx_medium_config *config, irx_medium **to, irx_erro
 
     *to = NULL;
     if (!medium) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     medium->server = (irx__server){.config = *config,
                                    .release = release,

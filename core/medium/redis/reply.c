@@ -25,12 +25,12 @@ static int read_refusal(const redisReply *reply, irx_error *error)
     if (irx__redis_text_is(reply->element[0], "FOREIGN")) {
         return irx__error_set(
             error, IRX_EFOREIGN,
-            "key \"%s\" is not ours: %s; use another namespace, or remove the key", key, why);
+            "key \"%s\" is not an Interrex key: %s; use another namespace, or remove the key", key,
+            why);
     }
     if (irx__redis_text_is(reply->element[0], "FULL")) {
         return irx__error_set(error, IRX_EFULL,
-                              "the member table \"%s\" has its most rows (max_members is %s)", key,
-                              why);
+                              "the member table \"%s\" is full (max_members is %s)", key, why);
     }
     return irx__answer_senseless(error, "it has no known status");
 }
@@ -79,7 +79,7 @@ static int read_record(redisReply *const *parts, const char *key, irx_result *re
         return irx__redis_foreign(error, key, "epoch", epoch);
     }
     if (join->type != REDIS_REPLY_INTEGER || (uint64_t)join->integer > IRX__NUMBER_MAX) {
-        return irx__answer_senseless(error, "a join number is no number");
+        return irx__answer_senseless(error, "a join number is not a number");
     }
     result->join = (uint64_t)join->integer;
     result->has_record = is_told(parts[RECORD]);
@@ -114,7 +114,7 @@ static int read_value(const redisReply *reply, const char *key, irx__answer *ans
     irx__span value = irx__redis_text(reply);
     const irx_record *record = &answer->result.record;
     if (!value.text || !answer->result.has_record) {
-        return irx__answer_senseless(error, "a value is no text, or of no record");
+        return irx__answer_senseless(error, "a value is not a string, or has no record");
     }
     if (record->format > IRX_FORMAT) {
         return 0;
@@ -136,7 +136,7 @@ int irx__redis_read_answer(const redisReply *reply, const char *key, irx__answer
     memset(answer, 0, sizeof *answer);
     result->status = IRX_RESULT_UNKNOWN;
     if (!irx__redis_is_array(reply, 1)) {
-        return irx__answer_senseless(error, "it is neither a list nor a known word");
+        return irx__answer_senseless(error, "it is neither a list nor a known status");
     }
     if (!irx__read_outcome(irx__redis_text(reply->element[STATUS]), &result->status)) {
         int refusal = read_refusal(reply, error);
@@ -175,12 +175,12 @@ int irx__redis_read_greeting(const redisReply *reply, const char *key,
         return read_refusal(reply, error);
     }
     if (!irx__redis_is_array(reply, PARTS)) {
-        return irx__answer_senseless(error, "the greeting is no list");
+        return irx__answer_senseless(error, "the handshake is not a list");
     }
     part = (const redisReply *const *)reply->element;
     for (size_t i = 0; i < PARTS; i++) {
         if (!irx__redis_is_text(part[i])) {
-            return irx__answer_senseless(error, "a part of the greeting is no text");
+            return irx__answer_senseless(error, "a part of the handshake is not a string");
         }
     }
     if (!irx__read_id(irx__redis_text(part[0]), false, &greeting->epoch)) {

@@ -26,7 +26,7 @@ static const irx__redis_target *target_of(const irx__sentinel *one)
 static void senseless(irx__sentinel *one)
 {
     irx_error why;
-    irx__error_set(&why, IRX_EPROTOCOL, "%.280s does not answer as a sentinel does", one->shown);
+    irx__error_set(&why, IRX_EPROTOCOL, "%.280s does not respond like a sentinel", one->shown);
     irx__stream_fail(&one->link.stream, &why);
 }
 
@@ -39,8 +39,8 @@ static void refused(irx__sentinel *one, const redisReply *reply)
     if (why.code == IRX_EAUTH) {
         irx__show((irx__span){reply->str, reply->len}, said);
         irx__error_set(&why, IRX_EAUTH,
-                       "%.120s refuses us: its own credentials are sentinel_username and "
-                       "sentinel_password (Redis: %s)",
+                       "%.120s rejected the login: a sentinel's credentials are sentinel_username "
+                       "and sentinel_password (Redis: %s)",
                        one->shown, said);
     }
     irx__stream_fail(&one->link.stream, &why);
@@ -84,8 +84,8 @@ static bool located(void *owner, irx__redis_request *request, const redisReply *
     if (reply->type == REDIS_REPLY_ERROR) {
         refused(one, reply);
     } else if (reply->type == REDIS_REPLY_NIL) {
-        irx__error_set(&why, IRX_ECONFIG, "%.120s monitors no primary called \"%.120s\"",
-                       one->shown, target_of(one)->primary);
+        irx__error_set(&why, IRX_ECONFIG, "%.120s monitors no primary named \"%.120s\"", one->shown,
+                       target_of(one)->primary);
         irx__stream_fail(&one->link.stream, &why);
     } else if (!irx__redis_is_array(reply, 2) ||
                !irx__place_read(irx__redis_text(reply->element[0]),
@@ -237,7 +237,7 @@ int irx__sentinel_begin(irx__sentinel *one, irx_medium *medium, const irx__url_s
         one->link.stream.tls_client = one->tls;
     }
     one->resolver = irx__resolver_new(config->loop, one->at.host, one->at.port, resolved, one);
-    return one->resolver ? 0 : irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+    return one->resolver ? 0 : irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
 }
 
 void irx__sentinel_end(irx__sentinel *one)

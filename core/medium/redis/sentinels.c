@@ -52,7 +52,8 @@ static void count_answers(irx_medium *medium)
         all->epoch = best->epoch;
         irx__redis_lead(medium, &best->primary, "the primary");
     } else {
-        irx__error_set(&why, all->why.code, "%.120s: no sentinel says where the primary is: %.200s",
+        irx__error_set(&why, all->why.code,
+                       "%.120s: no sentinel reports the primary's address: %.200s",
                        shown_url(medium), all->why.text);
         irx__redis_located(medium, NULL, &why);
     }
@@ -69,7 +70,7 @@ void irx__sentinel_answered(irx__sentinel *one)
         count_answers(medium);
     } else if (one->epoch > all->epoch && !irx__place_equal(&one->primary, &medium->place)) {
         all->epoch = one->epoch;
-        irx__error_set(&why, IRX_EUNAVAILABLE, "%.160s: there was a fail-over, to %.180s:%u",
+        irx__error_set(&why, IRX_EUNAVAILABLE, "%.160s: there was a failover to %.180s:%u",
                        shown_url(medium), one->primary.host, (unsigned)one->primary.port);
         for (int channel = 0; channel < 2; channel++) {
             if (medium->connections[channel].stream.state > IRX_STREAM_RESOLVING) {
@@ -93,8 +94,8 @@ static void warn(irx_medium *medium, const irx_error *why)
     const irx_sink *sink = &medium->server.config.sink;
     irx_error what;
     irx__error_set(&what, why->code,
-                   "%.120s: no sentinel answers (%.100s); elections go on, but a fail-over will be "
-                   "noticed late, and a connection that is lost stays so",
+                   "%.120s: no sentinel answers (%.100s); elections continue, but a failover will "
+                   "be noticed late, and a lost connection cannot be restored",
                    shown_url(medium), why->text);
     sink->warning(sink->owner, &what);
 }
@@ -143,7 +144,7 @@ int irx__sentinels_open(irx_medium *medium, irx_error *error)
     }
     irx__sentinels *all = calloc(1, sizeof *all + most * sizeof *all->list);
     if (!all) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     medium->sentinels = all;
     while (!failed && rest.length > 0) {

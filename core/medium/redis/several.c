@@ -21,8 +21,7 @@ static int several_read_url(const char *text, const char *rest, irx_url *url, ir
     if (!failed && (count < SERVERS_MIN || count > IRX_MAJORITY_SERVERS_MAX)) {
         return irx__error_set(
             error, IRX_ECONFIG,
-            "url \"%s\": it must name %d to %d servers that are independent of one "
-            "another, as in redis+quorum://a,b,c",
+            "url \"%s\": it must name %d to %d independent servers, as in redis+quorum://a,b,c",
             url->shown, SERVERS_MIN, IRX_MAJORITY_SERVERS_MAX);
     }
     return failed;

@@ -97,8 +97,8 @@ static int read_sentinels(const irx_url *url, irx__span path, irx__span authorit
     irx__span_cut(&path, '/', &name);
     if (name.length == 0) {
         return irx__error_set(error, IRX_ECONFIG,
-                              "url \"%s\": behind the sentinels must stand the name that they have "
-                              "for the primary, as in redis+sentinel://host:26379/mymaster",
+                              "url \"%s\": the primary's name must follow the sentinels, as in "
+                              "redis+sentinel://host:26379/mymaster",
                               url->shown);
     }
     failed = irx__url_decode(url, "primary's name", name, target->primary, sizeof target->primary,
@@ -125,7 +125,7 @@ static int read_cluster(const irx_url *url, irx__span path, irx__span authority,
     int failed = read_servers(url, path, authority, target, error);
     if (!failed && target->database != 0) {
         failed = irx__error_set(error, IRX_ECONFIG,
-                                "url \"%s\": a Redis Cluster has no database but 0", url->shown);
+                                "url \"%s\": Redis Cluster supports only database 0", url->shown);
     }
     target->cluster = true;
     return failed;
@@ -162,8 +162,8 @@ int irx__redis_read_url(const char *text, const char *rest, irx_url *url, irx_er
     target->has_database = false; /* what means the same place is the same */
     if (!failed && target->tls_any_name && !target->tls_any) {
         failed = irx__error_set(error, IRX_ECONFIG,
-                                "url \"%s\": ssl_check_hostname can't be false alone: say by the "
-                                "option tls_server_name which name the certificate has",
+                                "url \"%s\": ssl_check_hostname cannot be false on its own: set "
+                                "the option tls_server_name to the name in the certificate",
                                 url->shown);
     }
     target->tls_any_name = false;

@@ -39,13 +39,13 @@ int irx__redis_foreign(irx_error *error, const char *key, const char *field,
     char shown[IRX__SHOWN_MAX];
     if (!irx__redis_is_text(found)) {
         return irx__error_set(error, IRX_EFOREIGN,
-                              "key \"%.180s\" is not a record of ours: it has no field \"%.40s\"; "
-                              "use another namespace, or remove the key",
+                              "key \"%.180s\" is not an Interrex record: it has no field "
+                              "\"%.40s\"; use another namespace, or remove the key",
                               key, field);
     }
     irx__show(irx__redis_text(found), shown);
     return irx__error_set(error, IRX_EFOREIGN,
-                          "key \"%.180s\" is not a record of ours: its field \"%.40s\" is \"%s\"; "
-                          "use another namespace, or remove the key",
+                          "key \"%.180s\" is not an Interrex record: its field \"%.40s\" is "
+                          "\"%s\"; use another namespace, or remove the key",
                           key, field, shown);
 }

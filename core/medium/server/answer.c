@@ -14,7 +14,7 @@
 
 int irx__answer_senseless(irx_error *error, const char *what)
 {
-    return irx__error_set(error, IRX_EPROTOCOL, "the server's answer makes no sense: %s", what);
+    return irx__error_set(error, IRX_EPROTOCOL, "the server sent an invalid response: %s", what);
 }
 
 bool irx__read_outcome(irx__span word, irx_outcome *outcome)
@@ -96,7 +96,7 @@ int irx__answer_check(const irx_medium *medium, const irx_op *op, const irx__ans
     if (answer->result.status == IRX_RESULT_OK && !answer->result.has_record &&
         irx__op_needs_record(op->kind)) {
         return irx__error_set(error, IRX_EPROTOCOL,
-                              "%.160s gave an answer that belongs to another operation",
+                              "%.160s sent a response that belongs to another operation",
                               server->config.url->shown);
     }
     return 0;

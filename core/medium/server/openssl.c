@@ -77,8 +77,8 @@ const irx__openssl *irx__openssl_load(irx_error *error)
     if (!version) {
         irx__error_set(error, IRX_EUNSUPPORTED,
                        "TLS needs OpenSSL 3: install the package libssl3 (Debian, Ubuntu, Alpine) "
-                       "or openssl@3 (Homebrew), and start again (%s)",
-                       why[0] ? why : "it did not begin");
+                       "or openssl@3 (Homebrew), and restart (%s)",
+                       why[0] ? why : "initialization failed");
         return NULL;
     }
     return &library;

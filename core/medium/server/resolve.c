@@ -47,7 +47,7 @@ static void looked_up(void *data)
     irx_error why;
     resolver->running = NULL;
     if (job->failure) {
-        irx__error_set(&why, IRX_EUNREACHABLE, "the host name \"%.200s\" has no address: %s",
+        irx__error_set(&why, IRX_EUNREACHABLE, "cannot resolve the host name \"%.200s\": %s",
                        job->host, job->failure);
         resolver->resolved(resolver->owner, NULL, &why);
     } else {
@@ -109,7 +109,7 @@ int irx__resolver_ask(irx__resolver *resolver, irx_error *error)
     }
     free(job);
     return irx__error_set(error, status == ENOMEM ? IRX_ENOMEM : IRX_ESYSTEM,
-                          "cannot start a look-up of \"%.200s\": %s", resolver->host,
+                          "cannot start a lookup of \"%.200s\": %s", resolver->host,
                           strerror(status));
 }
 

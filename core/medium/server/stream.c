@@ -112,10 +112,10 @@ static void time_out(irx__stream *stream)
 {
     irx_error why;
     irx__error_set(&why, IRX_EUNREACHABLE, "%s within %d s",
-                   stream->state == IRX_STREAM_RESOLVING    ? "its address was not found"
+                   stream->state == IRX_STREAM_RESOLVING    ? "the host name was not resolved"
                    : stream->state == IRX_STREAM_CONNECTING ? "no connection was made"
                    : stream->state == IRX_STREAM_SHAKING
-                       ? "TLS was not agreed on (does it speak TLS at this port?)"
+                       ? "the TLS handshake did not complete (does this port use TLS?)"
                        : "the server did not answer",
                    (int)(stream->limit_ns / 1000000000));
     irx__stream_fail_with(stream, why.code, why.text);

@@ -137,7 +137,7 @@ void irx__stream_shake(irx__stream *stream)
         step(stream);
         return;
     }
-    irx__error_set(&told, why.code, "%.200s (does it speak TLS at this port?)", why.text);
+    irx__error_set(&told, why.code, "%.200s (does this port use TLS?)", why.text);
     irx__stream_fail_with(stream, told.code, told.text);
 }
 

@@ -54,7 +54,7 @@ static int make_context(irx__tls_client *client, struct ssl_ctx_st **to, uint64_
     const irx__openssl *openssl = client->openssl;
     struct ssl_ctx_st *context = openssl->SSL_CTX_new(openssl->TLS_client_method());
     if (!context) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for TLS");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for TLS");
     }
     openssl->SSL_CTX_ctrl(context, CTRL_LEAST_VERSION, VERSION_1_2, NULL);
     openssl->SSL_CTX_ctrl(context, CTRL_MODE, MODE_RELEASE_BUFFERS, NULL);
@@ -91,7 +91,7 @@ int irx__tls_client_open(const irx__access *access, const char *host, irx__tls_c
     }
     irx__tls_client *client = calloc(1, sizeof *client);
     if (!client) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for TLS");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for TLS");
     }
     client->openssl = openssl;
     client->access = access;
@@ -162,12 +162,12 @@ int irx__tls_open(irx__tls_client *client, irx__tls **to, irx_error *error)
 {
     irx__tls *tls = calloc(1, sizeof *tls);
     if (!tls) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for TLS");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for TLS");
     }
     tls->client = client;
     int failed = make_context(client, &tls->context, &tls->digest, error);
     if (!failed && !begin(tls)) {
-        failed = irx__error_set(error, IRX_ENOMEM, "no memory for TLS");
+        failed = irx__error_set(error, IRX_ENOMEM, "out of memory for TLS");
     }
     if (failed) {
         irx__tls_close(tls);

@@ -48,19 +48,19 @@ void irx__tls_refuse(irx__tls *tls, const struct x509_store_ctx_st *context)
     case 9: /* X509_V_ERR_CERT_NOT_YET_VALID */
         print(openssl, said, openssl->X509_get0_notBefore(certificate), NULL);
         irx__error_set(error, IRX_ETLS,
-                       "its certificate is valid from %s on only: is this machine's clock right?",
+                       "the server's certificate is not valid until %s: check this machine's clock",
                        said);
         break;
     case 10: /* X509_V_ERR_CERT_HAS_EXPIRED */
         print(openssl, said, openssl->X509_get0_notAfter(certificate), NULL);
-        irx__error_set(error, IRX_ETLS, "its certificate expired on %s: renew it", said);
+        irx__error_set(error, IRX_ETLS, "the server's certificate expired on %s: renew it", said);
         break;
     case 62: /* X509_V_ERR_HOSTNAME_MISMATCH */
     case 64: /* X509_V_ERR_IP_ADDRESS_MISMATCH */
         print(openssl, said, NULL, certificate);
         irx__error_set(error, IRX_ETLS,
-                       "its certificate is not for %.80s, but for %.100s: connect by such a name, "
-                       "or say which one it has (tls server name)",
+                       "the server's certificate is not for %.80s, but for %.100s: connect by that "
+                       "name, or set the expected one (tls server name)",
                        tls->client->name, said[0] ? said : "another name");
         break;
     case 2:  /* X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT */
@@ -69,11 +69,11 @@ void irx__tls_refuse(irx__tls *tls, const struct x509_store_ctx_st *context)
     case 20: /* X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY */
     case 21: /* X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE */
         irx__error_set(error, IRX_ETLS,
-                       "its certificate is signed by an authority that is not known here: give "
-                       "that authority's certificate (tls ca)");
+                       "the server's certificate is signed by an unknown authority: give that "
+                       "authority's certificate (tls ca)");
         break;
     default:
-        irx__error_set(error, IRX_ETLS, "its certificate is refused: %s",
+        irx__error_set(error, IRX_ETLS, "the server's certificate was rejected: %s",
                        openssl->X509_verify_cert_error_string(number));
     }
 }
@@ -84,22 +84,22 @@ static const struct {
     int code;
     const char *story;
 } stories[] = {
-    {155, IRX_ETLS, "it speaks no TLS at this port: use its port for TLS, or a URL without"}, /* HTTPS_PROXY_REQUEST */
-    {156, IRX_ETLS, "it speaks no TLS at this port: use its port for TLS, or a URL without"}, /* HTTP_REQUEST */
-    {198, IRX_ETLS, "it speaks no TLS at this port: use its port for TLS, or a URL without"}, /* PACKET_LENGTH_TOO_LONG */
-    {267, IRX_ETLS, "it speaks no TLS at this port: use its port for TLS, or a URL without"}, /* WRONG_VERSION_NUMBER */
-    {258, IRX_ETLS, "it speaks no TLS 1.2 or newer, which is needed"}, /* UNSUPPORTED_PROTOCOL */
-    {1070, IRX_ETLS, "it speaks no TLS 1.2 or newer, which is needed"}, /* protocol_version */
-    {1040, IRX_EAUTH, "it refuses us: it may ask for a certificate of ours (tls cert, tls key)"}, /* handshake_failure */
-    {1042, IRX_EAUTH, "it refuses our certificate (tls cert)"}, /* bad_certificate */
-    {1043, IRX_EAUTH, "it refuses our certificate (tls cert)"}, /* unsupported_certificate */
-    {1044, IRX_EAUTH, "our certificate was revoked (tls cert)"}, /* certificate_revoked */
-    {1045, IRX_EAUTH, "our certificate has expired (tls cert): renew it"}, /* certificate_expired */
-    {1046, IRX_EAUTH, "it refuses our certificate (tls cert)"}, /* certificate_unknown */
-    {1048, IRX_EAUTH, "our certificate (tls cert) is signed by an authority that it does not know"}, /* unknown_ca */
-    {1049, IRX_EAUTH, "it refuses our certificate (tls cert)"}, /* access_denied */
-    {1112, IRX_ETLS, "it knows no such name: say which one it has (tls server name)"}, /* unrecognized_name */
-    {1116, IRX_EAUTH, "it asks for a certificate of ours: give one with its key (tls cert, tls key)"}, /* certificate_required */
+    {155, IRX_ETLS, "the server does not use TLS on this port: use its TLS port, or a URL without TLS"}, /* HTTPS_PROXY_REQUEST */
+    {156, IRX_ETLS, "the server does not use TLS on this port: use its TLS port, or a URL without TLS"}, /* HTTP_REQUEST */
+    {198, IRX_ETLS, "the server does not use TLS on this port: use its TLS port, or a URL without TLS"}, /* PACKET_LENGTH_TOO_LONG */
+    {267, IRX_ETLS, "the server does not use TLS on this port: use its TLS port, or a URL without TLS"}, /* WRONG_VERSION_NUMBER */
+    {258, IRX_ETLS, "the server does not support TLS 1.2 or newer, which is required"}, /* UNSUPPORTED_PROTOCOL */
+    {1070, IRX_ETLS, "the server does not support TLS 1.2 or newer, which is required"}, /* protocol_version */
+    {1040, IRX_EAUTH, "the server refused the handshake: it may require a client certificate (tls cert, tls key)"}, /* handshake_failure */
+    {1042, IRX_EAUTH, "the server rejected the client certificate (tls cert)"}, /* bad_certificate */
+    {1043, IRX_EAUTH, "the server rejected the client certificate (tls cert)"}, /* unsupported_certificate */
+    {1044, IRX_EAUTH, "the client certificate was revoked (tls cert)"}, /* certificate_revoked */
+    {1045, IRX_EAUTH, "the client certificate has expired (tls cert): renew it"}, /* certificate_expired */
+    {1046, IRX_EAUTH, "the server rejected the client certificate (tls cert)"}, /* certificate_unknown */
+    {1048, IRX_EAUTH, "the client certificate (tls cert) is signed by an authority that the server does not know"}, /* unknown_ca */
+    {1049, IRX_EAUTH, "the server rejected the client certificate (tls cert)"}, /* access_denied */
+    {1112, IRX_ETLS, "the server does not recognize the requested name: set the right one (tls server name)"}, /* unrecognized_name */
+    {1116, IRX_EAUTH, "the server requires a client certificate: give one with its key (tls cert, tls key)"}, /* certificate_required */
 };
 /* clang-format on */
 
@@ -117,5 +117,5 @@ int irx__tls_explain(const irx__tls *tls, irx_error *error)
         }
     }
     const char *words = openssl->ERR_reason_error_string(number);
-    return irx__error_set(error, IRX_ETLS, "TLS failed: %s", words ? words : "no reason is known");
+    return irx__error_set(error, IRX_ETLS, "TLS failed: %s", words ? words : "unknown reason");
 }

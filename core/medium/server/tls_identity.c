@@ -57,7 +57,7 @@ int irx__tls_pem(const char *key, const char *setting, char **text, irx_error *e
         return irx__pem_restore(key, text, error);
     }
     if (errno == ENOMEM) {
-        return irx__error_set(error, IRX_ENOMEM, "no memory for a certificate");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a certificate");
     }
     /* What can't be opened may be a key without its first line. */
     bool shown = strcmp(key, "tls_key") != 0;
@@ -118,13 +118,14 @@ int irx__tls_identify(const irx__tls_client *client, struct ssl_ctx_st *context,
         return 0;
     }
     if (!certificate || !key) {
-        return irx__error_option(error, certificate ? "tls_key" : "tls_cert", NULL,
-                                 "is missing: a client's certificate and its key go together");
+        return irx__error_option(
+            error, certificate ? "tls_key" : "tls_cert", NULL,
+            "is missing: a client certificate and its key must be given together");
     }
     char *text;
     int failed = irx__tls_pem("tls_cert", certificate, &text, error);
     if (!failed && !use_certificates(openssl, context, text)) {
-        failed = irx__error_option(error, "tls_cert", NULL, "has no certificate that can be read");
+        failed = irx__error_option(error, "tls_cert", NULL, "has no readable certificate");
     }
     if (!failed) {
         *digest = irx__fnv1a(*digest, text, strlen(text));
@@ -136,8 +137,8 @@ int irx__tls_identify(const irx__tls_client *client, struct ssl_ctx_st *context,
     failed = irx__tls_pem("tls_key", key, &text, error);
     if (!failed && !use_key(openssl, context, text)) {
         failed = irx__error_option(error, "tls_key", NULL,
-                                   "has no private key that can be read and belongs to the "
-                                   "certificate; one with a passphrase has to be decrypted first");
+                                   "has no readable private key that matches the certificate; a "
+                                   "key with a passphrase must be decrypted first");
     }
     free(text);
     return failed;

@@ -98,8 +98,8 @@ static int check_authorities(const char *from, uint64_t *digest, irx_error *erro
 {
     if (!from) {
         return irx__error_option(error, "tls_ca", NULL,
-                                 "is missing, and this machine has no list of authorities: install "
-                                 "the package ca-certificates, or give the server's authority");
+                                 "is missing, and this machine has no CA bundle: install the "
+                                 "package ca-certificates, or give the server's CA");
     }
     char *text;
     int failed = irx__tls_pem("tls_ca", from, &text, error);
@@ -139,5 +139,5 @@ int irx__tls_trust(irx__tls_client *client, struct ssl_ctx_st *context, uint64_t
     openssl->X509_STORE_set_get_issuer(store, on_issuer);
     return openssl->X509_STORE_set_ex_data(store, 0, client)
                ? 0
-               : irx__error_set(error, IRX_ENOMEM, "no memory for TLS");
+               : irx__error_set(error, IRX_ENOMEM, "out of memory for TLS");
 }

@@ -32,7 +32,7 @@ def print(token: Token | None) -> str:
     """
     if token is None:
         raise NotLeaderError(
-            "there is no token to write with: this member does not lead", "NOT_LEADER"
+            "there is no fencing token: this member is not the leader", "NOT_LEADER"
         )
     text = f"{token[0]}-{token[1]}" if isinstance(token, tuple) and len(token) == 2 else ""
     if parse(text) is None:

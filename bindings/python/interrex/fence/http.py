@@ -68,7 +68,7 @@ class Middleware:
     async def _refused(self, scope: Scope) -> tuple[int, str, str] | None:
         sent = [value for name, value in scope["headers"] if name.lower() == HEADER.encode()]
         if not sent:
-            why = "is missing: it says which leadership the request belongs to"
+            why = "is missing: it must carry the leader's fencing token"
             return 428, "TOKEN", f"the header {HEADER} {why}"
         text = b", ".join(sent).decode("latin-1")
         token = _token.parse(text)

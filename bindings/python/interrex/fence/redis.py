@@ -26,7 +26,7 @@ def key(resource: str) -> str:
     if resource and "}" not in resource:
         return f"{{{resource}}}:interrex:fence"
     raise ConfigError(
-        f"the resource is {resource!r:.60}: it must be a key of Redis, and one with a }} needs a "
+        f"the resource is {resource!r:.60}: it must be a Redis key, and one with a }} needs a "
         "hash tag, {…}",
         "CONFIG",
     )

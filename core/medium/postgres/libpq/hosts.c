@@ -103,10 +103,10 @@ static int read_lists(irx__pg_hosts *hosts, const char *names, const char *addre
             return IRX_ECONFIG;
         }
         if (each->address[0] != '\0' && !is_numeric(each->address)) {
-            return irx__error_set(error, IRX_ECONFIG,
-                                  "url %.160s: hostaddr must be a numeric address, \"%.64s\" is "
-                                  "none; names are for host",
-                                  shown_url, each->address);
+            return irx__error_set(
+                error, IRX_ECONFIG,
+                "url %.160s: hostaddr must be a numeric address, not \"%.64s\"; use host for names",
+                shown_url, each->address);
         }
         classify(each);
     }
@@ -199,7 +199,7 @@ static void look_up(host *each, struct ev_loop *loop)
     }
     each->found.count = 0;
     if (!each->resolver) {
-        irx__error_set(&each->hosts->why, IRX_ENOMEM, "out of memory for a look-up");
+        irx__error_set(&each->hosts->why, IRX_ENOMEM, "out of memory for a lookup");
     } else if (irx__resolver_ask(each->resolver, &error) != 0) {
         each->hosts->why = error;
     } else {

@@ -73,11 +73,11 @@ const irx__libpq *irx__libpq_load(irx_error *error)
 {
     pthread_once(&once, load);
     if (!loaded_version) {
-        irx__error_set(error, IRX_EUNSUPPORTED,
-                       "postgres:// needs libpq, the client library of PostgreSQL: install the "
-                       "package libpq5 (Debian, Ubuntu) or libpq (Alpine, Homebrew), and start "
-                       "again (%s)",
-                       why);
+        irx__error_set(
+            error, IRX_EUNSUPPORTED,
+            "postgres:// needs libpq, the PostgreSQL client library: install the package libpq5 "
+            "(Debian, Ubuntu) or libpq (Alpine, Homebrew), and restart (%s)",
+            why);
         return NULL;
     }
     return &library;

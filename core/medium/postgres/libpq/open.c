@@ -155,13 +155,13 @@ void irx__pg_advance(irx__pg_connection *connection)
 static const char *phase_of(const irx__pg_connection *connection)
 {
     if (!connection->pg) {
-        return "no host name was looked up";
+        return "the host name was not resolved";
     }
     if (connection->state == IRX_PG_CONNECTING &&
         connection->pq->status(connection->pg) == IRX_PQ_STARTED) {
         return "no connection was made";
     }
-    return connection->state == IRX_PG_CONNECTING ? "the server let nobody in"
+    return connection->state == IRX_PG_CONNECTING ? "the login did not complete"
                                                   : "the server did not answer";
 }
 

@@ -124,7 +124,7 @@ static int tell_rule(const irx__libpq *pq, const irx_url *url, const char *messa
         }
     }
     if (length == 0 || length > 120) {
-        return irx__error_set(error, IRX_ECONFIG, "url %.160s: libpq can not read it", url->shown);
+        return irx__error_set(error, IRX_ECONFIG, "url %.160s: libpq cannot parse it", url->shown);
     }
     return irx__error_set(error, IRX_ECONFIG, "url %.160s: %.*s", url->shown, (int)length, message);
 }
@@ -179,8 +179,8 @@ static int refuse_gss(const irx__pg_place *place, const irx__pq_option *defaults
     mode = mode ? mode : value_of(defaults, "gssencmode");
     if (mode && strcmp(mode, "require") == 0) {
         return irx__error_set(error, IRX_ECONFIG,
-                              "url %.160s: gssencmode=require (or PGGSSENCMODE) can not be had "
-                              "here: let sslmode=verify-full encrypt",
+                              "url %.160s: gssencmode=require (or PGGSSENCMODE) is not supported: "
+                              "encrypt with sslmode=verify-full",
                               place->shown);
     }
     return 0;
@@ -214,7 +214,7 @@ static int try_settings(const irx__pg_place *place, irx_error *error)
     add(&parameters, "port", "1");
     struct pg_conn *pg = place->pq->connectStartParams(parameters.keywords, parameters.values, 0);
     if (!pg) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     irx__pg_said(said, place->pq->errorMessage(pg));
     place->pq->finish(pg);
@@ -261,7 +261,7 @@ int irx__pg_place_open(const irx_url *url, const irx__login *login, int64_t hear
     }
     place = calloc(1, sizeof *place);
     if (!place) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a medium");
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     place->pq = pq;
     place->login = login;
@@ -276,7 +276,7 @@ int irx__pg_place_open(const irx_url *url, const irx__login *login, int64_t hear
         return code;
     }
     defaults = pq->conndefaults();
-    code = !defaults ? irx__error_set(error, IRX_ENOMEM, "out of memory for a medium")
+    code = !defaults ? irx__error_set(error, IRX_ENOMEM, "out of memory for a backend")
                      : open_with(place, url, defaults, heartbeat_ns, error);
     pq->conninfoFree(defaults);
     if (code != 0) {

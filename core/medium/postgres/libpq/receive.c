@@ -110,7 +110,7 @@ static bool finish_statement(irx__pg_connection *connection)
     irx__pg_rows rows = {&source, results ? count : pq->ntuples(result), pq->nfields(result), cell};
     if (is_rows(pq->resultStatus(result)) && results && connection->taken + 1 != count) {
         pq->clear(result);
-        return fail_protocol(connection, "it answered fewer statements than it was sent");
+        return fail_protocol(connection, "the server answered fewer statements than were sent");
     }
     if (is_rows(pq->resultStatus(result))) {
         if (results) {
@@ -177,7 +177,7 @@ static bool take_results(irx__pg_connection *connection)
                 return false;
             }
         } else if (!keep_result(connection, result)) {
-            return fail_protocol(connection, "the answer is of a kind that was not asked for");
+            return fail_protocol(connection, "the response is of an unexpected kind");
         }
     }
     return true;
@@ -236,8 +236,8 @@ void irx__pg_step(irx__pg_connection *connection, bool readable)
     } else if (connection->busy &&
                irx__socket_received(connection->fd) > connection->received + ANSWER_MAX) {
         irx__error_set(&error, IRX_ETOOLARGE,
-                       "%.160s: an answer is larger than 16 MiB: values and members' metadata of "
-                       "many elections; less is asked at once from now on",
+                       "%.160s: a response is larger than 16 MiB (values and member metadata of "
+                       "many elections); using smaller batches from now on",
                        irx__pg_place_shown(connection->place));
         irx__pg_fail_now(connection, &error);
     }

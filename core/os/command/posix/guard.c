@@ -64,7 +64,7 @@ _Noreturn static void become_command(guard *g, const irx__process_order *order, 
     sigprocmask(SIG_SETMASK, &g->signals, NULL);
     execvp(command[0], command);
     int number = errno;
-    g->plan->say("%s can't be run: %s", command[0], strerror(number));
+    g->plan->say("cannot run %s: %s", command[0], strerror(number));
     _exit(number == ENOENT ? NOT_FOUND : NOT_EXECUTABLE);
 }
 

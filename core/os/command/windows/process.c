@@ -8,7 +8,7 @@
 
 const char *irx__process_refusal(void)
 {
-    return "running a command is not supported on Windows, where nothing would end it in time";
+    return "running a command is not supported on Windows, where it could not be stopped in time";
 }
 
 bool irx__process_begin(irx__process_keeper *keeper, const irx__process_plan *plan)

@@ -33,7 +33,7 @@ export class OldInstances implements OnModuleDestroy {
     const found = await findListened({ redis: redis! }, channels, this.question.signal);
     if (found === undefined) return;
     this.logger.warn(
-      `somebody listens on the channel ${found}, as instances of @fxdigital/nestjs-leader-election do. They and this ` +
+      `the channel ${found} has subscribers, probably instances of @fxdigital/nestjs-leader-election. They and this ` +
         'instance do not see each other: run side by side, both elect a leader. Stop them first, or set candidate: false ' +
         'here until they are gone (docs/migrating.md)',
     );

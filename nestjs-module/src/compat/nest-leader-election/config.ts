@@ -116,7 +116,7 @@ function shown(option: string, value: unknown): string {
   }
   if (typeof value === 'bigint') return `${value}n`;
   const many = value !== null && typeof value === 'object';
-  return many || typeof value === 'function' ? `of the type ${typeof value}` : String(value);
+  return many || typeof value === 'function' ? `of type ${typeof value}` : String(value);
 }
 
 /** What the options are read from: anything else would pass for options that are all left out. */
@@ -133,13 +133,13 @@ function checked(config: LeaderElectorConfig<string>): LeaderElectorConfig {
     const kind = KINDS[option as keyof LeaderElectorConfig] as Kind | undefined;
     if (kind === undefined) {
       const known = Object.keys(KINDS).join(', ');
-      throw configError(`${option} is not an option of a leader elector: they are ${known}`);
+      throw configError(`${option} is not an option of a leader elector: the options are ${known}`);
     }
     const value = kind.read(given);
     read[option] = value;
     if (option === 'url' && (value === undefined || value === null || value === '')) {
       throw configError(
-        `url is ${value === '' ? 'empty' : value}: is a variable missing? Where the settings of the DataSource are meant, ` +
+        `url is ${value === '' ? 'empty' : value}: is a variable missing? To use the settings of the DataSource, ` +
           'leave the option out',
       );
     }
@@ -154,7 +154,7 @@ export function settingsOf(given: LeaderElectorConfig<string>): Settings {
   const config = checked(given);
   if (config.url !== undefined && /[?&]schema=/.test(config.url)) {
     throw configError(
-      'url names a schema: let it stand as the option schema, which the view needs too',
+      'url names a schema: set it with the schema option instead, which the view also needs',
     );
   }
   const timeout = config.leaseDuration ?? DEFAULT_LEASE_MS;

@@ -83,7 +83,7 @@ function readUrl(text: string, fields: Fields, parameters: Map<string, string>):
     url = new URL(text);
   } catch {
     throw configError(
-      'the url of the DataSource can not be read: is a part of it not percent-encoded?',
+      'the url of the DataSource cannot be parsed: is a part of it not percent-encoded?',
     );
   }
   const part = (value: string) => (value === '' ? undefined : decodeURIComponent(value));
@@ -109,13 +109,14 @@ function secure(ssl: unknown, parameters: Map<string, string>): void {
   const options = (typeof ssl === 'object' ? ssl : {}) as Record<string, unknown>;
   for (const key of ['cert', 'key', 'pfx', 'secureContext']) {
     if (options[key] != null)
-      throw configError(`ssl.${key} of the DataSource is no path: ${AS_A_FILE}`);
+      throw configError(`ssl.${key} of the DataSource is not a path: ${AS_A_FILE}`);
   }
   if (options['rejectUnauthorized'] === false) {
     parameters.set('sslmode', 'require');
     return;
   }
-  if (options['ca'] != null) throw configError(`ssl.ca of the DataSource is no path: ${AS_A_FILE}`);
+  if (options['ca'] != null)
+    throw configError(`ssl.ca of the DataSource is not a path: ${AS_A_FILE}`);
   parameters.set('sslmode', 'verify-full');
   const authorities = [process.env['SSL_CERT_FILE'] ?? '', ...AUTHORITIES].find(existsSync);
   if (process.env['PGSSLROOTCERT'] === undefined && authorities !== undefined) {

@@ -14,7 +14,7 @@ import { createLeaderLeaseEntity, LeaderLease } from './entities.js';
 import { LeaseTable } from './lease-table.js';
 
 const ASKED_ONCE =
-  ' (the password function was asked once, at the start: for one that expires, give the elector a url and a passfile)';
+  ' (the password function is called once, at startup: if the password expires, give the elector a url and a passfile)';
 /** What the core says of its table, with what this module has for it. */
 const storyOf = ({ message, option }: InterrexError) =>
   option === 'createTable'
@@ -153,8 +153,12 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
     const separator = url.includes('?') ? '&' : '?';
     const place = `${url}${separator}schema=${encodeURIComponent(schema)}`;
     this.opened = new Election({ ...election, url: place })
-      .on('elected', ({ term }) => logger.log(`lock ${lockId}: this instance leads (term ${term})`))
-      .on('defeated', ({ reason }) => logger.log(`lock ${lockId}: it leads no more (${reason})`))
+      .on('elected', ({ term }) =>
+        logger.log(`lock ${lockId}: this instance is now the leader (term ${term})`),
+      )
+      .on('defeated', ({ reason }) =>
+        logger.log(`lock ${lockId}: this instance is no longer the leader (${reason})`),
+      )
       .on('warning', (warning) => logger.warn(`lock ${lockId}: ${storyOf(warning)}`))
       .on('error', (error) => {
         const asked = error.code === 'AUTH' && typeof this.connection?.password === 'function';

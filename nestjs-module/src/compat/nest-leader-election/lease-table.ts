@@ -49,7 +49,7 @@ export class LeaseTable {
     } catch (error) {
       if (this.stopped) return;
       this.logger.warn(
-        `the view ${schema}.leader_lease could not be made, which only monitoring misses: ${text(error)}`,
+        `the view ${schema}.leader_lease could not be created, which affects only monitoring: ${text(error)}`,
       );
     }
   }
@@ -61,7 +61,7 @@ export class LeaseTable {
     } catch (error) {
       if (!this.stopped) {
         this.logger.warn(
-          `whether nest-leader-election is in use beside this could not be seen: ${text(error)}`,
+          `could not check whether nest-leader-election is also in use: ${text(error)}`,
         );
       }
       return false;
@@ -98,7 +98,7 @@ export class LeaseTable {
     const meant =
       place === schema
         ? ''
-        : `. Theirs is the schema ${place}, because they never quote it: schema: '${place}' is the same one here`;
+        : `. The old instances use the schema ${place}, because they never quote it: schema: '${place}' selects it here`;
     this.logger.warn(
       `lock ${lockId} in the table ${place}.leader_lease is in use by '${holder}', an instance of nest-leader-election. ` +
         'It and this elector do not see each other: run side by side, both lead. Stop all old instances first, or set ' +

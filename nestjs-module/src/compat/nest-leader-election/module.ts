@@ -69,7 +69,7 @@ function withSchema(
   if ((given.schema ?? schema) !== schema) {
     throw configError(
       `schema is ${JSON.stringify(given.schema)} in what the factory of LeaderElectorModule.forRootAsync returns, and ` +
-        `${JSON.stringify(schema)} beside it: let it stand beside useFactory`,
+        `${JSON.stringify(schema)} next to it: set it next to useFactory`,
     );
   }
   return { ...given, schema };

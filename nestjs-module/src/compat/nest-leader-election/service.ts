@@ -48,7 +48,7 @@ export class LeaderElectorService
   private sayWhoIsMissing(): void {
     if (this.amILeader() || this.election?.leader != null) return;
     this.logger.warn(
-      `nobody is known to lead after ${BOOT_LIMIT_MS} ms: the boot goes on, and amILeader() is false until this instance leads`,
+      `no leader is known after ${BOOT_LIMIT_MS} ms: startup continues, and amILeader() is false until this instance leads`,
     );
   }
 }

@@ -40,28 +40,28 @@ tests:
           - exp_labels: { name: billing, severity: critical }
             exp_annotations:
               summary: 2 processes lead billing
-              description: They hold their elections in different places. Compare the URL and the namespace that each was given.
+              description: They probably use different backends. Compare their URLs and namespaces.
       - eval_time: 5m
         alertname: ElectionWithoutLeader
         exp_alerts:
           - exp_labels: { name: orphan, severity: critical }
             exp_annotations:
-              summary: Nobody leads orphan
-              description: Its members run, and none was elected for a minute. See whether they are connected.
+              summary: No leader in orphan
+              description: Its members are running, but none has been elected for a minute. Check that they are connected.
       - eval_time: 5m
         alertname: ElectionMemberDisconnected
         exp_alerts:
           - exp_labels: { name: orphan, instance: a, severity: warning }
             exp_annotations:
-              summary: a is cut off from the election orphan
-              description: It can not lead, nor follow. Its log says why it does not connect.
+              summary: a is disconnected from the election orphan
+              description: It cannot lead or follow. Its log has the connection error.
       - eval_time: 5m
         alertname: ElectionUnsettled
         exp_alerts:
           - exp_labels: { name: restless, severity: warning }
             exp_annotations:
               summary: The leader of restless changed 6 times in 10 minutes
-              description: interrex_defeated_total tells why each leadership ended.
+              description: interrex_defeated_total shows why each leadership ended.
 
   # One operation in five fails at a, and one in a hundred at b.
   - interval: 15s
@@ -80,8 +80,8 @@ tests:
         exp_alerts:
           - exp_labels: { name: billing, instance: a, severity: warning }
             exp_annotations:
-              summary: 20% of what a asks the store of billing fails
-              description: The store is slow, out of room or refuses; a leader loses its lease if that goes on.
+              summary: 20% of the backend operations of a in billing fail
+              description: The backend is slow, full or rejecting requests. If that continues, the leader loses its lease.
 
   # Work fails once at a, before the first scrape at b, and never at c.
   - interval: 15s

@@ -23,19 +23,19 @@ _DRAIN_LIMIT_S = 5.0
 
 class Command(BaseCommand):  # type: ignore[misc]
     help = (
-        "Runs a command while this process leads, and stands by until then. Where the leadership "
-        "is lost the command is stopped, and run anew once this process leads again."
+        "Runs a command while this process is the leader, and stands by otherwise. The command "
+        "is stopped when leadership is lost, and restarted when it is regained."
     )
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: argparse.ArgumentParser) -> None:
-        parser.add_argument("--name", help="of the election; that of the command by default")
+        parser.add_argument("--name", help="the election's name; the command's name by default")
         parser.add_argument("command", nargs=argparse.REMAINDER, metavar="COMMAND [ARGS]")
 
     def handle(self, *args: Any, **given: Any) -> None:
         command: list[str] = given["command"]
         if not command:
-            raise CommandError("which command is to be run? manage.py run_if_leader COMMAND [ARGS]")
+            raise CommandError("no command given: manage.py run_if_leader COMMAND [ARGS]")
         if sys.platform == "win32":
             raise CommandError(
                 "run_if_leader does not run on Windows: its watchdog needs POSIX processes and "
@@ -88,7 +88,7 @@ class Command(BaseCommand):  # type: ignore[misc]
 
 def _leader(election: Election) -> str:
     leader = election.leader
-    return f"{leader.label} leads" if leader else "nobody leads yet"
+    return f"{leader.label} leads" if leader else "no leader yet"
 
 
 def _manage() -> list[str]:

@@ -52,9 +52,9 @@ printf 'libinterrex 0 libinterrex0 (>= %s)\n' "$version" >"$build/shlibs"
 control libinterrex0 libs 'Multi-Arch: same
 Depends: libc6 (>= 2.28)
 Suggests: libpq5, libssl3, redis-server' 'leader election: the shared library' <<'TEXT'
-Exactly one of several processes leads; the others stand by and take over
-when it ends, hangs or is cut off. Elections are held in a directory of
-this host, in a Redis or in a PostgreSQL server.
+Processes elect a leader; the others stand by and take over when it
+exits, hangs or is disconnected. The backends include a local directory,
+Redis and PostgreSQL.
 TEXT
 mv "$build/shlibs" "$library/DEBIAN/shlibs"
 echo 'activate-noawait ldconfig' >"$library/DEBIAN/triggers"
@@ -67,9 +67,9 @@ TEXT
 control interrex admin 'Multi-Arch: foreign
 Depends: libc6 (>= 2.28)
 Suggests: redis-server' 'run a command on the elected leader of several machines' <<'TEXT'
-Exactly one of several processes leads; the others stand by and take over
-when it ends, hangs or is cut off. The command interrex runs a program only
-while it leads, shows who leads, and has a leader hand over.
+Processes elect a leader; the others stand by and take over when it
+exits, hangs or is disconnected. The interrex command runs a program only
+on the leader, shows the current leader, and transfers leadership.
 TEXT
 
 find "$build/debian" -exec touch -hd "@$SOURCE_DATE_EPOCH" {} +

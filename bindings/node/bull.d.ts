@@ -11,11 +11,11 @@ export interface Producer {
 }
 
 /**
- * Lets jobs be added by the election's leader alone, and gives the same queue back. `add` and `addBulk` reject with the code
- * `NOT_LEADER` where this member does not lead, and with a `FencedError`, code `FENCED`, where Redis refused a leader that was
- * deposed after it was asked. Everything else is as before: whoever processes jobs needs no leader.
+ * Restricts adding jobs to the election's leader, and returns the same queue. `add` and `addBulk` reject with the code
+ * `NOT_LEADER` if this member is not the leader, and with a `FencedError`, code `FENCED`, if Redis rejects a leader
+ * that was deposed after that check. Everything else is unchanged: workers need no leader.
  *
- * @throws `InterrexError` of the code `CONFIG` for a queue that can't be fenced, or is by another election
+ * @throws `InterrexError` with the code `CONFIG` if the queue cannot be fenced, or is fenced by another election
  */
 export function fencedQueue<Q extends Producer>(
   queue: Q,

@@ -3,7 +3,7 @@ import type { AnyElection, FencedQueueOptions } from './queue/gate.js';
 export { claim, during, origin, resourceOf } from './queue/gate.js';
 export type { BulkError, FencedQueueOptions, Origin } from './queue/gate.js';
 
-/** A `Queue` or `FlowProducer` of BullMQ 5 or 6, whichever copy of it. */
+/** A `Queue` or `FlowProducer` from any copy of BullMQ 5 or 6. */
 export type Producer = {
   add(...args: any[]): Promise<any>;
   addBulk(...args: any[]): Promise<any>;
@@ -12,12 +12,12 @@ export type Producer = {
 );
 
 /**
- * Lets jobs be added by the election's leader alone, and gives the same queue back. `add`, `addBulk` and
- * `upsertJobScheduler` reject with the code `NOT_LEADER` where this member does not lead, and with a `FencedError`, code
- * `FENCED`, where Redis refused a leader that was deposed after it was asked. A schedule that is unchanged is not
- * written again, so its due job stays. Everything else is as before.
+ * Restricts adding jobs to the election's leader, and returns the same queue. `add`, `addBulk` and `upsertJobScheduler`
+ * reject with the code `NOT_LEADER` if this member is not the leader, and with a `FencedError`, code `FENCED`, if Redis
+ * rejects a leader that was deposed after that check. An unchanged schedule is not rewritten, so its due job stays.
+ * Everything else is unchanged.
  *
- * @throws `InterrexError` of the code `CONFIG` for a queue that can't be fenced, or is by another election
+ * @throws `InterrexError` with the code `CONFIG` if the queue cannot be fenced, or is fenced by another election
  */
 export function fencedQueue<Q extends Producer>(
   queue: Q,

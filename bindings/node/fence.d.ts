@@ -2,75 +2,84 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { InterrexError, type Token } from './index.js';
 
-/** A resource refused to be written: a later leader has written to it already. Its code is `FENCED`. */
+/** A resource rejected a write because a later leader has already written to it. Its code is `FENCED`. */
 export class FencedError extends InterrexError {
   constructor(message: string, options?: { cause?: unknown });
   readonly code: 'FENCED';
 }
 
-/** A token as a resource keeps it, `<term>-<incarnation>`. Of null, as a member that does not lead has it: throws `NOT_LEADER`. */
+/**
+ * Formats a token as `<term>-<incarnation>`. Throws `NOT_LEADER` for null, the token of a member that is not the
+ * leader.
+ */
 export function print(token: Token | null): string;
 
-/** The token of such a text; null for any other. */
+/** Parses a printed token; null if the string is not one. */
 export function parse(text: string): Token | null;
 
 /**
- * What a driver's error means: a {@link FencedError} where a fence of Redis or SQL has refused, else the error itself. For
- * `catch (error) { throw refusal(error); }`.
+ * Translates a driver's error: a {@link FencedError} if a Redis or SQL fence rejected the write, otherwise the error
+ * itself. Use it as `catch (error) { throw refusal(error); }`.
  */
 export function refusal<E>(error: E): E | FencedError;
 
 export interface FencedScript {
-  /** The key that the resource is called by. All who write to it name the same one. */
+  /** The key that identifies the resource. All writers must use the same one. */
   resource: string;
-  /** Of the leadership that the write belongs to. */
+  /** The token of the leadership that the write belongs to. */
   token: Token | null;
-  /** Lua that writes; it sees its own KEYS and ARGV alone. Without one the fence is raised, and nothing written. */
+  /**
+   * The Lua script that writes; it sees only its own KEYS and ARGV. Without one, the fence is raised and nothing else
+   * is written.
+   */
   script?: string;
   keys?: readonly string[];
   args?: readonly (string | number)[];
 }
 
-/** Redis, by its `eval`: a client of ioredis, or of node-redis. */
+/** An ioredis or node-redis client; only its `eval` is used. */
 export interface RedisClient {
   eval(...args: any[]): Promise<unknown>;
 }
 
-/** The fence of what lives in Redis. */
+/** Fencing for data in Redis. */
 export const redis: {
-  /** The fence alone: Lua to put before a script. It takes the last of KEYS and of ARGV away: {@link key}, {@link print}. */
+  /**
+   * The Lua to prepend to a script. It consumes the last of KEYS ({@link key}) and the last of ARGV ({@link print}).
+   */
   readonly lua: string;
-  /** The register of a resource, on the resource's own hash slot. */
+  /** The key of a resource's token register, in the resource's own hash slot. */
   key(resource: string): string;
-  /** That script behind the fence. */
+  /** Returns the script with the fence prepended. */
   before(script: string): string;
-  /** Runs a script behind the fence; rejects with a {@link FencedError} where a later leader has written. */
+  /** Runs a fenced script; rejects with a {@link FencedError} if a later leader has written. */
   run(client: RedisClient, options: FencedScript): Promise<unknown>;
 };
 
 /**
- * The fence of a database: SQL that makes the table `interrex_fences`, the function `interrex_fence(resource, token)` for
- * any statement that writes, and `interrex_fenced` for triggers. Running it again changes nothing. docs/fencing.md has examples.
+ * Fencing for a database: idempotent SQL that creates the table `interrex_fences`, the function
+ * `interrex_fence(resource, token)` for any statement that writes, and `interrex_fenced` for triggers. docs/fencing.md
+ * has examples.
  */
 export const sql: {
   readonly postgres: string;
-  /** Of several statements: for a connection with `multipleStatements`. */
+  /** Several statements: it needs a connection with `multipleStatements`. */
   readonly mysql: string;
 };
 
 export interface ServiceOptions {
   /** What the requests write to. */
   resource: string;
-  /** Where the greatest token is remembered when several processes serve. Default: in this process. */
+  /** Stores the highest token when several processes serve the resource. Default: this process's memory. */
   redis?: RedisClient | undefined;
 }
 
 /**
- * The fence of a service. A request of a deposed leader is answered with 409, one without a token with 428, one whose token
- * is none with 400; the body is `{ code, message }`, with the code `FENCED` for the first.
+ * Fencing for an HTTP service. A deposed leader's request gets 409, a request without a token 428, and one with a
+ * malformed token 400. The body is `{ code, message }`, with the code `FENCED` for the first.
  */
 export const http: {
-  /** What a leader sends along. */
+  /** The headers that a leader adds to its requests. */
   headers(token: Token | null): { 'interrex-token': string };
   /** Middleware for Express. */
   express(
@@ -80,7 +89,7 @@ export const http: {
     response: ServerResponse,
     next: (error?: any) => void,
   ) => Promise<void>;
-  /** A hook `onRequest` for Fastify. */
+  /** An `onRequest` hook for Fastify. */
   fastify(
     options: ServiceOptions,
   ): (

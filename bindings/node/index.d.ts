@@ -15,13 +15,13 @@ export type {
   Transport,
 } from './option-types.js';
 
-/** What JSON carries: of members' meta, messages and the published value. */
+/** A JSON value: the type of metadata, messages and the published value. */
 export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
 
-/** What this member is at this moment. */
+/** This member's current role. */
 export type Role = 'stopped' | 'follower' | 'candidate' | 'leader' | 'draining';
 
-/** What is promised about two leaders at one instant. See docs/guarantees.md. */
+/** Whether two leaders can overlap. See docs/guarantees.md. */
 export type Guarantee = 'none' | 'kernel' | 'exclusive' | 'majority' | 'term';
 
 /** Why a leadership ended. */
@@ -68,24 +68,24 @@ export class InterrexError extends Error {
   constructor(message: string, code: ErrorCode);
   readonly name: string;
   readonly code: ErrorCode;
-  /** The option that this is about, where it is about one. */
+  /** The option that caused the error, if any. */
   readonly option?: string;
-  /** Of the reason of a leadership's aborted signals: why it ended. */
+  /** On the abort reason of a leadership's signals: why the leadership ended. */
   readonly reason?: LossReason;
 }
 
-/** A fencing token: `term` grows at every acquisition by anyone. */
+/** A fencing token: `term` increases whenever any member acquires leadership. */
 export interface Token {
   readonly term: number;
   readonly incarnation: string;
 }
 
 export interface Leader<Meta = Json> {
-  /** The session of the leader. */
+  /** The leader's session id. */
   readonly id: string;
   readonly label: string;
   readonly term: number;
-  /** What it says of itself, as far as known here. */
+  /** The leader's metadata, as last received. */
   readonly meta: Meta | null;
 }
 
@@ -95,11 +95,11 @@ export interface Member<Meta = Json> {
   readonly role: 'leader' | 'follower';
   /** Whether it may lead. */
   readonly candidate: boolean;
-  /** What it says of itself; null if nothing. */
+  /** The member's metadata; null if it has none. */
   readonly meta: Meta | null;
   /**
-   * Since it showed itself here: 0 for oneself; of the leader by a renewal, of others by a reading of the medium that
-   * found them, of all by a message. Without the medium it grows.
+   * Time since this member last saw it; 0 for itself. The leader is seen through its renewals, others through reads of
+   * the member table, and all through their messages. It keeps growing while the backend is unreachable.
    */
   readonly lastSeenMs: number;
 }
@@ -112,31 +112,31 @@ export interface Metrics {
   readonly defeatedBy: Readonly<Record<LossReason, number>>;
   /** Confirmed renewals. */
   readonly renewals: number;
-  /** Operations sent to the medium. */
+  /** Operations sent to the backend. */
   readonly operations: number;
   /** Operations that failed or timed out. */
   readonly failures: number;
   /** Connections lost or refused. */
   readonly reconnects: number;
   readonly eventsDropped: number;
-  /** Messages, the protocol's own among them; as in the two below. */
+  /** Includes protocol messages, as do the next two counters. */
   readonly messagesSent: number;
   readonly messagesReceived: number;
   /** Foreign, malformed, or of a newer version. */
   readonly messagesDropped: number;
   readonly lastRoundTripMs: number;
-  /** Of all operations that were answered, together. */
+  /** Total round-trip time of all answered operations. */
   readonly roundTripsMs: number;
 }
 
 export interface Defeat<Meta = Json> {
   readonly term: number;
   readonly reason: LossReason;
-  /** Who leads now, if known. */
+  /** The new leader, if known. */
   readonly leader: Leader<Meta> | null;
 }
 
-/** Of the published value: values compare by term, then by index. */
+/** The version of the published value. Versions compare by term, then by index. */
 export interface Version {
   readonly term: number;
   readonly index: number;
@@ -146,7 +146,7 @@ export interface ReceivedMessage<Message = Json> {
   readonly data: Message;
   /** The id of the member that sent it. */
   readonly from: string;
-  /** Whether that member led when it sent this. */
+  /** Whether the sender was the leader when it sent the message. */
   readonly fromLeader: boolean;
 }
 
@@ -155,22 +155,25 @@ export interface PublishedValue<Value = Json> {
   readonly value: Value;
 }
 
-/** For whom a message is: the leader, its followers, all members, or the one with this id. Never oneself. */
+/** A message's recipients: the leader, the followers, all members, or the member with this id. Never the sender. */
 export type Audience = 'leader' | 'followers' | 'all' | (string & {});
 
-/** One leadership of this member. Once over it stays over, even if the member leads again. */
+/** One leadership of this member. Once it has ended it stays ended, even if the member is elected again. */
 export interface Leadership {
   readonly term: number;
   readonly token: Token;
   /** Aborts when leadership is over; its reason is an {@link InterrexError} with a `reason`. */
   readonly signal: AbortSignal;
-  /** Aborts when leadership is being given up: take nothing new, finish what runs. At the latest with `signal`. */
+  /**
+   * Aborts when leadership is being given up, at the latest with `signal`: start no new work, and finish what is
+   * running.
+   */
   readonly draining: AbortSignal;
-  /** Milliseconds left; 0 once it is over, Infinity where no deadline is needed. */
+  /** Milliseconds left; 0 once it is over, Infinity if it has no deadline. */
   remaining(): number;
-  /** True inside the deadline, draining included, with at least `needMs` left. */
+  /** True before the deadline, even while draining, with at least `needMs` left. */
   check(needMs?: number): boolean;
-  /** What it is now, for logs; `remaining` is null in JSON where no deadline is needed. */
+  /** A snapshot for logs; in JSON, `remaining` is null if there is no deadline. */
   toJSON(): {
     term: number;
     token: Token;
@@ -180,7 +183,7 @@ export interface Leadership {
 }
 
 export interface ElectionEvents<Meta = Json, Value = Json, Message = Json> {
-  /** One that was given up or lost before this could be told has its signals aborted already. */
+  /** If the leadership ended before the event was delivered, its signals are already aborted. */
   elected: [leadership: Leadership];
   defeated: [defeat: Defeat<Meta>];
   leader: [leader: Leader<Meta> | null];
@@ -198,7 +201,7 @@ export interface WhenLeaderOptions {
 }
 
 export interface LeadOptions<Text = never> {
-  /** Stops leading: leadership is given up (unless `keep`), and lead() rejects once the function has settled. */
+  /** Cancels the call: leadership is given up (unless `keep`), and lead() rejects once the function has settled. */
   signal?: AbortSignal | undefined;
   /** Keep leadership when the function settles. Default false: resign. */
   keep?: boolean | Text | undefined;
@@ -207,37 +210,37 @@ export interface LeadOptions<Text = never> {
 /**
  * A member of an election.
  *
- * Without a listener `error` and `warning` go to `process.emitWarning`. A started election keeps the process alive
- * unless `unref()`, and is not collected before `stop()`.
+ * Without a listener, `error` and `warning` go to `process.emitWarning`. A started election keeps the process alive
+ * unless `unref()` is called, and is not garbage-collected before `stop()`.
  *
- * `Meta` is what members say of themselves, `Value` the published value, `Message` what they send one another.
+ * `Meta` is the type of members' metadata, `Value` of the published value, and `Message` of messages.
  */
 export class Election<Meta = Json, Value = Json, Message = Json>
   extends EventEmitter<ElectionEvents<Meta, Value, Message>>
   implements AsyncDisposable
 {
-  /** @throws {@link InterrexError} of the code `CONFIG` or `UNSUPPORTED` */
+  /** @throws {@link InterrexError} with the code `CONFIG` or `UNSUPPORTED` */
   constructor(options: ElectionOptions<Meta, string>);
 
-  /** Resolves when taking part: connected, role known. Called again it gives the same promise. */
+  /** Resolves once this member is connected and knows its role. Repeated calls return the same promise. */
   start(): Promise<void>;
-  /** Gives up leadership (draining first) and leaves. Legal in any state; `start()` begins anew. */
+  /** Gives up leadership (draining first) and leaves. Allowed in any state; `start()` joins again. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 
-  /** True only inside the deadline of a leadership that is not draining, with at least `needMs` left. */
+  /** True only before the deadline of a leadership that is not draining, with at least `needMs` left. */
   isLeader(needMs?: number): boolean;
   /** Never `leader` when `isLeader()` is false. */
   readonly role: Role;
-  /** The session of this start, 32 hex digits; null before the first. */
+  /** The session id, 32 hex digits, new at each start; null before the first. */
   readonly id: string | null;
-  /** The highest known term of the leadership in force here or elsewhere; 0 if none is known. */
+  /** The highest known term of a current leadership, this member's or another's; 0 if none is known. */
   readonly term: number;
-  /** Of the leadership in force here, or null. */
+  /** The fencing token of this member's current leadership, or null. */
   readonly token: Token | null;
-  /** Who leads, as far as known here: null, too, after 1.44 time-outs without news of it. */
+  /** The known leader, or null. It also becomes null after 1.44 timeouts without an observed renewal. */
   readonly leader: Leader<Meta> | null;
-  /** Taking part, and connected to the medium for commands. The event `connected` tells each change. */
+  /** Whether this member has joined and its command connection to the backend is up. Changes emit `connected`. */
   readonly connected: boolean;
   readonly guarantee: Guarantee;
 
@@ -252,24 +255,24 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    */
   whenCaughtUp(options?: WhenLeaderOptions): Promise<void>;
   /**
-   * Resolves while leading, or as soon as elected. Rejects with `signal.reason`, or with the code `STOPPED`, or `CONFIG`
-   * for one with `candidate: false`, which never leads.
+   * Resolves as soon as this member is the leader. Rejects with `signal.reason`, with the code `STOPPED`, or with
+   * `CONFIG` if `candidate` is false.
    */
   whenLeader(options?: WhenLeaderOptions): Promise<Leadership>;
   /**
-   * Runs `fn` when elected; on loss aborts `leadership.signal`, awaits `fn`, and runs it again when re-elected. When
-   * `fn` settles: resigns unless `keep`, and settles alike. `stop()` while waiting rejects with the code `STOPPED`. A
-   * generator, an async iterable, a stream or an observable as `fn`'s result is a TypeError: its work would run after
-   * leadership. One with `candidate: false` rejects at once, with the code `CONFIG`.
+   * Runs `fn` when elected. On loss it aborts `leadership.signal`, awaits `fn`, and runs it again when re-elected. When
+   * `fn` settles, it resigns (unless `keep`) and settles the same way. `stop()` while waiting rejects with the code
+   * `STOPPED`. It is a TypeError for `fn` to return a generator, an async iterable, a stream or an observable, whose
+   * work would outlast the leadership. With `candidate: false` it rejects at once, with the code `CONFIG`.
    */
   lead<Result>(
     fn: (leadership: Leadership) => Result,
     options?: LeadOptions<string>,
   ): Promise<Awaited<Result>>;
   /**
-   * Calls `fn` at once, as leader work, if this member leads now; settles as it does, with its result as `value`. Null:
-   * it does not lead, and `fn` was not called. It never waits for a leadership, never calls `fn` twice, and does not
-   * resign afterwards. What `fn` may give is as for {@link lead}.
+   * Calls `fn` at once, as leader work, if this member is the leader, and settles as `fn` does, with its result as
+   * `value`. Otherwise it resolves with null. It never waits for leadership, never calls `fn` twice, and does not
+   * resign afterwards. `fn` has the same restrictions as in {@link lead}.
    */
   tryLead<T>(fn: (leadership: Leadership) => T | PromiseLike<T>): Promise<{ value: T } | null>;
 
@@ -287,59 +290,62 @@ export class Election<Meta = Json, Value = Json, Message = Json>
     fn: (run: JobRun) => T | PromiseLike<T>,
     options?: RunOnceOptions,
   ): Promise<{ value: T } | null>;
-  /** The last run of every job in the ledger. */
+  /** Returns the last run of every job in the ledger. */
   jobs(): Promise<JobRecord[]>;
-  /** Deletes a job's record, so that any tick can run again. Any member may. */
+  /** Deletes a job's record, so that any tick can run again. Any member may call it. */
   resetJob(job: string): Promise<void>;
 
-  /** Gives leadership up, resolves when it is over, and contends again 1.5 timeouts later. Rejects with `NOT_LEADER`. */
+  /**
+   * Gives up leadership, resolves when it has ended, and competes again 1.5 timeouts later. Rejects with `NOT_LEADER`.
+   */
   resign(): Promise<void>;
-  /** Gives leadership to the candidate with this id. Rejects with `NOT_LEADER` or `NO_MEMBER`. */
+  /** Transfers leadership to the candidate with this id. Rejects with `NOT_LEADER` or `NO_MEMBER`. */
   transfer(id: string): Promise<void>;
 
-  /** Everyone who takes part, in the order of joining, as last heard. */
+  /** The members as last received, in the order in which they joined. */
   members(): Member<Meta>[];
-  /** What this member says of itself. */
+  /** This member's metadata. */
   readonly meta: Meta | null;
   /**
-   * Changes what this member says of itself, to all others; up to 4 KiB of JSON. Resolves once it is written; before
-   * `start()` at once.
+   * Sets this member's metadata, which all members can see; up to 4 KiB of JSON. Resolves once it is written, or at
+   * once before `start()`.
    */
   setMeta(value: Meta | null): Promise<void>;
 
   /**
-   * Sends a value to others, up to 64 KiB of JSON (on PostgreSQL 5,901 bytes): at most once, in order per sender, and
-   * never to oneself. Resolves when the medium took it. Rejects with `NO_MEMBER` (nobody to send to), `STATE` (the
-   * leader, to the leader), `STOPPED`, or what kept it from leaving; such a rejection is no unhandled one where nobody
-   * looks. A value that JSON can't carry is a `TypeError`, one that is too large has the code `TOO_LARGE`.
+   * Sends up to 64 KiB of JSON (5,901 bytes on PostgreSQL) to other members: at most once, in order per sender, and
+   * never to the sender. Resolves when the backend has accepted it. Rejects with `NO_MEMBER` (no recipient), `STATE`
+   * (the leader sent to the leader), `STOPPED`, or the error that prevented sending; ignoring the promise causes no
+   * unhandled rejection. A value that is not serializable is a `TypeError`, and one that is too large has the code
+   * `TOO_LARGE`.
    */
   send(to: Audience, value: Message): Promise<void>;
 
-  /** The newest published value that arrived here; null if there is none. */
+  /** The newest published value that this member has received; null if there is none. */
   readonly value: Value | null;
   /**
-   * Publishes a value, up to 64 KiB of JSON, which every member receives and the next leader inherits. Resolves once it
-   * is durable in the medium. Rejects with `NOT_LEADER`; another code says that it may have been written.
+   * Publishes a value, up to 64 KiB of JSON, which every member receives and the next leader inherits. Resolves once
+   * the backend has stored it. Rejects with `NOT_LEADER`; after any other code, the value may have been written.
    */
   publish(value: Value): Promise<{ readonly version: Version }>;
 
-  /** What came `from` another member by the application's own network: see the option `transport`. */
+  /** Delivers a packet that arrived `from` another member over the application's `transport`. */
   receive(from: string, bytes: Uint8Array): void;
   /**
-   * Who has a vote from now on, in the place of what `url` says: up to 7 names, where it begins with `host:`. A leader
-   * stays it. Make the same calls in the same order in every process; `whenCaughtUp()` waits until they are complete.
+   * Replaces the voters of a `host:` URL with up to 7 names. The leader keeps its leadership. Make the same calls in
+   * the same order in every process; `whenCaughtUp()` waits until they are complete.
    */
   setVoters(names: readonly string[]): void;
-  /** `setVoters` with one more. It changes this member's list alone: call it in every process. */
+  /** Adds one voter, as `setVoters` would. It changes only this member's list: call it in every process. */
   addVoter(name: string): void;
-  /** `setVoters` with one less. It changes this member's list alone: call it in every process. */
+  /** Removes one voter, as `setVoters` would. It changes only this member's list: call it in every process. */
   removeVoter(name: string): void;
 
   metrics(): Metrics;
-  /** The last transitions, one per line, oldest first. */
+  /** The recent state transitions, one per line, oldest first. */
   history(): string[];
 
-  /** What it is now, for logs, as `console.log` shows it too. Nothing of the URL. */
+  /** A snapshot for logs, which `console.log` also shows. It contains no part of the URL. */
   toJSON(): {
     name: string;
     connected: boolean;
@@ -353,22 +359,22 @@ export class Election<Meta = Json, Value = Json, Message = Json>
 
   /** Keeps the process alive while started (the default). */
   ref(): this;
-  /** Lets the process end while started. One that stops is waited for all the same. */
+  /** Lets the process exit while the election is running. A stop in progress is still awaited. */
   unref(): this;
 }
 
 /**
- * The SQL that creates what a `postgres:` election needs, for `createTable: false`: run by a migration, or by whoever
- * owns the database. It may be run again where it is there.
+ * Returns the idempotent SQL that creates what a `postgres:` election needs. With `createTable: false`, run it in a
+ * migration or as the database's owner.
  *
- * @throws {@link InterrexError} of the code `CONFIG` where PostgreSQL can't have such names
+ * @throws {@link InterrexError} with the code `CONFIG` if the names are not valid in PostgreSQL
  */
 export function schema(options?: SchemaOptions): string;
 
 /** The version of the library. */
 export const version: string;
 
-/** What this installation is made of. */
+/** The versions of this installation's components. */
 export const versions: {
   readonly interrex: string;
   readonly hiredis: string;
@@ -376,10 +382,10 @@ export const versions: {
   readonly llhttp: string;
   readonly yyjson: string;
   readonly libyaml: string;
-  /** What talks to PostgreSQL. Where that is this machine's, null until an election has used it. */
+  /** The PostgreSQL client library. If it is the system's, null until an election has used it. */
   readonly libpq: string | null;
-  /** What TLS to Redis is done with, not Node's own. Where that is this machine's, null until an election has used it. */
+  /** The OpenSSL that elections use, which is not Node's. If it is the system's, null until an election has used it. */
   readonly openssl: string | null;
-  /** The file of the compiled addon. */
+  /** The path of the native addon. */
   readonly addon: string;
 };

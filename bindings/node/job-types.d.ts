@@ -1,17 +1,17 @@
 import type { Leadership } from './index.js';
 
-/** What the function of `runOnce()` is called with. */
+/** The argument of the function passed to `runOnce()`. */
 export interface JobRun {
   readonly leadership: Leadership;
   readonly tick: number;
-  /** 1, and one more each time `retry` runs the tick again. */
+  /** Starts at 1, and increases each time `retry` runs the tick again. */
   readonly attempt: number;
 }
 
 export interface RunOnceOptions {
   /** False (default): the tick starts at most once. True: it is run again until an attempt has finished. */
   retry?: boolean | string | undefined;
-  /** How long to wait for somebody to run it, in milliseconds. Default 60,000. */
+  /** How long to wait for any member to run the tick, in milliseconds. Default 60,000. */
   grace?: number | string | undefined;
   /** The following tick. With it, a gap is reported even if no instance was running, and the job can be overdue. */
   next?: number | string | undefined;
@@ -32,9 +32,9 @@ export interface JobRecord {
   readonly runner: string | null;
   readonly startedAt: number | null;
   readonly durationMs: number | null;
-  /** Before the first run: from when its scheduler counts. */
+  /** Before the first run: the time from which its scheduler counts. */
   readonly since: number | null;
-  /** When it is due again, if its scheduler says so. */
+  /** When it is next due, if its scheduler reports that. */
   readonly next: number | null;
   readonly schedule: string | null;
 }

@@ -1,4 +1,4 @@
-/** A `Registry` of prom-client, whichever copy of it. */
+/** A `Registry` from any copy of prom-client. */
 export interface Registry {
   registerMetric(metric: any): void;
   getSingleMetric(name: string): any;
@@ -12,12 +12,12 @@ export interface Meter {
 }
 
 /**
- * Adds the metrics of this process's elections to a registry of prom-client, by default to its default one. All that are
- * started when somebody scrapes are told, with no need to name them here. A second call changes nothing.
+ * Adds the metrics of this process's elections to a prom-client registry, or to the default one. Each scrape covers
+ * every running election. A second call has no effect.
  *
- * @throws `InterrexError` of the code `CONFIG` where prom-client is not installed
+ * @throws `InterrexError` with the code `CONFIG` if prom-client is not installed
  */
 export function prometheus(registry?: Registry): void;
 
-/** The same for a meter of OpenTelemetry, under the same names. Call it once for each meter. */
+/** Adds the same metrics to an OpenTelemetry meter, under the same names. Call it once for each meter. */
 export function openTelemetry(meter: Meter): void;

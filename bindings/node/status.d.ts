@@ -3,9 +3,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Election } from './index.js';
 
 /**
- * A page that says who leads, and changes while one looks: for `http.createServer(statusPage(election))`, for Express as
- * `app.get('/leader', statusPage(election))`, and for what else hands out Node's own request and response. Whoever may
- * open it sees every member's label and meta: docs/status.md tells how to expose it.
+ * A live status page, for `http.createServer(statusPage(election))`, Express's `app.get('/leader',
+ * statusPage(election))`, or any framework that exposes Node's request and response. Anyone who can open it sees every
+ * member's label and metadata: docs/status.md explains how to expose it.
  */
 export function statusPage(
   election: Election<any, any, any>,

@@ -6,12 +6,12 @@ import {
   type LossReason,
 } from './index.js';
 
-/** The reasons of a leadership that was lost, not given up. */
+/** The reasons for losing leadership involuntarily. */
 export type Loss = Exclude<LossReason, 'resigned' | 'transferred' | 'stopped'>;
 
 /**
- * An election that a unit test decides: a real one, in the memory of this process, whose other member leads until
- * `elect()` and again after `depose()`. Like any other it keeps the process alive until `stop()`, unless `unref()`.
+ * Lets a test grant and revoke leadership. It is a real in-memory election, in which another member leads until
+ * `elect()` and again after `depose()`. Like any election, it keeps the process alive until `stop()` or `unref()`.
  */
 export class TestElection<Meta = Json, Value = Json, Message = Json> extends Election<
   Meta,
@@ -19,18 +19,18 @@ export class TestElection<Meta = Json, Value = Json, Message = Json> extends Ele
   Message
 > {
   /**
-   * @param options - the application's own will do: of them `name`, `label`, `meta` and `drainLimit` count, since where
-   *   and how it elects is the test's
+   * @param options - the application's own options can be passed; only `name`, `label`, `meta` and `drainLimit` are
+   * used
    */
   constructor(options?: Partial<ElectionOptions<Meta, string>>);
 
-  /** Has it lead, and starts it first where nobody did. Resolves when its listeners have been told. */
+  /** Makes this member the leader, starting it if necessary. Resolves after its listeners have been called. */
   elect(): Promise<Leadership>;
   /**
-   * Takes its leadership away as a loss does, whatever work runs, and lets the other member lead. Resolves when its
-   * listeners have been told; where it does not lead, at once.
+   * Revokes leadership as a loss does, without waiting for work, and lets the other member lead. Resolves after its
+   * listeners have been called, or at once if it is not the leader.
    *
-   * @param reason - what it is told; default `superseded`. `metrics()` and `history()` say `resigned`
+   * @param reason - the reported reason; default `superseded`. `metrics()` and `history()` report `resigned`
    */
   depose(reason?: Loss): Promise<void>;
 }

@@ -12,7 +12,7 @@
  *     irx_election_start(election);
  *     for (;;) {
  *         if (irx_election_is_leader(election))
- *             do_the_singular_work();
+ *             do_leader_work();
  *         sleep(1);
  *     }
  *
@@ -23,8 +23,8 @@
  * irx_election_on_ready.
  *
  * After fork() a handle that was started is the parent's alone: in the child it answers "not
- * leader", every other call returns IRX_EFORKED, and close frees it without a goodbye to the
- * medium; open a new one there. A handle that was never started serves the child as if it had been
+ * leader", every other call returns IRX_EFORKED, and close frees it without notifying the
+ * backend; open a new one there. A handle that was never started serves the child as if it had been
  * opened there, with a background thread and a descriptor for events of the child's own. */
 #ifndef INTERREX_H
 #define INTERREX_H
@@ -37,9 +37,9 @@ extern "C" {
 
 #define IRX_VERSION "0.1.0"
 
-/* What this library is made of: "hiredis", "libev", "llhttp", "yyjson" or "libyaml"; "libpq" and "openssl",
- * which are loaded when the first postgres:// or rediss:// election is opened. Null for what is not
- * there, or not yet. The text lives as long as the process. */
+/* The version of a component: "hiredis", "libev", "llhttp", "yyjson" or "libyaml", or "libpq" and
+ * "openssl", which are loaded when the first postgres:// or rediss:// election is opened. Null if
+ * it is unknown or not loaded yet. The string lives as long as the process. */
 IRX_API const char *irx_component_version(const char *name);
 
 /* Sets the CAs that this process trusts in addition to the system's, on connections for which neither
@@ -55,108 +55,104 @@ typedef struct irx_election irx_election;
 
 typedef struct irx_option {
     const char *key;  /* for irx_options_set: "stall_limit_ms" */
-    const char *name; /* without its unit, "stall_limit", for languages that write it their way */
+    const char *name; /* without its unit, "stall_limit", for bindings to respell */
     irx_option_kind kind;
     int64_t least; /* bounds, as the kind says */
     int64_t most;
-    const char *words[4];      /* of IRX_OPTION_WORD; null behind the last */
+    const char *words[4];      /* of IRX_OPTION_WORD; null-terminated */
     const char *default_value; /* as irx_options_set takes it; null: `meaning` says what happens */
     const char *meaning;
 } irx_option;
 
-/* The options one after another, from index 0 on; null behind the last. Static; any thread.
- * docs/options.md says more about each. */
+/* Enumerates the options from index 0; null after the last. Static; any thread. docs/options.md
+ * describes each. */
 IRX_API const irx_option *irx_option_at(size_t index);
 
-/* Finds the known name that comes closest to a misspelt `word`: its index, or `count` if none is
- * near. Case, hyphens, underscores and a unit of time at the end make no difference. For programs
- * that take these options under names of their own; irx_options_set does it by itself. */
+/* Returns the index of the name closest to a misspelt `word`, or `count` if none is close. Case,
+ * hyphens, underscores and a trailing time unit are ignored. For programs that expose these options
+ * under their own names; irx_options_set does this itself. */
 IRX_API size_t irx_nearest_name(const char *word, const char *const *known, size_t count);
 
-/* Finds a setting inside what an environment variable or a file added to it: whitespace, a byte order
- * mark and quotes, or with `is_name` only line breaks. Returns its start in `text`, and its bytes in
- * *length. No argument may be null; any thread. For programs that look at a setting themselves;
- * irx_options_set and irx_election_open do it on their own. */
+/* Strips what an environment variable or a file may have added to a setting: whitespace, a byte
+ * order mark and quotes, or with `is_name` only line breaks. Returns its start in `text`, and its
+ * length in *length. No argument may be null; any thread. For programs that inspect a setting
+ * themselves; irx_options_set and irx_election_open already do this. */
 IRX_API const char *irx_setting_trim(const char *text, bool is_name, size_t *length);
 
-/* New options with every default; the caller frees them. Null only when memory is out. */
+/* Creates options with the defaults; the caller frees them. Null only if out of memory. */
 IRX_API irx_options *irx_options_new(void);
 
-/* Sets one option. IRX_ECONFIG for an unknown key or a bad value; irx_options_error keeps the whole
- * error, and irx_election_open refuses the options with it, so that a program may check once,
- * there. */
+/* Sets one option. IRX_ECONFIG for an unknown key or a bad value. irx_options_error keeps the full
+ * error and irx_election_open fails with it, so a program can check just once, there. */
 IRX_API int irx_options_set(irx_options *options, const char *key, const char *value);
 
-/* The first error of any irx_options_set, or null. Belongs to the options. */
+/* The first error of any irx_options_set, or null. Owned by the options. */
 IRX_API const irx_error *irx_options_error(const irx_options *options);
 
-IRX_API void irx_options_free(irx_options *options); /* null is fine */
+IRX_API void irx_options_free(irx_options *options); /* accepts null */
 
-/* Prints the SQL that creates what a postgres:// election needs in its database, for a migration or
- * an administrator; it may be run again where it is there. `schema` and `namespace_name` as in the
- * URL and the options; null: the first schema of the search_path, and "interrex". Writes up to
- * `room` bytes, the final zero included, to `text` (null with 0), and returns the length of the
- * whole without that zero, as snprintf does; 0 where PostgreSQL can't have such names (up to 63
- * bytes; the namespace up to 56), or memory is out. Any thread. */
+/* Prints the idempotent SQL that creates what a postgres:// election needs, for a migration or an
+ * administrator. `schema` and `namespace_name` are as in the URL and the options; null means the
+ * first schema of the search_path, and "interrex". Like snprintf, it writes up to `room` bytes,
+ * including the terminator, to `text` (which may be null if `room` is 0), and returns the full
+ * length without the terminator. Returns 0 if out of memory, or if the names are not valid in
+ * PostgreSQL (up to 63 bytes; the namespace up to 56). Any thread. */
 IRX_API size_t irx_schema(const char *schema, const char *namespace_name, char *text, size_t room);
 
-/* The text by which a resource itself refuses the write of a leader that was deposed meanwhile. For
- * "redis" it is Lua to stand before a script that writes; for "postgres" and "mysql" the SQL of a
- * table and its functions, which may be run again. docs/fencing.md tells how each is used. Static;
- * null for any other word. Any thread. */
+/* The script with which a resource rejects writes from a deposed leader. For "redis" it is Lua to
+ * prepend to a script that writes; for "postgres" and "mysql", idempotent SQL for a table and its
+ * functions. docs/fencing.md explains each. Static; null for any other name. Any thread. */
 IRX_API const char *irx_fence(const char *store);
 
-/* The status page: HTML in UTF-8, without anything beside it. docs/status.md tells what its server
- * answers. Static; any thread. */
+/* The status page: self-contained HTML in UTF-8. docs/status.md describes what its server must
+ * provide. Static; any thread. */
 IRX_API const char *irx_status_page(void);
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-/* Makes a handle; nothing is connected yet. `url` says where the election is held (see
- * docs/choosing.md); null means $INTERREX_URL, else "local:" with one warning event; an empty
- * one is an error. `options` is copied. On failure *election is null and *error (may be null) names
- * the option or the part of the URL, the value (credentials as ***) and the rule. The caller closes
- * the handle. */
+/* Creates a handle without connecting. `url` selects the backend (see docs/choosing.md); null means
+ * $INTERREX_URL, or else "local:" with one warning event; an empty string is an error. `options` is
+ * copied. On failure *election is null and *error (may be null) names the option or the part of the
+ * URL, the value (credentials as ***) and the rule. The caller closes the handle. */
 IRX_API int irx_election_open(irx_election **election, const char *url, const irx_options *options,
                               irx_error *error);
 
-/* Says who connects, in the place of what the URL says: the answer to IRX_LOGIN, which comes with the
- * option `credentials`, or unasked where there are new ones. Connections that are open hear of it at
- * once (Redis, if they began with such a login) or stay who they were (PostgreSQL); later ones begin
- * with it. `username` may be null: the URL's. They are asked for anew at each connect, or where
- * `lifetime_ms` is above 0 only once three quarters of it are over, and by then for open connections,
- * too. Texts are copied, and may be of any length. Elections that share a connection share the newest
- * login. IRX_ECONFIG: no password, or a negative lifetime; IRX_EUNSUPPORTED: nobody logs in there
- * (local:); IRX_ENOMEM. */
+/* Supplies credentials in place of the URL's: in reply to IRX_LOGIN, which the option `credentials`
+ * enables, or whenever they change. On Redis, open connections that began with such a login
+ * reauthenticate at once; on PostgreSQL, only new connections use them. A null `username` means the
+ * URL's. They are requested again at each connect or, if `lifetime_ms` is above 0, after three
+ * quarters of it, and then also for open connections. The strings are copied and may have any
+ * length. Elections that share a connection share the newest login. IRX_ECONFIG: no password, or a
+ * negative lifetime; IRX_EUNSUPPORTED: the backend has no authentication (local:); IRX_ENOMEM. */
 IRX_API int irx_election_log_in(irx_election *election, const char *username, const char *password,
                                 int64_t lifetime_ms);
 
-/* The other answer to IRX_LOGIN: there are none now. Whatever wanted to connect has failed, with an
- * error of code IRX_EAUTH that tells `why`, and they are asked for again with back-off. `why` must hold
- * no credential. */
+/* Replies to IRX_LOGIN that no credentials are available. The pending connection fails with an
+ * IRX_EAUTH error that includes `why`, and they are requested again with backoff. `why` must not
+ * contain a credential. */
 IRX_API int irx_election_login_failed(irx_election *election, const char *why);
 
-/* Begins to take part; returns at once. IRX_STARTED tells when it does (connected, role known); an
- * unreachable medium is tried again with back-off, and reported as IRX_ERROR once per kind of
- * trouble until it has answered. With start_timeout_ms an IRX_ERROR of code IRX_ETIMEOUT and
- * IRX_STOPPED follow if it takes longer. Started already: 0. After a stop it starts anew with a new
+/* Joins the election; returns at once. IRX_STARTED follows once the member is connected and knows
+ * its role. An unreachable backend is retried with backoff, and each kind of failure is reported
+ * once as IRX_ERROR until it responds. If start_timeout_ms passes first, an IRX_ERROR with
+ * IRX_ETIMEOUT and IRX_STOPPED follow. Returns 0 if already started. After a stop it starts a new
  * session. */
 IRX_API int irx_election_start(irx_election *election);
 
-/* Gives up leadership (draining first), leaves, and ends with IRX_STOPPED; returns at once.
- * Legal in any state; stopped already: 0, and no event. */
+/* Gives up leadership (draining first), leaves, and ends with IRX_STOPPED; returns at once. Allowed
+ * in any state; if already stopped, it returns 0 and emits no event. */
 IRX_API int irx_election_stop(irx_election *election);
 
-/* Ends and frees the handle. Not stopped: stops without draining and waits for the medium to be
- * told: a leader for up to 1 s, others for 50 ms. After a leader has waited in vain, closes that
- * follow within a second of each other wait 50 ms. The last handle of a process also ends and joins
- * the background thread. Null is fine. */
+/* Frees the handle. A running election stops without draining, and waits for the backend to be
+ * notified: up to 1 s for a leader, 50 ms for others. After a leader's wait has timed out, closes
+ * that follow within a second of each other wait 50 ms. Closing a process's last handle also joins
+ * the background thread. Accepts null. */
 IRX_API void irx_election_close(irx_election *election);
 
 /* ---- am I the leader? ------------------------------------------------------------------------ */
 
-/* True only within the deadline of a leadership that is not draining. Reads one clock and two
- * words; takes no lock; counts as a pulse (see there). */
+/* True only before the deadline of a leadership that is not draining. Reads one clock and two
+ * words; takes no lock; counts as a pulse (see irx_election_pulse). */
 IRX_API bool irx_election_is_leader(irx_election *election);
 
 /* True while the leadership, draining included, has at least need_ms left. *token (may be null) is
@@ -166,13 +162,13 @@ IRX_API bool irx_election_check(irx_election *election, int64_t need_ms, irx_tok
 /* As irx_election_is_leader with at least need_ms left; *token (may be null) as above. */
 IRX_API bool irx_election_leads(irx_election *election, int64_t need_ms, irx_token *token);
 
-/* Begins a piece of leader work, which a graceful end of leadership waits for (up to
- * drain_limit_ms). IRX_ENOTLEADER where irx_election_is_leader is false. Each success needs one
+/* Begins a unit of leader work, which a graceful end of leadership waits for (up to
+ * drain_limit_ms). IRX_ENOTLEADER if irx_election_is_leader is false. Each success needs one
  * irx_election_work_end. */
 IRX_API int irx_election_work_begin(irx_election *election, irx_token *token);
 IRX_API void irx_election_work_end(irx_election *election);
 
-/* Gives leadership up and contends again after 1.5 `timeout_ms` (sooner where nobody else can
+/* Gives up leadership and competes again after 1.5 `timeout_ms` (sooner if no other member can
  * lead). IRX_ENOTLEADER. */
 IRX_API int irx_election_resign(irx_election *election);
 
@@ -180,8 +176,8 @@ IRX_API int irx_election_resign(irx_election *election);
  * irx_election_members. For one that has just joined, call irx_election_refresh_members first. */
 IRX_API int irx_election_transfer(irx_election *election, irx_id session);
 
-/* Says that the application's own loop is alive (see stall_limit_ms). Any other call says so too,
- * unless the option pulse_on_call is false: then this one and irx_election_start alone do. */
+/* Signals that the application's loop is responsive (see stall_limit_ms). Every other call does
+ * too, unless the option pulse_on_call is false: then only this and irx_election_start do. */
 IRX_API void irx_election_pulse(irx_election *election);
 
 /* ---- what is known --------------------------------------------------------------------------- */
@@ -189,10 +185,10 @@ IRX_API void irx_election_pulse(irx_election *election);
 typedef struct irx_status {
     irx_role role;        /* never LEADER when irx_election_is_leader is false */
     irx_id session;       /* none before the first start */
-    irx_token token;      /* of the leadership in force; term 0: none */
+    irx_token token;      /* of the current leadership; term 0: none */
     int64_t remaining_ms; /* of it; INT64_MAX under the guarantee `kernel`; 0: none */
     IRX__EXTENSION union {
-        irx_leader leader; /* nobody, too, after 1.44 timeout_ms without news of it */
+        irx_leader leader; /* also none after 1.44 timeout_ms without an observed renewal */
         struct {
             irx_id leader_session IRX__DEPRECATED("use leader.session");
             uint64_t leader_term IRX__DEPRECATED("use leader.term");
@@ -200,8 +196,7 @@ typedef struct irx_status {
         };
     };
     irx_guarantee guarantee;
-    bool connected; /* taking part, and connected to the medium for commands; IRX_CONNECTED tells
-                       each change */
+    bool connected; /* joined, and the command connection is up; changes emit IRX_CONNECTED */
     bool has_leader IRX__DEPRECATED("use !irx_id_none(leader.session)");
 } irx_status;
 
@@ -213,16 +208,17 @@ IRX_API int irx_election_status(irx_election *election, irx_status *status);
  * failover, an outage or a change of voters. Any thread. */
 IRX_API bool irx_election_is_caught_up(irx_election *election);
 
-/* Waits for that; returns at once. One IRX_SETTLED event with *ticket follows: without an error once the
- * member has caught up, or with IRX_ESTOPPED. A call made while an earlier one is unsettled gets the same
- * ticket and shares its event. Any thread. IRX_ESTOPPED, IRX_EFULL, IRX_ENOMEM. */
+/* Requests notice of catching up; returns at once. One IRX_SETTLED event with *ticket follows:
+ * without an error once the member has caught up, or with IRX_ESTOPPED. A call made while an
+ * earlier one is unsettled gets the same ticket and shares its event. Any thread. IRX_ESTOPPED,
+ * IRX_EFULL, IRX_ENOMEM. */
 IRX_API int irx_election_when_caught_up(irx_election *election, uint64_t *ticket);
 
-/* What is promised about two leaders at one instant. A medium that has to look for that
- * (PostgreSQL, under takeover: safe) says IRX_GUARANTEE_TERM until it has. */
+/* Whether two leaders can overlap. A backend that must first inspect its server (PostgreSQL, under
+ * takeover: safe) reports IRX_GUARANTEE_TERM until it has. */
 IRX_API irx_guarantee irx_election_guarantee(const irx_election *election);
 
-/* Bytes of the largest message that this election's medium carries: IRX_MESSAGE_MAX, or less. */
+/* The largest message, in bytes, that this election's backend carries: at most IRX_MESSAGE_MAX. */
 IRX_API size_t irx_election_message_max(const irx_election *election);
 
 typedef struct irx_member_info {
@@ -231,10 +227,8 @@ typedef struct irx_member_info {
     irx_role role; /* LEADER or FOLLOWER, as far as known here */
     bool candidate;
     bool self;
-    int64_t last_seen_ms; /* since it showed itself here: 0 for oneself; of the record's holder by a
-                             renewal, of others by a reading that found their row, of all by a
-                             message */
-    const void *meta;     /* what that member says of itself; belongs to the list; null: nothing */
+    int64_t last_seen_ms; /* since last seen, by a renewal, table read or message; 0 for oneself */
+    const void *meta;     /* the member's metadata, or null; owned by the list */
     size_t meta_length;
 } irx_member_info;
 
@@ -257,16 +251,15 @@ typedef struct irx_metrics {
     uint64_t defeated;                     /* leaderships ended, all reasons */
     uint64_t defeated_by[IRX_REASONS_MAX]; /* by irx_reason */
     uint64_t renewals;                     /* confirmed renewals */
-    uint64_t operations;                   /* sent to the medium */
+    uint64_t operations;                   /* sent to the backend */
     uint64_t failures;                     /* operations that failed or timed out */
     uint64_t reconnects;                   /* connections lost or refused */
     uint64_t events_dropped;
-    uint64_t messages_sent; /* the protocol's own among them, as in the two below */
+    uint64_t messages_sent; /* includes protocol messages, as do the next two */
     uint64_t messages_received;
-    uint64_t messages_dropped; /* came in foreign, of a newer version, malformed or not the
-                                  sender's; or the protocol's own, that could not leave */
+    uint64_t messages_dropped; /* received invalid or too new, or protocol messages not sent */
     int64_t last_round_trip_ns;
-    uint64_t round_trips_ns; /* of all operations that were answered, together */
+    uint64_t round_trips_ns; /* total of all answered operations */
 } irx_metrics;
 
 IRX_API int irx_election_metrics(irx_election *election, irx_metrics *metrics);
@@ -282,7 +275,7 @@ typedef struct irx_metric {
     const char *help;
 } irx_metric;
 
-/* The metrics one after another, from index 0 on; null behind the last. Static; any thread. */
+/* Enumerates the metrics from index 0; null after the last. Static; any thread. */
 IRX_API const irx_metric *irx_metric_at(size_t index);
 
 typedef struct irx_sample {
@@ -293,11 +286,11 @@ typedef struct irx_sample {
     double value;
 } irx_sample;
 
-/* What this process has to tell at this moment, of all its elections that are started, metric by
- * metric. Of several elections of one name counters are added up, and the greatest gauge is told.
- * Never counts as a pulse. The caller frees *samples with irx_samples_free. IRX_ENOMEM. */
+/* Takes the current samples of all running elections in this process, ordered by metric. For
+ * elections with the same name, counters are summed and the largest gauge is reported. Never counts
+ * as a pulse. The caller frees *samples with irx_samples_free. IRX_ENOMEM. */
 IRX_API int irx_samples_take(irx_sample **samples, size_t *count);
-IRX_API void irx_samples_free(irx_sample *samples); /* null is fine */
+IRX_API void irx_samples_free(irx_sample *samples); /* accepts null */
 
 /* Adds one to the metric interrex_work_failures_total. Call it when leader work has failed. It does
  * not end the work or the leadership. Any thread; it cannot fail. */
@@ -314,10 +307,9 @@ IRX_API void irx_election_work_failed(irx_election *election);
 
 enum { IRX_REQUESTS_MAX = 1024 };
 
-/* Sets this member's meta: up to IRX_META_MAX bytes (IRX_ETOOLARGE) that every member sees in its
- * table, from now on and after later starts too. Legal in any state. Before a start there is
- * nothing to wait for, and the request settles at once. Settled: the row is written. IRX_ESTOPPED:
- * the election was stopped before. */
+/* Sets this member's metadata: up to IRX_META_MAX bytes (IRX_ETOOLARGE), which all members can see
+ * and which persist across starts. Allowed in any state; before a start, the request settles at
+ * once. Settled: the row is written. IRX_ESTOPPED: the election was stopped first. */
 IRX_API int irx_election_set_meta(irx_election *election, const void *meta, size_t length,
                                   uint64_t *ticket);
 
@@ -327,27 +319,27 @@ IRX_API int irx_election_set_meta(irx_election *election, const void *meta, size
 IRX_API int irx_election_refresh_members(irx_election *election, uint64_t *ticket);
 
 /* Sends up to irx_election_message_max bytes (IRX_ETOOLARGE) to one member (IRX_TO_MEMBER:
- * `member`, a session of the member table, else IRX_ENOMEMBER), to the leader (IRX_ENOMEMBER: none
- * is known), to all followers or to all members; never to oneself (IRX_ESTATE: the member or the
- * leader is this one). At most once, in order per sender. IRX_ESTOPPED, but a leader that is
- * draining may still send; IRX_EUNSUPPORTED. Settled: the medium took it; with IRX_ENOMEMBER:
- * nobody received it, where the medium can tell; with another error: it did not leave, or its
- * connection or the election ended before anybody knew. */
+ * `member`, a session in the member table, else IRX_ENOMEMBER), to the leader (IRX_ENOMEMBER: none
+ * is known), to all followers or to all members; never to the sender (IRX_ESTATE). Delivery is at
+ * most once, in order per sender. IRX_ESTOPPED, though a draining leader may still send;
+ * IRX_EUNSUPPORTED. Settled: the backend accepted it; with IRX_ENOMEMBER: no member received it, if
+ * the backend can tell; with another error: it was not sent, or the connection or the election
+ * ended before the outcome was known. */
 IRX_API int irx_election_send(irx_election *election, irx_audience audience, irx_id member,
                               const void *data, size_t length, uint64_t *ticket);
 
-/* Asks the leader to give leadership up, as irx_election_resign does there, or where `successor` is
- * not none as irx_election_transfer. For operators and deployments: any member may ask, one that is
- * `hidden` too. IRX_ENOMEMBER: no leader is known; IRX_ESTATE: it is this member; IRX_ESTOPPED;
- * IRX_EUNSUPPORTED. Settled: the medium took the request. That leadership has ended is told by the
- * next IRX_LEADER. A leader ignores it if `successor` is no candidate. */
+/* Asks the leader to resign or, if `successor` is not none, to transfer leadership to it. For
+ * operators and deployments: any member may ask, even a `hidden` one. IRX_ENOMEMBER: no leader is
+ * known; IRX_ESTATE: this member is the leader; IRX_ESTOPPED; IRX_EUNSUPPORTED. Settled: the
+ * backend accepted the request; the next IRX_LEADER reports the end of the leadership. The leader
+ * ignores the request if `successor` is not a candidate. */
 IRX_API int irx_election_ask_to_yield(irx_election *election, irx_id successor, uint64_t *ticket);
 
 /* Publishes a value of up to IRX_VALUE_MAX bytes (IRX_ETOOLARGE), which every member receives and
- * the next leader inherits. Only the leader may, draining included: IRX_ENOTLEADER, at once or,
- * where the store knows better, settled. Settled: it is durable in the medium, with `version`, and
- * IRX_VALUE was told here before. After an error of another code than IRX_ENOTLEADER it may have
- * been written all the same; irx_election_value shows it then. */
+ * the next leader inherits. Only the leader may publish, even while draining; otherwise
+ * IRX_ENOTLEADER is returned or, if the backend rejects it, settled. Settled: the backend has
+ * stored it as `version`, and IRX_VALUE has already been emitted here. After any other error it may
+ * still have been written, and irx_election_value then shows it. */
 IRX_API int irx_election_publish(irx_election *election, const void *value, size_t length,
                                  uint64_t *ticket);
 
@@ -435,22 +427,24 @@ IRX_API int irx_election_jobs(irx_election *election, char **json);
 IRX_API int irx_election_receive(irx_election *election, const char *from, const void *bytes,
                                  size_t length);
 
-/* Who has a vote there from now on, "a,b,c" (up to 7), in the place of what the URL says. A leader stays
- * it. Make the same calls in the same order in every process. They take effect one voter at a time, and
- * irx_election_when_caught_up waits until they are complete. IRX_ECONFIG, IRX_EFULL, IRX_EUNSUPPORTED. */
+/* Replaces the URL's voters with "a,b,c" (up to 7). The leader keeps its leadership. Make the same
+ * calls in the same order in every process. They take effect one voter at a time, and
+ * irx_election_when_caught_up waits until they are complete. IRX_ECONFIG, IRX_EFULL,
+ * IRX_EUNSUPPORTED. */
 IRX_API int irx_election_set_voters(irx_election *election, const char *voters, irx_error *error);
-/* The same for one voter more or less; each process has to be told. If it is so already, nothing changes. */
+/* Add or remove one voter; call them in every process. A redundant call has no effect. */
 IRX_API int irx_election_add_voter(irx_election *election, const char *name, irx_error *error);
 IRX_API int irx_election_remove_voter(irx_election *election, const char *name, irx_error *error);
 
-/* Has the application save this voter's state, in the place of the URL's dir=. Call it in the process that
- * starts the election, before the first start and the first packet, with the data of the last IRX_PERSIST
- * event that was saved (length 0: none yet). Bytes are copied. IRX_EFOREIGN: they are damaged, or somebody
- * else's; IRX_ESTATE: too late; IRX_ECONFIG, IRX_EUNSUPPORTED. */
+/* Makes the application save this voter's state, in place of the URL's dir=. Call it in the process
+ * that starts the election, before the first start and the first packet, with the data of the last
+ * IRX_PERSIST event that was saved (length 0: none yet). Bytes are copied. IRX_EFOREIGN: they are
+ * damaged, or another voter's; IRX_ESTATE: too late; IRX_ECONFIG, IRX_EUNSUPPORTED. */
 IRX_API int irx_election_restore(irx_election *election, const void *state, size_t length,
                                  irx_error *error);
-/* Answers an IRX_PERSIST event, once, from any thread: `failure` is null where the data is safe, and else
- * says why not. Until then this voter answers nobody, and no other such event comes. IRX_EUNSUPPORTED. */
+/* Acknowledges an IRX_PERSIST event, once, from any thread. `failure` is null if the data is
+ * durable, and otherwise the reason. Until then this voter responds to no one, and no further
+ * IRX_PERSIST is emitted. IRX_EUNSUPPORTED. */
 IRX_API int irx_election_persisted(irx_election *election, const char *failure);
 
 /* ---- events ---------------------------------------------------------------------------------- */
@@ -486,23 +480,23 @@ typedef struct irx_event {
     size_t length;
 } irx_event;
 
-/* Takes the next event, in legal order: elected before defeated, one defeated per elected. Waits up
- * to timeout_ms (negative: without limit). IRX_ETIMEOUT when none came. The caller frees *event. An
- * undrained queue never stalls an election: leader, role, members, connected, warning and error
- * keep their newest; transitions are never dropped, but a pair of elected and defeated that nobody
- * took is dropped whole, counted, with one warning. Messages wait up to 1024 of them or 8 MiB, and
- * the oldest are dropped then, counted, with one warning; of values only the newest waits;
- * IRX_SETTLED events wait until they are taken. */
+/* Takes the next event, in a valid order: elected before defeated, one defeated per elected. Waits
+ * up to timeout_ms (negative: no limit), then returns IRX_ETIMEOUT. The caller frees *event. An
+ * unread queue never stalls an election: only the newest leader, role, members, connected, warning,
+ * error and value events are kept. Transitions are never dropped, except that an unread pair of
+ * elected and defeated is dropped whole, counted, with one warning. Up to 1024 messages or 8 MiB
+ * are queued; beyond that the oldest are dropped, counted, with one warning. IRX_SETTLED events are
+ * kept until read. */
 IRX_API int irx_election_next_event(irx_election *election, irx_event **event, int timeout_ms);
 IRX_API void irx_event_free(irx_event *event);
 
-/* A descriptor that is readable while events wait; it belongs to the election. Never read it: take
- * the events. */
+/* A descriptor that is readable while events are queued; owned by the election. Never read from it:
+ * take the events instead. */
 IRX_API int irx_election_event_fd(irx_election *election);
 
-/* `ready(argument)` is called on the background thread when events begin to wait (not per event).
- * It must not block nor call into Interrex. Null takes it away; when this returns, no call of the
- * old one is under way. */
+/* `ready(argument)` is called on the background thread when the event queue becomes non-empty. It
+ * must not block or call into Interrex. Null removes it; once this returns, no call of the old
+ * function is in progress. */
 IRX_API int irx_election_on_ready(irx_election *election, void (*ready)(void *argument),
                                   void *argument);
 

@@ -1,7 +1,7 @@
-/* The words shared by the public API and the pure engine: identifiers, roles, reasons, errors.
+/* Types shared by the public API and the engine: identifiers, roles, reasons and errors.
  *
- * Nothing here decides anything; every list is closed and has a text for each entry, so that a log
- * line, an exception and a test name the same thing with the same word. */
+ * Every list is closed and has a string for each entry, so that logs, exceptions and tests use the
+ * same name for the same thing. */
 #ifndef INTERREX_TYPES_H
 #define INTERREX_TYPES_H
 
@@ -47,8 +47,8 @@ typedef struct irx_id {
     uint64_t lo;
 } irx_id;
 
-/* A fencing token. `term` grows at every acquisition by anyone and stays under 2^53. Tokens compare
- * by term; an equal term with another incarnation is to be refused. */
+/* A fencing token. `term` increases whenever any member acquires leadership, and stays under 2^53.
+ * Tokens compare by term; reject an equal term with a different incarnation. */
 typedef struct irx_token {
     uint64_t term;
     irx_id incarnation;
@@ -67,7 +67,7 @@ enum {
     IRX_ERROR_VALUE_MAX = 104 /* bytes of a refused value, the final zero included */
 };
 
-/* Who leads, as far as is known; irx_id_none(session): nobody. */
+/* The known leader; irx_id_none(session) if there is none. */
 typedef struct irx_leader {
     irx_id session;
     uint64_t term;
@@ -89,7 +89,7 @@ typedef enum irx_audience {
     IRX_TO_ALL
 } irx_audience;
 
-/* What a member is at this moment. */
+/* A member's current role. */
 #define IRX_ROLE_MAP(X)                                                                            \
     X(STOPPED, "stopped")                                                                          \
     X(FOLLOWER, "follower")                                                                        \
@@ -113,24 +113,24 @@ typedef enum irx_audience {
     X(HOST_STALLED, "host-stalled")                                                                \
     X(FORKED, "forked")
 
-/* What an election tells, in events. */
+/* The events that an election emits. */
 #define IRX_EVENT_MAP(X)                                                                           \
-    X(STARTED, "started")     /* taking part: connected, role known */                             \
+    X(STARTED, "started")     /* joined: connected, role known */                                  \
     X(ELECTED, "elected")     /* token */                                                          \
     X(DRAINING, "draining")   /* token, reason: take nothing new; work may finish */               \
     X(DEFEATED, "defeated")   /* token, reason, leader */                                          \
     X(LEADER, "leader")       /* leader, or nobody */                                              \
     X(ROLE, "role")           /* role, previous */                                                 \
     X(MEMBERS, "members")     /* the member table changed */                                       \
-    X(WARNING, "warning")     /* error: presence alone is lost, say */                             \
-    X(ERROR, "error")         /* error: once per kind of trouble, until the medium has answered */ \
+    X(WARNING, "warning")     /* error: for example, presence was lost */                          \
+    X(ERROR, "error")         /* error: once per kind of failure, until the backend responds */    \
     X(STOPPED, "stopped")     /* the last one until the next start */                              \
     X(CONNECTED, "connected") /* connected: the connection for commands came up, or was lost */    \
-    X(LOGIN, "login")         /* answer by irx_election_log_in: somebody has to connect */         \
+    X(LOGIN, "login")         /* credentials are needed: call irx_election_log_in */               \
     X(MESSAGE, "message")     /* from, from_leader, data, length */                                \
     X(VALUE, "value")         /* version, data, length: a newer published value */                 \
     X(SETTLED, "settled") /* ticket, error (code 0: it is done), version, or token and attempt */  \
-    X(PACKET, "packet")   /* to, data, length: irx_election_receive has it there */                \
+    X(PACKET, "packet")   /* to, data, length: deliver it to irx_election_receive */               \
     X(PERSIST, "persist") /* data, length: save it, then call irx_election_persisted */
 
 /* What an option takes. */
@@ -144,7 +144,7 @@ typedef enum irx_audience {
     X(FRACTION, "fraction")         /* up to six decimals; `least` and `most` are millionths */    \
     X(PEM, "pem")                   /* PEM text of up to `most` bytes, or a file's path */
 
-/* What is promised about two leaders at one instant; docs/guarantees.md has the whole sentence. */
+/* Whether two leaders can overlap; docs/guarantees.md defines each level. */
 #define IRX_GUARANTEE_MAP(X)                                                                       \
     X(NONE, "none")                                                                                \
     X(KERNEL, "kernel")                                                                            \
@@ -152,7 +152,7 @@ typedef enum irx_audience {
     X(MAJORITY, "majority")                                                                        \
     X(TERM, "term")
 
-/* Every error of the library: name, code as bindings show it, and the sentence a person reads. */
+/* Every error of the library: name, code as bindings show it, and description. */
 #define IRX_ERROR_MAP(X)                                                                           \
     X(OK, 0, "OK", "success")                                                                      \
     X(ECONFIG, -1, "CONFIG", "an option or URL is missing, unknown or unsafe")                     \
@@ -231,14 +231,14 @@ enum irx_error_code {
 #undef X
 };
 
-/* An error with its story. `code` is one of IRX_E…; `text` names what was wrong, the offending
+/* An error with details. `code` is one of IRX_E…; `text` names what was wrong, the offending
  * value (credentials as ***) and the rule or the next step.
  *
- * A program that has its own names for options can make the text anew from its parts: its own name
+ * A program that has its own names for options can rebuild the text from its parts: its own name
  * for `option`, `value` if there is one, and `text` from `rule` on, which names no option:
  *
  *     option heartbeat_ms is "5": it must be from 10 ms to 60 s
- *     option name is missing: members with the same URL, namespace and name contend */
+ *     option name is missing: it identifies the election, together with the URL and namespace */
 typedef struct irx_error {
     int code;
     char text[IRX_ERROR_TEXT_MAX];

@@ -12,11 +12,11 @@ export interface Options<Text = never> {
     password?: string;
     db?: number;
   };
-  /** Candidates of one kind, on one server, elect one leader. Default: the empty one. */
+  /** Candidates of the same kind on the same server elect one leader. Default: the empty string. */
   kind?: string;
-  /** What this instance says of itself: anything JSON carries, up to 4 KiB. */
+  /** This instance's metadata: any JSON value, up to 4 KiB. */
   meta?: any;
-  /** False: take part without ever leading, while instances of node-raft-redis still run. Default true. */
+  /** False: join without ever leading, while instances of node-raft-redis are still running. Default true. */
   candidate?: boolean | Text;
 }
 
@@ -36,7 +36,7 @@ export interface Received {
 
 export interface CandidateEvents {
   elected: [];
-  /** The new leader, where one is known already. */
+  /** The new leader, if one is already known. */
   defeated: [leaderId: string | undefined];
   statechange: [state: State];
   message: [received: Received];
@@ -45,20 +45,22 @@ export interface CandidateEvents {
   error: [error: InterrexError];
 }
 
-/** What the package `node-raft-redis` offers under this name, over an election of protocol `quorum`. */
+/** The `Candidate` of the package `node-raft-redis`, implemented with an election of protocol `quorum`. */
 export class Candidate extends EventEmitter<CandidateEvents> {
   constructor(options: Options<string>);
 
-  /** Resolves when the first role is known: this instance leads, or knows who does. */
+  /** Resolves when the first role is known: this instance is the leader, or knows which one is. */
   start(): Promise<void>;
-  /** Gives up leadership and leaves. `start()` begins anew, with another `id`. */
+  /** Gives up leadership and leaves. `start()` joins again, with a new `id`. */
   stop(): Promise<void>;
-  /** If this instance leads: gives leadership up. It may be elected again. */
+  /** Gives up leadership, if this instance has it. It may be elected again. */
   reelect(): Promise<void>;
   /** The same as {@link reelect}. */
   stepdown(): Promise<void>;
 
-  /** To the followers, without this instance. At most once; that nobody was there is no error. */
+  /**
+   * Sends to the followers, excluding this instance. Delivery is at most once; having no recipients is not an error.
+   */
   messageFollowers(message: any): Promise<void>;
   messageLeader(message: any): Promise<void>;
   messageTo(to: string, message: any): Promise<void>;
@@ -72,12 +74,12 @@ export class Candidate extends EventEmitter<CandidateEvents> {
 
   /** 32 hex digits, new at every start; empty before the first. */
   get id(): string;
-  /** Never `leader` where this instance no longer leads, whatever events are still under way. */
+  /** Never `leader` once this instance has lost leadership, even if events are still pending. */
   get state(): State;
-  /** The term of the leadership known here; 0 if none is. */
+  /** The term of the known leadership; 0 if none is known. */
   get currentTerm(): number;
   get meta(): any;
-  /** The election underneath: fencing tokens, reasons for a loss, metrics. */
+  /** The underlying election, for fencing tokens, loss reasons and metrics. */
   get election(): Election<any, any, any>;
 }
 

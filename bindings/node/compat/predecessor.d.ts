@@ -1,8 +1,8 @@
 import type { RedisOptions } from '../index.js';
 
 /**
- * For compat modules: the first of these channels that anybody is subscribed to, as instances of the package that the module
- * stands in for are. Undefined where nobody is, or where it can't be known.
+ * For compat modules: the first of these channels that has a subscriber, which indicates a running instance of the
+ * replaced package. Undefined if none has, or if that cannot be determined.
  */
 export function findListened(
   place: { url: string } | { redis: RedisOptions<string> },

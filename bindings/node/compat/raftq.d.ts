@@ -15,7 +15,7 @@ export interface RaftNode {
 }
 
 export interface PersistAgent {
-  /** What `restore` is to give after a restart; JSON carries it. */
+  /** Saves what `restore` must return after a restart. The data is serializable as JSON. */
   persist(node: RaftNode, data: any): Promise<void> | void;
   restore(node: RaftNode): Promise<any> | any;
 }
@@ -46,12 +46,12 @@ export interface RaftOptions<Text = never> {
   persistAgent: PersistAgent;
 }
 
-/** What one member says to another: to be dispatched there, as it is or by way of JSON. */
+/** A message between members. Dispatch it at its destination, as it is or after a JSON round trip. */
 export interface RaftMessage {
   destination: RaftNode;
   /** Its sender. */
   node: RaftNode;
-  /** After which it is of no use any more. */
+  /** How long the message remains useful. */
   timeout: number;
   packet: string;
 }
@@ -70,7 +70,7 @@ export type RaftServerCrashedBody = { reason: any };
 export type RaftUpdateDataBody = { node: RaftNode; time: number };
 export type RaftLogBody = { message: string };
 
-/** What a node announces. */
+/** The events that a node emits. */
 export interface RaftEvents {
   voteRequest: RaftMessage & RaftVoteRequestBody;
   voteResponse: RaftMessage & RaftVoteResponseBody;
@@ -80,7 +80,7 @@ export interface RaftEvents {
   roleChanged: RaftRole;
 }
 
-/** What is dispatched. */
+/** The events that can be dispatched. */
 export interface RaftDispatches {
   serviceStarted: { node: RaftNode };
   serviceCrashed: { reason: string };
@@ -109,13 +109,13 @@ export type RaftMessageType = {
 
 export type RaftEventType = keyof RaftEvents | keyof RaftDispatches;
 
-/** What the package `raftq` offers under this name, over an election by the application's own network. */
+/** The `Raftq` of the package `raftq`, implemented with an election over the application's own transport. */
 export class Raftq {
   constructor(options: RaftOptions<string>);
 
   /** Resolves when the node and the event's listeners have handled it. */
   dispatch(type: RaftEventType, message: any): Promise<void>;
-  /** The function that it returns takes the listener away. */
+  /** Returns a function that removes the listener. */
   subscribe<T extends keyof RaftEvents>(
     type: T,
     listener: (message: RaftEvents[T]) => unknown,
@@ -130,19 +130,19 @@ export class Raftq {
   /** Removes all of the application's listeners. */
   clear(): void;
 
-  /** The id of the node that leads, as far as known here. */
+  /** The id of the known leader. */
   getLeader(): RaftNodeId | null;
-  /** Never `LEADER` where this node no longer leads. */
+  /** Never `LEADER` once this node has lost leadership. */
   getRole(): RaftRole;
   getNode(): RaftNode;
   /** The other nodes. */
   getFollowers(): RaftNode[];
   /** The newest data that was replicated or restored; `{}` after `serviceStarted` if there is none. */
   getData(): any;
-  /** Gives leadership up, persists and leaves, for good. */
+  /** Gives up leadership, persists and leaves permanently. */
   destroy(): Promise<void>;
 
-  /** The election underneath, once the service has started. */
+  /** The underlying election, once the service has started. */
   get election(): Election<any, any, any> | null;
 }
 

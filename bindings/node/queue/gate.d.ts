@@ -2,8 +2,8 @@ import type { Election, Leadership, Token } from '../index.js';
 
 export interface FencedQueueOptions {
   /**
-   * What a job is for, if there is to be one for it: its id becomes `<election>-<slot>`, and a second add of it adds
-   * nothing as long as the queue keeps the first. Undefined: this job has none. A `jobId` of its own goes first.
+   * Deduplicates jobs. A job's id becomes `<election>-<slot>`, so adding the same slot again has no effect while the
+   * queue keeps the first job. Return undefined for no slot. An explicit `jobId` takes precedence.
    */
   slot?: ((name: string, data: any) => string | number | undefined) | undefined;
   /**
@@ -20,28 +20,28 @@ export interface BulkError<Job = unknown> extends Error {
   readonly added: Job[];
 }
 
-/** Under which leadership a job was added. */
+/** The leadership under which a job was added. */
 export interface Origin extends Token {
   readonly election: string;
 }
 
 /**
- * Keeps out whatever an earlier leader still has under way, from now on. For a new leader that looks what is there before it
- * adds. Rejects as an add does.
+ * Fences out any adds of earlier leaders that are still in flight. Call it when a new leader inspects the queue before
+ * it adds. Rejects as an add does.
  */
 export function claim(queue: object): Promise<void>;
 
 /**
- * Calls `work`. What it adds, and what it awaits, belongs to this leadership: it is refused with `NOT_LEADER` once that is
- * over, even if this member leads again.
+ * Calls `work`, and ties its adds, including those in calls that it awaits, to this leadership. Once that has ended
+ * they are rejected with `NOT_LEADER`, even if this member is elected again.
  */
 export function during<Result>(leadership: Leadership, work: () => Result): Result;
 
-/** Under which leadership a job was added, for the worker that has it; null for one that came by another way. */
+/** For workers: the leadership under which a job was added; null if it was not added through a fenced queue. */
 export function origin(job: { opts: object }): Origin | null;
 
-/** What the register of a fenced queue is called by: the `resource` of a script of one's own, see `interrex/fence`. */
+/** The name of a fenced queue's register, for use as the `resource` of your own scripts; see `interrex/fence`. */
 export function resourceOf(queue: object): string;
 
-/** Whatever its members say to one another. */
+/** An election with any metadata, value and message types. */
 export type AnyElection = Election<any, any, any>;

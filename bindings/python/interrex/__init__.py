@@ -8,8 +8,8 @@
                 ...
 
 `interrex.aio` has the same for asyncio. Warnings and errors go to the logger ``interrex``. After a
-fork, an election that was started is the parent's alone; one that never was serves the child.
-Sub-interpreters are not promised.
+fork, an election that was started belongs to the parent; one that was never started works in the
+child. Sub-interpreters are not supported.
 """
 
 from typing import TYPE_CHECKING

@@ -117,12 +117,12 @@ class BaseElection(HostCalls):
 
     @property
     def name(self) -> str:
-        """The name that members contend under."""
+        """The election's name."""
         return self._life.name
 
     @property
     def role(self) -> Role:
-        """What this member is now; never ``"leader"`` when `is_leader` is false."""
+        """The current role; never ``"leader"`` when `is_leader` is false."""
         return self._life.status().role
 
     @property
@@ -143,23 +143,23 @@ class BaseElection(HostCalls):
 
     @property
     def leader(self) -> Leader | None:
-        """Who leads, as far as known here."""
+        """The known leader, or None."""
         leader = self._life.status().leader
         return self._conversation.introduce(leader) if leader else None
 
     @property
     def connected(self) -> bool:
-        """Taking part, and connected to the medium; events of this name tell each change."""
+        """Whether it has joined and is connected to the backend; changes emit ``connected``."""
         return self._life.status().connected
 
     @property
     def guarantee(self) -> Guarantee:
-        """What is promised: ``"kernel"``, ``"exclusive"``, ``"majority"`` or ``"term"``."""
+        """The guarantee: ``"kernel"``, ``"exclusive"``, ``"majority"`` or ``"term"``."""
         return self._life.status().guarantee
 
     @property
     def meta(self) -> Json:
-        """What this member says of itself, to all; None where it says nothing."""
+        """The metadata of this member, visible to all members; None if it has none."""
         self._life.status()  # refuses a fork
         return self._conversation.meta()
 
@@ -167,7 +167,7 @@ class BaseElection(HostCalls):
     def value(self) -> Json:
         """The newest published value that this member has received; None before the first.
 
-        A new object each time; the events named ``value`` tell the version.
+        Each access returns a new object. The ``value`` events carry the version.
         """
         return self._conversation.value()
 
@@ -176,7 +176,7 @@ class BaseElection(HostCalls):
         return self._conversation.members()
 
     def metrics(self) -> Metrics:
-        """Return the counters of this election since it was made; times are in seconds."""
+        """Return the counters of this election since it was created; times are in seconds."""
         return self._handle.metrics()
 
     def history(self) -> str:
@@ -197,14 +197,14 @@ class BaseElection(HostCalls):
     def leader_only(self, otherwise: object = None) -> LeaderOnly[Any]:
         """Decorate a function, or a coroutine function, so that only the leader runs it.
 
-        A call counts as leader work until it returns, and what it returned to be awaited has ended.
-        In `interrex.aio` that is cancelled when the leadership ends, and raises LeadershipLost;
-        nothing else is interrupted. Generators are refused.
+        A call counts as leader work until it returns and any awaitable that it returned has
+        finished. In `interrex.aio` the awaitable is cancelled when the leadership ends, and raises
+        LeadershipLost; nothing else is interrupted. Generators are refused.
 
         Parameters
         ----------
         otherwise : object, default None
-            What a call returns where this member does not lead; an exception is raised.
+            What a call returns if this member is not the leader; an exception is raised instead.
         """
         decorator: LeaderOnly[Any] = leader_only(self._wait, otherwise, self._guard)
         return decorator
@@ -213,10 +213,10 @@ class BaseElection(HostCalls):
     # them out; their documentation is here, where help() and editors find it.
 
     def start(self) -> Any:
-        """Begin to take part; return once connected and the role is known.
+        """Join the election; return once connected and the role is known.
 
-        An unreachable medium is tried again and logged. Where Ctrl-C or a cancellation ends the
-        wait, the election is stopped again. Started already: returns at once.
+        An unreachable backend is logged and retried. If Ctrl-C or a cancellation ends the wait, the
+        election is stopped. If it is already started, this returns at once.
 
         Raises
         ------
@@ -229,27 +229,27 @@ class BaseElection(HostCalls):
     def stop(self) -> Any:
         """Give up leadership, leave, and return once that is done.
 
-        Leader work may go on for ``drain_limit`` seconds. Inside of leader work, stop only asks
-        and returns at once: the end comes when the work ends. So it does in a signal handler that
-        interrupted a call on this election. Stopped already: nothing happens.
+        Leader work may continue for ``drain_limit`` seconds. Inside leader work, this requests the
+        stop and returns at once, as it does in a signal handler that interrupted a call on this
+        election. If the election is already stopped, it has no effect.
         """
 
     def events(self, timeout: float | None = None) -> Any:
         """Iterate over events, from now on; the first iterator begins with the start.
 
-        Ends after ``stopped``. One that is not advanced keeps the newest 1024, and apart from them
+        Ends after ``stopped``. An iterator that is not advanced keeps the newest 1024 events, plus
         the newest 1024 messages and values, or 8 MiB.
 
         Parameters
         ----------
         timeout : float, optional
-            Ends also when no event has come for so many seconds.
+            Also ends when no event has arrived for this many seconds.
         """
 
     def resign(self) -> Any:
-        """Give up leadership; contend again 1.5 time-outs later, or sooner if nobody else can lead.
+        """Give up leadership; compete again after 1.5 timeouts, or sooner if no other can lead.
 
-        Returns once leader work has ended; inside of leader work, at once.
+        Returns once leader work has ended; inside leader work, at once.
 
         Raises
         ------
@@ -266,7 +266,7 @@ class BaseElection(HostCalls):
         Parameters
         ----------
         id : str
-            The member's id, as `members` tells it.
+            The member's id, as `members` lists it.
 
         Raises
         ------
@@ -276,52 +276,52 @@ class BaseElection(HostCalls):
         """
 
     def set_meta(self, value: Json, timeout: float | None = None) -> Any:
-        """Say something of this member that every member sees; return once it is written.
+        """Set this member's metadata, which all members can see; return once it is written.
 
-        Legal at any time; before a start it is what the start will say.
+        Allowed at any time; before a start, it sets the initial metadata.
 
         Parameters
         ----------
         value : Json
             At most 4096 bytes of JSON; None for nothing.
         timeout : float, optional
-            Seconds to wait for; without limit by default.
+            Seconds to wait; no limit by default.
 
         Raises
         ------
         TypeError
-            JSON can't carry the value.
+            The value is not serializable as JSON.
         ElectionTimeout
-            It was not confirmed in time; it may still be done.
+            It was not confirmed in time; it may still complete.
         InterrexError
             It is too large (code ``"TOO_LARGE"``), or the election was stopped meanwhile.
         """
 
     def send(self, to: Audience, value: Json, timeout: float | None = None) -> Any:
-        """Send a message; return once the medium took it. It arrives at most once, in order.
+        """Send a message; return once the backend accepts it. It arrives at most once, in order.
 
         Parameters
         ----------
         to : str
-            ``"leader"``, ``"followers"``, ``"all"``, or a member's id, as `members` tells it; never
+            ``"leader"``, ``"followers"``, ``"all"``, or a member's id, as `members` lists it; never
             the sender.
         value : Json
             At most 65536 bytes of JSON; on PostgreSQL 5901.
         timeout : float, optional
-            Seconds to wait for; without limit by default.
+            Seconds to wait; no limit by default.
 
         Raises
         ------
         TypeError
-            JSON can't carry the value.
+            The value is not serializable as JSON.
         ElectionTimeout
             It was not confirmed in time; it may still arrive.
         InterrexError
-            Nobody is there to receive it (code ``"NO_MEMBER"``), it is for the leader and this
-            member leads (``"STATE"``), it is too large (``"TOO_LARGE"``), or the election is
-            stopped (``"STOPPED"``).
+            There is no recipient (code ``"NO_MEMBER"``), it is for the leader and this member leads
+            (``"STATE"``), it is too large (``"TOO_LARGE"``), or the election is stopped
+            (``"STOPPED"``).
         MediumError
-            It did not leave.
+            It was not sent.
         """
 
     def publish(self, value: Json, timeout: float | None = None) -> Any:
@@ -332,25 +332,25 @@ class BaseElection(HostCalls):
         value : Json
             At most 65536 bytes of JSON.
         timeout : float, optional
-            Seconds to wait for; without limit by default.
+            Seconds to wait; no limit by default.
 
         Returns
         -------
         Version
-            The value is durable in the medium under this version.
+            The version under which the backend stored the value.
 
         Raises
         ------
         TypeError
-            JSON can't carry the value.
+            The value is not serializable as JSON.
         NotLeaderError
-            This member does not lead, or the medium knows better: nothing was published.
+            This member is not the leader, or the backend rejected it: nothing was published.
         ElectionTimeout
-            It was not confirmed in time; it may still be done: `value` tells.
+            It was not confirmed in time; it may still complete: check `value`.
         InterrexError
             It is too large (code ``"TOO_LARGE"``), or the election was stopped meanwhile.
         MediumError
-            It may have been published: `value` tells.
+            It may have been published: check `value`.
         """
 
     # What each surface is made of.

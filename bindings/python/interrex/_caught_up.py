@@ -30,7 +30,7 @@ class _CaughtUp:
         Parameters
         ----------
         timeout : float, optional
-            Seconds to wait for; without limit by default.
+            Seconds to wait; no limit by default.
 
         Raises
         ------

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class Credentials(NamedTuple):
-    """Who connects.
+    """Credentials for the backend.
 
     Attributes
     ----------
@@ -26,8 +26,8 @@ class Credentials(NamedTuple):
         None: the URL's.
     password : str
     expires_in : float
-        Seconds for which the server takes them; new ones are asked for after three quarters of
-        that. 0: at the next connect.
+        Seconds for which they are valid; they are refreshed after three quarters of that. 0: at the
+        next connect.
     """
 
     username: str | None

@@ -1,6 +1,6 @@
 """The election for programs with threads: every call blocks its own thread alone.
 
-What both surfaces share is in `_base`, with the documentation of the calls that have none here.
+What both APIs share is in `_base`, with the documentation of the calls that have none here.
 """
 
 from __future__ import annotations
@@ -47,73 +47,72 @@ class Events(Iterator[Event]):
 
 
 class Election(ThreadJobs, ThreadCaughtUp, BaseElection):
-    """One member of an election: at most one of the members that contend under a name leads.
+    """One member of an election, in which the members with the same name elect a leader.
 
     Parameters
     ----------
     name : str
-        Members with the same URL, namespace and name contend; 1 to 128 printable characters.
+        Members with the same URL, namespace and name compete; 1 to 128 printable characters.
     url : str, optional
-        Where the election is held: ``"redis://host"``, ``"local:"`` or ``"memory:"``. Left out:
+        The backend, such as ``"redis://host"``, ``"local:"`` or ``"memory:"``. Default:
         ``$INTERREX_URL``, else ``"local:"`` with one warning. None or ``""`` is a ConfigError.
     namespace : str, default "interrex"
         Prefix of keys, channels and files.
     protocol : {"lease", "quorum"}, optional
-        ``"lease"`` by default; ``"quorum"`` on Redis and in memory: a leader must go on hearing
-        from at least half of the voters, itself included.
+        ``"lease"`` by default; ``"quorum"`` on Redis, etcd and in memory: a leader must keep
+        hearing from at least half of the voters, itself included.
     profile : {"swift", "wide"}, optional
-        ``"swift"`` is a heartbeat of 0.05 s and a time-out of 0.25 s, ``"wide"`` 1 s and 6 s.
+        ``"swift"`` is a heartbeat of 0.05 s and a timeout of 0.25 s, ``"wide"`` 1 s and 6 s.
     heartbeat, timeout : float, default 0.3 and 1.5
-        Seconds between renewals, and after which a silent leader is replaced; the time-out is at
+        Seconds between renewals, and after which a silent leader is replaced; the timeout is at
         least three heartbeats.
     takeover : {"fast", "safe"}, optional
-        ``"fast"`` replaces a dead leader as soon as the medium sees it is gone; the default where
-        the medium can tell.
+        ``"fast"`` replaces a dead leader as soon as the backend sees that it is gone; the default
+        where the backend supports that.
     probe : float, default 0.025
-        Seconds between the deputy's looks at the leader's presence (Redis).
+        Seconds between the first standby's checks of the leader's presence (Redis).
     links : {"host", "tcp", "off"}, default "host"
-        How members hear of the end of a leader's process (Redis). ``"host"``: at once, from the
-        process itself, on its own machine; ``"tcp"``: on others, too; ``"off"``: from the store
-        alone.
+        How members detect that the leader's process has ended (Redis). ``"host"``: at once on the
+        same machine; ``"tcp"``: on other machines too; ``"off"``: only through the backend.
     links_port : int, default 0
-        With ``links="tcp"``: the port that other machines call; 0 is any.
+        With ``links="tcp"``: the port to listen on; 0 is any.
     label : str, optional
-        Who this is, for people; ``host:pid`` by default.
+        This member's display name; ``host:pid`` by default.
     meta : Json, optional
-        What this member says of itself, to all members; at most 4096 bytes of JSON.
+        This member's metadata, visible to all members; at most 4096 bytes of JSON.
     candidate : bool, default True
         False: observe only, never lead.
     hidden : bool, default False
-        True: observe without a place in the member table, so that nobody sees it.
+        True: observe without appearing in the member list.
     ephemeral : bool, default False
-        True: the store forgets the election when its last member has stopped.
+        True: delete the election when its last member stops.
     stall_limit : float, default 0
-        Seconds without any call on this election after which it steps down; 0 is never. In
-        `interrex.aio` its loop alone counts.
+        Seconds without any call on this election after which it steps down; 0 is no limit. In
+        `interrex.aio` only its event loop counts.
     drain_limit : float, default 5
         Seconds that leader work may still run when leadership is given up.
     start_timeout : float, optional
-        Seconds after which `start` fails if it does not take part by then.
+        Seconds after which `start` fails if this member has not joined.
     drift : float, default 0.005
-        Bound of the clock rates' error.
+        The maximum error in any member's clock rate.
     max_members : int, default 1024
-        Bound of the member table.
+        The maximum number of members.
     create_table : bool, default True
-        False: make no table in PostgreSQL; `schema` says what is to be there.
+        False: do not create the PostgreSQL table; `schema` returns the SQL for it.
     tls : bool, default False
-        True: TLS for ``redis://``, too; ``rediss://`` has it always.
+        True: TLS for ``redis://``, too; ``rediss://`` always uses it.
     tls_ca, tls_cert, tls_key : str, bytes or os.PathLike, optional
-        PEM text or the path of a file that has it, read anew for each connection: who may vouch for
-        the server, this machine's authorities by default; the certificate that the server asks for,
-        where it does, and its key.
+        PEM text or the path of a PEM file, which is reread for each connection: the CA certificates
+        that verify the server (the system's by default), and the client certificate and its key, if
+        the server requires one.
     tls_server_name : str, optional
         The name in the server's certificate; the URL's host by default.
     tls_verify : bool, default True
-        False: believe any server; a warning says so.
+        False: do not verify the server's certificate, and log a warning.
     credentials : callable, optional
-        Returns `interrex.Credentials`, which go before those of the URL. Called in a thread of its
-        own, before each connect, and before their lifetime ends; in `interrex.aio` a coroutine
-        function will do, too.
+        Returns `interrex.Credentials`, which override those of the URL. Called in a separate
+        thread, before each connect, and before their lifetime ends; in `interrex.aio` it may be a
+        coroutine function.
     transport : callable or object, optional
         For ``host:``: a function ``send(to, data)``, or an object with that method, which may also
         have ``persist(state)`` and ``restore()``.
@@ -127,7 +126,7 @@ class Election(ThreadJobs, ThreadCaughtUp, BaseElection):
 
     Notes
     -----
-    Every method may be called from any thread. An election that is no longer referred to is closed.
+    Every method may be called from any thread. An election that is no longer referenced is closed.
     """
 
     _wait: Threads
@@ -180,7 +179,7 @@ class Election(ThreadJobs, ThreadCaughtUp, BaseElection):
         Parameters
         ----------
         timeout : float, optional
-            Seconds to wait for; without limit by default.
+            Seconds to wait; no limit by default.
 
         Returns
         -------
@@ -195,7 +194,7 @@ class Election(ThreadJobs, ThreadCaughtUp, BaseElection):
             On entry: not elected in time.
         InterrexError
             On entry: the election is stopped (code ``"STOPPED"``). It stops by itself, with a
-            ConfigError here, where other members use other settings.
+            ConfigError here, if other members use different settings.
         LeadershipLost
             On exit: the leadership was over before the block was. An exception of the block wins,
             with this one at the end of its chain.
@@ -207,8 +206,8 @@ class Election(ThreadJobs, ThreadCaughtUp, BaseElection):
         """Call ``fn(leadership)`` each time this member is elected.
 
         When ``fn`` returns while it still leads (and is not draining), resigns and returns its
-        result; when it returns after that, waits for the next time. Its exceptions pass through,
-        but for those that say that its leadership is over when it is.
+        result; when it returns after that, waits for the next time. Its exceptions propagate,
+        except those that report the actual end of its leadership.
 
         Returns
         -------

@@ -12,14 +12,14 @@ if TYPE_CHECKING:
 
 
 class InterrexError(Exception):
-    """Anything that goes wrong in Interrex.
+    """The base class of all Interrex errors.
 
     Attributes
     ----------
     code : str
-        The core's word for it, such as ``"STOPPED"``, ``"NO_MEMBER"`` or ``"AUTH"``.
+        The error code, such as ``"STOPPED"``, ``"NO_MEMBER"`` or ``"AUTH"``.
     option : str or None
-        The option that it is about, where it is about one.
+        The option that caused the error, if any.
     """
 
     option: str | None = None
@@ -31,34 +31,34 @@ class InterrexError(Exception):
 
 
 class ConfigError(InterrexError):
-    """An option or the URL is missing, unsafe, or unlike that of the other members."""
+    """An option or the URL is missing, unsafe, or differs from the other members'."""
 
 
 class MediumError(InterrexError):
-    """The place where the election is held is unreachable, refuses, or makes no sense."""
+    """The backend is unreachable, rejected a request, or sent an invalid response."""
 
 
 class NotLeaderError(InterrexError):
-    """Only the leader may do this, and this member does not lead."""
+    """Only the leader may do this, and this member is not the leader."""
 
 
 class FencedError(InterrexError):
-    """A resource refused to be written: a later leader has written to it already."""
+    """A resource rejected a write because a later leader has already written to it."""
 
     def __init__(self, message: str) -> None:
         super().__init__(message, "FENCED")
 
 
 class ForkedError(InterrexError):
-    """The election was started before a fork; make a new one in the child."""
+    """The election was started before a fork; create a new one in the child."""
 
 
 class ElectionTimeout(InterrexError, TimeoutError):
-    """It did not happen in time."""
+    """An operation timed out."""
 
 
 class LeadershipLost(InterrexError):
-    """The leadership ended while the body it was lent to still ran.
+    """The leadership ended while its work was still running.
 
     Attributes
     ----------
@@ -67,7 +67,7 @@ class LeadershipLost(InterrexError):
     reason : str
         Why: ``"expired"``, ``"cut-off"``, ``"superseded"``, … (docs/errors.md has the list).
     leader : Leader or None
-        Who leads instead, where that is known.
+        The new leader, if known.
     """
 
     def __init__(self, name: str, token: Token, reason: str, leader: Leader | None) -> None:

@@ -42,20 +42,20 @@ class HostCalls(HandleOwner):
     _life: Life
 
     def receive(self, sender: str, data: bytes) -> None:
-        """Take what came from another member, where ``transport`` had sent it.
+        """Deliver a packet that another member sent through its ``transport``.
 
         Parameters
         ----------
         sender : str
             That member's name in its URL: its ``self``.
         data : bytes
-            What is no packet of this election is ignored.
+            Anything that is not a packet of this election is ignored.
         """
         if self._life.unrestored() is None:  # else this voter would answer without its state
             self._handle.receive(sender, data)
 
     def set_voters(self, names: Iterable[str]) -> None:
-        """Say who has a vote from now on, in the place of what the URL says; a leader stays it.
+        """Replace the URL's voters; the leader keeps its leadership.
 
         Make the same calls in the same order in every process; `wait_caught_up` waits until they
         are complete.
@@ -68,7 +68,7 @@ class HostCalls(HandleOwner):
         Raises
         ------
         ConfigError
-            Not so many, or no names.
+            The number of names is wrong, or a name is invalid.
         TypeError
             A single string, or a name with a comma.
         """

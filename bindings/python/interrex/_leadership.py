@@ -14,7 +14,7 @@ W = TypeVar("W", bound=Waiting)
 
 
 class BaseDraining(Generic[W]):
-    """Whether a leadership takes nothing new any more: a truth value that can be waited for."""
+    """Whether a leadership is draining: a truth value that can be waited for."""
 
     def __init__(self, wait: W, token: Token) -> None:
         self._wait = wait
@@ -51,7 +51,7 @@ class BaseLeadership(Generic[W]):
 
     @property
     def term(self) -> int:
-        """The token's term; grows with every leadership of anyone."""
+        """The token's term; it increases whenever any member acquires leadership."""
         return self._token.term
 
     def check(self, need: float = 0.0) -> bool:

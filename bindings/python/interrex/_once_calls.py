@@ -27,7 +27,7 @@ _READ = Once("", mode=Mode.READ, grace=_LEDGER_GRACE_S)
 
 @dataclass(frozen=True, slots=True)
 class JobRun(Generic[L]):
-    """What the function of `run_once` is called with."""
+    """The argument of the function passed to `run_once`."""
 
     leadership: L
     tick: int
@@ -82,11 +82,11 @@ class ThreadJobs:
         tick : int
             Grows from run to run; normally the scheduled time in Unix milliseconds.
         fn : callable
-            Takes a `JobRun`. Its exceptions are recorded, and pass through.
+            Takes a `JobRun`. Its exceptions are recorded, and propagate.
         retry : bool, default False
             False: the tick starts at most once. True: it is run until an attempt has finished.
         grace : float, default 60
-            Seconds to wait for somebody to run it.
+            Seconds to wait for any member to run it.
         next : int, optional
             The following tick. With it, a gap is reported even if no member was running.
 
@@ -98,7 +98,7 @@ class ThreadJobs:
         Raises
         ------
         ElectionTimeout
-            Nobody ran it within ``grace``.
+            No member ran it within ``grace``.
         InterrexError
             With the code ``"STOPPED"``, ``"FULL"`` or ``"UNSUPPORTED"``.
         """

@@ -24,7 +24,7 @@ def schema(schema: str | None = None, namespace: str = "interrex") -> str:
     Raises
     ------
     ConfigError
-        PostgreSQL can not have such names.
+        The names are not valid in PostgreSQL.
     """
     name = None if schema is None else _options.text("schema", schema)
     text = _interrex.schema(name, _options.text("namespace", namespace))

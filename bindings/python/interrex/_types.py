@@ -92,7 +92,7 @@ class Status(NamedTuple):
 class Token(NamedTuple):
     """A fencing token: a resource refuses a lower term after a higher one.
 
-    An equal term with another incarnation is to be refused too.
+    An equal term with another incarnation must be refused too.
     """
 
     term: int
@@ -101,14 +101,14 @@ class Token(NamedTuple):
 
 @dataclass(frozen=True, order=True, slots=True)
 class Version:
-    """Of the published value: newer ones are greater."""
+    """The version of the published value; newer versions compare greater."""
 
     term: int
     index: int
 
 
 class Leader(NamedTuple):
-    """Who leads: its id, the label that people gave it, the term of its leadership, its meta."""
+    """The leader: its id, label, term and metadata."""
 
     id: str
     label: str
@@ -122,8 +122,8 @@ class Leader(NamedTuple):
 class Member(NamedTuple):
     """One row of the member table.
 
-    ``last_seen`` is how many seconds ago it showed itself here: 0.0 for oneself; the leader by a
-    renewal, others by a reading of the medium that found them, all by a message.
+    ``last_seen`` is the seconds since this member last saw it, 0.0 for itself. The leader is seen
+    through its renewals, others through reads of the member table, and all through their messages.
     """
 
     id: str
@@ -139,7 +139,7 @@ class Member(NamedTuple):
 
 
 class Metrics(TypedDict):
-    """Counters since the election was made.
+    """Counters since the election was created.
 
     ``last_round_trip`` is in seconds, and so is ``round_trips``, of all operations together.
     """

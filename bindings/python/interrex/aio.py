@@ -1,6 +1,6 @@
-"""The election for asyncio: nothing blocks, and what leads is cancelled once it no longer does.
+"""The election for asyncio: nothing blocks, and leader work is cancelled when leadership ends.
 
-What both surfaces share is in `_base`, with the documentation of the calls that have none here.
+What both APIs share is in `_base`, with the documentation of the calls that have none here.
 Whatever is awaited belongs to one loop; how that waits, and when another one may, is in `_tasks`.
 """
 
@@ -49,12 +49,12 @@ class Events(AsyncIterator[Event]):
 class Election(TaskJobs, TaskCaughtUp, BaseElection):
     """One member of an election, for asyncio; options as `interrex.Election`.
 
-    Only ``stall_limit`` differs: 30 s by default. Where its loop does not come round for so long,
-    or was closed, the member steps down (reason ``host-stalled``), whatever else calls it. 0 is
-    never, but for a closed loop, which stops it at once.
+    Only ``stall_limit`` differs: 30 s by default. If its event loop is blocked for that long, or is
+    closed, the member steps down (reason ``host-stalled``), regardless of calls from other threads.
+    0 is no limit, but a closed loop still stops it at once.
 
-    What is awaited belongs to the loop that started it, and raises RuntimeError on another one; a
-    closed loop hands it on to the next that awaits it.
+    The election belongs to the loop that started it, and awaiting it on another raises
+    RuntimeError. Once that loop is closed, the next loop to await it takes it over.
     """
 
     _default_stall_limit: ClassVar[float | None] = 30.0
@@ -108,7 +108,7 @@ class Election(TaskJobs, TaskCaughtUp, BaseElection):
         Parameters
         ----------
         timeout : float, optional
-            Seconds to wait for; without limit by default.
+            Seconds to wait; no limit by default.
 
         Returns
         -------
@@ -123,7 +123,7 @@ class Election(TaskJobs, TaskCaughtUp, BaseElection):
             On entry: not elected in time.
         InterrexError
             On entry: the election is stopped (code ``"STOPPED"``). It stops by itself, with a
-            ConfigError here, where other members use other settings.
+            ConfigError here, if other members use different settings.
         LeadershipLost
             On exit: the leadership was over before the block was. Another exception of the block
             wins, with this one at the end of its chain.
@@ -136,7 +136,7 @@ class Election(TaskJobs, TaskCaughtUp, BaseElection):
 
         When ``fn`` returns while it still leads (and is not draining), resigns and returns its
         result; when it is cut off, or returns after that, waits for the next time. Its exceptions
-        pass through, but for those that say that its leadership is over when it is.
+        propagate, except those that report the actual end of its leadership.
 
         Returns
         -------
@@ -171,12 +171,12 @@ class Election(TaskJobs, TaskCaughtUp, BaseElection):
         return None
 
     async def wait_leader(self, timeout: float | None = None) -> Leadership:
-        """Wait until this member leads; it is no leader work, and nothing is cancelled on loss.
+        """Wait until this member leads; this is not leader work, so nothing is cancelled on loss.
 
         Parameters
         ----------
         timeout : float, optional
-            Seconds to wait for; without limit by default.
+            Seconds to wait; no limit by default.
 
         Raises
         ------

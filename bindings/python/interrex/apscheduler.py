@@ -1,8 +1,8 @@
 """APScheduler 3: each run time of a job is run once among all members, as leader work.
 
 Every member runs a scheduler. With jobs in memory, each asks the job ledger for every run time, so
-a standby has the ones of a failover waiting. A job store that the members share is the leader's to
-work off, and a job stays due there until its run is recorded.
+a standby has the ones of a failover waiting. A job store that the members share is processed only
+by the leader, and a job stays due there until its run is recorded.
 """
 
 from __future__ import annotations
@@ -52,12 +52,12 @@ def gate(scheduler: Scheduler, election: BaseElection) -> Scheduler:
     scheduler : apscheduler.schedulers.base.BaseScheduler
         Not started yet.
     election : interrex.Election or interrex.aio.Election
-        Whoever made it starts and stops it.
+        The caller starts and stops it.
 
     Raises
     ------
     TypeError
-        The scheduler runs jobs in processes of their own, where nobody knows who leads.
+        The scheduler runs jobs in separate processes, which cannot check leadership.
     """
     made: Any = scheduler
     if made.running:

@@ -3,8 +3,8 @@
     queue = fenced_queue(Queue("invoices", {"connection": url}), election)
 
 The register and the origin of a job are those of `interrex/bullmq` in Node, so producers in both
-languages fence each other. This module knows how BullMQ reaches Redis. Where a version does
-otherwise it raises: no job is ever added past the fence.
+languages fence each other. This module knows how BullMQ reaches Redis. If a version does it
+differently, it raises: no job is ever added past the fence.
 """
 
 from __future__ import annotations
@@ -60,9 +60,9 @@ def fenced_queue(
 ) -> Producer:
     """Let only the leader add jobs to a queue; return the same queue.
 
-    ``add``, ``addBulk`` and ``upsertJobScheduler`` raise NotLeaderError where this member does not
-    lead, and FencedError where Redis refused a leader that was deposed meanwhile. A schedule that
-    is unchanged is not written again.
+    ``add``, ``addBulk`` and ``upsertJobScheduler`` raise NotLeaderError if this member is not the
+    leader, and FencedError if Redis refused a leader that was deposed meanwhile. A schedule that is
+    unchanged is not written again.
 
     Parameters
     ----------
@@ -197,7 +197,7 @@ def _key_of(queue: Any) -> str:
 
 
 async def claim(queue: object) -> None:
-    """Make Redis refuse earlier leaders from now on, even their adds that are on the way.
+    """Make Redis refuse earlier leaders from now on, including their adds that are in flight.
 
     For a new leader that reads the queue before it adds. Raises as an add does.
     """

@@ -1,4 +1,4 @@
-"""Celery beat, many times over: `celery beat -S interrex.celery:LeaderScheduler`.
+"""Replicated Celery beat: `celery beat -S interrex.celery:LeaderScheduler`.
 
 Every beat is a member of one election, and the leader alone has a schedule. A task that is due is
 recorded in the job ledger (`_beat_ledger`), and only then is it sent. So a beat that was cut off or
@@ -86,7 +86,7 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         return 0.0
 
     def should_sync(self) -> bool:
-        """Say no: who does the work is asked in `tick`."""
+        """Return False: `tick` asks the wrapped scheduler instead."""
         return False
 
     def close(self) -> None:

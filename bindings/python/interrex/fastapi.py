@@ -1,8 +1,8 @@
 """FastAPI and Starlette: one of an application's workers leads.
 
-`lifespan` takes part in the election while the application runs, and `leader_only` is a dependency
-of what only the leader may answer. Both take an `interrex.aio.Election` that the module made; it is
-started in each worker, never before.
+`lifespan` joins the election while the application runs, and `leader_only` is a dependency for
+routes that only the leader may serve. Both take an `interrex.aio.Election` that the module made; it
+is started in each worker, never before.
 """
 
 from __future__ import annotations
@@ -43,8 +43,8 @@ def lifespan(
 ) -> Lifespan[App]:
     """Return a lifespan in which the application takes part in an election.
 
-    The application serves at once, also where the election's store can't be reached. When it ends,
-    the leadership is handed over.
+    The application serves at once, even if the backend is unreachable. When it ends, the leadership
+    is handed over.
 
     Parameters
     ----------
@@ -55,7 +55,7 @@ def lifespan(
         leadership is over. If it raises, the error is logged and counted, and the worker resigns.
         If it is elected again, the job runs after a delay that grows from 0.25 s to 10 s.
     within : lifespan, optional
-        The application's own, around this one: what it sets up is there for the job.
+        The application's own lifespan. It wraps this one, so the job can use what it sets up.
     """
     _refuse_others("lifespan", election)
 
@@ -79,7 +79,7 @@ def lifespan(
 def leader_only(election: Election) -> Callable[[], AsyncIterator[Leadership]]:
     """Return a dependency that lets the leader alone answer; it is the `Leadership`.
 
-    Everybody else answers 503, with the label of the leader and the header ``Retry-After``. The
+    Other members respond with 503, with the label of the leader and the header ``Retry-After``. The
     request is leader work: a leadership that is given up lasts until it is answered.
     """
     _refuse_others("leader_only", election)

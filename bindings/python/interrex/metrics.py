@@ -1,12 +1,12 @@
-"""Metrics for Prometheus, by the package prometheus_client.
+"""Prometheus metrics, through the package prometheus_client.
 
     from prometheus_client import REGISTRY
     from interrex.metrics import Collector
 
     REGISTRY.register(Collector())
 
-Which metrics there are, and what each of them says, is the core's. A collection reads them at that
-moment; it never asks the medium, and is no sign of life of the application.
+The core defines the metrics. A collection reads their current values; it never queries the backend,
+and does not count as activity for ``stall_limit``.
 """
 
 from __future__ import annotations
@@ -29,10 +29,10 @@ _FAMILIES: dict[str, type[_Family]] = {
 
 
 class Collector(_Collector):
-    """What all elections of this process tell that are started, whenever a registry collects.
+    """Collects the metrics of all running elections in this process.
 
-    One is enough for each registry, and it may be there before the elections are. In the child of a
-    fork it tells of the child's own. The multiprocess mode of prometheus_client
+    One is enough for each registry, and it may be registered before the elections exist. After a
+    fork, it reports the child's own elections. The multiprocess mode of prometheus_client
     (``PROMETHEUS_MULTIPROC_DIR``) takes no collectors: there each process has to serve a registry
     of its own, under an address of its own.
     """

@@ -2,7 +2,7 @@
 
     app.mount("/leader", status.page(election))
 
-It only reads, and shows all of it to whoever may open its address.
+It is read-only, and shows everything to anyone who can open its address.
 """
 
 from __future__ import annotations
@@ -32,12 +32,12 @@ Send: TypeAlias = Callable[[MutableMapping[str, Any]], Awaitable[None]]
 
 
 def page(election: BaseElection) -> Callable[[Scope, Receive, Send], Awaitable[None]]:
-    """Return an ASGI application that serves the page, and to the page what changes.
+    """Return an ASGI application that serves the page and its live updates.
 
     Parameters
     ----------
     election : interrex.Election or interrex.aio.Election
-        The one whose leader it is to show.
+        The election to show.
     """
     if not isinstance(election, BaseElection):
         raise TypeError(f"page() takes an election, not {election!r:.60}")

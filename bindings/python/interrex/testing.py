@@ -1,4 +1,4 @@
-"""Elections that a unit test decides.
+"""Elections in which a test grants and revokes leadership.
 
     from interrex.testing import TestElection
 
@@ -7,9 +7,9 @@
         election.depose()
 
 Each is a real one in the memory of this process, beside a rival that leads until `elect` and again
-from `depose` on. So all that the code under test is told, and its order, is the core's. The core
-can't be made to lose a leadership, only to give it up: `_Life` tells that as a loss. Without the
-compiled part, `_stand_in` takes the core's place.
+from `depose` on. The code under test therefore gets the core's own events, in their real order. The
+core can only be made to resign, which `_Life` reports as a loss. Without the extension module,
+`_stand_in` takes the core's place.
 """
 
 from __future__ import annotations
@@ -155,7 +155,7 @@ class _Decided(_Anywhere):
 
 
 class TestElection(_Decided, Election):
-    """An `interrex.Election` that a unit test decides; where and how it elects is its own."""
+    """An `interrex.Election` that a test controls; it always runs in memory."""
 
     _life: _Life
 
@@ -168,19 +168,19 @@ class TestElection(_Decided, Election):
         self._rival.stop()
 
     def elect(self) -> None:
-        """Start it where nobody did, and return once it leads."""
+        """Start it if necessary, and return once it leads."""
         self.start()
         self._rival.stop()
         self._wait.until(self._life.handle.leads)
         self._rival.start()
 
     def depose(self, reason: Loss = "superseded") -> None:
-        """Take its leadership away, if it has one, and return once another member leads.
+        """Revoke its leadership, if it has one, and return once another member leads.
 
         Parameters
         ----------
         reason : str, default "superseded"
-            What it is told. `metrics` and `history` say that it resigned.
+            The reported reason. `metrics` and `history` report that it resigned.
         """
         token = self._lose(reason)
         if token is not None:
@@ -201,7 +201,7 @@ class AioTestElection(_Decided, aio.Election):
         self._rival.stop()
 
     async def elect(self) -> aio.Leadership:
-        """Start it where nobody did, and return once it leads."""
+        """Start it if necessary, and return once it leads."""
         await self.start()
         self._rival.stop()
         leadership = await self.wait_leader()
@@ -209,7 +209,7 @@ class AioTestElection(_Decided, aio.Election):
         return leadership
 
     async def depose(self, reason: Loss = "superseded") -> None:
-        """Take its leadership away, if it has one, and return once another member leads."""
+        """Revoke its leadership, if it has one, and return once another member leads."""
         token = self._lose(reason)
         if token is not None:
             await self._wait.until(lambda: self._is_succeeded(token))

@@ -1,4 +1,4 @@
-"""What Django asks an application for."""
+"""The Django application configuration."""
 
 from django.apps import AppConfig
 

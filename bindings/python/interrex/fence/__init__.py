@@ -4,8 +4,8 @@
 
     fence.redis.run(client, "stock", leadership.token, script, keys=["{stock}"], args=["new"])
 
-The module `redis` is for what lives in Redis, `sql` for PostgreSQL and MySQL, `http` for services
-of your own. docs/fencing.md tells when one is needed.
+The module `redis` is for data in Redis, `sql` for PostgreSQL and MySQL, `http` for services of your
+own. docs/fencing.md explains when one is needed.
 """
 
 from interrex._errors import FencedError

@@ -15,20 +15,20 @@ _TERM_MAX = 2**53 - 1
 
 
 def parse(text: str) -> Token | None:
-    """Return the token that a text says; None for any other text."""
+    """Parse a printed token; return None if the string is not one."""
     found = _TEXT.fullmatch(text)
     return Token(int(found[1]), found[2]) if found and int(found[1]) <= _TERM_MAX else None
 
 
 def print(token: Token | None) -> str:
-    """Return a token as a resource keeps it.
+    """Format a token as a resource stores it.
 
     Raises
     ------
     NotLeaderError
-        It is None, as of a member that does not lead.
+        It is None, because the member is not the leader.
     ConfigError
-        It is no token.
+        It is not a token.
     """
     if token is None:
         raise NotLeaderError(
@@ -43,7 +43,7 @@ def print(token: Token | None) -> str:
 
 
 def refusal(error: BaseException) -> BaseException:
-    """Return a FencedError, if that is what a driver's error tells; else the error itself.
+    """Return a FencedError, if a driver's error is a fence's rejection; else the error itself.
 
     For ``raise fence.refusal(error) from error``. SQLAlchemy's and Django's errors repeat what the
     driver said, so they are understood as well.

@@ -1,7 +1,7 @@
 """The fence of a service: it refuses the requests of a deposed leader.
 
-Requests say which leadership sends them. The greatest token is remembered in this process or, where
-several serve, in Redis.
+Each request carries its leader's fencing token. The greatest token is remembered in this process
+or, where several serve, in Redis.
 """
 
 from __future__ import annotations
@@ -24,15 +24,15 @@ App: TypeAlias = Callable[[Scope, Receive, Send], Awaitable[None]]
 
 
 def headers(token: Token | None) -> dict[str, str]:
-    """Return what a leader sends along."""
+    """Return the headers that a leader adds to its requests."""
     return {HEADER: _token.print(token)}
 
 
 class Middleware:
     """ASGI middleware that refuses the HTTP requests of a deposed leader.
 
-    They are answered with 409, those without a token with 428, those whose token is none with 400;
-    the body is ``{"code": …, "message": …}``, with the code ``FENCED`` for the first.
+    They are answered with 409, those without a token with 428, those with a malformed token with
+    400; the body is ``{"code": …, "message": …}``, with the code ``FENCED`` for the first.
 
     Parameters
     ----------

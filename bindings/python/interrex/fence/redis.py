@@ -1,4 +1,4 @@
-"""The fence of what lives in Redis: the core's Lua, its register, and how a script is run."""
+"""Fencing for data in Redis: the core's Lua, its register, and how a script is run."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ else:
 
 
 def key(resource: str) -> str:
-    """Return the register of a resource, on the hash slot of the key that it is called by."""
+    """Return the register of a resource, in the same hash slot as the resource's key."""
     if re.match(r"[^{]*\{[^}]+\}", resource):
         return f"{resource}:interrex:fence"
     if resource and "}" not in resource:
@@ -56,7 +56,7 @@ def run(
     client : redis.Redis or redis.asyncio.Redis
         The latter makes this a call to await.
     resource : str
-        The key that the resource is called by. All who write to it name the same one.
+        The key that identifies the resource. All writers must use the same one.
     token : Token
         Of the leadership that the write belongs to.
     script : str, optional

@@ -1,4 +1,4 @@
-"""The fence of a database: SQL that makes a table and the functions that writes are fenced by.
+"""The fence of a database: SQL that creates a table and the functions that fence writes.
 
 Running it again changes nothing. docs/fencing.md shows how statements and triggers use it.
 """

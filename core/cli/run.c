@@ -38,7 +38,7 @@ static void leader_known(cli_runner *r, const irx_leader *leader)
     }
     bool led = !irx_id_none(leader->session);
     if (led || r->led_by_other) {
-        tell(r, " leads, standing by", led ? leader->label : "nobody");
+        tell(r, led ? " leads, standing by" : ", standing by", led ? leader->label : "no leader");
     }
     r->led_by_other = led;
     if (led && r->arguments->given[CLI_NO_WAIT]) {

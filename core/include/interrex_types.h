@@ -238,7 +238,7 @@ enum irx_error_code {
  * for `option`, `value` if there is one, and `text` from `rule` on, which names no option:
  *
  *     option heartbeat_ms is "5": it must be from 10 ms to 60 s
- *     option name is missing: it identifies the election, together with the URL and namespace */
+ *     option name is missing: it is required to identify the election */
 typedef struct irx_error {
     int code;
     char text[IRX_ERROR_TEXT_MAX];

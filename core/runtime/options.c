@@ -118,9 +118,8 @@ int irx__options_resolve(const irx__settings *settings, const irx_medium_class *
                          irx_engine_options *options, irx_error *error)
 {
     if (settings->name[0] == '\0') {
-        return irx__error_option(
-            error, "name", NULL,
-            "is missing: it identifies the election, together with the URL and namespace");
+        return irx__error_option(error, "name", NULL,
+                                 "is missing: it is required to identify the election");
     }
     int failed = check_medium(settings, medium, error);
     if (failed) {

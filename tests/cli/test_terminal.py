@@ -101,7 +101,7 @@ def test_who_leads_and_who_follows(terminal, redis):
             web-2                         follower  MEMBERID
             $ interrex watch --name job
             TIME web-1 leads, term TERM
-            TIME nobody leads
+            TIME no leader
             TIME web-2 leads, term TERM
             ^C
             $
@@ -122,7 +122,7 @@ def test_a_standby_takes_over_and_is_interrupted(terminal, redis):
         """
         $ interrex run --name job -- sh -c 'echo works; sleep 60'
         interrex: job: web-1 leads, standing by
-        interrex: job: nobody leads, standing by
+        interrex: job: no leader, standing by
         interrex: job: leading
         works
         ^C$ echo $?
@@ -138,12 +138,12 @@ def test_what_is_wrong_is_said_in_lines_that_fit(terminal):
         terminal,
         """
         $ interrex run -- true; interrex stats; interrex doctor --url redis://HOST
-        interrex: --name is missing: members with the same URL, namespace and name contend
-        interrex: there is no command stats; did you mean status?
+        interrex: --name is missing: it is required to identify the election
+        interrex: unknown command stats; did you mean status?
         ok       url           redis://HOST (--url)
         problem  connection    redis://HOST: Connection refused
-                               > start the server, or correct host and port in the URL; a firewall
-                                 may be between
+                               > start the server, correct the host and port in the URL, or check
+                                 the firewall
         $
         """,
     )

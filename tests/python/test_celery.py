@@ -158,7 +158,7 @@ def test_a_beat_that_lost_redis_or_was_paused_sends_nothing_more(own_redis, tmp_
     sent = Sent(own_redis)
     beats = [first := Beat(tmp_path, wire.url)]
     try:
-        first.says("this member leads")
+        first.says("this member is now the leader")
         beats.append(second := Beat(tmp_path, own_redis.url))
         second.says("this beat stands by")
         sent.a_round_of(first)
@@ -167,13 +167,13 @@ def test_a_beat_that_lost_redis_or_was_paused_sends_nothing_more(own_redis, tmp_
         sent.a_round_of(second)
         wire.mend()
         sent.a_round_of(second)
-        first.says("leads no more")
+        first.says("is no longer the leader")
 
         second.process.send_signal(signal.SIGSTOP)
         sent.a_round_of(first)
         second.process.send_signal(signal.SIGCONT)
         sent.a_round_of(first)
-        second.says("leads no more")
+        second.says("is no longer the leader")
 
         first.end()  # which hands over
         beats.append(third := Beat(tmp_path, own_redis.url))

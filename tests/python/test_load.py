@@ -29,7 +29,7 @@ def narrow(whole: bytes) -> bytes:
         (narrow, "wrong ELF class"),  # whose header has another layout
         (None, "No module named 'interrex._interrex'"),
     ],
-    ids=["truncated", "a stump", "empty", "an architecture other than", "32 bits", "missing"],
+    ids=["cut off", "a stump", "empty", "another processor", "32 bits", "missing"],
 )
 def test_a_compiled_part_that_will_not_do(tmp_path, spoil, words):
     package = pathlib.Path(interrex.__file__).parent

@@ -52,7 +52,7 @@ static int nothing(void *argument)
 /* Where the background thread hangs nobody is answered, which whoever asks takes for a no. */
 static int tell_health(FILE *to, irx_election *election)
 {
-    fputs("alive\n", to);
+    fputs("it answers\n", to);
     return irx__loop_call(election->loop, nothing, NULL);
 }
 
@@ -60,7 +60,7 @@ static int tell_readiness(FILE *to, irx_election *election)
 {
     irx_status status;
     irx_election_status(election, &status);
-    fputs(status.connected ? "ready\n" : "not connected to the backend\n", to);
+    fputs(status.connected ? "it takes part\n" : "not connected to the backend\n", to);
     return status.connected ? 200 : 503;
 }
 

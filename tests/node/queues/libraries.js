@@ -14,7 +14,8 @@ execFileSync('flock', [
 ]);
 
 const { Redis, Cluster } = require('ioredis');
-const { createClient } = require('redis');
+// Loaded on use: its 600 files would be most of a producer's start.
+const createClient = (options) => require('redis').createClient(options);
 
 const bullmq = (copy) => {
   const library = require(copy);

@@ -4,8 +4,9 @@ import pathlib
 import subprocess
 
 ROOT = pathlib.Path(__file__).parents[2]
-COMPILE = '. packaging/zig.sh && "$zig" cc -target x86_64-windows-gnu -O2 -s -fno-sanitize=undefined -w "$@"'
-FLAGS = ["-fno-strict-aliasing", "-DEV_STAT_ENABLE=0", "-Icore", "-Ithird_party/libev"]
+COMPILE = '. packaging/zig.sh && "$zig" cc -target x86_64-windows-gnu "$@"'
+FLAGS = ["-O2", "-s", "-w", "-fno-sanitize=undefined"]  # the packages' runtime is cached
+FLAGS += ["-fno-strict-aliasing", "-DEV_STAT_ENABLE=0", "-Icore", "-Ithird_party/libev"]
 SOURCES = ["core/os/libev/ev.c", "core/os/address.c"]
 SOURCES += ["core/os/windows/socket.c", "core/os/windows/wakeup.c"]
 

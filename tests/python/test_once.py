@@ -156,7 +156,9 @@ def test_a_run_that_outlasts_its_leadership(leader, standby, pool, retry, caplog
     release.set()
     assert first.result(LIMIT) == (None if retry else Ran(True))
     shows(standby, ("report", 1, "done", 2) if retry else ("report", 1, "interrupted", 1))
-    eventually(lambda: standby.is_leader() and "tick 1 was interrupted" in caplog.text)
+    eventually(standby.is_leader)
+    # Whichever owns the ledger then reports it, and a member logs only while it is being called.
+    eventually(lambda: leader.jobs() and standby.jobs() and "tick 1 was interrupted" in caplog.text)
 
 
 def test_stop_inside_a_run_lets_it_finish(name):

@@ -98,7 +98,8 @@ def test_the_published_value_is_a_register() -> None:
     for member in members:
         member.start()
     end = time.monotonic() + SECONDS
-    while time.monotonic() < end:
+    # A slow machine needs longer for a history that is worth checking.
+    while time.monotonic() < end + (0 if len(cluster.operations) > 100 else 60):
         time.sleep(random.uniform(0.4, 1))  # who began anew counts again
         leads = [name for name, election in cluster.elections.items() if election.is_leader()]
         name = random.choice([*NAMES, *leads * 3])

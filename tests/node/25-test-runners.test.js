@@ -61,7 +61,7 @@ onMedium('memory', (place) => {
          console.log('grown by', process.memoryUsage.rss() - before);
        })();`,
     );
-    const grown = Number(await child.line('grown by', 240_000));
+    const grown = Number(await child.line('grown by', 600_000)); // minutes under Wine
     assert.ok(grown < 200e6, `${Math.round(grown / 1e6)} MB`);
   });
 

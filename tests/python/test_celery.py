@@ -163,6 +163,7 @@ def test_a_beat_that_lost_redis_or_was_paused_sends_nothing_more(own_redis, tmp_
         second.says("this beat stands by")
         sent.a_round_of(first)
 
+        eventually(lambda: len(sent()) % TASKS == 0)  # a task under way would arrive out of turn
         wire.cut()
         sent.a_round_of(second)
         wire.mend()

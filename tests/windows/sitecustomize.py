@@ -1,7 +1,9 @@
 """Wine lacks the TCP keep-alive options, which the Redis client sets."""
 
 import os
+import signal
 import socket
+import sys
 
 _setsockopt = socket.socket.setsockopt
 
@@ -14,3 +16,7 @@ def setsockopt(self, level, option, *value):
 
 if "WINEPREFIX" in os.environ:
     socket.socket.setsockopt = setsockopt
+
+# A child of multiprocessing imports its test's module, without wine_hook.py.
+if sys.platform == "win32" and "--multiprocessing-fork" in sys.orig_argv:
+    signal.SIGKILL = 9

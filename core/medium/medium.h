@@ -20,7 +20,8 @@ typedef struct irx_medium irx_medium;
 /* An election's place at a medium. The runtime makes and frees it; `data` is the medium's own, made
  * in attach and released in detach. `members` is the member table as last received: the medium
  * replaces it (malloc) whenever a result brings a newer one, before it reports that result, and
- * sets `members_changed`; the runtime frees it, and whatever else hangs on the seat. */
+ * sets `members_changed`; the runtime frees it (irx__seat_drop_members), and whatever else hangs on
+ * the seat. Nobody changes its rows in place. */
 typedef struct irx_seat {
     char name[IRX_NAME_MAX + 1];
     char label[IRX_LABEL_MAX + 1];
@@ -32,6 +33,7 @@ typedef struct irx_seat {
     bool members_changed;
     /* The bytes that the rows' meta_at and meta_length mean; replaced together with the rows. */
     char *metas;
+    struct irx__shared_table *shared; /* owns the rows and the metas; null: the seat does */
     /* What a JOIN writes as this member's meta. The runtime's. */
     const void *meta;
     size_t meta_length;
@@ -64,6 +66,8 @@ typedef struct irx_sink {
     void (*result)(void *owner, irx_seat *seat, const irx_result *result, const irx_error *why);
     /* Something may have changed: a push came, or pushes may have been lost. */
     void (*hint)(void *owner, irx_seat *seat);
+    /* A hint that says only this: one member has left a large table. Null: `hint` is told. */
+    void (*departed)(void *owner, irx_seat *seat);
     /* The class's `catch_up` may give another answer for this seat. May be null. */
     void (*progress)(void *owner, irx_seat *seat);
     /* The store vouches that the presence of this process, which this seat watches, has ended. Tell

@@ -2,6 +2,7 @@
  * two values is the newer one; it must never keep what was replaced. */
 #include "medium/seat.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,14 +18,88 @@ bool irx__op_needs_record(irx_op_kind kind)
            kind != IRX_OP_FORGET;
 }
 
+int irx__member_order(const void *left, const void *right)
+{
+    const irx_member *a = left;
+    const irx_member *b = right;
+    if (a->join != b->join) {
+        return a->join < b->join ? -1 : 1;
+    }
+    if (a->session.hi != b->session.hi) {
+        return a->session.hi < b->session.hi ? -1 : 1;
+    }
+    return a->session.lo < b->session.lo ? -1 : a->session.lo > b->session.lo;
+}
+
+irx__shared_table *irx__shared_table_new(irx_member *rows, size_t count, char *metas)
+{
+    irx__shared_table *table = malloc(sizeof *table);
+    if (!table) {
+        return NULL;
+    }
+    for (size_t i = 1; i < count; i++) {
+        if (irx__member_order(&rows[i - 1], &rows[i]) > 0) {
+            qsort(rows, count, sizeof *rows, irx__member_order);
+            break;
+        }
+    }
+    atomic_init(&table->users, 1);
+    table->rows = rows;
+    table->count = count;
+    table->metas = metas;
+    return table;
+}
+
+void irx__shared_table_drop(irx__shared_table *table)
+{
+    if (table && atomic_fetch_sub(&table->users, 1) == 1) {
+        free(table->rows);
+        free(table->metas);
+        free(table);
+    }
+}
+
+void irx__seat_drop_members(irx_seat *seat)
+{
+    if (seat->shared) {
+        irx__shared_table_drop(seat->shared);
+    } else {
+        free(seat->members);
+        free(seat->metas);
+    }
+    seat->shared = NULL;
+    seat->members = NULL;
+    seat->member_count = 0;
+    seat->metas = NULL;
+}
+
 void irx__seat_take_members(irx_seat *seat, irx_member *members, size_t count, char *metas)
 {
-    free(seat->members);
-    free(seat->metas);
+    irx__seat_drop_members(seat);
     seat->members = members;
     seat->member_count = count;
     seat->metas = metas;
     seat->members_changed = true;
+}
+
+void irx__seat_share_members(irx_seat *seat, irx__shared_table *table)
+{
+    if (seat->shared != table) {
+        atomic_fetch_add(&table->users, 1);
+        irx__seat_take_members(seat, table->rows, table->count, table->metas);
+        seat->shared = table;
+    }
+}
+
+irx__shared_table *irx__seat_hold_members(irx_seat *seat)
+{
+    if (!seat->shared) {
+        seat->shared = irx__shared_table_new(seat->members, seat->member_count, seat->metas);
+    }
+    if (seat->shared) {
+        atomic_fetch_add(&seat->shared->users, 1);
+    }
+    return seat->shared;
 }
 
 void irx__seat_take_value(irx_seat *seat, irx_version version, void *value, size_t length)

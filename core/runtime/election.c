@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/setting.h"
 #include "medium/registry.h"
+#include "medium/seat.h"
 #include "os/clock.h"
 #include "os/environment.h"
 #include "os/thread.h"
@@ -68,7 +69,8 @@ static void free_shared(irx_election *e)
     irx__caught_up_free(e);
     irx__messages_drop(&e->packets, NULL);
     irx__held_back_free(&e->held_back);
-    free(e->roster.members);
+    irx__shared_table_drop(e->roster.table);
+    free(e->roster.heard_ns);
     free(e->value);
     free(e->voters);
     irx__saved_free(e);
@@ -76,8 +78,7 @@ static void free_shared(irx_election *e)
     if (e->value_event) {
         irx_event_free(&e->value_event->event);
     }
-    free(e->seat.members);
-    free(e->seat.metas);
+    irx__seat_drop_members(&e->seat);
     free(e->seat.value);
     irx__access_drop(&e->settings.access);
     free(e->engine);

@@ -38,8 +38,9 @@ typedef struct irx__counters {
 
 /* Who takes part, as the application sees it, and when each was seen last. */
 typedef struct irx__roster {
-    irx_member *members; /* in the order of joining; `heard_ns` and their metas lie behind them */
-    int64_t *heard_ns;   /* of each: its last message, 0: none */
+    struct irx__shared_table *table; /* null: none yet */
+    const irx_member *members;       /* its rows, in the order of joining */
+    int64_t *heard_ns;               /* of each: its last message, 0: none */
     size_t count;
     int64_t read_ns;        /* the last reading that vouches for the rows */
     irx_id holder;          /* of the record, whose renewals vouch for it */
@@ -122,6 +123,7 @@ struct irx_election {
     irx_id held;              /* its incarnation */
     bool value_confirmed;     /* since the start */
     irx_id looked_for;        /* the last sender without a row */
+    size_t departures;        /* announced, and perhaps not in the member table yet */
     irx__held_back held_back; /* messages that wait for newer rows */
     char meta[IRX_META_MAX];  /* what the seat's points to */
     irx__saved *saved;        /* null: the application saves nothing */
@@ -132,6 +134,7 @@ struct irx_election {
         uint64_t id;
         irx_op_kind kind;
         int64_t sent_ns;
+        size_t departures; /* announced before it */
     } last_op;
 };
 
@@ -141,11 +144,13 @@ void irx__runtime_leave(irx_election *election);
 
 /* roster.c. Under the lock: the row of this session, or null. */
 const irx_member *irx__roster_find(const irx_election *election, irx_id session);
-/* On the loop thread: copies the member table if the medium brought another one; true if
+/* On the loop thread: takes over the member table if the medium brought another one; true if
  * it did. */
 bool irx__roster_look(irx_election *election);
 /* An answer of the store has shown, or confirmed, the table. */
 void irx__roster_read(irx_election *election);
+/* Could the announced departures have made this member one that watches the leader, or does it lead? */
+bool irx__roster_is_urgent(const irx_election *election);
 /* This member has said something. */
 void irx__roster_heard(irx_election *election, irx_id session);
 

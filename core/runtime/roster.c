@@ -1,20 +1,15 @@
-/* The member table as the application sees it: a copy of the last one received, in the order of
+/* The member table as the application sees it: the last one received, in the order of
  * joining, with what each member says of itself and when it was seen last. It decides nothing about
  * members. */
 #include "base/utf8.h"
 #include "engine/member.h"
+#include "medium/seat.h"
 #include "os/clock.h"
 #include "runtime/election.h"
 #include "runtime/state.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-static int by_join(const void *a, const void *b)
-{
-    uint64_t left = ((const irx_member *)a)->join, right = ((const irx_member *)b)->join;
-    return left < right ? -1 : left > right;
-}
 
 static size_t meta_bytes(const irx_member *members, size_t count)
 {
@@ -23,31 +18,6 @@ static size_t meta_bytes(const irx_member *members, size_t count)
         bytes += members[i].meta_length;
     }
     return bytes;
-}
-
-/* One piece of memory holds the rows, behind them the times at which each was heard, and behind
- * those the metas. A row's `meta_at` counts from the first meta. */
-static irx_member *copy_of(const irx_member *members, size_t count, const char *metas)
-{
-    size_t row = sizeof(irx_member) + sizeof(int64_t);
-    irx_member *copy = calloc(1, count * row + meta_bytes(members, count) + 1);
-    if (!copy) {
-        return NULL;
-    }
-    if (count) {
-        memcpy(copy, members, count * sizeof *copy);
-        qsort(copy, count, sizeof *copy, by_join);
-    }
-    char *beside = (char *)copy + count * row;
-    size_t at = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (copy[i].meta_length > 0) {
-            memcpy(beside + at, metas + copy[i].meta_at, copy[i].meta_length);
-        }
-        copy[i].meta_at = at;
-        at += copy[i].meta_length;
-    }
-    return copy;
 }
 
 /* Both are in the order of joining, and a session keeps its number. */
@@ -74,18 +44,22 @@ bool irx__roster_look(irx_election *e)
         return false;
     }
     seat->members_changed = false;
-    irx_member *copy = copy_of(seat->members, seat->member_count, seat->metas);
-    if (!copy) {
+    int64_t *heard_ns = calloc(seat->member_count + 1, sizeof *heard_ns);
+    irx__shared_table *table = heard_ns ? irx__seat_hold_members(seat) : NULL;
+    if (!table) {
+        free(heard_ns);
         return true;
     }
     pthread_mutex_lock(&e->lock);
     irx__roster old = e->roster;
-    e->roster.members = copy;
-    e->roster.count = seat->member_count;
-    e->roster.heard_ns = (int64_t *)(void *)(copy + seat->member_count);
+    e->roster.table = table;
+    e->roster.members = table->rows;
+    e->roster.count = table->count;
+    e->roster.heard_ns = heard_ns;
     keep_heard(&e->roster, &old);
     pthread_mutex_unlock(&e->lock);
-    free(old.members);
+    irx__shared_table_drop(old.table);
+    free(old.heard_ns);
     return true;
 }
 
@@ -161,13 +135,12 @@ static irx_member_info *describe_all(const irx_election *e)
     }
     int64_t now_ns = irx__clock_boot_ns();
     char *metas = (char *)(list + count + 1);
-    if (bytes > 0) {
-        memcpy(metas, roster->heard_ns + count, bytes);
-    }
     for (size_t i = 0; i < count; i++) {
         describe(e, i, now_ns, &list[i]);
         if (list[i].meta_length > 0) {
-            list[i].meta = metas + roster->members[i].meta_at;
+            memcpy(metas, roster->table->metas + roster->members[i].meta_at, list[i].meta_length);
+            list[i].meta = metas;
+            metas += list[i].meta_length;
         }
     }
     return list;

@@ -1,6 +1,7 @@
 /* Callers that close in the middle of an answer, and a Redis server that is none. */
 #include "cmocka_all.h"
 #include "medium/registry.h"
+#include "medium/seat.h"
 #include "redis_own.h"
 #include "redis_rig.h"
 
@@ -100,7 +101,7 @@ static void a_medium_may_be_closed_from_within(void **state)
     r->on_result = close_now;
     assert_true(rig_wait(r, &seat->results, 1));
     rig_run_ms(r, 20);
-    free(seat->seat.members);
+    irx__seat_drop_members(&seat->seat);
     free(seat->seat.data);
     free(seat);
     rig_close(r);

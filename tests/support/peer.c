@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "cmocka_all.h"
 #include "medium/registry.h"
+#include "medium/seat.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -289,8 +290,7 @@ void peer_free(peer_seat *s)
     if (s->attached) {
         peer_leave(s);
     }
-    free(s->seat.members);
-    free(s->seat.metas);
+    irx__seat_drop_members(&s->seat);
     free(s->seat.value);
     for (int i = 0; i < PEER_LOG_MAX; i++) {
         free(s->inbox[i].bytes);

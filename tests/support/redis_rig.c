@@ -3,6 +3,7 @@
 
 #include "cmocka_all.h"
 #include "medium/registry.h"
+#include "medium/seat.h"
 #include "os/clock.h"
 
 #include <ev.h>
@@ -172,8 +173,7 @@ rig_seat *rig_attach(rig *r, const char *name, const char *label)
 void rig_detach(rig *r, rig_seat *seat)
 {
     irx__medium_redis.detach(r->medium, &seat->seat);
-    free(seat->seat.members);
-    free(seat->seat.metas);
+    irx__seat_drop_members(&seat->seat);
     free(seat->seat.value);
     free(seat);
 }

@@ -2,6 +2,7 @@
  * and its seats, each of which has a place at every store. docs/algorithm.md explains why it is safe. */
 #include "base/error.h"
 #include "medium/majority/internal.h"
+#include "medium/seat.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +14,7 @@ static void leave(irx_medium *medium, irx_seat *seat, int count)
     irx__quorum_seat *mine = seat->data;
     for (int i = 0; i < count; i++) {
         medium->kind->class->detach(medium->parts[i].medium, &mine->places[i]);
-        free(mine->places[i].members);
-        free(mine->places[i].metas);
+        irx__seat_drop_members(&mine->places[i]);
         free(mine->places[i].value);
     }
     irx__quorum_forget_publishes(mine);

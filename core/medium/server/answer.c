@@ -43,22 +43,9 @@ int irx__answer_begin_members(irx__answer *answer, size_t rows, size_t metas, ir
     return 0;
 }
 
-static int by_join(const void *left, const void *right)
-{
-    const irx_member *a = left;
-    const irx_member *b = right;
-    if (a->join != b->join) {
-        return a->join < b->join ? -1 : 1;
-    }
-    if (a->session.hi != b->session.hi) {
-        return a->session.hi < b->session.hi ? -1 : 1;
-    }
-    return a->session.lo < b->session.lo ? -1 : a->session.lo > b->session.lo;
-}
-
 void irx__answer_end_members(irx__answer *answer)
 {
-    qsort(answer->members, answer->member_count, sizeof *answer->members, by_join);
+    qsort(answer->members, answer->member_count, sizeof *answer->members, irx__member_order);
     answer->has_members = true;
 }
 

@@ -3,6 +3,7 @@
 #include "medium/redis/error.h"
 #include "medium/redis/place.h"
 #include "medium/redis/reply.h"
+#include "medium/redis/table.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -101,7 +102,24 @@ static void read_brief(const redisReply *reply, irx_op_kind kind)
     must(code != 0 || kind != IRX_OP_PUBLISH);
 }
 
-static void read_answer(const redisReply *reply)
+/* A failure leaves the rows alone, and a success leaves them well-formed. */
+static void update_table(irx__redis_table *table, const redisReply *reply, irx__answer *answer)
+{
+    irx_error error = {0};
+    const irx__shared_table *before = table->rows;
+    int code = irx__redis_table_update(table, reply, answer, &error);
+    must(!answer->has_members && !answer->members && !answer->metas);
+    if (code != 0) {
+        must(code == error.code && strlen(error.text) > 0 && table->rows == before);
+        return;
+    }
+    must(strcmp(table->version, answer->version) == 0);
+    check_answer(&(irx__answer){.members = table->rows->rows,
+                                .member_count = table->rows->count,
+                                .metas = table->rows->metas});
+}
+
+static void read_answer(const redisReply *reply, irx__redis_table *table)
 {
     irx__answer answer;
     irx_error error = {0};
@@ -109,6 +127,9 @@ static void read_answer(const redisReply *reply)
     must(code == 0 || (code == error.code && strlen(error.text) > 0));
     if (code == 0) {
         check_answer(&answer);
+        if (answer.version[0] != '\0') {
+            update_table(table, reply, &answer);
+        }
     } else {
         must(!answer.has_members && !answer.has_value && !answer.members && !answer.metas &&
              !answer.value);
@@ -153,7 +174,7 @@ static void read_places(const redisReply *reply)
     irx__place_nodes(reply, check_place, NULL);
 }
 
-static void read_one(const redisReply *reply)
+static void read_one(const redisReply *reply, irx__redis_table *table)
 {
     irx__redis_greeting greeting;
     irx_error error;
@@ -169,7 +190,7 @@ static void read_one(const redisReply *reply)
         read_brief(reply, IRX_OP_RENEW);
         read_brief(reply, IRX_OP_PUBLISH);
     } else {
-        read_answer(reply);
+        read_answer(reply, table);
     }
     read_pushed(reply);
     read_places(reply);
@@ -184,14 +205,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     redisReader *reader = redisReaderCreate();
     void *reply = NULL;
+    irx__redis_table table = {0}; /* each reply of the input updates it */
 
     must(reader);
     reader->maxelements = 2 << 16;
     redisReaderFeed(reader, (const char *)bytes, length);
     while (redisReaderGetReply(reader, &reply) == REDIS_OK && reply) {
-        read_one(reply);
+        read_one(reply, &table);
         freeReplyObject(reply);
     }
+    irx__shared_table_drop(table.rows);
     redisReaderFree(reader);
     return 0;
 }

@@ -124,8 +124,7 @@ static void a_message_may_end_what_it_came_over(void **state)
     rig_say(one, a, 0, "leave");
     assert_true(rig_wait(one, &a->messages, 1));
     assert_true(rig_wait(two, &b->messages, 1));
-    rig_seat *second = rig_attach(two, "billing", "host:2b");
-    assert_true(rig_wait(two, &second->hints, 1));
+    rig_seat *second = rig_attach(two, "billing", "host:2b"); /* it shares b's subscription */
     unsigned told = b->messages;
     two->on_message = disconnect_now;
     rig_say(one, a, 0, "now");

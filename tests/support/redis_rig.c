@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+uint32_t rig_max_members = 8;
+
 static void give_up(const char *what)
 {
     fprintf(stderr, "redis rig: %s\n", what);
@@ -127,7 +129,7 @@ rig *rig_open_by(const char *url, const char *namespace_name, const irx__access 
         .access = access,
         .namespace_name = r->namespace_name,
         .heartbeat_ns = 300 * (int64_t)RIG_MS,
-        .max_members = 8,
+        .max_members = rig_max_members,
         .loop = r->loop,
         .sink = {.owner = r,
                  .up = on_up,

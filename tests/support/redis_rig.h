@@ -55,6 +55,8 @@ typedef struct rig {
     void (*on_result)(struct rig *rig); /* these two are called from within the medium's callback */
 } rig;
 
+extern uint32_t rig_max_members; /* of the rigs opened from now on; 8 at first */
+
 /* Opens a medium; connects nothing. Ends the test program where that fails. */
 rig *rig_open(const char *url, const char *namespace_name);
 /* The same, reached as `access` says, which outlives it. */

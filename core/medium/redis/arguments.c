@@ -144,11 +144,18 @@ static void add_renew(irx__redis_arguments *to, const irx_op *op, const irx_reco
     }
 }
 
+/* A seat that has its table to itself sends one request at a time, which names the version it has. */
+static void add_reader(irx__redis_arguments *to, const irx_medium *medium,
+                       const irx__redis_seat *mine)
+{
+    add_id(to, mine->table->seats > 1 ? medium->reader : (irx_id){0, 0});
+}
+
 static void add_join(irx__redis_arguments *to, const irx_medium *medium, const irx_seat *seat,
                      const irx_op *op)
 {
     const irx__redis_seat *mine = seat->data;
-    add_text(to, mine->version);
+    add_text(to, mine->table->version);
     add_version(to, seat->value_version);
     add_id(to, op->session);
     add_number(to, op->join);
@@ -158,6 +165,7 @@ static void add_join(irx__redis_arguments *to, const irx_medium *medium, const i
     add_bytes(to, seat->meta, seat->meta_length);
     add_flag(to, op->push);
     add_number(to, medium->server.config.max_members);
+    add_reader(to, medium, mine);
 }
 
 static void add_operation(irx__redis_arguments *to, const irx_medium *medium, const irx_seat *seat,
@@ -169,8 +177,9 @@ static void add_operation(irx__redis_arguments *to, const irx_medium *medium, co
     case IRX_OP_READ:
     case IRX_OP_STRIKE:
         add_copy(to, copy);
-        add_text(to, mine->version);
+        add_text(to, mine->table->version);
         add_version(to, seat->value_version);
+        add_reader(to, medium, mine);
         break;
     case IRX_OP_CREATE:
         add_id(to, irx__random_id());
@@ -179,7 +188,7 @@ static void add_operation(irx__redis_arguments *to, const irx_medium *medium, co
         break;
     case IRX_OP_JOIN: add_join(to, medium, seat, op); break;
     case IRX_OP_LEAVE:
-        add_text(to, mine->version);
+        add_text(to, mine->table->version);
         add_id(to, op->session);
         break;
     case IRX_OP_CLAIM:
@@ -209,10 +218,12 @@ static void add_keys(irx__redis_arguments *to, const irx_medium *medium, const c
     bool for_replicas = irx__redis_target_of(medium->server.config.url)->replicas > 0;
     snprintf(to->keys[0], sizeof to->keys[0], "%s:members", record);
     snprintf(to->keys[1], sizeof to->keys[1], "%s:replicas", medium->space);
-    add_text(to, for_replicas ? "4" : "3");
+    snprintf(to->keys[2], sizeof to->keys[2], "%s:log", record);
+    add_text(to, for_replicas ? "5" : "4");
     add_text(to, record);
     add_text(to, to->keys[0]);
     add_text(to, medium->store_key);
+    add_text(to, to->keys[2]);
     if (for_replicas) {
         add_text(to, to->keys[1]);
     }

@@ -16,7 +16,7 @@ typedef struct irx__redis_arguments {
     int count;
     const char *list[IRX_REDIS_ARGUMENTS_MAX];
     size_t lengths[IRX_REDIS_ARGUMENTS_MAX];
-    char keys[2][IRX_REDIS_KEY_MAX + 8];
+    char keys[3][IRX_REDIS_KEY_MAX + 8];
     char ids[IRX_REDIS_IDS_MAX][33];
     int id_count;
     char numbers[IRX_REDIS_NUMBERS_MAX][24];

@@ -7,6 +7,7 @@
 #include "medium/redis/error.h"
 #include "medium/redis/place.h"
 #include "medium/redis/reply.h"
+#include "medium/redis/table.h"
 #include "medium/server/server.h"
 
 enum {
@@ -30,9 +31,9 @@ typedef struct irx__redis_seat {
     char channel[IRX_REDIS_KEY_MAX]; /* of hints, and of what is said to everybody */
     char shared[IRX_REDIS_KEY_MAX];  /* these two serve older members (channels.c) */
     char copies[IRX_REDIS_KEY_MAX];
-    bool known;                     /* last.record is a copy that a READ may be compared with */
-    irx_result last;                /* as told; a renewal that holds changes it in place */
-    char version[IRX__VERSION_MAX]; /* of the member table in seat->members */
+    bool known;              /* last.record is a copy that a READ may be compared with */
+    irx_result last;         /* as told; a renewal that holds changes it in place */
+    irx__redis_table *table; /* shared with the other seats of this election */
 } irx__redis_seat;
 
 struct irx_medium {
@@ -59,6 +60,8 @@ struct irx_medium {
     bool hears_logins;                    /* the connection for presence, too */
     char shas[IRX_REDIS_SCRIPTS][IRX_REDIS_SHA_MAX];
     bool loading[IRX_REDIS_SCRIPTS]; /* a SCRIPT LOAD is under way */
+    IRX__QUEUE(irx__redis_table) tables;
+    irx_id reader; /* under which the server notes what it last sent of a table */
     ev_timer watch;
     bool probing; /* a question is under way */
     bool warned_eviction;
@@ -117,6 +120,17 @@ void irx__redis_log_in(irx_medium *medium);
 void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op);
 /* Requests under way are not to tell this seat anything. */
 void irx__redis_forget_seat(irx_medium *medium, const irx_seat *seat);
+
+/* ---- tables.c: the copies of member tables ----------------------------------------------------- */
+
+/* Gives an attached seat its `table`. False without memory. */
+bool irx__redis_share_table(irx_medium *medium, irx_seat *seat);
+void irx__redis_leave_table(irx_medium *medium, const irx_seat *seat);
+/* A reply was lost or not applied, so the next one must not continue from it. */
+void irx__redis_new_reader(irx_medium *medium);
+/* Each table is fetched whole the next time. */
+void irx__redis_distrust_tables(irx_medium *medium);
+void irx__redis_free_tables(irx_medium *medium);
 
 /* ---- bus.c: messages ------------------------------------------------------------------------- */
 

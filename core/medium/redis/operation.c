@@ -134,13 +134,16 @@ static void tell_brief(const irx_medium *medium, const op_request *request, cons
     } else if (brief.has_beat) {
         mine->last.record.beat = brief.beat;
     }
+    if (op->kind != IRX_OP_RENEW && mine->table->rows) {
+        irx__seat_share_members(request->seat, mine->table->rows);
+    }
     mine->last.status = IRX_RESULT_OK;
     mine->last.epoch = op->epoch;
     mine->last.join = 0;
     irx__tell_result(medium, request->seat, op, &mine->last, NULL);
 }
 
-static void tell_whole(const irx_medium *medium, const op_request *request, const redisReply *reply)
+static void tell_whole(irx_medium *medium, const op_request *request, const redisReply *reply)
 {
     const irx_op *op = &request->op;
     irx_seat *seat = request->seat;
@@ -155,15 +158,19 @@ static void tell_whole(const irx_medium *medium, const op_request *request, cons
     if (code == 0 && irx__answer_lacks_value(seat, op, &answer)) {
         code = irx__redis_foreign(&why, mine->key, "value", NULL);
     }
+    if (code == 0 && answer.version[0] != '\0') {
+        code = irx__redis_table_update(mine->table, reply, &answer, &why);
+    }
     if (code == 0) {
         mine->known = answer.result.has_record && answer.result.record.format == IRX_FORMAT;
         mine->last = answer.result;
-        if (answer.has_members) {
-            memcpy(mine->version, answer.version, sizeof mine->version);
+        if (answer.version[0] != '\0') {
+            irx__seat_share_members(seat, mine->table->rows);
         }
         code = irx__answer_tell(medium, seat, op, &answer, &why);
     }
     if (code != 0) {
+        irx__redis_new_reader(medium);
         irx__tell_unreadable(medium, seat, op, &answer, &why);
     }
 }
@@ -206,6 +213,7 @@ static bool answered(void *owner, irx__redis_request *base, const redisReply *re
     irx_error why;
     if (reply->type != REDIS_REPLY_ERROR && base->second &&
         !is_replicated(medium, base->second, &why)) {
+        irx__redis_new_reader(medium);
         tell_failure(medium, request, unclear(request), &why);
         return false;
     }

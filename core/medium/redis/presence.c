@@ -27,6 +27,18 @@ static void out_of_memory(irx_medium *medium, irx_channel channel)
     irx__stream_fail(&medium->connections[channel].stream, &error);
 }
 
+/* Each confirmation is a hint to all seats of the election, so only one of them subscribes. */
+static bool is_first_of_its_election(const irx_seat *seat)
+{
+    const irx__redis_table *table = ((const irx__redis_seat *)seat->data)->table;
+    for (seat = seat->previous; seat && table->seats > 1; seat = seat->previous) {
+        if (((const irx__redis_seat *)seat->data)->table == table) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void irx__redis_subscribe_all(irx_medium *medium)
 {
     char own[IRX_REDIS_KEY_MAX];
@@ -49,7 +61,9 @@ void irx__redis_subscribe_all(irx_medium *medium)
         list[used++] = "SUBSCRIBE";
         list[used++] = own;
         for (const irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
-            used += irx__redis_channels_of(medium, seat, list + used);
+            if (is_first_of_its_election(seat)) {
+                used += irx__redis_channels_of(medium, seat, list + used);
+            }
         }
         for (size_t i = 0; i < used; i++) {
             lengths[i] = strlen(list[i]);
@@ -60,11 +74,14 @@ void irx__redis_subscribe_all(irx_medium *medium)
     free(lengths);
 }
 
-/* One command for all channels of a seat: their numbers of subscribers are compared. */
+/* One command for all channels of a seat: their numbers of subscribers are compared. Nothing is said
+ * while another seat has the same channels. */
 static void say(irx_medium *medium, const char *command, const irx_seat *seat)
 {
     const char *words[IRX_REDIS_CHANNELS + 2] = {command};
-    if (irx__redis_presence(medium)->stream.state >= IRX_STREAM_GREETING) {
+    const irx__redis_seat *mine = seat->data;
+    if (mine->table->seats == 1 &&
+        irx__redis_presence(medium)->stream.state >= IRX_STREAM_GREETING) {
         irx__redis_channels_of(medium, seat, words + 1);
         irx__redis_say(irx__redis_presence(medium), NULL, words);
     }
@@ -77,11 +94,6 @@ void irx__redis_subscribe(irx_medium *medium, const irx_seat *seat)
 
 void irx__redis_unsubscribe(irx_medium *medium, const irx_seat *seat)
 {
-    for (const irx_seat *other = medium->server.seats.first; other; other = other->next) {
-        if (other != seat && strcmp(other->name, seat->name) == 0) {
-            return;
-        }
-    }
     say(medium, "UNSUBSCRIBE", seat);
 }
 

@@ -16,6 +16,7 @@ enum { DEFAULT_PORT = 6379 };
 static void release(irx_medium *medium)
 {
     irx__sentinels_close(medium);
+    irx__redis_free_tables(medium);
     free(medium->cluster);
     irx__tls_client_close(medium->tls);
     irx__access_drop(&medium->access);
@@ -87,18 +88,22 @@ void irx__redis_arrived(irx_medium *medium, const char *server)
                        medium->server.config.url->shown);
         give_presence_up(medium, &why);
     }
+    if (strcmp(known, server) != 0) {
+        irx__redis_distrust_tables(medium);
+    }
     snprintf(known, IRX_REDIS_RUN_MAX, "%s", server);
 }
 
-/* What was known belongs to that connection; the next one may lead to another store. */
+/* What was known belongs to that connection; the next one may lead to another store. Member
+ * tables are kept until it does, so that a reconnect fetches only their changes. */
 static void forget(irx_medium *medium, irx_channel channel)
 {
     if (channel == IRX_CHANNEL_COMMAND) {
         medium->probing = false;
+        irx__redis_new_reader(medium);
         for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
             irx__redis_seat *mine = seat->data;
             mine->known = false;
-            mine->version[0] = '\0';
         }
     } else {
         medium->copy_follows = false;
@@ -338,6 +343,11 @@ static int redis_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
     if (!mine) {
         return IRX_ENOMEM;
     }
+    if (!irx__redis_share_table(medium, seat)) {
+        irx__server_detach(medium, seat);
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for election \"%.128s\"",
+                              seat->name);
+    }
     snprintf(mine->key, sizeof mine->key, "%s:{%s}", medium->space, seat->name);
     irx__redis_name_channels(medium, mine);
     irx__redis_subscribe(medium, seat);
@@ -350,6 +360,7 @@ static void redis_detach(irx_medium *medium, irx_seat *seat)
     irx__redis_unsubscribe(medium, seat);
     irx__redis_forget_seat(medium, seat);
     irx__redis_forget_sends(medium, seat);
+    irx__redis_leave_table(medium, seat);
     irx__server_detach(medium, seat);
 }
 

@@ -53,7 +53,7 @@ local function acquire(may_take, strikes)
         'successor', '', 'list', quorum and '1' or '0', 'voters', quorum and ARGV[7] or '',
         'used', string.format('%.0f', now))
     if version and redis.pcall('HDEL', members_key, record.session) == 1 then
-        redis.pcall('HSET', members_key, '#version', version)
+        note_removal({record.session}, version)
     end
     hint()
     return answer('OK', epoch, 0)

@@ -1,6 +1,7 @@
 -- CLAIM: the record becomes the claimant's if it is still exactly as expected.
 --#include record.lua
 --#include identity.lua
+--#include members.lua
 --#include acquire.lua
 
 return run(function()

@@ -3,6 +3,7 @@
 -- behind the dead.
 --#include record.lua
 --#include identity.lua
+--#include members.lua
 --#include acquire.lua
 
 return run(function()

@@ -2,6 +2,7 @@
 -- The next record's first term is this server's time: it has to be later than all that were here.
 --#include record.lua
 --#include identity.lua
+--#include members.lua
 
 return run(function()
     local epoch = present_epoch()
@@ -9,7 +10,7 @@ return run(function()
         return answer('EPOCH', epoch, 0)
     end
     local record = read_record()
-    local deserted = call('HLEN', members_key) <= 2 -- #joins and #version are no rows
+    local deserted = member_count() == 0
     if record and not (record.ours and record.session == '' and unix_ms() > tonumber(record.term) and deserted) then
         return answer('CONFLICT', epoch, 0)
     end
@@ -19,6 +20,7 @@ return run(function()
     end
     if deserted then
         redis.pcall('HDEL', members_key, '#joins', '#version')
+        drop_log()
     end
     return answer(record and 'OK' or 'ABSENT', epoch, 0)
 end)

@@ -1,18 +1,19 @@
--- LEAVE: removes the sender's member row.
+-- LEAVE: removes the sender's member row. A large table is not sent to a member that leaves it.
 -- ARGV: 3 members version known, 4 session.
 --#include record.lua
 --#include identity.lua
+--#include members.lua
 
 return run(function()
     local epoch = present_epoch()
     if epoch ~= ARGV[2] then
-        return answer('EPOCH', epoch, 0, ARGV[3])
+        return answer_with_members('EPOCH', epoch, 0, ARGV[3], nil, '')
     end
     read_record()
-    local version = next_version()
+    local version, large = next_version(), false
     if call('HDEL', members_key, ARGV[4]) == 1 then
-        redis.pcall('HSET', members_key, '#version', version)
+        large = note_removal({ARGV[4]}, version)
         hint()
     end
-    return answer('OK', epoch, 0, ARGV[3])
+    return large and answer('OK', epoch, 0) or answer_with_members('OK', epoch, 0, ARGV[3], nil, '')
 end)

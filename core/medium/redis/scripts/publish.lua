@@ -7,13 +7,13 @@
 return run(function()
     local epoch = present_epoch()
     if epoch ~= ARGV[2] then
-        return answer('EPOCH', epoch, 0, nil, ARGV[7])
+        return answer('EPOCH', epoch, 0, ARGV[7])
     end
     local record = read_record()
     local own = record and record.ours and record.incarnation == ARGV[3] and record.term == ARGV[4] and
         record.session == ARGV[5] and ARGV[5] ~= ''
     if not own then
-        return answer(record and 'STALE' or 'ABSENT', epoch, 0, nil, ARGV[7])
+        return answer(record and 'STALE' or 'ABSENT', epoch, 0, ARGV[7])
     end
     local index = 1
     if record.value_term == record.term then

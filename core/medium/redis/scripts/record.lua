@@ -1,11 +1,12 @@
--- Shared by all operations; included, never run alone. Decides how a record, the member table and the
--- epoch are found and answered.
+-- Shared by all operations; included, never run alone. Decides how a record and the epoch are found and
+-- answered.
 --
--- KEYS are 1 the record, 2 the members, 3 the store's identity, and perhaps 4, which is written whatever happens:
--- the server then has something for its replicas (WAIT), also where a script only reads.
+-- KEYS are 1 the record, 2 the members, 3 the store's identity, 4 the members' log, and perhaps 5, which is written
+-- whatever happens: the server then has something for its replicas (WAIT), also where a script only reads.
 -- ARGV[1] is the namespace, ARGV[2] the sender's epoch. The last of ARGV is the database's number (none on a
 -- cluster), followed by the commands that connect.lua found scripts to lack: "2", "0 INFO TIME". Every answer is
 -- {status, epoch, join, record or nil, members version or nil, members or nil, published value or nil}.
+-- An eighth part says that the members are only those that changed (members.lua).
 --
 -- A script makes all its checks first and then one decisive write; what follows that write (PUBLISH, a
 -- second key) goes through redis.pcall and may fail. So an error reply says: surely not applied.
@@ -48,8 +49,8 @@ end
 
 local function run(body)
     local done, result = pcall(function()
-        if KEYS[4] then
-            call('HSET', KEYS[4], 'asked', 1)
+        if KEYS[5] then
+            call('HSET', KEYS[5], 'asked', 1)
         end
         return body()
     end)
@@ -79,10 +80,6 @@ local function read_record()
     return record
 end
 
-local function members_version()
-    return call('HGET', members_key, '#version') or '0'
-end
-
 -- Is the published value newer than "term/index", which the sender has? Values of a later term are later.
 local function is_newer(record, known)
     local term, index = string.match(known, '^(%d+)/(%d+)$')
@@ -94,21 +91,13 @@ local function is_newer(record, known)
     return stored_term > term or stored_term == term and stored_index > index
 end
 
--- `known` is the members version that the sender has, `value_known` the version of its published value; nil
--- leaves the table, or the value, out.
-local function answer(status, epoch, join, known, value_known)
-    local record = read_record()
-    local version, rows, value = false, false, false
-    if known then
-        version = members_version()
-        if version ~= known then
-            rows = call('HGETALL', members_key)
-        end
-    end
+-- `value_known` is the version of the sender's published value; nil leaves the value out.
+local function answer(status, epoch, join, value_known)
+    local record, value = read_record(), false
     if record and record.ours and value_known and is_newer(record, value_known) then
         value = call('HGET', record_key, 'value')
     end
-    return {status, epoch, join, record and record.fields or false, version, rows, value}
+    return {status, epoch, join, record and record.fields or false, false, false, value}
 end
 
 -- Where scripts may not call TIME, the time left until a known instant tells the same, to the millisecond.
@@ -129,11 +118,6 @@ end
 
 local function unix_ms()
     return math.floor(unix_us() / 1000)
-end
-
--- Grows with every change and does not begin anew when the table was lost.
-local function next_version()
-    return string.format('%.0f', math.max(unix_us(), tonumber(members_version()) + 1))
 end
 
 local function presence_channel(process)

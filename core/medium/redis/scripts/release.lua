@@ -3,6 +3,7 @@
 -- ARGV: 3 incarnation, 4 term, 5 session, 6 successor, 7 "1" to remove the member row too.
 --#include record.lua
 --#include identity.lua
+--#include members.lua
 
 return run(function()
     local epoch = present_epoch()
@@ -19,7 +20,7 @@ return run(function()
     end
     local left = version and redis.pcall('HDEL', members_key, ARGV[5]) == 1
     if left then
-        redis.pcall('HSET', members_key, '#version', version)
+        note_removal({ARGV[5]}, version)
     end
     if own or left then
         hint()

@@ -1,54 +1,70 @@
 -- STRIKE: removes the rows of members whose presence ended. Members without a process have none to end.
 -- Where there is none to remove it is answered as a READ is.
--- ARGV: 3 key and 4 beat of the sender's copy (see copy.lua), 5 its members version, 6 version of its value.
+-- ARGV: 3 key and 4 beat of the sender's copy (see copy.lua), 5 its members version, 6 version of its value,
+-- 7 its id as a reader (see members.lua).
 --#include record.lua
 --#include identity.lua
+--#include members.lua
+--#include census.lua
 --#include copy.lua
 
 -- Lua passes a few thousand arguments at most. What is over is struck the next time.
 local CHUNK = 1000
 
+local function absent(processes)
+    local found = {}
+    for first = 1, #processes, CHUNK do
+        local channels = {}
+        for at = first, math.min(first + CHUNK - 1, #processes) do
+            channels[#channels + 1] = presence_channel(processes[at])
+        end
+        local counts = call('PUBSUB', 'NUMSUB', unpack(channels))
+        for index = 1, #channels do
+            if counts[2 * index] == 0 then
+                found[#found + 1] = processes[first + index - 1]
+            end
+        end
+    end
+    return found
+end
+
+local function all_are_known_present()
+    local _, listed = last_census()
+    local processes = {}
+    for process in string.gmatch(listed or '', '%S+') do
+        processes[#processes + 1] = process
+    end
+    return listed and #absent(processes) == 0
+end
+
 local function gone_sessions()
-    local rows = call('HGETALL', members_key)
-    local gone, sessions, channels = {}, {}, {}
-    local function ask()
-        if #channels > 0 then
-            local counts = call('PUBSUB', 'NUMSUB', unpack(channels))
-            for index, session in ipairs(sessions) do
-                if counts[2 * index] == 0 then
-                    gone[#gone + 1] = session
-                end
-            end
-        end
-        sessions, channels = {}, {}
+    local gone = {}
+    if all_are_known_present() then
+        return gone
     end
-    for index = 1, #rows, 2 do
-        local session, row = rows[index], rows[index + 1]
-        local process = string.match(row, '^%d+ (%x+) [01] ')
-        if process and string.sub(session, 1, 1) ~= '#' then
-            sessions[#sessions + 1] = session
-            channels[#channels + 1] = presence_channel(process)
-            if #channels == CHUNK then
-                ask()
+    local processes, sessions_of = take_census()
+    for _, process in ipairs(absent(processes)) do
+        for _, session in ipairs(sessions_of[process]) do
+            if #gone < CHUNK then
+                gone[#gone + 1] = session
             end
         end
     end
-    ask()
     return gone
 end
 
 return run(function()
     local epoch = present_epoch()
     if epoch ~= ARGV[2] then
-        return answer('EPOCH', epoch, 0, ARGV[5], ARGV[6])
+        return answer_with_members('EPOCH', epoch, 0, ARGV[5], ARGV[6], ARGV[7])
     end
-    read_record()
     local gone = gone_sessions()
     if #gone > 0 then
+        read_record()
         local version = next_version()
-        call('HDEL', members_key, unpack(gone, 1, math.min(#gone, CHUNK)))
-        redis.pcall('HSET', members_key, '#version', version)
+        call('HDEL', members_key, unpack(gone))
+        note_removal(gone, version)
         hint()
     end
-    return brief(ARGV[3], ARGV[4], ARGV[5]) or answer('OK', epoch, 0, ARGV[5], ARGV[6])
+    return brief(ARGV[3], ARGV[4], ARGV[5]) or answer_with_members('OK', epoch, 0, ARGV[5], ARGV[6], ARGV[7])
 end)

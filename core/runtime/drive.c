@@ -147,6 +147,7 @@ static void submit(irx_election *e, const irx_op *op, int64_t now_ns)
 {
     e->last_op.id = op->id;
     e->last_op.kind = op->kind;
+    e->last_op.departures = e->departures;
     e->last_op.sent_ns = now_ns;
     count(&e->counters.operations);
     if (op->kind == IRX_OP_JOIN) {
@@ -361,7 +362,7 @@ void irx__drive_result(irx_election *e, const irx_result *result)
     if (!(result->id & IRX__REQUESTED)) {
         /* A renewal uses a hint up, but brings no rows. */
         const bool waits = irx__outbox_refreshed(e, result, rows) || e->held_back.first;
-        if (waits && !rows && e->active) {
+        if (((waits && !rows) || irx__roster_is_urgent(e)) && e->active) {
             irx__drive_feed(e, &(irx_input){.kind = IRX_IN_HINT});
         }
     }

@@ -133,6 +133,15 @@ static void on_hint(void *owner, irx_seat *seat)
     irx__hub_end(owner);
 }
 
+static void on_departed(void *owner, irx_seat *seat)
+{
+    irx_election *e = seat->owner;
+    e->departures++;
+    if (irx__roster_is_urgent(e)) {
+        on_hint(owner, seat);
+    }
+}
+
 static void on_progress(void *owner, irx_seat *seat)
 {
     irx__hub_begin(owner);
@@ -236,6 +245,7 @@ irx_sink irx__hub_sink(irx__hub *hub)
         .down = on_down,
         .result = on_result,
         .hint = on_hint,
+        .departed = on_departed,
         .progress = on_progress,
         .gone = on_gone,
         .message = on_message,

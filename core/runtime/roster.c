@@ -68,6 +68,28 @@ void irx__roster_read(irx_election *e)
     pthread_mutex_lock(&e->lock);
     e->roster.read_ns = irx__clock_boot_ns();
     pthread_mutex_unlock(&e->lock);
+    e->departures -= e->last_op.departures;
+    e->last_op.departures = 0;
+}
+
+/* If everybody read at each departure, a mass stop would cost a quadratic number of reads. A member
+ * can wait for its next poll as long as two standbys are ahead of it, even if all who left were. */
+bool irx__roster_is_urgent(const irx_election *e)
+{
+    enum { WATCHERS = 2 }; /* as in irx__watch_advance */
+    if (e->departures == 0 || irx_id_equal(e->holder, e->session)) {
+        return e->departures > 0;
+    }
+    size_t ahead = 0;
+    for (size_t i = 0; i < e->roster.count && ahead < e->departures + WATCHERS; i++) {
+        const irx_member *row = &e->roster.members[i];
+        if (irx_id_equal(row->session, e->session)) {
+            break;
+        }
+        ahead +=
+            row->candidate && !irx_id_none(row->process) && !irx_id_equal(row->session, e->holder);
+    }
+    return ahead < e->departures + WATCHERS;
 }
 
 const irx_member *irx__roster_find(const irx_election *e, irx_id session)

@@ -119,13 +119,24 @@ static bool is(const redisReply *text, const char *channel)
     return text->len == strlen(channel) && memcmp(text->str, channel, text->len) == 0;
 }
 
+/* scripts/leave.lua announces a departure with one byte, which no encoded message is. */
+static void tell_seat(const irx_medium *medium, irx_seat *seat, const char *bytes, size_t length)
+{
+    const irx_sink *sink = &medium->server.config.sink;
+    if (length == 1 && bytes[0] == '-') {
+        (sink->departed ? sink->departed : sink->hint)(sink->owner, seat);
+    } else {
+        irx__server_hear(medium, seat, bytes, length);
+    }
+}
+
 void irx__redis_tell_seats(irx_medium *medium, const redisReply *channel, const char *bytes,
                            size_t length)
 {
     uint64_t serial = irx__redis_presence(medium)->stream.serial;
     for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
         if (irx__redis_listens(seat->data, channel)) {
-            irx__server_hear(medium, seat, bytes, length);
+            tell_seat(medium, seat, bytes, length);
             if (irx__redis_presence(medium)->stream.serial != serial) {
                 return;
             }

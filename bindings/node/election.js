@@ -326,8 +326,8 @@ class Election extends EventEmitter {
         return this.emit('leader', this.#conversation.introduce(event.leader));
       case 'role':
         return this.emit('role', event.role, event.previous);
-      case 'members':
-        return this.emit('members', this.members());
+      case 'members': // a large list is costly to build
+        return this.listenerCount('members') > 0 && this.emit('members', this.members());
       case 'login':
         return logIn(this.#handle, this.#credentials);
       case 'connected':

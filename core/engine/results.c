@@ -37,8 +37,10 @@ static void back_off(irx_engine *e, const char *how, int code)
 
 static void answered(irx_engine *e, const irx_result *result)
 {
-    /* The READ that follows an UNKNOWN does not show that the store takes writes again. */
-    if (e->flight.op.kind != IRX_OP_READ || !e->must_read) {
+    /* The READ that follows an UNKNOWN does not show that the store takes writes again, nor
+     * does the STRIKE before a repeated JOIN show that the table has room. */
+    bool makes_room = e->flight.op.kind == IRX_OP_STRIKE && e->struck;
+    if ((e->flight.op.kind != IRX_OP_READ || !e->must_read) && !makes_room) {
         e->failures = 0;
     }
     e->retry_at_ns = 0;

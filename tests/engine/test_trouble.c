@@ -235,6 +235,15 @@ static void a_claim_of_another_ends_the_trouble_with_claims(void **state)
     }
 }
 
+/* The longest back-off is one timeout. */
+static void await_strike(void)
+{
+    for (int waited_ms = 0; waited_ms < 1500 && !driver_asks(d, IRX_OP_STRIKE); waited_ms += 10) {
+        driver_advance(d, 10);
+    }
+    assert_true(driver_asks(d, IRX_OP_STRIKE));
+}
+
 /* The dead are struck before each new attempt, and no room comes of it. */
 static void a_table_that_stays_full_is_told_once(void **state)
 {
@@ -249,10 +258,27 @@ static void a_table_that_stays_full_is_told_once(void **state)
         driver_answer(d, IRX_RESULT_OK, &record);
         assert_true(driver_asks(d, IRX_OP_JOIN));
         driver_fail(d, IRX_RESULT_FAILED, IRX_EFULL);
-        driver_advance(d, 200);
+        await_strike();
         record.beat++;
     }
     assert_string_equal(driver_events(d), "leader other, error FULL");
+}
+
+static void a_member_that_finds_no_room_backs_off(void **state)
+{
+    (void)state;
+    irx_record record = held(id_of(2), 7, 3);
+    driver_do(d, IRX_IN_START);
+    driver_up(d);
+    driver_fail(d, IRX_RESULT_FAILED, IRX_EFULL);
+    int attempts = 0;
+    for (const int64_t end_ns = d->now_ns + 10000 * MS; d->now_ns < end_ns; attempts++) {
+        driver_answer(d, IRX_RESULT_OK, &record);
+        driver_fail(d, IRX_RESULT_FAILED, IRX_EFULL);
+        await_strike();
+        record.beat++;
+    }
+    assert_in_range(attempts, 8, 40);
 }
 
 int main(void)
@@ -275,6 +301,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_claim_of_another_ends_the_trouble_with_claims, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_table_that_stays_full_is_told_once, setup_observer,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_member_that_finds_no_room_backs_off, setup_observer,
                                         teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

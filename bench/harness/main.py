@@ -9,6 +9,7 @@ import time
 from harness import (
     command,
     cost,
+    crowd,
     etcd,
     failover,
     jobs,
@@ -25,7 +26,7 @@ from harness.failover import BENCH
 from harness.results import Results
 
 SECTIONS = (
-    *("cost", "command", "jobs", "kills", "machines", "deployments"),
+    *("cost", "command", "jobs", "kills", "machines", "deployments", "crowd"),
     *("peers", "stops", "steady", "scale", "wear", "serverless", "rolling", "kubernetes", "etcd"),
 )
 
@@ -60,6 +61,8 @@ def main(sections: list[str], quick: bool) -> None:
         heading = "Redis by TLS, behind Sentinel, in a cluster: signal to the next leader, ms"
         failover.run(failover.DEPLOYMENTS, heading, quick, results)
         failover.primaries(quick, results)
+    if "crowd" in wanted:
+        crowd.run(results)
     if "kubernetes" in wanted:
         kubernetes.run(quick, results)
 

@@ -24,12 +24,20 @@ class Redis:
     def __init__(self, directory: pathlib.Path, *words: str) -> None:
         """``words`` follow the program's name: a configuration file, options."""
         self.port = free_port()
-        self.process = subprocess.Popen(
+        self._command = (
             ["redis-server", "--bind", "127.0.0.1", *words, "--port", str(self.port)]
             + ["--save", "", "--appendonly", "no", "--dir", str(directory)]
-            + ["--maxclients", "4000"],
-            stdout=subprocess.DEVNULL,
+            + ["--maxclients", "4000"]
         )
+        self._start()
+
+    def restart(self) -> None:
+        """On the same port, without its data."""
+        self.stop()
+        self._start()
+
+    def _start(self) -> None:
+        self.process = subprocess.Popen(self._command, stdout=subprocess.DEVNULL)
         self._socket = self._connect()
         self._input = self._socket.makefile("rb")
 

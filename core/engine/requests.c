@@ -3,6 +3,7 @@
  * This file decides nothing: claims.c and step.c say which operation is due, and results.c says
  * what an answer means. */
 #include "engine/engine.h"
+#include "engine/postpone.h"
 
 /* Prepares an operation with the fields that all kinds share. An operation that was in flight is
  * abandoned: its reply will be stale. */
@@ -32,6 +33,18 @@ static void dispatch(irx_engine *e)
 {
     irx__output(e, IRX_OUT_OP)->op = e->flight.op;
     irx__want(e, e->flight.deadline_ns);
+}
+
+const irx_op *irx__engine_postpone(irx_engine *e, uint64_t id, int64_t from_ns)
+{
+    if (irx__op_idle(e) || e->flight.id != id) {
+        return NULL;
+    }
+    const int64_t deadline_ns = from_ns + irx__answer_limit(e);
+    if (deadline_ns > e->flight.deadline_ns) {
+        e->flight.deadline_ns = e->flight.op.deadline_ns = deadline_ns;
+    }
+    return &e->flight.op;
 }
 
 void irx__request_lost(irx_engine *e)

@@ -89,6 +89,7 @@ static void say_start(irx_election *e)
     irx__hub *hub = e->hub;
     e->active = true;
     hub->active++;
+    irx__flow_start(e);
     e->value_confirmed = false;
     e->start_deadline_ns = IRX_NEVER;
     if (e->settings.start_timeout_ms > 0) {
@@ -102,8 +103,18 @@ static void say_start(irx_election *e)
     }
 }
 
+static void say_stop(irx_election *e)
+{
+    const int64_t limit_ns = e->options.drain_limit_ns;
+    irx__flow_end(e, limit_ns > e->options.timeout_ns ? limit_ns : e->options.timeout_ns);
+    say(e, IRX_IN_STOP);
+}
+
+/* The last third of the time that a close waits is left for the RELEASE or LEAVE. */
 static void say_close(irx_election *e)
 {
+    const int64_t limit_ms = irx__holds(e, NULL) ? IRX__RELEASE_LIMIT_MS : IRX__CLOSE_LIMIT_MS;
+    irx__flow_end(e, limit_ms * 1000000 / 3);
     e->closing = true;
     if (e->active) {
         say(e, IRX_IN_STOP); /* again, perhaps, while it drains for work that no longer counts */
@@ -123,18 +134,19 @@ void irx__drive_commands(irx_election *e)
     irx__packets_take(e);
     irx__outbox_take(e);
     while ((next = take(e, &successor)) != NOTHING) {
-        if (next == CLOSE || (next == STOP && !irx__holds(e, NULL))) { /* a leader drains them */
-            irx__outbox_flush(e);
+        if (next == CLOSE || next == STOP) { /* what was asked for just before it */
+            irx__outbox_take(e);
         }
         switch (next) {
         case CLOSE: say_close(e); break;
         case RESIGN: say_resign(e, successor); break;
         case START: say_start(e); break;
-        case STOP: say(e, IRX_IN_STOP); break;
+        case STOP: say_stop(e); break;
         case NOTHING: break;
         }
         irx__outbox_take(e);
     }
+    irx__flow_advance(e);
     settle(e);
     irx__jobs_advance(e);
     if (atomic_exchange(&e->look_asked, false) && e->active) {

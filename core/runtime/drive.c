@@ -153,7 +153,7 @@ static void submit(irx_election *e, const irx_op *op, int64_t now_ns)
     if (op->kind == IRX_OP_JOIN) {
         irx__outbox_joining(e, op);
     }
-    irx__hub_submit(e->hub, e, op);
+    irx__flow_submit(e, op);
 }
 
 /* A message of the protocol's own is lost if it can't leave. */
@@ -184,12 +184,11 @@ static void carry_out(irx_election *e, const irx_output *output, const irx_input
     }
 }
 
-static void set_deadline(irx_election *e)
+static void set_deadline(irx_election *e, int64_t flow_ns)
 {
     int64_t at_ns = irx_engine_deadline(e->engine);
-    if (e->start_deadline_ns < at_ns) {
-        at_ns = e->start_deadline_ns;
-    }
+    at_ns = e->start_deadline_ns < at_ns ? e->start_deadline_ns : at_ns;
+    at_ns = flow_ns < at_ns ? flow_ns : at_ns;
     irx__heap_move(&e->loop->deadlines, &e->due, at_ns);
 }
 
@@ -214,8 +213,8 @@ static void note(irx_election *e)
  * when they have had their next turn. */
 static uint32_t count_work(irx_election *e)
 {
-    const uint32_t work = atomic_load(&e->work);
-    if (work > 0 || e->snapshot.last.role != IRX_ROLE_DRAINING || !irx__outbox_has_asked(e)) {
+    const uint32_t work = e->closing ? irx__jobs_work(e) : atomic_load(&e->work);
+    if (work > 0 || e->snapshot.last.role != IRX_ROLE_DRAINING || !irx__flow_has_backlog(e)) {
         return work;
     }
     atomic_store(&e->wake_asked, true);
@@ -224,7 +223,8 @@ static uint32_t count_work(irx_election *e)
 
 void irx__drive_feed(irx_election *e, irx_input *input)
 {
-    input->work = e->closing ? irx__jobs_work(e) : count_work(e);
+    irx__flow_advance(e);
+    input->work = count_work(e);
     input->pulse_ns = atomic_load(&e->pulse_ns);
     input->members = e->seat.members;
     input->member_count = e->seat.member_count;
@@ -236,7 +236,7 @@ void irx__drive_feed(irx_election *e, irx_input *input)
     for (size_t i = 0; i < outputs->count; i++) {
         carry_out(e, &outputs->list[i], input);
     }
-    set_deadline(e);
+    set_deadline(e, irx__flow_deadline(e, input->now_ns));
 }
 
 /* ---- what happens ---------------------------------------------------------------------------- */

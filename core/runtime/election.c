@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CLOSE_LIMIT_MS = 50, RELEASE_LIMIT_MS = 1000, PENDING_MAX = 64 };
+enum { PENDING_MAX = 64 };
 
 /* ---- open ------------------------------------------------------------------------------------ */
 
@@ -357,7 +357,7 @@ static void wait_until_quiet(irx_election *e)
     const bool leads = role == IRX_ROLE_LEADER || role == IRX_ROLE_DRAINING;
     const bool hurries = irx__clock_boot_ns() < atomic_load(&hurry_until_ns);
     struct timespec until =
-        irx__clock_wait_until(leads && !hurries ? RELEASE_LIMIT_MS : CLOSE_LIMIT_MS);
+        irx__clock_wait_until(leads && !hurries ? IRX__RELEASE_LIMIT_MS : IRX__CLOSE_LIMIT_MS);
     pthread_mutex_lock(&e->lock);
     e->close_asked = true;
     irx__snapshot_withhold(&e->snapshot);
@@ -368,7 +368,8 @@ static void wait_until_quiet(irx_election *e)
         continue;
     }
     if (!e->quiet && (leads || hurries)) {
-        atomic_store(&hurry_until_ns, irx__clock_boot_ns() + RELEASE_LIMIT_MS * INT64_C(1000000));
+        atomic_store(&hurry_until_ns,
+                     irx__clock_boot_ns() + IRX__RELEASE_LIMIT_MS * INT64_C(1000000));
     }
     pthread_mutex_unlock(&e->lock);
 }

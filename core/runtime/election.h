@@ -9,6 +9,7 @@
 #include "medium/medium.h"
 #include "runtime/caught_up.h"
 #include "runtime/events.h"
+#include "runtime/flow.h"
 #include "runtime/held_back.h"
 #include "runtime/hub.h"
 #include "runtime/jobs.h"
@@ -112,6 +113,7 @@ struct irx_election {
     bool touched; /* in the batch under way */
     irx_election *next_touched;
     size_t in_flight;
+    irx__flow flow;
     bool active;                  /* between START and the STOPPED event */
     irx__event_slot *value_event; /* of the newest value, not told yet; null: none */
     bool started;                 /* between the STARTED and the STOPPED event */

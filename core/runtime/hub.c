@@ -5,6 +5,7 @@
 #include "runtime/hub.h"
 
 #include "base/error.h"
+#include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 #include "runtime/inbox.h"
@@ -101,6 +102,7 @@ static void on_down(void *owner, irx_channel channel, uint64_t generation, const
 
 static void count_answer(irx__hub *hub, irx_election *e)
 {
+    hub->answered_ns = irx__clock_boot_ns();
     if (e->in_flight > 0) {
         e->in_flight--;
         hub->in_flight--;

@@ -50,9 +50,10 @@ typedef struct irx__hub {
     irx_medium *medium;
     irx__hub_channel channels[2];
     irx_election *elections;
-    size_t active;    /* elections that take part */
-    size_t in_flight; /* operations and sends with a ticket, of all its elections, unanswered */
-    unsigned batches; /* begun and not ended: one within another is a part of it */
+    size_t active;       /* elections that take part */
+    size_t in_flight;    /* operations and sends with a ticket, of all its elections, unanswered */
+    int64_t answered_ns; /* when the last of those was answered */
+    unsigned batches;    /* begun and not ended: one within another is a part of it */
     irx_election *touched; /* in this batch */
 } irx__hub;
 

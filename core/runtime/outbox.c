@@ -11,16 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The medium has at most this many writes of the application's. A renewal may wait behind them, and the
- * time of each is limited. */
-enum { WRITES_MAX = 8 };
-
-static bool is_write(const irx_election *e, const irx__request *request)
-{
-    return request->kind == IRX__REQUEST_PUBLISH ||
-           (request->kind == IRX__REQUEST_SEND && e->hub->class->writes_messages);
-}
-
 /* ---- lists ----------------------------------------------------------------------------------- */
 
 static irx__request *take_number(irx__requests *list, irx__request_kind kind, uint64_t number)
@@ -97,7 +87,7 @@ static void finish(irx_election *e, irx__request *request, int code, const char 
         settle(e, request, code, text);
     }
     irx__request_free(request);
-    if (e->outbox.is_blocked) {
+    if (e->outbox.is_blocked || e->flow.op_id != 0) {
         irx__loop_poke(e->loop, e);
     }
 }
@@ -177,7 +167,7 @@ static void take_send(irx_election *e, irx__request *request)
         message.token = (irx_token){request->token.term, e->held};
         message.successor = request->successor;
     }
-    const bool is_awaited = request->told || is_write(e, request);
+    const bool is_awaited = request->told || irx__flow_tracks(e, request);
     int failed = irx__send_message(e, &message, is_awaited ? request->number : 0);
     if (failed || !is_awaited) {
         finish(e, request, failed, NULL);
@@ -322,19 +312,10 @@ void irx__outbox_stopped(irx_election *e)
             settle(e, at, IRX_ESTOPPED, NULL);
         }
     }
-    irx__outbox_flush(e);
+    irx__outbox_take(e);
 }
 
 /* ---- taking turns ---------------------------------------------------------------------------- */
-
-static size_t open_writes(const irx_election *e)
-{
-    size_t count = 0;
-    for (const irx__request *at = e->outbox.open.first; at; at = at->next) {
-        count += is_write(e, at);
-    }
-    return count;
-}
 
 /* Under the election's lock. */
 static irx__request *first_due(const irx_election *e)
@@ -351,11 +332,11 @@ bool irx__outbox_has_asked(irx_election *e)
     return has;
 }
 
-static irx__request *next_asked(irx_election *e, bool paced)
+static irx__request *next_asked(irx_election *e)
 {
     pthread_mutex_lock(&e->lock);
     irx__request *first = first_due(e);
-    e->outbox.is_blocked = paced && first && is_write(e, first) && open_writes(e) >= WRITES_MAX;
+    e->outbox.is_blocked = first && irx__flow_blocks(e, first);
     if (e->outbox.is_blocked) {
         first = NULL;
     }
@@ -366,10 +347,10 @@ static irx__request *next_asked(irx_election *e, bool paced)
     return first;
 }
 
-static void take_asked(irx_election *e, bool paced)
+void irx__outbox_take(irx_election *e)
 {
     irx__request *request;
-    while ((request = next_asked(e, paced))) {
+    while ((request = next_asked(e))) {
         bool over = !e->active || request->life != e->outbox.life;
         if (request->kind == IRX__REQUEST_META) {
             take_meta(e, request);
@@ -384,14 +365,4 @@ static void take_asked(irx_election *e, bool paced)
             take_publish(e, request);
         }
     }
-}
-
-void irx__outbox_take(irx_election *e)
-{
-    take_asked(e, e->active);
-}
-
-void irx__outbox_flush(irx_election *e)
-{
-    take_asked(e, false);
 }

@@ -54,7 +54,7 @@ typedef struct irx__outbox {
 
     /* the loop thread's own */
     irx__requests open;   /* looked at; what becomes of them is not known yet */
-    bool is_blocked;      /* the first of `asked` waits for an open write to end */
+    bool is_blocked;      /* the first of `asked` waits for its turn */
     uint64_t meta_number; /* of the last META taken over, 0: none */
     uint64_t join_id;     /* of the last JOIN sent, */
     uint64_t join_meta;   /* and the META that its row says */
@@ -63,11 +63,9 @@ typedef struct irx__outbox {
 /* All on the loop thread. */
 
 /* Carries out the requests that came since, in the order of asking. A request that belongs to a
- * start of which the engine has not heard yet waits. So does a write, while the medium has several. */
+ * start of which the engine has not heard yet waits, and so does one that flow.c blocks. */
 void irx__outbox_take(irx_election *election);
-/* The same, but no write waits: an end without a drain must not overtake any. */
-void irx__outbox_flush(irx_election *election);
-/* Would a flush find anything? */
+/* Does any request of this start wait? */
 bool irx__outbox_has_asked(irx_election *election);
 
 /* The engine sent a JOIN. */

@@ -236,6 +236,27 @@ static void a_stale_renewal_takes_no_other_with_it(void **state)
     peer_end(rival);
 }
 
+static void a_renewal_overtakes_the_messages_that_wait(void **state)
+{
+    (void)state;
+    enum { MESSAGES = 8 };
+    peer_seat *s = present();
+    const irx_record held = peer_lead(s);
+    const irx_message message = peer_data(s, (irx_id){0, 0}, "news", 4);
+    for (uint64_t ticket = 1; ticket <= MESSAGES; ticket++) {
+        peer_post(s, &message, (irx_id){0, 0}, ticket);
+    }
+    const irx_op renew = peer_renew(s, &held, held.beat + 1);
+    assert_int_equal(peer_do(s, &renew).status, IRX_RESULT_OK);
+    assert_true(s->sents < MESSAGES);
+    assert_true(peer_wait(loop, &s->sents, MESSAGES));
+    for (unsigned i = 1; i <= MESSAGES; i++) {
+        assert_int_equal(s->sent[i].ticket, i);
+        assert_int_equal(s->sent[i].code, 0);
+    }
+    peer_end(s);
+}
+
 /* They take turns at the member table, and each who lost a turn goes ahead of all that waits. */
 static void a_renewal_does_not_wait_for_a_crowd_that_joins(void **state)
 {
@@ -318,6 +339,7 @@ int main(void)
         TEST(operations_that_wait_together_are_written_together),
         TEST(a_stale_renewal_takes_no_other_with_it),
         TEST(a_renewal_does_not_wait_for_a_crowd_that_joins),
+        TEST(a_renewal_overtakes_the_messages_that_wait),
         TEST_WITH(a_server_that_takes_fewer_operations_is_sent_fewer, "--max-txn-ops=16"),
         TEST(the_medium_may_be_closed_when_its_presence_comes_up),
         TEST(the_medium_may_be_closed_between_two_messages),

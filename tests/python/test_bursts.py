@@ -13,14 +13,13 @@ TIMING = {"heartbeat": 0.5, "timeout": 4}
 COUNT, PADDING = 1000, "x" * 5000
 
 
-@pytest.fixture(params=["postgres", "etcd"])
-async def far_url(request):
-    """A store that is 5 ms away."""
-    store = request.getfixturevalue(f"shared_{request.param}")
+@contextlib.asynccontextmanager
+async def far_away(store, piece=1 << 16):
+    """The URL of a store that is 5 ms away, and takes a piece of so many bytes in that time."""
 
     async def carry(reader, writer, delay):
         with contextlib.closing(writer), contextlib.suppress(ConnectionError):
-            while data := await reader.read(1 << 16):
+            while data := await reader.read(piece):
                 writer.write(await asyncio.sleep(delay, data))
 
     async def relay(from_client, to_client):
@@ -29,6 +28,12 @@ async def far_url(request):
 
     with contextlib.closing(await asyncio.start_server(relay, "127.0.0.1", 0)) as server:
         yield store.url.replace(f":{store.port}", f":{server.sockets[0].getsockname()[1]}")
+
+
+@pytest.fixture(params=["postgres", "etcd"])
+async def far_url(request):
+    async with far_away(request.getfixturevalue(f"shared_{request.param}")) as url:
+        yield url
 
 
 def publishes(election, count):
@@ -99,6 +104,58 @@ async def test_a_follower_that_stops_hands_all_over(far_url, name):
         await asyncio.sleep(0)
         await election.stop()
         assert not failures(await burst)
+
+
+@pytest.mark.parametrize(
+    ("backend", "count", "size"), [("postgres", 600, 1), ("etcd", 400, 1), ("redis", 120, 60_000)]
+)
+async def test_a_follower_that_stops_amid_a_burst_disturbs_nobody(
+    request, name, backend, count, size
+):
+    async with (
+        far_away(request.getfixturevalue(f"shared_{backend}"), 1 << 14) as url,
+        aio.Election(name, url=url, **TIMING) as leader,
+        leader.lead(LIMIT),
+        aio.Election(name, url=url, drain_limit=60, **TIMING) as follower,
+    ):
+        sends = (follower.send("leader", "x" * size) for _ in range(count))
+        burst = asyncio.gather(*sends, return_exceptions=True)
+        await asyncio.sleep(0)
+        stopped = asyncio.ensure_future(follower.stop())
+        await asyncio.sleep(0.1)
+        await leader.publish("amid the burst")
+        await stopped
+        assert not failures(await burst)
+        assert leader.metrics()["reconnects"] == 0
+        await asyncio.to_thread(eventually, lambda: len(leader.members()) == 1)
+
+
+async def test_a_standby_that_runs_out_of_time_fails_the_rest_and_leaves(far_url, name):
+    timing = {"heartbeat": 0.5, "timeout": 3}
+    async with (
+        aio.Election(name, url=far_url, **timing) as leader,
+        leader.lead(LIMIT),
+        aio.Election(name, url=far_url, drain_limit=0, **timing) as follower,
+    ):
+        sends = (follower.send("leader", 1) for _ in range(COUNT))
+        burst = asyncio.gather(*sends, return_exceptions=True)
+        await asyncio.sleep(0)
+        await follower.stop()
+        assert failures(await burst) == {"STOPPED"}
+        assert leader.metrics()["reconnects"] == 0
+        await asyncio.to_thread(eventually, lambda: len(leader.members()) == 1)
+
+
+async def test_a_store_that_hangs_does_not_hold_up_a_standby_that_stops(own_etcd, name):
+    async with aio.Election(name, url=own_etcd.url, candidate=False, drain_limit=3600) as election:
+        own_etcd.freeze()
+        sends = asyncio.gather(
+            *(election.send("all", 1) for _ in range(99)), return_exceptions=True
+        )
+        await asyncio.sleep(0)
+        await asyncio.wait_for(election.stop(), LIMIT)
+        assert failures(await sends) <= {"UNREACHABLE", "STOPPED"}
+        assert all(isinstance(outcome, Exception) for outcome in await sends)
 
 
 async def test_the_drain_limit_ends_their_turns(far_url, name):

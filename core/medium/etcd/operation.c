@@ -182,6 +182,28 @@ void irx__etcd_call_answered(irx_medium *medium, irx__etcd_seat *mine,
 
 /* ---- calls ----------------------------------------------------------------------------------- */
 
+static bool is_applications(const irx__call *call)
+{
+    return call->is_send || call->op.kind == IRX_OP_PUBLISH;
+}
+
+/* Moves the last call ahead of the messages and publishes before it, each of which takes a round
+ * trip. The first call stays, because it is under way. */
+static void overtake(irx__calls *calls)
+{
+    irx__call *call = calls->last;
+    irx__call *passed = call;
+    while (passed->previous && passed->previous->previous && is_applications(passed->previous)) {
+        passed = passed->previous;
+    }
+    while (passed != call) {
+        irx__call *next = passed->next;
+        IRX__QUEUE_REMOVE(calls, passed);
+        IRX__QUEUE_APPEND(calls, passed);
+        passed = next;
+    }
+}
+
 void irx__etcd_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
 {
     irx__etcd_seat *mine = seat->data;
@@ -191,6 +213,8 @@ void irx__etcd_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     if (irx__calls_append(&mine->calls, seat, op) != 0) {
         irx__etcd_fail(&medium->lanes[IRX_ETCD_COMMAND], IRX_ENOMEM,
                        "out of memory for an operation");
+    } else if (op->kind == IRX_OP_RENEW || op->kind == IRX_OP_READ || op->kind == IRX_OP_STRIKE) {
+        overtake(&mine->calls);
     }
     go_on(medium, mine);
 }

@@ -1,0 +1,140 @@
+/* Keeps a burst of one election from looking like a silent backend, which would cost every election
+ * the connection. The backend gets only a window of the application's requests, and an operation that
+ * cannot overtake them waits here, where its time limit does not run while the backend answers. This
+ * file must never reorder requests, nor delay an operation of a leader. */
+#include "runtime/flow.h"
+
+#include "engine/postpone.h"
+#include "os/clock.h"
+#include "runtime/election.h"
+
+/* A write weighs as much as the largest message, and other messages weigh their bytes. A full burst
+ * of those up to SMALL fits the window, so they need no tracking. */
+enum { WRITE = IRX_MESSAGE_MAX, WINDOW = 8 * WRITE, SMALL = WINDOW / IRX_REQUESTS_MAX };
+
+static size_t weight_of(const irx_election *e, const irx__request *request)
+{
+    const irx_medium_class *class = e->hub->class;
+    if (request->kind != IRX__REQUEST_SEND) {
+        return request->kind == IRX__REQUEST_PUBLISH ? WRITE : 0;
+    }
+    if (class->writes_messages) {
+        return WRITE;
+    }
+    /* Of several stores, the one that carries a message may be lost without an outcome. */
+    return request->length > SMALL && !class->catch_up ? request->length : 0;
+}
+
+static size_t weight_in_flight(const irx_election *e)
+{
+    size_t weight = 0;
+    for (const irx__request *at = e->outbox.open.first; at; at = at->next) {
+        weight += weight_of(e, at);
+    }
+    return weight;
+}
+
+static int64_t earlier(int64_t one_ns, int64_t other_ns)
+{
+    return one_ns < other_ns ? one_ns : other_ns;
+}
+
+void irx__flow_start(irx_election *e)
+{
+    e->flow = (irx__flow){.requests_ns = IRX_NEVER, .end_ns = IRX_NEVER};
+}
+
+void irx__flow_end(irx_election *e, int64_t within_ns)
+{
+    const int64_t now_ns = irx__clock_boot_ns();
+    e->flow.requests_ns = earlier(e->flow.requests_ns, now_ns + within_ns);
+    e->flow.end_ns = earlier(e->flow.end_ns, now_ns + 2 * within_ns);
+}
+
+/* ---- requests -------------------------------------------------------------------------------- */
+
+static bool have_time(const irx_election *e)
+{
+    return irx__clock_boot_ns() < e->flow.requests_ns;
+}
+
+bool irx__flow_tracks(const irx_election *e, const irx__request *request)
+{
+    return weight_of(e, request) > 0;
+}
+
+bool irx__flow_blocks(const irx_election *e, const irx__request *request)
+{
+    if (!e->active) {
+        return false; /* it only fails */
+    }
+    if (e->flow.op_id != 0 && !(e->flow.op_leaves && have_time(e))) {
+        return true;
+    }
+    return irx__flow_tracks(e, request) && weight_in_flight(e) >= WINDOW;
+}
+
+bool irx__flow_has_backlog(irx_election *e)
+{
+    return have_time(e) && irx__outbox_has_asked(e);
+}
+
+/* ---- operations ------------------------------------------------------------------------------ */
+
+static int64_t latest_ns(const irx__flow *flow)
+{
+    return earlier(flow->op_by_ns, flow->end_ns);
+}
+
+static bool has_to_wait(irx_election *e, int64_t now_ns)
+{
+    return now_ns < latest_ns(&e->flow) &&
+           (weight_in_flight(e) > WRITE || (e->flow.op_leaves && irx__flow_has_backlog(e)));
+}
+
+void irx__flow_submit(irx_election *e, const irx_op *op)
+{
+    irx__flow *flow = &e->flow;
+    const int64_t now_ns = e->last_op.sent_ns;
+    const bool overtakes =
+        op->kind == IRX_OP_RENEW || op->kind == IRX_OP_READ || op->kind == IRX_OP_STRIKE;
+    if (flow->op_id != 0) { /* abandoned; requests may have been waiting behind it */
+        flow->op_id = 0;
+        irx__loop_poke(e->loop, e);
+    }
+    flow->op_leaves = op->kind == IRX_OP_LEAVE;
+    flow->op_by_ns = flow->op_leaves ? IRX_NEVER : now_ns + e->options.timeout_ns;
+    if (!overtakes && !irx__holds(e, NULL) && has_to_wait(e, now_ns)) {
+        flow->op_id = op->id;
+    } else {
+        irx__hub_submit(e->hub, e, op);
+    }
+}
+
+void irx__flow_advance(irx_election *e)
+{
+    if (e->flow.op_id == 0) {
+        return;
+    }
+    const int64_t now_ns = irx__clock_boot_ns();
+    const bool waits = has_to_wait(e, now_ns);
+    const irx_op *op =
+        irx__engine_postpone(e->engine, e->flow.op_id, waits ? e->hub->answered_ns : now_ns);
+    if (op && waits) {
+        return;
+    }
+    e->flow.op_id = 0;
+    irx__loop_poke(e->loop, e);
+    if (op) {
+        irx__hub_submit(e->hub, e, op);
+    }
+}
+
+int64_t irx__flow_deadline(const irx_election *e, int64_t now_ns)
+{
+    if (!e->active) {
+        return IRX_NEVER;
+    }
+    const int64_t requests_ns = e->flow.requests_ns > now_ns ? e->flow.requests_ns : IRX_NEVER;
+    return e->flow.op_id != 0 ? earlier(requests_ns, latest_ns(&e->flow)) : requests_ns;
+}

@@ -53,7 +53,9 @@ irx__pg_ear *irx__pg_ear_open(irx_medium *medium, const char *name)
 
 void irx__pg_ear_close(irx_medium *medium, irx__pg_ear *ear)
 {
-    ear->seats--;
+    if (--ear->seats == 0) {
+        irx__pg_table_forget(&ear->table);
+    }
     free_unused(medium);
     irx__pg_later(medium);
 }

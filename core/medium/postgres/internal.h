@@ -5,6 +5,7 @@
 #include "medium/medium.h"
 #include "medium/postgres/answer.h"
 #include "medium/postgres/statement.h"
+#include "medium/seat.h"
 #include "medium/server/server.h"
 
 enum {
@@ -20,6 +21,14 @@ typedef enum irx__pg_asked {
     IRX_PG_ASKED_UNLISTEN
 } irx__pg_asked;
 
+/* The member table of an election as this connection last showed it. Its seats share it. */
+typedef struct irx__pg_table {
+    irx__shared_table *members;     /* null: none yet */
+    char version[IRX__VERSION_MAX]; /* empty: none yet */
+    bool is_stored;                 /* the election has a row */
+    bool is_asked;                  /* by an earlier question of the statement being written */
+} irx__pg_table;
+
 /* Channels that this process listens on, one for each election, however many seats it has. */
 typedef struct irx__pg_ear {
     struct irx__pg_ear *next;
@@ -30,12 +39,12 @@ typedef struct irx__pg_ear {
     bool listens;        /* the server has confirmed it */
     irx__pg_asked asked; /* in the statement under way */
     bool news;           /* the last such statement began it */
+    irx__pg_table table;
 } irx__pg_ear;
 
 /* What we keep of an election: seat->data. */
 typedef struct irx__pg_seat {
     irx__pg_ear *ear;
-    char version[IRX__VERSION_MAX]; /* of the member table in seat->members; empty: to be told */
     bool waits; /* while a batch is gathered: something of this seat stays behind */
 } irx__pg_seat;
 
@@ -79,6 +88,7 @@ struct irx_medium {
     size_t waiting_bytes;
     irx__pg_task **asked; /* the statement under way, by the index of its answer; null: told */
     size_t asked_count;
+    bool asked_crowd;    /* they are JOINs or LEAVEs of one election, in one statement */
     size_t readings_max; /* whose rows may come in one answer: fewer after one that was too large */
     bool waited;         /* the last statement may have waited for a row */
     int64_t no_wait_until_ns; /* somebody keeps rows: renewals do not wait for them before that */
@@ -149,6 +159,14 @@ void irx__pg_operations_init(irx_medium *medium);
 /* tasks.c: tasks under way are not to tell this seat, or anybody, anything. */
 void irx__pg_forget_seat(irx_medium *medium, const irx_seat *seat);
 void irx__pg_drop_tasks(irx_medium *medium);
+
+/* ---- table.c: one member table for the seats of an election ---------------------------------- */
+
+/* Takes the member table out of an answer that has one. False when memory is out. */
+bool irx__pg_table_keep(irx__pg_table *table, irx__answer *answer);
+/* Gives the seat the table that the answer names. False if that is not the one that was kept. */
+bool irx__pg_table_hand(const irx__pg_table *table, const irx__answer *answer, irx_seat *seat);
+void irx__pg_table_forget(irx__pg_table *table);
 
 /* ---- ears.c: what is heard ------------------------------------------------------------------- */
 

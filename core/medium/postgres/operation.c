@@ -70,11 +70,22 @@ static void ask_together(irx_medium *medium, const irx__pg_question *questions, 
     free(whole);
 }
 
+static unsigned statement_for(const irx_medium *medium)
+{
+    const irx_op_kind kind = medium->asked[0]->op.kind;
+    if (medium->asked_crowd) {
+        return kind == IRX_OP_JOIN ? IRX_PG_JOIN_MANY : IRX_PG_LEAVE_MANY;
+    }
+    const bool waits = kind == IRX_OP_RENEW && medium->asked_count == 1 && irx__pg_may_wait(medium);
+    return waits ? IRX_PG_RENEW_ONE : (unsigned)kind;
+}
+
 static void ask_operations(irx_medium *medium)
 {
     irx__pg_task *const *tasks = medium->asked;
     size_t count = medium->asked_count;
     irx__pg_question *questions = calloc(count, sizeof *questions);
+    const bool is_one = medium->asked_crowd || irx__pg_takes_many(tasks[0]->op.kind);
     irx__pg_values values;
 
     if (!questions) {
@@ -83,27 +94,30 @@ static void ask_operations(irx_medium *medium)
     }
     for (size_t i = 0; i < count; i++) {
         const irx_seat *seat = tasks[i]->seat;
-        const irx__pg_seat *mine = seat->data;
+        irx__pg_ear *ear = tasks[i]->ear;
         questions[i] = (irx__pg_question){
             .op = &tasks[i]->op,
             .name = seat->name,
             .label = seat->label,
-            .channel = mine->ear->channel,
+            .channel = ear->channel,
             .meta = seat->meta,
             .meta_length = seat->meta_length,
-            .members_version = mine->version,
+            .members_version =
+                ear->table.is_asked ? "-1" : ear->table.version, /* see members.sql */
             .value_version = seat->value_version,
         };
+        ear->table.is_asked = is_one;
     }
-    if (count > 1 && !irx__pg_takes_many(tasks[0]->op.kind)) {
+    for (size_t i = 0; i < count; i++) {
+        tasks[i]->ear->table.is_asked = false;
+    }
+    if (count > 1 && !is_one) {
         ask_together(medium, questions, count);
     } else if (irx__pg_values_of(&values, questions, count, medium->server.config.max_members) !=
                0) {
         fail(medium, IRX_ENOMEM, "out of memory for a statement");
     } else {
-        bool one = tasks[0]->op.kind == IRX_OP_RENEW && count == 1 && irx__pg_may_wait(medium);
-        const irx__pg_statement statement =
-            irx__pg_statement_of(medium, one ? IRX_PG_RENEW_ONE : (unsigned)tasks[0]->op.kind);
+        const irx__pg_statement statement = irx__pg_statement_of(medium, statement_for(medium));
         irx__pg_ask(irx__pg_command(medium), &statement, values.count, values.list);
         irx__pg_values_free(&values);
     }
@@ -252,6 +266,7 @@ static irx__pg_task *new_task(irx_medium *medium, irx_seat *seat, size_t payload
         return NULL;
     }
     task->seat = seat;
+    task->ear = irx__pg_seat_of(seat)->ear;
     return task;
 }
 

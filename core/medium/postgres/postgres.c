@@ -59,8 +59,8 @@ static void forget(irx_medium *medium, irx_channel channel)
 {
     if (channel == IRX_CHANNEL_COMMAND) {
         irx__pg_drop_tasks(medium);
-        for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
-            irx__pg_seat_of(seat)->version[0] = '\0';
+        for (irx__pg_ear *ear = medium->ears.first; ear; ear = ear->next) {
+            irx__pg_table_forget(&ear->table);
         }
     } else {
         medium->presence_refused = false;

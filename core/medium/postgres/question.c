@@ -80,6 +80,23 @@ static const char *version_of(const irx__pg_question *question)
     return version && version[0] ? version : "0";
 }
 
+/* "process|- 0|1 meta|- label". */
+static void put_row(irx__pg_text *text, const irx__pg_question *question)
+{
+    char digits[33];
+    const irx_op *op = question->op;
+    const char *process = irx_id_none(op->process) ? "-" : irx__id_text(op->process, digits);
+    irx__pg_text_put(text, process, strlen(process));
+    irx__pg_text_put(text, op->candidate ? " 1 " : " 0 ", 3);
+    if (question->meta_length > 0) {
+        irx__pg_text_put_hex(text, question->meta, question->meta_length);
+    } else {
+        irx__pg_text_put(text, "-", 1);
+    }
+    irx__pg_text_put(text, " ", 1);
+    irx__pg_text_put(text, question->label, strlen(question->label));
+}
+
 /* ---- arrays: a parameter that has a value for each question ---------------------------------- */
 
 /* One element, in quotes: so that whatever is in a name, it is one. */
@@ -95,6 +112,19 @@ static void put_element(writer *to, size_t index, const char *text)
     put(to, "\"");
 }
 
+static void put_row_element(writer *to, size_t index, const irx__pg_question *question)
+{
+    irx__pg_text text = {0};
+    put_row(&text, question);
+    char *row = irx__pg_text_end(&text);
+    if (row) {
+        put_element(to, index, row);
+    } else {
+        to->text.failed = true;
+    }
+    free(row);
+}
+
 typedef enum element {
     NAME,
     CHANNEL,
@@ -106,7 +136,9 @@ typedef enum element {
     SESSION,
     BEAT,
     HOLD,
-    PROCESS
+    PROCESS,
+    JOIN,
+    ROW
 } element;
 
 static void put_element_of(writer *to, size_t index, const irx__pg_question *question,
@@ -118,12 +150,14 @@ static void put_element_of(writer *to, size_t index, const irx__pg_question *que
     case NAME: put_element(to, index, question->name); return;
     case CHANNEL: put_element(to, index, question->channel); return;
     case MEMBERS_VERSION: put_element(to, index, version_of(question)); return;
+    case ROW: put_row_element(to, index, question); return;
     case INCARNATION: irx__id_text(question->op->incarnation, text); break;
     case SESSION: irx__id_text(question->op->session, text); break;
     case PROCESS: irx__id_text(question->op->process, text); break;
     case VALUE_TERM: number = question->value_version.term; break;
     case VALUE_INDEX: number = question->value_version.index; break;
     case TERM: number = question->op->term; break;
+    case JOIN: number = question->op->join; break;
     case BEAT: number = question->op->beat; break;
     case HOLD: number = (uint64_t)question->op->hold_ns; break;
     }
@@ -155,21 +189,10 @@ static void add_known(writer *to, const irx__pg_question *question)
     add_number(to, question->value_version.index);
 }
 
-/* "process|- 0|1 meta|- label". */
 static void add_row(writer *to, const irx__pg_question *question)
 {
-    char process[33];
     begin(to);
-    put(to,
-        irx_id_none(question->op->process) ? "-" : irx__id_text(question->op->process, process));
-    put(to, question->op->candidate ? " 1 " : " 0 ");
-    if (question->meta_length > 0) {
-        irx__pg_text_put_hex(&to->text, question->meta, question->meta_length);
-    } else {
-        put(to, "-");
-    }
-    put(to, " ");
-    put(to, question->label);
+    put_row(&to->text, question);
     end(to);
 }
 
@@ -253,6 +276,29 @@ static void add_operation(writer *to, const irx__pg_question *question, uint32_t
     }
 }
 
+/* JOINs, or LEAVEs, of one election. */
+static void add_crowd(writer *to, const irx__pg_question *questions, size_t count,
+                      uint32_t max_members)
+{
+    static const element join[] = {SESSION, JOIN, ROW, VALUE_TERM, VALUE_INDEX};
+    const bool leaves = questions->op->kind == IRX_OP_LEAVE;
+    bool notifies = leaves;
+    for (size_t i = 0; i < count; i++) {
+        notifies = notifies || questions[i].op->push;
+    }
+    add_text(to, questions->name);
+    add_text(to, version_of(questions));
+    if (notifies) {
+        add_text(to, questions->channel);
+    } else {
+        add_null(to);
+    }
+    if (!leaves) {
+        add_number(to, max_members);
+    }
+    add_arrays(to, questions, count, join, leaves ? 1 : sizeof join / sizeof join[0]);
+}
+
 int irx__pg_values_of(irx__pg_values *values, const irx__pg_question *questions, size_t count,
                       uint32_t max_members)
 {
@@ -262,8 +308,7 @@ int irx__pg_values_of(irx__pg_values *values, const irx__pg_question *questions,
     const irx_op_kind kind = questions->op->kind;
     writer to = {0};
 
-    assert(count == 1 ||
-           (count > 1 && (kind == IRX_OP_READ || kind == IRX_OP_RENEW || kind == IRX_OP_STRIKE)));
+    assert(count > 0);
     add_id(&to, questions->op->epoch);
     if (kind == IRX_OP_READ) {
         add_arrays(&to, questions, count, read, sizeof read / sizeof read[0]);
@@ -271,6 +316,9 @@ int irx__pg_values_of(irx__pg_values *values, const irx__pg_question *questions,
         add_arrays(&to, questions, count, strike, sizeof strike / sizeof strike[0]);
     } else if (kind == IRX_OP_RENEW) {
         add_arrays(&to, questions, count, renew, sizeof renew / sizeof renew[0]);
+    } else if (count > 1) {
+        assert(kind == IRX_OP_JOIN || kind == IRX_OP_LEAVE);
+        add_crowd(&to, questions, count, max_members);
     } else {
         add_text(&to, questions->name);
         add_operation(&to, questions, max_members);

@@ -39,9 +39,11 @@ static int tell_answer(irx_medium *medium, const irx__pg_task *task, irx__answer
                               "table %.120s: the row of \"%.128s\" has a value_term, but no value",
                               medium->texts.ledger, seat->name);
     }
-    if (answer->has_members) {
-        irx__pg_seat *mine = seat->data;
-        memcpy(mine->version, answer->version, sizeof mine->version);
+    if (answer->result.status != IRX_RESULT_EPOCH &&
+        !irx__pg_table_hand(&task->ear->table, answer, seat)) {
+        return irx__error_set(why, IRX_EFOREIGN,
+                              "table %.120s: the members of \"%.128s\" cannot be read",
+                              medium->texts.ledger, seat->name);
     }
     return irx__answer_tell(medium, seat, &task->op, answer, why);
 }
@@ -80,6 +82,10 @@ static void take_row(irx_medium *medium, const irx__pg_rows *rows, int row, bool
     }
     irx__pg_task *task = whose.index < count ? medium->asked[whose.index] : NULL;
 
+    /* Even if its seat has left: the rows behind it rely on its member table. */
+    if (task && task->ear && code == 0 && !irx__pg_table_keep(&task->ear->table, &answer)) {
+        code = irx__error_set(&why, IRX_ENOMEM, "out of memory for a member table");
+    }
     if (!task || !task->seat) {
         irx__answer_free(&answer);
         return;
@@ -92,6 +98,7 @@ static void take_row(irx_medium *medium, const irx__pg_rows *rows, int row, bool
     medium->asked[whose.index] = NULL;
     *another = *another || (code == 0 && !irx_id_equal(answer.result.epoch, medium->epoch));
     if (code == IRX_EFULL) {
+        task->ear->table.is_stored = true;
         irx__error_set(&why, code, "the member table of \"%.128s\" is full: max_members is %u",
                        task->seat->name, (unsigned)medium->server.config.max_members);
     }
@@ -172,7 +179,7 @@ static size_t company_next(const irx_medium *medium, const irx__pg_outcome *outc
         return 0;
     }
     if (!irx__pg_takes_many(kind_asked(medium))) {
-        return 1;
+        return !medium->asked_crowd || is_about_one(outcome) ? 1 : 0;
     }
     return is_about_one(outcome) ? medium->asked_count / 2 : 0;
 }
@@ -181,7 +188,8 @@ static size_t company_next(const irx_medium *medium, const irx__pg_outcome *outc
  * wait for their rows, each by itself. */
 static bool goes_again(const irx_medium *medium, irx__pg_task *task, size_t company)
 {
-    bool again = company > 0 || (task->busy && irx__pg_may_wait(medium));
+    bool again =
+        company > 0 || (task->busy && (task->op.kind == IRX_OP_JOIN || irx__pg_may_wait(medium)));
     if (again) {
         task->alone = task->alone || task->busy || !irx__pg_takes_many(task->op.kind);
         task->company = company;

@@ -22,15 +22,16 @@ static const char suffix[] = "_ledger";
 static const char body_quote[] = "$interrex$";
 
 static const char *const sources[IRX_PG_STATEMENTS] = {
-    [IRX_OP_READ] = irx__sql_read,         [IRX_OP_CREATE] = irx__sql_create,
-    [IRX_OP_JOIN] = irx__sql_join,         [IRX_OP_LEAVE] = irx__sql_leave,
-    [IRX_OP_CLAIM] = irx__sql_claim,       [IRX_OP_CLAIM_IF_GONE] = irx__sql_claim_if_gone,
-    [IRX_OP_RENEW] = irx__sql_renew,       [IRX_OP_RELEASE] = irx__sql_release,
-    [IRX_OP_STRIKE] = irx__sql_strike,     [IRX_OP_PUBLISH] = irx__sql_publish,
-    [IRX_OP_FORGET] = irx__sql_forget,     [IRX_PG_CONNECT] = irx__sql_connect,
-    [IRX_PG_SETTINGS] = irx__sql_settings, [IRX_PG_RENEW_ONE] = irx__sql_renew_one,
-    [IRX_PG_SEND] = irx__sql_send,         [IRX_PG_WAIT] = irx__sql_wait,
-    [IRX_PG_NAMES] = irx__sql_names,       [IRX_PG_GONE] = irx__sql_gone,
+    [IRX_OP_READ] = irx__sql_read,           [IRX_OP_CREATE] = irx__sql_create,
+    [IRX_OP_JOIN] = irx__sql_join,           [IRX_OP_LEAVE] = irx__sql_leave,
+    [IRX_OP_CLAIM] = irx__sql_claim,         [IRX_OP_CLAIM_IF_GONE] = irx__sql_claim_if_gone,
+    [IRX_OP_RENEW] = irx__sql_renew,         [IRX_OP_RELEASE] = irx__sql_release,
+    [IRX_OP_STRIKE] = irx__sql_strike,       [IRX_OP_PUBLISH] = irx__sql_publish,
+    [IRX_OP_FORGET] = irx__sql_forget,       [IRX_PG_CONNECT] = irx__sql_connect,
+    [IRX_PG_SETTINGS] = irx__sql_settings,   [IRX_PG_RENEW_ONE] = irx__sql_renew_one,
+    [IRX_PG_SEND] = irx__sql_send,           [IRX_PG_WAIT] = irx__sql_wait,
+    [IRX_PG_NAMES] = irx__sql_names,         [IRX_PG_GONE] = irx__sql_gone,
+    [IRX_PG_JOIN_MANY] = irx__sql_join_many, [IRX_PG_LEAVE_MANY] = irx__sql_leave_many,
 };
 
 /* The names of one table; an empty schema is none. */

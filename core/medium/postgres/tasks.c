@@ -16,6 +16,10 @@
  * take a thousand elections longer than an operation may last. */
 enum { RENEWALS_MAX = 1000, TOGETHER_MAX = 50 };
 
+/* From so many seats at one election, their JOINs or LEAVEs share a statement, because each statement
+ * rewrites the whole member table. Fewer save more by sharing a commit with other elections. */
+enum { CROWD_MIN = 8 };
+
 void irx__pg_append_task(irx_medium *medium, irx__pg_task *task)
 {
     IRX__QUEUE_APPEND(&medium->waiting, task);
@@ -75,11 +79,20 @@ static size_t most_of_kind(const irx_medium *medium, irx_op_kind kind)
     return medium->readings_max < TOGETHER_MAX ? medium->readings_max : TOGETHER_MAX;
 }
 
+static bool is_of_crowd(const irx__pg_task *task)
+{
+    return !task->is_send && (task->op.kind == IRX_OP_JOIN || task->op.kind == IRX_OP_LEAVE) &&
+           task->ear->seats >= CROWD_MIN;
+}
+
 /* How many operations may leave together with this one, itself among them. */
 static size_t most_with(const irx_medium *medium, const irx__pg_task *first)
 {
     if (first->is_send || first->alone) {
         return 1;
+    }
+    if (is_of_crowd(first)) { /* the first one alone creates the row */
+        return first->ear->table.is_stored ? medium->readings_max : 1;
     }
     size_t most = most_of_kind(medium, first->op.kind);
     return first->company > 0 && first->company < most ? first->company : most;
@@ -88,7 +101,8 @@ static size_t most_with(const irx_medium *medium, const irx__pg_task *first)
 static bool goes_with(const irx__pg_task *task, const irx__pg_task *first)
 {
     return !task->is_send && !task->alone && task->op.kind == first->op.kind &&
-           task->company == first->company && irx_id_equal(task->op.epoch, first->op.epoch);
+           task->company == first->company && irx_id_equal(task->op.epoch, first->op.epoch) &&
+           (task->ear == first->ear || (!is_of_crowd(task) && !is_of_crowd(first)));
 }
 
 static void forget_waits(irx_medium *medium)
@@ -190,7 +204,8 @@ bool irx__pg_gather(irx_medium *medium)
     if (most > 1) {
         gather_others(medium, first, most, urgent);
     }
-    if (medium->asked_count > 1 && !irx__pg_takes_many(first->op.kind)) {
+    medium->asked_crowd = medium->asked_count > 1 && is_of_crowd(first);
+    if (medium->asked_count > 1 && !medium->asked_crowd && !irx__pg_takes_many(first->op.kind)) {
         qsort(medium->asked, medium->asked_count, sizeof *medium->asked, by_name);
     }
     return true;
@@ -202,16 +217,25 @@ void irx__pg_settle_asked(irx_medium *medium, size_t index)
     medium->asked[index] = NULL;
 }
 
+static void forget_seat(irx__pg_task *task, const irx_seat *seat)
+{
+    const irx__pg_ear *ear = irx__pg_seat_of(seat)->ear;
+    if (task->seat == seat) {
+        task->seat = NULL;
+    }
+    if (task->ear == ear && ear->seats == 1) {
+        task->ear = NULL;
+    }
+}
+
 void irx__pg_forget_seat(irx_medium *medium, const irx_seat *seat)
 {
     for (irx__pg_task *task = medium->waiting.first; task; task = task->next) {
-        if (task->seat == seat) {
-            task->seat = NULL;
-        }
+        forget_seat(task, seat);
     }
     for (size_t i = 0; i < medium->asked_count; i++) {
-        if (medium->asked[i] && medium->asked[i]->seat == seat) {
-            medium->asked[i]->seat = NULL;
+        if (medium->asked[i]) {
+            forget_seat(medium->asked[i], seat);
         }
     }
 }

@@ -7,7 +7,8 @@
 struct irx__pg_task {
     irx__pg_task *next;
     irx__pg_task *previous;
-    irx_seat *seat; /* null: detached, nobody is to be told */
+    irx_seat *seat;   /* null: detached, nobody is to be told */
+    irx__pg_ear *ear; /* of its election, which outlasts the seat while it has others; else null */
     bool is_send;
     /* an operation */
     irx_op op;

@@ -173,7 +173,7 @@ sideBySide((place, medium) => {
     const stranger = '0123456789abcdef0123456789abcdef';
     await assert.rejects(leader.send(stranger, 1), {
       code: 'NO_MEMBER',
-      message: new RegExp(`nobody .* ${stranger}`),
+      message: new RegExp(`no member .* ${stranger}`),
     });
     const { id } = second;
     await second.stop();

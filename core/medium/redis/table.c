@@ -105,10 +105,11 @@ static int apply(const irx__shared_table *old, irx__span removed, const irx__ans
     if (!changed) {
         return irx__error_set(error, IRX_ENOMEM, "out of memory for %zu changed members", count);
     }
-    int code =
-        list_changed(removed, written, changed)
-            ? irx__answer_begin_members(whole, old->count + written->member_count, metas, error)
-            : irx__answer_senseless(error, "a removed member has no valid id");
+    if (!list_changed(removed, written, changed)) {
+        free(changed);
+        return irx__answer_senseless(error, "a removed member has no valid id");
+    }
+    int code = irx__answer_begin_members(whole, old->count + written->member_count, metas, error);
     if (code == 0) {
         merge(whole, old, written, changed, count);
     }

@@ -21,6 +21,7 @@ from harness import (
     reconnect,
     rolling,
     serverless,
+    silent,
 )
 from harness.failover import BENCH
 from harness.results import Results
@@ -28,6 +29,7 @@ from harness.results import Results
 SECTIONS = (
     *("cost", "command", "jobs", "kills", "machines", "deployments", "crowd"),
     *("peers", "stops", "steady", "scale", "wear", "serverless", "rolling", "kubernetes", "etcd"),
+    "silent",
 )
 
 
@@ -79,6 +81,8 @@ def main(sections: list[str], quick: bool) -> None:
         peers.run(quick, results, beside)
     else:
         beside()
+    if "silent" in wanted:
+        silent.run(quick, results)
     if "scale" in wanted:
         load.scale(quick, results)
     if "wear" in wanted:

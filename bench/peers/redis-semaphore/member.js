@@ -1,0 +1,32 @@
+'use strict';
+// redis-semaphore's mutex at Interrex's default timeout and heartbeat. Waiters retry every 10 ms, which is its default.
+// It reports each acquisition at once, in the lines of bench/harness/member.py.
+//
+//     node member.js URL KEY
+
+// The type checker cannot resolve these: they are installed only when the benchmark runs.
+const load = require('node:module').createRequire(__filename);
+const Redis = load('ioredis');
+const { Mutex } = load('redis-semaphore');
+
+const [url, key] = process.argv.slice(2);
+const redis = new Redis(url);
+
+async function compete() {
+  const mutex = new Mutex(redis, key, {
+    lockTimeout: 1500,
+    refreshInterval: 300,
+    acquireTimeout: Infinity,
+    onLockLost() {
+      console.log(`@defeated ${process.hrtime.bigint()} 0 lost`);
+      compete();
+    },
+  });
+  await mutex.acquire();
+  console.log(`@leader ${process.hrtime.bigint()} 0`);
+}
+
+process.stdin.resume();
+process.stdin.on('end', () => process.exit(0));
+redis.once('ready', () => console.log('@started'));
+compete();

@@ -63,6 +63,7 @@ LEADER_BY_NEWS          late                lease  safe network           5000  
 FORMAT_READ_ONLY        -
 MISMATCH                -
 HINT_READS              liveness            lease  fast none              5000  0
+GLANCES                 bounds              lease  safe none              5000  0
 FIRST_TERM              tokens              lease  safe clockback,wipe    5000  0
 ACK_DEADLINE            exclusion           quorum safe network           5000  0
 ACK_FROM_SEND           exclusion           quorum safe hush,hints,slow   5000  5

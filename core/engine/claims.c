@@ -1,9 +1,9 @@
 /* When a member claims, under either protocol, and what a leader sends.
  *
- * Only the leader writes periodically. Everybody else reads once per time-out, and claims when the
- * record is vacant, when it stayed unchanged for a hold, when the store itself saw the holder's
- * presence end, or, under `quorum`, when votes.c has counted a majority. A claim names the record it
- * expects, so of two claimants one is refused. */
+ * Only the leader writes periodically. Everybody else reads once per time-out (the deputy more
+ * often: glances.c), and claims when the record is vacant, when it stayed unchanged for a hold, when
+ * the store itself saw the holder's presence end, or, under `quorum`, when votes.c has counted a
+ * majority. A claim names the record it expects, so of two claimants one is refused. */
 #include "engine/engine.h"
 
 /* A way to leadership that the record leaves open. */
@@ -240,7 +240,11 @@ void irx__follower_advance(irx_engine *e)
     } else if (e->must_read || e->knowledge == IRX__UNKNOWN ||
                (e->hinted && IRX__RULE(HINT_READS)) || e->now_ns >= e->poll_at_ns) {
         irx__request_read(e);
-    } else if (!e->joined || !try_to_claim(e)) {
+    } else if (e->joined && try_to_claim(e)) {
+        return;
+    } else if (irx__glance_due(e)) {
+        irx__request_glance(e);
+    } else {
         irx__want(e, e->joined ? e->poll_at_ns : e->join_at_ns);
         irx__votes_call(e);
     }

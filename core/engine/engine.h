@@ -24,6 +24,10 @@ int64_t irx__own_hold(const irx_engine *e);
 int64_t irx__hold(const irx_engine *e);
 int64_t irx__next_heartbeat(const irx_engine *e);
 int64_t irx__next_poll(irx_engine *e);
+/* The slots of a heartbeat in which a glance may fall: their number, their length, and the next. */
+int64_t irx__slots(const irx_engine *e);
+int64_t irx__slot(const irx_engine *e);
+int64_t irx__next_slot(const irx_engine *e);
 /* How long a member that resigned lets everybody else go first. */
 int64_t irx__rest(const irx_engine *e);
 /* How long an answer may take. */
@@ -84,6 +88,13 @@ void irx__record_receive(irx_engine *e, const irx_record *record);
 /* Notes a beat of the recorded leadership, which shows that the store took a renewal. */
 void irx__record_beat(irx_engine *e, uint64_t beat, int64_t hold_ns);
 
+/* ---- glances.c: the first standby's read of each renewal ------------------------------------- */
+
+/* True if a glance is due; otherwise asks to be woken for the next one. */
+bool irx__glance_due(irx_engine *e);
+/* The operation in flight has brought the record. */
+void irx__glance_answered(irx_engine *e);
+
 /* ---- validity.c: until when a leadership holds ----------------------------------------------- */
 
 /* Works out `valid_until_ns` from the renewals and acknowledgements that are known. */
@@ -132,6 +143,7 @@ void irx__drain_advance(irx_engine *e);
 /* ---- requests.c: the operation in flight ----------------------------------------------------- */
 
 void irx__request_read(irx_engine *e);
+void irx__request_glance(irx_engine *e);
 void irx__request_create(irx_engine *e);
 /* CLAIM or CLAIM_IF_GONE of the record as it was last seen. */
 void irx__request_claim(irx_engine *e, irx_op_kind kind, bool by_votes);

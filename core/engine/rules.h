@@ -63,6 +63,7 @@
     X(FORMAT_READ_ONLY, "a record of a newer format is never claimed")                             \
     X(MISMATCH, "a living leader with other settings stops the newcomer")                          \
     X(HINT_READS, "a hint causes a READ and never a transition")                                   \
+    X(GLANCES, "the first standby reads just after each renewal")                                  \
     X(FIRST_TERM, "a first term is above every term known")                                        \
     X(ACK_DEADLINE, "quorum: validity needs acknowledgements of half of the voters")               \
     X(ACK_FROM_SEND, "quorum: an acknowledgement counts from the sending of its beat")             \

@@ -47,6 +47,15 @@ typedef struct irx__voter {
     int64_t heard_ns; /* when it acknowledged last */
 } irx__voter;
 
+/* The first standby's schedule of reads; see glances.c. */
+typedef struct irx__glance {
+    uint64_t term;  /* of the leadership that it follows; 0: none */
+    uint64_t beat;  /* as the last glance showed it */
+    int64_t at_ns;  /* the slot of the next glance */
+    int64_t hits;   /* glances in a row that showed a renewal */
+    int64_t misses; /* glances in a row that showed none */
+} irx__glance;
+
 struct irx_engine {
     irx_engine_options options;
     uint64_t random[4];
@@ -116,6 +125,8 @@ struct irx_engine {
     int64_t retry_at_ns;
     int64_t poll_at_ns;
     int64_t join_at_ns;
+    bool has_glances; /* see glances.h */
+    irx__glance glance;
 
     /* who else is there */
     uint32_t rank;   /* candidates before this one, the holder not counted */

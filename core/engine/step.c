@@ -66,10 +66,11 @@ static void start(irx_engine *e)
     const irx_input *input = e->input;
     irx_outputs *outputs = e->outputs;
     uint64_t last_op_id = e->last_op_id;
-    const bool overtakes = e->overtakes;
+    const bool overtakes = e->overtakes, has_glances = e->has_glances;
     memset(e, 0, sizeof *e);
     e->options = options;
     e->overtakes = overtakes;
+    e->has_glances = has_glances;
     memcpy(e->random, random, sizeof random);
     e->input = input;
     e->outputs = outputs;

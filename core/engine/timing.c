@@ -57,6 +57,23 @@ int64_t irx__next_poll(irx_engine *e)
     return on_grid(e, at_ns, IRX__COALESCE_NS, 0);
 }
 
+/* More slots would see a renewal sooner, but split a process's reads into more batches. */
+int64_t irx__slots(const irx_engine *e)
+{
+    const int64_t most = 6, fitting = e->options.heartbeat_ns / IRX__COALESCE_NS;
+    return fitting < most ? fitting : most;
+}
+
+int64_t irx__slot(const irx_engine *e)
+{
+    return e->options.heartbeat_ns / irx__slots(e);
+}
+
+int64_t irx__next_slot(const irx_engine *e)
+{
+    return on_grid(e, e->now_ns + irx__slot(e), irx__slot(e), e->options.phase_ns);
+}
+
 /* A member that resigned lets everybody else go first, even members that learn of it only by their
  * next poll. Where no push comes through, a rest of one time-out would be a race with them. */
 int64_t irx__rest(const irx_engine *e)

@@ -164,6 +164,10 @@ typedef struct irx_op {
      * `by_votes`: only if they are more than half of the voters of the record. */
     bool by_votes;
     bool list_changed;
+    /* READ: `glance` is timed to follow a renewal, and is repeated shortly if it shows none. With
+     * `beat_only` a medium that finds the same leadership may update nothing but the beat. */
+    bool glance;
+    bool beat_only;
     uint64_t list;
     uint32_t voter_count;
     irx_id voters[IRX_VOTERS_MAX];

@@ -148,6 +148,7 @@ static void submit(irx_election *e, const irx_op *op, int64_t now_ns)
     e->last_op.id = op->id;
     e->last_op.kind = op->kind;
     e->last_op.departures = e->departures;
+    e->last_op.beat_only = op->beat_only;
     e->last_op.sent_ns = now_ns;
     count(&e->counters.operations);
     if (op->kind == IRX_OP_JOIN) {
@@ -331,7 +332,7 @@ static bool brings_rows(const irx_election *e, const irx_result *result)
 {
     irx_op_kind kind = e->last_op.kind;
     bool answered = result->status == IRX_RESULT_OK || result->status == IRX_RESULT_ABSENT;
-    return answered && result->id == e->last_op.id &&
+    return answered && result->id == e->last_op.id && !e->last_op.beat_only &&
            (kind == IRX_OP_READ || kind == IRX_OP_JOIN || kind == IRX_OP_STRIKE);
 }
 

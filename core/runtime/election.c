@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/setting.h"
+#include "engine/glances.h"
 #include "medium/registry.h"
 #include "medium/seat.h"
 #include "os/clock.h"
@@ -173,6 +174,9 @@ static void prepare_engine(irx_election *e)
     irx__random(seed, sizeof seed);
     e->options.phase_ns = e->loop->phase_ns % e->options.heartbeat_ns;
     irx_engine_init(e->engine, &e->options, seed);
+    if (e->class->needs_glances) {
+        irx__engine_enable_glances(e->engine);
+    }
     if (e->label_assumed) { /* it names this process */
         irx__default_label(e->settings.label);
     }

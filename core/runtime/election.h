@@ -135,6 +135,7 @@ struct irx_election {
     struct {
         uint64_t id;
         irx_op_kind kind;
+        bool beat_only;
         int64_t sent_ns;
         size_t departures; /* announced before it */
     } last_op;

@@ -106,9 +106,9 @@ describe('electors on PostgreSQL', () => {
     await first.line('leads');
     const second = await elector(dataSource, { lockId, leaseDuration: 300, renewalInterval: 100 });
     first.process.kill('SIGSTOP'); // it renews no more, and is not dead
-    // Each of its polls is a lease of its own apart.
+    // Up to seven reads look for the next renewal. Each poll after them is a lease of its own apart.
     const { operations } = second.election!.metrics();
-    await until('it looked often', () => second.election!.metrics().operations >= operations + 6);
+    await until('it looked often', () => second.election!.metrics().operations >= operations + 13);
     assert.equal(second.amILeader(), false);
     first.process.kill('SIGCONT');
     first.process.stdin.write('do you lead?\n');

@@ -31,6 +31,7 @@ static void read_script(const char *path)
     FILE *file = fopen(path, "r");
     assert_non_null(file);
     sim_plan_default(&plan);
+    plan.glances = true; /* as on Redis */
     while (fgets(line, sizeof line, file)) {
         line[strcspn(line, "\n")] = '\0';
         sim_fault fault;

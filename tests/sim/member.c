@@ -1,5 +1,6 @@
 /* A member: the engine, and what the runtime and a medium would do around it. It carries outputs
  * out in their order, and decides nothing. */
+#include "engine/glances.h"
 #include "world.h"
 
 #include <string.h>
@@ -283,6 +284,9 @@ void sim_member_open(sim_world *w, int who)
         seed[i] = sim_draw(&w->random, 0);
     }
     m->engine = irx_engine_init(m->engine, &m->options, seed);
+    if (w->plan->glances) {
+        irx__engine_enable_glances(m->engine);
+    }
     sim_several_forget(w, who);
     m->running = true;
     sim_member_start(w, who);

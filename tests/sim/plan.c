@@ -310,6 +310,7 @@ void sim_plan_draw(sim_plan *plan, uint64_t seed, const sim_wish *wished)
     sim_plan_default(plan);
     plan->seed = seed;
     plan->drills = true;
+    plan->glances = seed % 3 == 0 && !wish->changes; /* only host: changes its voters */
     plan->protocol = wish->protocol != 0           ? wish->protocol
                      : sim_draw(&protocol, 2) == 0 ? IRX_PROTOCOL_LEASE
                                                    : IRX_PROTOCOL_QUORUM;

@@ -145,6 +145,47 @@ static void check_watchers(sim_world *w, int leader)
     }
 }
 
+static bool has_glances(const sim_world *w)
+{
+    return w->plan->glances && w->plan->protocol == IRX_PROTOCOL_LEASE && candidates(w) > 1;
+}
+
+/* From a renewal to the first standby's read of it: two slots, and what two clocks drift apart between
+ * the tries of an earlier slot. */
+static int64_t lag_ns(const sim_world *w)
+{
+    int64_t heartbeat_ns = w->plan->heartbeat_ms * SIM_MS;
+    return heartbeat_ns / 3 + heartbeat_ns / MILLION * w->plan->drift_ppm * 2 * 9 +
+           2 * SIM_ROUND_TRIP_NS;
+}
+
+/* Some standby has seen a renewal within the last heartbeat, give or take the lag. */
+static void check_glances(sim_world *w, int leader)
+{
+    int64_t age_ns = IRX_NEVER;
+    for (int i = 0; i < w->plan->members; i++) {
+        const sim_member *m = &w->members[i];
+        irx_id holder;
+        if (i != leader && stands(w, i)) {
+            int64_t its_ns = sim_local(w, m) - irx_engine_news(m->engine, &holder);
+            age_ns = its_ns < age_ns ? its_ns : age_ns;
+        }
+    }
+    if (has_glances(w) && age_ns > w->plan->heartbeat_ms * SIM_MS + lag_ns(w)) {
+        sim_fail(w, SIM_INV_BOUNDS, "no standby has seen a renewal of member %d for %lld ms",
+                 leader + 1, (long long)(age_ns / SIM_MS));
+    }
+}
+
+/* The failover after a silent leader; 0: the general bound, as several servers may be split. */
+static int64_t silence_bound_ns(const sim_world *w)
+{
+    int64_t slowest_hold_ns = hold_ns(w) / (MILLION - w->plan->drift_ppm) * MILLION + MILLION;
+    return has_glances(w) && w->plan->servers == 0
+               ? slowest_hold_ns + lag_ns(w) + 2 * SIM_ROUND_TRIP_NS + 8 * SIM_LATENESS_NS
+               : 0;
+}
+
 static int another(sim_world *w, int who)
 {
     int pick = (int)sim_draw(&w->drill_random, SIM_MEMBERS_MAX);
@@ -232,6 +273,7 @@ static void begin(sim_world *w, sim_drill kind, int leader)
     switch (kind) {
     case SIM_DRILL_KILL:
         /* What it sent before may land before its end is seen or after. */
+        w->drill.bound_ns = silence_bound_ns(w);
         sim_member_die(w, leader, sim_latency(w, leader));
         w->drill.from_ns += SIM_LATENCY_NS;
         if (w->plan->takeover == IRX_TAKEOVER_FAST) {
@@ -260,7 +302,10 @@ static void begin(sim_world *w, sim_drill kind, int leader)
         sim_step(w, leader, &input);
         sim_send(w, POST_START, leader, w->now_ns + away_ns);
         break;
-    case SIM_DRILL_CUT: w->members[leader].until_ns[SIM_CUT] = w->now_ns + away_ns; break;
+    case SIM_DRILL_CUT:
+        w->drill.bound_ns = silence_bound_ns(w);
+        w->members[leader].until_ns[SIM_CUT] = w->now_ns + away_ns;
+        break;
     case SIM_DRILL_WIPE:
     case SIM_DRILL_EVICT: lose_data(w, kind == SIM_DRILL_WIPE); break;
     case SIM_DRILL_SCALE: scale_down(w, leader, away_ns); break;
@@ -278,6 +323,7 @@ static bool possible(const sim_world *w, sim_drill kind)
 static void drill(sim_world *w, int leader)
 {
     check_watchers(w, leader);
+    check_glances(w, leader);
     sim_drill kind;
     do {
         kind = (sim_drill)sim_draw(&w->drill_random, SIM_DRILLS);

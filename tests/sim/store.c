@@ -141,7 +141,7 @@ void sim_store_add_table(const sim_world *w, const sim_member *m, const irx_op *
 {
     reply->rows_version = w->table_version;
     bool brings = op->kind == IRX_OP_READ || op->kind == IRX_OP_JOIN || op->kind == IRX_OP_STRIKE;
-    if (!brings || m->rows_version == w->table_version) {
+    if (!brings || op->beat_only || m->rows_version == w->table_version) {
         reply->rows_version = 0;
         return;
     }

@@ -196,6 +196,37 @@ static void an_answer_that_comes_late_is_news(void **state)
     assert_int_equal(irx__majority_answer(&m, 2, &late, 2, &result), IRX_VERDICT_NEWS);
 }
 
+/* The engine's hold must not begin before that of the servers that it will claim. */
+static void a_glance_amid_a_renewal_leaves_it_to_the_next(void **state)
+{
+    (void)state;
+    const irx_record old = {.term = 7, .session = {0, 1}, .beat = 4};
+    const irx_record renewed = {.term = 7, .session = {0, 1}, .beat = 5};
+    for (int completes = 0; completes < 2; completes++) {
+        irx__majority m = {.count = 3};
+        irx_op op = {.kind = IRX_OP_READ, .session = {0, 9}, .glance = true};
+        assert_int_equal(look(&m, &op, old, old).record.beat, 4);
+        assert_int_equal(look(&m, &op, renewed, old).record.beat, 4);
+        assert_int_equal(look(&m, &op, renewed, completes ? renewed : old).record.beat, 5);
+    }
+}
+
+static void a_repeated_join_keeps_its_number(void **state)
+{
+    (void)state;
+    irx__majority m = {.count = 3};
+    irx_op op = {.kind = IRX_OP_JOIN, .session = {0, 9}, .join = 100};
+    irx_op asks[IRX_MAJORITY_SERVERS_MAX];
+    const irx_record vacant = {.term = 7};
+    irx__majority_ask(&m, &op, 0, asks);
+    op.join = 200;
+    irx__majority_ask(&m, &op, 0, asks);
+    assert_int_equal(asks[2].join, 100);
+    assert_int_equal(look(&m, &op, vacant, vacant).join, 100);
+    op.session.lo++;
+    assert_int_equal(look(&m, &op, vacant, vacant).join, 200);
+}
+
 /* Claimants have one server each. */
 static void the_last_change_is_waited_for(void **state)
 {
@@ -349,6 +380,8 @@ int main(void)
         cmocka_unit_test(the_newest_release_names_the_successor),
         cmocka_unit_test(a_server_that_catches_up_ends_the_wait),
         cmocka_unit_test(an_answer_that_comes_late_is_news),
+        cmocka_unit_test(a_glance_amid_a_renewal_leaves_it_to_the_next),
+        cmocka_unit_test(a_repeated_join_keeps_its_number),
         cmocka_unit_test(the_last_change_is_waited_for),
         cmocka_unit_test(a_claim_waits_the_longest_hold),
         cmocka_unit_test(a_majority_confirms_a_renewal),

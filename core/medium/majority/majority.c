@@ -107,6 +107,17 @@ static void ask_read(const irx__majority *m, const irx_op *op, irx_op *asks)
     }
 }
 
+/* A JOIN that got no answer may have written its row. Under a new number the member would rank itself
+ * later than the others rank it, and nobody would be the first standby. */
+static void keep_join_number(irx__majority *m)
+{
+    if (!irx_id_equal(m->joiner, m->op.session)) {
+        m->joiner = m->op.session;
+        m->join = m->op.join;
+    }
+    m->op.join = m->join;
+}
+
 void irx__majority_ask(irx__majority *m, const irx_op *op, int64_t now_ns,
                        irx_op asks[IRX_MAJORITY_SERVERS_MAX])
 {
@@ -121,6 +132,9 @@ void irx__majority_ask(irx__majority *m, const irx_op *op, int64_t now_ns,
     }
     m->op = *op;
     m->decided = m->unclear = m->has_taken = false;
+    if (op->kind == IRX_OP_JOIN) {
+        keep_join_number(m);
+    }
     if (op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_RENEW) {
         m->sent = m->refused = 0;
     }
@@ -138,7 +152,7 @@ void irx__majority_ask(irx__majority *m, const irx_op *op, int64_t now_ns,
         break;
     default:
         for (int i = 0; i < m->count; i++) {
-            asks[i] = *op;
+            asks[i] = m->op;
         }
         break;
     }

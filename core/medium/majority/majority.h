@@ -53,6 +53,7 @@ typedef struct irx__majority_server {
     bool has_record;
     irx_record record;
     int64_t since_ns;  /* when it first answered so */
+    uint64_t since_op; /* and to which operation */
     int64_t barred_ns; /* until then it is not claimed, as it refused this member; 0: it did not */
     uint64_t answered; /* the newest operation that it answered */
     uint64_t failed;   /* and the newest that it will not answer */
@@ -87,6 +88,8 @@ typedef struct irx__majority {
     irx_token led;     /* the last token that was handed to the engine */
     irx_result result; /* and the last result */
     irx_record known;  /* that of the last operation that a majority answered; all zero: none */
+    irx_id joiner;     /* the session that last sent a JOIN */
+    uint64_t join;     /* and the number of its first */
     uint64_t highest_term;
     int64_t longest_hold_ns;
     /* The engine wanted to claim, and too few servers could be taken: it is to wait for a hold, or

@@ -54,9 +54,9 @@ static void ask_all(irx_medium *medium, irx_seat *seat, const irx_op *op)
     if (op->kind == IRX_OP_JOIN && op->join == 0) {
         numbered.join = (uint64_t)(irx__clock_wall_ns() / 1000);
     }
-    note_join(mine, &numbered);
     mine->replaced += mine->majority.op.id != 0 && !mine->majority.decided ? 1 : 0;
     irx__majority_ask(&mine->majority, &numbered, irx__clock_boot_ns(), asks);
+    note_join(mine, &mine->majority.op);
     for (int i = 0; i < medium->count; i++) {
         irx__part *part = &medium->parts[i];
         if (part->links[IRX_CHANNEL_COMMAND] != IRX_LINK_UP) {

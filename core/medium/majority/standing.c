@@ -31,6 +31,7 @@ void irx__majority_learn(irx__majority *m, irx__majority_server *s, const irx_re
         (!answer->has_record || (irx__same_leadership(now, before) && now->beat == before->beat));
     if (!same) {
         s->since_ns = now_ns;
+        s->since_op = answer->id;
         m->waits = false;
     }
     /* The answer to a later write may have overtaken this one. */
@@ -81,6 +82,19 @@ static uint64_t find_beat(const irx__majority *m, const irx_record *of, int leas
     return newest;
 }
 
+/* The newest beat that any server has. A glance may fall in the middle of a renewal, and a hold counted
+ * from then would end before the other servers' holds: the claim would fail, and cost a second hold. So
+ * a beat that has only just reached a minority is left to the next glance. */
+static uint64_t find_newest_beat(const irx__majority *m, const irx_record *of)
+{
+    const uint64_t newest = find_beat(m, of, 1);
+    bool is_arriving = m->op.glance && find_beat(m, of, irx__majority_least(m)) + 1 == newest;
+    for (int i = 0; i < m->count && is_arriving; i++) {
+        is_arriving = m->servers[i].record.beat != newest || m->servers[i].since_op == m->op.id;
+    }
+    return is_arriving ? newest - 1 : newest;
+}
+
 /* The leadership that a majority shows, if there is one. To its leader it shows the newest beat that
  * a majority has, and to everybody else the newest of all, which is a sign of life. */
 static bool find_leadership(const irx__majority *m, irx_record *record)
@@ -93,9 +107,9 @@ static bool find_leadership(const irx__majority *m, irx_record *record)
                 return false; /* its records are free to it: it steps down, and claims higher */
             }
             *record = *one;
-            record->beat = find_beat(
-                m, one,
-                own && irx__rule_counts(m, IRX_MAJORITY_CONFIRMED) ? irx__majority_least(m) : 1);
+            record->beat = own && irx__rule_counts(m, IRX_MAJORITY_CONFIRMED)
+                               ? find_beat(m, one, irx__majority_least(m))
+                               : find_newest_beat(m, one);
             record->epoch = m->op.epoch;
             return true;
         }

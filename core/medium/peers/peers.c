@@ -290,6 +290,7 @@ const irx_medium_class irx__medium_peers = {
     .parameters = parameters,
     .read_url = peers_read_url,
     .has_presence = true,
+    .needs_glances = true,
     .has_value = true,
     .has_voters = true,
     .guarantee_fast = IRX_GUARANTEE_TERM,

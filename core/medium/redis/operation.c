@@ -1,10 +1,11 @@
 /* Turns the engine's operations into calls of the scripts, and their answers into results. Decides
  * only what an answer says: FAILED where surely nothing was applied, UNKNOWN where it may have
- * been. It never sends an operation twice, but for the one case where the server says that it had
- * no script to run and so ran none. */
+ * been. It never sends an operation twice, except where the server says that it had no script to
+ * run, or where a glance finds more than a new beat. */
 #include "base/error.h"
 #include "medium/redis/arguments.h"
 #include "medium/redis/error.h"
+#include "medium/redis/glance.h"
 #include "medium/redis/target.h"
 #include "medium/redis/value.h"
 #include "medium/seat.h"
@@ -61,8 +62,14 @@ static void send_operation(irx_medium *medium, op_request *request)
     unsigned replicas = irx__redis_target_of(medium->server.config.url)->replicas;
     int64_t deadline_ns = request->op.deadline_ns; /* the request is given away */
     irx__redis_arguments to;
-    request->base.paired = replicas > 0;
     request->may_be_brief = may_be_brief(request->seat, &request->op);
+    request->op.beat_only =
+        request->op.beat_only && request->op.kind == IRX_OP_READ && request->may_be_brief;
+    if (request->op.beat_only) {
+        irx__redis_send_glance(irx__redis_command(medium), &request->base, mine->key);
+        return;
+    }
+    request->base.paired = replicas > 0;
     irx__redis_arguments_of(&to, medium, request->seat, &request->op,
                             request->may_be_brief ? &mine->last.record : NULL);
     irx__redis_send(irx__redis_command(medium), &request->base, to.count, to.list, to.lengths);
@@ -113,6 +120,15 @@ static void renew(irx_record *record, const irx_op *op, bool presence_seen)
     }
 }
 
+static void tell_copy(const irx_medium *medium, const op_request *request)
+{
+    irx__redis_seat *mine = request->seat->data;
+    mine->last.status = IRX_RESULT_OK;
+    mine->last.epoch = request->op.epoch;
+    mine->last.join = 0;
+    irx__tell_result(medium, request->seat, &request->op, &mine->last, NULL);
+}
+
 /* The record that the answer leaves out is the one that was told last: the store has compared it
  * with its own, and answers come in the order of the questions. */
 static void tell_brief(const irx_medium *medium, const op_request *request, const redisReply *reply)
@@ -137,10 +153,22 @@ static void tell_brief(const irx_medium *medium, const op_request *request, cons
     if (op->kind != IRX_OP_RENEW && mine->table->rows) {
         irx__seat_share_members(request->seat, mine->table->rows);
     }
-    mine->last.status = IRX_RESULT_OK;
-    mine->last.epoch = op->epoch;
-    mine->last.join = 0;
-    irx__tell_result(medium, request->seat, op, &mine->last, NULL);
+    tell_copy(medium, request);
+}
+
+/* True if the request was sent again: the script deals with everything but a beat, errors too. */
+static bool take_glance(irx_medium *medium, op_request *request, const redisReply *reply)
+{
+    irx__redis_seat *mine = request->seat->data;
+    uint64_t beat;
+    if (mine->known && irx__redis_read_glance(reply, &mine->last.record, &beat)) {
+        mine->last.record.beat = beat;
+        tell_copy(medium, request);
+        return false;
+    }
+    request->op.beat_only = false;
+    send_operation(medium, request);
+    return true;
 }
 
 static void tell_whole(irx_medium *medium, const op_request *request, const redisReply *reply)
@@ -202,6 +230,9 @@ static bool answered(void *owner, irx__redis_request *base, const redisReply *re
 
     if (!request->seat || base->expired) {
         return false;
+    }
+    if (request->op.beat_only) {
+        return take_glance(medium, request, reply);
     }
     if (request->refused) {
         irx_error full;

@@ -371,6 +371,7 @@ const irx_medium_class irx__medium_redis = {
     .read_url = irx__redis_read_url,
     .part = irx__cluster_part,
     .has_presence = true,
+    .needs_glances = true,
     .has_value = true,
     .forgets = true,
     .kernel = false,

@@ -64,6 +64,7 @@ const irx_medium_class irx__medium_redis_quorum = {
     .parameters = irx__redis_parameters,
     .read_url = several_read_url,
     .has_presence = true,
+    .needs_glances = true,
     .has_tls = true,
     .has_login = true,
     .guarantee_safe = IRX_GUARANTEE_MAJORITY,

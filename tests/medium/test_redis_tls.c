@@ -121,8 +121,9 @@ static void certificates_that_will_not_do(void **state)
         by_name(), &access, IRX_ETLS,
         "the server's certificate is not for localhost, but for DNS:redis.example.com: connect");
     access = believing();
-    expect_refusal(redis_server_tls_url(server), &access, IRX_ETLS,
-                   "its certificate is not for 127.0.0.1, but for DNS:redis.example.com: connect");
+    expect_refusal(
+        redis_server_tls_url(server), &access, IRX_ETLS,
+        "the server's certificate is not for 127.0.0.1, but for DNS:redis.example.com: connect");
     access = believing();
     strcpy(access.tls_server_name, "redis.example.com");
     expect_up(by_name(), &access);

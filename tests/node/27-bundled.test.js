@@ -43,7 +43,7 @@ function application(t) {
 
 async function says(t, file, text) {
   fs.writeFileSync(file, text);
-  const { lines, errors } = await runFile(t, file).ended();
+  const { lines, errors } = await runFile(t, file, { INTERREX_ADDON: '' }).ended();
   const told = lines.join('\n');
   assert.match(told, /^InterrexError UNSUPPORTED interrex was bundled into /, errors);
   assert.match(told, /--external:interrex/);

@@ -45,7 +45,7 @@ def test_every_option_is_taken(kind, name):
         ({"url": ""}, ["url"]),
         ({"url": 6379}, ["url", "6379"]),
         ({"url": "redsi://localhost"}, ["redsi"]),
-        ({"url": "redis+quorum://localhost"}, ["3 to 7 servers"]),
+        ({"url": "redis+quorum://localhost"}, ["3 to 7 independent servers"]),
         ({"url": "memory:\0"}, ["url", "zero"]),
         ({"heartbeat": 0.001}, ["heartbeat", "0.001 s", "0.01"]),
         ({"heartbeat": 0.0001}, ["heartbeat", "0.0001"]),

@@ -1,5 +1,6 @@
 /* What --help prints, from the tables of verbs and options. */
 #include "cli/cli.h"
+#include "os/process.h"
 
 #include <string.h>
 
@@ -32,10 +33,10 @@ static void row(FILE *to, const char *left, const char *right)
 
 void cli_help(FILE *to)
 {
-    fputs("interrex: leader election for commands and services\n\n"
-          "  interrex run --name nightly --url redis://localhost -- ./report.sh\n\n"
-          "Commands:\n",
-          to);
+    fprintf(to, "interrex: leader election for commands and services\n\n  %s\n\nCommands:\n",
+            irx__process_refusal()
+                ? "interrex status --name nightly --url redis://localhost"
+                : "interrex run --name nightly --url redis://localhost -- ./report.sh");
     for (const cli_verb *verb = cli_verbs; verb->name; verb++) {
         char left[64];
         snprintf(left, sizeof left, "%s %s", verb->name, verb->operands);
@@ -120,6 +121,9 @@ void cli_help_verb(FILE *to, const cli_verb *verb)
 {
     fprintf(to, "interrex %s [OPTION]... %s\n%c%s.\n\n", verb->name, verb->operands,
             verb->help[0] - 'a' + 'A', verb->help + 1);
+    if (verb->bit == CLI_RUN && irx__process_refusal()) {
+        fprintf(to, "Only --http without a command works here:\n%s.\n\n", irx__process_refusal());
+    }
     cli_entry entry;
     bool of_library = false;
     for (size_t i = 0; cli_entry_at(i, &entry); i++) {

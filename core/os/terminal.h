@@ -16,6 +16,13 @@
 #define IRX__TERMINAL_IDENTITY_COMMAND "stat -L -c %d:%i"
 #endif
 
+/* A part of a message that would mislead on other systems. */
+#ifdef IRX_OS_LINUX
+#define IRX__TERMINAL_ON_LINUX(text) text
+#else
+#define IRX__TERMINAL_ON_LINUX(text) ""
+#endif
+
 /* Called first in main(). Makes the standard streams exist and pass UTF-8 and line feeds unchanged.
  * Returns the arguments in UTF-8 and updates *count. Null with errno. */
 char **irx__terminal_begin(int *count, char **words);

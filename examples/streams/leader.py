@@ -64,7 +64,8 @@ async def count_leaderships(election: aio.Election, own: str) -> None:
 
 
 async def main(own: str, voters: str, directory: str) -> None:
-    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
+    loop, task = asyncio.get_running_loop(), asyncio.current_task()
+    signal.signal(signal.SIGTERM, lambda *_: loop.call_soon_threadsafe(task.cancel))
     network = Network(int(own))
     url = f"host:{voters}?self={own}&dir={quote(directory)}"
     network.election = aio.Election("streams", url=url, label=own, transport=network.send)

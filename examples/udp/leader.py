@@ -24,8 +24,8 @@ async def tell(election: aio.Election, own: str) -> None:
 
 
 async def main(own: str, voters: str, directory: str = "") -> None:
-    loop = asyncio.get_running_loop()
-    loop.add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
+    loop, task = asyncio.get_running_loop(), asyncio.current_task()
+    signal.signal(signal.SIGTERM, lambda *_: loop.call_soon_threadsafe(task.cancel))
     socket, network = await loop.create_datagram_endpoint(Network, ("127.0.0.1", int(own)))
 
     async def send(to: str, data: bytes) -> None:

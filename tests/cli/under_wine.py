@@ -97,3 +97,11 @@ def test_options_may_follow_operands_and_a_wrong_one_is_named():
     status, _, errors = ask("transfer", "somebody", "--nmae", "x")
     assert status == 64
     assert errors == "interrex: transfer has no option --nmae; did you mean --name?\n"
+
+
+def test_help_and_doctor_advise_only_what_windows_has():
+    assert "./report.sh" not in ask("--help")[1]
+    assert "not supported on Windows" in ask("run", "--help")[1]
+    advice = ask("doctor", "--url", "local:")[1]
+    assert "INTERREX_DIR" in advice
+    assert "systemd" not in advice

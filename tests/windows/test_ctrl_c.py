@@ -48,11 +48,17 @@ async def main():
         await asyncio.Event().wait()
 asyncio.run(main())
 """
+MANUAL = next(
+    block.removeprefix("python\n").replace('"billing", url="redis://localhost"', "**options")
+    for block in (ROOT / "docs/python.md").read_text("utf-8").split("```")
+    if "await election.run(work)" in block
+)
 PROGRAMS = {
     "node": ["node", "-e", NODE_OPTIONS + NODE],
     "nest": ["node", "-e", NODE_OPTIONS + NEST],
     "threads": ["python", "-c", PYTHON_OPTIONS + THREADS],
     "asyncio": ["python", "-c", PYTHON_OPTIONS + ASYNCIO],
+    "manual": ["python", "-c", PYTHON_OPTIONS + MANUAL],
 }
 
 

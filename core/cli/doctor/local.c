@@ -15,7 +15,8 @@
 
 static const char elsewhere[] =
     "give all members the same directory with $INTERREX_DIR or local:///directory; use "
-    "RuntimeDirectory= in a systemd service, or a shared host volume in containers";
+    "a shared host volume in containers" IRX__TERMINAL_ON_LINUX(
+        ", and RuntimeDirectory= in a systemd service");
 
 /* Opens the directory, or the nearest one above it that is there. */
 static int open_nearest(char *path)
@@ -60,9 +61,9 @@ static void tell_company(doctor *d, const irx__local_root *root)
 {
     if (root->is_default) {
         doctor_tell(d, "company", DOCTOR_WARNING, elsewhere,
-                    "other users, systemd services with PrivateTmp=yes and containers each see a "
-                    "different %s, and would elect their own leader",
-                    root->base);
+                    "other users%s and containers each see a different %s, and would elect their "
+                    "own leader",
+                    IRX__TERMINAL_ON_LINUX(", systemd services with PrivateTmp=yes"), root->base);
         return;
     }
     const char *command = IRX__TERMINAL_IDENTITY_COMMAND;

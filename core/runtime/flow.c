@@ -1,7 +1,8 @@
 /* Keeps a burst of one election from looking like a silent backend, which would cost every election
  * the connection. The backend gets only a window of the application's requests, and an operation that
  * cannot overtake them waits here, where its time limit does not run while the backend answers. This
- * file must never reorder requests, nor delay an operation of a leader. */
+ * file must never reorder requests, nor delay an operation of a leader. A JOIN waits here in the same
+ * way while the backend has enough of them. */
 #include "runtime/flow.h"
 
 #include "engine/postpone.h"
@@ -86,8 +87,20 @@ static int64_t latest_ns(const irx__flow *flow)
     return earlier(flow->op_by_ns, flow->end_ns);
 }
 
+static bool is_delayed_join(irx_election *e)
+{
+    irx__hub *hub = e->hub;
+    const bool is_delayed = e->flow.op_joins && hub->class->delays_join &&
+                            hub->class->delays_join(hub->medium, &e->seat);
+    hub->has_delayed_joins = hub->has_delayed_joins || is_delayed;
+    return is_delayed;
+}
+
 static bool has_to_wait(irx_election *e, int64_t now_ns)
 {
+    if (is_delayed_join(e)) {
+        return true;
+    }
     return now_ns < latest_ns(&e->flow) &&
            (weight_in_flight(e) > WRITE || (e->flow.op_leaves && irx__flow_has_backlog(e)));
 }
@@ -103,6 +116,7 @@ void irx__flow_submit(irx_election *e, const irx_op *op)
         irx__loop_poke(e->loop, e);
     }
     flow->op_leaves = op->kind == IRX_OP_LEAVE;
+    flow->op_joins = op->kind == IRX_OP_JOIN;
     flow->op_by_ns = flow->op_leaves ? IRX_NEVER : now_ns + e->options.timeout_ns;
     if (!overtakes && !irx__holds(e, NULL) && has_to_wait(e, now_ns)) {
         flow->op_id = op->id;
@@ -130,11 +144,27 @@ void irx__flow_advance(irx_election *e)
     }
 }
 
+void irx__flow_joined(irx_election *e)
+{
+    irx__hub *hub = e->hub;
+    if (!hub->has_delayed_joins) {
+        return;
+    }
+    hub->has_delayed_joins = false;
+    for (irx_election *other = hub->elections; other; other = other->next_in_hub) {
+        if (other->flow.op_joins) {
+            irx__flow_advance(other);
+        }
+    }
+}
+
 int64_t irx__flow_deadline(const irx_election *e, int64_t now_ns)
 {
     if (!e->active) {
         return IRX_NEVER;
     }
     const int64_t requests_ns = e->flow.requests_ns > now_ns ? e->flow.requests_ns : IRX_NEVER;
-    return e->flow.op_id != 0 ? earlier(requests_ns, latest_ns(&e->flow)) : requests_ns;
+    const bool is_limited =
+        e->flow.op_id != 0 && !(e->flow.op_joins && latest_ns(&e->flow) <= now_ns);
+    return is_limited ? earlier(requests_ns, latest_ns(&e->flow)) : requests_ns;
 }

@@ -53,8 +53,9 @@ typedef struct irx__hub {
     size_t active;       /* elections that take part */
     size_t in_flight;    /* operations and sends with a ticket, of all its elections, unanswered */
     int64_t answered_ns; /* when the last of those was answered */
-    unsigned batches;    /* begun and not ended: one within another is a part of it */
-    irx_election *touched; /* in this batch */
+    bool has_delayed_joins; /* perhaps; see flow.c */
+    unsigned batches;       /* begun and not ended: one within another is a part of it */
+    irx_election *touched;  /* in this batch */
 } irx__hub;
 
 /* All on the loop thread. */

@@ -1,8 +1,12 @@
-/* Who reads when members leave a large election on Redis. The timeout is longer than the test, so
- * nobody polls. */
+/* How the members of a large election on Redis join, and who reads when they leave. The timeout is
+ * longer than the test, so nobody polls. */
 #include "cmocka_all.h"
 #include "handles.h"
 #include "redis_own.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
 
 enum { MEMBERS = 48, LEAVING = 30 };
 
@@ -26,14 +30,20 @@ static void await_count(irx_election *election, size_t wanted)
     }
 }
 
+static irx_election *start_member(void)
+{
+    irx_election *election = open_election(redis_server_url(server), "crowd", "heartbeat_ms",
+                                           "60000", "timeout_ms", "300000", NULL);
+    assert_int_equal(irx_election_start(election), 0);
+    return election;
+}
+
 static int gather(void **state)
 {
     (void)state;
     redis_server_say(server, "FLUSHALL");
     for (int i = 0; i < MEMBERS; i++) {
-        member[i] = open_election(redis_server_url(server), "crowd", "heartbeat_ms", "60000",
-                                  "timeout_ms", "300000", NULL);
-        assert_int_equal(irx_election_start(member[i]), 0);
+        member[i] = start_member();
         expect_event(member[i], IRX_STARTED);
         await_leading(member[0]);
     }
@@ -83,11 +93,36 @@ static void the_front_reads_when_members_leave_at_once(void **state)
     expect_front_to_know();
 }
 
+/* With four in flight, the server needs at least one read of its socket for every four. */
+static void joins_take_turns(void **state)
+{
+    enum { JOINING = 200 };
+    static const char name[] = "total_reads_processed:";
+    irx_election *joining[JOINING];
+    (void)state;
+    redis_server_say(server, "CONFIG RESETSTAT");
+    redis_server_signal(server, SIGSTOP);
+    for (int i = 0; i < JOINING; i++) {
+        joining[i] = start_member();
+    }
+    redis_server_signal(server, SIGCONT);
+    for (int i = 0; i < JOINING; i++) {
+        expect_event(joining[i], IRX_STARTED);
+    }
+    const char *reads = strstr(redis_server_say(server, "INFO stats"), name);
+    assert_non_null(reads);
+    assert_true(strtol(reads + strlen(name), NULL, 10) >= JOINING / 4);
+    for (int i = 0; i < JOINING; i++) {
+        irx_election_close(joining[i]);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, gather, part)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(joins_take_turns),
         TEST(only_the_front_reads_when_members_leave_in_turn),
         TEST(the_front_reads_when_members_leave_at_once),
     };

@@ -118,6 +118,7 @@ void irx__redis_log_in(irx_medium *medium);
 /* ---- operation.c: operations and their results ----------------------------------------------- */
 
 void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op);
+bool irx__redis_delays_join(const irx_medium *medium, const irx_seat *seat);
 /* Requests under way are not to tell this seat anything. */
 void irx__redis_forget_seat(irx_medium *medium, const irx_seat *seat);
 

@@ -295,6 +295,22 @@ void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     }
 }
 
+/* Redis works through one connection's pipeline before it turns to the next. A long one of JOINs would
+ * hold up the leader's renewals, and every other client. */
+bool irx__redis_delays_join(const irx_medium *medium, const irx_seat *seat)
+{
+    enum { JOINS_MAX = 4 }; /* of one election, in flight */
+    const irx__redis_table *table = ((const irx__redis_seat *)seat->data)->table;
+    unsigned joins = 0;
+    for (const irx__redis_request *base = medium->connections[IRX_CHANNEL_COMMAND].requests.first;
+         base && table->seats > JOINS_MAX && joins < JOINS_MAX; base = base->next) {
+        const op_request *request = (const op_request *)base;
+        joins += base->reply == answered && request->op.kind == IRX_OP_JOIN && request->seat &&
+                 ((const irx__redis_seat *)request->seat->data)->table == table;
+    }
+    return joins == JOINS_MAX;
+}
+
 void irx__redis_forget_seat(irx_medium *medium, const irx_seat *seat)
 {
     for (irx__redis_request *base = irx__redis_command(medium)->requests.first; base;

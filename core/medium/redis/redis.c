@@ -387,6 +387,7 @@ const irx_medium_class irx__medium_redis = {
     .attach = redis_attach,
     .detach = redis_detach,
     .submit = irx__redis_submit,
+    .delays_join = irx__redis_delays_join,
     .watch = irx__redis_watch,
     .unwatch = irx__redis_unwatch,
     .send = irx__redis_send_message,

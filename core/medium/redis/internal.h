@@ -33,6 +33,8 @@ typedef struct irx__redis_seat {
     char copies[IRX_REDIS_KEY_MAX];
     bool known;              /* last.record is a copy that a READ may be compared with */
     irx_result last;         /* as told; a renewal that holds changes it in place */
+    int64_t asked_ns;        /* when its last operation was submitted */
+    bool hinted;             /* since then */
     irx__redis_table *table; /* shared with the other seats of this election */
 } irx__redis_seat;
 

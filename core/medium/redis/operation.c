@@ -1,11 +1,12 @@
 /* Turns the engine's operations into calls of the scripts, and their answers into results. Decides
  * only what an answer says: FAILED where surely nothing was applied, UNKNOWN where it may have
  * been. It never sends an operation twice, except where the server says that it had no script to
- * run, or where a glance finds more than a new beat. */
+ * run, or where a glance or a poll finds more than a new beat. */
 #include "base/error.h"
 #include "medium/redis/arguments.h"
 #include "medium/redis/error.h"
 #include "medium/redis/glance.h"
+#include "medium/redis/poll.h"
 #include "medium/redis/target.h"
 #include "medium/redis/value.h"
 #include "medium/seat.h"
@@ -21,6 +22,7 @@ typedef struct op_request {
     irx_op op;
     bool reloaded;
     bool refused;      /* too much of the application's waits already */
+    bool is_poll;      /* sent without a script, see poll.h */
     bool may_be_brief; /* the answer may leave out what the seat has */
 } op_request;
 
@@ -67,6 +69,11 @@ static void send_operation(irx_medium *medium, op_request *request)
         request->op.beat_only && request->op.kind == IRX_OP_READ && request->may_be_brief;
     if (request->op.beat_only) {
         irx__redis_send_glance(irx__redis_command(medium), &request->base, mine->key);
+        return;
+    }
+    request->is_poll = request->is_poll && request->may_be_brief && replicas == 0;
+    if (request->is_poll) {
+        irx__redis_send_poll(irx__redis_command(medium), &request->base, mine->key);
         return;
     }
     request->base.paired = replicas > 0;
@@ -171,6 +178,22 @@ static bool take_glance(irx_medium *medium, op_request *request, const redisRepl
     return true;
 }
 
+/* Likewise. */
+static bool take_poll(irx_medium *medium, op_request *request, const redisReply *reply)
+{
+    irx__redis_seat *mine = request->seat->data;
+    uint64_t beat;
+    if (irx__redis_read_poll(reply, request->base.second, mine, &beat)) {
+        mine->last.record.beat = beat;
+        irx__seat_share_members(request->seat, mine->table->rows);
+        tell_copy(medium, request);
+        return false;
+    }
+    request->is_poll = false;
+    send_operation(medium, request);
+    return true;
+}
+
 static void tell_whole(irx_medium *medium, const op_request *request, const redisReply *reply)
 {
     const irx_op *op = &request->op;
@@ -234,6 +257,9 @@ static bool answered(void *owner, irx__redis_request *base, const redisReply *re
     if (request->op.beat_only) {
         return take_glance(medium, request, reply);
     }
+    if (request->is_poll) {
+        return take_poll(medium, request, reply);
+    }
     if (request->refused) {
         irx_error full;
         irx__error_set(&full, IRX_EFULL, "%.160s is not reading the commands already queued for it",
@@ -270,6 +296,8 @@ static bool answered(void *owner, irx__redis_request *base, const redisReply *re
 void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
 {
     irx__redis_connection *connection = irx__redis_command(medium);
+    irx__redis_seat *mine = seat->data;
+    const int64_t now_ns = irx__clock_boot_ns();
     op_request *request;
 
     if (connection->stream.state != IRX_STREAM_READY) {
@@ -287,6 +315,9 @@ void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     request->base.deadline_ns = op->deadline_ns + IRX__GRACE_NS;
     request->seat = seat;
     request->op = *op;
+    request->is_poll = !op->beat_only && irx__redis_is_poll(seat, op, now_ns);
+    mine->asked_ns = now_ns;
+    mine->hinted = false;
     request->refused = op->kind == IRX_OP_PUBLISH && !irx__redis_has_room(connection, op->length);
     if (request->refused) {
         irx__redis_say_nothing(medium, &request->base); /* told in its turn */

@@ -47,6 +47,11 @@ const irx_op *irx__engine_postpone(irx_engine *e, uint64_t id, int64_t from_ns)
     return &e->flight.op;
 }
 
+void irx__engine_note_answering(irx_engine *e, bool is_answering)
+{
+    e->is_answering = is_answering;
+}
+
 void irx__request_lost(irx_engine *e)
 {
     if (irx__op_idle(e)) {

@@ -102,12 +102,12 @@ static void claimed(irx_engine *e, const irx_result *result)
 }
 
 /* The operation may have landed. A connection that swallowed one request will swallow the next, so
- * it is given up. A stop does not wait for a second answer. */
+ * it is given up, unless it is answering others. A stop does not wait for a second answer. */
 void irx__result_unknown(irx_engine *e, int code)
 {
     bool last = irx__is_farewell(e->flight.kind);
     irx__request_lost(e);
-    if (code == IRX_ETIMEOUT) {
+    if (code == IRX_ETIMEOUT && !e->is_answering) {
         irx__trace(e, "%s not answered in time", NAMES[e->flight.op.kind]);
         irx__connections_drop(e, IRX_CHANNEL_COMMAND);
     } else {

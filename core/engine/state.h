@@ -179,7 +179,8 @@ struct irx_engine {
     int64_t rest_until_ns; /* no claims before */
     bool succeeded;        /* since it gave up somebody else was seen to lead */
     bool stalled;
-    bool overtakes; /* see register.h */
+    bool overtakes;    /* see register.h */
+    bool is_answering; /* see postpone.h */
 
     /* what was told last */
     irx_snapshot told_snapshot;

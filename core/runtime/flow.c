@@ -125,8 +125,17 @@ void irx__flow_submit(irx_election *e, const irx_op *op)
     }
 }
 
+/* A backend that writes messages runs one batch at a time, so any recent answer shows that no request
+ * is stuck. Elsewhere one may be. */
+static bool is_answering(const irx_election *e)
+{
+    return e->hub->class->writes_messages &&
+           irx__clock_boot_ns() - e->hub->answered_ns < e->options.timeout_ns / 6;
+}
+
 void irx__flow_advance(irx_election *e)
 {
+    irx__engine_note_answering(e->engine, is_answering(e));
     if (e->flow.op_id == 0) {
         return;
     }

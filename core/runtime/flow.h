@@ -31,7 +31,8 @@ bool irx__flow_has_backlog(irx_election *election);
 
 /* Sends an operation of the engine, now or in its turn. */
 void irx__flow_submit(irx_election *election, const irx_op *op);
-/* Sends the operation that waits if its turn has come, and else renews its time limit. */
+/* Before each step: sends the operation that waits if its turn has come, and tells the engine whether
+ * the backend is answering. */
 void irx__flow_advance(irx_election *election);
 /* A JOIN of this election was answered, so those that the backend delayed may have their turn. */
 void irx__flow_joined(irx_election *election);

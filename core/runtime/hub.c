@@ -102,7 +102,6 @@ static void on_down(void *owner, irx_channel channel, uint64_t generation, const
 
 static void count_answer(irx__hub *hub, irx_election *e)
 {
-    hub->answered_ns = irx__clock_boot_ns();
     if (e->in_flight > 0) {
         e->in_flight--;
         hub->in_flight--;
@@ -117,6 +116,9 @@ static void on_result(void *owner, irx_seat *seat, const irx_result *result, con
     irx__hub_begin(hub);
     hub->channels[IRX_CHANNEL_COMMAND].attempts = 0;
     count_answer(hub, e);
+    if (result->status != IRX_RESULT_FAILED && result->status != IRX_RESULT_UNKNOWN) {
+        hub->answered_ns = irx__clock_boot_ns(); /* a medium may make up the others */
+    }
     if (why) {
         irx__drive_trouble(e, why);
     }
@@ -178,6 +180,7 @@ static void on_sent(void *owner, irx_seat *seat, uint64_t ticket, int code)
     irx_election *e = seat->owner;
     irx__hub_begin(owner);
     count_answer(owner, e);
+    e->hub->answered_ns = irx__clock_boot_ns();
     irx__outbox_sent(e, ticket, code);
     irx__hub_end(owner);
 }

@@ -257,6 +257,29 @@ static void a_renewal_overtakes_the_messages_that_wait(void **state)
     peer_end(s);
 }
 
+/* As on a server so slow that a renewal is due whenever a batch ends. */
+static void renewals_starve_no_join_and_no_leave(void **state)
+{
+    (void)state;
+    peer_seat *leader = present();
+    irx_record held = peer_lead(leader);
+    peer_seat *other = peer_sit(leader->peer, "cron", "b");
+    const irx_op_kind kinds[] = {IRX_OP_JOIN, IRX_OP_LEAVE};
+    for (int k = 0; k < 2; k++) {
+        const irx_op op = peer_op(other, kinds[k]);
+        peer_submit(other, &op);
+        for (int turns = 0; other->results < other->submitted; turns++) {
+            assert_true(turns < 10);
+            const irx_op renew = peer_renew(leader, &held, ++held.beat);
+            assert_int_equal(peer_do(leader, &renew).status, IRX_RESULT_OK);
+        }
+        assert_int_equal(other->log[other->results].status, IRX_RESULT_OK);
+        assert_int_equal(other->seat.member_count, k == 0 ? 1 : 0);
+    }
+    peer_free(other);
+    peer_end(leader);
+}
+
 /* They take turns at the member table, and each who lost a turn goes ahead of all that waits. */
 static void a_renewal_does_not_wait_for_a_crowd_that_joins(void **state)
 {
@@ -340,6 +363,7 @@ int main(void)
         TEST(a_stale_renewal_takes_no_other_with_it),
         TEST(a_renewal_does_not_wait_for_a_crowd_that_joins),
         TEST(a_renewal_overtakes_the_messages_that_wait),
+        TEST(renewals_starve_no_join_and_no_leave),
         TEST_WITH(a_server_that_takes_fewer_operations_is_sent_fewer, "--max-txn-ops=16"),
         TEST(the_medium_may_be_closed_when_its_presence_comes_up),
         TEST(the_medium_may_be_closed_between_two_messages),

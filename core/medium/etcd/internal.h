@@ -67,6 +67,7 @@ struct irx__etcd_seat {
     /* The first call, as it was carried out on that. */
     bool is_guess;    /* it has changed `kept`, which etcd is yet to confirm */
     bool checks_self; /* it follows from whether its sender is present */
+    bool is_fresh;    /* what it rests on was read for this call */
     bool is_routine;  /* a renewal that nothing speaks against */
     irx_result result;
     irx_error why;

@@ -128,12 +128,22 @@ static void write_changes(const irx_medium *medium, const irx_seat *seat, const 
     }
 }
 
+/* A JOIN or LEAVE checks the record only to report a current one. Once it has read that, a renewal
+ * must not fail it: on a slow server one comes between every reading and its write. */
+static bool ignores_record(const irx__etcd_seat *mine, const irx_op *op)
+{
+    return mine->is_fresh && !mine->effect.record &&
+           (op->kind == IRX_OP_JOIN || op->kind == IRX_OP_LEAVE);
+}
+
 void irx__etcd_write_conditions(const irx_medium *medium, const irx__etcd_seat *mine,
                                 const irx_op *op, irx__etcd_txn *txn)
 {
     char key[IRX__ETCD_KEY_MAX];
-    irx__etcd_key(medium, "record/", mine->seat->name, key);
-    irx__etcd_if_revision(txn, key, mine->record_revision);
+    if (!ignores_record(mine, op)) {
+        irx__etcd_key(medium, "record/", mine->seat->name, key);
+        irx__etcd_if_revision(txn, key, mine->record_revision);
+    }
     if (mine->checks_self) {
         irx__etcd_process_key(medium, op->process, key);
         irx__etcd_if_exists(txn, key, !irx_id_equal(op->process, mine->absent));

@@ -34,6 +34,7 @@ static void go_on(irx_medium *medium, irx__etcd_seat *mine)
     if (!call || mine->is_waiting || mine->part) {
         return;
     }
+    mine->is_fresh = false;
     if (!call->is_send && mine->is_known && !irx__etcd_asks_others(&call->op)) {
         irx__etcd_guess(medium, mine, &call->op, NULL);
         mine->is_routine = mine->is_guess && call->op.kind == IRX_OP_RENEW && !mine->checks_self;
@@ -147,6 +148,7 @@ static void take_reading(irx_medium *medium, irx__etcd_seat *mine, const irx__et
         tell_failure(medium, mine, IRX_RESULT_FAILED, &why);
         return;
     }
+    mine->is_fresh = true;
     if (mine->is_known) {
         irx__etcd_guess(medium, mine, op, irx__etcd_asks_others(op) ? present : NULL);
     }

@@ -94,7 +94,7 @@ describe('the status page', () => {
     ]);
     for (const page of pages) {
       await shows(page, 'who', /^web-1 <b> leads$/);
-      await shows(page, 'hold', /^term \d+ · heard of \d\.\d s ago$/);
+      await shows(page, 'hold', /^term \d+ · last seen \d\.\d s ago$/);
       await shows(page, 'count', /^Members: 3$/);
       await shows(page, 'members', /version 4\.2 · note <img src="x"/);
       await page.evaluate('window.sameDocument = true');

@@ -134,7 +134,7 @@ def test_a_value_is_told_as_it_was_written_with_its_rule_in_seconds(kind, name, 
 
 
 def test_a_start_that_takes_too_long_tells_its_limit(name):
-    with pytest.raises(ElectionTimeout, match="after 200 ms") as caught:
+    with pytest.raises(ElectionTimeout, match="start timeout of 200 ms") as caught:
         Election(name, url="redis://127.0.0.1:1", start_timeout=0.2).start()
     assert caught.value.option == "start_timeout"
 

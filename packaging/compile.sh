@@ -80,7 +80,9 @@ node_headers=$(node -p 'require("path").resolve(process.execPath, "../../include
 # ---- the build ---------------------------------------------------------------------------------------
 
 # No path of this machine, no debugging data and no undefined-behaviour traps, which zig adds unasked.
-flags="-O2 -g0 -fno-sanitize=undefined -ffile-prefix-map=$root=. -ffile-prefix-map=$build=build"
+flags="-g0 -fno-sanitize=undefined -ffile-prefix-map=$root=. -ffile-prefix-map=$build=build"
+# The npm package holds the core fourteen times. So yyjson does without its forced inlining, and only Linux is compiled for speed.
+flags+=" -Dyyjson_inline=inline $([ $system = Linux ] && echo -O2 || echo -Os)"
 if [ $system = Linux ]; then
     goals=(all)
     options=(-DCMAKE_LINKER="$(command -v "$processor-linux-gnu-ld")" -DCMAKE_OBJCOPY="$(command -v "$processor-linux-gnu-objcopy")"
@@ -89,7 +91,9 @@ else # no C library is published for these
     goals=(interrex _interrex interrex_command)
     options=(-DCMAKE_INSTALL_NAME_TOOL=false -DCMAKE_RC_COMPILER=false -DCMAKE_DLLTOOL="$build/tools/dlltool")
 fi
-grep -qsxF "FREE_THREADED_HEADERS:STRING=$free_threaded_headers" "$build/CMakeCache.txt" || cmake -S packaging -B "$build" -G Ninja --log-level=WARNING --no-warn-unused-cli \
+cached() { grep -qsxF "$1" "$build/CMakeCache.txt"; }
+{ cached "FREE_THREADED_HEADERS:STRING=$free_threaded_headers" && cached "CMAKE_C_FLAGS_RELEASE:STRING=$flags"; } ||
+    cmake -S packaging -B "$build" -G Ninja --log-level=WARNING --no-warn-unused-cli \
     -DCMAKE_BUILD_TYPE=Release -DCMAKE_C_FLAGS_RELEASE="$flags" -DCMAKE_CXX_FLAGS_RELEASE="$flags" \
     -DCMAKE_SYSTEM_NAME=$system -DCMAKE_SYSTEM_PROCESSOR="$processor" \
     -DCMAKE_C_COMPILER="$build/tools/cc" -DCMAKE_CXX_COMPILER="$build/tools/c++" \

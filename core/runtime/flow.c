@@ -109,14 +109,13 @@ void irx__flow_submit(irx_election *e, const irx_op *op)
 {
     irx__flow *flow = &e->flow;
     const int64_t now_ns = e->last_op.sent_ns;
-    const bool overtakes =
-        op->kind == IRX_OP_RENEW || op->kind == IRX_OP_READ || op->kind == IRX_OP_STRIKE;
+    const bool overtakes = op->kind == IRX_OP_RENEW || op->kind == IRX_OP_READ;
     if (flow->op_id != 0) { /* abandoned; requests may have been waiting behind it */
         flow->op_id = 0;
         irx__loop_poke(e->loop, e);
     }
     flow->op_leaves = op->kind == IRX_OP_LEAVE;
-    flow->op_joins = op->kind == IRX_OP_JOIN;
+    flow->op_joins = op->kind == IRX_OP_JOIN || op->kind == IRX_OP_STRIKE;
     flow->op_by_ns = flow->op_leaves ? IRX_NEVER : now_ns + e->options.timeout_ns;
     if (!overtakes && !irx__holds(e, NULL) && has_to_wait(e, now_ns)) {
         flow->op_id = op->id;

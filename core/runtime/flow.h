@@ -8,10 +8,10 @@
 enum { IRX__CLOSE_LIMIT_MS = 50, IRX__RELEASE_LIMIT_MS = 1000 };
 
 typedef struct irx__flow {
-    uint64_t op_id;   /* of the operation that waits for its turn; 0: none */
-    bool op_leaves;   /* it is a LEAVE, which also waits for requests that have not been sent */
-    bool op_joins;    /* it is a JOIN, which the backend may delay for those of other members */
-    int64_t op_by_ns; /* when it is sent at the latest */
+    uint64_t op_id;      /* of the operation that waits for its turn; 0: none */
+    bool op_leaves;      /* it is a LEAVE, which also waits for requests that have not been sent */
+    bool op_joins;       /* it is a JOIN, or a STRIKE to make room for one: see delays_join */
+    int64_t op_by_ns;    /* when it is sent at the latest */
     int64_t requests_ns; /* until when the requests of an ending session get turns */
     int64_t end_ns;      /* until when its operations wait for them */
 } irx__flow;
@@ -34,7 +34,7 @@ void irx__flow_submit(irx_election *election, const irx_op *op);
 /* Before each step: sends the operation that waits if its turn has come, and tells the engine whether
  * the backend is answering. */
 void irx__flow_advance(irx_election *election);
-/* A JOIN of this election was answered, so those that the backend delayed may have their turn. */
+/* A JOIN or STRIKE of this election was answered, so those that the backend delayed may have their turn. */
 void irx__flow_joined(irx_election *election);
 /* When a wait runs out next, or IRX_NEVER. */
 int64_t irx__flow_deadline(const irx_election *election, int64_t now_ns);

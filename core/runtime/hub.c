@@ -122,7 +122,7 @@ static void on_result(void *owner, irx_seat *seat, const irx_result *result, con
     if (why) {
         irx__drive_trouble(e, why);
     }
-    if (e->last_op.kind == IRX_OP_JOIN) {
+    if (e->last_op.kind == IRX_OP_JOIN || e->last_op.kind == IRX_OP_STRIKE) {
         irx__flow_joined(e);
     }
     irx__drive_result(e, result);

@@ -78,6 +78,10 @@ static opening record_opening(const irx_engine *e)
     if (gone_counts(e)) {
         opening gone = after(e->gone_ns, "its holder is gone");
         gone.kind = IRX_OP_CLAIM_IF_GONE;
+        if (deputy(e) && !e->options.kernel && e->gone_ns - e->sight_ns < e->options.heartbeat_ns) {
+            /* It has probably seen the last beat. If not, the refusal serves as the reading. */
+            gone.base_ns = e->sight_ns;
+        }
         gone.waived = IRX__LEFT_OUT(QUARANTINE_GONE);
         return gone;
     }

@@ -88,7 +88,9 @@ static void claimed(irx_engine *e, const irx_result *result)
         irx__lead_begin(e, &e->record);
         return;
     }
-    if (e->flight.op.kind == IRX_OP_CLAIM_IF_GONE) {
+    const bool missed_beat = result->has_record && e->record.term == e->flight.op.expected.term &&
+                             e->record.beat > e->flight.op.expected.beat;
+    if (e->flight.op.kind == IRX_OP_CLAIM_IF_GONE && !missed_beat) {
         /* Not gone after all, or somebody was faster: look, and watch anew. */
         e->gone = (irx_id){0};
         e->watched = (irx_id){0};

@@ -46,6 +46,34 @@ static void the_deputy_takes_over_at_once(void **state)
     assert_true(driver_leads(d));
 }
 
+/* A beat that it has missed costs one refusal, which shows that beat. */
+static void a_recent_beat_saves_the_reading(void **state)
+{
+    (void)state;
+    irx_record record = held(id_of(2), 7, 3);
+    driver_join(d, &record);
+    driver_wait(d, 100, &record);
+    driver_gone(d, record.process);
+    assert_true(driver_asks(d, IRX_OP_CLAIM_IF_GONE));
+    assert_int_equal(d->op.expected.beat, 3);
+    record.beat = 4;
+    driver_answer(d, IRX_RESULT_CONFLICT, &record);
+    assert_true(driver_asks(d, IRX_OP_CLAIM_IF_GONE));
+    assert_int_equal(d->op.expected.beat, 4);
+    driver_ok(d);
+    assert_true(driver_leads(d));
+}
+
+static void after_an_old_beat_it_reads_first(void **state)
+{
+    (void)state;
+    irx_record record = held(id_of(2), 7, 3);
+    driver_join(d, &record);
+    driver_wait(d, 400, &record);
+    driver_gone(d, record.process);
+    assert_true(driver_asks(d, IRX_OP_READ));
+}
+
 /* A row that nothing would ever strike, because its member died before it had presence, does not
  * keep the next one from being the deputy. */
 static void a_row_without_presence_is_no_deputy(void **state)
@@ -253,6 +281,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_deputy_takes_over_at_once),
+        TEST(a_recent_beat_saves_the_reading),
+        TEST(after_an_old_beat_it_reads_first),
         TEST(a_row_without_presence_is_no_deputy),
         TEST(a_row_that_a_late_join_wrote_is_written_anew),
         TEST(of_two_rows_of_one_number_one_is_first),

@@ -7,7 +7,9 @@ taken AS MATERIALIZED (
     FROM expected
     -- Only a CASE is sure to be evaluated in this order.
     WHERE CASE WHEN expected.takeover = 'fast' AND expected.presence_seen
-            AND expected.session <> '' AND expected.process ~ '^[0-9a-f]{32}$'
+            AND expected.session <> ''
+            -- No regular expression, which would be compiled while nobody leads.
+            AND length(expected.process) = 32 AND ltrim(expected.process, '0123456789abcdef') = ''
         THEN pg_try_advisory_xact_lock_shared(('x' || right(expected.process, 16))::bit(64)::bigint)
         ELSE false
     END

@@ -17,7 +17,9 @@ from harness import (
     load,
     machines,
     peers,
+    postgres_fleet,
     postgres_load,
+    postgres_rival,
     reconnect,
     rolling,
     serverless,
@@ -30,6 +32,7 @@ SECTIONS = (
     *("cost", "command", "jobs", "kills", "machines", "deployments", "crowd"),
     *("peers", "stops", "steady", "scale", "wear", "serverless", "rolling", "kubernetes", "etcd"),
     "silent",
+    *("advisory", "postgres-fleet"),
 )
 
 
@@ -56,6 +59,8 @@ def main(sections: list[str], quick: bool) -> None:
         heading = "Fail-over: signal to the next isLeader() that is true, ms"
         failover.run(failover.KILLS, heading, quick, results)
 
+    if "advisory" in wanted:
+        postgres_rival.run(quick, results)
     if "machines" in wanted:
         machines.run(quick, results)
     if "deployments" in wanted:
@@ -85,6 +90,8 @@ def main(sections: list[str], quick: bool) -> None:
         silent.run(quick, results)
     if "scale" in wanted:
         load.scale(quick, results)
+    if "postgres-fleet" in wanted:
+        postgres_fleet.run(results)
     if "wear" in wanted:
         postgres_load.wears(quick, results)
     if "serverless" in wanted:

@@ -121,6 +121,14 @@ class Postgres:
             self.cpu_seconds(),
         )
 
+    def restart(self) -> None:
+        assert self.process.stdin
+        assert self.process.stdout
+        for word in (b"shutdown\n", b"restart\n"):
+            self.process.stdin.write(word)
+            self.process.stdin.flush()
+            self.process.stdout.readline()
+
     def stop(self) -> None:
         assert self.process.stdin
         self.process.stdin.close()

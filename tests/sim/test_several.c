@@ -211,6 +211,37 @@ static void a_glance_amid_a_renewal_leaves_it_to_the_next(void **state)
     }
 }
 
+/* The leader's own server showed the last renewal and fell silent. The third answered at `late_ns`. */
+static bool waits_another_hold(int64_t late_ns)
+{
+    irx__majority m = {.count = 3};
+    irx_op op = {.kind = IRX_OP_READ, .session = {0, 9}, .epoch = {0, 1}, .hold_ns = 1000};
+    const irx_record held = {.term = 7, .session = {0, 1}, .beat = 4};
+    irx_op asks[IRX_MAJORITY_SERVERS_MAX];
+    look(&m, &op, held, held);
+    irx_result answer = {.id = op.id, .has_record = true, .record = held}, result;
+    irx__majority_answer(&m, 2, &answer, late_ns, &result);
+    op.id++;
+    irx__majority_ask(&m, &op, 500, asks);
+    irx__majority_answer(&m, 0, &(irx_result){.id = op.id, .status = IRX_RESULT_FAILED}, 500,
+                         &result);
+    op.kind = IRX_OP_CLAIM;
+    answer.id = ++op.id;
+    irx__majority_ask(&m, &op, 1001, asks);
+    assert_int_equal(asks[1].kind, IRX_OP_READ);
+    assert_int_equal(asks[2].kind, IRX_OP_READ);
+    irx__majority_answer(&m, 1, &answer, 1002, &result);
+    assert_int_equal(irx__majority_answer(&m, 2, &answer, 1002, &result), IRX_VERDICT_LOST);
+    return !irx_id_equal(result.record.epoch, op.epoch);
+}
+
+static void a_claim_that_is_slightly_early_costs_no_second_hold(void **state)
+{
+    (void)state;
+    assert_false(waits_another_hold(200));
+    assert_true(waits_another_hold(400));
+}
+
 static void a_repeated_join_keeps_its_number(void **state)
 {
     (void)state;
@@ -381,6 +412,7 @@ int main(void)
         cmocka_unit_test(a_server_that_catches_up_ends_the_wait),
         cmocka_unit_test(an_answer_that_comes_late_is_news),
         cmocka_unit_test(a_glance_amid_a_renewal_leaves_it_to_the_next),
+        cmocka_unit_test(a_claim_that_is_slightly_early_costs_no_second_hold),
         cmocka_unit_test(a_repeated_join_keeps_its_number),
         cmocka_unit_test(the_last_change_is_waited_for),
         cmocka_unit_test(a_claim_waits_the_longest_hold),

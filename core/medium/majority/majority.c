@@ -29,6 +29,19 @@ static void ask_create(const irx__majority *m, const irx_op *op, irx_op *asks)
     }
 }
 
+/* The engine's hold starts when a majority has shown a renewal. If one of those servers then falls
+ * silent, as a leader's own peer does, the claim needs another, whose hold started a little later. */
+static bool opens_soon(const irx__majority *m, const irx_op *op, int64_t now_ns)
+{
+    int count = 0;
+    for (int i = 0; i < m->count; i++) {
+        const irx__majority_server *s = &m->servers[i];
+        int64_t then_ns = now_ns + (irx__is_held(s) ? m->longest_hold_ns / 4 : 0);
+        count += irx__is_awaited(s) && irx__may_be_taken(m, s, op->session, then_ns) ? 1 : 0;
+    }
+    return count >= irx__majority_least(m);
+}
+
 /* A claim goes to a majority or to nobody. Where too few of them still have their data, each gives the
  * first term that its wall clock allows, and the next claim makes them one. */
 static void ask_claim(irx__majority *m, const irx_op *op, int64_t now_ns, irx_op *asks)
@@ -42,6 +55,9 @@ static void ask_claim(irx__majority *m, const irx_op *op, int64_t now_ns, irx_op
             count++;
             sound += irx__has_lost_data(m, s) ? 0 : 1;
         }
+    }
+    if (count < irx__majority_least(m) && opens_soon(m, op, now_ns)) {
+        return; /* refused: the engine tries again shortly, instead of after another hold */
     }
     open = count < irx__majority_least(m) ? 0 : irx__heritage_plan(m, open, now_ns);
     if (open == 0) {

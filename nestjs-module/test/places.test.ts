@@ -15,7 +15,7 @@ describe('a decorator', () => {
   afterEach(closeAll);
 
   const refusals: Record<string, () => unknown> = {
-    '@LeaderOnly stands on getter': () => {
+    '@LeaderOnly is applied to getter': () => {
       class Refused {
         // @ts-expect-error: a getter's value
         @LeaderOnly()
@@ -25,7 +25,7 @@ describe('a decorator', () => {
       }
       return Refused;
     },
-    '@LeaderOnly stands on fixed': () => {
+    '@LeaderOnly is applied to fixed': () => {
       class Refused {
         // @ts-expect-error: there is no instance to ask
         @LeaderOnly()
@@ -33,14 +33,14 @@ describe('a decorator', () => {
       }
       return Refused;
     },
-    '@LeaderOnly stands on field': () => {
+    '@LeaderOnly is applied to field': () => {
       class Refused {
         @LeaderOnly()
         field = async () => {};
       }
       return Refused;
     },
-    '@OnElected stands on getter': () => {
+    '@OnElected is applied to getter': () => {
       class Refused {
         // @ts-expect-error: a getter's value
         @OnElected()
@@ -50,7 +50,7 @@ describe('a decorator', () => {
       }
       return Refused;
     },
-    '@OnDefeated stands on fixed': () => {
+    '@OnDefeated is applied to fixed': () => {
       class Refused {
         // @ts-expect-error: it would never be called
         @OnDefeated()
@@ -58,7 +58,7 @@ describe('a decorator', () => {
       }
       return Refused;
     },
-    '@OnLeaderMessage stands on field': () => {
+    '@OnLeaderMessage is applied to field': () => {
       class Refused {
         @OnLeaderMessage()
         field = () => {};

@@ -188,7 +188,7 @@ describe('@LeaderOnly guards the work', () => {
         async *work() {}
       }
       return Generating;
-    }, /@LeaderOnly stands on work, a generator/);
+    }, /@LeaderOnly is applied to work, a generator/);
 
     async function* later() {
       yield 1;

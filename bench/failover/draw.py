@@ -48,7 +48,7 @@ def caption(history: list[dict]) -> str:
     killed, successor = find(history, "killed"), find(history, "leads")
     third = find(history, f"follows {successor['who']}")
     return (
-        f"Time line of a fail-over on Redis: {killed['who']} leads and is killed; "
+        f"Timeline of a failover on Redis: {killed['who']} leads and is killed; "
         f"{successor['ms']} ms later {successor['who']} leads, and {third['who']} follows it"
     )
 

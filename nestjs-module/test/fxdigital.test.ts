@@ -180,7 +180,10 @@ describe('@fxdigital/nestjs-leader-election', () => {
         assert.deepEqual(logger.lines, []);
       } else {
         await until('it warns', () => logger.lines.length > 0);
-        assert.match(logger.lines.join(), new RegExp(`warn .*:${channel}, .*candidate: false`));
+        assert.match(
+          logger.lines.join(),
+          new RegExp(`warn .*:${channel} has subscribers, .*candidate: false`),
+        );
         assert.equal(await one.isInElection(), true);
       }
     }

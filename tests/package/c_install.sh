@@ -64,7 +64,7 @@ export PKG_CONFIG_PATH=$libdir
 # The program at the head of the header, as it stands there but for the server: it leads, and ends.
 {
     printf '%s\n' '#include <interrex.h>' '#include <stdio.h>' '#include <stdlib.h>' '#include <unistd.h>' \
-        'static void do_the_singular_work(void) { exit(0); }' 'int main(void)' '{'
+        'static void do_leader_work(void) { exit(0); }' 'int main(void)' '{'
     sed -n '1,/\*\//s/^ \*     //p' "$prefix/include/interrex.h" | sed 's#redis://localhost#memory:#'
     printf '}\n'
 } >"$work/head.c"

@@ -51,7 +51,7 @@ refuses 'an empty one' 'not an ELF shared library' INTERREX_ADDON=empty.node
 { head -c 18 "$prebuilt" && printf '\x16\x00' && tail -c +21 "$prebuilt"; } >foreign.node
 refuses 'one of another processor' 'built for an architecture other than' INTERREX_ADDON=foreign.node
 cp "$prebuilt" addon.so
-refuses 'one of another name' 'the name of an addon ends in .node' INTERREX_ADDON=addon.so
+refuses 'one of another name' "an addon's file name must end in .node" INTERREX_ADDON=addon.so
 
 sed -i 's/"version": ".*"/"version": "9.9.9"/' "$package/package.json"
 refuses 'one of another version' 'but this package is version 9.9.9. Reinstall interrex'

@@ -161,7 +161,7 @@ suite_recipes() {
     computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py
 }
 
-suite_cross() { computes cross-check scripts/cross-check.sh; }
+suite_cross() { computes cross-check scripts/cross-check.sh && early cross-check; }
 
 # The C, Node and Python tests over the portable POSIX code, which macOS runs. The engine and the simulator use no OS layer.
 suite_portable() {

@@ -1,7 +1,7 @@
-"""Every value of a run, in a file, and the tables made of them.
+"""Every value of one section of a run, and the tables and comparisons made of them.
 
-``rounds.jsonl`` has a line per round or sample; ``figures.md`` the tables. Nothing is left out of
-either: a round that did not end well is counted as ``never`` and shown.
+``rounds.jsonl`` has a line per round or sample. Nothing is left out: a round that did not end well
+is counted as ``never`` and shown.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ import math
 import pathlib
 import threading
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any
 
 NEVER = math.inf
@@ -25,17 +26,43 @@ def percentile(values: Sequence[float], share: float) -> float:
 def text(value: float) -> str:
     if value == NEVER:
         return "never"
-    if value >= 10000:
+    if value >= 1000:
         return f"{value:.0f}"
     return f"{value:.1f}" if value >= 10 else f"{value:.2f}"
+
+
+@dataclass
+class Table:
+    heading: str
+    columns: list[str]
+    rows: list[list[str]]
+
+    def markdown(self) -> str:
+        lines = ["| " + " | ".join(cells) + " |" for cells in (self.columns, *self.rows)]
+        lines.insert(1, "| --- |" + " ---: |" * (len(self.columns) - 1))
+        return "\n".join(lines)
+
+
+@dataclass
+class Comparison:
+    """Interrex beside a rival. Less is better."""
+
+    scenario: str
+    unit: str
+    ours: float
+    rival: str
+    theirs: float
+    readme: bool = False
 
 
 class Results:
     def __init__(self, directory: pathlib.Path) -> None:
         directory.mkdir(parents=True, exist_ok=True)
         self.directory = directory
+        self.tables: list[Table] = []
+        self.comparisons: list[Comparison] = []
+        self.floor_ms: float | None = None  # from SIGKILL to the close of the victim's socket
         self._rounds = (directory / "rounds.jsonl").open("w")
-        self._tables = (directory / "figures.md").open("w")
         self._lock = threading.Lock()
 
     def round(self, **values: Any) -> None:
@@ -45,19 +72,19 @@ class Results:
             self._rounds.flush()
 
     def say(self, line: str = "") -> None:
-        """A line of the report, shown and kept."""
-        with self._lock:
-            print(line, flush=True)
-            self._tables.write(line + "\n")
-            self._tables.flush()
+        """A line for whoever watches the run."""
+        print(line, flush=True)
 
     def table(self, heading: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
-        lines = [f"## {heading}", "", "| " + " | ".join(columns) + " |"]
-        lines.append("| --- |" + " ---: |" * (len(columns) - 1))
-        lines += ["| " + " | ".join(map(str, row)) + " |" for row in rows]
-        for line in [*lines, ""]:
-            self.say(line)
+        table = Table(heading, list(columns), [list(map(str, row)) for row in rows])
+        self.tables.append(table)
+        self.say(f"## {heading}\n\n{table.markdown()}\n")
+
+    def compare(
+        self, scenario: str, unit: str, ours: float, rival: str, theirs: float, readme: bool = False
+    ) -> None:
+        """A row of the summary in docs/figures.md. Failovers, in "ms", are also in the picture."""
+        self.comparisons.append(Comparison(scenario, unit, ours, rival, theirs, readme))
 
     def close(self) -> None:
         self._rounds.close()
-        self._tables.close()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks a built checkout against the releases; docs/compatibility.md describes the checks.
+# Checks a built checkout against the releases; tests/compat/README.md describes the checks.
 #   compat.sh [PYTEST OPTION]...       old examples, API listings and stored fixtures
 #   compat.sh all [PYTEST OPTION]...   also builds the releases and runs them beside this checkout
 #   compat.sh renew CHECKOUT           writes the listings and fixtures of a release from its built checkout

@@ -2,7 +2,7 @@
 # Leaves each rule of the protocol out in turn (core/engine/rules.h) and shows what notices: the engine's own
 # tests, and the simulator with the engine's assertions off, by the invariant named in the table below.
 # Ends non-zero if a rule can be left out unseen, or if another invariant notices than the one expected: then a
-# test or a checker is missing, or the rule is superfluous (docs/simulator.md lists the exceptions).
+# test or a checker is missing, or the rule is superfluous (tests/sim/README.md lists the exceptions).
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/env.sh"
 cd "$root"

@@ -16,6 +16,17 @@
  * store refuses. Requests are lost, late without limit, and applied without their sender hearing of
  * it. */
 
+/* The violation that Spin finds without each rule, and the length of the shortest such history:
+ *
+ *   EXPECTED_BEAT: A late claim overwrites a record that has since been renewed. (12 steps in
+ *     lease.pml, 11 in quorum.pml)
+ *   TIME_FROM_SEND: A delayed reply extends a lease that others saw expire. (10 steps in lease.pml,
+ *     9 in quorum.pml)
+ *   RELEASE_AFTER_NO: The record is vacant while its holder still leads. (9 steps in lease.pml, 9
+ *     in quorum.pml)
+ *   HOLD one tick short: The record is taken in the last tick of a lease. (9 steps in lease.pml, 8
+ *     in quorum.pml) */
+
 #ifndef MEMBERS
 #define MEMBERS 3
 #endif

@@ -11,6 +11,27 @@
  * used at any time, by anyone. Votes are given without a call, and anybody may be made a voter
  * or removed at any time; the rules about these (ACKED_ONLY, SILENT_REMOVED) spare losses and are not
  * needed here. */
+
+/* The violation that Spin finds without each rule, and the length of the shortest such history:
+ *
+ *   ACK_DEADLINE: A leader that reaches the store but no voter is voted out and keeps leading. (16
+ *     steps)
+ *   ACK_FROM_SEND: A delayed acknowledgement counts as fresh. (21 steps)
+ *   ACK_EVERY_LIST: The store already has a longer list, whose voters depose the leader. (18 steps)
+ *   LIST_CONFIRMED: The store still has the longer list, whose voters depose the leader. (22 steps)
+ *   VOTES_COUNTED: One vote counts as a majority of the recorded list. (14 steps)
+ *   VOTE_SILENCE: A voter votes just after acknowledging. (17 steps)
+ *   VOTE_BINDS: A voter acknowledges a heartbeat after voting. (20 steps)
+ *   VOTE_NOT_SELF: A leader votes against itself and keeps leading. (13 steps)
+ *   VOTE_NAMES: Votes against an earlier leadership are used against the current one. (13 steps)
+ *   CLAIM_ALONE: The previous leader's voters depose a leader that needs no acknowledgements. (22
+ *     steps)
+ *
+ * A longer list counts from the moment it is sent, so the engine publishes the shorter deadline
+ * first (SHORTER_FIRST). A leader paused between the two steps would otherwise repeat the
+ * ACK_EVERY_LIST history.
+ *
+ * Exclusion does not depend on treating a heartbeat as a read of the record. */
 #include "ledger.pml"
 
 #ifndef VOTES_COUNTED

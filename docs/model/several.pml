@@ -7,6 +7,24 @@
  * kept once, with the record. A member that gives up a request takes back what has not arrived;
  * what is late is a request whose sender does nothing else meanwhile. */
 
+/* The violation that Spin finds without each rule, and the length of the shortest such history:
+ *
+ *   HALF: Each of two servers has its own leader. (7 steps)
+ *   EXACT: A late claim overwrites a record that another member has since taken. (7 steps)
+ *   EMPTY: A server forgets its leader and is free at once. (8 steps)
+ *   HOLD one tick short: A record is taken in the last tick of a lease. (8 steps)
+ *   CONFIRMED: A leader continues on one server while the others are taken. (12 steps)
+ *   TIME_FROM_SEND: A delayed claim grants a full lease. (9 steps)
+ *   HIGHEST: The claimant derives its term from one server, and another has already issued that
+ *     term. (8 steps)
+ *   FLOOR: Most servers are empty, and terms restart. (7 steps)
+ *   FRESH_CLAIM: The claimant takes an empty server and relies on outdated terms from the others.
+ *     (10 steps)
+ *   ONE_CHANGE: Two servers are added at once and outvote the original one. (7 steps)
+ *
+ * Retaking an empty server (REGAIN) and releasing what a failed claim took (GIVE_BACK) are optional
+ * steps here. The simulator shows that liveness needs both. */
+
 #ifndef SERVERS
 #define SERVERS 3
 #endif

@@ -5,6 +5,27 @@
  * a majority in one step and ends the leadership before it. Any write that was ever sent may arrive
  * at any time, in any order and repeatedly, at a store that still names its leadership. */
 
+/* The violation that Spin finds without each rule, and the length of the shortest such history:
+ *
+ *   INHERIT: A deposed leader's failed publish appears after the next leader began without it. (5
+ *     steps)
+ *   CHOSEN: A member shows a value that only one store has, because another has a later term's. (10
+ *     steps)
+ *   ANNOUNCE: The first publish fails, the next leader inherits nothing, and the one after it
+ *     inherits that publish. (8 steps)
+ *   NEWER: Two acknowledgements are reordered, and the leader's value goes back. (9 steps)
+ *   UNSURE: A publish that was reported as not written appears. (7 steps)
+ *   WITNESS: One restart and one partition lose an acknowledged value. (11 steps)
+ *   FRESH_BLANK: The same, because a store that was once empty is still assumed to be. (12 steps)
+ *   OUTRANKED: A value from a clock that is ahead replaces publishes that were acknowledged later.
+ *     (14 steps)
+ *   SAME_TERM: After data loss, two leaders have the same term, and one version names two values.
+ *     (21 steps)
+ *
+ * Runs without saved state begin with a value on every store. VALUED=0 shows why: an empty store
+ * and one that never received a value look like an election that has none, so the claimant does not
+ * wait for the third. */
+
 #ifndef TERMS
 #define TERMS 3     /* successful claims */
 #endif

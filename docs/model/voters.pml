@@ -6,6 +6,13 @@
  * and publishes reach a bare majority in one step; seals and copies of the value arrive one by one,
  * at any of the leader's voters. */
 
+/* The violation that Spin finds without each rule, and the length of the shortest such history:
+ *
+ *   ONE_CHANGE: A process moves two lists ahead and becomes a second leader. (4 steps)
+ *   NEWCOMER: The same, for a process started in the middle of a change. (5 steps)
+ *   SEAL: A process that never received the changes becomes a second leader. (10 steps)
+ *   HAND_OVER: A voter is replaced, and the next leader lacks the value. (11 steps) */
+
 #ifndef MEMBERS
 #define MEMBERS 2
 #endif

@@ -21,7 +21,7 @@ def test_nothing_was_removed(area):
         missing, accepted = listed - present, read(file) if file.exists() else set()
         problems += [f"{release} had: {line}" for line in sorted(missing - accepted)]
         problems += [f"{file} needlessly has: {line}" for line in sorted(accepted - missing)]
-    assert not problems, "\n".join(["see docs/compatibility.md", *problems])
+    assert not problems, "\n".join(["see tests/compat/README.md", *problems])
 
 
 ALIASES = HERE / "programs/aliases.c"

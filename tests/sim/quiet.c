@@ -1,5 +1,5 @@
 /* The quiet time after the faults: how soon does somebody lead? Measured against the times that
- * docs/algorithm.md states, each made of this run's own numbers, and again after drills: a kill, a
+ * tests/sim/README.md has, each made of this run's own numbers, and again after drills: a kill, a
  * resignation, a transfer, a stop, a cut, an emptied store. */
 #include "world.h"
 

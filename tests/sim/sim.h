@@ -115,7 +115,7 @@ typedef struct sim_wish {
     uint32_t drift_ppm;
 } sim_wish;
 
-/* The invariants, by number and name; docs/algorithm.md says what fails each. */
+/* The invariants, by number and name; README.md says what fails each. */
 // clang-format off
 #define SIM_INVARIANT_MAP(X)                                                                       \
     X(NONE,      "none",      "")                                                                  \

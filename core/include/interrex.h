@@ -241,7 +241,7 @@ IRX_API void irx_members_free(irx_member_info *members);
  * irx_text_free. */
 IRX_API int irx_election_history(irx_election *election, char **text);
 
-/* All of the above that the status page shows, as one line of JSON; docs/status.md has an example.
+/* All of the above that the status page shows, as one line of JSON; docs/status.md lists its fields.
  * The caller frees it with irx_text_free. */
 IRX_API int irx_election_state(irx_election *election, char **json);
 IRX_API void irx_text_free(char *text);

@@ -1,7 +1,7 @@
 # `make build` and `make test` on a bare Debian 12 (root, with git and make) bring in all they need.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: build demo docs test test-more test-all test-kubernetes test-portable test-windows bench picture packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
+.PHONY: build demo docs test test-more test-all test-kubernetes test-portable test-windows bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
 
 # What is asked for by name runs in full.
 test-all test-portable sanitize servers fuzz model mutants: export INTERREX_TESTS = all
@@ -51,12 +51,8 @@ test-windows: build ## the Windows packages under Wine, on real servers; needs m
 	@scripts/test.sh windows
 	@scripts/with-env.sh tests/windows/run
 
-bench: build ## fail-over times and costs, beside other packages
-	@scripts/build.sh all
-	@scripts/with-env.sh bench/run
-
-picture: build ## the fail-over that README shows, from a new one
-	@scripts/with-env.sh bench/failover/record
+bench: build ## failover times and costs beside the rivals, written into docs/figures.md and the README
+	@bench/run
 
 packages: ## all that is published, in dist/; TARGETS="x64 darwin-arm64" builds only these
 	@scripts/bootstrap.sh binutils-aarch64-linux-gnu binutils-x86-64-linux-gnu

@@ -16,6 +16,7 @@ from harness.member import Cluster, Member, cpu_seconds
 from harness.results import Results, percentile, text
 from harness.server import Redis, redis
 
+PROTOCOLS = ("lease", "quorum")
 PROCESSES = 10
 LIMIT_S = 60
 SETTLE_S = 2  # longer than a poll, so that every member has read the last change
@@ -53,12 +54,20 @@ def measure(server: Redis, cluster: Cluster, act: Callable[[], None]) -> dict[st
     lost = sum(sum(member.defeats.values()) for member in cluster.members)
     cluster.forget()
     return {
-        "seconds": seconds,
-        "Redis CPU s": cpu_after - cpu_before,
-        "MB out": (bytes_after - bytes_before) / 1e6,
-        "other client's p99, ms": percentile(latencies.result(), 0.99),
-        "leaderships ended": lost,
+        "Seconds": seconds,
+        "Server CPU, s": cpu_after - cpu_before,
+        "MB sent": (bytes_after - bytes_before) / 1e6,
+        "Other client's p99, ms": percentile(latencies.result(), 0.99),
+        "Leaders lost": lost,
     }
+
+
+def await_start(cluster: Cluster) -> None:
+    cluster.until(
+        lambda: all(it.started for it in cluster.members) and bool(cluster.leaders()),
+        LIMIT_S,
+        "all members and a leader",
+    )
 
 
 def events(protocol: str, members: int, results: Results) -> dict[str, dict[str, float]]:
@@ -71,11 +80,7 @@ def events(protocol: str, members: int, results: Results) -> dict[str, dict[str,
                 rows = f":{members + 2}"
                 server.until(lambda said: said == rows, "HLEN", "interrex:{crowd}:members")
                 cluster.listen(0.01)
-                cluster.until(
-                    lambda: all(it.started for it in cluster.members) and bool(cluster.leaders()),
-                    LIMIT_S,
-                    "all members and a leader",
-                )
+                await_start(cluster)
 
             def start() -> None:
                 for _ in range(PROCESSES):
@@ -94,19 +99,45 @@ def events(protocol: str, members: int, results: Results) -> dict[str, dict[str,
             server.restart()
             for member in cluster.members:
                 member.leading.clear()
-            found["empty restart of Redis"] = measure(server, cluster, await_all)
+            found["restart"] = measure(server, cluster, await_all)
             found["stop"] = measure(server, cluster, stop)
     return found
 
 
+def joining_mb(protocol: str, members: int, results: Results) -> float:
+    """What Redis sends when each member is a process, and none asks for the member list."""
+    with redis() as server:
+        command = [*COMMANDS["C"], server.url, "crowd"]
+        log = results.directory / "members.log"
+        with Cluster(lambda: Member(command, {"PROTOCOL": protocol}, log)) as cluster:
+
+            def start() -> None:
+                for _ in range(members):
+                    cluster.add()
+                await_start(cluster)
+
+            values = measure(server, cluster, start)
+    results.round(section="crowd", protocol=protocol, members=members, event="processes", **values)
+    return values["MB sent"]
+
+
 def run(results: Results) -> None:
-    rows, columns = [], ["members of one election"]
-    for protocol in ("lease", "quorum"):
+    rows, columns = [], ["Protocol, event"]
+    for protocol in PROTOCOLS:
         for members in (100, 1000):
             for event, values in events(protocol, members, results).items():
                 results.round(
                     section="crowd", protocol=protocol, members=members, event=event, **values
                 )
-                rows.append([f"{protocol}, {members}: {event}", *map(text, values.values())])
+                *measured, lost = values.values()
                 columns[1:] = values
-    results.table(f"Crowds on Redis, in {PROCESSES} processes", columns, rows)
+                if members == 1000 and (event != "no members" or not rows):
+                    name = f"`{protocol}`, {event}" if rows else "No members"
+                    rows.append([name, *map(text, measured), str(lost)])
+    results.table("1,000 members on Redis", columns, rows)
+    rows = []
+    for protocol in PROTOCOLS:
+        few, many = (joining_mb(protocol, members, results) for members in (100, 300))
+        rows.append([f"`{protocol}`", text(few), text(many), text(many / few)])
+    columns = ["Protocol", "100 members", "300 members", "Ratio (3 is linear)"]
+    results.table("Megabytes that Redis sends at a start, with a process per member", columns, rows)

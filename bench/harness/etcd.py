@@ -1,8 +1,7 @@
 """Elections in etcd, beside etcd's own recipe: fail-over, the cost of waiting, many elections.
 
 Every server is one member with etcd's default timing, and waits for its disk. The recipe is run by
-etcdctl: `elect` has a lease of 60 s, and `lock`, which queues in the same way, takes one as short
-as ours.
+`etcdctl lock`, which queues as `etcdctl elect` does, and takes a lease as short as ours.
 """
 
 from __future__ import annotations
@@ -27,8 +26,9 @@ from harness.member import Cluster, Member, TimedOut, cpu_seconds, resident_mb
 from harness.results import NEVER, Results, percentile, text
 from harness.server import free_port
 
-SIGNALS = (signal.SIGKILL, signal.SIGTERM, signal.SIGSTOP)
-ELECT, LOCK = "elect", "lock --ttl=2"
+SCENARIOS = {signal.SIGKILL: "Killed leader", signal.SIGSTOP: "Frozen leader"}
+LOCK = "lock --ttl=2"
+ETCDCTL = "`etcdctl lock`"
 CAP_S = 30
 SETTLE_S = 3
 
@@ -103,9 +103,8 @@ def etcd() -> Iterator[Etcd]:
 class Recipe(Member):
     """An etcdctl, which prints nothing until it leads. The moment is read here, behind the pipe."""
 
-    def __init__(self, server: Etcd, command: str, name: str) -> None:
-        words = [*command.split(), name, *(["me"] if command == ELECT else [])]
-        super().__init__(["etcdctl", f"--endpoints={server.address}", *words])
+    def __init__(self, server: Etcd, name: str) -> None:
+        super().__init__(["etcdctl", f"--endpoints={server.address}", *LOCK.split(), name])
         self.started = True
 
     def read(self) -> None:
@@ -118,19 +117,17 @@ class Recipe(Member):
 # ---- fail-over -----------------------------------------------------------------------------------
 
 
-def recipe_rounds(
-    server: Etcd, command: str, sig: signal.Signals, rounds: int, results: Results
-) -> list[float]:
-    case = f"{sig.name} etcdctl {command}"
+def recipe_rounds(server: Etcd, sig: signal.Signals, rounds: int, results: Results) -> list[float]:
+    case = f"{sig.name} etcdctl"
     times = []
-    with Cluster(lambda: Recipe(server, command, case)) as cluster:
+    with Cluster(lambda: Recipe(server, case)) as cluster:
         for number in range(1, rounds + 1):
             while len(cluster.members) < MEMBERS:
                 cluster.add()
             cluster.until(lambda: bool(cluster.leaders()), CAP_S, "a leader")
             cluster.listen(0.3 + random.uniform(0, PHASE_S))
             victim = cluster.leaders()[0]
-            times.append(failover.strike(cluster, victim, sig, cap_s=90))
+            times.append(failover.strike(cluster, victim, sig))
             cluster.remove(victim)
             results.round(section="etcd", case=case, round=number, ms=times[-1])
     return times
@@ -138,34 +135,26 @@ def recipe_rounds(
 
 def failovers(quick: bool, results: Results) -> None:
     """All cases at once, since they mostly wait."""
-    rounds = 3 if quick else 20
+    rounds = 3 if quick else 25
 
     def ours(sig: signal.Signals) -> list[float]:
         case = Case(sig, "etcd", "Node", rounds, rounds)
         return failover.run_case(case, [server.url] * MEMBERS, quick, results)[0]
 
-    with etcd() as server, ThreadPoolExecutor(3 * len(SIGNALS)) as pool:
-        cases = {}
-        for sig in SIGNALS:
-            cases[f"{sig.name} Interrex, Node"] = pool.submit(ours, sig)
-            for command in (LOCK, ELECT):
-                takes_a_minute = command == ELECT and sig != signal.SIGTERM
-                if not (takes_a_minute and quick):
-                    cases[f"{sig.name} `etcdctl {command}`"] = pool.submit(
-                        recipe_rounds,
-                        server,
-                        command,
-                        sig,
-                        1 if takes_a_minute else rounds,
-                        results,
-                    )
-        rows = []
-        for name, case in cases.items():
-            times = case.result()
-            shares = [text(percentile(times, share)) for share in (0, 0.5, 0.9, 1)]
-            rows.append([name, len(times), *shares, times.count(NEVER)])
-    columns = ["signal, elector", "rounds", "min ms", "median", "p90", "max", "never"]
-    results.table("etcd: signal to the next leader, ms", columns, rows)
+    with etcd() as server, ThreadPoolExecutor(2 * len(SCENARIOS)) as pool:
+        cases = {
+            sig: (pool.submit(ours, sig), pool.submit(recipe_rounds, server, sig, rounds, results))
+            for sig in SCENARIOS
+        }
+    rows = []
+    for sig, pair in cases.items():
+        for name, case in zip(("Interrex", ETCDCTL), pair, strict=True):
+            shares = (text(percentile(case.result(), share)) for share in (0.5, 1))
+            rows.append([f"{sig.name}, {name}", *shares])
+        own, theirs = (percentile(case.result(), 0.5) for case in pair)
+        results.compare(f"{SCENARIOS[sig]}, etcd", "ms", own, ETCDCTL, theirs)
+    heading = f"Milliseconds to the next leader, {rounds} rounds each"
+    results.table(heading, ["Signal, elector", "Median", "Max"], rows)
 
 
 # ---- while nothing happens -----------------------------------------------------------------------
@@ -187,11 +176,7 @@ def steady_row(members: int, ours: bool, window_s: float, results: Results) -> l
     """Each member is a process, and all begin at once."""
 
     def begin() -> Member:
-        return (
-            Member([*COMMANDS["C"], server.url, "steady"])
-            if ours
-            else Recipe(server, LOCK, "steady")
-        )
+        return Member([*COMMANDS["C"], server.url, "steady"]) if ours else Recipe(server, "steady")
 
     with etcd() as server, Cluster(begin) as cluster:
         begun = time.monotonic()
@@ -246,7 +231,6 @@ def scale_row(elections: int, profile: str, window_s: float, results: Results) -
 
 def run(quick: bool, results: Results) -> None:
     window_s = 3 if quick else 6
-    failovers(quick, results)
     rows = [
         steady_row(members, ours, window_s, results)
         for members in (3, 20, 100)

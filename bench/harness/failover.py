@@ -219,6 +219,20 @@ def run(cases: list[Case], heading: str, quick: bool, results: Results) -> None:
     results.table(heading, columns, rows)
 
 
+def kills(quick: bool, results: Results) -> None:
+    run(KILLS, "Signal to the next leader, ms", quick, results)
+
+
+def stops(quick: bool, results: Results) -> None:
+    run(STOPS, "SIGSTOP to the next leader, ms", quick, results)
+
+
+def deployed(quick: bool, results: Results) -> None:
+    heading = "Redis by TLS, behind Sentinel, in a cluster: signal to the next leader, ms"
+    run(DEPLOYMENTS, heading, quick, results)
+    primaries(quick, results)
+
+
 def primaries(quick: bool, results: Results) -> None:
     """A leader lives on, and its primary is killed: how long until somebody leads on the other?"""
     rows = []

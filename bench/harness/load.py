@@ -7,10 +7,8 @@ from __future__ import annotations
 
 import contextlib
 import os
-import pathlib
 import re
 import signal
-import subprocess
 import tempfile
 import time
 from collections.abc import Callable, Iterator
@@ -225,11 +223,13 @@ def scale(quick: bool, results: Results) -> None:
     results.table(f"A process with many elections, over {window_s} s", columns, rows)
 
 
-# ---- the machine ---------------------------------------------------------------------------------
-
-
-def machine() -> str:
-    memory = pathlib.Path("/proc/meminfo").read_text().split()[1]
-    cores = subprocess.run(["nproc"], capture_output=True, text=True, check=True).stdout.strip()
-    kernel = pathlib.Path("/proc/sys/kernel/osrelease").read_text().split(".")[:2]
-    return f"{cores} cores, {int(memory) / 1e6:.0f} GB of memory, Linux {'.'.join(kernel)}"
+def thousand(quick: bool, results: Results) -> None:
+    window_s = 2 if quick else 10
+    rows = []
+    for medium, name in (("redis", "Redis"), ("postgres", "PostgreSQL"), ("local", "`local:`")):
+        leader, standby = process_rows(medium, "C", 1000, window_s, results)
+        _, _, cpu, server_cpu, resident, *_ = leader
+        server_cpu = "" if medium == "local" else server_cpu
+        rows.append([name, cpu, standby[2], server_cpu, resident, standby[-1]])
+    columns = ["Backend", "Leader CPU", "Standby CPU", "Server CPU", "Leader MB", "Failover, ms"]
+    results.table(f"1,000 elections, over {window_s} s", columns, rows)

@@ -7,12 +7,9 @@ follows, is ``never``: within the cap.
 
 from __future__ import annotations
 
-import pathlib
 import random
 import signal
-import subprocess
 import time
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
@@ -48,13 +45,6 @@ PEERS = [
     ),
     Peer("safe-redis-leader", "safe-redis-leader", "member.js", "Redis"),
 ]
-
-
-def install(folder: pathlib.Path) -> None:
-    if (folder / "node_modules/.package-lock.json").exists():
-        return
-    command = ["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]
-    subprocess.run(command, cwd=folder, check=True, stdout=subprocess.DEVNULL)
 
 
 def one_round(peer: Peer, number: int, port: int, cap_s: float, results: Results) -> list[float]:
@@ -96,12 +86,10 @@ def one_round(peer: Peer, number: int, port: int, cap_s: float, results: Results
     return [first_s, next_s]
 
 
-def run(quick: bool, results: Results, meanwhile: Callable[[], None]) -> None:
-    """All rounds at once, and `meanwhile` beside them once they have started."""
+def run(quick: bool, results: Results) -> None:
+    """All rounds at once."""
     cap_s = 60 if quick else CAP_S
     rounds = range(1, (1 if quick else ROUNDS) + 1)
-    for peer in (peer for peer in PEERS if not peer.ours):
-        install(BENCH / "peers" / peer.folder)
     with redis() as store, postgres() as database:
         for number in rounds:
             database.say(f"CREATE DATABASE round{number}")
@@ -115,7 +103,6 @@ def run(quick: bool, results: Results, meanwhile: Callable[[], None]) -> None:
                 )
                 for peer, number in every
             }
-            meanwhile()
     rows = []
     for peer in PEERS:
         pairs = [took[peer, number].result() for number in rounds]

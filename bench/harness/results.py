@@ -31,6 +31,14 @@ def text(value: float) -> str:
     return f"{value:.1f}" if value >= 10 else f"{value:.2f}"
 
 
+def amount(value: float, unit: str) -> str:
+    if value == NEVER:
+        return "never"
+    if unit == "ms" and value >= 1000:
+        value, unit = value / 1000, "s"
+    return f"{text(value)} {unit}"
+
+
 @dataclass
 class Table:
     heading: str

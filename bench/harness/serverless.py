@@ -12,6 +12,7 @@ import re
 import signal
 import subprocess
 import tempfile
+import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
@@ -62,7 +63,6 @@ def one_round(number: int, case: Case) -> float:
 
 
 def failover(rounds: int, results: Results) -> None:
-    subprocess.run([ROOT / "scripts/go.sh", "bench/peers/etcd-raft"], check=True)
     kinds = ((signal.SIGKILL, signal.SIGSTOP), HEARTBEAT_MS, (3, 5, 7), ("peers://", "etcd raft"))
     cases = [Case(*values) for values in itertools.product(*kinds)]
 
@@ -76,6 +76,34 @@ def failover(rounds: int, results: Results) -> None:
         rows = list(pool.map(row, brief))
         rows += pool.map(row, [case for case in cases if case not in brief])
     results.table("Without a server: signal to the next leader, ms", COLUMNS, rows)
+
+
+def beside_raft(quick: bool, results: Results) -> None:
+    """Three peers at the default profile. Each case has several elections, all at once."""
+    rounds, lanes = (2, 2) if quick else (17, 6)
+    subjects = {"peers://": "`peers://`", "etcd raft": "etcd's Raft"}
+    scenarios = {signal.SIGKILL: "Killed leader", signal.SIGSTOP: "Frozen leader"}
+    cases = [Case(sent, "default", 3, subject) for sent in scenarios for subject in subjects]
+
+    def lane(number: int) -> list[float]:
+        time.sleep(random.uniform(0, 3))  # so that the lanes do not start processes together
+        return [one_round(number, cases[number // lanes]) for _ in range(rounds)]
+
+    times: dict[Case, list[float]] = {case: [] for case in cases}
+    with ThreadPoolExecutor(len(cases) * lanes) as pool:
+        for number, part in enumerate(pool.map(lane, range(len(cases) * lanes))):
+            times[cases[number // lanes]] += part
+    rows = []
+    for case, values in times.items():
+        name = f"{case.sent.name}, {subjects[case.subject]}"
+        for ms in values:
+            results.round(section="raft", case=name, ms=ms)
+        rows.append([name, *(text(percentile(values, share)) for share in (0.5, 0.99))])
+    heading = f"Milliseconds to the next leader, {rounds * lanes} rounds each"
+    results.table(heading, ["Signal, elector", "Median", "p99"], rows)
+    for sent, scenario in scenarios.items():
+        ours, theirs = (percentile(times[case], 0.5) for case in cases if case.sent == sent)
+        results.compare(f"{scenario}, `peers://`", "ms", ours, subjects["etcd raft"], theirs)
 
 
 def packet_cost(results: Results) -> None:

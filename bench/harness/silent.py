@@ -15,12 +15,16 @@ from concurrent.futures import Future, ThreadPoolExecutor
 
 from harness.failover import BENCH, CAP_S, COMMANDS, PHASE_S, place, strike
 from harness.member import Cluster, Member
-from harness.peers import install
 from harness.results import Results, percentile, text
 
-RIVAL = "redis-semaphore"
-FOLDER = BENCH / "peers" / RIVAL
-CASES = (RIVAL, "redis", "postgres", "redis+quorum", "peers")
+RIVAL = "`redis-semaphore`"
+SEMAPHORE = ["node", str(BENCH / "peers/redis-semaphore/member.js")]
+CASES = {
+    RIVAL: "redis",
+    "Redis": "redis",
+    "PostgreSQL": "postgres",
+    "`redis+quorum://`": "redis+quorum",
+}
 ELECTIONS = 3
 SETTLE_S = 0.5  # for a new or resumed member to connect
 
@@ -44,24 +48,23 @@ def rounds(commands: list[list[str]], count: int, log: pathlib.Path) -> list[flo
 
 
 def run(quick: bool, results: Results) -> None:
-    install(FOLDER)
     log = results.directory / "members.log"
     started: dict[str, list[Future[list[float]]]] = {case: [] for case in CASES}
     with contextlib.ExitStack() as stack, ThreadPoolExecutor(len(CASES) * ELECTIONS) as pool:
-        for case in CASES:
-            program = ["node", str(FOLDER / "member.js")] if case == RIVAL else COMMANDS["Node"]
+        for case, medium in CASES.items():
+            program = SEMAPHORE if case == RIVAL else COMMANDS["Node"]
+            urls = stack.enter_context(place(medium))
             for number in range(ELECTIONS):
-                if number == 0 or case == "peers":  # whose members each need a port
-                    urls = stack.enter_context(place("redis" if case == RIVAL else case))
                 commands = [[*program, url, f"silent{number}"] for url in urls]
-                started[case].append(pool.submit(rounds, commands, 8 if quick else 34, log))
+                started[case].append(pool.submit(rounds, commands, 3 if quick else 34, log))
     times = {case: [ms for it in started[case] for ms in it.result()] for case in CASES}
+    medians = {case: percentile(values, 0.5) for case, values in times.items()}
     rows = []
     for case, values in times.items():
         for ms in values:
             results.round(section="silent", case=case, ms=ms)
-        shown = [text(percentile(values, share)) for share in (0, 0.5, 0.9, 0.99, 1)]
-        ratio = percentile(values, 0.5) / percentile(times[RIVAL], 0.5)
-        rows.append([case, str(len(values)), *shown, text(ratio)])
-    columns = ["elector", "rounds", "min ms", "median", "p90", "p99", "max", f"median / {RIVAL}'s"]
-    results.table("SIGSTOP to the next leader, timeout 1.5 s and heartbeat 300 ms", columns, rows)
+        shown = (medians[case], percentile(values, 0.99), medians[case] / medians[RIVAL])
+        rows.append([case, *map(text, shown)])
+    heading = f"Milliseconds from SIGSTOP to the next leader, {len(times[RIVAL])} rounds each"
+    results.table(heading, ["Elector", "Median", "p99", "Ratio of medians"], rows)
+    results.compare("Frozen leader, Redis", "ms", medians["Redis"], RIVAL, medians[RIVAL], True)

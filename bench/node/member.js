@@ -3,18 +3,23 @@
 //
 //     node member.js URL NAME [ELECTIONS]
 //
-// PROTOCOL in the environment is the option. BALLAST_MB makes it as large as an application. It ends when its stdin does, and hands over on SIGTERM.
+// PROTOCOL and LINKS in the environment are the options. BALLAST_MB makes it as large as an application. It ends when its stdin does, and hands over on SIGTERM.
 
 const { Election } = require('interrex');
 
 const [url, name, count = '1'] = process.argv.slice(2);
-const protocol = process.env.PROTOCOL;
+const { PROTOCOL: protocol, LINKS: links } = process.env;
 const ballast = Buffer.alloc(Number(process.env.BALLAST_MB ?? 0) * 1024 * 1024, 1);
 const say = (...words) => process.stdout.write(`@${words.join(' ')}\n`);
 const now = () => process.hrtime.bigint(); // CLOCK_MONOTONIC
 
 const elections = Array.from({ length: Number(count) }, (_, index) => {
-  const election = new Election({ name: index === 0 ? name : `${name}.${index}`, url, protocol });
+  const election = new Election({
+    name: index === 0 ? name : `${name}.${index}`,
+    url,
+    protocol,
+    links,
+  });
   election.on('elected', () => {
     const at = now();
     say(election.isLeader() ? 'leader' : 'elected-only', at, index);

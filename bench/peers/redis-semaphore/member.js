@@ -1,6 +1,6 @@
 'use strict';
 // redis-semaphore's mutex at Interrex's default timeout and heartbeat. Waiters retry every 10 ms, which is its default.
-// It reports each acquisition at once, in the lines of bench/harness/member.py.
+// It reports each acquisition at once, in the lines of bench/harness/member.py, and releases at SIGTERM.
 //
 //     node member.js URL KEY
 
@@ -11,6 +11,7 @@ const { Mutex } = load('redis-semaphore');
 
 const [url, key] = process.argv.slice(2);
 const redis = new Redis(url);
+let release = async () => {};
 
 async function compete() {
   const mutex = new Mutex(redis, key, {
@@ -22,10 +23,12 @@ async function compete() {
       compete();
     },
   });
+  release = () => mutex.release();
   await mutex.acquire();
   console.log(`@leader ${process.hrtime.bigint()} 0`);
 }
 
+process.on('SIGTERM', () => release().then(() => process.exit(0)));
 process.stdin.resume();
 process.stdin.on('end', () => process.exit(0));
 redis.once('ready', () => console.log('@started'));

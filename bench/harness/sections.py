@@ -1,0 +1,68 @@
+"""What can be measured, and the order of `make bench`.
+
+To add a section, write a function that takes `results` (and `quick`, if it can be shortened) and
+add a row here. A headline section also needs its markers in docs/figures.md.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+Command = tuple[str, ...]
+
+SEMAPHORE = ("bench/peers/install", "redis-semaphore")
+RAFT = ("scripts/go.sh", "bench/peers/etcd-raft")
+KUBERNETES = (("scripts/kube-apiserver.sh",), ("scripts/go.sh", "tests/kubernetes/programs"))
+PACKAGES = (
+    *("bench/peers/install", "nest-leader-election", "bonkboykz-nestjs-leader-election"),
+    "safe-redis-leader",
+)
+VALGRIND = ("scripts/bootstrap.sh", "valgrind")
+
+
+@dataclass(frozen=True)
+class Section:
+    name: str
+    function: str  # MODULE:FUNCTION, imported only by the process that runs it
+    limit_s: float = 3600  # after which it counts as failed
+    setup: tuple[Command, ...] = ()
+
+
+# One step after another. The sections of a step run at once, so they must mostly wait.
+# The limits leave room for one section to hang within a run of 20 minutes.
+HEADLINE = (
+    (Section("cost", "harness.cost:run", 90),),
+    (Section("handover", "harness.handover:run", 300, (SEMAPHORE,)),),
+    (Section("advisory", "harness.postgres_rival:run", 240),),
+    (
+        Section("silent", "harness.silent:run", 240, (SEMAPHORE,)),
+        Section("raft", "harness.serverless:beside_raft", 240, (RAFT,)),
+        Section("etcd", "harness.etcd:failovers", 240),
+    ),
+    (Section("idle", "harness.idle:run", 120, (SEMAPHORE,)),),
+    (Section("elections", "harness.load:thousand", 180),),
+    (Section("crowd", "harness.crowd:run", 240),),
+    (Section("postgres-fleet", "harness.postgres_fleet:run", 180),),
+    (Section("etcd-fleet", "harness.etcd_fleet:run", 180),),
+    (Section("kubernetes", "harness.kubernetes:run", 400, KUBERNETES),),
+)
+OTHERS = (
+    Section("kills", "harness.failover:kills"),
+    Section("stops", "harness.failover:stops"),
+    Section("machines", "harness.machines:run"),
+    Section("deployments", "harness.failover:deployed"),
+    Section("reconnect", "harness.reconnect:run"),
+    Section("peers", "harness.peers:run", setup=(PACKAGES,)),
+    Section("steady", "harness.load:steady"),
+    Section("postgres-steady", "harness.postgres_load:steady"),
+    Section("scale", "harness.load:scale"),
+    Section("etcd-load", "harness.etcd:run"),
+    Section("kubernetes-scale", "harness.kubernetes:run_scale", setup=KUBERNETES),
+    Section("wear", "harness.postgres_load:wears"),
+    Section("serverless", "harness.serverless:run", setup=(RAFT, VALGRIND)),
+    Section("rolling", "harness.rolling:run"),
+    Section("command", "harness.command:run"),
+    Section("jobs", "harness.jobs:run"),
+)
+PUBLISHED = [section.name for step in HEADLINE for section in step]
+BY_NAME = {section.name: section for step in (*HEADLINE, OTHERS) for section in step}

@@ -48,12 +48,14 @@ def measure(
         os.getloadavg()[0],
     )
     begun = time.monotonic()
+    ended: list[Section] = []
     for step in steps:
         names = ", ".join(section.name for section in step)
         print(f"bench: {names}, after {time.monotonic() - begun:.0f} s", flush=True)
         failures |= run_together([it for it in step if it.name not in failures], directory, quick)
         run.seconds, run.load_after = time.monotonic() - begun, os.getloadavg()[0]
-        for section in step:
+        ended += step
+        for section in ended:  # the earlier ones too, so that each has the whole run's duration
             saved.save_run(directory / section.name, run, section.name in failures)
     print(f"bench: took {run.seconds:.0f} s; the results are in {directory}")
     return failures

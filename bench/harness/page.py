@@ -29,14 +29,11 @@ def fill(source: str, blocks: Mapping[str, str]) -> str:
 
 
 def runs(found: Mapping[str, Saved]) -> list[tuple[Run, list[str]]]:
-    """The runs that the results come from, oldest first, each as of its end, with its sections."""
-    names: dict[str, list[str]] = {}
+    """The runs that the results come from, oldest first, each with its sections."""
+    by_start: dict[str, tuple[Run, list[str]]] = {}
     for name, saved in found.items():
-        names.setdefault(saved.run.begun, []).append(name)
-    return [
-        (max((found[name].run for name in names[begun]), key=lambda run: run.seconds), names[begun])
-        for begun in sorted(names)
-    ]
+        by_start.setdefault(saved.run.begun, (saved.run, []))[1].append(name)
+    return [by_start[begun] for begun in sorted(by_start)]
 
 
 def describe(run: Run) -> str:
@@ -49,9 +46,8 @@ def describe(run: Run) -> str:
 
 def provenance(found: Mapping[str, Saved]) -> str:
     (first, _), *later = runs(found)
-    lines = [
-        f"{'Most figures' if later else 'These figures'} come from one run of {describe(first)}"
-    ]
+    origin = f"{len(later) + 1} runs. The first was" if later else "one run of"
+    lines = [f"These figures come from {origin} {describe(first)}"]
     lines += ["", f"- **Machine:** {first.machine}.", f"- **Versions:** {first.versions}."]
     for run, names in later:
         line = (

@@ -21,7 +21,7 @@ class Run:
     versions: str
     quick: bool
     load_before: float
-    load_after: float = 0.0  # these two as of the end of the section
+    load_after: float = 0.0
     seconds: float = 0.0
 
 

@@ -88,7 +88,7 @@ def test_a_rerun_and_a_quick_run_are_named(root, found):
         RUN, command="bench/run crowd", begun="2030-01-03", machine="a slide rule", quick=True
     )
     figures, readme, _ = write(root, found)
-    assert "Most figures come from one run of `make bench`" in figures
+    assert "from 2 runs. The first was `make bench`" in figures
     assert "`crowd`, by `bench/run crowd` on 2030-01-03" in figures
     assert "a slide rule" in figures
     assert "in 2 runs" in readme
@@ -134,4 +134,5 @@ def test_a_run_outlives_its_failing_sections(tmp_path, monkeypatch):
     failures = main.measure(steps, "make bench", tmp_path, False)
     assert set(failures) == {"raises", "hangs", "unready", "empty"}
     assert all(main.saved.load(tmp_path / name).measured is None for name in failures)
+    assert main.saved.load(tmp_path / "raises").run == main.saved.load(tmp_path / "good").run
     assert main.saved.load(tmp_path / "good").measured.tables[0].rows == [["new"]]

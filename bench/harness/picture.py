@@ -18,14 +18,10 @@ PAGE = """<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 760 {height}" rol
     line {{ stroke: #8c959f; stroke-opacity: 0.3 }}
     .ours {{ fill: #1a7f37 }}
     rect.theirs {{ fill: #8c959f }}
-    line.floor {{ stroke: #cf222e; stroke-opacity: 1; stroke-dasharray: 3 3 }}
-    text.floor {{ fill: #cf222e }}
     .tick {{ text-anchor: middle }}
     @media (prefers-color-scheme: dark) {{
       text {{ fill: #9198a1 }}
       .ours {{ fill: #3fb950 }}
-      line.floor {{ stroke: #f85149 }}
-      text.floor {{ fill: #f85149 }}
     }}
   </style>
 {shapes}
@@ -52,9 +48,6 @@ def draw(rows: Sequence[Comparison], floor_ms: float | None) -> str:
         plain = html.escape(words.replace("`", ""), quote=False)
         shapes.append(f'<text x="{left:g}" y="{y}" class="{kind}">{plain}</text>')
 
-    def rule(ms: float, top: float, kind: str) -> None:
-        shapes.append(f'<line x1="{x(ms)}" y1="{top}" x2="{x(ms)}" y2="{bottom}" class="{kind}"/>')
-
     def bar(y: float, ms: float, who: str, kind: str) -> None:
         right = x(ms) if ms < math.inf else RIGHT
         size = f'width="{right - LEFT:.1f}" height="{BAR}"'
@@ -63,7 +56,7 @@ def draw(rows: Sequence[Comparison], floor_ms: float | None) -> str:
 
     for power in range(low, math.floor(high) + 1):
         ms = 10.0**power
-        rule(ms, TOP - 4, "grid")
+        shapes.append(f'<line x1="{x(ms)}" y1="0" x2="{x(ms)}" y2="{bottom}"/>')
         text(x(ms), bottom + 16, f"{ms:g} ms" if ms < 1000 else f"{ms / 1000:g} s", "tick")
     for number, row in enumerate(rows):
         y = TOP + PAIR * number
@@ -71,8 +64,7 @@ def draw(rows: Sequence[Comparison], floor_ms: float | None) -> str:
         bar(y, row.ours, "Interrex", "ours")
         bar(y + BAR + 1, row.theirs, row.rival, "theirs")
     if floor_ms:
-        rule(floor_ms, 6, "floor")
-        words = f"floor: a killed Node.js process's socket closes after {amount(floor_ms, 'ms')}"
-        text(x(floor_ms) + 6, 16, words, "floor")
+        text(0, BAR + 3, "Floor: killed Node.js process", "scenario")
+        bar(5, floor_ms, "socket closes after", "theirs")
     drawn = "\n".join(f"  {shape}" for shape in shapes)
     return PAGE.format(height=bottom + 24, title=caption(floor_ms), shapes=drawn)

@@ -65,7 +65,7 @@ def test_a_run_fills_the_pages_and_keeps_their_prose(root, found):
     assert f"![{drawn.findtext('{*}title')}](docs/failover.svg)" in readme
     assert "closes after 2.50 ms" in readme
     widths = [float(bar.get("width")) for bar in drawn.findall("{*}rect")]
-    expected = [math.log10(ms) / math.log10(1250) * max(widths) for ms in (5, 1250, 12, 4)]
+    expected = [math.log10(ms) / math.log10(1250) * max(widths) for ms in (5, 1250, 12, 4, 2.5)]
     assert widths == pytest.approx(expected, abs=0.1)
     assert write(root, found) == [figures, readme, picture]
 

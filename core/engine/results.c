@@ -18,7 +18,10 @@ static void measure(irx_engine *e)
     e->round_trip_next = (e->round_trip_next + 1) % IRX__ROUND_TRIPS;
 }
 
-static void back_off(irx_engine *e, const char *how, int code)
+/* Lost races are normal in a mass start. So many in a row take several timeouts. */
+enum { CONTENDED_QUIETLY = 12 };
+
+static void back_off(irx_engine *e, const char *how, int code, bool is_contended)
 {
     e->failures++;
     uint32_t attempt = e->farewells > 0 ? e->farewells : e->failures; /* a stop is in a hurry */
@@ -32,7 +35,9 @@ static void back_off(irx_engine *e, const char *how, int code)
     irx__trace(e, "%s %s (%s); retrying in %lld ms", NAMES[e->flight.op.kind], how,
                irx_error_name(code),
                (long long)((e->retry_at_ns - e->now_ns) / IRX__MILLISECOND_NS));
-    irx__trouble_refused(e, e->flight.op.kind, code);
+    if (!is_contended || e->failures > CONTENDED_QUIETLY) {
+        irx__trouble_refused(e, e->flight.op.kind, code);
+    }
 }
 
 static void answered(irx_engine *e, const irx_result *result)
@@ -113,7 +118,7 @@ void irx__result_unknown(irx_engine *e, int code)
         irx__trace(e, "%s not answered in time", NAMES[e->flight.op.kind]);
         irx__connections_drop(e, IRX_CHANNEL_COMMAND);
     } else {
-        back_off(e, "unknown", code);
+        back_off(e, "unknown", code, false);
     }
     if (e->stopping && last) {
         irx__life_end(e);
@@ -173,7 +178,7 @@ void irx__result_take(irx_engine *e, const irx_result *result)
     if (result->status != IRX_RESULT_FAILED) {
         answered(e, result);
     } else if (!note_crowd(e, kind, result->error_code)) {
-        back_off(e, "refused", result->error_code);
+        back_off(e, "refused", result->error_code, result->is_contended);
         e->hinted = e->hinted || kind == IRX_OP_READ; /* what it should show is still unseen */
     }
     irx__lead_verify(e);

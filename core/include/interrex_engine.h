@@ -203,6 +203,9 @@ typedef struct irx_result {
     irx_id epoch;   /* the store's, none where not told */
     uint64_t join;  /* JOIN: the number in force */
     int error_code; /* FAILED, UNKNOWN: IRX_E…; the medium reports the story itself */
+    /* FAILED: another member's write came first. The engine backs off, and reports an error only if
+     * this persists. */
+    bool is_contended;
 } irx_result;
 
 /* ---- messages -------------------------------------------------------------------------------- */

@@ -198,7 +198,7 @@ bool irx__table_equals(const irx__table *table, const irx_member *rows, size_t c
                        const char *metas)
 {
     bool same = table->count == count;
-    for (size_t i = 0; same && i < table->count; i++) {
+    for (size_t i = 0; same && rows != table->rows && i < table->count; i++) {
         same = is_same(&table->rows[i], table->metas, &rows[i], metas);
     }
     return same;

@@ -62,6 +62,7 @@ static void as_transaction(const irx_medium *medium, irx__etcd_seat *mine,
     }
     irx__etcd_settle(medium, mine, &join, &inner, &error);
     irx__etcd_forget(mine);
+    irx__etcd_clear_table(mine->table);
 }
 
 static void as_news(irx_medium *medium, const irx__etcd_answer *answer)
@@ -88,7 +89,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     static const irx_url url;
     irx_seat seat = {.name = "cron"};
-    irx__etcd_seat mine = {.seat = &seat, .asks_value = true};
+    irx__etcd_table table = {.seats = 1};
+    irx__etcd_seat mine = {.seat = &seat, .table = &table, .asks_value = true};
     irx_medium medium = {.is_up = true, .process = {UINT64_C(0x9e3779b97f4a7c15), 1}};
     irx__etcd_answer answer;
     irx__etcd_meaning meaning;

@@ -198,7 +198,7 @@ static long join_all(void)
     for (int i = 0; i < SEATS; i += 2) {
         assert_true(peer_wait(loop, &seats[i]->results, 1));
         assert_true(peer_wait(loop, &seats[i + 1]->results, 1));
-        assert_int_equal(seats[i]->seat.member_count + seats[i + 1]->seat.member_count, 1 + 2);
+        assert_int_equal(seats[i]->seat.member_count + seats[i + 1]->seat.member_count, 2 + 2);
     }
     for (int i = 0; i < SEATS; i++) {
         peer_leave(seats[i]);

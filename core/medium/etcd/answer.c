@@ -155,16 +155,23 @@ size_t irx__etcd_listed(const irx__etcd_answer *answer, size_t index)
     return yyjson_arr_size(yyjson_obj_get(range_of(answer, index), "kvs"));
 }
 
-bool irx__etcd_find(const irx__etcd_answer *answer, size_t index, irx__etcd_found *found)
+bool irx__etcd_find_newer(const irx__etcd_answer *answer, size_t index, int64_t known,
+                          irx__etcd_found *found)
 {
     yyjson_val *range = range_of(answer, index);
     yyjson_val *kv = yyjson_arr_get_first(yyjson_obj_get(range, "kvs"));
-    *found = (irx__etcd_found){.count = (size_t)irx__etcd_number(range, "count"), .told = kv};
-    if (kv) {
-        found->revision = irx__etcd_number(kv, "mod_revision");
+    *found = (irx__etcd_found){.count = (size_t)irx__etcd_number(range, "count"),
+                               .revision = irx__etcd_number(kv, "mod_revision")};
+    found->told = kv && (known == 0 || found->revision != known);
+    if (found->told) {
         found->value = irx__etcd_bytes_of(irx__etcd_text(kv, "value"), &found->length);
     }
     return range;
+}
+
+bool irx__etcd_find(const irx__etcd_answer *answer, size_t index, irx__etcd_found *found)
+{
+    return irx__etcd_find_newer(answer, index, 0, found);
 }
 
 bool irx__etcd_each(const irx__etcd_answer *answer, size_t index, size_t prefix_length,

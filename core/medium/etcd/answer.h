@@ -51,6 +51,9 @@ bool irx__etcd_succeeded(const irx__etcd_answer *answer);
 irx__etcd_answer irx__etcd_nested(const irx__etcd_answer *answer);
 /* What its question number `index` found; false where it did not ask one. */
 bool irx__etcd_find(const irx__etcd_answer *answer, size_t index, irx__etcd_found *found);
+/* The same, but a value of this revision is not told. */
+bool irx__etcd_find_newer(const irx__etcd_answer *answer, size_t index, int64_t known,
+                          irx__etcd_found *found);
 /* How many keys question number `index` lists. */
 size_t irx__etcd_listed(const irx__etcd_answer *answer, size_t index);
 /* Calls `each` with what follows the prefix in each of them. False where any is missing or could not

@@ -4,6 +4,8 @@
  *
  *     if the epoch is the one we know: readings, a nested transaction for each change, the presences
  *
+ * The seats of one election share a reading, and their JOINs and LEAVEs share a change.
+ *
  * Routine renewals have batches of their own, without nesting, which cost etcd far less. They stand or
  * fall together; those that fell go the other way.
  *
@@ -12,7 +14,6 @@
 #include "os/libc.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum {
     /* etcd counts the items of a batch together with those of its longest nested transaction; and one
@@ -46,17 +47,16 @@ void irx__etcd_dequeue(irx_medium *medium, irx__etcd_seat *mine)
     if (mine->is_waiting) {
         IRX__QUEUE_REMOVE(&medium->batch.waiting, mine);
     }
-    if (mine->part) {
-        mine->part->mine = NULL;
+    if (mine->is_sent) {
+        IRX__QUEUE_REMOVE(&medium->batch.sent, mine);
     }
-    mine->is_waiting = false;
-    mine->part = NULL;
+    mine->is_waiting = mine->is_sent = false;
 }
 
-/* The seat of this part, which leaves the batch; null where it has left already. */
-static irx__etcd_seat *take_part(irx_medium *medium, size_t index)
+/* The next seat of the batch, which leaves it; null after the last. */
+static irx__etcd_seat *take_sent(irx_medium *medium)
 {
-    irx__etcd_seat *mine = medium->batch.parts[index].mine;
+    irx__etcd_seat *mine = medium->batch.sent.first;
     if (mine) {
         irx__etcd_dequeue(medium, mine);
     }
@@ -70,11 +70,10 @@ static void take_error(irx_medium *medium, irx__etcd_meaning meaning, const irx_
     const size_t count = medium->batch.count;
     const bool mended = meaning == IRX_ETCD_LOGIN || (meaning == IRX_ETCD_TOO_MANY && count > 1);
     irx__etcd_suffer(&medium->lanes[IRX_ETCD_COMMAND], meaning, why);
-    for (size_t i = 0; i < count; i++) {
-        irx__etcd_seat *mine = take_part(medium, i);
-        if (mine && mended) {
+    for (irx__etcd_seat *mine = take_sent(medium); mine; mine = take_sent(medium)) {
+        if (mended) {
             irx__etcd_enqueue(medium, mine, true);
-        } else if (mine) {
+        } else {
             irx__etcd_call_failed(medium, mine, meaning, why);
         }
     }
@@ -89,12 +88,9 @@ static void take_answer(irx_medium *medium, irx__etcd_answer *answer)
                        "the list of presences cannot be read");
         return;
     }
-    for (size_t i = 0; i < batch->count; i++) {
-        irx__etcd_seat *mine = take_part(medium, i);
-        if (mine) {
-            answer->first = batch->parts[i].first;
-            irx__etcd_call_answered(medium, mine, answer, &present);
-        }
+    for (irx__etcd_seat *mine = take_sent(medium); mine; mine = take_sent(medium)) {
+        answer->first = mine->first;
+        irx__etcd_call_answered(medium, mine, answer, &present);
     }
     free(present.all);
 }
@@ -131,13 +127,20 @@ static bool writes(const irx__etcd_seat *mine)
 /* etcd checks all conditions before it makes any change, and refuses a key that is written twice. */
 static bool collides(const irx__etcd_batch *batch, const irx__etcd_seat *mine)
 {
-    for (size_t i = 0; i < batch->count && writes(mine); i++) {
-        const irx__etcd_seat *other = batch->parts[i].mine;
-        if (writes(other) && strcmp(other->seat->name, mine->seat->name) == 0) {
-            return true;
-        }
+    return writes(mine) && mine->table->written_in == batch->number;
+}
+
+/* Can one part serve the first calls of both? */
+static bool goes_with(const irx__etcd_seat *mine, const irx__etcd_seat *other)
+{
+    const irx__call *call = mine->calls.first, *its = other->calls.first;
+    if (other->table != mine->table || call->is_send || its->is_send ||
+        other->is_guess != mine->is_guess) {
+        return false;
     }
-    return false;
+    return mine->is_guess
+               ? irx__etcd_is_edit(&call->op) && irx__etcd_is_edit(&its->op)
+               : irx__etcd_shares_reading(&call->op) && irx__etcd_shares_reading(&its->op);
 }
 
 static bool is_full(const irx__etcd_batch *batch, size_t items, const irx__etcd_txn *txn)
@@ -146,29 +149,53 @@ static bool is_full(const irx__etcd_batch *batch, size_t items, const irx__etcd_
            (items + IRX__ETCD_CALL_ITEMS + RESERVED > batch->items_max || ftell(txn->to) > BYTES);
 }
 
-static void add_part(irx_medium *medium, irx__etcd_seat *mine, size_t first)
+static void add_seat(irx_medium *medium, irx__etcd_seat *mine, size_t first)
 {
+    irx__etcd_batch *batch = &medium->batch;
     irx__etcd_dequeue(medium, mine);
-    mine->part = &medium->batch.parts[medium->batch.count++];
-    *mine->part = (irx__etcd_part){mine, first};
+    IRX__QUEUE_APPEND(&batch->sent, mine);
+    mine->is_sent = true;
+    mine->first = first;
+    if (writes(mine)) {
+        mine->table->written_in = batch->number;
+    } else if (irx__etcd_asks_others(&mine->calls.first->op)) {
+        batch->lists = true;
+    }
+}
+
+/* Begins a part with this seat and all that go with it, so that the seats are answered in the order of
+ * the items and a shared table never goes back. Returns the next seat that still waits. */
+static irx__etcd_seat *add_part(irx_medium *medium, irx__etcd_seat *mine, size_t first)
+{
+    irx__etcd_seat *after = mine->next;
+    medium->batch.count++;
+    add_seat(medium, mine, first);
+    for (irx__etcd_seat *other = after, *next; other && mine->table->seats > 1; other = next) {
+        next = other->next;
+        if (goes_with(mine, other)) {
+            after = other == after ? next : after;
+            add_seat(medium, other, first);
+        }
+    }
+    return after;
 }
 
 static void write_renewals(irx_medium *medium, irx__etcd_txn *txn)
 {
     irx__etcd_batch *batch = &medium->batch;
     size_t items = 0;
-    for (irx__etcd_seat *mine = batch->waiting.first; mine && !is_full(batch, items, txn);
-         mine = mine->next) {
+    for (irx__etcd_seat *mine = batch->waiting.first, *next; mine && !is_full(batch, items, txn);
+         mine = next) {
+        next = mine->next;
         if (mine->is_routine && !collides(batch, mine)) {
-            add_part(medium, mine, 0);
+            next = add_part(medium, mine, 0);
             items += 1u + mine->is_hinted + mine->effect.beats;
             irx__etcd_write_conditions(medium, mine, &mine->calls.first->op, txn);
         }
     }
     irx__etcd_then(txn);
-    for (size_t i = 0; i < batch->count; i++) {
-        irx__etcd_seat *mine = batch->parts[i].mine;
-        batch->parts[i].first = txn->items;
+    for (irx__etcd_seat *mine = batch->sent.first; mine; mine = mine->next) {
+        mine->first = txn->items;
         irx__etcd_write_guess(medium, mine, &mine->calls.first->op, txn);
     }
 }
@@ -178,16 +205,14 @@ static bool write_calls(irx_medium *medium, irx__etcd_txn *txn)
 {
     irx__etcd_batch *batch = &medium->batch;
     bool any = false;
-    for (irx__etcd_seat *mine = batch->waiting.first; mine && !is_full(batch, txn->items, txn);
-         mine = mine->next) {
-        if (mine->is_routine || collides(batch, mine)) {
-            continue;
+    for (irx__etcd_seat *mine = batch->waiting.first, *next;
+         mine && !is_full(batch, txn->items, txn); mine = next) {
+        next = mine->next;
+        if (!mine->is_routine && !collides(batch, mine)) {
+            next = add_part(medium, mine, txn->items);
+            any = any || writes(mine);
+            irx__etcd_write_call(medium, mine, txn);
         }
-        const irx__call *call = mine->calls.first;
-        add_part(medium, mine, txn->items);
-        any = any || writes(mine);
-        batch->lists = batch->lists || (!writes(mine) && irx__etcd_asks_others(&call->op));
-        irx__etcd_write_call(medium, mine, txn);
     }
     batch->items = txn->items;
     return any;
@@ -208,6 +233,7 @@ static void write_batch(irx_medium *medium, irx__etcd_txn *txn)
     char key[IRX__ETCD_KEY_MAX];
     irx__etcd_key(medium, "epoch", "", key);
     irx__etcd_if_revision(txn, key, medium->epoch_revision);
+    medium->batch.number++;
     medium->batch.count = 0;
     medium->batch.lists = false;
     medium->batch.is_routine = renews_next(&medium->batch);

@@ -61,7 +61,9 @@ static void close_channel(irx_medium *medium, irx_channel channel)
     }
     medium->is_up = medium->is_looking = false;
     for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
-        irx__etcd_drop(medium, seat->data);
+        irx__etcd_seat *mine = seat->data;
+        irx__etcd_drop(medium, mine);
+        irx__etcd_clear_table(mine->table);
     }
     irx__etcd_batch_end(medium);
     medium->survey.tell = NULL;
@@ -252,12 +254,17 @@ static int etcd_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
     }
     mine->seat = seat;
     mine->id = irx__random_id();
+    if (!irx__etcd_share_table(medium, mine)) {
+        irx__server_detach(medium, seat);
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a member table");
+    }
     return 0;
 }
 
 static void etcd_detach(irx_medium *medium, irx_seat *seat)
 {
     irx__etcd_drop(medium, seat->data);
+    irx__etcd_leave_table(seat->data);
     irx__server_detach(medium, seat);
 }
 

@@ -9,6 +9,7 @@
 #include "medium/http/http.h"
 #include "medium/inprocess/calls.h"
 #include "medium/inprocess/kept.h"
+#include "medium/seat.h"
 #include "medium/server/server.h"
 
 /* Our connections: operations have one, and the presence has two, since a watch takes a whole one.
@@ -39,11 +40,16 @@ enum {
 
 typedef struct irx__etcd_seat irx__etcd_seat;
 
-/* A call's place in the batch that is under way. */
-typedef struct irx__etcd_part {
-    irx__etcd_seat *mine; /* null: answered, expired or detached */
-    size_t first;         /* of its items */
-} irx__etcd_part;
+/* The member table of an election, for all its seats in this process. */
+typedef struct irx__etcd_table {
+    size_t seats;
+    int64_t revision;          /* at which etcd confirmed it; 0: none is known */
+    irx__shared_table *shared; /* null: likewise */
+    irx__table view;           /* of the rows that `shared` owns */
+    irx__table draft;          /* with the last JOINs and LEAVEs that were sent */
+    size_t editors;            /* how many those were */
+    uint64_t written_in;       /* the last batch that writes any key of the election */
+} irx__etcd_table;
 
 /* seat->data: what we know of its election, and what waits to be done there. */
 struct irx__etcd_seat {
@@ -52,23 +58,26 @@ struct irx__etcd_seat {
     irx__calls calls;
     /* The first call waits for a batch, or is a part of one. */
     bool is_waiting;
+    bool is_sent;
     irx__etcd_seat *next;
     irx__etcd_seat *previous;
-    irx__etcd_part *part;
+    size_t first; /* of its items in that batch */
     /* The election, as it was at these revisions. */
     bool is_known;
     bool is_hinted;  /* somebody has changed it since the table was asked for */
     bool asks_value; /* its record has named one, which most never do */
-    irx__kept kept;
+    irx__kept kept;  /* its table is empty, but for a guess's draft */
+    irx__etcd_table *table;
     int64_t record_revision;
-    int64_t table_revision;
+    int64_t table_revision; /* on which the guess rests */
     int64_t value_revision;
     irx_id absent; /* a presence of ours that the store did not have */
     /* The first call, as it was carried out on that. */
-    bool is_guess;    /* it has changed `kept`, which etcd is yet to confirm */
-    bool checks_self; /* it follows from whether its sender is present */
-    bool is_fresh;    /* what it rests on was read for this call */
-    bool is_routine;  /* a renewal that nothing speaks against */
+    bool is_guess;      /* it has changed `kept`, which etcd is yet to confirm */
+    bool checks_self;   /* it follows from whether its sender is present */
+    bool is_fresh;      /* what it rests on was read for this call */
+    bool is_routine;    /* a renewal that nothing speaks against */
+    unsigned conflicts; /* how often another write came first */
     irx_result result;
     irx_error why;
     irx__kept_effect effect;
@@ -80,8 +89,9 @@ typedef struct irx__etcd_batch {
     size_t items_max; /* halved whenever etcd finds them too many */
     bool is_sent;     /* and not answered */
     bool is_routine;  /* so are all of its parts, which are not nested then */
-    irx__etcd_part parts[IRX__ETCD_ITEMS_MAX];
-    size_t count;
+    uint64_t number;
+    IRX__QUEUE(irx__etcd_seat) sent; /* its seats that are not answered, expired or detached */
+    size_t count; /* of its parts, each of which serves one seat or several of an election */
     size_t items; /* of all parts */
     bool lists;   /* the presences are asked for, behind the parts */
 } irx__etcd_batch;
@@ -211,7 +221,10 @@ void irx__etcd_batch_end(irx_medium *medium);
 /* ---- known.c: what a seat knows of its election ---------------------------------------------- */
 
 void irx__etcd_forget(irx__etcd_seat *mine);
-/* Asks for all that an operation has to know, as far as it has changed. */
+/* Can one reading serve this operation and others of its election? */
+bool irx__etcd_shares_reading(const irx_op *op);
+/* Asks for all that an operation has to know, as far as it has changed. The seats behind this one in
+ * the batch share the answer. */
 void irx__etcd_inquire(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
                        irx__etcd_txn *txn);
 /* Takes what was answered to that; `is_known` says whether it was enough. IRX_EFOREIGN,
@@ -225,6 +238,11 @@ bool irx__etcd_learn_presences(const irx_medium *medium, const irx__etcd_answer 
 /* Carries an operation out on what is known. `present` is null unless it asks for the others. */
 void irx__etcd_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
                      const irx__etcd_presences *present);
+/* The same on `kept` as it is, without marking a guess. */
+void irx__etcd_operate(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                       const irx__etcd_presences *present);
+void irx__etcd_put_table(const irx_medium *medium, const irx_seat *seat, const irx__table *table,
+                         irx__etcd_txn *txn);
 /* Writes what a guess follows from, and what it changes. */
 void irx__etcd_write_conditions(const irx_medium *medium, const irx__etcd_seat *mine,
                                 const irx_op *op, irx__etcd_txn *txn);
@@ -237,6 +255,28 @@ int irx__etcd_settle(const irx_medium *medium, irx__etcd_seat *mine, const irx_o
 void irx__etcd_take_back(irx__etcd_seat *mine, const irx_op *op);
 /* Has this operation to know who is present, beside its sender? */
 bool irx__etcd_asks_others(const irx_op *op);
+
+/* ---- table.c: one copy of a member table for all its seats ----------------------------------- */
+
+/* Gives an attached seat its `table`. False without memory. */
+bool irx__etcd_share_table(irx_medium *medium, irx__etcd_seat *mine);
+void irx__etcd_leave_table(irx__etcd_seat *mine);
+/* The store has none, or may be another store. */
+void irx__etcd_clear_table(irx__etcd_table *table);
+/* Takes the rows of `confirmed` and leaves it empty. IRX_ENOMEM changes nothing. */
+int irx__etcd_adopt_table(irx__etcd_table *table, irx__table *confirmed, int64_t revision);
+/* Takes what that item of the answer found. IRX_EFOREIGN, IRX_EPROTOCOL, IRX_ENOMEM change nothing. */
+int irx__etcd_learn_table(irx__etcd_table *table, const irx__etcd_answer *answer, size_t item);
+/* Replaces `draft` with a copy that may be changed. IRX_ENOMEM leaves it empty. */
+int irx__etcd_draft_table(const irx__etcd_table *table, irx__table *draft);
+/* As irx__kept_hand, with the shared table. */
+void irx__etcd_hand(const irx__etcd_seat *mine, irx_result *result, irx_error *why);
+
+/* ---- edits.c: many JOINs and LEAVEs in one write --------------------------------------------- */
+
+bool irx__etcd_is_edit(const irx_op *op);
+/* Those of `first` and of the seats behind it in the batch. */
+void irx__etcd_write_edits(const irx_medium *medium, irx__etcd_seat *first, irx__etcd_txn *txn);
 
 /* ---- presence.c ------------------------------------------------------------------------------ */
 
@@ -267,6 +307,8 @@ void irx__etcd_survey_if_due(irx_medium *medium);
 /* In a transaction: everybody at this election hears it; of no bytes: that something changed. */
 void irx__etcd_say(const irx_medium *medium, const irx_seat *seat, irx_id to, const void *bytes,
                    size_t length, irx__etcd_txn *txn);
+/* Likewise: one member has left a large table. */
+void irx__etcd_say_departed(const irx_medium *medium, const irx_seat *seat, irx__etcd_txn *txn);
 /* An event of the watch. */
 void irx__etcd_heard(irx_medium *medium, yyjson_val *event);
 

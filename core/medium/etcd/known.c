@@ -17,7 +17,7 @@ void irx__etcd_forget(irx__etcd_seat *mine)
 {
     irx__kept_free(&mine->kept);
     mine->is_known = mine->is_guess = mine->is_routine = false;
-    mine->record_revision = mine->table_revision = mine->value_revision = 0;
+    mine->record_revision = mine->value_revision = 0;
 }
 
 /* ---- what an operation is about -------------------------------------------------------------- */
@@ -34,6 +34,18 @@ static bool asks_self(const irx_op *op)
     return (op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE ||
             op->kind == IRX_OP_RENEW) &&
            !irx_id_none(op->process);
+}
+
+/* The others are carried out without the member table. */
+static bool needs_rows(const irx_op *op)
+{
+    return irx__etcd_is_edit(op) || irx__etcd_asks_others(op) || op->kind == IRX_OP_FORGET ||
+           (op->kind == IRX_OP_RELEASE && op->leave);
+}
+
+bool irx__etcd_shares_reading(const irx_op *op)
+{
+    return !asks_self(op);
 }
 
 bool irx__etcd_asks_others(const irx_op *op)
@@ -64,8 +76,8 @@ static bool is_present(void *store, irx_id process)
     return false;
 }
 
-void irx__etcd_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
-                     const irx__etcd_presences *present)
+void irx__etcd_operate(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                       const irx__etcd_presences *present)
 {
     const irx_record *record = &mine->kept.ledger.record;
     view seen = {present, mine->absent};
@@ -78,7 +90,22 @@ void irx__etcd_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_o
     mine->checks_self = asks_self(op) && !stays_seen;
     irx__kept_operate(&mine->kept, mine->seat, op, &store, &mine->result, &mine->effect,
                       &mine->why);
+}
+
+void irx__etcd_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
+                     const irx__etcd_presences *present)
+{
+    if (needs_rows(op) && irx__etcd_draft_table(mine->table, &mine->kept.table) != 0) {
+        mine->result = (irx_result){.status = IRX_RESULT_FAILED, .error_code = IRX_ENOMEM};
+        irx__error_set(&mine->why, IRX_ENOMEM, "out of memory for a member table");
+        return;
+    }
+    irx__etcd_operate(medium, mine, op, present);
+    mine->table_revision = mine->table->revision;
     mine->is_guess = mine->effect.record || mine->effect.rows;
+    if (!mine->effect.rows || irx__etcd_is_edit(op)) { /* an edit is made again with the others */
+        irx__table_free(&mine->kept.table);
+    }
 }
 
 static void put_text(irx__etcd_txn *txn, const char *key, char *text, size_t length)
@@ -89,6 +116,16 @@ static void put_text(irx__etcd_txn *txn, const char *key, char *text, size_t len
         txn->failed = true;
     }
     free(text);
+}
+
+void irx__etcd_put_table(const irx_medium *medium, const irx_seat *seat, const irx__table *table,
+                         irx__etcd_txn *txn)
+{
+    char key[IRX__ETCD_KEY_MAX];
+    size_t length = 0;
+    char *text = irx__document_print_table(table, &length);
+    irx__etcd_key(medium, "members/", seat->name, key);
+    put_text(txn, key, text, length);
 }
 
 static void write_changes(const irx_medium *medium, const irx_seat *seat, const irx_op *op,
@@ -111,9 +148,7 @@ static void write_changes(const irx_medium *medium, const irx_seat *seat, const 
         put_text(txn, key, text, length);
     }
     if (effect->rows) {
-        char *text = irx__document_print_table(&kept->table, &length);
-        irx__etcd_key(medium, "members/", seat->name, key);
-        put_text(txn, key, text, length);
+        irx__etcd_put_table(medium, seat, &kept->table, txn);
     }
     if (op->kind == IRX_OP_PUBLISH && effect->record) {
         irx__etcd_key(medium, "value/", seat->name, key);
@@ -128,27 +163,24 @@ static void write_changes(const irx_medium *medium, const irx_seat *seat, const 
     }
 }
 
-/* A JOIN or LEAVE checks the record only to report a current one. Once it has read that, a renewal
- * must not fail it: on a slow server one comes between every reading and its write. */
-static bool ignores_record(const irx__etcd_seat *mine, const irx_op *op)
+/* A claim checks the table only to report a current one. Once it has read that, a crowd that joins
+ * must not keep the election without a leader. */
+static bool checks_table(const irx__etcd_seat *mine, const irx_op *op)
 {
-    return mine->is_fresh && !mine->effect.record &&
-           (op->kind == IRX_OP_JOIN || op->kind == IRX_OP_LEAVE);
+    return needs_rows(op) || (!is_about_record(op) && !mine->is_fresh);
 }
 
 void irx__etcd_write_conditions(const irx_medium *medium, const irx__etcd_seat *mine,
                                 const irx_op *op, irx__etcd_txn *txn)
 {
     char key[IRX__ETCD_KEY_MAX];
-    if (!ignores_record(mine, op)) {
-        irx__etcd_key(medium, "record/", mine->seat->name, key);
-        irx__etcd_if_revision(txn, key, mine->record_revision);
-    }
+    irx__etcd_key(medium, "record/", mine->seat->name, key);
+    irx__etcd_if_revision(txn, key, mine->record_revision);
     if (mine->checks_self) {
         irx__etcd_process_key(medium, op->process, key);
         irx__etcd_if_exists(txn, key, !irx_id_equal(op->process, mine->absent));
     }
-    if (!is_about_record(op)) {
+    if (checks_table(mine, op)) {
         irx__etcd_key(medium, "members/", mine->seat->name, key);
         irx__etcd_if_revision(txn, key, mine->table_revision);
     }
@@ -161,7 +193,7 @@ void irx__etcd_write_guess(const irx_medium *medium, irx__etcd_seat *mine, const
     char key[IRX__ETCD_KEY_MAX];
     if (is_about_record(op) && mine->is_hinted) {
         irx__etcd_key(medium, "members/", mine->seat->name, key);
-        irx__etcd_get(txn, key, mine->table_revision);
+        irx__etcd_get(txn, key, mine->table->revision);
     }
     mine->is_hinted = false;
     write_changes(medium, mine->seat, op, &mine->effect, txn);
@@ -172,7 +204,7 @@ static void set_revisions(irx__etcd_seat *mine, const irx_op *op, int64_t revisi
 {
     mine->is_guess = mine->is_routine = false;
     mine->record_revision = mine->effect.record ? revision : mine->record_revision;
-    mine->table_revision = mine->effect.rows ? revision : mine->table_revision;
+    irx__table_free(&mine->kept.table);
     if (op->kind == IRX_OP_PUBLISH) {
         mine->value_revision = revision;
     } else if (op->kind == IRX_OP_FORGET) {
@@ -188,14 +220,33 @@ void irx__etcd_take_back(irx__etcd_seat *mine, const irx_op *op)
 
 /* ---- learning -------------------------------------------------------------------------------- */
 
+/* Makes the first seat ask for whatever any of those behind it lacks. */
+static void pool_questions(irx__etcd_seat *first)
+{
+    for (const irx__etcd_seat *other = first->next; other; other = other->next) {
+        first->asks_value = first->asks_value || other->asks_value;
+        if (other->record_revision < first->record_revision) {
+            first->record_revision = other->record_revision;
+        }
+        if (other->value_revision < first->value_revision) {
+            first->value_revision = other->value_revision;
+        }
+    }
+    for (irx__etcd_seat *mine = first; mine; mine = mine->next) {
+        mine->asks_value = first->asks_value;
+        mine->is_hinted = false;
+    }
+}
+
 void irx__etcd_inquire(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
                        irx__etcd_txn *txn)
 {
     char key[IRX__ETCD_KEY_MAX];
+    pool_questions(mine);
     irx__etcd_key(medium, "record/", mine->seat->name, key);
     irx__etcd_get(txn, key, mine->record_revision);
     irx__etcd_key(medium, "members/", mine->seat->name, key);
-    irx__etcd_get(txn, key, mine->table_revision);
+    irx__etcd_get(txn, key, mine->table->revision);
     if (mine->asks_value) {
         irx__etcd_key(medium, "value/", mine->seat->name, key);
         irx__etcd_get(txn, key, mine->value_revision);
@@ -204,7 +255,6 @@ void irx__etcd_inquire(const irx_medium *medium, irx__etcd_seat *mine, const irx
         irx__etcd_process_key(medium, op->process, key);
         irx__etcd_get(txn, key, 0);
     }
-    mine->is_hinted = false;
 }
 
 static int learn_record(irx__etcd_seat *mine, irx__etcd_found *found)
@@ -224,21 +274,6 @@ static int learn_record(irx__etcd_seat *mine, irx__etcd_found *found)
     return 0;
 }
 
-static int learn_table(irx__etcd_seat *mine, irx__etcd_found *found)
-{
-    if (found->count > 0 && !found->told) {
-        return 0;
-    }
-    irx__table_free(&mine->kept.table);
-    mine->table_revision = found->revision;
-    if (found->count == 0) {
-        return 0;
-    }
-    return found->value ? irx__document_read_table((irx__span){found->value, found->length},
-                                                   &mine->kept.table)
-                        : IRX_ENOMEM;
-}
-
 static int learn_value(irx__etcd_seat *mine, irx__etcd_found *found)
 {
     if (found->count > 0 && !found->told) {
@@ -255,16 +290,34 @@ static int learn_value(irx__etcd_seat *mine, irx__etcd_found *found)
     return found->count > 0 && !mine->kept.value ? IRX_ENOMEM : 0;
 }
 
-/* Takes what was found of one of the first three questions, and frees it. */
-static int learn(const irx_medium *medium, irx__etcd_seat *mine, size_t asked,
-                 irx__etcd_found *found, irx_error *error)
+static int learn_item(irx__etcd_seat *mine, const irx_op *op, size_t asked,
+                      const irx__etcd_answer *answer, size_t item)
 {
-    static int (*const learners[])(irx__etcd_seat *mine, irx__etcd_found *found) = {
-        [ASKS_RECORD] = learn_record, [ASKS_TABLE] = learn_table, [ASKS_VALUE] = learn_value};
-    static const char *const kinds[] = {
-        [ASKS_RECORD] = "record", [ASKS_TABLE] = "members", [ASKS_VALUE] = "value"};
-    const int code = learners[asked](mine, found);
-    free(found->value);
+    irx__etcd_found found;
+    if (asked == ASKS_TABLE) {
+        return irx__etcd_learn_table(mine->table, answer, item);
+    }
+    int code = irx__etcd_find(answer, item, &found) ? 0 : IRX_EPROTOCOL;
+    if (code == 0 && asked == ASKS_SELF) {
+        mine->absent = found.count == 0 ? op->process : (irx_id){0, 0};
+    } else if (code == 0) {
+        code = asked == ASKS_RECORD ? learn_record(mine, &found) : learn_value(mine, &found);
+    }
+    free(found.value);
+    return code;
+}
+
+/* Puts the outcome of a question into words, and returns it. */
+static int explain(const irx_medium *medium, const irx__etcd_seat *mine, size_t asked, int code,
+                   irx_error *error)
+{
+    static const char *const kinds[] = {[ASKS_RECORD] = "record",
+                                        [ASKS_TABLE] = "members",
+                                        [ASKS_VALUE] = "value",
+                                        [ASKS_SELF] = "news"};
+    if (code == IRX_EPROTOCOL) {
+        return irx__answer_senseless(error, "a transaction response is incomplete");
+    }
     if (code != 0) {
         irx__error_set(error, code, "%.160s: %s '%s/%s/%s'", medium->server.config.url->shown,
                        code == IRX_ENOMEM ? "out of memory for" : "another program wrote",
@@ -277,19 +330,10 @@ int irx__etcd_learn(const irx_medium *medium, irx__etcd_seat *mine, const irx_op
                     const irx__etcd_answer *answer, irx_error *error)
 {
     const size_t last = asks_self(op) ? ASKS_SELF : ASKS_VALUE;
-    irx__etcd_found found;
     int code = 0;
     for (size_t i = 0, item = 0; i <= last && code == 0; i++) {
-        if (i == ASKS_VALUE && !mine->asks_value) {
-            continue;
-        }
-        if (!irx__etcd_find(answer, item++, &found)) {
-            code = irx__answer_senseless(error, "a transaction response is incomplete");
-        } else if (i == ASKS_SELF) {
-            mine->absent = found.count == 0 ? op->process : (irx_id){0, 0};
-            free(found.value);
-        } else {
-            code = learn(medium, mine, i, &found, error);
+        if (i != ASKS_VALUE || mine->asks_value) {
+            code = explain(medium, mine, i, learn_item(mine, op, i, answer, item++), error);
         }
     }
     const irx__ledger *ledger = &mine->kept.ledger;
@@ -302,9 +346,22 @@ int irx__etcd_learn(const irx_medium *medium, irx__etcd_seat *mine, const irx_op
 int irx__etcd_settle(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
                      const irx__etcd_answer *answer, irx_error *error)
 {
-    irx__etcd_found found;
+    irx__etcd_table *table = mine->table;
+    int code = 0;
+    if (op->kind == IRX_OP_FORGET) {
+        irx__etcd_clear_table(table);
+    } else if (irx__etcd_is_edit(op)) {
+        if (table->revision != answer->revision) { /* no other seat has settled this write */
+            code = irx__etcd_adopt_table(table, &table->draft, answer->revision);
+        }
+    } else if (mine->effect.rows) {
+        code = irx__etcd_adopt_table(table, &mine->kept.table, answer->revision);
+    } else {
+        code = irx__etcd_learn_table(table, answer, 0);
+        code = code == IRX_EPROTOCOL ? 0 : code; /* it is asked for only after a hint */
+    }
     set_revisions(mine, op, answer->revision);
-    return irx__etcd_find(answer, 0, &found) ? learn(medium, mine, ASKS_TABLE, &found, error) : 0;
+    return explain(medium, mine, ASKS_TABLE, code, error);
 }
 
 /* A key that is no id is nobody's presence. */

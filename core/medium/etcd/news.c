@@ -10,17 +10,19 @@
  * zeros. Without a message, something has changed. */
 enum { DIGITS = 32, HEAD = 2 * DIGITS };
 
-void irx__etcd_say(const irx_medium *medium, const irx_seat *seat, irx_id to, const void *bytes,
-                   size_t length, irx__etcd_txn *txn)
+/* In place of the seat: one member has left a large table. To older members it is a hint like any. */
+static const irx_id DEPARTED = {0, 1};
+
+static void put_note(const irx_medium *medium, const irx_seat *seat, irx_id from, irx_id to,
+                     const void *bytes, size_t length, irx__etcd_txn *txn)
 {
-    const irx__etcd_seat *mine = seat->data;
     char key[IRX__ETCD_KEY_MAX];
     char *whole = malloc(HEAD + 1 + length);
     if (!whole) {
         txn->failed = true;
         return;
     }
-    irx_id_print(mine->id, whole);
+    irx_id_print(from, whole);
     irx_id_print(to, whole + DIGITS);
     if (length > 0) {
         memcpy(whole + HEAD, bytes, length);
@@ -30,15 +32,33 @@ void irx__etcd_say(const irx_medium *medium, const irx_seat *seat, irx_id to, co
     free(whole);
 }
 
+void irx__etcd_say(const irx_medium *medium, const irx_seat *seat, irx_id to, const void *bytes,
+                   size_t length, irx__etcd_txn *txn)
+{
+    const irx__etcd_seat *mine = seat->data;
+    put_note(medium, seat, mine->id, to, bytes, length, txn);
+}
+
+void irx__etcd_say_departed(const irx_medium *medium, const irx_seat *seat, irx__etcd_txn *txn)
+{
+    put_note(medium, seat, DEPARTED, (irx_id){0, 0}, NULL, 0, txn);
+}
+
 static void tell_seats(irx_medium *medium, const char *name, irx_id from, const char *bytes,
                        size_t length)
 {
+    const irx_sink *sink = &medium->server.config.sink;
+    const bool departed = length == 0 && irx_id_equal(from, DEPARTED) && sink->departed;
     for (irx_seat *seat = irx__server_first(medium); seat; seat = irx__server_next(medium)) {
         irx__etcd_seat *mine = seat->data;
         const bool own_hint = length == 0 && irx_id_equal(mine->id, from);
         if (strcmp(seat->name, name) == 0 && !own_hint && (length > 0 || medium->is_up)) {
             mine->is_hinted = mine->is_hinted || length == 0;
-            irx__server_hear(medium, seat, bytes, length);
+            if (departed) {
+                sink->departed(sink->owner, seat);
+            } else {
+                irx__server_hear(medium, seat, bytes, length);
+            }
         }
     }
 }

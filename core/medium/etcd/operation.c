@@ -31,11 +31,13 @@ static void wake_by(irx_medium *medium, int64_t deadline_ns)
 static void go_on(irx_medium *medium, irx__etcd_seat *mine)
 {
     const irx__call *call = mine->calls.first;
-    if (!call || mine->is_waiting || mine->part) {
+    if (!call || mine->is_waiting || mine->is_sent) {
         return;
     }
     mine->is_fresh = false;
-    if (!call->is_send && mine->is_known && !irx__etcd_asks_others(&call->op)) {
+    mine->conflicts = 0;
+    if (!call->is_send && mine->is_known && !irx__etcd_asks_others(&call->op) &&
+        !irx__etcd_is_edit(&call->op)) {
         irx__etcd_guess(medium, mine, &call->op, NULL);
         mine->is_routine = mine->is_guess && call->op.kind == IRX_OP_RENEW && !mine->checks_self;
     }
@@ -67,7 +69,7 @@ static void tell_result(irx_medium *medium, irx__etcd_seat *mine)
 {
     irx_result result = mine->result;
     irx_error why = mine->why;
-    irx__kept_hand(&mine->kept, mine->seat, &result, &why);
+    irx__etcd_hand(mine, &result, &why);
     tell(medium, mine, &result, 0, result.error_code ? &why : NULL);
 }
 
@@ -124,6 +126,8 @@ void irx__etcd_write_call(const irx_medium *medium, irx__etcd_seat *mine, irx__e
     irx__etcd_txn inner = irx__etcd_nest(txn);
     if (call->is_send) {
         write_message(medium, call, &inner);
+    } else if (irx__etcd_is_edit(&call->op)) {
+        irx__etcd_write_edits(medium, mine, &inner);
     } else {
         irx__etcd_write_conditions(medium, mine, &call->op, &inner);
         irx__etcd_write_guess(medium, mine, &call->op, &inner);
@@ -159,6 +163,36 @@ static void take_reading(irx_medium *medium, irx__etcd_seat *mine, const irx__et
     }
 }
 
+/* Of the processes that write the table at once, one succeeds. The others give way, and their engines
+ * choose a random delay. A write that serves many seats persists longer, since those delays would
+ * split it up. None persists until its deadline, which would cost the connection or delay a renewal. */
+static bool gives_way(const irx__etcd_seat *mine, const irx_op *op)
+{
+    if (!irx__etcd_is_edit(op) && op->kind != IRX_OP_STRIKE) {
+        return false;
+    }
+    const size_t served = irx__etcd_is_edit(op) ? mine->table->editors : 1;
+    return mine->conflicts >= served ||
+           op->deadline_ns - irx__clock_boot_ns() < mine->seat->timeout_ns / 6;
+}
+
+static void take_conflict(irx_medium *medium, irx__etcd_seat *mine)
+{
+    const irx_op *op = &mine->calls.first->op;
+    irx__etcd_take_back(mine, op);
+    mine->conflicts++;
+    if (!gives_way(mine, op)) {
+        irx__etcd_enqueue(medium, mine, true);
+        return;
+    }
+    irx_result result = {.status = IRX_RESULT_FAILED, .is_contended = true};
+    irx_error why;
+    irx__error_set(&why, IRX_EUNAVAILABLE,
+                   "%.160s: too many processes are changing the members of '%s' at once",
+                   medium->server.config.url->shown, mine->seat->name);
+    tell(medium, mine, &result, why.code, &why);
+}
+
 void irx__etcd_call_answered(irx_medium *medium, irx__etcd_seat *mine,
                              const irx__etcd_answer *answer, const irx__etcd_presences *present)
 {
@@ -173,8 +207,7 @@ void irx__etcd_call_answered(irx_medium *medium, irx__etcd_seat *mine,
     } else if (call->is_send) {
         tell(medium, mine, NULL, irx__etcd_succeeded(&inner) ? 0 : IRX_ENOMEMBER, NULL);
     } else if (!irx__etcd_succeeded(&inner)) {
-        irx__etcd_take_back(mine, &call->op);
-        irx__etcd_enqueue(medium, mine, true);
+        take_conflict(medium, mine);
     } else if (irx__etcd_settle(medium, mine, &call->op, &inner, &why) != 0) {
         tell_failure(medium, mine, IRX_RESULT_UNKNOWN, &why);
     } else {

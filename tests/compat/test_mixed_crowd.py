@@ -1,12 +1,15 @@
-"""Old and new members agree on a table that is large enough for Redis to log its changes."""
+"""Old and new members agree on a table large enough for change logs and departure notices."""
+
+import pytest
 
 from .processes import Member, leader_of
 from .releases import BUILDS, RELEASES, ROOT
-from .stores import Redis
+from .stores import Etcd, Redis
 
 
-def test_members_agree_on_a_large_table(stack, tmp_path):
-    store = Redis(stack, tmp_path)
+@pytest.mark.parametrize("backend", [Redis, Etcd])
+def test_members_agree_on_a_large_table(stack, tmp_path, backend):
+    store = backend(stack, tmp_path)
     trees = [ROOT, ROOT, BUILDS / RELEASES[1]]
     members = {f"m{n}": Member(store, trees[n % 3], f"m{n}") for n in range(20)}
 
@@ -22,7 +25,8 @@ def test_members_agree_on_a_large_table(stack, tmp_path):
     for label in ("m0", "m2", "m1"):
         members[label].call("set_meta", {"changed": label})
     agree()
-    assert store.client.exists("interrex:{billing}:log")
+    if backend is Redis:
+        assert store.client.exists("interrex:{billing}:log")
     for label in ("m3", "m5", "m4"):
         members.pop(label).call("stop")
     agree()

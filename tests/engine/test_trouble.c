@@ -281,6 +281,31 @@ static void a_member_that_finds_no_room_backs_off(void **state)
     assert_in_range(attempts, 8, 40);
 }
 
+static void lost_races_are_told_only_if_they_persist(void **state)
+{
+    (void)state;
+    driver_do(d, IRX_IN_START);
+    driver_up(d);
+    driver_events(d);
+    const int64_t begun_ns = d->now_ns;
+    for (int lost = 1; lost <= 15; lost++) {
+        assert_true(driver_asks(d, IRX_OP_JOIN));
+        const irx_result result = {.id = d->op.id,
+                                   .generation = d->generation,
+                                   .status = IRX_RESULT_FAILED,
+                                   .error_code = IRX_EUNAVAILABLE,
+                                   .is_contended = true};
+        d->op.id = 0;
+        driver_input(d, (irx_input){.kind = IRX_IN_RESULT, .result = &result});
+        assert_string_equal(driver_events(d), lost == 13 ? "error UNAVAILABLE" : "");
+        assert_false(driver_asks(d, IRX_OP_JOIN));
+        for (int waited_ms = 0; waited_ms < 1500 && !driver_asks(d, IRX_OP_JOIN); waited_ms += 10) {
+            driver_advance(d, 10);
+        }
+    }
+    assert_true(d->now_ns - begun_ns > 1500 * MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -301,6 +326,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_claim_of_another_ends_the_trouble_with_claims, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_table_that_stays_full_is_told_once, setup_observer,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(lost_races_are_told_only_if_they_persist, setup_observer,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_member_that_finds_no_room_backs_off, setup_observer,
                                         teardown),

@@ -18,7 +18,6 @@ import time
 import urllib.request
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
 
 from harness import failover, load
 from harness.failover import COMMANDS, MEMBERS, PHASE_S, Case
@@ -33,10 +32,43 @@ CAP_S = 30
 SETTLE_S = 3
 
 
-@dataclass
 class Etcd:
-    address: str
-    pid: int
+    def __init__(self, directory: str) -> None:
+        self.address, peers = f"127.0.0.1:{free_port()}", f"http://127.0.0.1:{free_port()}"
+        clients = f"http://{self.address}"
+        self.command = [
+            "etcd",
+            f"--data-dir={directory}/data",
+            f"--initial-cluster=default={peers}",
+        ]
+        self.command += [f"--{how}-client-urls={clients}" for how in ("listen", "advertise")]
+        self.command += [f"--{how}-peer-urls={peers}" for how in ("listen", "initial-advertise")]
+        self.process = subprocess.Popen(self.command, stderr=subprocess.DEVNULL)
+
+    @property
+    def pid(self) -> int:
+        return self.process.pid
+
+    def await_health(self) -> None:
+        for _ in range(CAP_S * 10):
+            with contextlib.suppress(OSError):
+                self.get("health")
+                return
+            time.sleep(0.1)
+        raise TimedOut("etcd did not start")
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def restart(self) -> None:
+        """After a crash, with its data."""
+        self.kill()
+        self.process = subprocess.Popen(self.command, stderr=subprocess.DEVNULL)
+        self.await_health()
+
+    def cpu_seconds(self) -> float:
+        return cpu_seconds(self.pid)
 
     @property
     def url(self) -> str:
@@ -78,26 +110,13 @@ RATES = ["requests/s", "writes/s", "bytes in/s", "bytes out/s", "server CPU %"]
 
 @contextlib.contextmanager
 def etcd() -> Iterator[Etcd]:
-    address, peers = f"127.0.0.1:{free_port()}", f"http://127.0.0.1:{free_port()}"
-    command = ["etcd", f"--initial-cluster=default={peers}"]
-    command += [f"--{how}-client-urls=http://{address}" for how in ("listen", "advertise")]
-    command += [f"--{how}-peer-urls={peers}" for how in ("listen", "initial-advertise")]
-    with (
-        tempfile.TemporaryDirectory(prefix="interrex-bench-") as directory,
-        subprocess.Popen(command, cwd=directory, stderr=subprocess.DEVNULL) as process,
-    ):
+    with tempfile.TemporaryDirectory(prefix="interrex-bench-") as directory:
+        server = Etcd(directory)
         try:
-            server = Etcd(address, process.pid)
-            for _ in range(CAP_S * 10):
-                with contextlib.suppress(OSError):
-                    server.get("health")
-                    break
-                time.sleep(0.1)
-            else:
-                raise TimedOut("etcd did not start")
+            server.await_health()
             yield server
         finally:
-            process.kill()
+            server.kill()
 
 
 class Recipe(Member):

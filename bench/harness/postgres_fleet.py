@@ -4,38 +4,17 @@ from __future__ import annotations
 
 import functools
 import signal
-import time
-from collections.abc import Callable
 
 from harness.failover import BENCH
+from harness.fleet import CAP_S, PROCESSES, measure
 from harness.member import Cluster, Member
 from harness.postgres import Postgres, postgres
-from harness.results import NEVER, Results, text
+from harness.results import Results
 
-PROCESSES = 10
-CAP_S = 30
 ROWS = "SELECT count(*) FROM interrex_ledger, jsonb_each_text(members) AS m"
 PRESENT = f"""{ROWS} WHERE right(split_part(m.value, ' ', 2), 16) IN (
     SELECT lpad(to_hex(classid::bigint), 8, '0') || lpad(to_hex(objid::bigint), 8, '0')
     FROM pg_locks WHERE locktype = 'advisory' AND mode = 'ExclusiveLock' AND granted)"""
-
-
-def measure(server: Postgres, fleet: Cluster, is_over: Callable[[], bool]) -> list[str]:
-    """Seconds until it is over, the server's CPU seconds, and leaderships lost."""
-    begun, cpu = time.monotonic(), server.cpu_seconds()
-    took = 0.0
-    while took != NEVER and not is_over():
-        fleet.listen(0.1)
-        took = time.monotonic() - begun
-        took = took if took < CAP_S else NEVER
-    lost = sum(
-        count
-        for member in fleet.members
-        for why, count in member.defeats.items()
-        if why != "stopped"
-    )
-    fleet.forget()
-    return [text(took), text(server.cpu_seconds() - cpu), str(lost)]
 
 
 def exercise(server: Postgres, size: int, results: Results) -> list[list[str]]:

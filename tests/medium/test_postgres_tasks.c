@@ -113,6 +113,30 @@ static void a_busy_row_may_bring_a_table(void **state)
     assert_true(medium->waiting.first->alone); /* and is asked again */
 }
 
+/* However many members join and read, the leader's lease does not wait behind them. */
+static void a_renewal_goes_before_a_crowd(void **state)
+{
+    enum { CROWD = 200 };
+    irx_seat *crowd = calloc(CROWD, sizeof *crowd);
+    irx_error error;
+    (void)state;
+    for (int i = 0; i < CROWD; i++) {
+        const irx_op op = {
+            .id = 1, .kind = i % 2 ? IRX_OP_READ : IRX_OP_JOIN, .deadline_ns = IRX_NEVER / 2};
+        crowd[i] = (irx_seat){.name = "one", .label = "host:1"};
+        assert_int_equal(irx__medium_postgres.attach(medium, &crowd[i], &error), 0);
+        irx__medium_postgres.submit(medium, &crowd[i], &op);
+    }
+    submit(0, IRX_OP_RENEW);
+    assert_true(irx__pg_gather(medium));
+    assert_int_equal(medium->asked_count, 1);
+    assert_int_equal(medium->asked[0]->op.kind, IRX_OP_RENEW);
+    for (int i = 0; i < CROWD; i++) {
+        irx__medium_postgres.detach(medium, &crowd[i]);
+    }
+    free(crowd);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_medium, close_medium)
 
 int main(void)
@@ -121,6 +145,7 @@ int main(void)
         TEST(what_is_not_answered_is_not_sent_again),
         TEST(nothing_follows_what_could_not_be_asked),
         TEST(a_busy_row_may_bring_a_table),
+        TEST(a_renewal_goes_before_a_crowd),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -73,8 +73,8 @@ static void ask_together(irx_medium *medium, const irx__pg_question *questions, 
 static unsigned statement_for(const irx_medium *medium)
 {
     const irx_op_kind kind = medium->asked[0]->op.kind;
-    if (medium->asked_crowd) {
-        return kind == IRX_OP_JOIN ? IRX_PG_JOIN_MANY : IRX_PG_LEAVE_MANY;
+    if (medium->asked_crowd && kind == IRX_OP_JOIN) {
+        return IRX_PG_JOIN_MANY;
     }
     const bool waits = kind == IRX_OP_RENEW && medium->asked_count == 1 && irx__pg_may_wait(medium);
     return waits ? IRX_PG_RENEW_ONE : (unsigned)kind;

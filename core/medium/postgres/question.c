@@ -182,13 +182,6 @@ static void add_arrays(writer *to, const irx__pg_question *questions, size_t cou
 
 /* ---- operations ------------------------------------------------------------------------------ */
 
-static void add_known(writer *to, const irx__pg_question *question)
-{
-    add_text(to, version_of(question));
-    add_number(to, question->value_version.term);
-    add_number(to, question->value_version.index);
-}
-
 static void add_row(writer *to, const irx__pg_question *question)
 {
     begin(to);
@@ -198,7 +191,9 @@ static void add_row(writer *to, const irx__pg_question *question)
 
 static void add_join(writer *to, const irx__pg_question *question, uint32_t max_members)
 {
-    add_known(to, question);
+    add_text(to, version_of(question));
+    add_number(to, question->value_version.term);
+    add_number(to, question->value_version.index);
     if (question->op->push) {
         add_text(to, question->channel);
     } else {
@@ -253,17 +248,13 @@ static void add_operation(writer *to, const irx__pg_question *question, uint32_t
     switch (question->op->kind) {
     case IRX_OP_READ:
     case IRX_OP_RENEW:
+    case IRX_OP_LEAVE:
     case IRX_OP_STRIKE: break; /* arrays */
     case IRX_OP_CREATE:
         add_id(to, question->op->incarnation);
         add_settings(to, question->op);
         break;
     case IRX_OP_JOIN: add_join(to, question, max_members); break;
-    case IRX_OP_LEAVE:
-        add_known(to, question);
-        add_text(to, question->channel);
-        add_id(to, question->op->session);
-        break;
     case IRX_OP_CLAIM:
     case IRX_OP_CLAIM_IF_GONE: add_claim(to, question); break;
     case IRX_OP_RELEASE:
@@ -316,7 +307,7 @@ int irx__pg_values_of(irx__pg_values *values, const irx__pg_question *questions,
         add_arrays(&to, questions, count, strike, sizeof strike / sizeof strike[0]);
     } else if (kind == IRX_OP_RENEW) {
         add_arrays(&to, questions, count, renew, sizeof renew / sizeof renew[0]);
-    } else if (count > 1) {
+    } else if (count > 1 || kind == IRX_OP_LEAVE) {
         assert(kind == IRX_OP_JOIN || kind == IRX_OP_LEAVE);
         add_crowd(&to, questions, count, max_members);
     } else {

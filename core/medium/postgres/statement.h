@@ -14,7 +14,6 @@ enum {
     IRX_PG_GONE,                   /* which of these processes are gone */
     IRX_PG_NAMES,                  /* of all elections */
     IRX_PG_JOIN_MANY,              /* JOIN of several members of one election */
-    IRX_PG_LEAVE_MANY,             /* LEAVE, likewise */
     IRX_PG_STATEMENTS
 };
 

@@ -66,5 +66,7 @@ SELECT
 --#include members.sql
 --#include value.sql
 --#include answer.sql
---#include known.sql
+CROSS JOIN (
+    SELECT $3::bigint AS members_version, $4::bigint AS value_term, $5::bigint AS value_index
+) AS q
 LEFT JOIN written ON true

@@ -23,34 +23,13 @@ locked AS MATERIALIZED (
     SELECT l.* FROM {ledger} AS l WHERE l.name IN (SELECT gone.name FROM gone) FOR UPDATE SKIP LOCKED
 ),
 -- Not the row of one that came back under another process meanwhile.
-struck AS MATERIALIZED (
-    SELECT locked.name, array_agg(gone.key) AS sessions
+removed AS MATERIALIZED (
+    SELECT locked.name, (SELECT min(q.channel) FROM q WHERE q.name = locked.name) AS channel,
+        array_agg(gone.key) AS sessions
     FROM locked JOIN gone ON gone.name = locked.name AND locked.members ->> gone.key = gone.value
     GROUP BY locked.name
 ),
-written AS (
-    UPDATE {ledger} AS l SET
-        members = l.members - struck.sessions,
-        members_version = GREATEST(l.members_version + 1, store.now_us)
-    FROM struck, store
-    WHERE l.name = struck.name
-    RETURNING l.*
-),
-hinted AS MATERIALIZED (
-    SELECT pg_notify(q.channel, ''),
---#include commit.sql
-    FROM written JOIN q ON q.name = written.name
-)
-SELECT
-    q.index - 1,
-    CASE
-        WHEN store.present <> $1::text THEN 'EPOCH'
-        WHEN (SELECT count(*) FROM hinted) >= 0 THEN 'OK'
-    END,
-    store.present,
-    0,
---#include record.sql
---#include members.sql
+--#include removal.sql
 --#include value.sql
 FROM store CROSS JOIN q LEFT JOIN (
     SELECT * FROM written

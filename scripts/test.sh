@@ -5,8 +5,8 @@
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/env.sh"
 cd "$root"
-run=$(mktemp -d)
-trap 'rm -rf "$run"' EXIT
+run=$(mktemp -d) clusters=$(mktemp -d)
+trap 'rm -rf "$run" "$clusters"' EXIT
 
 # ---- what suites are written in ----------------------------------------------------------------------
 
@@ -37,5 +37,11 @@ done
 
 # On a disk, one fsync of a database can wait seconds for what another job has written.
 if [ "$(df --output=avail /dev/shm | tail -n 1)" -gt 2000000 ]; then export INTERREX_TEST_DATA=/dev/shm; fi
+
+# The tests start hundreds of PostgreSQL servers, which run as nobody if we are root.
+export INTERREX_TEST_INITDB=$clusters/cached-initdb.sh
+install -m 644 tests/support/cached-initdb.sh "$clusters"
+chmod 755 "$clusters"
+[ "$EUID" != 0 ] || chown nobody "$clusters"
 
 scripts/run_jobs.py "$run/plan" "$@"

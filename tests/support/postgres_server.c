@@ -126,26 +126,19 @@ static postgres_server *make(void)
 postgres_server *postgres_server_start(const postgres_options *options)
 {
     char program[96];
+    char *cached = getenv("INTERREX_TEST_INITDB"); /* see cached-initdb.sh */
     /* Small files of the log, as a new one is filled with zeros first. */
-    char *argv[] = {program,
-                    "-D",
-                    "data",
-                    "-U",
-                    "postgres",
-                    "-A",
-                    "trust",
-                    "--locale=C",
-                    "--encoding=UTF8",
-                    "--wal-segsize=1",
-                    "--no-sync",
-                    "--no-instructions",
-                    NULL};
+    char *argv[] = {"sh",        cached,       program,           "-D",
+                    "data",      "-U",         "postgres",        "-A",
+                    "trust",     "--locale=C", "--encoding=UTF8", "--wal-segsize=1",
+                    "--no-sync", NULL};
     postgres_server *server = make();
     const postgres_options none = {0};
     options = options ? options : &none;
     server->secure = options->secure;
     postgres_program(program, sizeof program, "initdb");
-    unprivileged_run("initdb fails; is the package postgresql installed?", server->directory, argv);
+    unprivileged_run("initdb fails; is the package postgresql installed?", server->directory,
+                     cached ? argv : argv + 2);
     if (server->secure) {
         postgres_config_secure(server->directory);
     }

@@ -91,7 +91,9 @@ class Server:
 
     def _run(self, name: str, *words: str) -> None:
         extra = ["--encoding=UTF8", "--wal-segsize=1", "--no-sync"] if name == "initdb" else []
-        if self._start_program(program(name), *words, *extra).wait() != 0:
+        cached = os.environ.get("INTERREX_TEST_INITDB")  # see cached-initdb.sh
+        launcher = ["sh", cached] if cached and name == "initdb" else []
+        if self._start_program(*launcher, program(name), *words, *extra).wait() != 0:
             raise SystemExit(self._complaint(f"{name} fails; is the package postgresql installed?"))
 
     def _complaint(self, what: str) -> str:

@@ -30,7 +30,7 @@ check() {
         ;;
     *) echo "cross-check: $1 is neither macos nor windows" >&2 && exit 2 ;;
     esac
-    "$zig" clang "${flags[@]}" "$@" "${sources[@]}"
+    huge_pages "$zig" clang "${flags[@]}" "$@" "${sources[@]}"
 }
 
 [ $# -gt 0 ] || set -- macos windows

@@ -8,5 +8,8 @@ export PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_ROOT_USER_ACTION=ignore
 # .venv is installed without bytecode, which the first import writes. Each Python would compile it all again otherwise.
 unset PYTHONDONTWRITEBYTECODE
 
+# huge_pages COMMAND...: saves clang a tenth of its time, and Spin's searches a fifth. Not for tests that measure memory.
+huge_pages() { GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "$@"; }
+
 # share SOME ALL: prints ALL under INTERREX_TESTS=all, else SOME, the fixed share that CI runs.
 share() { if [ "${INTERREX_TESTS:-}" = all ]; then echo "$2"; else echo "$1"; fi; }

@@ -14,7 +14,7 @@ compiler=$(command -v clang-14 || command -v clang) ||
 
 configure "$directory" -DCMAKE_C_COMPILER="$compiler" "$(quickly -O1)" -DINTERREX_FUZZ=ON \
     -DINTERREX_SANITIZE=fuzzer-no-link,address,undefined || exit 1
-compile "$directory" fuzzers || exit 1
+huge_pages compile "$directory" fuzzers || exit 1
 
 # Only a target's exit status counts; what it says is shown where it failed.
 fuzz_one() { # fuzz_one TOPIC

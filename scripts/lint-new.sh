@@ -61,7 +61,7 @@ check_clang_tidy() {
         ! is_test "$file" || options=('--checks=-clang-analyzer-core.NullDereference,-clang-analyzer-core.NonNullParamChecker')
         printf '%q ' clang-tidy-14 --quiet "${options[@]}" "$file" -- "${dialect[@]}" "${flags[@]}"
         printf '\0'
-    done | xargs -0 -n 1 -P "$(nproc)" bash -c
+    done | huge_pages xargs -0 -n 1 -P "$(nproc)" bash -c
 }
 
 check_shellcheck() {
@@ -80,11 +80,18 @@ check_tsc() {
         END { exit found }' - "$work/tsc"
 }
 
-# One at a time, because scripts in different folders may have the same module name.
+# One folder at a time, because scripts in different folders may have the same module name. So may a script without
+# an extension, or a stub, in the same folder.
 check_mypy() {
-    local file status=0
+    local file group files status=0
+    local -A groups=()
     for file; do
-        mypy --strict --follow-imports=silent --no-warn-unused-configs "$file" || status=1
+        if [[ $file = *.py ]]; then group=$(dirname "$file"); else group=$file; fi
+        groups[$group]+=$file$'\n'
+    done
+    for group in "${!groups[@]}"; do
+        mapfile -t files < <(printf %s "${groups[$group]}")
+        mypy --strict --follow-imports=silent --no-warn-unused-configs "${files[@]}" || status=1
     done
     return $status
 }

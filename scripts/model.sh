@@ -93,13 +93,13 @@ explore() { # explore NUMBER MODEL MEMBERS TERMS LEASE EXPECTED WHAT: one line a
     *) IFS=, read -ra changed <<<"$what" ;;
     esac
     defined+=("${changed[@]/#/-D}")
-    # In CI's share, optimising this model would take longer than searching it.
-    [ "$2${INTERREX_TESTS:-}" != value ] || level=-O0
+    # In CI's share, only the complete searches of these two models take longer than optimising them.
+    [[ ${INTERREX_TESTS:-} = all || "$2 $expected" =~ ^(quorum|several)\ holds ]] || level=-O0
     mkdir -p "$place" && cd "$place" || return 1
     # Breadth first: a failure comes by the shortest way.
     spin -a "${defined[@]}" "$root/docs/model/$2.pml" >spin.log 2>&1 &&
         cc "$level" -DSAFETY -DBFS -DNOREDUCE -DMEMLIM=3500 -o pan pan.c >cc.log 2>&1 &&
-        timeout 600 ./pan -E >result.log 2>&1
+        huge_pages timeout 600 ./pan -E >result.log 2>&1
     states=$(sed -nE 's/^ *([0-9]+) states, stored.*/\1/p' result.log)
     depth=$(sed -nE 's/.*depth reached ([0-9]+), errors.*/\1/p' result.log)
     violated=$(sed -nE 's/^pan:.*assertion violated (.*) \(at depth.*/\1/p' result.log)
@@ -125,7 +125,7 @@ explore() { # explore NUMBER MODEL MEMBERS TERMS LEASE EXPECTED WHAT: one line a
         "${states:--}" "${depth:--}" "$result" >line
     [ "$as_expected" = yes ]
 }
-export -f explore
+export -f explore huge_pages
 export directory root
 
 printf '%-7s %7s %5s %5s  %-42s %9s %5s  %s\n' model members terms lease expected states steps result

@@ -138,6 +138,7 @@ while IFS=$'\t' read -r rule text; do
         # A mutant that trips the engine's own assertions dies before cmocka can name the test.
         first=$(sed -nE 's/^\[  FAILED  \] ([a-z_]+)$/\1/p' <<<"$out" | head -n 1)
         killers="$killers ${test##*/test_engine_}/${first:-aborted}"
+        [ "${INTERREX_TESTS:-}" = all ] || break # one is enough for the verdict
     done
     read -r invariants protocol takeover faults drift members < <(awk -v r="$rule" '$1 == r { $1 = ""; print }' <<<"$table") ||
         { echo "scripts/mutants.sh: no row for $rule" >&2; exit 1; }

@@ -46,10 +46,11 @@ suite_types() {
     computes types/mypy mypy --strict bindings/python/interrex
 }
 
+# Loading the plugins that these tests do not use would take a quarter of pytest's start-up time.
 pytest_files() {
     local file
     for file in "$@"; do
-        waits "${file#tests/}" "${offline[@]}" pytest -q --durations=3 -p no:cacheprovider "$file"
+        waits "${file#tests/}" "${offline[@]}" pytest -q --durations=3 -pno:{cacheprovider,anyio,xdist,xdist.looponfail} "$file"
     done
 }
 
@@ -127,20 +128,30 @@ suite_package() {
     done
 }
 
+# test_programs BUILD-DIRECTORY LEFT-OUT-REGEX: the targets that c_tests runs.
+test_programs() {
+    ninja -C "$1" -t targets all | sed -nE 's,^test_([a-z]+)_([a-z0-9_]+): phony$,\1/\2,p' | grep -Ev "$2" | sed 's,^,test_,; s,/,_,'
+    ninja -C "$1" -t targets all | sed -nE 's,^(example_[a-z0-9_]+): phony$,\1,p'
+}
+
 suite_sanitize() {
-    local fixed=()
+    local fixed=() programs not_asan not_tsan
+    not_asan=$(share '^(sim/several|chaos/(postgres|agreement)_)' '^$')
+    # The simulator has one thread: there is nothing in it for TSan to see.
+    not_tsan=$(share '^(sim/|chaos/|medium/(contract|postgres_))' '^sim/')
     echo 'build: C tests with sanitizers'
     configure build/asan -DINTERREX_SANITIZE=address,undefined "$(quickly -O1)"
     configure build/tsan -DINTERREX_SANITIZE=thread "$(quickly -O1)"
-    compile build/asan
-    compile build/tsan
+    mapfile -t programs < <(test_programs build/asan "$not_asan")
+    compile build/asan "${programs[@]}"
+    mapfile -t programs < <(test_programs build/tsan "$not_tsan")
+    compile build/tsan "${programs[@]}"
     # Newer kernels randomise addresses more widely than the sanitizers' memory maps allow for.
     if setarch -R true 2>/dev/null; then fixed=(setarch -R); fi
-    c_tests asan/ build/asan "$(share '^(sim/several|chaos/(postgres|agreement)_)' '^$')" "$(share INTERREX_SEEDS=10 env)" \
+    c_tests asan/ build/asan "$not_asan" "$(share INTERREX_SEEDS=10 env)" \
         ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1 \
         UBSAN_OPTIONS=print_stacktrace=1 "${limited[@]}" "${fixed[@]}"
-    # The simulator has one thread: there is nothing in it for this one to see.
-    c_tests tsan/ build/tsan "$(share '^(sim/|chaos/|medium/(contract|postgres_))' '^sim/')" \
+    c_tests tsan/ build/tsan "$not_tsan" \
         TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1 "${limited[@]}" "${fixed[@]}"
     computes valgrind "${offline[@]}" scripts/valgrind.sh
 }

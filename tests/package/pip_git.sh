@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `pip install` of a git URL gives a working library and command, built by setup.py alone and without npm.
 . "$(dirname "$0")/lib.sh"
-export CFLAGS='-O0 -Werror'
+export CFLAGS='-O0 -g0 -Werror'
 
 clone repository
 commit repository

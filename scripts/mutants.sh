@@ -119,16 +119,17 @@ while read -r protocol takeover faults drift; do
     [ -z "$found" ] || { echo "with every rule in force: $faults: $found" >&2; exit 1; }
 done < <(awk 'NF > 2 { print $3, $4, $5, $6 }' <<<"$table" | sort -u)
 
+ulimit -c 0
 survivors=0 killed=0 by_simulator=0
 while IFS=$'\t' read -r rule text; do
     killers=
     if [[ $rule == TICK_* ]]; then # the job ledger has a simulator of its own
-        if out=$(INTERREX_SEEDS=150 INTERREX_MUTANT=$rule build/mutants-sim/tests/test_sim_ticks 2>&1); then
+        if out=$(CMOCKA_TEST_ABORT=1 INTERREX_SEEDS=150 INTERREX_MUTANT=$rule build/mutants-sim/tests/test_sim_ticks 2>&1); then
             survivors=$((survivors + 1))
             printf 'SURVIVED  %-23s %s\n' "$rule" "$text"
         else
             killed=$((killed + 1)) by_simulator=$((by_simulator + 1))
-            first=$(sed -nE 's/^\[  FAILED  \] ([a-z0-9_]+)$/\1/p' <<<"$out" | head -n 1)
+            first=$(sed -nE 's/^\[ RUN      \] //p' <<<"$out" | tail -n 1) # it aborts at the first failure
             printf 'killed    %-23s %s\n          ticks/%s\n' "$rule" "$text" "${first:-aborted}"
         fi
         continue

@@ -830,13 +830,6 @@ static void a_run_that_outlasts_a_stop_is_reported_by_the_successor(void **state
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        SEEDED(handovers_and_refused_writes_cost_no_tick),
-        SEEDED(writes_of_unknown_outcome_cost_no_tick),
-        SEEDED(with_retry_every_tick_is_finished),
-        SEEDED(no_fault_doubles_a_tick_or_loses_one_unreported),
-        SEEDED(handovers_cost_no_tick_of_a_scheduler_that_trusts_the_leader),
-        SEEDED(without_a_next_tick_no_call_ends_in_a_silent_loss),
-        SEEDED(a_clock_a_day_ahead_silences_no_job),
         SCRIPT(a_tick_that_a_later_one_overtook_is_reported),
         SCRIPT(a_member_that_saw_none_of_the_runs_reports_the_gaps),
         SCRIPT(a_tick_before_the_first_record_is_reported),
@@ -851,6 +844,14 @@ int main(void)
         SCRIPT(a_timeout_names_its_cause),
         SCRIPT(a_run_that_outlasts_a_stop_is_reported_by_the_successor),
         SCRIPT(a_standby_outwaits_its_grace_period_beside_a_live_runner),
+        /* The slow ones are last, because a mutant runs until its first failure. */
+        SEEDED(handovers_and_refused_writes_cost_no_tick),
+        SEEDED(writes_of_unknown_outcome_cost_no_tick),
+        SEEDED(with_retry_every_tick_is_finished),
+        SEEDED(no_fault_doubles_a_tick_or_loses_one_unreported),
+        SEEDED(handovers_cost_no_tick_of_a_scheduler_that_trusts_the_leader),
+        SEEDED(without_a_next_tick_no_call_ends_in_a_silent_loss),
+        SEEDED(a_clock_a_day_ahead_silences_no_job),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,6 +33,7 @@ ELECTORS = {
 }
 RATES = ["reads/s", "writes/s", "bytes in/s", "bytes out/s", "server CPU %"]
 CAP_S = 90
+SCENARIOS = {"SIGTERM": "Handover", "SIGKILL": "Killed leader", "SIGSTOP": "Frozen leader"}
 
 
 @contextlib.contextmanager
@@ -77,7 +78,7 @@ def rounds(command: list[str], sig: signal.Signals, count: int) -> list[float]:
 
 def failovers(quick: bool, results: Results) -> None:
     """Five elections for each case, and all at once, since they mostly wait."""
-    rows = []
+    rows, medians = [], {}
     with ThreadPoolExecutor(64) as pool:
         cases = {
             f"{sig.name} {name}": [
@@ -88,6 +89,7 @@ def failovers(quick: bool, results: Results) -> None:
         }
         for case, parts in cases.items():
             times = [ms for part in parts for ms in part.result()]
+            medians[case] = percentile(times, 0.5)
             for ms in times:
                 results.round(section="kubernetes", case=case, ms=ms)
             rows.append(
@@ -95,6 +97,11 @@ def failovers(quick: bool, results: Results) -> None:
             )
     columns = ["signal, elector", "rounds", "min ms", "median", "p90", "max"]
     results.table("Kubernetes: signal to the next leader, ms", columns, rows)
+    for sig, scenario in SCENARIOS.items():
+        ours, theirs = medians[f"{sig} Interrex, Node"], medians[f"{sig} client-go 10/8/2"]
+        results.compare(
+            f"{scenario}, Kubernetes", "ms", ours, "client-go", theirs, sig == "SIGKILL"
+        )
 
 
 def counters(server: ApiServer) -> list[float]:
@@ -130,6 +137,8 @@ def steady(server: ApiServer, window_s: float, results: Results) -> None:
             print(" ", *rows[-1], flush=True)
     heading = f"Kubernetes while nothing happens, over {window_s} s"
     results.table(heading, ["members, elector", *RATES, "lost"], rows)
+    ours, theirs = (float(row[1 + RATES.index("bytes out/s")]) / 1000 for row in rows[-2:])
+    results.compare("100 idle members, Kubernetes", "kB/s", ours, "client-go", theirs, readme=True)
 
 
 def scale(server: ApiServer, window_s: float, results: Results) -> None:
@@ -148,12 +157,24 @@ def scale(server: ApiServer, window_s: float, results: Results) -> None:
     results.table(f"Kubernetes: many elections in a process, over {window_s} s", columns, rows)
 
 
-def run(quick: bool, results: Results) -> None:
-    if not (PROGRAMS / "kube-apiserver").exists():
+def is_installed(results: Results) -> bool:
+    if not (found := (PROGRAMS / "kube-apiserver").exists()):
         results.say("Kubernetes is not measured: `make test-kubernetes` fetches its API server.\n")
-        return
-    window_s = 5 if quick else 25  # in which each member renews its own Lease once
-    with api_server() as server:
-        failovers(quick, results)
-        steady(server, window_s, results)
-        scale(server, window_s, results)
+    return found
+
+
+def window(quick: bool) -> float:
+    return 5 if quick else 25  # in which each member renews its own Lease once
+
+
+def run(quick: bool, results: Results) -> None:
+    if is_installed(results):
+        with api_server() as server:
+            failovers(quick, results)
+            steady(server, window(quick), results)
+
+
+def run_scale(quick: bool, results: Results) -> None:
+    if is_installed(results):
+        with api_server() as server:
+            scale(server, window(quick), results)

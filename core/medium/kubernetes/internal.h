@@ -9,7 +9,7 @@
 #include "medium/kubernetes/child.h"
 #include "medium/kubernetes/cluster.h"
 #include "medium/kubernetes/lease.h"
-#include "medium/kubernetes/rows.h"
+#include "medium/kubernetes/liveness.h"
 #include "medium/server/server.h"
 
 /* An API server works on one request of a connection at a time. So requests have several connections,
@@ -79,11 +79,16 @@ typedef struct irx__kube_seat {
 
     irx__kube_rows rows;
     irx__kube_request chore; /* keeps the rows up to date, beside the calls */
-    irx_id struck;           /* whose Lease that deletes */
+    irx_id subject;          /* whose Lease that deletes or checks */
     irx_id session;          /* ours; none: we only look on */
     int64_t listed_ns;       /* when the last list was asked for */
     bool has_list;
-    bool is_row_sure; /* the last write of our row was answered */
+    bool is_row_sure;  /* the last write of our row was answered */
+    bool is_row_large; /* that write was for a large election */
+    char row_uid[64];
+    int64_t row_heard_ns;   /* when the watch, or its list, last showed our row */
+    int64_t watch_since_ns; /* when the watch last listed */
+    int64_t alive_ns;       /* when our liveness Lease was written last */
 
     bool is_watched;
     ev_timer watch; /* for the silence of the holder */
@@ -125,6 +130,7 @@ struct irx_medium {
     irx__kube_lane news; /* has the watch */
     int64_t opened_ns;   /* when that was opened last */
     int64_t heard_ns;    /* when it told something last */
+    uint64_t version;    /* up to which it has told everything; 0: unknown */
     bool watches_all;    /* of the namespace's elections */
     bool has_warned;     /* that the watch is refused */
     char selector[IRX__KUBE_SELECTOR_MAX];

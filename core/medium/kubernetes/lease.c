@@ -185,6 +185,7 @@ char *irx__kube_lease_print(const irx__kube_lease *lease, const irx__kube_names 
     }
     snprintf(digits, sizeof digits, "%" PRId64, transitions);
     irx__kube_put_lease(&draft, names->lease, names);
+    irx__kube_put_untracked(&draft, lease->object); /* every member receives every renewal */
     put_record(&draft, lease, *record);
     irx__kube_put_text(&draft, OUR_TRANSITIONS, digits);
     irx__kube_put_number(&draft, TRANSITIONS, transitions);

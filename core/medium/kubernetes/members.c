@@ -21,12 +21,18 @@ static void take_other(irx__kube_seat *mine, const irx__table *one, yyjson_val *
     }
 }
 
+static void note_uid(irx__kube_seat *mine, yyjson_val *row)
+{
+    snprintf(mine->row_uid, sizeof mine->row_uid, "%s", irx__kube_text(row, IRX__KUBE_UID).text);
+}
+
 void irx__kube_take_own(irx_seat *seat, yyjson_val *object)
 {
     irx__kube_seat *mine = seat->data;
     irx__table one = {0};
     if (irx__kube_row_read(object, &mine->names, &one)) {
         irx__kube_rows_put(&mine->rows, &one, object, irx__clock_boot_ns());
+        note_uid(mine, object);
         mine->is_row_sure = true;
     }
     irx__table_free(&one);
@@ -51,7 +57,9 @@ static void take_listed(irx__kube_seat *mine, const irx__table *one, yyjson_val 
     take_other(mine, one, object, mine->listed_ns);
     irx__kube_sight *sight = irx__kube_rows_find(&mine->rows, one->rows->session);
     if (sight && !is_known) {
-        sight->dead_ns -= irx__kube_row_age_ns(object, date_s);
+        const int64_t age_ns = irx__kube_row_age_ns(object, date_s);
+        sight->dead_ns -= age_ns;
+        sight->liveness.check_ns -= age_ns;
     }
 }
 
@@ -87,6 +95,8 @@ void irx__kube_member_heard(irx_seat *seat, yyjson_val *object, bool is_deleted)
     if (irx__kube_row_read(object, &mine->names, &one)) {
         if (is_deleted) {
             irx__kube_rows_remove(&mine->rows, one.rows->session);
+        } else if (irx_id_equal(one.rows->session, mine->session)) {
+            mine->row_heard_ns = irx__clock_boot_ns();
         } else {
             take_other(mine, &one, object, IRX_NEVER);
         }
@@ -97,20 +107,37 @@ void irx__kube_member_heard(irx_seat *seat, yyjson_val *object, bool is_deleted)
 
 void irx__kube_members_heard(irx_seat *seat, int64_t since_ns)
 {
-    drop_unseen(seat->data, since_ns);
+    irx__kube_seat *mine = seat->data;
+    mine->watch_since_ns = since_ns;
+    drop_unseen(mine, since_ns);
     hint_if_changed(seat);
 }
 
 /* ---- what is asked --------------------------------------------------------------------------- */
+
+static void ask_named(irx__kube_seat *mine, irx__kube_request *request,
+                      irx__kube_answered *answered, irx__kube_verb verb, char *body,
+                      const char *name)
+{
+    irx__kube_ask(mine->medium, request, answered, verb, body, "%s/%s%s", mine->medium->leases,
+                  name, verb == IRX_KUBE_APPLY ? "?fieldManager=interrex&force=true" : "");
+}
 
 static void ask_member(irx__kube_seat *mine, irx__kube_request *request,
                        irx__kube_answered *answered, irx__kube_verb verb, char *body,
                        irx_id session)
 {
     char name[IRX__KUBE_NAME_MAX + 1];
-    irx__kube_ask(mine->medium, request, answered, verb, body, "%s/%s%s", mine->medium->leases,
-                  irx__kube_name_member(&mine->names, session, name),
-                  verb == IRX_KUBE_APPLY ? "?fieldManager=interrex&force=true" : "");
+    ask_named(mine, request, answered, verb, body,
+              irx__kube_name_member(&mine->names, session, name));
+}
+
+static void ask_liveness(irx__kube_seat *mine, irx__kube_answered *answered, irx__kube_verb verb,
+                         char *body, irx_id session)
+{
+    char name[IRX__KUBE_NAME_MAX + 1];
+    ask_named(mine, &mine->chore, answered, verb, body,
+              irx__kube_name_liveness(&mine->names, session, name));
 }
 
 /* Version 0 is answered from the server's cache: any other list has etcd read the whole namespace. */
@@ -128,14 +155,16 @@ void irx__kube_join(irx_seat *seat, const irx_op *op, irx__kube_answered *answer
     irx__kube_seat *mine = seat->data;
     const irx__joiner who = {op->process, seat->label, seat->meta, seat->meta_length};
     irx__table one = {.last_join = mine->rows.table.last_join};
+    const size_t members = mine->rows.table.count + !irx__kube_rows_find(&mine->rows, op->session);
     uint64_t join;
     bool changed;
     char *body = irx__table_join(&one, op, &who, 1, &join, &changed, NULL) == 0
-                     ? irx__kube_row_print(&one, &mine->names, &mine->medium->cluster.pod,
+                     ? irx__kube_row_print(&one, &mine->names, &mine->medium->cluster.pod, members,
                                            seat->timeout_ns, irx__clock_wall_ns())
                      : NULL;
     irx__table_free(&one);
     mine->is_row_sure = false;
+    mine->is_row_large = members > IRX__KUBE_FEW;
     ask_member(mine, &mine->request, answered, IRX_KUBE_APPLY, body, op->session);
 }
 
@@ -166,9 +195,39 @@ static void renewed(void *owner, irx__kube_answer *answer)
     irx__kube_seat *mine = seat->data;
     irx__kube_sight *own = irx__kube_rows_find(&mine->rows, mine->session);
     if (answer->meaning == IRX_KUBE_DONE && own) {
-        own->seen_ns = irx__clock_boot_ns();
+        irx__kube_sight_take(own, answer->root, irx__clock_boot_ns());
+        note_uid(mine, answer->root);
     } else if (answer->meaning == IRX_KUBE_ABSENT || answer->meaning == IRX_KUBE_CONFLICT) {
         irx__kube_rows_remove(&mine->rows, mine->session); /* the engine joins again */
+    }
+    end_chore(seat, answer);
+}
+
+static void proved_alive(void *owner, irx__kube_answer *answer)
+{
+    irx_seat *seat = owner;
+    irx__kube_seat *mine = seat->data;
+    if (answer->meaning == IRX_KUBE_DONE) {
+        mine->alive_ns = irx__clock_boot_ns();
+    } else if (answer->meaning != IRX_KUBE_UNCLEAR) {
+        mine->row_heard_ns = 0; /* a quota may forbid a second Lease: renew the row instead */
+    }
+    end_chore(seat, answer);
+}
+
+static void checked(void *owner, irx__kube_answer *answer)
+{
+    irx_seat *seat = owner;
+    irx__kube_seat *mine = seat->data;
+    irx__kube_sight *sight = irx__kube_rows_find(&mine->rows, mine->subject);
+    const bool is_there = answer->meaning == IRX_KUBE_DONE;
+    const int64_t now_ns = irx__clock_boot_ns();
+    if (!is_there && answer->meaning != IRX_KUBE_ABSENT) {
+        return;
+    }
+    /* A write of the row in the meantime has put the check off. */
+    if (sight && sight->liveness.lasts_ns > 0 && sight->liveness.check_ns <= now_ns) {
+        irx__kube_liveness_take(sight, is_there ? answer->root : NULL, answer->date_s, now_ns);
     }
     end_chore(seat, answer);
 }
@@ -177,10 +236,12 @@ static void struck(void *owner, irx__kube_answer *answer)
 {
     irx_seat *seat = owner;
     irx__kube_seat *mine = seat->data;
-    irx__kube_sight *sight = irx__kube_rows_find(&mine->rows, mine->struck);
+    irx__kube_sight *sight = irx__kube_rows_find(&mine->rows, mine->subject);
     if (answer->meaning == IRX_KUBE_DONE || answer->meaning == IRX_KUBE_ABSENT) {
-        irx__kube_rows_remove(&mine->rows, mine->struck);
-    } else if (sight) { /* it may live, and we have missed its renewal */
+        irx__kube_rows_remove(&mine->rows, mine->subject);
+    } else if (sight && sight->liveness.lasts_ns > 0) {
+        sight->dead_ns = IRX_NEVER; /* the next check decides anew */
+    } else if (sight) {             /* it may live, and we have missed its renewal */
         sight->dead_ns = irx__clock_boot_ns() + IRX__KUBE_DEAD_TIMEOUTS * seat->timeout_ns;
     }
     end_chore(seat, answer);
@@ -197,6 +258,32 @@ static const irx__kube_sight *find_dead(const irx__kube_seat *mine, int64_t now_
     return NULL;
 }
 
+/* Renews our row or our liveness Lease, if one is due. Only a renewal of the row shows that it was
+ * deleted while no watch stood, so the row is also renewed where the watch has not shown it. */
+static bool renew(irx_seat *seat, const irx__kube_sight *own, int64_t now_ns)
+{
+    irx__kube_seat *mine = seat->data;
+    const size_t members = mine->rows.table.count;
+    const int64_t last_ns = mine->alive_ns > own->seen_ns ? mine->alive_ns : own->seen_ns;
+    const bool has_grown = members > IRX__KUBE_FEW && !mine->is_row_large;
+    if (!has_grown && now_ns - last_ns < IRX__KUBE_RENEW_TIMEOUTS * seat->timeout_ns) {
+        return false;
+    }
+    const bool row_lasts = now_ns - own->seen_ns < (own->dead_ns - own->seen_ns) / 3;
+    if (!has_grown && own->liveness.lasts_ns > 0 && row_lasts &&
+        mine->row_heard_ns > mine->watch_since_ns) {
+        char *body = irx__kube_liveness_print(&mine->names, own->session, mine->row_uid,
+                                              irx__clock_wall_ns());
+        ask_liveness(mine, proved_alive, IRX_KUBE_APPLY, body, own->session);
+    } else {
+        mine->is_row_large = members > IRX__KUBE_FEW;
+        ask_member(mine, &mine->chore, renewed, IRX_KUBE_PATCH,
+                   irx__kube_row_print_renewal(members, seat->timeout_ns, irx__clock_wall_ns()),
+                   own->session);
+    }
+    return true;
+}
+
 /* Every member strikes the dead, because the leader may be an elector of another library. */
 void irx__kube_tend(irx_seat *seat)
 {
@@ -206,17 +293,19 @@ void irx__kube_tend(irx_seat *seat)
     }
     const int64_t now_ns = irx__clock_boot_ns();
     const irx__kube_sight *own = irx__kube_rows_find(&mine->rows, mine->session);
-    const irx__kube_sight *dead = find_dead(mine, now_ns);
     mine->chore.latest_ns = now_ns + CHORE_LIMIT_NS / 2;
     mine->chore.deadline_ns = now_ns + CHORE_LIMIT_NS;
-    if (own && now_ns - own->seen_ns >= IRX__KUBE_RENEW_TIMEOUTS * seat->timeout_ns) {
-        irx__kube_draft draft = irx__kube_draft_of(NULL);
-        irx__kube_put_time(&draft, IRX__KUBE_RENEWED, irx__clock_wall_ns());
-        ask_member(mine, &mine->chore, renewed, IRX_KUBE_PATCH, irx__kube_print(&draft),
-                   own->session);
-    } else if (dead && !irx_id_none(mine->session)) {
-        mine->struck = dead->session;
+    if ((own && renew(seat, own, now_ns)) || irx_id_none(mine->session)) {
+        return;
+    }
+    const irx__kube_sight *dead = find_dead(mine, now_ns);
+    const irx__kube_sight *next = irx__kube_liveness_next(&mine->rows, mine->session);
+    if (dead) {
+        mine->subject = dead->session;
         ask_member(mine, &mine->chore, struck, IRX_KUBE_DELETE,
                    irx__kube_print_condition(dead->version), dead->session);
+    } else if (next && next->liveness.check_ns <= now_ns) {
+        mine->subject = next->session;
+        ask_liveness(mine, checked, IRX_KUBE_GET, NULL, next->session);
     }
 }

@@ -81,3 +81,10 @@ const char *irx__kube_name_member(const irx__kube_names *names, irx_id session,
     snprintf(name, IRX__KUBE_NAME_MAX + 1, "%s.member-%016" PRIx64, names->lease, session.hi);
     return name;
 }
+
+const char *irx__kube_name_liveness(const irx__kube_names *names, irx_id session,
+                                    char name[IRX__KUBE_NAME_MAX + 1])
+{
+    snprintf(name, IRX__KUBE_NAME_MAX + 1, "%s.alive-%016" PRIx64, names->lease, session.hi);
+    return name;
+}

@@ -24,5 +24,8 @@ void irx__kube_name(const char *prefix, const char *name, irx__kube_names *names
 /* Writes the name of a member's own Lease, and returns it. */
 const char *irx__kube_name_member(const irx__kube_names *names, irx_id session,
                                   char name[IRX__KUBE_NAME_MAX + 1]);
+/* Likewise of its liveness Lease. */
+const char *irx__kube_name_liveness(const irx__kube_names *names, irx_id session,
+                                    char name[IRX__KUBE_NAME_MAX + 1]);
 
 #endif

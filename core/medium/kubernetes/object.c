@@ -92,10 +92,38 @@ void irx__kube_put_time(irx__kube_draft *draft, const char *path, int64_t unix_n
 
 void irx__kube_put_lease(irx__kube_draft *draft, const char *name, const irx__kube_names *names)
 {
-    irx__kube_put_text(draft, "apiVersion", "coordination.k8s.io/v1");
+    irx__kube_put_text(draft, "apiVersion", IRX__KUBE_API);
     irx__kube_put_text(draft, "kind", "Lease");
     irx__kube_put_text(draft, IRX__KUBE_NAME, name);
     irx__kube_put_text(draft, IRX__KUBE_LABEL, names->label);
+}
+
+void irx__kube_put_owner(irx__kube_draft *draft, const char *api, const char *kind,
+                         const char *name, const char *uid)
+{
+    const char *fields[] = {"apiVersion", api, "kind", kind, "name", name, "uid", uid};
+    if (name[0] && uid[0]) {
+        yyjson_mut_val *owners = yyjson_mut_arr(draft->document);
+        draft->failed |=
+            !yyjson_mut_arr_append(owners, yyjson_mut_obj_with_kv(draft->document, fields, 4));
+        irx__kube_put_copy(draft, "metadata ownerReferences", owners);
+    }
+}
+
+/* A list of one empty entry clears managedFields, and later updates do not bring them back. */
+void irx__kube_put_untracked(irx__kube_draft *draft, yyjson_val *object)
+{
+    yyjson_arr_iter writers = yyjson_arr_iter_with(find(object, "metadata managedFields"));
+    for (yyjson_val *writer; (writer = yyjson_arr_iter_next(&writers));) {
+        if (!irx__span_is(irx__kube_text(writer, "operation"), "Update")) {
+            return;
+        }
+    }
+    if (writers.max > 0) {
+        yyjson_mut_val *cleared = yyjson_mut_arr(draft->document);
+        draft->failed |= !yyjson_mut_arr_add_obj(draft->document, cleared);
+        put(draft, "metadata managedFields", cleared);
+    }
 }
 
 char *irx__kube_print(irx__kube_draft *draft)

@@ -16,6 +16,7 @@
 #define IRX__KUBE_DURATION "spec leaseDurationSeconds"
 #define IRX__KUBE_RENEWED "spec renewTime"
 
+#define IRX__KUBE_API "coordination.k8s.io/v1"
 #define IRX__KUBE_SECOND_NS INT64_C(1000000000)
 
 /* Empty where there is no such text. A zero follows it. */
@@ -39,6 +40,11 @@ void irx__kube_put_time(irx__kube_draft *draft, const char *path, int64_t unix_n
 void irx__kube_put_copy(irx__kube_draft *draft, const char *path, yyjson_mut_val *value);
 /* Makes it a Lease of that name and election. */
 void irx__kube_put_lease(irx__kube_draft *draft, const char *name, const irx__kube_names *names);
+/* Leaves it without an owner if the name or the uid is empty. */
+void irx__kube_put_owner(irx__kube_draft *draft, const char *api, const char *kind,
+                         const char *name, const char *uid);
+/* Has the server stop tracking who wrote which field of `object`, unless somebody applies it. */
+void irx__kube_put_untracked(irx__kube_draft *draft, yyjson_val *object);
 /* Ends the draft. The text is the caller's to free, and null without memory. */
 char *irx__kube_print(irx__kube_draft *draft);
 

@@ -38,14 +38,3 @@ void irx__kube_pod_read(const char *token, const char *namespace_name, irx__kube
     }
     yyjson_doc_free(claims);
 }
-
-void irx__kube_put_owner(irx__kube_draft *draft, const irx__kube_pod *pod)
-{
-    const char *fields[] = {"apiVersion", "v1", "kind", "Pod", "name", pod->name, "uid", pod->uid};
-    if (pod->name[0] && pod->uid[0]) {
-        yyjson_mut_val *owners = yyjson_mut_arr(draft->document);
-        draft->failed |=
-            !yyjson_mut_arr_append(owners, yyjson_mut_obj_with_kv(draft->document, fields, 4));
-        irx__kube_put_copy(draft, "metadata ownerReferences", owners);
-    }
-}

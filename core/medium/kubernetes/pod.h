@@ -12,7 +12,5 @@ typedef struct irx__kube_pod {
 
 /* Fills *pod if the service account's token is bound to a pod of that namespace. */
 void irx__kube_pod_read(const char *token, const char *namespace_name, irx__kube_pod *pod);
-/* Has the cluster's garbage collector delete the drafted object with the pod, if there is one. */
-void irx__kube_put_owner(irx__kube_draft *draft, const irx__kube_pod *pod);
 
 #endif

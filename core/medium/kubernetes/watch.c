@@ -73,8 +73,11 @@ static void tell_seats(irx_medium *medium, yyjson_val *object, bool is_deleted)
 
 /* ---- its end --------------------------------------------------------------------------------- */
 
+static void follow(irx_medium *medium);
+
 static void begin(irx_medium *medium)
 {
+    medium->version = 0;
     medium->opened_ns = medium->heard_ns = irx__clock_boot_ns();
     irx__kube_lane_close(&medium->news);
     irx__kube_lane_open(&medium->news);
@@ -100,8 +103,8 @@ static void look_later(irx__kube_seat *mine)
     }
 }
 
-/* The server ends every watch some time, and one that stood is followed by the next at once. The end of
- * any other is a silence: the seats will look, and that begins one. */
+/* A watch that stood is followed by the next at once. The end of any other is a silence: the seats
+ * will look, and that begins one. */
 static void end(irx_medium *medium)
 {
     irx__kube_lane_close(&medium->news);
@@ -138,7 +141,15 @@ static void failed(void *medium, irx__http *http, const irx_error *why)
 
 /* ---- a list, and all that follows it --------------------------------------------------------- */
 
-/* Bookmarks and errors (410 Gone) have no label, and the server ends the watch after an error. */
+static bool note_version(irx_medium *medium, yyjson_val *object)
+{
+    const bool has_one =
+        irx__read_number(irx__kube_text(object, IRX__KUBE_VERSION), UINT64_MAX, &medium->version);
+    medium->version = has_one ? medium->version : 0;
+    return has_one;
+}
+
+/* Bookmarks have no label. An error (410 Gone) has no version either, and the watch ends after it. */
 static void heard(void *owner, irx__http_request *sent, const char *line, size_t length)
 {
     irx_medium *medium = owner;
@@ -147,6 +158,7 @@ static void heard(void *owner, irx__http_request *sent, const char *line, size_t
     (void)sent;
     medium->heard_ns = irx__clock_boot_ns();
     medium->has_warned = false;
+    note_version(medium, yyjson_obj_get(event, "object"));
     tell_seats(medium, yyjson_obj_get(event, "object"),
                irx__span_is(irx__kube_text(event, "type"), "DELETED"));
     yyjson_doc_free(document);
@@ -167,21 +179,39 @@ static void tell_list(irx_medium *medium, yyjson_val *list)
     }
 }
 
+/* The server ends every watch within an hour. The next continues from there, because a list for each
+ * member would cost the square of the members. */
+static void ran_out(void *owner, irx__http_request *sent, unsigned status, const char *body,
+                    size_t length)
+{
+    irx_medium *medium = owner;
+    if (status == 200 && medium->version > 0 && has_rested(medium) &&
+        !irx__http_is_ending(medium->news.http)) {
+        medium->opened_ns = irx__clock_boot_ns();
+        follow(medium);
+    } else {
+        ended(medium, sent, status, body, length);
+    }
+}
+
+static void follow(irx_medium *medium)
+{
+    static const irx__http_request how = {.answer = ran_out, .line = heard};
+    char path[IRX__KUBE_WATCH_PATH_MAX];
+    snprintf(path, sizeof path, "%s?%s&watch=1&allowWatchBookmarks=true&resourceVersion=%" PRIu64,
+             medium->leases, medium->selector, medium->version);
+    irx__kube_lane_send(&medium->news, &how, IRX_KUBE_GET, path, NULL);
+}
+
 /* A watch without a version would tell the same, but Kubernetes 1.34 refuses that on older etcds. */
 static void listed(void *owner, irx__http_request *sent, unsigned status, const char *body,
                    size_t length)
 {
-    static const irx__http_request how = {.answer = ended, .line = heard};
     irx_medium *medium = owner;
     yyjson_doc *document = yyjson_read(body, length, 0);
     yyjson_val *list = yyjson_doc_get_root(document);
-    char path[IRX__KUBE_WATCH_PATH_MAX];
-    uint64_t version;
-    if (irx__read_number(irx__kube_text(list, IRX__KUBE_VERSION), UINT64_MAX, &version)) {
-        snprintf(path, sizeof path,
-                 "%s?%s&watch=1&allowWatchBookmarks=true&resourceVersion=%" PRIu64, medium->leases,
-                 medium->selector, version);
-        irx__kube_lane_send(&medium->news, &how, IRX_KUBE_GET, path, NULL);
+    if (note_version(medium, list)) {
+        follow(medium);
         tell_list(medium, list);
     } else {
         ended(medium, sent, status, body, length);

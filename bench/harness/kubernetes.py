@@ -126,7 +126,7 @@ def rates(server: ApiServer, cluster: Cluster, window_s: float) -> list[str]:
 
 def steady(server: ApiServer, window_s: float, results: Results) -> None:
     rows = []
-    for members in (3, 20, 100):
+    for members in (3, 100):
         for name, command in (("Interrex", C), ("client-go", GO)):
             with election(command) as cluster:
                 fill(cluster, members)

@@ -1,7 +1,9 @@
 """What `make bench` writes into the real pages, from results that are made up here."""
 
 import dataclasses
+import inspect
 import math
+import pkgutil
 import shutil
 import sys
 from xml.etree import ElementTree
@@ -14,7 +16,7 @@ sys.path.append(str(ROOT / "bench"))
 from harness import main, page, runner  # noqa: E402
 from harness.results import Comparison, Table  # noqa: E402
 from harness.saved import Measured, Run, Saved  # noqa: E402
-from harness.sections import PUBLISHED, Section  # noqa: E402
+from harness.sections import BY_NAME, PUBLISHED, Section  # noqa: E402
 
 RUN = Run("make bench", "2030-01-02T03:04", "`abc`", "an abacus", "Redis 1.2", False, 0.1, 1.5, 750)
 ROWS = [
@@ -107,6 +109,12 @@ def test_a_section_without_markers_is_refused(root, found):
     with pytest.raises(ValueError, match="needs .*partitions"):
         page.write(root, [*PUBLISHED, "partitions"], found)
     assert (root / page.FIGURES).read_text() == (ROOT / page.FIGURES).read_text()
+
+
+def test_every_section_names_a_function_that_the_runner_can_call():
+    for section in BY_NAME.values():
+        parameters = inspect.signature(pkgutil.resolve_name(section.function)).parameters
+        assert set(parameters) - {"quick"} == {"results"}, section
 
 
 SECTIONS = """import time

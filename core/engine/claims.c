@@ -242,8 +242,10 @@ void irx__follower_advance(irx_engine *e)
     if (row_is_due(e)) {
         join(e);
     } else if (e->must_read || e->knowledge == IRX__UNKNOWN ||
-               (e->hinted && IRX__RULE(HINT_READS)) || e->now_ns >= e->poll_at_ns) {
+               (e->hinted && IRX__RULE(HINT_READS))) {
         irx__request_read(e);
+    } else if (e->now_ns >= e->poll_at_ns) {
+        irx__request_poll(e);
     } else if (e->joined && try_to_claim(e)) {
         return;
     } else if (irx__glance_due(e)) {

@@ -143,6 +143,7 @@ void irx__drain_advance(irx_engine *e);
 /* ---- requests.c: the operation in flight ----------------------------------------------------- */
 
 void irx__request_read(irx_engine *e);
+void irx__request_poll(irx_engine *e);
 void irx__request_glance(irx_engine *e);
 void irx__request_create(irx_engine *e);
 /* CLAIM or CLAIM_IF_GONE of the record as it was last seen. */

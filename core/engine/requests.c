@@ -70,12 +70,19 @@ void irx__request_read(irx_engine *e)
     dispatch(e);
 }
 
+void irx__request_poll(irx_engine *e)
+{
+    begin(e, IRX_OP_READ)->routine = irx__held_by_other(e);
+    dispatch(e);
+}
+
 /* The last glance before a poll is due serves as that poll. */
 void irx__request_glance(irx_engine *e)
 {
     irx_op *op = begin(e, IRX_OP_READ);
     op->glance = true;
     op->beat_only = e->poll_at_ns > e->now_ns + e->options.heartbeat_ns;
+    op->routine = true;
     dispatch(e);
 }
 

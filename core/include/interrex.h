@@ -233,7 +233,8 @@ typedef struct irx_member_info {
 } irx_member_info;
 
 /* The member table as last received, in the order of joining; the caller frees it with
- * irx_members_free. */
+ * irx_members_free. In a large election on Redis, the first call may wait for one round trip
+ * (docs/redis.md#large-elections). */
 IRX_API int irx_election_members(irx_election *election, irx_member_info **members, size_t *count);
 IRX_API void irx_members_free(irx_member_info *members);
 

@@ -168,6 +168,7 @@ typedef struct irx_op {
      * `beat_only` a medium that finds the same leadership may update nothing but the beat. */
     bool glance;
     bool beat_only;
+    bool routine; /* READ: a standby's poll, which expects a renewal and no other change */
     uint64_t list;
     uint32_t voter_count;
     irx_id voters[IRX_VOTERS_MAX];

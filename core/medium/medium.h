@@ -34,6 +34,9 @@ typedef struct irx_seat {
     /* The bytes that the rows' meta_at and meta_length mean; replaced together with the rows. */
     char *metas;
     struct irx__shared_table *shared; /* owns the rows and the metas; null: the seat does */
+    /* Of a large table, the medium may bring only this member's row and enough earlier candidates
+     * to show that it is not among the first standbys. The runtime's. */
+    bool front_suffices;
     /* What a JOIN writes as this member's meta. The runtime's. */
     const void *meta;
     size_t meta_length;

@@ -46,6 +46,7 @@ irx__shared_table *irx__shared_table_new(irx_member *rows, size_t count, char *m
     atomic_init(&table->users, 1);
     table->rows = rows;
     table->count = count;
+    table->omitted = 0;
     table->metas = metas;
     return table;
 }

@@ -11,6 +11,7 @@ typedef struct irx__shared_table {
     _Atomic size_t users;
     irx_member *rows; /* in the order of irx__member_order */
     size_t count;
+    size_t omitted; /* rows that the backend left out, see irx_seat.front_suffices */
     char *metas;
 } irx__shared_table;
 

@@ -150,6 +150,7 @@ static void submit(irx_election *e, const irx_op *op, int64_t now_ns)
     e->last_op.departures = e->departures;
     e->last_op.beat_only = op->beat_only;
     e->last_op.sent_ns = now_ns;
+    e->seat.front_suffices = irx__roster_takes_front(e);
     count(&e->counters.operations);
     if (op->kind == IRX_OP_JOIN) {
         irx__outbox_joining(e, op);

@@ -43,6 +43,8 @@ typedef struct irx__roster {
     const irx_member *members;       /* its rows, in the order of joining */
     int64_t *heard_ns;               /* of each: its last message, 0: none */
     size_t count;
+    size_t omitted;         /* rows behind the front, which nobody here has asked for */
+    int64_t awaited_ns;     /* when a caller began to wait for them; 0: none has */
     int64_t read_ns;        /* the last reading that vouches for the rows */
     irx_id holder;          /* of the record, whose renewals vouch for it */
     int64_t holder_news_ns; /* the last of these */
@@ -65,6 +67,7 @@ struct irx_election {
     irx__counters counters;
     _Atomic(irx__jobs *) jobs; /* null: nobody has asked for a tick */
     _Atomic bool sees_life;  /* a holder other than this member has renewed, released or claimed */
+    _Atomic bool wants_list; /* the application has needed the whole member table */
     _Atomic bool look_asked; /* the record is to be read now */
 
     /* fixed since open */
@@ -84,11 +87,11 @@ struct irx_election {
 
     /* under `lock` */
     pthread_mutex_t lock;
-    pthread_cond_t quiet_changed;
-    bool wanted;        /* the application's last word: started, or not */
-    bool wanted_told;   /* what the engine was told last */
-    unsigned pending;   /* changes between the two, taken one by one */
-    bool give_up_asked; /* resign or transfer */
+    pthread_cond_t quiet_changed; /* also when the roster becomes complete */
+    bool wanted;                  /* the application's last word: started, or not */
+    bool wanted_told;             /* what the engine was told last */
+    unsigned pending;             /* changes between the two, taken one by one */
+    bool give_up_asked;           /* resign or transfer */
     uint64_t give_up_term;
     irx_id give_up_to; /* transfer: the successor; none: resign */
     bool close_asked;
@@ -150,10 +153,14 @@ const irx_member *irx__roster_find(const irx_election *election, irx_id session)
 /* On the loop thread: takes over the member table if the medium brought another one; true if
  * it did. */
 bool irx__roster_look(irx_election *election);
+/* Will the front of a large table do, as irx_seat.front_suffices defines it? */
+bool irx__roster_takes_front(irx_election *election);
+/* In the application's thread: keeps the whole table from now on, and waits for it if need be. */
+void irx__roster_complete(irx_election *election);
 /* An answer of the store has shown, or confirmed, the table. */
 void irx__roster_read(irx_election *election);
-/* Could the announced departures have made this member one that watches the leader, or does it lead? */
-bool irx__roster_is_urgent(const irx_election *election);
+/* Is the table to be read now, because rows are missing or because announced departures matter here? */
+bool irx__roster_is_urgent(irx_election *election);
 /* This member has said something. */
 void irx__roster_heard(irx_election *election, irx_id session);
 

@@ -69,11 +69,11 @@ static void hand_on(irx_election *e, const irx_message *message)
 }
 
 /* A sender without a row has just joined, and the application may want to answer it. So its message
- * waits for the row, once. */
+ * waits for the row, once. With only the front here, it is the answer that fetches the rows. */
 static bool is_new(irx_election *e, irx_id session)
 {
     bool known = irx__member_find(e->seat.members, e->seat.member_count, session) ||
-                 irx_id_equal(e->looked_for, session);
+                 irx_id_equal(e->looked_for, session) || e->roster.omitted > 0;
     e->looked_for = known ? e->looked_for : session;
     return !known;
 }

@@ -166,6 +166,7 @@ int irx_election_resign(irx_election *e)
 
 static bool is_other_candidate(irx_election *e, irx_id session)
 {
+    irx__roster_complete(e);
     pthread_mutex_lock(&e->lock);
     const irx_member *row = irx__roster_find(e, session);
     bool found = row && row->candidate && !irx_id_equal(session, e->session);

@@ -122,6 +122,7 @@ int irx_election_refresh_members(irx_election *e, uint64_t *ticket)
     if (failed) {
         return failed;
     }
+    atomic_store(&e->wants_list, true);
     return ask(e, new_request(IRX__REQUEST_REFRESH, NULL, 0, ticket), (irx_id){0, 0}, ticket);
 }
 
@@ -140,6 +141,9 @@ int irx_election_send(irx_election *e, irx_audience audience, irx_id member, con
     }
     if (audience < IRX_TO_MEMBER || audience > IRX_TO_ALL) {
         return IRX_ENOMEMBER;
+    }
+    if (audience == IRX_TO_MEMBER) {
+        irx__roster_complete(e);
     }
     irx__request *request = new_request(IRX__REQUEST_SEND, data, length, ticket);
     if (request) {

@@ -5,6 +5,7 @@
 #include "engine/member.h"
 #include "medium/seat.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include "runtime/election.h"
 #include "runtime/state.h"
 
@@ -56,11 +57,49 @@ bool irx__roster_look(irx_election *e)
     e->roster.members = table->rows;
     e->roster.count = table->count;
     e->roster.heard_ns = heard_ns;
+    e->roster.omitted = table->omitted;
     keep_heard(&e->roster, &old);
+    if (table->omitted == 0 && old.awaited_ns != 0) {
+        e->roster.awaited_ns = 0;
+        pthread_cond_broadcast(&e->quiet_changed);
+    }
     pthread_mutex_unlock(&e->lock);
     irx__shared_table_drop(old.table);
     free(old.heard_ns);
     return true;
+}
+
+/* A leader needs the rows of voters and successors, and a ledger's page those of its writers. */
+bool irx__roster_takes_front(irx_election *e)
+{
+    return !atomic_load(&e->wants_list) && !e->owner && !e->options.hidden &&
+           !irx_id_equal(e->holder, e->session);
+}
+
+/* All callers share one time limit, so a silent backend holds the application up only once. */
+void irx__roster_complete(irx_election *e)
+{
+    atomic_store(&e->wants_list, true);
+    pthread_mutex_lock(&e->lock);
+    const bool is_partial = e->roster.omitted > 0;
+    const int64_t now_ns = is_partial ? irx__clock_boot_ns() : 0;
+    const bool is_first = is_partial && e->roster.awaited_ns == 0;
+    e->roster.awaited_ns = is_first ? now_ns : e->roster.awaited_ns;
+    const int64_t left_ns = e->roster.awaited_ns + e->options.timeout_ns / 3 - now_ns;
+    pthread_mutex_unlock(&e->lock);
+    if (is_first) {
+        atomic_store(&e->look_asked, true);
+        irx__loop_poke(e->loop, e);
+    }
+    if (!is_partial || left_ns <= 0 || !atomic_load(&e->connected)) {
+        return;
+    }
+    const struct timespec until = irx__clock_wait_until(left_ns / 1000000);
+    pthread_mutex_lock(&e->lock);
+    while (e->roster.omitted > 0 && !irx__thread_cond_wait(&e->quiet_changed, &e->lock, &until)) {
+        continue;
+    }
+    pthread_mutex_unlock(&e->lock);
 }
 
 void irx__roster_read(irx_election *e)
@@ -73,10 +112,14 @@ void irx__roster_read(irx_election *e)
 }
 
 /* If everybody read at each departure, a mass stop would cost a quadratic number of reads. A member
- * can wait for its next poll as long as two standbys are ahead of it, even if all who left were. */
-bool irx__roster_is_urgent(const irx_election *e)
+ * can wait for its next poll as long as two standbys are ahead of it, even if all who left were.
+ * One that has only the front cannot tell how many are, and always waits. */
+bool irx__roster_is_urgent(irx_election *e)
 {
     enum { WATCHERS = 2 }; /* as in irx__watch_advance */
+    if (e->roster.omitted > 0) {
+        return !irx__roster_takes_front(e);
+    }
     if (e->departures == 0 || irx_id_equal(e->holder, e->session)) {
         return e->departures > 0;
     }
@@ -176,6 +219,7 @@ int irx_election_members(irx_election *e, irx_member_info **members, size_t *cou
     if (failed) {
         return failed;
     }
+    irx__roster_complete(e);
     pthread_mutex_lock(&e->lock);
     *members = describe_all(e);
     if (*members) {

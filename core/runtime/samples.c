@@ -203,7 +203,7 @@ static bool note(irx_election *e, facts *f)
     f->work_failures = atomic_load(&e->counters.work_failures);
     memcpy(f->name, e->settings.name, sizeof f->name);
     pthread_mutex_lock(&e->lock);
-    f->members = e->roster.count;
+    f->members = e->roster.count + e->roster.omitted;
     bool wanted = e->wanted;
     pthread_mutex_unlock(&e->lock);
     const bool is_told = wanted || f->status.role != IRX_ROLE_STOPPED;

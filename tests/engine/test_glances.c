@@ -185,6 +185,20 @@ static void observers_and_members_that_hear_beats_only_poll(void **state)
     }
 }
 
+/* A backend may answer a routine READ with less work, which is wasted if more than the beat changed. */
+static void only_a_read_that_expects_a_renewal_is_routine(void **state)
+{
+    (void)state;
+    begin(driver_options(), false, 120);
+    run(3400);
+    assert_true(w.reads > 0);
+    assert_true(w.last_read.routine);
+    driver_do(d, IRX_IN_HINT);
+    assert_true(driver_asks(d, IRX_OP_READ));
+    assert_false(d->op.routine);
+    driver_free(d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +208,7 @@ int main(void)
         cmocka_unit_test(a_late_renewal_shifts_it_by_one_slot),
         cmocka_unit_test(it_pauses_until_a_poll_shows_a_renewal),
         cmocka_unit_test(a_new_leader_is_followed_at_once),
+        cmocka_unit_test(only_a_read_that_expects_a_renewal_is_routine),
         cmocka_unit_test(the_second_standby_polls_and_takes_over),
         cmocka_unit_test(observers_and_members_that_hear_beats_only_poll),
     };

@@ -13,7 +13,7 @@ static void renew(void)
     held = a->result.record;
 }
 
-/* A leads and has renewed since B last read. Every READ of B is a timeout after the last. */
+/* A leads and has renewed since B last read. */
 static void follow(void)
 {
     irx_op join = rig_op(one, IRX_OP_JOIN, A);
@@ -21,42 +21,42 @@ static void follow(void)
     held = rig_take(one, a, A, IRX_TAKEOVER_FAST)->record;
     assert_true(rig_wait(two, &b->hints, 2)); /* of the subscription, and of the claim */
     read_as(two, b, B);
-    b->seat.timeout_ns = 1;
     renew();
 }
 
-static long long commands_of_a_read(void)
+static const irx_result *read_once(bool routine)
 {
-    const long long before = stat_of("total_commands_processed");
-    read_as(two, b, B);
-    return stat_of("total_commands_processed") - before - 1; /* the first INFO */
+    irx_op op = rig_op(two, IRX_OP_READ, B);
+    op.routine = routine;
+    return rig_do(two, b, &op);
 }
 
 static const irx_result *poll_once(void)
 {
-    irx_op op = rig_op(two, IRX_OP_READ, B);
-    return rig_do(two, b, &op);
+    return read_once(true);
+}
+
+static long long commands_of_a_read(bool routine)
+{
+    const long long before = stat_of("total_commands_processed");
+    assert_int_equal(read_once(routine)->status, IRX_RESULT_OK);
+    return stat_of("total_commands_processed") - before - 1; /* the first INFO */
 }
 
 static void a_poll_that_finds_a_renewal_is_two_commands(void **state)
 {
     (void)state;
     follow();
-    assert_int_equal(commands_of_a_read(), 2);
+    assert_int_equal(commands_of_a_read(true), 2);
     assert_memory_equal(&b->result.record, &held, sizeof held);
 }
 
 /* A handover must not wait for a poll that is bound to fail. */
-static void a_read_after_a_hint_or_before_its_time_is_the_script_alone(void **state)
+static void any_other_read_is_the_script_alone(void **state)
 {
     (void)state;
     follow();
-    redis_server_say(server, "PUBLISH " KEY ":changed:0 %s", "");
-    assert_true(rig_wait(two, &b->hints, 3));
-    assert_int_equal(commands_of_a_read(), 5);
-    renew();
-    b->seat.timeout_ns = 3600000 * (int64_t)RIG_MS;
-    assert_int_equal(commands_of_a_read(), 5);
+    assert_int_equal(commands_of_a_read(false), 5);
 }
 
 static void a_poll_shows_each_change_that_came_without_a_hint(void **state)
@@ -77,13 +77,13 @@ static void a_poll_shows_each_change_that_came_without_a_hint(void **state)
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
         redis_server_say(server, changes[i]);
         redis_server_say(server, "HINCRBY " KEY " beat 1");
-        const irx_record stored = read_as(one, a, A), seen = read_as(two, b, B);
+        const irx_record stored = read_as(one, a, A), seen = poll_once()->record;
         assert_memory_equal(&seen, &stored, sizeof seen);
     }
     irx_op join = rig_op(one, IRX_OP_JOIN, rig_id(7));
     rig_do(one, a, &join);
     redis_server_say(server, "HINCRBY " KEY " beat 1");
-    read_as(two, b, B);
+    poll_once();
     assert_int_equal(b->seat.member_count, 2);
 }
 
@@ -119,7 +119,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_poll_that_finds_a_renewal_is_two_commands),
-        TEST(a_read_after_a_hint_or_before_its_time_is_the_script_alone),
+        TEST(any_other_read_is_the_script_alone),
         TEST(a_poll_shows_each_change_that_came_without_a_hint),
         TEST(without_a_renewal_the_epoch_is_checked),
         TEST(without_a_renewal_a_replica_is_refused),

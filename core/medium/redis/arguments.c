@@ -145,17 +145,23 @@ static void add_renew(irx__redis_arguments *to, const irx_op *op, const irx_reco
 }
 
 /* A seat that has its table to itself sends one request at a time, which names the version it has. */
-static void add_reader(irx__redis_arguments *to, const irx_medium *medium,
-                       const irx__redis_seat *mine)
+static void add_reader(irx__redis_arguments *to, const irx_medium *medium, const irx_seat *seat,
+                       const irx_op *op)
 {
-    add_id(to, mine->table->seats > 1 ? medium->reader : (irx_id){0, 0});
+    const irx__redis_seat *mine = seat->data;
+    if (irx__redis_takes_front(seat)) {
+        to->reader[0] = '?';
+        irx_id_print(op->session, to->reader + 1);
+        add_text(to, to->reader);
+    } else {
+        add_id(to, mine->table->seats > 1 ? medium->reader : (irx_id){0, 0});
+    }
 }
 
 static void add_join(irx__redis_arguments *to, const irx_medium *medium, const irx_seat *seat,
                      const irx_op *op)
 {
-    const irx__redis_seat *mine = seat->data;
-    add_text(to, mine->table->version);
+    add_text(to, irx__redis_table_version(seat));
     add_version(to, seat->value_version);
     add_id(to, op->session);
     add_number(to, op->join);
@@ -165,21 +171,19 @@ static void add_join(irx__redis_arguments *to, const irx_medium *medium, const i
     add_bytes(to, seat->meta, seat->meta_length);
     add_flag(to, op->push);
     add_number(to, medium->server.config.max_members);
-    add_reader(to, medium, mine);
+    add_reader(to, medium, seat, op);
 }
 
 static void add_operation(irx__redis_arguments *to, const irx_medium *medium, const irx_seat *seat,
                           const irx_op *op, const irx_record *copy)
 {
-    const irx__redis_seat *mine = seat->data;
-
     switch (op->kind) {
     case IRX_OP_READ:
     case IRX_OP_STRIKE:
         add_copy(to, copy);
-        add_text(to, mine->table->version);
+        add_text(to, irx__redis_table_version(seat));
         add_version(to, seat->value_version);
-        add_reader(to, medium, mine);
+        add_reader(to, medium, seat, op);
         break;
     case IRX_OP_CREATE:
         add_id(to, irx__random_id());
@@ -187,8 +191,8 @@ static void add_operation(irx__redis_arguments *to, const irx_medium *medium, co
         add_settings(to, op);
         break;
     case IRX_OP_JOIN: add_join(to, medium, seat, op); break;
-    case IRX_OP_LEAVE:
-        add_text(to, mine->table->version);
+    case IRX_OP_LEAVE: /* changes must not be sent against a front */
+        add_text(to, irx__redis_takes_front(seat) ? "" : irx__redis_table_version(seat));
         add_id(to, op->session);
         break;
     case IRX_OP_CLAIM:
@@ -213,8 +217,10 @@ static void add_operation(irx__redis_arguments *to, const irx_medium *medium, co
 }
 
 /* All that a script may touch: a cluster, and servers that are only like Redis, have to know. */
-static void add_keys(irx__redis_arguments *to, const irx_medium *medium, const char *record)
+static void add_keys(irx__redis_arguments *to, const irx_medium *medium,
+                     const irx__redis_seat *mine)
 {
+    const char *record = mine->key;
     bool for_replicas = irx__redis_target_of(medium->server.config.url)->replicas > 0;
     snprintf(to->keys[0], sizeof to->keys[0], "%s:members", record);
     snprintf(to->keys[1], sizeof to->keys[1], "%s:replicas", medium->space);
@@ -223,7 +229,7 @@ static void add_keys(irx__redis_arguments *to, const irx_medium *medium, const c
     add_text(to, record);
     add_text(to, to->keys[0]);
     add_text(to, medium->store_key);
-    add_text(to, to->keys[2]);
+    add_text(to, mine->lacks_log ? record : to->keys[2]);
     if (for_replicas) {
         add_text(to, to->keys[1]);
     }
@@ -236,7 +242,7 @@ void irx__redis_arguments_of(irx__redis_arguments *to, const irx_medium *medium,
     to->count = to->id_count = to->number_count = 0;
     add_text(to, "EVALSHA");
     add_text(to, medium->shas[op->kind]);
-    add_keys(to, medium, mine->key);
+    add_keys(to, medium, mine);
     add_text(to, medium->space);
     add_id(to, op->epoch);
     add_operation(to, medium, seat, op, copy);

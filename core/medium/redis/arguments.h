@@ -23,6 +23,7 @@ typedef struct irx__redis_arguments {
     int number_count;
     char copy[IRX_REDIS_COPY_MAX];
     char version[2 * 24];
+    char reader[1 + 33];
     char voters[IRX_VOTERS_MAX * 32 + 1];
     char beat[IRX_MESSAGE_HEADER_MAX];
 } irx__redis_arguments;

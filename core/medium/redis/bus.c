@@ -126,8 +126,6 @@ static void tell_seat(const irx_medium *medium, irx_seat *seat, const char *byte
     if (length == 1 && bytes[0] == '-') {
         (sink->departed ? sink->departed : sink->hint)(sink->owner, seat);
     } else {
-        irx__redis_seat *mine = seat->data;
-        mine->hinted = mine->hinted || length == 0;
         irx__server_hear(medium, seat, bytes, length);
     }
 }

@@ -63,6 +63,11 @@ bool irx__redis_is_noscript(const redisReply *reply)
     return reply->type == REDIS_REPLY_ERROR && begins(reply, "NOSCRIPT");
 }
 
+bool irx__redis_is_noperm(const redisReply *reply)
+{
+    return reply->type == REDIS_REPLY_ERROR && begins(reply, "NOPERM");
+}
+
 int irx__redis_explain(const redisReply *reply, const char *shown_url, irx__redis_meaning *meaning,
                        irx_error *error)
 {

@@ -18,5 +18,6 @@ int irx__redis_explain(const redisReply *reply, const char *shown_url, irx__redi
                        irx_error *error);
 
 bool irx__redis_is_noscript(const redisReply *reply);
+bool irx__redis_is_noperm(const redisReply *reply);
 
 #endif

@@ -33,8 +33,7 @@ typedef struct irx__redis_seat {
     char copies[IRX_REDIS_KEY_MAX];
     bool known;              /* last.record is a copy that a READ may be compared with */
     irx_result last;         /* as told; a renewal that holds changes it in place */
-    int64_t asked_ns;        /* when its last operation was submitted */
-    bool hinted;             /* since then */
+    bool lacks_log;          /* the ACL forbids the key of the members' log */
     irx__redis_table *table; /* shared with the other seats of this election */
 } irx__redis_seat;
 
@@ -129,6 +128,10 @@ void irx__redis_forget_seat(irx_medium *medium, const irx_seat *seat);
 /* Gives an attached seat its `table`. False without memory. */
 bool irx__redis_share_table(irx_medium *medium, irx_seat *seat);
 void irx__redis_leave_table(irx_medium *medium, const irx_seat *seat);
+/* Will the front of a large table do for this seat (scripts/front.lua)? */
+bool irx__redis_takes_front(const irx_seat *seat);
+/* The version of the table that the seat may claim to have; empty: none. */
+const char *irx__redis_table_version(const irx_seat *seat);
 /* A reply was lost or not applied, so the next one must not continue from it. */
 void irx__redis_new_reader(irx_medium *medium);
 /* Each table is fetched whole the next time. */

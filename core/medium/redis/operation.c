@@ -1,11 +1,10 @@
 /* Turns the engine's operations into calls of the scripts, and their answers into results. Decides
  * only what an answer says: FAILED where surely nothing was applied, UNKNOWN where it may have
  * been. It never sends an operation twice, except where the server says that it had no script to
- * run, or where a glance or a poll finds more than a new beat. */
+ * run or refuses the log's key, or where a poll finds more than a beat. */
 #include "base/error.h"
 #include "medium/redis/arguments.h"
 #include "medium/redis/error.h"
-#include "medium/redis/glance.h"
 #include "medium/redis/poll.h"
 #include "medium/redis/target.h"
 #include "medium/redis/value.h"
@@ -21,6 +20,7 @@ typedef struct op_request {
     irx_seat *seat; /* null: detached */
     irx_op op;
     bool reloaded;
+    bool dropped_log;  /* repeated without it, after NOPERM */
     bool refused;      /* too much of the application's waits already */
     bool is_poll;      /* sent without a script, see poll.h */
     bool may_be_brief; /* the answer may leave out what the seat has */
@@ -65,15 +65,11 @@ static void send_operation(irx_medium *medium, op_request *request)
     int64_t deadline_ns = request->op.deadline_ns; /* the request is given away */
     irx__redis_arguments to;
     request->may_be_brief = may_be_brief(request->seat, &request->op);
-    request->op.beat_only =
-        request->op.beat_only && request->op.kind == IRX_OP_READ && request->may_be_brief;
-    if (request->op.beat_only) {
-        irx__redis_send_glance(irx__redis_command(medium), &request->base, mine->key);
-        return;
-    }
-    request->is_poll = request->is_poll && request->may_be_brief && replicas == 0;
+    request->is_poll =
+        request->is_poll && request->may_be_brief && (replicas == 0 || request->op.beat_only);
     if (request->is_poll) {
-        irx__redis_send_poll(irx__redis_command(medium), &request->base, mine->key);
+        irx__redis_send_poll(irx__redis_command(medium), &request->base, mine->key,
+                             request->op.beat_only);
         return;
     }
     request->base.paired = replicas > 0;
@@ -164,28 +160,16 @@ static void tell_brief(const irx_medium *medium, const op_request *request, cons
 }
 
 /* True if the request was sent again: the script deals with everything but a beat, errors too. */
-static bool take_glance(irx_medium *medium, op_request *request, const redisReply *reply)
-{
-    irx__redis_seat *mine = request->seat->data;
-    uint64_t beat;
-    if (mine->known && irx__redis_read_glance(reply, &mine->last.record, &beat)) {
-        mine->last.record.beat = beat;
-        tell_copy(medium, request);
-        return false;
-    }
-    request->op.beat_only = false;
-    send_operation(medium, request);
-    return true;
-}
-
-/* Likewise. */
 static bool take_poll(irx_medium *medium, op_request *request, const redisReply *reply)
 {
     irx__redis_seat *mine = request->seat->data;
+    const redisReply *version = request->op.beat_only ? NULL : request->base.second;
     uint64_t beat;
-    if (irx__redis_read_poll(reply, request->base.second, mine, &beat)) {
+    if (irx__redis_read_poll(reply, version, request->seat, &beat)) {
         mine->last.record.beat = beat;
-        irx__seat_share_members(request->seat, mine->table->rows);
+        if (version) {
+            irx__seat_share_members(request->seat, mine->table->rows);
+        }
         tell_copy(medium, request);
         return false;
     }
@@ -246,6 +230,19 @@ static bool is_replicated(irx_medium *medium, const redisReply *count, irx_error
     return false;
 }
 
+/* An ACL that names keys one by one may lack the log's. If the operation is refused without that key
+ * too, the log was not the cause. */
+static bool gives_up_log(op_request *request, const redisReply *reply)
+{
+    irx__redis_seat *mine = request->seat->data;
+    if (!irx__redis_is_noperm(reply)) {
+        return false;
+    }
+    request->dropped_log = !request->dropped_log;
+    mine->lacks_log = request->dropped_log;
+    return request->dropped_log;
+}
+
 static bool answered(void *owner, irx__redis_request *base, const redisReply *reply)
 {
     irx_medium *medium = owner;
@@ -253,9 +250,6 @@ static bool answered(void *owner, irx__redis_request *base, const redisReply *re
 
     if (!request->seat || base->expired) {
         return false;
-    }
-    if (request->op.beat_only) {
-        return take_glance(medium, request, reply);
     }
     if (request->is_poll) {
         return take_poll(medium, request, reply);
@@ -288,6 +282,10 @@ static bool answered(void *owner, irx__redis_request *base, const redisReply *re
         send_operation(medium, request);
         return true;
     }
+    if (gives_up_log(request, reply)) {
+        send_operation(medium, request);
+        return true;
+    }
     bool refused = irx__redis_judge(medium, reply, &why) != IRX_REDIS_UNCLEAR;
     tell_failure(medium, request, refused ? IRX_RESULT_FAILED : unclear(request), &why);
     return false;
@@ -296,8 +294,7 @@ static bool answered(void *owner, irx__redis_request *base, const redisReply *re
 void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
 {
     irx__redis_connection *connection = irx__redis_command(medium);
-    irx__redis_seat *mine = seat->data;
-    const int64_t now_ns = irx__clock_boot_ns();
+    const irx__redis_seat *mine = seat->data;
     op_request *request;
 
     if (connection->stream.state != IRX_STREAM_READY) {
@@ -315,9 +312,8 @@ void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     request->base.deadline_ns = op->deadline_ns + IRX__GRACE_NS;
     request->seat = seat;
     request->op = *op;
-    request->is_poll = !op->beat_only && irx__redis_is_poll(seat, op, now_ns);
-    mine->asked_ns = now_ns;
-    mine->hinted = false;
+    request->is_poll = op->kind == IRX_OP_READ && (op->beat_only || op->routine) &&
+                       (op->beat_only || irx_id_equal(mine->last.record.epoch, op->epoch));
     request->refused = op->kind == IRX_OP_PUBLISH && !irx__redis_has_room(connection, op->length);
     if (request->refused) {
         irx__redis_say_nothing(medium, &request->base); /* told in its turn */

@@ -1,19 +1,17 @@
-/* A standby's routine READ as two plain commands, which cost the server a fraction of a script. */
+/* A standby's routine READ as plain commands, which cost the server a fraction of a script. */
 #ifndef IRX_REDIS_POLL_H
 #define IRX_REDIS_POLL_H
 
 #include "medium/redis/internal.h"
 
-/* Is this operation the READ of a standby that has waited a timeout and heard of no change? Only such
- * a one is likely to find a newer beat and nothing else. */
-bool irx__redis_is_poll(const irx_seat *seat, const irx_op *op, int64_t now_ns);
-
-/* Both replies go to the request, the version's as its `second`. */
+/* Sends one command for `beat_only`. Otherwise a second asks for the member table's version, and its
+ * reply becomes the request's `second`. */
 void irx__redis_send_poll(irx__redis_connection *connection, irx__redis_request *request,
-                          const char *key);
+                          const char *key, bool beat_only);
 
-/* True, with *beat, if the holder has renewed and the seat's copies are current in all else. */
-bool irx__redis_read_poll(const redisReply *fields, const redisReply *version,
-                          const irx__redis_seat *mine, uint64_t *beat);
+/* True, with *beat, if the replies settle the READ. `version` is null for `beat_only`, which any beat
+ * of the known leadership settles. Otherwise the beat must be new, and all else unchanged. */
+bool irx__redis_read_poll(const redisReply *fields, const redisReply *version, const irx_seat *seat,
+                          uint64_t *beat);
 
 #endif

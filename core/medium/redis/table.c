@@ -1,5 +1,5 @@
 /* Keeps a copy of the member table current with what scripts/members.lua sends: the whole table, or
- * the rows that changed. It must never apply changes to a version that they do not start from. */
+ * its front, or the rows that changed. It must never apply changes to a version that they do not start from. */
 #include "medium/redis/table.h"
 
 #include "base/error.h"
@@ -165,10 +165,25 @@ static int replace(irx__redis_table *table, irx__answer *whole, const char *vers
     return 0;
 }
 
+static int read_front(irx__redis_table *table, long long count, irx__answer *answer,
+                      irx_error *error)
+{
+    if (count <= (long long)answer->member_count || count > IRX_REDIS_MEMBERS_MAX) {
+        return irx__answer_senseless(error, "the number of members does not fit their table");
+    }
+    const int code = replace(table, answer, answer->version, error);
+    if (code == 0) {
+        table->rows->omitted = (size_t)count - table->rows->count;
+    }
+    return code;
+}
+
 static int update(irx__redis_table *table, const redisReply *reply, irx__answer *answer,
                   irx_error *error)
 {
-    if (strcmp(table->version, answer->version) == 0) {
+    const bool completes = answer->has_members && reply->elements <= CHANGES_PART && table->rows &&
+                           table->rows->omitted > 0;
+    if (strcmp(table->version, answer->version) == 0 && !completes) {
         return 0;
     }
     if (!answer->has_members) {
@@ -176,6 +191,9 @@ static int update(irx__redis_table *table, const redisReply *reply, irx__answer 
     }
     if (reply->elements <= CHANGES_PART) {
         return replace(table, answer, answer->version, error);
+    }
+    if (reply->element[CHANGES_PART]->type == REDIS_REPLY_INTEGER) {
+        return read_front(table, reply->element[CHANGES_PART]->integer, answer, error);
     }
     irx__answer whole = {0};
     int code = read_changes(table, reply->element[CHANGES_PART], answer, &whole, error);

@@ -31,6 +31,22 @@ bool irx__redis_share_table(irx_medium *medium, irx_seat *seat)
     return true;
 }
 
+/* Once a process has the whole table, changes are cheaper than the front. */
+bool irx__redis_takes_front(const irx_seat *seat)
+{
+    const irx__redis_seat *mine = seat->data;
+    const irx__redis_table *table = mine->table;
+    return seat->front_suffices && !mine->lacks_log && table->seats == 1 &&
+           (!table->rows || table->rows->omitted > 0);
+}
+
+const char *irx__redis_table_version(const irx_seat *seat)
+{
+    const irx__redis_table *table = ((const irx__redis_seat *)seat->data)->table;
+    const bool is_partial = table->rows && table->rows->omitted > 0;
+    return is_partial && !irx__redis_takes_front(seat) ? "" : table->version;
+}
+
 static void free_table(irx__redis_table *table)
 {
     irx__shared_table_drop(table->rows);

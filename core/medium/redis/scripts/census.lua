@@ -28,7 +28,7 @@ local function take_census()
     end
     if #fields / 2 - 2 >= LARGE then
         local flag = #without > 0 and ' 1 ' or ' 0 '
-        redis.pcall('HSET', log_key, 'census', members_version() .. flag .. table.concat(processes, ' '))
+        log_call('HSET', 'census', members_version() .. flag .. table.concat(processes, ' '))
     end
     return processes, sessions_of, without
 end

@@ -1,13 +1,15 @@
 -- Included after record.lua by the operations that read or change the member table. Decides whether a sender gets
--- the whole table or only the rows that changed.
+-- the whole table, its front (front.lua) or only the rows that changed.
 --
 -- A large table has a log in KEYS[4]. The log is only a cache: every access may fail, and without it the whole table
 -- is sent. Release 504ac8a changes '#version' without logging, which breaks the chain and has the same effect.
+-- A sender whose ACL forbids that key repeats KEYS[1] in its place.
 --
 --   head         "<table's version> <page number>", then the newest entries
 --   page:<n>     earlier entries, in a ring
 --   reader:<xx>  "<reader> <version last sent to it>", by the first two digits of the reader's id
 --   census       see census.lua
+--   front        see front.lua
 --
 -- An entry is ";<version before the change>:", then " <session>" for each row that changed.
 
@@ -15,7 +17,6 @@ local LARGE = 16 -- rows
 local PAGES = 32
 local PAGE_BYTES = 1600 -- 32 changes of one row each
 local CHANGES_BYTES = 65536 -- also keeps the sessions within what unpack can pass
-local log_key = KEYS[4]
 local table_version = nil
 
 local function members_version()
@@ -32,8 +33,12 @@ local function member_count()
     return math.max(call('HLEN', members_key) - 2, 0) -- #joins and #version are no rows
 end
 
+local function log_call(command, ...)
+    return KEYS[4] ~= record_key and redis.pcall(command, KEYS[4], ...)
+end
+
 local function log_field(name)
-    local text = redis.pcall('HGET', log_key, name)
+    local text = log_call('HGET', name)
     return type(text) == 'string' and text or ''
 end
 
@@ -48,17 +53,17 @@ end
 
 -- Field by field, because the documented ACL has no DEL.
 local function drop_log()
-    if redis.pcall('EXISTS', log_key) ~= 1 then
+    if log_call('EXISTS') ~= 1 then
         return
     end
-    local fields = {'head', 'census'}
+    local fields = {'head', 'census', 'front'}
     for page = 0, PAGES - 1 do
         fields[#fields + 1] = 'page:' .. page
     end
     for slot = 0, 255 do
         fields[#fields + 1] = string.format('reader:%02x', slot)
     end
-    redis.pcall('HDEL', log_key, unpack(fields))
+    log_call('HDEL', unpack(fields))
 end
 
 -- To be called once these rows have changed and '#version' is `version`. True if the table is large.
@@ -78,7 +83,7 @@ local function log_change(sessions, version)
         page, entries = page + 1, ''
     end
     local head = version .. ' ' .. page .. entries .. ';' .. before .. ': ' .. table.concat(sessions, ' ')
-    redis.pcall('HSET', log_key, 'head', head, unpack(fields))
+    log_call('HSET', 'head', head, unpack(fields))
     return true
 end
 
@@ -134,12 +139,15 @@ local function advance_reader(reader, known)
     local owner, sent = string.match(log_field(slot), '^(%x+) (%d+)$')
     local base = owner == reader and sent or known
     if base ~= members_version() then
-        redis.pcall('HSET', log_key, slot, reader .. ' ' .. members_version())
+        log_call('HSET', slot, reader .. ' ' .. members_version())
     end
     return base
 end
 
--- As `answer`, with what a sender that has version `known` lacks of the member table. `reader` may be empty.
+--#include front.lua
+
+-- As `answer`, with what a sender that has version `known` lacks of the member table. `reader` may be empty, or
+-- "?<session>" if the front will do for that member.
 local function answer_with_members(status, epoch, join, known, value_known, reader)
     local reply = answer(status, epoch, join, value_known)
     local version, base = members_version(), known
@@ -148,7 +156,10 @@ local function answer_with_members(status, epoch, join, known, value_known, read
         return reply
     end
     local count = member_count()
-    if count >= LARGE then
+    if string.sub(reader, 1, 1) == '?' then
+        reply[6] = front_for(string.sub(reader, 2), count)
+        reply[8] = reply[6] and count
+    elseif count >= LARGE then
         base = reader ~= '' and advance_reader(reader, known) or known
         if base == version then
             return reply

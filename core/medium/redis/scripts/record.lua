@@ -6,7 +6,8 @@
 -- ARGV[1] is the namespace, ARGV[2] the sender's epoch. The last of ARGV is the database's number (none on a
 -- cluster), followed by the commands that connect.lua found scripts to lack: "2", "0 INFO TIME". Every answer is
 -- {status, epoch, join, record or nil, members version or nil, members or nil, published value or nil}.
--- An eighth part says that the members are only those that changed (members.lua).
+-- An eighth part says that the members are only those that changed (members.lua), or, if it is their number, only
+-- the front (front.lua).
 --
 -- A script makes all its checks first and then one decisive write; what follows that write (PUBLISH, a
 -- second key) goes through redis.pcall and may fail. So an error reply says: surely not applied.

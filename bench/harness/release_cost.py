@@ -1,13 +1,12 @@
-"""What 1,000 idle elections cost beside release 504ac8a, whose first standby does not read each renewal.
+"""What 1,000 idle elections cost beside release 504ac8a, where no standby reads each renewal.
 
-One C process leads all and a second stands by. Both releases run at the same time, on a server each.
+One C process leads all and a second stands by. Both releases run at once, on a server each.
 """
 
 from __future__ import annotations
 
 import concurrent.futures
 import pathlib
-import subprocess
 import threading
 import time
 
@@ -17,22 +16,10 @@ from harness.member import Cluster, Member, cpu_seconds
 from harness.results import Results, text
 
 RELEASE = "504ac8a"
-TREE = BENCH.parent / "build/bench-release"
-PROGRAM = TREE / "build/bench/member"
+PROGRAM = BENCH.parent / "build/bench-release/build/bench/member"
 ELECTIONS = 1000
 START_S = 60
 SETTLE_S = 4
-BUILD = f"""
-    git archive {RELEASE} | tar -x -C "$0" && cd "$0" && scripts/third-party.sh &&
-    cmake -S . -B build -G Ninja && ninja -C build bench_member
-"""
-
-
-def build() -> None:
-    if not PROGRAM.exists():
-        TREE.mkdir(parents=True, exist_ok=True)
-        command = ["bash", "-c", BUILD, str(TREE)]
-        subprocess.run(command, cwd=BENCH.parent, check=True, stdout=subprocess.DEVNULL)
 
 
 def percentages(
@@ -60,7 +47,6 @@ def percentages(
 
 
 def run(quick: bool, results: Results) -> None:
-    build()
     window_s, log = 5 if quick else 20, results.directory / "members.log"
     rows = []
     for backend, shown in (("redis", "Redis"), ("postgres", "PostgreSQL")):

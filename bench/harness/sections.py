@@ -17,6 +17,7 @@ PACKAGES = (
     *("bench/peers/install", "nest-leader-election", "bonkboykz-nestjs-leader-election"),
     "safe-redis-leader",
 )
+RELEASE = ("bench/build-release",)
 VALGRIND = ("scripts/bootstrap.sh", "valgrind")
 
 
@@ -41,6 +42,7 @@ HEADLINE = (
     ),
     (Section("idle", "harness.idle:run", 120, (SEMAPHORE,)),),
     (Section("elections", "harness.load:thousand", 180),),
+    (Section("release-cost", "harness.release_cost:run", 240, (RELEASE,)),),
     (Section("crowd", "harness.crowd:run", 240),),
     (Section("postgres-fleet", "harness.postgres_fleet:run", 180),),
     (Section("etcd-fleet", "harness.etcd_fleet:run", 180),),

@@ -1,6 +1,6 @@
 /* The pipeline over an open stream: queues commands, hands each reply to the request it answers, in
  * order, and tells a request that its deadline passed. Decides how much may be queued, awaited or
- * sent by the server; it must never know a command or look into a reply. hiredis formats and parses;
+ * sent by the server; it must never know a command or look into a reply. hiredis parses;
  * its asynchronous layer is not used, since that ends the process by an assertion when a server says
  * something unexpected, and one late reply kills the whole context. Any callback may close the
  * connection: nothing here may use it afterwards without comparing `serial`. */
@@ -9,7 +9,6 @@
 #include "medium/redis/connection_internal.h"
 #include "os/clock.h"
 
-#include <hiredis/sds.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -88,15 +87,30 @@ static void await_reply(irx__redis_connection *connection, irx__redis_request *r
     }
 }
 
+static bool add_length(irx__bytes *output, char kind, size_t length)
+{
+    char text[24];
+    char *at = text + sizeof text;
+    *--at = '\n';
+    *--at = '\r';
+    do {
+        *--at = (char)('0' + length % 10);
+        length /= 10;
+    } while (length > 0);
+    *--at = kind;
+    return irx__bytes_add(output, at, (size_t)(text + sizeof text - at));
+}
+
+/* hiredis's formatter, which builds a copy, takes a seventh of the time of a busy leader. */
 static bool add_command(irx__bytes *output, int argc, const char *const *argv,
                         const size_t *lengths)
 {
-    sds command;
-    if (redisFormatSdsCommandArgv(&command, argc, (const char **)argv, lengths) < 0) {
-        return false;
+    bool added = add_length(output, '*', (size_t)argc);
+    for (int i = 0; added && i < argc; i++) {
+        const size_t length = lengths ? lengths[i] : strlen(argv[i]);
+        added = add_length(output, '$', length) && irx__bytes_add(output, argv[i], length) &&
+                irx__bytes_add(output, "\r\n", 2);
     }
-    bool added = irx__bytes_add(output, command, sdslen(command));
-    sdsfree(command);
     return added;
 }
 

@@ -13,7 +13,7 @@ return run(function()
         return answer('EPOCH', epoch, 0)
     end
     local held = call('HMGET', record_key, 'format', 'incarnation', 'term', 'session', 'beat', 'epoch',
-        'protocol', 'list', 'value_term', 'value_index', 'process', 'presence_seen')
+        'protocol', 'list', 'value_term', 'value_index', 'process', 'presence_seen', 'hold')
     if not held[1] then
         return answer(read_record() and 'STALE' or 'ABSENT', epoch, 0)
     end
@@ -27,7 +27,10 @@ return run(function()
     -- Once seen it stays so: this renewal may land after the death of who sent it, and must not hide that.
     local was_seen = held[11] == ARGV[8] and held[12] == '1'
     local seen = (was_seen or is_present(ARGV[8])) and 1 or 0
-    local changes = {'beat', ARGV[6], 'hold', ARGV[7], 'process', ARGV[8], 'presence_seen', seen}
+    local changes = {'beat', ARGV[6]}
+    if not was_seen or held[13] ~= ARGV[7] or ARGV[12] then
+        changes = {'beat', ARGV[6], 'hold', ARGV[7], 'process', ARGV[8], 'presence_seen', seen}
+    end
     if quorum and ARGV[12] then
         list = ARGV[11]
         changes[9], changes[10], changes[11], changes[12] = 'list', list, 'voters', ARGV[12]

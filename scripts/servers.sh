@@ -36,7 +36,7 @@ run() { # run DIRECTORY TEST: with the servers of that directory
     fi
 }
 
-read -ra tests <<<"${TESTS:-$(echo medium_redis_{connections,demotion,faults,replicas,sentinel,cluster,several,tls} medium_etcd{,_faults})}"
+read -ra tests <<<"${TESTS:-$(echo medium_redis_{connections,demotion,faults,replicas,sentinel,cluster,several,tls} medium_etcd{,_faults,_crowd})}"
 for server in valkey redis; do
     "$servers/$server/redis-server" --version | cut -d ' ' -f 1-3
     for test in "${tests[@]}"; do

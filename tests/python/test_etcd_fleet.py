@@ -36,6 +36,8 @@ def test_a_leader_outlasts_its_standbys_and_an_unchanged_table_is_not_sent(own_e
             stack.callback(standby.stop)
         list(pool.map(lambda standby: standby.start(), standbys))
         eventually(lambda: all(len(it.members()) == STANDBYS + 1 for it in [leader, *standbys]))
+        # Announcing each new presence to all would make ten events more.
+        assert counter(own_etcd, "etcd_debugging_mvcc_events_total") < 10
         table = len(own_etcd.say("get", f"interrex/members/{name}"))
 
         bytes_before, requests_before = sent(), requests()

@@ -136,6 +136,7 @@ struct irx_medium {
     int64_t earliest_ns;
     irx_id process; /* what our presence is called; none: there is none */
     irx__etcd_lease lease;
+    unsigned watches; /* that etcd has confirmed on the news lane */
     ev_timer watch;
     bool is_looking;
     irx__etcd_survey survey;

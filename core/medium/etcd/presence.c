@@ -145,7 +145,8 @@ static void heard(void *owner, irx__http_request *request, const char *line, siz
         const char *reason = yyjson_get_str(yyjson_obj_get(result, "cancel_reason"));
         irx__etcd_fail(lane, IRX_EUNAVAILABLE,
                        reason ? reason : "the watch stopped delivering changes");
-    } else if (request->expire && yyjson_get_bool(yyjson_obj_get(result, "created"))) {
+    } else if (request->expire && yyjson_get_bool(yyjson_obj_get(result, "created")) &&
+               ++medium->watches == IRX__ETCD_WATCHES) {
         request->expire = NULL; /* it may be silent from now on */
         medium->lease.asked_ns = irx__clock_boot_ns();
         ask(lane_of(medium), "/v3/lease/grant", "TTL", lease_s(medium), granted);
@@ -185,14 +186,17 @@ static void never_began(void *owner, irx__http_request *request)
                    "the server did not answer in time");
 }
 
+/* Nobody needs to hear of a new presence, and in a mass start each would be told to all. */
 static void begin_watch(irx_medium *medium)
 {
-    char key[IRX__ETCD_KEY_MAX];
+    char notes[IRX__ETCD_KEY_MAX], presences[IRX__ETCD_KEY_MAX];
     char *body;
     size_t length;
     irx__http_request *request = calloc(1, sizeof *request);
-    irx__etcd_key(medium, "news/", "", key);
-    if (!irx__etcd_watch_body(key, &body, &length)) {
+    medium->watches = 0;
+    irx__etcd_key(medium, "news/at/", "", notes);
+    irx__etcd_key(medium, "news/process/", "", presences);
+    if (!irx__etcd_watch_body(notes, presences, &body, &length)) {
         body = NULL;
     }
     if (request) {

@@ -168,14 +168,16 @@ void irx__etcd_list(irx__etcd_txn *txn, const char *prefix)
     fputs(",\"keys_only\":true}}", txn->to);
 }
 
-bool irx__etcd_watch_body(const char *prefix, char **text, size_t *length)
+bool irx__etcd_watch_body(const char *changed, const char *deleted, char **text, size_t *length)
 {
     FILE *to = open_memstream(text, length);
     if (!to) {
         return false;
     }
     fputs("{\"create_request\":{", to);
-    write_prefix(to, prefix);
-    fputs("}}", to);
+    write_prefix(to, changed);
+    fputs("}}\n{\"create_request\":{", to);
+    write_prefix(to, deleted);
+    fputs(",\"filters\":[\"NOPUT\"]}}", to);
     return fclose(to) == 0;
 }

@@ -52,7 +52,9 @@ void irx__etcd_get(irx__etcd_txn *txn, const char *key, int64_t after);
 /* The names of all keys that begin so. */
 void irx__etcd_list(irx__etcd_txn *txn, const char *prefix);
 
-/* A watch of all keys that begin so, which is no transaction: the body of its request, likewise. */
-bool irx__etcd_watch_body(const char *prefix, char **text, size_t *length);
+/* The body of a request for two watches, which is no transaction: of all changes under one prefix, and
+ * of deletions under another. The caller frees it; false without memory. */
+enum { IRX__ETCD_WATCHES = 2 };
+bool irx__etcd_watch_body(const char *changed, const char *deleted, char **text, size_t *length);
 
 #endif

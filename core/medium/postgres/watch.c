@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define IDLE_S 5.0  /* how long a connection without work is kept for the next leader */
+#define IDLE_S 1.0  /* how long a connection without work is kept for the next leader */
 #define PAUSE_S 0.5 /* after a failure */
 
 static irx__pg_line *asker(irx_medium *medium)

@@ -82,6 +82,7 @@ suite_nest() {
             mocha --timeout 180000 --forbid-only --forbid-pending ".test/$name.test.js"
         needs "nest/$name" nest/compile
     done
+    early nest/schedule # it mostly waits, and would be the last to end
     waits nest/example "${offline[@]}" sh -c 'node --test --test-reporter=spec examples/bull-producer/dist/*.test.js'
     needs nest/example nest/compile-example
 }

@@ -112,7 +112,7 @@ def measure(rounds: int, log: pathlib.Path) -> dict[Case, list[float]]:
 
 
 def run(quick: bool, results: Results) -> None:
-    rounds = 5 if quick else 40
+    rounds = 5 if quick else 30
     times = measure(rounds, results.directory / "members.log")
     medians = {case: percentile(values, 0.5) for case, values in times.items()}
     results.floor_ms = medians[FLOOR]

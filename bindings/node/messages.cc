@@ -121,22 +121,16 @@ Napi::Value Handle::MetaOf(const Napi::CallbackInfo &info)
     Napi::Env env = info.Env();
     irx_id session{};
     std::string text = info[0].ToString();
-    irx_member_info *members = nullptr;
-    size_t count = 0;
+    irx_member_info *member = nullptr;
     if (election_ == nullptr || !irx_id_parse(text.c_str(), &session)) {
         return env.Null();
     }
-    int code = irx_election_members(election_, &members, &count);
+    int code = irx_election_member(election_, session, &member);
     if (code != IRX_OK) {
-        return Answer(env, code);
+        return code == IRX_ENOMEMBER ? env.Null() : Answer(env, code);
     }
-    std::unique_ptr<irx_member_info, decltype(&irx_members_free)> owner(members, irx_members_free);
-    for (size_t i = 0; i < count; i++) {
-        if (irx_id_equal(members[i].session, session)) {
-            return Bytes(env, members[i].meta, members[i].meta_length);
-        }
-    }
-    return env.Null();
+    std::unique_ptr<irx_member_info, decltype(&irx_members_free)> owner(member, irx_members_free);
+    return Bytes(env, member->meta, member->meta_length);
 }
 
 // send('leader' | 'followers' | 'all' | id, bytes)

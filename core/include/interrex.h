@@ -236,6 +236,9 @@ typedef struct irx_member_info {
  * irx_members_free. In a large election on Redis, the first call may wait for one round trip
  * (docs/redis.md#large-elections). */
 IRX_API int irx_election_members(irx_election *election, irx_member_info **members, size_t *count);
+/* One member, if its row has been received; never waits. The leader's row and this member's are
+ * received in an election of any size. Free it with irx_members_free. IRX_ENOMEMBER. */
+IRX_API int irx_election_member(irx_election *election, irx_id session, irx_member_info **member);
 IRX_API void irx_members_free(irx_member_info *members);
 
 /* The flight recorder: the last transitions, one per line, oldest first. The caller frees it with

@@ -189,11 +189,10 @@ static void describe(const irx_election *e, size_t which, int64_t now_ns, irx_me
 }
 
 /* Under the lock. The metas lie behind the list, so that it is freed in one piece. */
-static irx_member_info *describe_all(const irx_election *e)
+static irx_member_info *describe_rows(const irx_election *e, size_t first, size_t count)
 {
     const irx__roster *roster = &e->roster;
-    size_t count = roster->count;
-    size_t bytes = meta_bytes(roster->members, count);
+    size_t bytes = count > 0 ? meta_bytes(roster->members + first, count) : 0;
     irx_member_info *list = malloc((count + 1) * sizeof *list + bytes);
     if (!list) {
         return NULL;
@@ -201,9 +200,10 @@ static irx_member_info *describe_all(const irx_election *e)
     int64_t now_ns = irx__clock_boot_ns();
     char *metas = (char *)(list + count + 1);
     for (size_t i = 0; i < count; i++) {
-        describe(e, i, now_ns, &list[i]);
+        describe(e, first + i, now_ns, &list[i]);
         if (list[i].meta_length > 0) {
-            memcpy(metas, roster->table->metas + roster->members[i].meta_at, list[i].meta_length);
+            memcpy(metas, roster->table->metas + roster->members[first + i].meta_at,
+                   list[i].meta_length);
             list[i].meta = metas;
             metas += list[i].meta_length;
         }
@@ -221,12 +221,26 @@ int irx_election_members(irx_election *e, irx_member_info **members, size_t *cou
     }
     irx__roster_complete(e);
     pthread_mutex_lock(&e->lock);
-    *members = describe_all(e);
+    *members = describe_rows(e, 0, e->roster.count);
     if (*members) {
         *count = e->roster.count;
     }
     pthread_mutex_unlock(&e->lock);
     return *members ? 0 : IRX_ENOMEM;
+}
+
+int irx_election_member(irx_election *e, irx_id session, irx_member_info **member)
+{
+    *member = NULL;
+    const int failed = irx__enter(e);
+    if (failed) {
+        return failed;
+    }
+    pthread_mutex_lock(&e->lock);
+    const irx_member *row = irx__roster_find(e, session);
+    *member = row ? describe_rows(e, (size_t)(row - e->roster.members), 1) : NULL;
+    pthread_mutex_unlock(&e->lock);
+    return !row ? IRX_ENOMEMBER : *member ? 0 : IRX_ENOMEM;
 }
 
 void irx_members_free(irx_member_info *members)

@@ -178,6 +178,13 @@ static void a_distant_member_can_be_given_the_lead_and_pass_it_on(void **state)
     expect_event(member[0], IRX_SETTLED);
     assert_int_equal(irx_election_transfer(member[0], id_of(member[LAST])), 0);
     await_leading(member[LAST]);
+    irx_member_info *leader;
+    for (const int64_t until_ms = now_ms() + PATIENCE_MS;
+         irx_election_member(member[LAST - 2], id_of(member[LAST]), &leader) != 0; sleep_ms(1)) {
+        assert_true(now_ms() < until_ms);
+    }
+    irx_members_free(leader);
+    assert_int_equal(rows_held(member[LAST - 2], MEMBERS), 10);
     assert_int_equal(irx_election_transfer(member[LAST], id_of(member[LAST - 1])), 0);
     await_leading(member[LAST - 1]);
 }

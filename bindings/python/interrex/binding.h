@@ -77,7 +77,7 @@ PyObject *irx__py_token(irx_token token); /* (term, incarnation), or None for te
 PyObject *irx__py_option(const irx_option *option);
 PyObject *irx__py_status(const irx_status *status);
 PyObject *irx__py_members(const irx_member_info *members, size_t count);
-PyObject *irx__py_meta_of(const irx_member_info *members, size_t count, irx_id session);
+PyObject *irx__py_meta_of(const irx_member_info *member);
 PyObject *irx__py_published(const irx_value *value); /* ((term, index), bytes), or None */
 PyObject *irx__py_metrics(const irx_metrics *metrics);
 PyObject *irx__py_metric(const irx_metric *metric);

@@ -254,14 +254,13 @@ static PyObject *handle_meta_of(PyObject *object, PyObject *session)
     if (!election) {
         return NULL;
     }
-    irx_member_info *members = NULL;
-    size_t count = 0;
-    int code = irx_election_members(election, &members, &count);
+    irx_member_info *member = NULL;
+    int code = irx_election_member(election, id, &member);
     if (code != 0) {
-        return irx__py_raise(code, NULL);
+        return code == IRX_ENOMEMBER ? Py_NewRef(Py_None) : irx__py_raise(code, NULL);
     }
-    PyObject *meta = irx__py_meta_of(members, count, id);
-    irx_members_free(members);
+    PyObject *meta = irx__py_meta_of(member);
+    irx_members_free(member);
     return meta;
 }
 

@@ -110,20 +110,10 @@ PyObject *irx__py_status(const irx_status *status)
 }
 
 /* What a member says of itself; None where it says nothing. */
-static PyObject *from_meta(const irx_member_info *member)
+PyObject *irx__py_meta_of(const irx_member_info *member)
 {
     bool says = member->meta && member->meta_length > 0;
     return says ? from_bytes(member->meta, member->meta_length) : Py_NewRef(Py_None);
-}
-
-PyObject *irx__py_meta_of(const irx_member_info *members, size_t count, irx_id session)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (irx_id_equal(members[i].session, session)) {
-            return from_meta(&members[i]);
-        }
-    }
-    return Py_NewRef(Py_None);
 }
 
 PyObject *irx__py_published(const irx_value *value)
@@ -148,7 +138,7 @@ PyObject *irx__py_members(const irx_member_info *members, size_t count)
             Py_BuildValue("(NNsOOdN)", from_id(member->session), from_text(member->label),
                           irx_role_text(member->role), member->candidate ? Py_True : Py_False,
                           member->self ? Py_True : Py_False, (double)member->last_seen_ms / 1000.0,
-                          from_meta(member));
+                          irx__py_meta_of(member));
         if (!item || PyList_SetItem(list, (Py_ssize_t)i, item) != 0) {
             Py_DECREF(list);
             return NULL;

@@ -181,9 +181,8 @@ static int read_front(irx__redis_table *table, long long count, irx__answer *ans
 static int update(irx__redis_table *table, const redisReply *reply, irx__answer *answer,
                   irx_error *error)
 {
-    const bool completes = answer->has_members && reply->elements <= CHANGES_PART && table->rows &&
-                           table->rows->omitted > 0;
-    if (strcmp(table->version, answer->version) == 0 && !completes) {
+    const bool replaces_front = answer->has_members && table->rows && table->rows->omitted > 0;
+    if (strcmp(table->version, answer->version) == 0 && !replaces_front) {
         return 0;
     }
     if (!answer->has_members) {

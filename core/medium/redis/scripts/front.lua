@@ -1,6 +1,6 @@
--- Included by members.lua. A member that is far from leading needs only its own row, and a few candidates that
--- joined before it: the front. The log's field `front` lists where to look for those. Each row is checked when it
--- is sent, so the list may be of any age.
+-- Included by members.lua. A member that is far from leading needs only the front: its own row, the leader's, and
+-- a few candidates that joined before it. The log's field `front` lists where to look for those. Each row
+-- is checked when it is sent, so the list may be of any age.
 
 local FRONT_FROM = 32 -- rows; also the length of the list
 local FRONT_ROWS = 8
@@ -39,6 +39,16 @@ local function rows_before(join, listed)
     end
 end
 
+local function add_row(rows, session, row)
+    for index = 1, #rows, 2 do
+        row = rows[index] ~= session and row
+    end
+    if row then
+        rows[#rows + 1] = session
+        rows[#rows + 1] = row
+    end
+end
+
 -- The rows to send to this member, or nil if it needs the whole table. Rank means nothing to an observer, or to a
 -- member that has no row.
 local function front_for(session, count)
@@ -50,9 +60,10 @@ local function front_for(session, count)
     if join then
         rows = rows_before(join, log_field('front')) or rows_before(join, list_front())
     end
-    if rows and own then
-        rows[#rows + 1] = session
-        rows[#rows + 1] = own
+    if rows then
+        local holder = call('HGET', record_key, 'session') or ''
+        add_row(rows, session, own)
+        add_row(rows, holder, call('HGET', members_key, holder))
     end
     return rows
 end

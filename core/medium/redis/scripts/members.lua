@@ -152,11 +152,12 @@ local function answer_with_members(status, epoch, join, known, value_known, read
     local reply = answer(status, epoch, join, value_known)
     local version, base = members_version(), known
     reply[5] = version
-    if version == known then
+    local takes_front = string.sub(reader, 1, 1) == '?'
+    if version == known and not takes_front then -- a front also depends on who leads
         return reply
     end
     local count = member_count()
-    if string.sub(reader, 1, 1) == '?' then
+    if takes_front then
         reply[6] = front_for(string.sub(reader, 2), count)
         reply[8] = reply[6] and count
     elseif count >= LARGE then

@@ -122,7 +122,8 @@ def joining_mb(protocol: str, members: int, results: Results) -> float:
 
 
 def run(results: Results) -> None:
-    rows, columns = [], ["Protocol, event"]
+    rows: list[list[str]] = []
+    columns = ["Protocol, event"]
     for protocol in PROTOCOLS:
         for members in (100, 1000):
             for event, values in events(protocol, members, results).items():

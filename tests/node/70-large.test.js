@@ -3,7 +3,7 @@
 
 const assert = require('node:assert/strict');
 const { it } = require('node:test');
-const { freshName, started } = require('./support/elections.js');
+const { freshName, open } = require('./support/elections.js');
 const { startRedis } = require('./support/redis.js');
 
 it('knows the leader and its metadata without the list, and lists everybody on demand', async (t) => {
@@ -13,7 +13,8 @@ it('knows the leader and its metadata without the list, and lists everybody on d
   try {
     // Only elections with the same maxMembers share a connection and a table.
     for (let n = 0; n < 40; n++) {
-      members.push(await started(t, { ...options, maxMembers: 100 + n, meta: { n } }));
+      members.push(open(t, { ...options, maxMembers: 100 + n, meta: { n } }));
+      await members[n].removeAllListeners('members').start();
       await members[0].whenLeader();
     }
   } finally {

@@ -84,7 +84,7 @@ class Postgres:
         total = cpu_seconds(pid) + ended
         children = pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
         for child in children:
-            with contextlib.suppress(FileNotFoundError):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 total += cpu_seconds(int(child))
         return total
 

@@ -137,6 +137,18 @@ static void a_renewal_goes_before_a_crowd(void **state)
     free(crowd);
 }
 
+static void renewals_pause_their_waits_only_for_other_elections(void **state)
+{
+    medium->no_wait_until_ns = IRX_NEVER; /* a wait for a row has timed out */
+    assert_false(irx__pg_may_wait(medium));
+
+    close_medium(state);
+    seats[1] = (irx_seat){.name = "one", .label = "host:1"};
+    open_medium(state);
+    medium->no_wait_until_ns = IRX_NEVER;
+    assert_true(irx__pg_may_wait(medium));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_medium, close_medium)
 
 int main(void)
@@ -146,6 +158,7 @@ int main(void)
         TEST(nothing_follows_what_could_not_be_asked),
         TEST(a_busy_row_may_bring_a_table),
         TEST(a_renewal_goes_before_a_crowd),
+        TEST(renewals_pause_their_waits_only_for_other_elections),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

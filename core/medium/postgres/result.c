@@ -142,9 +142,12 @@ static void note_wait(irx_medium *medium, const irx__pg_outcome *outcome)
     }
 }
 
+/* A process with one election has no other lease to protect. If it did not wait, the joins of a crowd
+ * would keep the row locked at every attempt to renew. */
 bool irx__pg_may_wait(const irx_medium *medium)
 {
-    return irx__clock_boot_ns() >= medium->no_wait_until_ns;
+    const bool has_one_election = medium->ears.first && !medium->ears.first->next;
+    return has_one_election || irx__clock_boot_ns() >= medium->no_wait_until_ns;
 }
 
 static void tell_held(irx_medium *medium, const irx__pg_task *task)

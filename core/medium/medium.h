@@ -175,7 +175,7 @@ typedef struct irx_medium_class {
     /* Only while the command channel is up. The result comes soon but never from within
      * the call. */
     void (*submit)(irx_medium *medium, irx_seat *seat, const irx_op *op);
-    /* True while a JOIN of this seat should wait for the result of another seat's. May be null. */
+    /* True while a JOIN, LEAVE or STRIKE of this seat should wait for the result of another seat's. May be null. */
     bool (*delays_join)(const irx_medium *medium, const irx_seat *seat);
     /* Do the stores, this process's own among them, agree on a leader and its value? Only answers to
      * operations after `after_op` count. Null: there is one store. */

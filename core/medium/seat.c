@@ -12,10 +12,14 @@ bool irx__op_brings_value(irx_op_kind kind, irx_outcome status)
            (kind == IRX_OP_PUBLISH && status != IRX_RESULT_OK);
 }
 
+bool irx__op_changes_rows(irx_op_kind kind)
+{
+    return kind == IRX_OP_JOIN || kind == IRX_OP_LEAVE || kind == IRX_OP_STRIKE;
+}
+
 bool irx__op_needs_record(irx_op_kind kind)
 {
-    return kind != IRX_OP_JOIN && kind != IRX_OP_LEAVE && kind != IRX_OP_STRIKE &&
-           kind != IRX_OP_FORGET;
+    return !irx__op_changes_rows(kind) && kind != IRX_OP_FORGET;
 }
 
 int irx__member_order(const void *left, const void *right)

@@ -33,6 +33,7 @@ void irx__seat_drop_members(irx_seat *seat);
 /* Does an answer of this kind and status carry the published value, where the seat has an older
  * one? Whoever published has it already. */
 bool irx__op_brings_value(irx_op_kind kind, irx_outcome status);
+bool irx__op_changes_rows(irx_op_kind kind);
 /* JOIN, LEAVE and STRIKE are about the member table: they are OK without a record too. */
 bool irx__op_needs_record(irx_op_kind kind);
 

@@ -1,11 +1,12 @@
 /* Keeps a burst of one election from looking like a silent backend, which would cost every election
  * the connection. The backend gets only a window of the application's requests, and an operation that
  * cannot overtake them waits here, where its time limit does not run while the backend answers. This
- * file must never reorder requests, nor delay an operation of a leader. A JOIN waits here in the same
- * way while the backend has enough of them. */
+ * file must never reorder requests, nor delay an operation of a leader. A JOIN or a LEAVE waits here in
+ * the same way while the backend has enough of them. */
 #include "runtime/flow.h"
 
 #include "engine/postpone.h"
+#include "medium/seat.h"
 #include "os/clock.h"
 #include "runtime/election.h"
 
@@ -115,7 +116,7 @@ void irx__flow_submit(irx_election *e, const irx_op *op)
         irx__loop_poke(e->loop, e);
     }
     flow->op_leaves = op->kind == IRX_OP_LEAVE;
-    flow->op_joins = op->kind == IRX_OP_JOIN || op->kind == IRX_OP_STRIKE;
+    flow->op_joins = irx__op_changes_rows(op->kind);
     flow->op_by_ns = flow->op_leaves ? IRX_NEVER : now_ns + e->options.timeout_ns;
     if (!overtakes && !irx__holds(e, NULL) && has_to_wait(e, now_ns)) {
         flow->op_id = op->id;

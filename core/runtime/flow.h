@@ -10,7 +10,7 @@ enum { IRX__CLOSE_LIMIT_MS = 50, IRX__RELEASE_LIMIT_MS = 1000 };
 typedef struct irx__flow {
     uint64_t op_id;      /* of the operation that waits for its turn; 0: none */
     bool op_leaves;      /* it is a LEAVE, which also waits for requests that have not been sent */
-    bool op_joins;       /* it is a JOIN, or a STRIKE to make room for one: see delays_join */
+    bool op_joins;       /* it changes the member table: see delays_join */
     int64_t op_by_ns;    /* when it is sent at the latest */
     int64_t requests_ns; /* until when the requests of an ending session get turns */
     int64_t end_ns;      /* until when its operations wait for them */

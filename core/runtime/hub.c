@@ -5,6 +5,7 @@
 #include "runtime/hub.h"
 
 #include "base/error.h"
+#include "medium/seat.h"
 #include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
@@ -122,7 +123,7 @@ static void on_result(void *owner, irx_seat *seat, const irx_result *result, con
     if (why) {
         irx__drive_trouble(e, why);
     }
-    if (e->last_op.kind == IRX_OP_JOIN || e->last_op.kind == IRX_OP_STRIKE) {
+    if (irx__op_changes_rows(e->last_op.kind)) {
         irx__flow_joined(e);
     }
     irx__drive_result(e, result);

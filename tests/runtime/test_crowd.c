@@ -94,7 +94,7 @@ static void the_front_reads_when_members_leave_at_once(void **state)
 }
 
 /* With four in flight, the server needs at least one read of its socket for every four. */
-static void joins_take_turns(void **state)
+static void joins_and_departures_take_turns(void **state)
 {
     enum { JOINING = 200 };
     static const char name[] = "total_reads_processed:";
@@ -112,6 +112,19 @@ static void joins_take_turns(void **state)
     const char *reads = strstr(redis_server_say(server, "INFO stats"), name);
     assert_non_null(reads);
     assert_true(strtol(reads + strlen(name), NULL, 10) >= JOINING / 4);
+
+    redis_server_say(server, "CONFIG RESETSTAT");
+    redis_server_signal(server, SIGSTOP);
+    for (int i = JOINING - 1; i >= 0; i--) {
+        irx_election_stop(joining[i]);
+    }
+    redis_server_signal(server, SIGCONT);
+    for (int i = 0; i < JOINING; i++) {
+        expect_event(joining[i], IRX_STOPPED);
+    }
+    reads = strstr(redis_server_say(server, "INFO stats"), name);
+    assert_true(strtol(reads + strlen(name), NULL, 10) >= JOINING / 4);
+    assert_string_equal(redis_server_say(server, "HLEN interrex:{crowd}:members"), "2");
     for (int i = 0; i < JOINING; i++) {
         irx_election_close(joining[i]);
     }
@@ -122,7 +135,7 @@ static void joins_take_turns(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(joins_take_turns),
+        cmocka_unit_test(joins_and_departures_take_turns),
         TEST(only_the_front_reads_when_members_leave_in_turn),
         TEST(the_front_reads_when_members_leave_at_once),
     };

@@ -322,8 +322,8 @@ void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     }
 }
 
-/* Redis works through one connection's pipeline before it turns to the next. A long one of JOINs would
- * hold up the leader's renewals, and every other client. At a full table, STRIKEs come with them. */
+/* Redis works through one connection's pipeline before it turns to the next. A long one of JOINs or
+ * LEAVEs would hold up the leader's renewals, and every other client. */
 bool irx__redis_delays_join(const irx_medium *medium, const irx_seat *seat)
 {
     enum { JOINS_MAX = 4 }; /* of one election, in flight */
@@ -332,8 +332,7 @@ bool irx__redis_delays_join(const irx_medium *medium, const irx_seat *seat)
     for (const irx__redis_request *base = medium->connections[IRX_CHANNEL_COMMAND].requests.first;
          base && table->seats > JOINS_MAX && joins < JOINS_MAX; base = base->next) {
         const op_request *request = (const op_request *)base;
-        joins += base->reply == answered &&
-                 (request->op.kind == IRX_OP_JOIN || request->op.kind == IRX_OP_STRIKE) &&
+        joins += base->reply == answered && irx__op_changes_rows(request->op.kind) &&
                  request->seat && ((const irx__redis_seat *)request->seat->data)->table == table;
     }
     return joins == JOINS_MAX;

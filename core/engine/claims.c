@@ -5,6 +5,7 @@
  * the store itself saw the holder's presence end, or, under `quorum`, when votes.c has counted a
  * majority. A claim names the record it expects, so of two claimants one is refused. */
 #include "engine/engine.h"
+#include "engine/sentry.h"
 
 /* A way to leadership that the record leaves open. */
 typedef struct opening {
@@ -152,6 +153,23 @@ static opening opening_now(const irx_engine *e)
     return way;
 }
 
+void irx__engine_make_sentry(irx_engine *e)
+{
+    e->is_sentry = true;
+}
+
+irx__verdict irx__engine_verdict(const irx_engine *e)
+{
+    if (!e->running || !e->joined || e->must_read || !e->channel[IRX_CHANNEL_COMMAND].up) {
+        return IRX__VERDICT_NONE;
+    }
+    if (!irx__held_by_other(e)) {
+        return IRX__VERDICT_VACANT;
+    }
+    const opening way = opening_now(e);
+    return way.open && e->received_ns >= way.base_ns ? IRX__VERDICT_ABANDONED : IRX__VERDICT_NONE;
+}
+
 /* True if this member's row is missing or out of date, and it is time to write it. */
 static bool row_is_due(irx_engine *e)
 {
@@ -194,7 +212,7 @@ void irx__leader_advance(irx_engine *e)
         irx__request_read(e); /* is the directory still ours? */
     } else if (row_is_due(e)) {
         join(e);
-    } else if (e->now_ns >= e->strike_at_ns && !e->options.kernel) {
+    } else if ((e->now_ns >= e->strike_at_ns && !e->options.kernel) || e->preemption.needs_strike) {
         e->strike_at_ns = e->now_ns + e->options.timeout_ns;
         irx__request_strike(e);
     } else if (e->hinted) {
@@ -206,7 +224,7 @@ void irx__leader_advance(irx_engine *e)
 
 static bool try_to_claim(irx_engine *e)
 {
-    if (!e->options.candidate || e->stalled) {
+    if (!irx__stands_by(e) || e->stalled || (e->is_sentry && !irx__held_by_other(e))) {
         return false;
     }
     if (e->knowledge == IRX__ABSENT) {
@@ -223,6 +241,8 @@ static bool try_to_claim(irx_engine *e)
     }
     if (e->received_ns < way.base_ns && IRX__RULE(FRESH_CLAIM)) {
         irx__request_read(e);
+    } else if (e->is_sentry) {
+        return false;
     } else {
         irx__trace(e, "claims: %s", way.why);
         irx__request_claim(e, way.kind, way.by_votes);
@@ -246,7 +266,7 @@ void irx__follower_advance(irx_engine *e)
         irx__request_read(e);
     } else if (e->now_ns >= e->poll_at_ns) {
         irx__request_poll(e);
-    } else if (e->joined && try_to_claim(e)) {
+    } else if (try_to_claim(e)) {
         return;
     } else if (irx__glance_due(e)) {
         irx__request_glance(e);
@@ -262,7 +282,7 @@ void irx__follower_advance(irx_engine *e)
 void irx__watch_advance(irx_engine *e)
 {
     bool kernel = e->options.kernel;
-    bool takes_part = e->running && !e->stopping && e->options.candidate && e->joined;
+    bool takes_part = e->running && !e->stopping && irx__stands_by(e);
     bool near = e->rank <= 1 || kernel || IRX__LEFT_OUT(DEPUTY_WATCHES);
     bool decides = kernel || (presence_decides(e) && e->channel[IRX_CHANNEL_PRESENCE].up);
     bool asks = e->channel[IRX_CHANNEL_COMMAND].up && (irx__same_epoch(e) || kernel);

@@ -75,7 +75,8 @@ void irx__trouble_claimed(irx_engine *e);
 
 /* ---- members.c: who else is there ------------------------------------------------------------ */
 
-void irx__members_look(irx_engine *e);
+/* Returns the best candidate that may preempt this member, or null. */
+const irx_member *irx__members_look(irx_engine *e);
 /* The row of this session in the step's member table, or null. */
 const irx_member *irx__members_find(const irx_engine *e, irx_id session);
 
@@ -139,6 +140,10 @@ void irx__lead_deadline(irx_engine *e);
 void irx__lead_sent(irx_engine *e, const irx_op *op);
 void irx__drain_begin(irx_engine *e, irx_reason reason, irx_id successor);
 void irx__drain_advance(irx_engine *e);
+
+/* ---- preemption.c: handing over to a higher priority ----------------------------------------- */
+
+void irx__preemption_advance(irx_engine *e, const irx_member *favourite);
 
 /* ---- requests.c: the operation in flight ----------------------------------------------------- */
 

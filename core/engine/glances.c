@@ -21,7 +21,7 @@ void irx__engine_enable_glances(irx_engine *e)
 /* Under `quorum` the store pushes every renewal. */
 static bool is_concerned(const irx_engine *e)
 {
-    return e->has_glances && !irx__quorum(e) && e->options.candidate && e->joined && e->rank == 0 &&
+    return e->has_glances && !irx__quorum(e) && irx__stands_by(e) && e->rank == 0 &&
            irx__held_by_other(e) && IRX__RULE(GLANCES);
 }
 

@@ -17,7 +17,8 @@ void irx__lead_sent(irx_engine *e, const irx_op *op)
 }
 
 /* A confirmed claim is no leadership if its lease ran out on the way, if the presence that it was
- * recorded under is gone, or if this member is stopping or stalled. The record is ours all the
+ * recorded under is gone, or if this member is stopping, stalled or no longer a
+ * candidate. The record is ours all the
  * same. */
 void irx__lead_begin(irx_engine *e, const irx_record *record)
 {
@@ -27,7 +28,7 @@ void irx__lead_begin(irx_engine *e, const irx_record *record)
     int64_t valid_until_ns = e->options.kernel ? IRX_NEVER : irx__lease_end(e, sent_ns);
     assert(!irx__leads(e));
     e->overtakes = false;
-    if (e->stopping || e->stalled) {
+    if (e->stopping || e->stalled || (!e->options.candidate && IRX__RULE(INELIGIBLE_YIELDS))) {
         e->release.pending = true;
         e->release.token = (irx_token){record->term, record->incarnation};
         e->release.successor = (irx_id){0};
@@ -68,6 +69,16 @@ static bool given_up(irx_reason reason)
            reason == IRX_REASON_STOPPED || reason == IRX_REASON_HOST_STALLED;
 }
 
+/* A favourite that hangs must not leave the election without a leader for a whole rest. A member that
+ * lacks its presence probably gets no notifications, and then neither does the favourite. */
+static int64_t rest(const irx_engine *e)
+{
+    const bool is_notified = !e->options.has_presence || !irx_id_none(e->process);
+    const bool goes_last =
+        e->preemption.handed_ns != 0 && is_notified && IRX__RULE(PREEMPT_NO_REST);
+    return goes_last ? irx__stagger(e, e->others + 1) : irx__rest(e);
+}
+
 void irx__lead_end(irx_engine *e, irx_reason reason)
 {
     assert(irx__leads(e));
@@ -99,7 +110,7 @@ void irx__lead_end(irx_engine *e, irx_reason reason)
         e->must_read = true;
     }
     if (reason == IRX_REASON_RESIGNED || reason == IRX_REASON_TRANSFERRED) {
-        e->rest_until_ns = e->now_ns + irx__rest(e);
+        e->rest_until_ns = e->now_ns + rest(e);
         e->succeeded = false;
     }
 }

@@ -41,6 +41,13 @@
     X(ALONE_AFTER_READ, "and that is what a READ after the release says")                          \
     X(STAGGER, "claims are staggered by rank")                                                     \
     X(SUCCESSOR_FIRST, "the successor a release names claims at once, the deputy waits")           \
+    X(PRIORITY_FIRST, "a candidate of higher priority ranks before one that joined earlier")       \
+    X(NEWEST_FIRST, "with successor newest, the one that joined last ranks first")                 \
+    X(PREEMPT_STABLE, "a leader hands over only to a candidate that has been stable")              \
+    X(PREEMPT_STRIKES, "and only after the store has just checked its presence")                   \
+    X(PREEMPT_LEARNS, "a leadership that came back soon lengthens the next wait")                  \
+    X(PREEMPT_NO_REST, "a preempted leader goes last instead of resting")                          \
+    X(INELIGIBLE_YIELDS, "a member that stops being a candidate gives up leadership")              \
     X(GONE_MATCH, "GONE counts only for the process the record names")                             \
     X(GONE_SEEN, "CLAIM_IF_GONE needs presence_seen and takeover fast")                            \
     X(SEEN_STAYS, "a presence once seen stays so in renewals under the same process")              \
@@ -88,6 +95,12 @@
     X(FORGET_VACANT, "an election is forgotten only where nobody leads")                           \
     X(FORGET_DESERTED, "and nobody takes part")                                                    \
     X(FORGET_PAST, "and only once the store's clock is past its term")                             \
+    X(SHARE_STICKS, "a member keeps its partitions up to its quota")                               \
+    X(SHARE_AWAITS, "it gives one up only when the next owner has claimed it")                     \
+    X(SHARE_AGREED, "a newcomer with other partitions is not admitted")                            \
+    X(SHARE_FROZEN, "nothing is reassigned just after a store's restart")                          \
+    X(SHARE_REPORTED, "a member whose partition is abandoned is reported as down")                 \
+    X(SHARE_RETURNS, "a member that was reported comes back with another life")                    \
     X(TICK_COVERED, "a tick at or below the recorded one is not started")                          \
     X(TICK_LEADER, "only a leader records a run")                                                  \
     X(TICK_CONFIRMED, "a run starts only when its record is confirmed")                            \

@@ -12,6 +12,7 @@
 #define assert(condition) ((void)0)
 #endif
 
+#include "engine/preference.h"
 #include "engine/rules.h"
 #include "interrex_engine.h"
 
@@ -55,6 +56,16 @@ typedef struct irx__glance {
     int64_t hits;   /* glances in a row that showed a renewal */
     int64_t misses; /* glances in a row that showed none */
 } irx__glance;
+
+/* The leader's wait for a candidate of higher priority; see preemption.c. */
+typedef struct irx__preemption {
+    irx_id session; /* of the favourite; none: there is none */
+    irx_id process;
+    int64_t since_ns;  /* when this leader first saw it */
+    int64_t wait_ns;   /* as learnt from the last handover */
+    int64_t handed_ns; /* when that began; 0: this member has led since */
+    bool needs_strike;
+} irx__preemption;
 
 struct irx_engine {
     irx_engine_options options;
@@ -132,6 +143,9 @@ struct irx_engine {
     uint32_t rank;   /* candidates before this one, the holder not counted */
     uint32_t others; /* candidates but for this one */
     bool successor_known;
+    const char *metas; /* of the step's member table */
+    irx__preference preference;
+    irx__preemption preemption;
 
     /* presence of the holder */
     irx_id watched;
@@ -180,6 +194,7 @@ struct irx_engine {
     bool succeeded;        /* since it gave up somebody else was seen to lead */
     bool stalled;
     bool overtakes;    /* see register.h */
+    bool is_sentry;    /* see sentry.h */
     bool is_answering; /* see postpone.h */
 
     /* what was told last */
@@ -212,6 +227,12 @@ static inline bool irx__same_token(irx_token a, irx_token b)
 static inline bool irx__leads(const irx_engine *e)
 {
     return e->role == IRX_ROLE_LEADER || e->role == IRX_ROLE_DRAINING;
+}
+
+/* Does it check on the leader, if its rank is low enough? */
+static inline bool irx__stands_by(const irx_engine *e)
+{
+    return (e->options.candidate || e->is_sentry) && e->joined;
 }
 
 static inline bool irx__op_idle(const irx_engine *e)

@@ -39,6 +39,17 @@ void irx__engine_recast(irx_engine *e, bool is_candidate, bool overtakes)
     e->overtakes = overtakes;
 }
 
+void irx__engine_prefer(irx_engine *e, irx__preference preference, bool is_candidate)
+{
+    e->preference = preference;
+    e->options.candidate = is_candidate;
+}
+
+void irx__engine_note_metas(irx_engine *e, const char *metas)
+{
+    e->metas = metas;
+}
+
 int64_t irx_engine_deadline(const irx_engine *e)
 {
     return e->deadline_ns;
@@ -60,21 +71,19 @@ static void start(irx_engine *e)
     if (e->running) {
         return;
     }
-    irx_engine_options options = e->options;
-    uint64_t random[4];
-    memcpy(random, e->random, sizeof random);
     const irx_input *input = e->input;
-    irx_outputs *outputs = e->outputs;
-    uint64_t last_op_id = e->last_op_id;
-    const bool overtakes = e->overtakes, has_glances = e->has_glances;
-    memset(e, 0, sizeof *e);
-    e->options = options;
-    e->overtakes = overtakes;
-    e->has_glances = has_glances;
-    memcpy(e->random, random, sizeof random);
-    e->input = input;
-    e->outputs = outputs;
-    e->last_op_id = last_op_id; /* replies to an earlier life stay stale */
+    *e = (irx_engine){
+        .options = e->options,
+        .random = {e->random[0], e->random[1], e->random[2], e->random[3]},
+        .input = input,
+        .outputs = e->outputs,
+        .metas = e->metas,
+        .preference = e->preference,
+        .overtakes = e->overtakes,
+        .has_glances = e->has_glances,
+        .is_sentry = e->is_sentry,
+        .last_op_id = e->last_op_id, /* replies to an earlier life stay stale */
+    };
     e->flight.kind = IRX__OP_NONE;
     e->now_ns = input->now_ns;
     e->start_ns = input->now_ns;
@@ -139,7 +148,12 @@ static void take_input(irx_engine *e)
             irx__votes_message(e);
         }
         break;
-    case IRX_IN_META: e->meta++; break;
+    case IRX_IN_META:
+        e->meta++;
+        if (!e->options.candidate && IRX__RULE(INELIGIBLE_YIELDS)) {
+            irx__drain_begin(e, IRX_REASON_RESIGNED, (irx_id){0});
+        }
+        break;
     }
 }
 
@@ -231,7 +245,7 @@ void irx_engine_step(irx_engine *e, const irx_input *input, irx_outputs *outputs
         irx__result_unknown(e, IRX_ETIMEOUT);
     }
     if (e->running) {
-        irx__members_look(e);
+        irx__preemption_advance(e, irx__members_look(e));
         advance(e);
         irx__tell_leader(e);
     }

@@ -176,6 +176,15 @@ IRX_API int irx_election_resign(irx_election *election);
  * irx_election_members. For one that has just joined, call irx_election_refresh_members first. */
 IRX_API int irx_election_transfer(irx_election *election, irx_id session);
 
+/* Changes the option `priority`. Allowed in any state, and settled like irx_election_set_meta.
+ * IRX_ECONFIG: it is beyond IRX_PRIORITY_MAX; IRX_ETOOLARGE: the metadata leaves no 32 bytes for it. */
+IRX_API int irx_election_set_priority(irx_election *election, int32_t priority, uint64_t *ticket);
+
+/* With false, the member drains and resigns if it leads, and is no candidate until a call with true;
+ * it remains a member. The setting persists across starts. Allowed in any state, and settled like
+ * irx_election_set_meta. IRX_ESTATE: the member was opened as an observer. */
+IRX_API int irx_election_set_eligible(irx_election *election, bool is_eligible, uint64_t *ticket);
+
 /* Signals that the application's loop is responsive (see stall_limit_ms). Every other call does
  * too, unless the option pulse_on_call is false: then only this and irx_election_start do. */
 IRX_API void irx_election_pulse(irx_election *election);
@@ -503,6 +512,57 @@ IRX_API int irx_election_event_fd(irx_election *election);
  * function is in progress. */
 IRX_API int irx_election_on_ready(irx_election *election, void (*ready)(void *argument),
                                   void *argument);
+
+/* ---- partitions ---------------------------------------------------------------------------------
+ *
+ * A group spreads partitions over its members. Each partition is an ordinary election named
+ * "<name>/<partition>", with its own token, drain and published value. See docs/partitions.md. */
+
+typedef struct irx_partitions irx_partitions;
+
+/* In place of a partition's index: the election that holds the group's members. */
+#define IRX_GROUP SIZE_MAX
+
+/* The index of a key's partition: the CRC-32 of its bytes, as zlib computes it, modulo `count`. */
+IRX_API size_t irx_partition_of(const void *key, size_t length, size_t count);
+
+/* Like irx_election_open, for `count` partitions, up to IRX_PARTITIONS_MAX. Without `names` they are
+ * numbered from 0. This member's share follows `weight`, from 1 to IRX_WEIGHT_MAX. IRX_EUNSUPPORTED:
+ * the backend has no partitions. */
+IRX_API int irx_partitions_open(irx_partitions **group, const char *url, const irx_options *options,
+                                const char *const *names, size_t count, uint32_t weight,
+                                irx_error *error);
+
+/* As for an election. If the other members have other partitions, IRX_ERROR with IRX_EMISMATCH and
+ * IRX_STOPPED follow. The group's IRX_STOPPED comes after every partition has drained. */
+IRX_API int irx_partitions_start(irx_partitions *group);
+IRX_API int irx_partitions_stop(irx_partitions *group);
+IRX_API void irx_partitions_close(irx_partitions *group);
+
+/* irx_election_is_leader of that partition's election. */
+IRX_API bool irx_partitions_owns(const irx_partitions *group, size_t partition);
+
+/* A partition's election, for its token, work and published value; or the group's, for its members,
+ * state and irx_election_set_eligible. Null for any other index. The group owns it: do not start, stop
+ * or close it, or take its events. */
+IRX_API irx_election *irx_partitions_election(const irx_partitions *group, size_t partition);
+
+/* Like irx_election_next_event, for all of those elections; *partition says which. IRX_ELECTED and
+ * IRX_DEFEATED mark the start and end of owning a partition. The group's own leadership means nothing. */
+IRX_API int irx_partitions_next_event(irx_partitions *group, size_t *partition, irx_event **event,
+                                      int timeout_ms);
+
+/* The next three are for bindings, which run the partitions' elections themselves. */
+
+/* Makes an election that was never started the group's election. Arguments and errors are those of
+ * irx_partitions_open, or IRX_ESTATE. */
+IRX_API int irx_election_divide(irx_election *election, const char *const *names, size_t count,
+                                uint32_t weight, irx_error *error);
+/* Fills one flag per partition: is its election to be started here? IRX_MEMBERS announces a change.
+ * None is once the group's election has been told to stop. IRX_ESTATE: it is no group. */
+IRX_API int irx_election_share(irx_election *election, bool *share);
+/* To be called at each IRX_ELECTED and IRX_DEFEATED of a partition. */
+IRX_API void irx_election_note_owned(irx_election *election, size_t partition, bool is_owned);
 
 #ifdef __cplusplus
 }

@@ -55,16 +55,19 @@ typedef struct irx_token {
 } irx_token;
 
 enum {
-    IRX_NAME_MAX = 128,       /* characters of an election's name */
-    IRX_NAMESPACE_MAX = 64,   /* characters of a namespace */
-    IRX_LABEL_MAX = 128,      /* characters of a label */
-    IRX_META_MAX = 4096,      /* bytes of a member's meta */
-    IRX_VALUE_MAX = 65536,    /* bytes of an election's published value */
-    IRX_PACKET_MAX = 8388608, /* bytes of a packet, whose size grows with the member table */
-    IRX_MESSAGE_MAX = 65536,  /* bytes of a message */
-    IRX_VOTERS_MAX = 32,      /* voters of one election, under protocol quorum */
-    IRX_ERROR_TEXT_MAX = 384, /* bytes of an error's text, the final zero included */
-    IRX_ERROR_VALUE_MAX = 104 /* bytes of a refused value, the final zero included */
+    IRX_NAME_MAX = 128,         /* characters of an election's name */
+    IRX_NAMESPACE_MAX = 64,     /* characters of a namespace */
+    IRX_LABEL_MAX = 128,        /* characters of a label */
+    IRX_META_MAX = 4096,        /* bytes of a member's meta */
+    IRX_VALUE_MAX = 65536,      /* bytes of an election's published value */
+    IRX_PACKET_MAX = 8388608,   /* bytes of a packet, whose size grows with the member table */
+    IRX_MESSAGE_MAX = 65536,    /* bytes of a message */
+    IRX_VOTERS_MAX = 32,        /* voters of one election, under protocol quorum */
+    IRX_PRIORITY_MAX = 1000000, /* of a priority, above or below zero */
+    IRX_PARTITIONS_MAX = 4096,  /* of one group */
+    IRX_WEIGHT_MAX = 1000,      /* of a member of a group */
+    IRX_ERROR_TEXT_MAX = 384,   /* bytes of an error's text, the final zero included */
+    IRX_ERROR_VALUE_MAX = 104   /* bytes of a refused value, the final zero included */
 };
 
 /* The known leader; irx_id_none(session) if there is none. */
@@ -139,7 +142,7 @@ typedef enum irx_audience {
     X(BYTES, "bytes")               /* up to `most` bytes, none of them zero */                    \
     X(WORD, "word")                 /* one of `words` */                                           \
     X(FLAG, "flag")                 /* true or false */                                            \
-    X(COUNT, "count")               /* a whole number from `least` to `most` */                    \
+    X(COUNT, "count")               /* an integer from `least` to `most` */                        \
     X(MILLISECONDS, "milliseconds") /* likewise, of milliseconds */                                \
     X(FRACTION, "fraction")         /* up to six decimals; `least` and `most` are millionths */    \
     X(PEM, "pem")                   /* PEM text of up to `most` bytes, or a file's path */

@@ -11,7 +11,7 @@ irx_election *irx__election_beside(irx_election *owner, const char *name, size_t
 {
     irx_election *e = irx__election_allocate();
     if (!e) {
-        irx__error_set(error, IRX_ENOMEM, "out of memory for the job ledger");
+        irx__error_set(error, IRX_ENOMEM, "out of memory for an election");
         return NULL;
     }
     e->owner = owner;
@@ -23,6 +23,9 @@ irx_election *irx__election_beside(irx_election *owner, const char *name, size_t
     irx__access_hold(&e->settings.access);
     snprintf(e->settings.name, sizeof e->settings.name, "%s", name);
     e->settings.meta[0] = '\0';
+    e->settings.priority = 0;
+    e->settings.preempt = false;
+    e->settings.successor = 0;
     e->settings.start_timeout_ms = 0;
     e->options = owner->options;
     e->options.protocol = IRX_PROTOCOL_LEASE;

@@ -4,6 +4,7 @@
 #include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
+#include "runtime/grouping.h"
 
 typedef enum command {
     NOTHING,
@@ -87,6 +88,7 @@ static void say_resign(irx_election *e, irx_id successor)
 static void say_start(irx_election *e)
 {
     irx__hub *hub = e->hub;
+    irx__grouping_start(e);
     e->active = true;
     hub->active++;
     irx__flow_start(e);

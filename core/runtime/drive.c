@@ -4,132 +4,14 @@
 #include "runtime/drive.h"
 
 #include "base/error.h"
-#include "base/utf8.h"
 #include "os/clock.h"
 #include "runtime/election.h"
+#include "runtime/grouping.h"
 #include "runtime/inbox.h"
 
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-
-static void count(_Atomic uint64_t *counter)
-{
-    atomic_fetch_add_explicit(counter, 1, memory_order_relaxed);
-}
-
-/* ---- events ---------------------------------------------------------------------------------- */
-
-void irx__drive_notify(irx_election *e)
-{
-    e->notify = true;
-    irx__hub_touch(e);
-}
-
-void irx__drive_tell(irx_election *e, const irx_event *event)
-{
-    irx__hub_touch(e); /* it may have caught up, or fallen behind */
-    if (irx__events_push(&e->events, event)) {
-        irx__drive_notify(e);
-    }
-}
-
-void irx__drive_hand(irx_election *e, irx__event_slot *slot)
-{
-    if (irx__events_push_slot(&e->events, slot)) {
-        irx__drive_notify(e);
-    }
-}
-
-/* The engine knows only codes. The medium told the story behind its last error. */
-static void tell_story(const irx_election *e, irx_event *event, int code)
-{
-    if (e->story.code == code) {
-        event->error = e->story;
-    } else {
-        irx__error_set(&event->error, code, "%s", irx_error_text(code));
-    }
-}
-
-/* Labels end up in logs, and any client of the backend can write one. */
-static irx_leader printable(irx_leader leader)
-{
-    irx__make_printable(leader.label);
-    return leader;
-}
-
-static void set_leader(irx_election *e, const irx_leader *leader)
-{
-    pthread_mutex_lock(&e->lock);
-    e->leader = *leader;
-    pthread_mutex_unlock(&e->lock);
-}
-
-void irx__drive_connected(irx_election *e, bool connected)
-{
-    connected = connected && e->active;
-    if (atomic_exchange(&e->connected, connected) != connected) {
-        irx__drive_tell(e, &(irx_event){.kind = IRX_CONNECTED, .connected = connected});
-    }
-}
-
-static void stopped(irx_election *e)
-{
-    e->active = false;
-    irx__drive_connected(e, false);
-    e->started = false;
-    e->hub->active--;
-    e->start_deadline_ns = IRX_NEVER;
-    irx__outbox_stopped(e);
-    irx__caught_up_look(e);
-    irx__jobs_flush(e);
-    irx__hub_touch(e);          /* a close may be waiting for this */
-    irx__loop_poke(e->loop, e); /* a start may be, too */
-}
-
-static void carry_event(irx_election *e, const irx_output *output)
-{
-    irx_event event = {.kind = output->event.kind};
-    switch (event.kind) {
-    case IRX_STARTED:
-        e->started = true;
-        e->start_deadline_ns = IRX_NEVER;
-        break;
-    case IRX_ELECTED:
-        event.token = output->event.token;
-        count(&e->counters.elected);
-        break;
-    case IRX_DRAINING:
-        event.token = output->event.token;
-        event.reason = output->event.reason;
-        break;
-    case IRX_DEFEATED:
-        event.token = output->event.token;
-        event.reason = output->event.reason;
-        event.leader = printable(output->event.leader);
-        event.has_leader = !irx_id_none(event.leader.session);
-        count(&e->counters.defeated);
-        count(&e->counters.defeated_by[output->event.reason]);
-        break;
-    case IRX_LEADER:
-        event.leader = printable(output->event.leader);
-        event.has_leader = !irx_id_none(event.leader.session);
-        set_leader(e, &event.leader);
-        break;
-    case IRX_ROLE:
-        event.role = output->event.role;
-        event.previous = output->event.previous;
-        break;
-    case IRX_WARNING:
-    case IRX_ERROR: tell_story(e, &event, output->event.error.code); break;
-    case IRX_STOPPED: stopped(e); break;
-    default: break; /* its kind says it all, or it is not the engine's */
-    }
-    if (atomic_load(&e->jobs)) {
-        irx__loop_poke(e->loop, e);
-    }
-    irx__drive_tell(e, &event);
-}
 
 /* ---- outputs --------------------------------------------------------------------------------- */
 
@@ -151,7 +33,7 @@ static void submit(irx_election *e, const irx_op *op, int64_t now_ns)
     e->last_op.beat_only = op->beat_only;
     e->last_op.sent_ns = now_ns;
     e->seat.front_suffices = irx__roster_takes_front(e);
-    count(&e->counters.operations);
+    irx__count(&e->counters.operations);
     if (op->kind == IRX_OP_JOIN) {
         irx__outbox_joining(e, op);
     }
@@ -162,7 +44,7 @@ static void submit(irx_election *e, const irx_op *op, int64_t now_ns)
 static void post(irx_election *e, const irx_message *message)
 {
     if (irx__send_message(e, message, 0)) {
-        count(&e->counters.messages_dropped);
+        irx__count(&e->counters.messages_dropped);
     }
 }
 
@@ -176,7 +58,7 @@ static void carry_out(irx_election *e, const irx_output *output, const irx_input
         break;
     case IRX_OUT_UNWATCH: hub->class->unwatch(hub->medium, &e->seat); break;
     case IRX_OUT_SNAPSHOT: publish(e, &output->snapshot, input->pulse_ns); break;
-    case IRX_OUT_EVENT: carry_event(e, output); break;
+    case IRX_OUT_EVENT: irx__drive_event(e, output); break;
     case IRX_OUT_CONNECT: irx__hub_connect(hub, output->channel.channel); break;
     case IRX_OUT_DISCONNECT:
         irx__hub_disconnect(hub, output->channel.channel, output->channel.generation);
@@ -233,12 +115,14 @@ void irx__drive_feed(irx_election *e, irx_input *input)
     input->wall_ns = irx__clock_wall_ns();
     input->now_ns = irx__clock_boot_ns();
     irx_outputs *outputs = &e->loop->outputs;
+    irx__engine_note_metas(e->engine, e->seat.metas);
     irx_engine_step(e->engine, input, outputs);
     note(e);
     for (size_t i = 0; i < outputs->count; i++) {
         carry_out(e, &outputs->list[i], input);
     }
     set_deadline(e, irx__flow_deadline(e, input->now_ns));
+    irx__grouping_wake(e);
 }
 
 /* ---- what happens ---------------------------------------------------------------------------- */
@@ -294,7 +178,7 @@ void irx__drive_up(irx_election *e, irx_channel channel)
 static void measure(irx_election *e, const irx_result *result)
 {
     if (result->status == IRX_RESULT_FAILED || result->status == IRX_RESULT_UNKNOWN) {
-        count(&e->counters.failures);
+        irx__count(&e->counters.failures);
     }
     if (result->id != e->last_op.id) {
         return;
@@ -303,7 +187,7 @@ static void measure(irx_election *e, const irx_result *result)
     atomic_store_explicit(&e->counters.last_round_trip_ns, took_ns, memory_order_relaxed);
     atomic_fetch_add_explicit(&e->counters.round_trips_ns, (uint64_t)took_ns, memory_order_relaxed);
     if (e->last_op.kind == IRX_OP_RENEW && result->status == IRX_RESULT_OK) {
-        count(&e->counters.renewals);
+        irx__count(&e->counters.renewals);
     }
 }
 

@@ -21,6 +21,11 @@ void irx__drive_trouble(irx_election *election, const irx_error *why);
  * part. */
 void irx__drive_connected(irx_election *election, bool connected);
 
+/* telling.c: carries out an IRX_OUT_EVENT. */
+void irx__drive_event(irx_election *election, const irx_output *output);
+/* Tells IRX_STARTED, which a group delays until it has admitted this member. */
+void irx__drive_started(irx_election *election);
+
 /* Passes on what the application asked for since the last call. */
 void irx__drive_commands(irx_election *election);
 

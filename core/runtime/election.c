@@ -13,6 +13,7 @@
 #include "os/thread.h"
 #include "runtime/drive.h"
 #include "runtime/fork.h"
+#include "runtime/grouping.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -76,6 +77,7 @@ static void free_shared(irx_election *e)
     free(e->voters);
     irx__saved_free(e);
     irx__jobs_free(e);
+    irx__grouping_free(e);
     if (e->value_event) {
         irx_event_free(&e->value_event->event);
     }
@@ -115,6 +117,7 @@ void irx__election_release(irx_election *e, bool is_forked)
 {
     if (is_forked) {
         irx__jobs_close(e, true);
+        irx__grouping_close(e, true);
         irx__events_free_forked(&e->events);
         irx__recorder_free_forked(&e->recorder);
     } else {
@@ -146,6 +149,7 @@ int irx__election_attach(irx_election *e, irx_error *error)
 void irx__election_detach(irx_election *e)
 {
     irx__jobs_close(e, false);
+    irx__grouping_close(e, false);
     irx__heap_remove(&e->loop->deadlines, &e->due);
     irx__hub_leave(e);
     irx__loop_empty_inbox(e->loop);
@@ -174,6 +178,7 @@ static void prepare_engine(irx_election *e)
     irx__random(seed, sizeof seed);
     e->options.phase_ns = e->loop->phase_ns % e->options.heartbeat_ns;
     irx_engine_init(e->engine, &e->options, seed);
+    irx__standing_apply(e);
     if (e->class->needs_glances) {
         irx__engine_enable_glances(e->engine);
     }
@@ -189,8 +194,8 @@ static void prepare_seat(irx_election *e)
     memcpy(e->seat.name, e->settings.name, sizeof e->seat.name);
     e->seat.owner = e;
     e->seat.meta = e->meta;
-    e->seat.meta_length = strlen(e->settings.meta);
-    memcpy(e->meta, e->settings.meta, e->seat.meta_length);
+    e->standing = e->asked = irx__standing_of(&e->settings);
+    memcpy(e->meta, e->settings.meta, e->standing.meta_length);
 }
 
 void irx__election_prepare(irx_election *e)

@@ -37,6 +37,11 @@ typedef struct irx__counters {
     _Atomic uint64_t work_failures;
 } irx__counters;
 
+static inline void irx__count(_Atomic uint64_t *counter)
+{
+    atomic_fetch_add_explicit(counter, 1, memory_order_relaxed);
+}
+
 /* Who takes part, as the application sees it, and when each was seen last. */
 typedef struct irx__roster {
     struct irx__shared_table *table; /* null: none yet */
@@ -65,7 +70,8 @@ struct irx_election {
     irx__events events;
     irx__recorder recorder;
     irx__counters counters;
-    _Atomic(irx__jobs *) jobs; /* null: nobody has asked for a tick */
+    _Atomic(irx__jobs *) jobs;                /* null: nobody has asked for a tick */
+    _Atomic(struct irx__grouping *) grouping; /* null: it is no group of partitions */
     _Atomic bool sees_life;  /* a holder other than this member has renewed, released or claimed */
     _Atomic bool wants_list; /* the application has needed the whole member table */
     _Atomic bool look_asked; /* the record is to be read now */
@@ -78,7 +84,7 @@ struct irx_election {
     bool label_assumed;          /* none was given */
     const irx_medium_class *class;
     irx__loop *loop;
-    irx_election *owner; /* whose job ledger this is a page of; null: it is the application's */
+    irx_election *owner; /* whose ledger page or sentry this is; null: it is the application's */
     size_t page;
 
     /* under the runtime's lock */
@@ -93,7 +99,8 @@ struct irx_election {
     unsigned pending;             /* changes between the two, taken one by one */
     bool give_up_asked;           /* resign or transfer */
     uint64_t give_up_term;
-    irx_id give_up_to; /* transfer: the successor; none: resign */
+    irx_id give_up_to;   /* transfer: the successor; none: resign */
+    irx__standing asked; /* as of the last request */
     bool close_asked;
     bool quiet; /* closing: nothing is under way any more */
     irx_id session;
@@ -131,10 +138,11 @@ struct irx_election {
     size_t departures;        /* announced, and perhaps not in the member table yet */
     irx__held_back held_back; /* messages that wait for newer rows */
     char meta[IRX_META_MAX];  /* what the seat's points to */
-    irx__saved *saved;        /* null: the application saves nothing */
-    bool drops_jobs;          /* its pages are being closed */
-    uint64_t beat;            /* of the record last received */
-    irx_error story;          /* of the last trouble the medium told */
+    irx__standing standing;
+    irx__saved *saved; /* null: the application saves nothing */
+    bool drops_jobs;   /* its pages are being closed */
+    uint64_t beat;     /* of the record last received */
+    irx_error story;   /* of the last trouble the medium told */
     struct {
         uint64_t id;
         irx_op_kind kind;

@@ -10,11 +10,6 @@
 
 #include <stdlib.h>
 
-static void count(_Atomic uint64_t *counter)
-{
-    atomic_fetch_add_explicit(counter, 1, memory_order_relaxed);
-}
-
 /* A message to all is for members that take part already. A message to this session may come before
  * the member has heard that its row was written. */
 static bool is_for(const irx_election *e, const irx_message *message)
@@ -52,7 +47,7 @@ static bool is_genuine(const irx_election *e, const irx_message *message)
 static void hand_to_engine(irx_election *e, const irx_message *message)
 {
     const bool genuine = is_genuine(e, message), beat = message->kind == IRX_MESSAGE_BEAT;
-    count(genuine || beat ? &e->counters.messages_received : &e->counters.messages_dropped);
+    irx__count(genuine || beat ? &e->counters.messages_received : &e->counters.messages_dropped);
     if (genuine && !beat) {
         irx__roster_heard(e, message->from);
     }
@@ -63,7 +58,7 @@ static void hand_to_engine(irx_election *e, const irx_message *message)
 
 static void hand_on(irx_election *e, const irx_message *message)
 {
-    count(&e->counters.messages_received);
+    irx__count(&e->counters.messages_received);
     irx__roster_heard(e, message->from);
     hand_to_application(e, message);
 }
@@ -90,7 +85,7 @@ static bool names_newcomer(const irx_election *e, const irx_message *message)
 static void doubt(irx_election *e, irx_id from, const void *bytes, size_t length)
 {
     if (!irx__held_back_keep(&e->held_back, from, bytes, length, e->last_op.id)) {
-        count(&e->counters.messages_dropped);
+        irx__count(&e->counters.messages_dropped);
         return;
     }
     irx_input input = {.kind = IRX_IN_HINT};
@@ -104,7 +99,7 @@ static void deliver(irx_election *e, const void *bytes, size_t length)
         return;
     }
     if (irx_message_decode(bytes, length, &message) != IRX_DECODED) {
-        count(&e->counters.messages_dropped);
+        irx__count(&e->counters.messages_dropped);
         return;
     }
     if (!is_for(e, &message)) {
@@ -131,7 +126,7 @@ void irx__inbox_settle(irx_election *e, uint64_t op_id)
         if (e->active && message.kind == IRX_MESSAGE_YIELD) {
             hand_to_engine(e, &message);
         } else if (!e->active || !is_genuine(e, &message)) {
-            count(&e->counters.messages_dropped);
+            irx__count(&e->counters.messages_dropped);
         } else if (is_for(e, &message)) {
             hand_on(e, &message);
         }
@@ -145,7 +140,7 @@ static void count_foreign(irx__hub *hub)
 {
     for (irx_election *e = hub->elections; e; e = e->next_in_hub) {
         if (e->active) {
-            count(&e->counters.messages_dropped);
+            irx__count(&e->counters.messages_dropped);
         }
     }
 }

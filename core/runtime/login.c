@@ -9,6 +9,7 @@
 #include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
+#include "runtime/grouping.h"
 
 #include <string.h>
 
@@ -213,7 +214,7 @@ static int fail_login(void *argument)
     return 0;
 }
 
-/* In a cluster the pages of the job ledger have connections of their own, and the same login. */
+/* In a cluster the pages of the job ledger, and a sentry, have connections of their own, and the same login. */
 static int answer_all(void *argument)
 {
     login_call call = *(const login_call *)argument;
@@ -224,6 +225,11 @@ static int answer_all(void *argument)
         if (call.election->hub != owner->hub) {
             answer(&call);
         }
+    }
+    const irx__grouping *grouping = atomic_load(&owner->grouping);
+    call.election = grouping ? grouping->sentry : NULL;
+    if (code == 0 && call.election && call.election->hub != owner->hub) {
+        answer(&call);
     }
     return code;
 }

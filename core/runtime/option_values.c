@@ -70,9 +70,11 @@ static int read_milliseconds(void *setting, const irx_option *option, const char
 
 static int read_count(void *setting, const irx_option *option, const char *value, irx_error *error)
 {
-    int64_t number = read_whole(value);
-    if (number >= option->least && number <= option->most) {
-        *(uint32_t *)setting = (uint32_t)number;
+    const bool is_signed = option->least < 0 && (*value == '-' || *value == '+');
+    const int64_t size = read_whole(value + is_signed);
+    const int64_t number = is_signed && *value == '-' ? -size : size;
+    if (size >= 0 && number >= option->least && number <= option->most) {
+        *(uint32_t *)setting = (uint32_t)number; /* also the bits of an int32_t */
         return 0;
     }
     return irx__error_option(error, option->key, value,

@@ -56,6 +56,13 @@ irx__pace irx__default_pace(const irx_medium_class *medium)
                               : (irx__pace){IRX__HEARTBEAT_MS, IRX__TIMEOUT_MS};
 }
 
+irx__preference irx__settings_preference(const irx__settings *settings)
+{
+    return (irx__preference){.priority = settings->priority,
+                             .preempts = settings->preempt,
+                             .is_newest_first = settings->successor == 2};
+}
+
 static irx__pace pace_of(const irx__settings *settings, const irx_medium_class *medium)
 {
     const irx__pace profiles[] = {
@@ -120,6 +127,12 @@ int irx__options_resolve(const irx__settings *settings, const irx_medium_class *
     if (settings->name[0] == '\0') {
         return irx__error_option(error, "name", NULL,
                                  "is missing: it is required to identify the election");
+    }
+    if (!irx__preference_fits(irx__settings_preference(settings), strlen(settings->meta))) {
+        return irx__error_option(error, "meta", NULL,
+                                 "has %zu bytes: with a priority, preemption or the newest "
+                                 "successor it may have %d",
+                                 strlen(settings->meta), IRX_META_MAX - IRX__PREFERENCE_BYTES);
     }
     int failed = check_medium(settings, medium, error);
     if (failed) {

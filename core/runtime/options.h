@@ -2,6 +2,7 @@
 #ifndef IRX_OPTIONS_H
 #define IRX_OPTIONS_H
 
+#include "engine/preference.h"
 #include "interrex.h"
 #include "interrex_engine.h"
 #include "medium/medium.h"
@@ -31,6 +32,9 @@ typedef struct irx__settings {
     int64_t start_timeout_ms; /* 0: none */
     uint32_t drift_ppm;
     uint32_t max_members;
+    int32_t priority;
+    int successor; /* 1: oldest, 2: newest */
+    bool preempt;
     int protocol; /* irx_protocol */
     int takeover; /* irx_takeover; 0: fast where the medium has presence */
     int profile;  /* 1: default, 2: swift, 3: wide */
@@ -52,6 +56,8 @@ typedef struct irx__option_row {
     irx_option option;
     size_t offset; /* of what it sets, in irx__settings */
 } irx__option_row;
+
+irx__preference irx__settings_preference(const irx__settings *settings);
 
 /* Every option at its default. */
 void irx__settings_init(irx__settings *settings);

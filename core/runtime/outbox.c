@@ -100,11 +100,13 @@ static void finish_open(irx_election *e, irx__request *request, int code, const 
 
 /* ---- meta ------------------------------------------------------------------------------------ */
 
-/* From here on this is the member's meta, whatever becomes of its row. */
+/* From here on this is the member's standing, and with data its meta, whatever becomes of its row. */
 static void take_meta(irx_election *e, irx__request *request)
 {
+    const bool has_meta = request->changes == IRX__CHANGES_META;
     memcpy(e->meta, request->data, request->length);
-    e->seat.meta_length = request->length;
+    request->standing.meta_length = has_meta ? request->length : e->standing.meta_length;
+    e->standing = request->standing;
     e->outbox.meta_number = request->number;
     bool over = request->life > 0 && (!e->active || request->life != e->outbox.life);
     if (over || request->life == 0) {
@@ -112,10 +114,7 @@ static void take_meta(irx_election *e, irx__request *request)
     } else {
         IRX__QUEUE_APPEND(&e->outbox.open, request);
     }
-    if (e->active) {
-        irx_input input = {.kind = IRX_IN_META};
-        irx__drive_feed(e, &input);
-    }
+    irx__standing_apply(e);
 }
 
 void irx__outbox_joining(irx_election *e, const irx_op *op)

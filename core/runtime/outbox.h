@@ -6,6 +6,7 @@
 #include "interrex.h"
 #include "interrex_engine.h"
 #include "runtime/events.h"
+#include "runtime/standing.h"
 
 /* This bit is set in the ids of operations that the runtime asks for. The engine's ids count from
  * 1. */
@@ -17,6 +18,12 @@ typedef enum irx__request_kind {
     IRX__REQUEST_PUBLISH,
     IRX__REQUEST_REFRESH
 } irx__request_kind;
+
+typedef enum irx__change {
+    IRX__CHANGES_META,
+    IRX__CHANGES_PRIORITY,
+    IRX__CHANGES_ELIGIBILITY
+} irx__change;
 
 typedef struct irx__request {
     struct irx__request *next;
@@ -30,8 +37,10 @@ typedef struct irx__request {
     irx_id to;             /* SEND: session; none: everybody */
     bool yield;            /* SEND: the leader is to give its leadership up, */
     irx_id successor;      /* to this session; none: to whoever is next */
-    irx_token token;   /* PUBLISH: of the leadership it was asked under; SEND, yield: its term */
-    uint64_t after_op; /* REFRESH: the last operation sent before; its rows may be stale */
+    irx_token token;     /* PUBLISH: of the leadership it was asked under; SEND, yield: its term */
+    uint64_t after_op;   /* REFRESH: the last operation sent before; its rows may be stale */
+    irx__change changes; /* META: which part of the standing, */
+    irx__standing standing; /* and all of it */
     size_t length;
     unsigned char data[];
 } irx__request;

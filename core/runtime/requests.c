@@ -62,10 +62,28 @@ static int address(irx_election *e, irx__request *request, irx_id member)
     return 0;
 }
 
+/* Under the lock: completes the standing, of which a request changes one part. */
+static int amend(const irx_election *e, irx__request *request)
+{
+    irx__standing next = e->asked;
+    if (atomic_load(&e->grouping) && request->changes != IRX__CHANGES_ELIGIBILITY) {
+        return IRX_ESTATE; /* a group's row holds its card */
+    }
+    switch (request->changes) {
+    case IRX__CHANGES_META: next.meta_length = request->length; break;
+    case IRX__CHANGES_PRIORITY:
+        next.preference.priority = request->standing.preference.priority;
+        break;
+    case IRX__CHANGES_ELIGIBILITY: next.is_eligible = request->standing.is_eligible; break;
+    }
+    request->standing = next;
+    return irx__preference_fits(next.preference, next.meta_length) ? 0 : IRX_ETOOLARGE;
+}
+
 static int check(irx_election *e, irx__request *request, irx_id member)
 {
     switch (request->kind) {
-    case IRX__REQUEST_META: break;
+    case IRX__REQUEST_META: return amend(e, request);
     case IRX__REQUEST_REFRESH: return e->wanted ? 0 : IRX_ESTOPPED;
     case IRX__REQUEST_SEND: return address(e, request, member);
     case IRX__REQUEST_PUBLISH: return irx__holds(e, &request->token) ? 0 : IRX_ENOTLEADER;
@@ -87,6 +105,7 @@ static int ask(irx_election *e, irx__request *request, irx_id member, uint64_t *
     }
     if (!failed) {
         bool idle = request->kind == IRX__REQUEST_META && !e->wanted;
+        e->asked = request->kind == IRX__REQUEST_META ? request->standing : e->asked;
         request->life = idle ? 0 : outbox->lives;
         request->number = ++outbox->last_number;
         if (ticket) {
@@ -114,6 +133,47 @@ int irx_election_set_meta(irx_election *e, const void *meta, size_t length, uint
         return IRX_ETOOLARGE;
     }
     return ask(e, new_request(IRX__REQUEST_META, meta, length, ticket), (irx_id){0, 0}, ticket);
+}
+
+static int ask_standing(irx_election *e, irx__change changes, irx__standing standing,
+                        uint64_t *ticket)
+{
+    irx__request *request = new_request(IRX__REQUEST_META, NULL, 0, ticket);
+    if (request) {
+        request->changes = changes;
+        request->standing = standing;
+    }
+    return ask(e, request, (irx_id){0, 0}, ticket);
+}
+
+int irx_election_set_priority(irx_election *e, int32_t priority, uint64_t *ticket)
+{
+    int failed = irx__enter(e);
+    if (failed) {
+        return failed;
+    }
+    if (priority < -IRX_PRIORITY_MAX || priority > IRX_PRIORITY_MAX) {
+        return IRX_ECONFIG;
+    }
+    return ask_standing(e, IRX__CHANGES_PRIORITY, (irx__standing){.preference.priority = priority},
+                        ticket);
+}
+
+int irx_election_set_eligible(irx_election *e, bool is_eligible, uint64_t *ticket)
+{
+    int failed = irx__enter(e);
+    if (failed) {
+        return failed;
+    }
+    if (!e->options.candidate) {
+        return IRX_ESTATE;
+    }
+    failed = ask_standing(e, IRX__CHANGES_ELIGIBILITY, (irx__standing){.is_eligible = is_eligible},
+                          ticket);
+    if (!failed && !is_eligible) {
+        (void)irx_election_resign(e); /* the engine would, but is_leader must be false on return */
+    }
+    return failed;
 }
 
 int irx_election_refresh_members(irx_election *e, uint64_t *ticket)

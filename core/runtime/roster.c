@@ -7,6 +7,7 @@
 #include "os/clock.h"
 #include "os/thread.h"
 #include "runtime/election.h"
+#include "runtime/grouping.h"
 #include "runtime/state.h"
 
 #include <stdlib.h>
@@ -45,6 +46,10 @@ bool irx__roster_look(irx_election *e)
         return false;
     }
     seat->members_changed = false;
+    irx__grouping *grouping = atomic_load(&e->grouping);
+    if (grouping) {
+        grouping->has_new_rows = true;
+    }
     int64_t *heard_ns = calloc(seat->member_count + 1, sizeof *heard_ns);
     irx__shared_table *table = heard_ns ? irx__seat_hold_members(seat) : NULL;
     if (!table) {
@@ -69,10 +74,17 @@ bool irx__roster_look(irx_election *e)
     return true;
 }
 
-/* A leader needs the rows of voters and successors, and a ledger's page those of its writers. */
+/* A leader needs the rows of voters and successors, and a ledger's page those of its writers. The
+ * front is chosen by the order of joining, so it must be the order of rank too. */
 bool irx__roster_takes_front(irx_election *e)
 {
+    for (size_t i = 0; e->roster.omitted > 0 && i < e->roster.count; i++) {
+        if (irx__preference_of(&e->roster.members[i], e->roster.table->metas).priority < 0) {
+            return false;
+        }
+    }
     return !atomic_load(&e->wants_list) && !e->owner && !e->options.hidden &&
+           irx__preference_is_default(e->standing.preference) &&
            !irx_id_equal(e->holder, e->session);
 }
 
@@ -120,7 +132,7 @@ bool irx__roster_is_urgent(irx_election *e)
     if (e->roster.omitted > 0) {
         return !irx__roster_takes_front(e);
     }
-    if (e->departures == 0 || irx_id_equal(e->holder, e->session)) {
+    if (e->departures == 0 || irx_id_equal(e->holder, e->session) || atomic_load(&e->grouping)) {
         return e->departures > 0;
     }
     size_t ahead = 0;
@@ -176,13 +188,18 @@ static void describe(const irx_election *e, size_t which, int64_t now_ns, irx_me
     bool self = irx_id_equal(member->session, e->session);
     /* The snapshot is published a moment before `leader` follows. */
     bool leads = irx_id_equal(member->session, e->leader.session) || (self && irx__holds(e, NULL));
+    size_t meta_length = 0;
+    if (member->meta_length > 0) {
+        irx__preference_read(e->roster.table->metas + member->meta_at, member->meta_length,
+                             &meta_length);
+    }
     *info = (irx_member_info){
         .session = member->session,
         .role = leads ? IRX_ROLE_LEADER : IRX_ROLE_FOLLOWER,
         .candidate = member->candidate,
         .self = self,
         .last_seen_ms = self ? 0 : (now_ns - seen_ns(e, which)) / 1000000,
-        .meta_length = member->meta_length,
+        .meta_length = meta_length,
     };
     memcpy(info->label, member->label, sizeof info->label);
     irx__make_printable(info->label);

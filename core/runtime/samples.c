@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "runtime/election.h"
 #include "runtime/fork.h"
+#include "runtime/grouping.h"
 #include "runtime/job_samples.h"
 
 #include <math.h>
@@ -19,6 +20,9 @@ typedef struct facts {
     irx_status status;
     irx_metrics metrics;
     size_t members;
+    double partitions; /* these three are NAN unless it is a group */
+    double owned;
+    double unowned;
     uint64_t work_failures; /* not in irx_metrics, which callers allocate and so cannot grow */
     irx__job_samples jobs;
     const char *job_names; /* their copy behind the samples */
@@ -55,6 +59,21 @@ static double lease_remaining(const facts *f)
 {
     bool ends = f->status.remaining_ms > 0 && f->status.remaining_ms < INT64_MAX;
     return ends ? (double)f->status.remaining_ms / 1e3 : NAN;
+}
+
+static double partitions(const facts *f)
+{
+    return f->partitions;
+}
+
+static double owned(const facts *f)
+{
+    return f->owned;
+}
+
+static double unowned(const facts *f)
+{
+    return f->unowned;
 }
 
 #define GAUGE(name, read, help) {{name, "gauge", NULL, help}, read, 0, 0}
@@ -110,6 +129,9 @@ static const row table[] = {
               "1 if this process ran the job's last run, else 0"),
     JOB_GAUGE("interrex_job_overdue_seconds", IRX__JOB_OVERDUE,
               "How long the job's next tick has been overdue; absent if its schedule is unknown"),
+    GAUGE("interrex_partitions", partitions, "Partitions of the group"),
+    GAUGE("interrex_partitions_owned", owned, "Partitions that this process leads"),
+    GAUGE("interrex_partitions_unowned", unowned, "Partitions that no member is known to lead"),
 };
 
 enum { METRIC_COUNT = sizeof table / sizeof table[0] };
@@ -204,6 +226,10 @@ static bool note(irx_election *e, facts *f)
     memcpy(f->name, e->settings.name, sizeof f->name);
     pthread_mutex_lock(&e->lock);
     f->members = e->roster.count + e->roster.omitted;
+    const irx__grouping *g = atomic_load(&e->grouping);
+    f->partitions = g ? (double)g->list.count : NAN;
+    f->owned = g ? (double)irx__set_size(&g->leads, g->list.count) : NAN;
+    f->unowned = g ? (double)g->unowned : NAN;
     bool wanted = e->wanted;
     pthread_mutex_unlock(&e->lock);
     const bool is_told = wanted || f->status.role != IRX_ROLE_STOPPED;

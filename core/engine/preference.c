@@ -1,0 +1,85 @@
+/* A preference as 32 bits behind a meta, a tab for 1 and a space for 0, highest first: an 8-bit mark,
+ * then "there is no meta", "preempts" and "newest first", then the priority plus 2^20. The default
+ * is not written. */
+#include "engine/preference.h"
+
+#include <string.h>
+
+enum {
+    MARK = 0xb4,
+    MARK_SHIFT = 24,
+    BARE = 1 << 23,
+    PREEMPTS = 1 << 22,
+    NEWEST = 1 << 21,
+    ZERO = 1 << 20
+};
+_Static_assert(IRX_PRIORITY_MAX < (long)ZERO, "a priority has 21 bits");
+
+/* Whitespace alone is no JSON. */
+static const char NOTHING[4] = {'n', 'u', 'l', 'l'};
+
+bool irx__preference_is_default(irx__preference preference)
+{
+    return preference.priority == 0 && !preference.preempts && !preference.is_newest_first;
+}
+
+bool irx__preference_fits(irx__preference preference, size_t length)
+{
+    return length <=
+           IRX_META_MAX - (irx__preference_is_default(preference) ? 0U : IRX__PREFERENCE_BYTES);
+}
+
+/* The bits at the end of a meta, or 0 if there is no mark. */
+static uint32_t read_bits(const char *meta, size_t stored)
+{
+    uint32_t bits = 0;
+    for (size_t left = IRX__PREFERENCE_BYTES; left > 0; left--) {
+        if (stored < left || (meta[stored - left] != ' ' && meta[stored - left] != '\t')) {
+            return 0;
+        }
+        bits = bits << 1 | (meta[stored - left] == '\t');
+    }
+    return bits >> MARK_SHIFT == MARK ? bits : 0;
+}
+
+size_t irx__preference_append(irx__preference preference, char *meta, size_t length)
+{
+    /* An application's bytes that look like a preference get a real one behind them. */
+    const bool is_ambiguous =
+        read_bits(meta, length) != 0 && length <= IRX_META_MAX - IRX__PREFERENCE_BYTES;
+    if (irx__preference_is_default(preference) && !is_ambiguous) {
+        return length;
+    }
+    const uint32_t bits = (uint32_t)MARK << MARK_SHIFT | (length == 0 ? BARE : 0U) |
+                          (preference.preempts ? PREEMPTS : 0U) |
+                          (preference.is_newest_first ? NEWEST : 0U) |
+                          (uint32_t)(preference.priority + ZERO);
+    if (length == 0) {
+        memcpy(meta, NOTHING, sizeof NOTHING);
+        length = sizeof NOTHING;
+    }
+    for (int bit = IRX__PREFERENCE_BYTES - 1; bit >= 0; bit--) {
+        meta[length++] = bits >> bit & 1 ? '\t' : ' ';
+    }
+    return length;
+}
+
+irx__preference irx__preference_read(const char *meta, size_t stored, size_t *length)
+{
+    const uint32_t bits = read_bits(meta, stored);
+    if (length) {
+        *length = bits == 0 ? stored : bits & BARE ? 0 : stored - IRX__PREFERENCE_BYTES;
+    }
+    return (irx__preference){
+        .priority = bits == 0 ? 0 : (int32_t)(bits & (2 * ZERO - 1)) - ZERO,
+        .preempts = bits & PREEMPTS,
+        .is_newest_first = bits & NEWEST,
+    };
+}
+
+irx__preference irx__preference_of(const irx_member *row, const char *metas)
+{
+    return metas && row->meta_length > IRX__PREFERENCE_BYTES
+               ? irx__preference_read(metas + row->meta_at, row->meta_length, NULL)
+               : (irx__preference){0};
+}

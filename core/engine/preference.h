@@ -1,0 +1,33 @@
+/* Who should lead. A preference only decides who tries first, so safety never depends on it.
+ *
+ * It travels at the end of a member's meta, as spaces and tabs. Every backend stores that already,
+ * and to a member of release 504ac8a the meta is still the same JSON. */
+#ifndef IRX_ENGINE_PREFERENCE_H
+#define IRX_ENGINE_PREFERENCE_H
+
+#include "interrex_engine.h"
+
+typedef struct irx__preference {
+    int32_t priority;
+    bool preempts;
+    bool is_newest_first;
+} irx__preference;
+
+enum { IRX__PREFERENCE_BYTES = 32 };
+
+bool irx__preference_is_default(irx__preference preference);
+/* Does a meta of this length leave room for the preference? */
+bool irx__preference_fits(irx__preference preference, size_t length);
+/* Appends it to a meta of `length` bytes, for which it must fit, and returns the new length. */
+size_t irx__preference_append(irx__preference preference, char *meta, size_t length);
+/* Of a stored meta. *length (may be null) is that of the application's part. */
+irx__preference irx__preference_read(const char *meta, size_t stored, size_t *length);
+/* Of a row whose table has these metas; null: none. */
+irx__preference irx__preference_of(const irx_member *row, const char *metas);
+
+/* At any time. In a running engine IRX_IN_META must follow. */
+void irx__engine_prefer(irx_engine *engine, irx__preference preference, bool is_candidate);
+/* Before each step: the bytes that the rows of its member table refer to. */
+void irx__engine_note_metas(irx_engine *engine, const char *metas);
+
+#endif

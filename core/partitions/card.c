@@ -1,0 +1,163 @@
+/* {"partitions":6,"list":"<16 digits>","weight":1,"life":0,"claims":"38","leads":"18",
+ *  "down":[["<16 digits>",0]],"names":["eu",…]}
+ *
+ * A set is in hexadecimal bytes, with partition 0 in the lowest bit of the first, and without trailing
+ * zeros. */
+#include "partitions/card.h"
+
+#include "base/digits.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <yyjson/yyjson.h>
+
+/* Names of this size imply so few partitions that the card has room for them. */
+enum { NAMES_BYTES_MAX = 2048, ID_DIGITS = 16 };
+
+typedef struct page {
+    char *text;
+    size_t used;
+} page;
+
+__attribute__((format(printf, 2, 3))) static void add(page *to, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    to->used += (size_t)vsnprintf(to->text + to->used, IRX__CARD_MAX - to->used, format, arguments);
+    va_end(arguments);
+}
+
+static void add_set(page *to, const char *key, const irx__set *set)
+{
+    size_t length = sizeof set->bytes;
+    while (length > 0 && set->bytes[length - 1] == 0) {
+        length--;
+    }
+    add(to, ",\"%s\":\"", key);
+    for (size_t i = 0; i < length; i++) {
+        add(to, "%02x", set->bytes[i]);
+    }
+    add(to, "\"");
+}
+
+static bool needs_escape(char letter)
+{
+    return letter == '"' || letter == '\\';
+}
+
+static void add_names(page *to, const irx__partition_list *list)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < list->count && bytes <= NAMES_BYTES_MAX; i++) {
+        bytes += 3;
+        for (const char *at = list->names[i]; *at; at++) {
+            bytes += needs_escape(*at) ? 2 : 1;
+        }
+    }
+    for (size_t i = 0; i < list->count && bytes <= NAMES_BYTES_MAX; i++) {
+        add(to, i == 0 ? ",\"names\":[\"" : ",\"");
+        for (const char *at = list->names[i]; *at; at++) {
+            add(to, needs_escape(*at) ? "\\%c" : "%c", *at);
+        }
+        add(to, i + 1 == list->count ? "\"]" : "\"");
+    }
+}
+
+size_t irx__card_print(const irx__card *card, const irx__partition_list *list,
+                       char text[IRX__CARD_MAX])
+{
+    page to = {.used = 0};
+    to.text = text;
+    add(&to,
+        "{\"partitions\":%zu,\"list\":\"%016" PRIx64 "\",\"weight\":%" PRIu32 ",\"life\":%" PRIu32,
+        card->count, card->digest, card->weight, card->life);
+    add_set(&to, "claims", &card->claims);
+    add_set(&to, "leads", &card->leads);
+    add(&to, ",\"down\":[");
+    for (size_t i = 0; i < card->down_count; i++) {
+        add(&to, "%s[\"%016" PRIx64 "\",%" PRIu32 "]", i == 0 ? "" : ",", card->down[i].session,
+            card->down[i].life);
+    }
+    add(&to, "]");
+    if (list->names) {
+        add_names(&to, list);
+    }
+    add(&to, "}");
+    return to.used;
+}
+
+static irx__span text_of(yyjson_val *value)
+{
+    return (irx__span){yyjson_get_str(value), yyjson_is_str(value) ? yyjson_get_len(value) : 0};
+}
+
+static bool read_number(yyjson_val *value, uint32_t most, uint32_t *number)
+{
+    *number = (uint32_t)yyjson_get_uint(value);
+    return yyjson_is_uint(value) && yyjson_get_uint(value) <= most;
+}
+
+static bool read_half(yyjson_val *value, uint64_t *half)
+{
+    unsigned char bytes[ID_DIGITS / 2];
+    const irx__span digits = text_of(value);
+    if (digits.length != ID_DIGITS || !irx__read_hex(digits, bytes)) {
+        return false;
+    }
+    *half = 0;
+    for (size_t i = 0; i < sizeof bytes; i++) {
+        *half = *half << 8 | bytes[i];
+    }
+    return true;
+}
+
+static bool read_set(yyjson_val *value, irx__set *set)
+{
+    const irx__span digits = text_of(value);
+    return digits.text && digits.length <= 2 * sizeof set->bytes &&
+           irx__read_hex(digits, set->bytes);
+}
+
+static bool read_down(yyjson_val *list, irx__card *card)
+{
+    for (; card->down_count < yyjson_arr_size(list) && card->down_count < IRX__DOWN_MAX;
+         card->down_count++) {
+        yyjson_val *pair = yyjson_arr_get(list, card->down_count);
+        irx__down *down = &card->down[card->down_count];
+        if (!read_half(yyjson_arr_get(pair, 0), &down->session) ||
+            !read_number(yyjson_arr_get(pair, 1), UINT32_MAX, &down->life)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool irx__card_read(const char *text, size_t length, irx__card *card)
+{
+    *card = (irx__card){0};
+    yyjson_doc *document = length > 0 ? yyjson_read(text, length, 0) : NULL;
+    yyjson_val *root = yyjson_doc_get_root(document);
+    uint32_t count = 0;
+    const bool is_card =
+        read_number(yyjson_obj_get(root, "partitions"), IRX_PARTITIONS_MAX, &count) && count > 0 &&
+        read_half(yyjson_obj_get(root, "list"), &card->digest) &&
+        read_number(yyjson_obj_get(root, "weight"), IRX_WEIGHT_MAX, &card->weight) &&
+        read_number(yyjson_obj_get(root, "life"), UINT32_MAX, &card->life) &&
+        read_set(yyjson_obj_get(root, "claims"), &card->claims) &&
+        read_set(yyjson_obj_get(root, "leads"), &card->leads) &&
+        read_down(yyjson_obj_get(root, "down"), card);
+    yyjson_doc_free(document);
+    card->count = count;
+    return is_card;
+}
+
+bool irx__card_reports(const irx__card *card, irx_id session, uint32_t life)
+{
+    for (size_t i = 0; i < card->down_count; i++) {
+        if (card->down[i].session == session.lo && card->down[i].life == life) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,285 @@
+/* Runs a group's state machine, and carries out what it decides. It runs from a timer of its own, since
+ * a sentry cannot be replaced while a backend is reporting something. */
+#include "runtime/grouping.h"
+
+#include "base/error.h"
+#include "os/clock.h"
+#include "runtime/drive.h"
+#include "runtime/election.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void irx__grouping_wake(irx_election *e)
+{
+    irx__grouping *g = atomic_load(&(e->owner ? e->owner : e)->grouping);
+    if (g && !g->is_closed && (!e->owner || e == g->sentry)) {
+        ev_feed_event(e->loop->ev, &g->timer, EV_TIMER);
+    }
+}
+
+static void write_card(irx__grouping *g)
+{
+    irx_election *e = g->election;
+    char text[IRX__CARD_MAX];
+    const size_t length = irx__card_print(&g->group.card, &g->list, text);
+    if (length != e->standing.meta_length || memcmp(text, e->meta, length) != 0) {
+        memcpy(e->meta, text, length);
+        e->standing.meta_length = length;
+        irx__standing_apply(e);
+    }
+}
+
+/* ---- the sentry ------------------------------------------------------------------------------ */
+
+static void drop_sentry(irx__grouping *g, bool is_forked)
+{
+    irx_election *sentry = g->sentry;
+    g->sentry = NULL;
+    if (sentry) {
+        irx__election_drop(sentry, is_forked);
+    }
+}
+
+/* One that cannot be opened is tried again at the next step. */
+static void post_sentry(irx__grouping *g, size_t watched)
+{
+    if (g->sentry && watched == g->watched) {
+        return;
+    }
+    drop_sentry(g, false);
+    g->watched = watched;
+    if (watched < g->list.count) {
+        char name[IRX_NAME_MAX + 1];
+        irx__partition_election(&g->list, g->election->settings.name, watched, name);
+        g->sentry = irx__election_beside(g->election, name, 0, NULL);
+    }
+    if (g->sentry) {
+        irx__election_recast(g->sentry, false, false);
+        irx__engine_make_sentry(g->sentry->engine);
+        irx_election_start(g->sentry);
+    }
+}
+
+/* The group hears of the same store itself, but the sentry may have a connection of its own. */
+static void listen_to_sentry(const irx__grouping *g)
+{
+    irx_event *event;
+    while (g->sentry && irx_election_next_event(g->sentry, &event, 0) == 0) {
+        if (event->kind == IRX_LOGIN) {
+            irx__drive_tell(g->election, event);
+        }
+        irx_event_free(event);
+    }
+}
+
+/* ---- the step -------------------------------------------------------------------------------- */
+
+static void decide(irx__grouping *g, const irx__set *leads)
+{
+    irx_election *e = g->election;
+    if (g->has_new_rows) {
+        g->has_new_rows =
+            !irx__group_take(&g->group, e->seat.members, e->seat.member_count, e->seat.metas);
+    }
+    const bool is_watching = g->sentry && g->watched == g->group.watched;
+    const irx__group_facts facts = {
+        .now_ns = irx__clock_boot_ns(),
+        .timeout_ns = e->options.timeout_ns,
+        .session = e->session,
+        .process = irx__own_process(e),
+        .epoch = e->epoch,
+        .holder = e->holder,
+        .is_holder_alive = atomic_load(&e->sees_life) || e->options.kernel,
+        .is_connected = atomic_load(&e->connected),
+        .is_willing =
+            e->options.candidate && e->standing.is_eligible && !atomic_load(&e->snapshot.stalled),
+        .leads = leads,
+        .verdict = is_watching ? irx__engine_verdict(g->sentry->engine) : IRX__VERDICT_NONE,
+    };
+    irx__group_advance(&g->group, &facts);
+}
+
+static void refuse(irx__grouping *g)
+{
+    irx_event event = {.kind = IRX_ERROR};
+    irx__error_set(&event.error, IRX_EMISMATCH,
+                   "the members of \"%s\" have other partitions than these %zu, or none: stop them "
+                   "all before changing the list, or use another name",
+                   g->election->settings.name, g->list.count);
+    g->has_joined = false;
+    irx__drive_tell(g->election, &event);
+    irx_election_stop(g->election);
+}
+
+static void tell_share(irx__grouping *g, const irx__set *share)
+{
+    irx_election *e = g->election;
+    pthread_mutex_lock(&e->lock);
+    const bool is_new = !irx__set_equals(share, &g->share);
+    g->share = *share;
+    g->unowned = g->group.unowned;
+    pthread_mutex_unlock(&e->lock);
+    if (is_new && e->active) {
+        irx__drive_tell(e, &(irx_event){.kind = IRX_MEMBERS});
+    }
+    if (is_new && g->follow) {
+        g->follow(g->runner, share);
+    }
+}
+
+static void step(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    static const irx__set NOTHING = {{0}};
+    irx__grouping *g = timer->data;
+    irx_election *e = g->election;
+    (void)events;
+    pthread_mutex_lock(&e->lock);
+    const bool takes_part = e->active && e->wanted && e->pending == 0 && g->has_joined;
+    pthread_mutex_unlock(&e->lock);
+    irx__hub_begin(e->hub);
+    if (takes_part) {
+        irx__set leads;
+        pthread_mutex_lock(&e->lock);
+        if (g->look) {
+            g->look(g->runner, &g->leads);
+        }
+        leads = g->leads;
+        pthread_mutex_unlock(&e->lock);
+        listen_to_sentry(g);
+        decide(g, &leads);
+        write_card(g);
+    }
+    if (takes_part && g->group.is_mismatched) {
+        refuse(g);
+    } else if (takes_part && g->group.is_admitted && !e->started) {
+        irx__drive_started(e);
+    }
+    tell_share(g, takes_part ? &g->group.share : &NOTHING);
+    irx__hub_end(e->hub);
+    post_sentry(g, takes_part ? g->group.watched : g->list.count);
+    if (!e->active) {
+        ev_timer_stop(loop, timer);
+    }
+}
+
+void irx__grouping_start(irx_election *e)
+{
+    irx__grouping *g = atomic_load(&e->grouping);
+    if (!g) {
+        return;
+    }
+    irx__group_begin(&g->group, &g->list, g->weight);
+    g->has_joined = false;
+    g->has_new_rows = true;
+    g->group.card.weight = e->options.candidate && e->standing.is_eligible ? g->weight : 0;
+    atomic_store(&e->sees_life, false);
+    write_card(g);
+    g->timer.repeat = (double)e->options.heartbeat_ns / 1e9;
+    ev_timer_again(e->loop->ev, &g->timer);
+}
+
+void irx__grouping_close(irx_election *e, bool is_forked)
+{
+    irx__grouping *g = atomic_load(&e->grouping);
+    if (g) {
+        g->is_closed = true;
+        drop_sentry(g, is_forked);
+    }
+    if (g && !is_forked) {
+        ev_timer_stop(e->loop->ev, &g->timer);
+    }
+}
+
+void irx__grouping_free(irx_election *e)
+{
+    irx__grouping *g = atomic_load(&e->grouping);
+    if (g) {
+        irx__group_free(&g->group);
+        irx__partition_list_free(&g->list);
+        free(g);
+    }
+}
+
+/* ---- the application's calls ----------------------------------------------------------------- */
+
+static int check(const irx_election *e, uint32_t weight, irx_error *error)
+{
+    const irx_medium_class *class = e->class;
+    const irx__settings *settings = &e->settings;
+    if (class->receive || !class->send || (class->has_voters && class->has_value)) {
+        return irx__error_set(
+            error, IRX_EUNSUPPORTED,
+            "%s: does not support partitions: use Redis, PostgreSQL, etcd or local:",
+            class->schemes[0]);
+    }
+    if (weight < 1 || weight > IRX_WEIGHT_MAX) {
+        return irx__error_option(error, "weight", NULL, "must be a whole number from 1 to %d",
+                                 IRX_WEIGHT_MAX);
+    }
+    const char *key = settings->hidden          ? "hidden"
+                      : settings->ephemeral     ? "ephemeral"
+                      : settings->priority != 0 ? "priority"
+                      : settings->preempt       ? "preempt"
+                                                : NULL;
+    return key ? irx__error_option(error, key, NULL, "does not apply to partitions: remove it") : 0;
+}
+
+int irx_election_divide(irx_election *e, const char *const *names, size_t count, uint32_t weight,
+                        irx_error *error)
+{
+    int failed = irx__enter(e);
+    if (failed) {
+        return irx__error_set(error, failed, "%s", irx_error_text(failed));
+    }
+    irx__partition_list list;
+    failed = check(e, weight, error);
+    failed =
+        failed ? failed : irx__partition_list_make(&list, e->settings.name, names, count, error);
+    if (failed) {
+        return failed;
+    }
+    irx__grouping *g = calloc(1, sizeof *g);
+    pthread_mutex_lock(&e->lock);
+    const bool is_unused = e->outbox.lives == 0 && !atomic_load(&e->grouping);
+    if (g && is_unused) {
+        *g = (irx__grouping){.election = e, .list = list, .weight = weight, .unowned = count};
+        ev_init(&g->timer, step);
+        g->timer.data = g;
+        atomic_store(&e->wants_list, true);
+        atomic_store(&e->grouping, g);
+    }
+    pthread_mutex_unlock(&e->lock);
+    if (g && is_unused) {
+        return 0;
+    }
+    failed = g ? IRX_ESTATE : IRX_ENOMEM;
+    free(g);
+    irx__partition_list_free(&list);
+    return irx__error_set(error, failed, "%s", irx_error_text(failed));
+}
+
+int irx_election_share(irx_election *e, bool *share)
+{
+    const int failed = irx__enter(e);
+    const irx__grouping *g = failed ? NULL : atomic_load(&e->grouping);
+    if (!g) {
+        return failed ? failed : IRX_ESTATE;
+    }
+    pthread_mutex_lock(&e->lock);
+    for (size_t p = 0; p < g->list.count; p++) {
+        share[p] = e->wanted && e->asked.is_eligible && irx__set_has(&g->share, p);
+    }
+    pthread_mutex_unlock(&e->lock);
+    return 0;
+}
+
+void irx_election_note_owned(irx_election *e, size_t partition, bool is_owned)
+{
+    irx__grouping *g = irx__enter(e) ? NULL : atomic_load(&e->grouping);
+    if (g && partition < g->list.count) {
+        pthread_mutex_lock(&e->lock);
+        irx__set_put(&g->leads, partition, is_owned);
+        pthread_mutex_unlock(&e->lock);
+    }
+}

@@ -1,0 +1,48 @@
+/* An election that is a group of partitions: the state machine of partitions/group.h, joined to the
+ * election's member table, its sentry and the application. */
+#ifndef IRX_GROUPING_H
+#define IRX_GROUPING_H
+
+#include "interrex.h"
+#include "partitions/group.h"
+
+#include <ev.h>
+
+typedef struct irx__grouping {
+    /* fixed */
+    irx_election *election;
+    irx__partition_list list;
+    uint32_t weight;
+    /* Null, or runs the partitions' elections on the loop thread: says which of them lead, and follows
+     * a new share. */
+    void (*look)(void *runner, irx__set *leads);
+    void (*follow)(void *runner, const irx__set *share);
+    void *runner;
+
+    /* under the election's lock */
+    irx__set share;
+    irx__set leads;
+    size_t unowned;
+
+    /* the loop thread's own */
+    irx__group group;
+    bool has_new_rows;
+    bool has_joined; /* but IRX_STARTED waits until it is admitted */
+    bool is_closed;
+    irx_election *sentry;
+    size_t watched;
+    ev_timer timer;
+} irx__grouping;
+
+/* On the loop thread. Each does nothing for an election that is no group. */
+
+/* Before the engine's start: writes the first card. */
+void irx__grouping_start(irx_election *election);
+/* Something has happened to this election, which is a group or its sentry. */
+void irx__grouping_wake(irx_election *election);
+/* Ends the sentry and the timer; also in a forked child. */
+void irx__grouping_close(irx_election *election, bool is_forked);
+/* When no other thread can reach the election any more. */
+void irx__grouping_free(irx_election *election);
+
+#endif

@@ -1,0 +1,134 @@
+/* Turns the engine's events into the application's, and keeps what they say for later queries. */
+#include "base/error.h"
+#include "base/utf8.h"
+#include "runtime/drive.h"
+#include "runtime/election.h"
+#include "runtime/grouping.h"
+
+void irx__drive_notify(irx_election *e)
+{
+    e->notify = true;
+    irx__hub_touch(e);
+}
+
+void irx__drive_tell(irx_election *e, const irx_event *event)
+{
+    irx__hub_touch(e); /* it may have caught up, or fallen behind */
+    if (irx__events_push(&e->events, event)) {
+        irx__drive_notify(e);
+    }
+}
+
+void irx__drive_hand(irx_election *e, irx__event_slot *slot)
+{
+    if (irx__events_push_slot(&e->events, slot)) {
+        irx__drive_notify(e);
+    }
+}
+
+/* The engine knows only codes. The medium told the story behind its last error. */
+static void tell_story(const irx_election *e, irx_event *event, int code)
+{
+    if (e->story.code == code) {
+        event->error = e->story;
+    } else {
+        irx__error_set(&event->error, code, "%s", irx_error_text(code));
+    }
+}
+
+/* Labels end up in logs, and any client of the backend can write one. */
+static irx_leader printable(irx_leader leader)
+{
+    irx__make_printable(leader.label);
+    return leader;
+}
+
+static void set_leader(irx_election *e, const irx_leader *leader)
+{
+    pthread_mutex_lock(&e->lock);
+    e->leader = *leader;
+    pthread_mutex_unlock(&e->lock);
+}
+
+void irx__drive_connected(irx_election *e, bool connected)
+{
+    connected = connected && e->active;
+    if (atomic_exchange(&e->connected, connected) != connected) {
+        irx__drive_tell(e, &(irx_event){.kind = IRX_CONNECTED, .connected = connected});
+    }
+}
+
+static void stopped(irx_election *e)
+{
+    e->active = false;
+    irx__drive_connected(e, false);
+    e->started = false;
+    e->hub->active--;
+    e->start_deadline_ns = IRX_NEVER;
+    irx__outbox_stopped(e);
+    irx__caught_up_look(e);
+    irx__jobs_flush(e);
+    irx__hub_touch(e);          /* a close may be waiting for this */
+    irx__loop_poke(e->loop, e); /* a start may be, too */
+}
+
+void irx__drive_started(irx_election *e)
+{
+    e->started = true;
+    e->start_deadline_ns = IRX_NEVER;
+    if (atomic_load(&e->jobs)) {
+        irx__loop_poke(e->loop, e);
+    }
+    irx__drive_tell(e, &(irx_event){.kind = IRX_STARTED});
+}
+
+static void joined(irx_election *e)
+{
+    irx__grouping *grouping = atomic_load(&e->grouping);
+    if (grouping) {
+        grouping->has_joined = true;
+    } else {
+        irx__drive_started(e);
+    }
+}
+
+void irx__drive_event(irx_election *e, const irx_output *output)
+{
+    irx_event event = {.kind = output->event.kind};
+    switch (event.kind) {
+    case IRX_STARTED: joined(e); return;
+    case IRX_ELECTED:
+        event.token = output->event.token;
+        irx__count(&e->counters.elected);
+        break;
+    case IRX_DRAINING:
+        event.token = output->event.token;
+        event.reason = output->event.reason;
+        break;
+    case IRX_DEFEATED:
+        event.token = output->event.token;
+        event.reason = output->event.reason;
+        event.leader = printable(output->event.leader);
+        event.has_leader = !irx_id_none(event.leader.session);
+        irx__count(&e->counters.defeated);
+        irx__count(&e->counters.defeated_by[output->event.reason]);
+        break;
+    case IRX_LEADER:
+        event.leader = printable(output->event.leader);
+        event.has_leader = !irx_id_none(event.leader.session);
+        set_leader(e, &event.leader);
+        break;
+    case IRX_ROLE:
+        event.role = output->event.role;
+        event.previous = output->event.previous;
+        break;
+    case IRX_WARNING:
+    case IRX_ERROR: tell_story(e, &event, output->event.error.code); break;
+    case IRX_STOPPED: stopped(e); break;
+    default: break; /* its kind says it all, or it is not the engine's */
+    }
+    if (atomic_load(&e->jobs)) {
+        irx__loop_poke(e->loop, e);
+    }
+    irx__drive_tell(e, &event);
+}

@@ -37,6 +37,10 @@ static const struct {
     {"stall_limit_ms", "0"},
     {"drain_limit_ms", "0"},
     {"candidate", "true"},
+    {"priority", "-1000000"},
+    {"priority", "+7"},
+    {"preempt", "true"},
+    {"successor", "newest"},
     {"hidden", "true"},
     {"ephemeral", "true"},
     {"start_timeout_ms", "0"},
@@ -106,6 +110,12 @@ static const struct {
     {"start_timeout_ms", "86400001", "it must be from 0 to 24 h"},
     {"candidate", "yes", "true or false"},
     {"candidate", "1", "true or false"},
+    {"priority", "1000001", "it must be a whole number from -1000000 to 1000000"},
+    {"priority", "1.5", "whole number"},
+    {"priority", "-", "whole number"},
+    {"priority", "--1", "whole number"},
+    {"priority", "-99999999999999999999999", "whole number"},
+    {"successor", "youngest", "it must be oldest or newest"},
     {"drift", "0.2", "0 to 0.1"},
     {"drift", "1", "0 to 0.1"},
     {"drift", ".005", "0 to 0.1"},
@@ -206,7 +216,7 @@ static void the_list_tells_what_is_taken(void **state)
         }
         irx_options_free(options);
     }
-    assert_int_equal(count, 29);
+    assert_int_equal(count, 32);
 }
 
 static void a_name_is_known_in_any_spelling(void **state)

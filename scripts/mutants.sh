@@ -94,7 +94,7 @@ FORGET_PAST             -
 configure build/mutants -DINTERREX_MUTANTS=ON "$(quickly -O0)"
 compile build/mutants engine_tests
 configure build/mutants-sim -DINTERREX_MUTANTS=ON "$(quickly -O2 -DIRX__ASSERTIONS_OFF)"
-compile build/mutants-sim interrex-sim test_sim_ticks
+compile build/mutants-sim interrex-sim test_sim_ticks test_sim_partitions
 
 # simulate RULE SEEDS PROTOCOL TAKEOVER FAULTS DRIFT MEMBERS: "seed N, …" of the failure, or nothing
 simulate() {
@@ -110,7 +110,7 @@ for source in tests/engine/test_*.c; do
     topic=${source##*/test_}
     tests+=("build/mutants/tests/test_engine_${topic%.c}")
 done
-for test in "${tests[@]}" build/mutants-sim/tests/test_sim_ticks; do
+for test in "${tests[@]}" build/mutants-sim/tests/test_sim_{ticks,partitions}; do
     INTERREX_SEEDS=150 "$test" >/dev/null 2>&1 || { echo "$test fails with every rule in force" >&2; exit 1; }
 done
 unset INTERREX_MUTANT
@@ -123,14 +123,15 @@ ulimit -c 0
 survivors=0 killed=0 by_simulator=0
 while IFS=$'\t' read -r rule text; do
     killers=
-    if [[ $rule == TICK_* ]]; then # the job ledger has a simulator of its own
-        if out=$(CMOCKA_TEST_ABORT=1 INTERREX_SEEDS=150 INTERREX_MUTANT=$rule build/mutants-sim/tests/test_sim_ticks 2>&1); then
+    if [[ $rule == TICK_* || $rule == SHARE_* ]]; then # these have simulators of their own
+        [[ $rule == TICK_* ]] && own=ticks || own=partitions
+        if out=$(CMOCKA_TEST_ABORT=1 INTERREX_SEEDS=150 INTERREX_MUTANT=$rule "build/mutants-sim/tests/test_sim_$own" 2>&1); then
             survivors=$((survivors + 1))
             printf 'SURVIVED  %-23s %s\n' "$rule" "$text"
         else
             killed=$((killed + 1)) by_simulator=$((by_simulator + 1))
             first=$(sed -nE 's/^\[ RUN      \] //p' <<<"$out" | tail -n 1) # it aborts at the first failure
-            printf 'killed    %-23s %s\n          ticks/%s\n' "$rule" "$text" "${first:-aborted}"
+            printf 'killed    %-23s %s\n          %s/%s\n' "$rule" "$text" "$own" "${first:-aborted}"
         fi
         continue
     fi

@@ -99,28 +99,38 @@ static void note_disturbance(irx__group *g, const irx__group_facts *facts)
 
 /* ---- who is down ----------------------------------------------------------------------------- */
 
-static bool is_reported(const irx__group *g, irx_id session, uint32_t life)
+static size_t count_reports(const irx__group *g, irx_id session, uint32_t life)
 {
+    size_t reports = 0;
     for (size_t i = 0; i < g->peer_count; i++) {
-        if (irx__card_reports(&g->peers[i].card, session, life)) {
-            return true;
-        }
+        reports += irx__card_reports(&g->peers[i].card, session, life);
     }
-    return false;
+    return reports;
 }
 
+/* A card has room for only so many, so the reports that no other card has come first. */
 static void repeat_reports(irx__group *g, irx__peer *self)
 {
     self->card = g->card;
-    while (is_reported(g, self->session, g->card.life) && IRX__RULE(SHARE_RETURNS)) {
+    while (count_reports(g, self->session, g->card.life) > 0 && IRX__RULE(SHARE_RETURNS)) {
         g->card.life++;
     }
-    g->card.down_count = 0;
+    size_t down = 0;
     for (size_t i = 0; i < g->peer_count; i++) {
         irx__peer *peer = &g->peers[i];
-        peer->is_down = peer != self && is_reported(g, peer->session, peer->card.life);
-        if (peer->is_down && g->card.down_count < IRX__DOWN_MAX) {
-            g->card.down[g->card.down_count++] = (irx__down){peer->session.lo, peer->card.life};
+        peer->is_down = peer != self && count_reports(g, peer->session, peer->card.life) > 0;
+        down += peer->is_down;
+    }
+    g->card.down_count = 0;
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t i = 0; i < g->peer_count && g->card.down_count < IRX__DOWN_MAX; i++) {
+            const irx__peer *peer = &g->peers[i];
+            const bool is_first = down > IRX__DOWN_MAX &&
+                                  irx__card_reports(&self->card, peer->session, peer->card.life) &&
+                                  count_reports(g, peer->session, peer->card.life) == 1;
+            if (peer->is_down && is_first == (pass == 0)) {
+                g->card.down[g->card.down_count++] = (irx__down){peer->session.lo, peer->card.life};
+            }
         }
     }
     self->card = g->card;

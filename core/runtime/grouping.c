@@ -116,7 +116,8 @@ static void tell_share(irx__grouping *g, const irx__set *share)
 {
     irx_election *e = g->election;
     pthread_mutex_lock(&e->lock);
-    const bool is_new = !irx__set_equals(share, &g->share);
+    const bool is_new = g->is_share_stale || !irx__set_equals(share, &g->share);
+    g->is_share_stale = false;
     g->share = *share;
     g->unowned = g->group.unowned;
     pthread_mutex_unlock(&e->lock);
@@ -207,7 +208,7 @@ static int check(const irx_election *e, uint32_t weight, irx_error *error)
 {
     const irx_medium_class *class = e->class;
     const irx__settings *settings = &e->settings;
-    if (class->receive || !class->send || (class->has_voters && class->has_value)) {
+    if (class->has_voters || !class->has_presence) {
         return irx__error_set(
             error, IRX_EUNSUPPORTED,
             "%s: does not support partitions: use Redis, PostgreSQL, etcd or local:",
@@ -272,6 +273,16 @@ int irx_election_share(irx_election *e, bool *share)
     }
     pthread_mutex_unlock(&e->lock);
     return 0;
+}
+
+void irx__grouping_repeat_share(irx_election *e)
+{
+    irx__grouping *g = atomic_load(&e->grouping);
+    if (g) {
+        pthread_mutex_lock(&e->lock);
+        g->is_share_stale = true;
+        pthread_mutex_unlock(&e->lock);
+    }
 }
 
 void irx_election_note_owned(irx_election *e, size_t partition, bool is_owned)

@@ -21,6 +21,7 @@ typedef struct irx__grouping {
 
     /* under the election's lock */
     irx__set share;
+    bool is_share_stale; /* the application may have seen another one */
     irx__set leads;
     size_t unowned;
 
@@ -42,6 +43,9 @@ void irx__grouping_start(irx_election *election);
 void irx__grouping_wake(irx_election *election);
 /* Ends the sentry and the timer; also in a forked child. */
 void irx__grouping_close(irx_election *election, bool is_forked);
+/* From any thread: has the share announced again. irx_election_share hides it while the member is
+ * ineligible, which may have ended before the loop thread heard of it. */
+void irx__grouping_repeat_share(irx_election *election);
 /* When no other thread can reach the election any more. */
 void irx__grouping_free(irx_election *election);
 

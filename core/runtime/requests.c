@@ -3,6 +3,7 @@
  * telling the outcome is taken here too, so that a request that was accepted always settles. This
  * file must never touch the loop thread's own fields. */
 #include "runtime/election.h"
+#include "runtime/grouping.h"
 #include "runtime/state.h"
 
 #include <stdlib.h>
@@ -170,7 +171,9 @@ int irx_election_set_eligible(irx_election *e, bool is_eligible, uint64_t *ticke
     }
     failed = ask_standing(e, IRX__CHANGES_ELIGIBILITY, (irx__standing){.is_eligible = is_eligible},
                           ticket);
-    if (!failed && !is_eligible) {
+    if (!failed && is_eligible) {
+        irx__grouping_repeat_share(e);
+    } else if (!failed) {
         (void)irx_election_resign(e); /* the engine would, but is_leader must be false on return */
     }
     return failed;

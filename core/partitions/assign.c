@@ -60,7 +60,7 @@ static void shed_surplus(irx__claimant *members, uint32_t *owners, size_t count)
 /* In the first pass a member takes only what it still leads, which then need not move. */
 static void fill_quotas(irx__claimant *members, size_t member_count, uint32_t *owners, size_t count)
 {
-    for (int pass = 0; pass < 2; pass++) {
+    for (int pass = IRX__RULE(SHARE_STICKS) ? 0 : 1; pass < 2; pass++) {
         for (uint32_t m = 0; m < member_count; m++) {
             irx__claimant *member = &members[m];
             for (size_t p = 0; p < count && member->held < member->quota; p++) {

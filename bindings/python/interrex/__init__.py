@@ -26,11 +26,12 @@ from interrex._errors import (
     MediumError,
     NotLeaderError,
 )
+from interrex._group_threads import Partitions
 from interrex._interrex import VERSION as __version__
 from interrex._once import JobRecord
 from interrex._once_calls import JobRun, Ran
 from interrex._schema import schema
-from interrex._types import Event, Json, Leader, Member, Metrics, Token, Version
+from interrex._types import Event, Json, Leader, Member, Metrics, Partition, Token, Version
 
 if TYPE_CHECKING:
     from interrex import aio
@@ -56,6 +57,8 @@ __all__ = [
     "Member",
     "Metrics",
     "NotLeaderError",
+    "Partition",
+    "Partitions",
     "Ran",
     "Token",
     "Version",

@@ -11,7 +11,7 @@ import logging
 from collections import OrderedDict
 from typing import NamedTuple
 
-from interrex import _json
+from interrex import _json, _options
 from interrex._errors import error_for
 from interrex._interrex import Handle
 from interrex._requests import Request, Requests
@@ -20,6 +20,7 @@ from interrex._types import Event, Json, Leader, Member, RawEvent, RawLeader, Ro
 LOGGER = logging.getLogger("interrex")
 
 _COMPLAINTS_KEPT = 64
+_PRIORITY_MAX = 1_000_000
 
 
 class Foreign(NamedTuple):
@@ -55,6 +56,18 @@ class Conversation:
             return ticket
 
         return Request(f"{self._name}: the meta", ask)
+
+    def set_priority(self, priority: object) -> Request:
+        if not _options.is_whole(priority) or abs(priority) > _PRIORITY_MAX:
+            rule = f"it must be a whole number from {-_PRIORITY_MAX} to {_PRIORITY_MAX}"
+            raise _options.refusal("priority", priority, rule)
+        return Request(f"{self._name}: the priority", lambda: self._handle.set_priority(priority))
+
+    def set_eligible(self, eligible: object) -> Request:
+        if not isinstance(eligible, bool):
+            raise TypeError(f"eligible: True or False was expected, not {eligible!r:.60}")
+        what = f"{self._name}: the change of eligibility"
+        return Request(what, lambda: self._handle.set_eligible(eligible))
 
     def send(self, to: object, value: Json) -> Request:
         if not isinstance(to, str):

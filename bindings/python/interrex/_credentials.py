@@ -49,10 +49,18 @@ Ask = Callable[[], Answer | Awaitable[Answer]]
 class Login:
     """The application's function, and who calls it."""
 
-    def __init__(self, ask: Ask, handle: Handle) -> None:
+    def __init__(self, ask: Ask, *handles: Handle) -> None:
         self._ask = ask
-        self._handle = handle
+        self._handles = handles
         self._served = False
+
+    def of(self, handles: list[Handle]) -> Login:
+        """Return a login that gives one answer to several elections."""
+        return Login(self._ask, *handles)
+
+    def answer_now(self) -> None:
+        with contextlib.suppress(InterrexError):  # closed
+            self._tell(self._ask)
 
     def serve(self, wait: Threads) -> None:
         """Have a thread answer until the election has stopped; under the lock of ``wait``."""
@@ -93,10 +101,12 @@ class Login:
         except Exception as error:
             self._fail(error)
         else:
-            self._handle.log_in(username, password, round(expires_in * 1000))
+            for handle in self._handles:
+                handle.log_in(username, password, round(expires_in * 1000))
 
     def _fail(self, error: Exception) -> None:
-        self._handle.login_failed(f"{type(error).__name__}: {error}")
+        for handle in self._handles:
+            handle.login_failed(f"{type(error).__name__}: {error}")
 
 
 def _checked(answer: Any) -> Credentials:

@@ -16,6 +16,7 @@ from interrex._caught_up import ThreadCaughtUp
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._lead import Draining, Lead, Leadership, begin
 from interrex._once_calls import ThreadJobs
+from interrex._preference import ThreadPreference
 from interrex._queue import EventQueue
 from interrex._threads import Threads
 from interrex._types import Audience, Event, Json, Token, Version
@@ -46,7 +47,7 @@ class Events(Iterator[Event]):
         return event
 
 
-class Election(ThreadJobs, ThreadCaughtUp, BaseElection):
+class Election(ThreadJobs, ThreadCaughtUp, ThreadPreference, BaseElection):
     """One member of an election, in which the members with the same name elect a leader.
 
     Parameters
@@ -86,6 +87,12 @@ class Election(ThreadJobs, ThreadCaughtUp, BaseElection):
         True: observe without appearing in the member list.
     ephemeral : bool, default False
         True: delete the election when its last member stops.
+    priority : int, default 0
+        Candidates with a higher priority are elected first; from -1,000,000 to 1,000,000.
+    preempt : bool, default False
+        True: a leader hands over to a candidate with a higher priority once that is stable.
+    successor : {"oldest", "newest"}, default "oldest"
+        Which candidate of equal priority is elected first; ``"newest"`` suits rolling deploys.
     stall_limit : float, default 0
         Seconds without any call on this election after which it steps down; 0 is no limit. In
         `interrex.aio` only its event loop counts.

@@ -37,6 +37,11 @@ class Life:
         self.wants_login = False  # the core asks who connects
         self.transport: Transport | None = None
         self.stops = 0  # counted, so that a start that waits for its state notices one
+        # Set by a group of partitions for its elections.
+        self.follow: Callable[[Event], None] | None = None  # gets every event; it must not wait
+        self.is_served: Callable[[], bool] = bool  # the group takes the events, not who waits
+        self.may_restart: Callable[[], bool] = bool  # so a stop does not end the wait to lead
+        self.unlogged: frozenset[str] = frozenset()  # kinds of events
         self._begun = False  # a start was asked for, ever
         self._pid = os.getpid()
         self._is_connected = False  # as last logged
@@ -96,13 +101,15 @@ class Life:
             if len(self.defeats) > _DEFEATS_KEPT:
                 self.defeats.popitem(last=False)
         self.queues.put(event, len(raw[-1][-1]) if event.kind in ("message", "value") else 0)
+        if self.follow is not None:
+            self.follow(event)
         return event
 
     def log(self, told: Event | Foreign | None) -> None:
         """Log what `apply` returned. Hold no lock here."""
         if isinstance(told, Foreign):
             self.conversation.complain(told)
-        elif told is None:
+        elif told is None or told.kind in self.unlogged:
             return
         elif told.kind == "elected" and told.token:
             LOGGER.info("%s: this member is now the leader (term %d)", self.name, told.token.term)
@@ -162,7 +169,7 @@ class Life:
         self, ask: Callable[[], RawToken | None]
     ) -> RawToken | Literal["ending"] | None:
         """Ask for a leadership, unless nobody can be elected any more."""
-        return "ending" if self.is_ending() else ask()
+        return "ending" if self.is_ending() and not self.may_restart() else ask()
 
     def elected(
         self, found: RawToken | Literal["ending"] | None, timeout: float | None
@@ -179,6 +186,10 @@ class Life:
         """Return the token of a leadership that is in force, draining included."""
         raw = self.handle.check(0.0)
         return Token(*raw) if raw else None
+
+    def has_failed(self) -> bool:
+        """Whether an error has stopped it."""
+        return self._trouble is not None
 
     def why_stopped(self) -> InterrexError:
         """Return the exception for a call that needs an election that runs."""

@@ -12,7 +12,7 @@ import math
 import os
 import re
 from collections.abc import Callable, Mapping
-from typing import Any, Final, Literal, NamedTuple, cast
+from typing import Any, Final, Literal, NamedTuple, TypeGuard, cast
 
 from interrex import _interrex, _json
 from interrex._errors import ConfigError, InterrexError
@@ -45,6 +45,10 @@ def refusal(name: str, value: object, rule: str) -> ConfigError:
     error = ConfigError(f"option {name} is {value!r}: {rule}", "CONFIG")
     error.option = name
     return error
+
+
+def is_whole(value: object) -> TypeGuard[int]:
+    return isinstance(value, int) and not isinstance(value, bool)
 
 
 def url_text(url: object) -> str | None:

@@ -24,6 +24,18 @@ class Waiting(Protocol):
     def ask(self, request: Request) -> Pending:
         """Begin a request."""
 
+    def start_now(self) -> None:
+        """Start a partition's election, without waiting."""
+
+    def ask_to_stop(self) -> None:
+        """Begin to stop, without waiting."""
+
+    def take_ready(self) -> None:
+        """Take the events that have come."""
+
+    def wake(self) -> None:
+        """Make everyone who waits look again."""
+
     def bind(self) -> None:
         """Refuse to wait where the election can't be waited for."""
 

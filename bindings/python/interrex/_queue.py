@@ -76,6 +76,7 @@ class EventQueues:
     def __init__(self) -> None:
         self._open: weakref.WeakSet[EventQueue] = weakref.WeakSet()
         self._backlog = EventQueue()  # for the first iterator: what happened before it
+        self.keeps_backlog = True
 
     def __len__(self) -> int:
         return len(self._open)
@@ -87,7 +88,7 @@ class EventQueues:
         return queue
 
     def put(self, event: Event, size: int) -> None:
-        for queue in those_alive(self._open) or [self._backlog]:
+        for queue in those_alive(self._open) or ([self._backlog] if self.keeps_backlog else []):
             queue.put(event, size)
 
     def forget(self) -> None:

@@ -65,7 +65,7 @@ class Tasks:
         self.life = life
         self._login = login
         self._answer: asyncio.Task[None] | None = None  # to who connects; nobody else keeps it
-        self._stall_limit = stall_limit  # seconds; 0: none
+        self.stall_limit = stall_limit  # seconds; 0: none
         self._taken: deque[RawEvent] = deque()  # from the core, and not applied yet
         self.reset()
         _process.register(self)
@@ -115,6 +115,13 @@ class Tasks:
         """Wait for an end, but never in the midst of the work that has to end first."""
         if not Work.here(self.life):
             await self.until(look)
+
+    def start_now(self) -> None:
+        self.attach()
+        self.life.start()
+
+    def ask_to_stop(self) -> None:
+        self.life.ask_to_stop()
 
     def ask(self, request: Request) -> Pending:
         """Begin a request. Any thread may, while the election is started."""
@@ -176,7 +183,7 @@ class Tasks:
             )
         self._detach()
         self._waiters.clear()  # nobody wakes up any more in a closed loop
-        self._abandon()
+        self.abandon()
         self.bodies.clear()
         self._loop = loop
         if not self._is_idle():
@@ -184,6 +191,9 @@ class Tasks:
 
     def _watch(self, loop: asyncio.AbstractEventLoop) -> None:
         if self._watched is not None:
+            return
+        if self.life.is_served():  # the group watches, and sends the pulses
+            self._watched = bool
             return
         descriptor = self.life.handle.event_fd()
         reader = Reader(self)
@@ -217,20 +227,20 @@ class Tasks:
             return False
 
     def _send_pulse(self) -> None:
-        if self._stall_limit > 0.0 and self._loop is not None:
+        if self.stall_limit > 0.0 and self._loop is not None:
             self.life.handle.pulse()
-            self._pulse_timer = self._loop.call_later(self._stall_limit / 4, self._send_pulse)
+            self._pulse_timer = self._loop.call_later(self.stall_limit / 4, self._send_pulse)
 
     def _on_closed(self) -> None:
         """With a limit the silence began; without, there is none that could end the leadership."""
         LOGGER.info("%s: its event loop was closed before the election was stopped", self.life.name)
         with contextlib.suppress(InterrexError):
-            self._abandon()
-        if self._stall_limit == 0.0:
+            self.abandon()
+        if self.stall_limit == 0.0:
             with contextlib.suppress(InterrexError):  # closed, or the child of a fork
                 self.life.ask_to_stop()
 
-    def _abandon(self) -> None:
+    def abandon(self) -> None:
         """Wait no more for leader work that a closed loop left in its midst."""
         for body in list(self.bodies):
             body.end_if_abandoned()
@@ -247,12 +257,15 @@ class Tasks:
                         body.leadership_over(event.token)
         except InterrexError:
             self._detach()  # closed, or the child of a fork
-        if self.life.wants_login and self._login is not None:
+        if self.life.wants_login and self._login is not None and not self.life.is_served():
             self.life.wants_login = False
             self._answer = asyncio.ensure_future(self._login.answer())
         if self.life.transport is not None:
             self.life.transport.send_all()
         self._detach_if_idle()
+        self.wake()
+
+    def wake(self) -> None:
         for waiter in self._waiters:
             if not waiter.done():
                 waiter.set_result(None)

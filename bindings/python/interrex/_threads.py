@@ -42,10 +42,11 @@ from interrex._work import Work
 T = TypeVar("T")
 
 _LOOK_UP_S = 0.1
+_SERVED_LOOK_UP_S = 1.0  # a group may have a sleeping thread for each of many partitions
 
 
-def _look_up_after(left: float | None) -> float:
-    return _LOOK_UP_S if left is None else min(left, _LOOK_UP_S)
+def _look_up_after(left: float | None, most: float = _LOOK_UP_S) -> float:
+    return most if left is None else min(left, most)
 
 
 class Threads:
@@ -84,6 +85,15 @@ class Threads:
                 threading.Event().wait()  # closed at exit: no daemon thread goes on
             raise
 
+    def start_now(self) -> None:
+        with self.lock:
+            self.life.start()
+
+    def wake(self) -> None:
+        with self.lock:
+            self._sequence += 1
+            self._wake_sleepers()
+
     def ask_to_stop(self) -> None:
         with self.lock:
             self.life.ask_to_stop()
@@ -91,13 +101,13 @@ class Threads:
     def until_over(self, token: Token | None) -> None:
         """Wait for the end of a leadership."""
         if token is not None:
-            self._until_ended(lambda: self.life.is_over(token))
+            self.until_ended(lambda: self.life.is_over(token))
 
     def until_stopped(self) -> None:
         """Wait for the end of a session."""
-        self._until_ended(lambda: self.life.phase == "stopped")
+        self.until_ended(lambda: self.life.phase == "stopped")
 
-    def _until_ended(self, look: Callable[[], bool]) -> None:
+    def until_ended(self, look: Callable[[], bool]) -> None:
         """Wait for an end, but never in the midst of what has to end first."""
         if not Work.here(self.life) and not self._is_amidst():
             self.until(look)
@@ -157,19 +167,22 @@ class Threads:
         than ``seen`` was applied already.
         """
         mine = taken = False
+        is_served = left != 0.0 and self.life.is_served()
         sleeper: threading.Lock | None = None
         try:
             with self.lock:
                 if self._sequence != seen:
                     return False
-                if not self._pumping:
+                if not self._pumping and not is_served:
                     mine = self._pumping = True
                 elif left != 0.0:
                     sleeper = threading.Lock()
                     sleeper.acquire()
                     self._sleepers.add(sleeper)
             if sleeper is not None:
-                sleeper.acquire(timeout=_look_up_after(left))
+                is_main = threading.current_thread() is threading.main_thread()
+                most = _SERVED_LOOK_UP_S if is_served and not is_main else _LOOK_UP_S
+                sleeper.acquire(timeout=_look_up_after(left, most))
                 self._sleepers.discard(sleeper)
             if mine:
                 taken = bool(self._taken) or self._wait_for_one(left)
@@ -194,7 +207,10 @@ class Threads:
                 told.append(self.life.apply(self._taken[0]))
                 self._taken.popleft()
                 self._sequence += 1
-            for sleeper in list(self._sleepers):
-                if sleeper.locked():
-                    sleeper.release()
-            self._sleepers.clear()
+            self._wake_sleepers()
+
+    def _wake_sleepers(self) -> None:
+        for sleeper in list(self._sleepers):
+            if sleeper.locked():
+                sleeper.release()
+        self._sleepers.clear()

@@ -17,6 +17,9 @@ Pem: TypeAlias = str | bytes | os.PathLike[str]
 Audience: TypeAlias = Literal["leader", "followers", "all"] | str
 """For whom a message is; any other text is a member's id."""
 
+Partition: TypeAlias = int | str
+"""A partition of a group: its number, or its name."""
+
 Role = Literal["stopped", "follower", "candidate", "leader", "draining"]
 Guarantee = Literal["none", "kernel", "exclusive", "majority", "term"]
 Reason = Literal[
@@ -47,6 +50,8 @@ EventKind = Literal[
     "stopped",
     "message",
     "value",
+    "assigned",
+    "revoked",
 ]
 
 # What the C module hands out; convert.c writes these tuples.
@@ -170,6 +175,7 @@ class Event:
         (token, reason, leader), ``"leader"`` (leader), ``"role"`` (role, previous),
         ``"members"``, ``"connected"`` (connected), ``"message"`` (data, from_id, from_leader),
         ``"value"`` (version, value), ``"warning"`` and ``"error"`` (error), or ``"stopped"``.
+        A group has ``"assigned"`` (partition, token) and ``"revoked"`` (partition, token, reason).
     data, value : Json
         What was sent, or published. Iterators share it: treat it as read-only.
     """
@@ -187,6 +193,7 @@ class Event:
     version: Version | None = None
     value: Json = field(default=None, hash=False)
     connected: bool | None = None
+    partition: Partition | None = None
 
     def __repr__(self) -> str:
         told = {name: getattr(self, name) for name in self.__slots__}

@@ -14,14 +14,17 @@ from typing import Any, ClassVar, Self, TypeVar
 from interrex._base import BaseElection
 from interrex._caught_up import TaskCaughtUp
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
+from interrex._group_tasks import TaskPartitions
 from interrex._lead_aio import Body, Draining, Lead, Leadership, begin
 from interrex._once_calls import TaskJobs
+from interrex._partitions import refuse_own_life
+from interrex._preference import TaskPreference
 from interrex._queue import EventQueue
 from interrex._tasks import Tasks
 from interrex._types import Audience, Event, Json, Token, Version
 from interrex._work import Work
 
-__all__ = ["Draining", "Election", "Leadership"]
+__all__ = ["Draining", "Election", "Leadership", "Partitions"]
 
 R = TypeVar("R")
 
@@ -46,7 +49,7 @@ class Events(AsyncIterator[Event]):
         return event
 
 
-class Election(TaskJobs, TaskCaughtUp, BaseElection):
+class Election(TaskJobs, TaskCaughtUp, TaskPreference, BaseElection):
     """One member of an election, for asyncio; options as `interrex.Election`.
 
     Only ``stall_limit`` differs: 30 s by default. If its event loop is blocked for that long, or is
@@ -243,3 +246,29 @@ class Election(TaskJobs, TaskCaughtUp, BaseElection):
             raise
         await body.leave(None, resign=False)
         return result
+
+
+class PartitionElection(Election):
+    """The election of one partition."""
+
+    async def start(self) -> None:
+        raise refuse_own_life(self)
+
+    async def stop(self) -> None:
+        raise refuse_own_life(self)
+
+
+class Partitions(TaskPartitions):
+    """One member of a group that shares partitions, for asyncio; see `interrex.Partitions`.
+
+    ``stall_limit`` is 30 s by default: if its event loop is blocked for that long, the member gives
+    up its partitions. If the loop is closed, the group stops.
+    """
+
+    _own_class = Election
+    _partition_class = PartitionElection
+
+    def events(self, timeout: float | None = None) -> Events:
+        """Iterate over events; see `interrex.Partitions.events`."""
+        self._wait.life.refuse_fork()
+        return Events(self._wait, self._group.queues.open(), timeout)

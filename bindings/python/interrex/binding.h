@@ -6,6 +6,7 @@
 
 #define PY_SSIZE_T_CLEAN
 #include "interrex.h"
+#include "os/wakeup.h"
 
 #include <Python.h>
 #include <stdatomic.h>
@@ -29,6 +30,9 @@ typedef struct irx__py_handle {
     atomic_bool ready;      /* events wait; set by the core's thread */
     atomic_int waiters;     /* C calls under way without the global lock */
     int64_t owner;          /* the process that these are of */
+    irx__wakeup bell;       /* of a group; see group.c */
+    atomic_bool has_bell;
+    struct irx__py_handle *_Atomic group; /* of a partition: a reference to the bell's handle */
 } irx__py_handle;
 
 /* The heap types `Handle` and `HandleOwner`, new references. */
@@ -38,7 +42,7 @@ PyObject *irx__py_owner_type(PyObject *module);
 /* Whether the object is a `Handle`, a type that has no others derived from it. */
 bool irx__py_is_handle(PyObject *object);
 
-/* The handle's methods: those of calls.c, of exchange.c, of once.c and of wait.c. */
+/* The handle's methods: those of calls.c, of exchange.c, of group.c, of once.c and of wait.c. */
 extern PyMethodDef irx__py_methods[];
 PyObject *irx__py_refresh_members(PyObject *object, PyObject *unused);
 PyObject *irx__py_is_caught_up(PyObject *object, PyObject *unused);
@@ -55,8 +59,20 @@ PyObject *irx__py_set_voters(PyObject *object, PyObject *args);
 PyObject *irx__py_value(PyObject *object, PyObject *unused);
 PyObject *irx__py_once_begin(PyObject *object, PyObject *args);
 PyObject *irx__py_once_end(PyObject *object, PyObject *args);
+PyObject *irx__py_set_priority(PyObject *object, PyObject *args);
+PyObject *irx__py_set_eligible(PyObject *object, PyObject *flag);
+PyObject *irx__py_divide(PyObject *object, PyObject *args);
+PyObject *irx__py_share(PyObject *object, PyObject *unused);
+PyObject *irx__py_note_owned(PyObject *object, PyObject *args);
+PyObject *irx__py_has_events(PyObject *object, PyObject *unused);
+PyObject *irx__py_bell_fd(PyObject *object, PyObject *unused);
+PyObject *irx__py_ring(PyObject *object, PyObject *flag);
+PyObject *irx__py_join_group(PyObject *object, PyObject *group);
 PyObject *irx__py_take(PyObject *object, PyObject *args);
 PyObject *irx__py_close(PyObject *object, PyObject *unused);
+
+/* Makes the bell readable, if the handle has one. From any thread. */
+void irx__py_ring_bell(irx__py_handle *self);
 
 /* The election of an open handle, or null with an exception. */
 irx_election *irx__py_opened(PyObject *object);

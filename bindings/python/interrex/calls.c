@@ -353,6 +353,15 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     _(value, irx__py_value, METH_NOARGS)                                                           \
     _(once_begin, irx__py_once_begin, METH_VARARGS)                                                \
     _(once_end, irx__py_once_end, METH_VARARGS)                                                    \
+    _(set_priority, irx__py_set_priority, METH_VARARGS)                                            \
+    _(set_eligible, irx__py_set_eligible, METH_O)                                                  \
+    _(divide, irx__py_divide, METH_VARARGS)                                                        \
+    _(share, irx__py_share, METH_NOARGS)                                                           \
+    _(note_owned, irx__py_note_owned, METH_VARARGS)                                                \
+    _(has_events, irx__py_has_events, METH_NOARGS)                                                 \
+    _(bell_fd, irx__py_bell_fd, METH_NOARGS)                                                       \
+    _(ring, irx__py_ring, METH_O)                                                                  \
+    _(join_group, irx__py_join_group, METH_O)                                                      \
     _(jobs, handle_jobs, METH_NOARGS)                                                              \
     _(metrics, handle_metrics, METH_NOARGS)                                                        \
     _(history, handle_history, METH_NOARGS)                                                        \

@@ -1,19 +1,27 @@
 /* The type `Handle`: one C election as a Python object, made from a URL and options, freed with the
  * object. It decides nothing: the options go to the core as text, and its refusal comes back as an
- * exception. The core's thread touches a handle in one place, the flag `ready`, and never takes the
+ * exception. The core's thread touches a handle only to set `ready` and ring its bell, and never takes the
  * global lock. */
 #include "binding.h"
 #include "os/machine.h"
 
 static void on_ready(void *argument)
 {
-    atomic_store_explicit((atomic_bool *)argument, true, memory_order_release);
+    irx__py_handle *self = argument;
+    irx__py_handle *group = atomic_load(&self->group);
+    atomic_store(&self->ready, true);
+    irx__py_ring_bell(group ? group : self);
 }
 
 static void handle_dealloc(PyObject *object)
 {
     PyTypeObject *type = Py_TYPE(object);
-    irx__py_shut((irx__py_handle *)object);
+    irx__py_handle *self = (irx__py_handle *)object;
+    irx__py_shut(self);
+    if (atomic_load(&self->has_bell)) {
+        irx__wakeup_close(&self->bell);
+    }
+    Py_XDECREF((PyObject *)atomic_load(&self->group));
     freefunc release = (freefunc)PyType_GetSlot(type, Py_tp_free);
     release(object);
     Py_DECREF(type);
@@ -47,7 +55,7 @@ static PyObject *opened(PyTypeObject *type, const char *url, const irx_options *
     PyThreadState *state = PyEval_SaveThread();
     int code = irx_election_open(&election, url, options, &error);
     if (code == 0) {
-        code = irx_election_on_ready(election, on_ready, &self->ready);
+        code = irx_election_on_ready(election, on_ready, self);
         if (code != 0) {
             irx_election_close(election);
         }

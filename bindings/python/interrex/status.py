@@ -13,6 +13,7 @@ from typing import Any, TypeAlias
 
 from interrex import _interrex
 from interrex._base import BaseElection
+from interrex._partitions import BasePartitions
 
 _TELL_EVERY_S = 0.5
 # A stream that never ends would keep its server from closing; the browser comes again at once.
@@ -26,20 +27,21 @@ _HEADERS = [
     (b"x-content-type-options", b"nosniff"),
 ]
 
+Shown: TypeAlias = BaseElection | BasePartitions[Any]
 Scope: TypeAlias = MutableMapping[str, Any]
 Receive: TypeAlias = Callable[[], Awaitable[MutableMapping[str, Any]]]
 Send: TypeAlias = Callable[[MutableMapping[str, Any]], Awaitable[None]]
 
 
-def page(election: BaseElection) -> Callable[[Scope, Receive, Send], Awaitable[None]]:
+def page(election: Shown) -> Callable[[Scope, Receive, Send], Awaitable[None]]:
     """Return an ASGI application that serves the page and its live updates.
 
     Parameters
     ----------
-    election : interrex.Election or interrex.aio.Election
-        The election to show.
+    election : Election or Partitions
+        The election or group to show, of `interrex` or `interrex.aio`.
     """
-    if not isinstance(election, BaseElection):
+    if not isinstance(election, BaseElection | BasePartitions):
         raise TypeError(f"page() takes an election, not {election!r:.60}")
 
     async def application(scope: Scope, receive: Receive, send: Send) -> None:
@@ -57,7 +59,7 @@ def page(election: BaseElection) -> Callable[[Scope, Receive, Send], Awaitable[N
     return application
 
 
-async def _tell(election: BaseElection, send: Send) -> None:
+async def _tell(election: Shown, send: Send) -> None:
     for _ in range(_TELL_TIMES):
         state = f"data: {election._handle.state()}\n\n".encode()
         await send({"type": "http.response.body", "body": state, "more_body": True})

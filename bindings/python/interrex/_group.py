@@ -1,0 +1,235 @@
+"""Runs the elections of a group of partitions, for threads and for asyncio.
+
+The core computes this member's share. `Group.step` starts and stops the partitions' elections to
+match it, and turns their events into the group's. One thread or event loop (`_group_threads`,
+`_group_tasks`) calls it whenever the group's bell rings. Nothing here waits.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import threading
+import weakref
+from collections import deque
+from collections.abc import Callable, Iterable
+from typing import Generic, TypeVar
+
+from interrex._base import BaseElection
+from interrex._conversation import LOGGER
+from interrex._errors import InterrexError
+from interrex._interrex import now
+from interrex._queue import EventQueues
+from interrex._requests import Request
+from interrex._types import Event, Partition
+
+E = TypeVar("E", bound=BaseElection)
+
+TICK_S = 1.0  # the longest pause between steps
+_OWN = -1  # in place of an index: the group's own election
+_REPEAT_AFTER_S = 30.0
+_FOLLOWED = {"started", "stopped", "members", "elected", "defeated", "warning", "error"}
+
+
+class Group(Generic[E]):
+    """The group's own election, and those of its partitions that are in use."""
+
+    def __init__(self, own: E, partitions: tuple[Partition, ...], make: Callable[[str], E]) -> None:
+        self.own = own
+        self.partitions = partitions
+        self.elections: dict[int, E] = {}  # by index; copy it to iterate
+        self.queues = EventQueues()
+        self.lock = threading.RLock()
+        self.is_active = False  # from a start until every election has stopped
+        self.lives = 0  # the number of starts
+        self.share: Callable[[], Iterable[int]] = functools.partial(_share_of, own)
+        self.note_owned = own._handle.note_owned
+        self._make = make
+        self._lent: set[int] = set()
+        self._news: deque[tuple[int, Event]] = deque()
+        self._wanted: set[int] = set()
+        self._retry_at: dict[int, float] = {}
+        self._reported_at: dict[tuple[str, str], float] = {}
+        self._adopt(_OWN, own)
+
+    def all(self) -> list[E]:
+        return [self.own, *self.elections.copy().values()]
+
+    def lend(self, index: int) -> E:
+        """Return a partition's election, and keep it for the life of the group."""
+        with self.lock:
+            self._lent.add(index)
+            return self._election(index)
+
+    def is_running(self) -> bool:
+        return not self.own._life.is_ending()
+
+    def ring(self) -> None:
+        self.own._handle.ring(True)
+
+    def start(self) -> bool:
+        """Start the group if it is at rest; return whether it was."""
+        with self.lock:
+            if self.is_active:
+                return False
+            self.own._handle.bell_fd()
+            self.is_active = True
+            self.lives += 1
+            self._retry_at.clear()
+            self.queues.forget()
+            try:
+                self.own._wait.start_now()
+            except BaseException:
+                self.is_active = False
+                raise
+            return True
+
+    def ask_to_stop(self) -> None:
+        with self.lock:
+            for election in self.all():
+                election._wait.ask_to_stop()
+        self.ring()
+
+    def follow_now(self) -> None:
+        """Apply a share that the application has just changed."""
+        with self.lock:
+            self._wanted = set(self.share()) if self.is_running() else set()
+            self._follow()
+        self.ring()
+
+    def followed(self, request: Request) -> Request:
+        """Return a request that changes the share, and applies it at once."""
+
+        def ask() -> int:
+            ticket = request.ask()
+            self.follow_now()
+            return ticket
+
+        return request._replace(ask=ask)
+
+    def report(self, index: int, error: InterrexError) -> None:
+        """Emit an error that does not come from the core."""
+        self._news.append((_OWN, Event("error", error=error, partition=self.partitions[index])))
+        self.ring()
+
+    def close(self) -> None:
+        for election in self.all():
+            election._handle.close()
+        if not self.own._life.is_forked():
+            self.ring()
+
+    def step(self) -> None:
+        """Take all events, and act on them."""
+        self.own._handle.ring(False)
+        for election in self.all():
+            if election._handle.has_events():
+                election._wait.take_ready()
+        self.own._life.status()  # raises once the group is closed
+        logged: list[Event] = []
+        with self.lock:
+            was_active, has_news = self.is_active, bool(self._news)
+            while self._news:
+                self._tell(*self._news.popleft(), logged)
+            if has_news or self._retry_at or not self.is_running():
+                self._wanted = set(self.share()) if self.is_running() else set()
+                self._follow()
+            if was_active and not self._news and self._is_at_rest():
+                self.is_active = False
+                self.queues.put(Event("stopped"), 0)
+        for event in logged:
+            log = LOGGER.warning if event.kind == "warning" else LOGGER.error
+            log("%s/%s: %s", self.own.name, event.partition, event.error)
+        self.own._wait.wake()
+        if was_active and not self.is_running():
+            for election in self.all():
+                election._wait.wake()
+
+    def _is_at_rest(self) -> bool:
+        return all(election._life.phase == "stopped" for election in self.all())
+
+    def _election(self, index: int) -> E:
+        if index not in self.elections:
+            election = self._make(f"{self.own.name}/{self.partitions[index]}")
+            while election._handle.take(0, deque()):
+                pass  # warnings about the options, which the group's election gives too
+            election._handle.join_group(self.own._handle)
+            self._adopt(index, election)
+            self.elections[index] = election
+        return self.elections[index]
+
+    def _adopt(self, index: int, election: E) -> None:
+        life, known, news, handle = election._life, weakref.ref(self), self._news, self.own._handle
+
+        def follow(event: Event) -> None:
+            if event.kind in _FOLLOWED and (index == _OWN or event.kind != "members"):
+                news.append((index, event))
+                handle.ring(True)
+
+        life.follow = follow
+        life.is_served = lambda: (group := known()) is not None and group.is_active
+        life.queues.keeps_backlog = False
+        if index == _OWN:
+            life.unlogged = frozenset({"elected", "defeated"})  # its leadership means nothing
+        else:
+            life.unlogged = frozenset({"warning", "error"})
+            life.may_restart = lambda: (group := known()) is not None and group.is_running()
+
+    def _follow(self) -> None:
+        for index, election in self.elections.copy().items():
+            life = election._life
+            if index in self._wanted:
+                continue
+            if life.phase in ("starting", "started"):
+                election._wait.ask_to_stop()
+            elif life.phase == "stopped" and index not in self._lent:
+                del self.elections[index]
+        self._retry_at = {index: at for index, at in self._retry_at.items() if at > now()}
+        for index in sorted(self._wanted.difference(self._retry_at)):
+            try:
+                election = self._election(index)
+                if election._life.phase == "stopped":
+                    election._wait.start_now()
+            except InterrexError as error:
+                self._retry_at[index] = now() + TICK_S
+                self._news.append((index, Event("error", error=error)))
+
+    def _tell(self, index: int, event: Event, logged: list[Event]) -> None:
+        if index == _OWN:
+            self._is_news(event)
+            if event.kind in ("started", "members", "warning", "error"):
+                self.queues.put(event, 0)
+            return
+        partition = self.partitions[index]
+        if event.kind in ("elected", "defeated"):
+            is_owned = event.kind == "elected"
+            self.note_owned(index, is_owned)
+            told = Event(
+                "assigned" if is_owned else "revoked",
+                token=event.token,
+                reason=event.reason,
+                partition=partition,
+            )
+            self.queues.put(told, 0)
+        elif event.kind == "stopped":
+            with contextlib.suppress(KeyError):
+                if self.elections[index]._life.has_failed():
+                    self._retry_at[index] = now() + TICK_S
+        elif self._is_news(event):
+            logged.append(Event(event.kind, error=event.error, partition=partition))
+            self.queues.put(logged[-1], 0)
+
+    def _is_news(self, event: Event) -> bool:
+        """Whether no election of the group has reported this kind of problem lately."""
+        if event.error is None:
+            return False
+        key = event.kind, event.error.code
+        if now() < self._reported_at.get(key, -_REPEAT_AFTER_S) + _REPEAT_AFTER_S:
+            return False
+        self._reported_at[key] = now()
+        return True
+
+
+def _share_of(own: BaseElection) -> Iterable[int]:
+    flags, index = own._handle.share(), -1
+    while (index := flags.find(1, index + 1)) >= 0:
+        yield index

@@ -1,0 +1,203 @@
+"""Partitions for asyncio: the loop watches one descriptor, and each running handler is a task."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import weakref
+from collections.abc import Awaitable, Callable, Sequence
+from types import TracebackType
+from typing import TYPE_CHECKING, Any, Self
+
+from interrex import _process
+from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
+from interrex._group import TICK_S, Group
+from interrex._lead_aio import Body, Leadership
+from interrex._partitions import Backoff, BasePartitions, wanted_login
+from interrex._types import Token
+from interrex._watching import watch
+from interrex._work import Work
+
+if TYPE_CHECKING:
+    from interrex.aio import Election
+
+Handler = Callable[[Any, Leadership], Awaitable[object]]
+
+
+class _Server:
+    """Steps a group and sends its pulses. Only the loop keeps it, so it notices a closed one."""
+
+    def __init__(self, group: Group[Election], stall_limit: float) -> None:
+        self._group = group
+        self._tick_s = min(stall_limit / 4, TICK_S) or TICK_S
+        self._logins: set[asyncio.Task[None]] = set()
+        self._is_done = False
+        loop = asyncio.get_running_loop()
+        self._unwatch = watch(loop, group.own._handle.bell_fd(), self)
+        self._tick()
+
+    def __call__(self) -> None:
+        group = self._group
+        try:
+            group.step()
+        except InterrexError:  # closed, or the child of a fork
+            group.is_active = False
+        if login := wanted_login(group):
+            task = asyncio.ensure_future(login.answer())
+            self._logins.add(task)
+            task.add_done_callback(self._logins.discard)
+        if not group.is_active and not self._is_done:
+            self._is_done = True
+            self._unwatch()
+
+    def _tick(self) -> None:
+        if not self._is_done:
+            for election in self._group.all():
+                election._handle.pulse()
+            self._group.ring()
+            asyncio.get_running_loop().call_later(self._tick_s, _tick, weakref.ref(self))
+
+    def __del__(self) -> None:
+        """No handler can run again, so the partitions go to other members."""
+        if not self._is_done and not _process.Exit.begun:
+            with contextlib.suppress(InterrexError):
+                for election in self._group.all():
+                    election._wait.abandon()
+                self._group.ask_to_stop()
+
+
+def _tick(known: weakref.ref[_Server]) -> None:
+    if server := known():
+        server._tick()
+
+
+class TaskPartitions(BasePartitions["Election"]):
+    """The calls of `interrex.aio.Partitions`."""
+
+    def __init__(
+        self, name: str, *, partitions: int | Sequence[str], weight: int = 1, **options: Any
+    ) -> None:
+        super().__init__(name, partitions=partitions, weight=weight, **options)
+        self._wait = self._group.own._wait
+        self._stall_limit = self._wait.stall_limit
+        self._server: Callable[[], _Server | None] = lambda: None
+
+    async def __aenter__(self) -> Self:
+        await self.start()
+        return self
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        if not self._wait.life.is_forked():
+            await self.stop()
+
+    async def start(self) -> None:
+        """Join the group; see `interrex.Partitions.start`."""
+        group, life = self._group, self._wait.life
+        self._bind()
+        await self._wait.until(lambda: group.is_running() or not group.is_active)
+        try:
+            if group.start():
+                self._server = weakref.ref(_Server(group, self._stall_limit))
+            await self._wait.until(lambda: life.phase == "started" or not group.is_active)
+        except BaseException:
+            group.ask_to_stop()
+            raise
+        if life.phase != "started":
+            raise life.why_stopped()
+
+    async def stop(self) -> None:
+        """Drain all partitions, leave, and return once that is done; inside a handler, at once."""
+        self._bind()
+        self._group.ask_to_stop()
+        await self._until_ended(lambda: not self._group.is_active)
+
+    async def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
+        """With False, give up all partitions but remain a member; return once they have drained."""
+        self._bind()
+        request = self._wait.life.conversation.set_eligible(eligible)
+        await self._wait.request(self._group.followed(request), timeout)
+        if not eligible:
+            await self._until_ended(self._drained())
+
+    async def run(self, fn: Handler) -> None:
+        """Await ``fn(partition, leadership)`` in a task at each assignment, until the group stops.
+
+        As `interrex.Partitions.run`, but a handler is cancelled when its leadership ends, and all
+        are cancelled with this call.
+        """
+        self._check_run(fn)
+        self._bind()
+        group = self._group
+        served: dict[int, Token] = {}
+        busy: dict[int, asyncio.Task[None]] = {}
+
+        def due() -> list[tuple[int, Election, Token]]:
+            found = self._leaderships()
+            return [one for one in found if one[0] not in busy and served.get(one[0]) != one[2]]
+
+        async def handle(index: int, election: Election, token: Token) -> None:
+            try:
+                with contextlib.suppress(InterrexError):  # closed
+                    await _supervise(group, index, election, token, fn)
+            finally:
+                del busy[index]
+                group.ring()
+
+        try:
+            while group.is_active:
+                await self._wait.until(lambda: not group.is_active or due())
+                for index, election, token in due():
+                    served[index] = token
+                    name = f"interrex-{election.name}"
+                    busy[index] = asyncio.create_task(handle(index, election, token), name=name)
+        except BaseException:
+            for task in busy.values():
+                task.cancel()
+            raise
+        finally:
+            if busy:
+                await asyncio.wait(busy.values())
+
+    def _bind(self) -> None:
+        """Refuse another loop; take over from a closed one."""
+        self._wait.bind()
+        if self._group.is_active and self._server() is None:
+            self._server = weakref.ref(_Server(self._group, self._stall_limit))
+
+    async def _until_ended(self, look: Callable[[], bool]) -> None:
+        if not self._is_inside_work():
+            await self._wait.until(look)
+
+
+async def _supervise(
+    group: Group[Election], index: int, election: Election, token: Token, fn: Handler
+) -> None:
+    """Await the handler until it returns or this leadership drains."""
+    wait, backoff = election._wait, Backoff(group, index, election)
+    while True:
+        work = Work(election._life)
+        if work.begin() != token:
+            work.end()
+            return
+        body = Body(wait, token, work)
+        draining = body.leadership.draining
+        try:
+            await fn(group.partitions[index], body.leadership)
+        except BaseException as error:
+            with contextlib.suppress(LeadershipLost):
+                await body.leave(error, resign=False)
+            task = asyncio.current_task()
+            if isinstance(error, KeyboardInterrupt | SystemExit) or (task and task.cancelling()):
+                raise
+            is_loss = isinstance(error, LeadershipLost | NotLeaderError | asyncio.CancelledError)
+            if (is_loss and draining) or await wait.until(draining.is_set, backoff.after(error)):
+                return
+        else:
+            with contextlib.suppress(LeadershipLost):
+                await body.leave(None, resign=False)
+            return

@@ -1,0 +1,220 @@
+"""Partitions for programs with threads: one thread for all events, and one per running handler."""
+
+from __future__ import annotations
+
+import contextlib
+import inspect
+import selectors
+import threading
+from collections.abc import Callable, Sequence
+from types import TracebackType
+from typing import Any, Self
+
+from interrex import _options
+from interrex._election import Election, Events
+from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
+from interrex._group import TICK_S, Group
+from interrex._lead import Leadership
+from interrex._partitions import Backoff, BasePartitions, refuse_own_life, wanted_login
+from interrex._types import Partition, Token
+from interrex._work import Work
+
+Handler = Callable[[Any, Leadership], object]
+
+_AGAIN_S = 0.002  # another thread was taking an election's events
+
+
+class PartitionElection(Election):
+    """The election of one partition."""
+
+    def start(self) -> None:
+        raise refuse_own_life(self)
+
+    def stop(self) -> None:
+        raise refuse_own_life(self)
+
+
+def _serve(group: Group[Election]) -> None:
+    """Step until the group has stopped or is closed."""
+    life = group.lives
+    with contextlib.suppress(InterrexError), selectors.DefaultSelector() as selector:
+        selector.register(group.own._handle.bell_fd(), selectors.EVENT_READ)
+        while True:
+            group.step()
+            if not group.is_active or life != group.lives:
+                return
+            if login := wanted_login(group):
+                _spawn(f"interrex-credentials-{group.own.name}", login.answer_now)
+            is_behind = any(election._handle.has_events() for election in group.all())
+            selector.select(_AGAIN_S if is_behind else TICK_S)
+
+
+def _spawn(name: str, target: Callable[..., None], *arguments: object) -> None:
+    threading.Thread(target=target, args=arguments, name=name, daemon=True).start()
+
+
+class Partitions(BasePartitions[Election]):
+    """One member of a group that shares partitions, each of which is an election of its own.
+
+    Parameters
+    ----------
+    name : str
+        Members with the same URL, namespace and name share the partitions.
+    partitions : int or list of str
+        Their number, up to 4096, or their names; the same on every member.
+    weight : int, default 1
+        This member's share is proportional to it; from 1 to 1000.
+    **options
+        As for `interrex.Election`, except ``hidden``, ``ephemeral``, ``priority``, ``preempt``
+        and ``stall_limit``.
+
+    Raises
+    ------
+    ConfigError
+        An option is invalid, or the backend does not support partitions.
+
+    Notes
+    -----
+    Every method may be called from any thread. A group that is no longer referenced is closed.
+    """
+
+    __module__ = "interrex"
+    _own_class = Election
+    _partition_class = PartitionElection
+
+    def __init__(
+        self, name: str, *, partitions: int | Sequence[str], weight: int = 1, **options: Any
+    ) -> None:
+        if limit := _options.converted(options)["stall_limit"]:
+            rule = "the group's event thread hides stalls: use interrex.aio, or remove stall_limit"
+            raise _options.refusal("stall_limit", limit, rule)
+        super().__init__(name, partitions=partitions, weight=weight, **options)
+        self._wait = self._group.own._wait
+
+    def __enter__(self) -> Self:
+        self.start()
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        if not self._wait.life.is_forked():
+            self.stop()
+
+    def start(self) -> None:
+        """Join the group, as `Election.start` joins an election; partitions are assigned later.
+
+        Raises
+        ------
+        ConfigError
+            The running members have other partitions (code ``"MISMATCH"``).
+        ElectionTimeout
+            It took longer than ``start_timeout``.
+        """
+        group, life = self._group, self._wait.life
+        life.refuse_fork()
+        self._wait.until(lambda: group.is_running() or not group.is_active)
+        try:
+            with group.lock:
+                if group.start():
+                    _spawn(f"interrex-partitions-{self.name}", _serve, group)
+            self._wait.until(lambda: life.phase == "started" or not group.is_active)
+        except BaseException:
+            group.ask_to_stop()
+            raise
+        if life.phase != "started":
+            raise life.why_stopped()
+
+    def stop(self) -> None:
+        """Drain all partitions, leave, and return once that is done; inside a handler, at once."""
+        self._wait.life.refuse_fork()
+        self._group.ask_to_stop()
+        self._until_ended(lambda: not self._group.is_active)
+
+    def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
+        """With False, give up all partitions but remain a member; return once they have drained."""
+        pending = self._wait.ask(self._wait.life.conversation.set_eligible(eligible))
+        self._group.follow_now()
+        self._wait.until(lambda: pending.settled, timeout)
+        pending.answer(timeout)
+        if not eligible:
+            self._until_ended(self._drained())
+
+    def events(self, timeout: float | None = None) -> Events:
+        """Iterate over events, as `Election.events` does.
+
+        Their kinds are ``"started"``, ``"assigned"`` (partition, token), ``"revoked"`` (partition,
+        token, reason), ``"members"``, ``"warning"``, ``"error"`` and ``"stopped"``.
+        """
+        self._wait.life.refuse_fork()
+        with self._group.lock:
+            return Events(self._wait, self._group.queues.open(), timeout)
+
+    def run(self, fn: Handler) -> None:
+        """Call ``fn(partition, leadership)`` in a thread at each assignment, until the group stops.
+
+        Each call is leader work, and should return once ``leadership.draining`` is true. If it
+        returns earlier, the partition stays owned. If it raises, the error is reported and it is
+        called again after a pause that grows from 0.1 to 30 s. Calls for one partition never
+        overlap in this process.
+
+        Raises
+        ------
+        ConfigError
+            At once: this member only observes (``candidate=False``).
+        """
+        self._check_run(fn)
+        if inspect.iscoroutinefunction(fn):
+            raise TypeError("run() cannot await a coroutine function: use interrex.aio.Partitions")
+        group = self._group
+        served: dict[int, Token] = {}
+        busy: set[int] = set()
+
+        def due() -> list[tuple[int, Election, Token]]:
+            found = self._leaderships()
+            return [one for one in found if one[0] not in busy and served.get(one[0]) != one[2]]
+
+        def handle(index: int, election: Election, token: Token) -> None:
+            try:
+                with contextlib.suppress(InterrexError):  # closed
+                    _supervise(group, index, election, token, fn)
+            finally:
+                busy.discard(index)
+                group.ring()
+
+        while group.is_active:
+            self._wait.until(lambda: not group.is_active or due())
+            for index, election, token in due():
+                served[index] = token
+                busy.add(index)
+                _spawn(f"interrex-{election.name}", handle, index, election, token)
+
+    def _until_ended(self, look: Callable[[], bool]) -> None:
+        if not self._is_inside_work():
+            self._wait.until_ended(look)
+
+
+def _supervise(
+    group: Group[Election], index: int, election: Election, token: Token, fn: Handler
+) -> None:
+    """Call the handler until it returns or this leadership drains."""
+    partition: Partition = group.partitions[index]
+    leadership = Leadership(election._wait, token)
+    backoff = Backoff(group, index, election)
+    while True:
+        work = Work(election._life)
+        try:
+            if work.begin() == token:
+                fn(partition, leadership)
+            return
+        except BaseException as error:  # SystemExit would end this thread silently
+            if isinstance(error, LeadershipLost | NotLeaderError) and leadership.draining:
+                return
+            pause = backoff.after(error)
+        finally:
+            work.end()
+        if leadership.draining.wait(pause):
+            return

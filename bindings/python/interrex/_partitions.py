@@ -1,0 +1,198 @@
+"""What `interrex.Partitions` and `interrex.aio.Partitions` have in common."""
+
+from __future__ import annotations
+
+import copy
+import functools
+import weakref
+import zlib
+from collections.abc import Callable, Sequence
+from typing import Any, ClassVar, Generic, TypeVar
+
+from interrex import _options
+from interrex._base import BaseElection
+from interrex._conversation import LOGGER
+from interrex._credentials import Login
+from interrex._errors import ConfigError, InterrexError
+from interrex._group import Group
+from interrex._interrex import now
+from interrex._types import Member, Partition, Token
+from interrex._work import Work
+
+E = TypeVar("E", bound=BaseElection)
+
+_FIRST_PAUSE_S, _LONGEST_PAUSE_S = 0.1, 30.0
+_INT_MAX = 2**31 - 1
+
+
+def _names(partitions: object) -> tuple[str, ...] | None:
+    """Return the names of the partitions; None if they are numbered."""
+    if _options.is_whole(partitions) and 0 <= partitions <= _INT_MAX:
+        return None
+    if not isinstance(partitions, Sequence) or isinstance(partitions, str | bytes):
+        rule = "it must be the number of partitions, from 1 to 4096, or a list of their names"
+        raise _options.refusal("partitions", partitions, rule)
+    for name in partitions:
+        if not isinstance(name, str):
+            raise _options.refusal("partitions", partitions, f"the name {name!r} is not a str")
+        _options.text("partitions", name)
+    return tuple(partitions)
+
+
+def refuse_own_life(election: BaseElection) -> InterrexError:
+    return InterrexError(f"{election.name}: a partition starts and stops with its group", "STATE")
+
+
+class Backoff:
+    """Reports the failures of one partition's handler, and says how long to pause after each."""
+
+    def __init__(self, group: Group[Any], index: int, election: BaseElection) -> None:
+        self._group, self._index, self._election = group, index, election
+        self._pause = _FIRST_PAUSE_S
+        self._resumed_at = now()
+
+    def after(self, cause: BaseException) -> float:
+        if now() - self._resumed_at > _LONGEST_PAUSE_S:
+            self._pause = _FIRST_PAUSE_S
+        pause, self._pause = self._pause, min(self._pause * 2, _LONGEST_PAUSE_S)
+        self._resumed_at = now() + pause
+        error = InterrexError(f"{self._election.name}: the handler raised {cause!r}", "STATE")
+        error.__cause__ = cause
+        self._election._handle.work_failed()
+        LOGGER.error("%s; restarting it in %g s", error, pause, exc_info=cause)
+        self._group.report(self._index, error)
+        return pause
+
+
+class BasePartitions(Generic[E]):
+    """One member of a group that shares partitions."""
+
+    _own_class: ClassVar[Callable[..., Any]]
+    _partition_class: ClassVar[Callable[..., Any]]
+
+    def __init__(
+        self, name: str, *, partitions: int | Sequence[str], weight: int = 1, **options: Any
+    ) -> None:
+        names = _names(partitions)
+        if not _options.is_whole(weight) or not 0 <= weight <= _INT_MAX:
+            raise _options.refusal("weight", weight, "it must be a whole number from 1 to 1000")
+        own: E = type(self)._own_class(name, **{**options, "meta": None})
+        count = len(partitions) if isinstance(partitions, Sequence) else partitions
+        self._divide(own, names, count, weight)
+        _options.texts({"name": name, "meta": options.get("meta")})  # fails now rather than later
+        shared = {**options, "meta": copy.deepcopy(options.get("meta")), "start_timeout": None}
+        shared.setdefault("url", _options.inherited_url() or "local:")
+        make = functools.partial(type(self)._partition_class, **shared)
+        if shared["meta"] is not None:
+            make(own.name)  # checks its size
+        self._group: Group[E] = Group(own, names or tuple(range(count)), make)
+        self._indexes = {partition: i for i, partition in enumerate(self._group.partitions)}
+        self._handle = own._handle
+        weakref.finalize(self, self._group.close).atexit = False
+
+    def __repr__(self) -> str:
+        kind = f"{type(self).__module__}.{type(self).__name__}"
+        if not hasattr(self, "_group"):
+            return f"<{kind}>"
+        own = self._group.own
+        state = "forked" if own._life.is_forked() else own._life.phase
+        owns = f"{len(self.owned())} of {len(self.partitions)}"
+        return f"<{kind} {self.name!r} at {own._where} {state}, owns {owns}>"
+
+    @property
+    def name(self) -> str:
+        """The group's name."""
+        return self._group.own.name
+
+    @property
+    def partitions(self) -> tuple[Partition, ...]:
+        """All partitions: the numbers from 0, or the given names."""
+        return self._group.partitions
+
+    def owned(self) -> list[Partition]:
+        """Return the partitions that this member leads now, in the order of `partitions`."""
+        return [self.partitions[index] for index, _, _ in self._leaderships()]
+
+    def owns(self, partition: Partition) -> bool:
+        """Whether this member leads the partition now; false while it drains.
+
+        Raises
+        ------
+        ValueError
+            The group has no such partition.
+        """
+        election = self._group.elections.get(self._index(partition))
+        return election is not None and election._handle.leads() is not None
+
+    def partition_of(self, key: str | bytes | int) -> Partition:
+        """Return the partition of a key: the same in every language and release.
+
+        Its index is ``zlib.crc32`` of the key's UTF-8 bytes, modulo the number of partitions. An
+        integer counts as its decimal text.
+        """
+        if _options.is_whole(key):
+            key = str(int(key))
+        if isinstance(key, str):
+            key = key.encode()
+        if not isinstance(key, bytes | bytearray | memoryview):
+            raise TypeError(f"key: a str, bytes or an int was expected, not {type(key).__name__}")
+        return self.partitions[zlib.crc32(key) % len(self.partitions)]
+
+    def election(self, partition: Partition) -> E:
+        """Return a partition's election, for its token, ``publish``, ``value`` and fencing.
+
+        It is the same object for the life of the group, which starts and stops it. Its ``value``
+        is current only while this member owns the partition.
+
+        Raises
+        ------
+        ValueError
+            The group has no such partition.
+        """
+        self._group.own._life.refuse_fork()
+        return self._group.lend(self._index(partition))
+
+    def members(self) -> list[Member]:
+        """Return the group's members in the order of joining; their roles mean nothing."""
+        return [Member(*row[:-1]) for row in self._handle.members()]
+
+    def _divide(self, own: E, names: tuple[str, ...] | None, count: int, weight: int) -> None:
+        own._handle.divide(names, count, weight)
+
+    def _index(self, partition: object) -> int:
+        is_name = isinstance(partition, str) or _options.is_whole(partition)
+        index = self._indexes.get(partition) if is_name else None  # type: ignore[arg-type]
+        if index is None:
+            first, last = self.partitions[0], self.partitions[-1]
+            raise ValueError(f"{self.name} has no partition {partition!r}: {first!r} to {last!r}")
+        return index
+
+    def _leaderships(self) -> list[tuple[int, E, Token]]:
+        found = sorted(self._group.elections.copy().items())
+        return [(i, one, Token(*token)) for i, one in found if (token := one._handle.leads())]
+
+    def _is_inside_work(self) -> bool:
+        return any(Work.here(election._life) for election in self._group.all())
+
+    def _drained(self) -> Callable[[], bool]:
+        """Return a test for the end of the leaderships that are draining now."""
+        lives = [one._life for one in self._group.all()[1:] if not one._handle.leads()]
+        held = [(life, token) for life in lives if (token := life.token_in_force())]
+        return lambda: all(life.is_over(token) for life, token in held)
+
+    def _check_run(self, fn: object) -> None:
+        self._group.own._life.refuse_fork()
+        if not callable(fn):
+            raise TypeError(f"run() takes a function, not {fn!r:.60}")
+        if self._group.own._observes:
+            text = f"{self.name}: this member only observes (candidate=False), so it owns nothing"
+            raise ConfigError(text, "CONFIG")
+
+
+def wanted_login(group: Group[Any]) -> Login | None:
+    """Return one login that answers all elections that have asked for credentials."""
+    asking = [election for election in group.all() if election._life.wants_login]
+    for election in asking:
+        election._life.wants_login = False
+    login: Login | None = group.own._login
+    return login.of([one._handle for one in asking]) if login and asking else None

@@ -1,0 +1,154 @@
+/* The calls of a handle for preferences and groups of partitions. Each returns at once and runs
+ * alone, as those in calls.c do. A group's handle has a bell: one descriptor that becomes readable
+ * when any of the group's elections has events, so that a partition needs no descriptor of its own. */
+#include "binding.h"
+
+#include <errno.h>
+
+static PyObject *ticket_or(int code, uint64_t ticket, const char *text)
+{
+    return code == 0 ? PyLong_FromUnsignedLongLong(ticket) : irx__py_raise(code, text);
+}
+
+PyObject *irx__py_set_priority(PyObject *object, PyObject *args)
+{
+    int priority;
+    irx_election *election = PyArg_ParseTuple(args, "i", &priority) ? irx__py_opened(object) : NULL;
+    if (!election) {
+        return NULL;
+    }
+    uint64_t ticket = 0;
+    const int code = irx_election_set_priority(election, priority, &ticket);
+    const char *text = "the meta is too large: a priority needs 32 of its 4096 bytes";
+    return ticket_or(code, ticket, code == IRX_ETOOLARGE ? text : NULL);
+}
+
+PyObject *irx__py_set_eligible(PyObject *object, PyObject *flag)
+{
+    irx_election *election = irx__py_opened(object);
+    if (!election) {
+        return NULL;
+    }
+    uint64_t ticket = 0;
+    const int code = irx_election_set_eligible(election, flag == Py_True, &ticket);
+    const char *text = "this member only observes (candidate=False or hidden=True)";
+    return ticket_or(code, ticket, code == IRX_ESTATE ? text : NULL);
+}
+
+/* The texts of a tuple of str, which keeps them alive; null with an exception. */
+static const char **texts_of(PyObject *names, Py_ssize_t count)
+{
+    const char **texts = (const char **)PyMem_Calloc((size_t)count + 1, sizeof *texts);
+    if (!texts) {
+        PyErr_NoMemory();
+    }
+    for (Py_ssize_t i = 0; texts && i < count; i++) {
+        PyObject *name = PyTuple_GetItem(names, i);
+        texts[i] = name ? PyUnicode_AsUTF8AndSize(name, NULL) : NULL;
+        if (!texts[i]) {
+            PyMem_Free((void *)texts);
+            return NULL;
+        }
+    }
+    return texts;
+}
+
+/* (a tuple of names or None, their count, weight) */
+PyObject *irx__py_divide(PyObject *object, PyObject *args)
+{
+    PyObject *names;
+    Py_ssize_t count;
+    unsigned int weight;
+    if (!PyArg_ParseTuple(args, "OnI", &names, &count, &weight)) {
+        return NULL;
+    }
+    const char **texts = names == Py_None ? NULL : texts_of(names, count);
+    irx_election *election = texts || names == Py_None ? irx__py_opened(object) : NULL;
+    irx_error error = {0};
+    const int code =
+        election ? irx_election_divide(election, texts, (size_t)count, weight, &error) : 0;
+    PyMem_Free((void *)texts);
+    if (!election) {
+        return NULL;
+    }
+    return code == 0 ? Py_NewRef(Py_None) : irx__py_raise_error(&error);
+}
+
+/* One byte per possible partition: 1 if its election is to run here. */
+PyObject *irx__py_share(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    irx_election *election = irx__py_opened(object);
+    if (!election) {
+        return NULL;
+    }
+    bool share[IRX_PARTITIONS_MAX] = {false};
+    const int code = irx_election_share(election, share);
+    return code == 0 ? PyBytes_FromStringAndSize((const char *)share, sizeof share)
+                     : irx__py_raise(code, NULL);
+}
+
+PyObject *irx__py_note_owned(PyObject *object, PyObject *args)
+{
+    Py_ssize_t index;
+    int is_owned;
+    irx_election *election =
+        PyArg_ParseTuple(args, "np", &index, &is_owned) ? irx__py_opened(object) : NULL;
+    if (!election) {
+        return NULL;
+    }
+    irx_election_note_owned(election, (size_t)index, is_owned);
+    return Py_NewRef(Py_None);
+}
+
+PyObject *irx__py_has_events(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    return PyBool_FromLong(atomic_load(&((irx__py_handle *)object)->ready));
+}
+
+/* Opens the bell if necessary, and returns its descriptor. It stays open as long as the object. */
+PyObject *irx__py_bell_fd(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    irx__py_handle *self = (irx__py_handle *)object;
+    if (!atomic_load(&self->has_bell)) {
+        errno = irx__wakeup_open(&self->bell);
+        if (errno != 0) {
+            return PyErr_SetFromErrno(PyExc_OSError);
+        }
+        atomic_store(&self->has_bell, true);
+    }
+    return PyLong_FromLong(self->bell.fd);
+}
+
+void irx__py_ring_bell(irx__py_handle *self)
+{
+    if (atomic_load(&self->has_bell)) {
+        irx__wakeup_signal(&self->bell);
+    }
+}
+
+/* True rings the bell, False silences it. */
+PyObject *irx__py_ring(PyObject *object, PyObject *flag)
+{
+    irx__py_handle *self = (irx__py_handle *)object;
+    if (flag == Py_True) {
+        irx__py_ring_bell(self);
+    } else if (atomic_load(&self->has_bell)) {
+        irx__wakeup_clear(&self->bell);
+    }
+    return Py_NewRef(Py_None);
+}
+
+/* From now on this handle's events ring the bell of the group's handle. */
+PyObject *irx__py_join_group(PyObject *object, PyObject *group)
+{
+    irx__py_handle *self = (irx__py_handle *)object;
+    if (!irx__py_is_handle(group) || group == object || atomic_load(&self->group)) {
+        PyErr_SetString(PyExc_TypeError, "group: another Handle was expected, once");
+        return NULL;
+    }
+    atomic_store(&self->group, (irx__py_handle *)Py_NewRef(group));
+    return Py_NewRef(Py_None);
+}

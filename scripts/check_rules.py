@@ -207,6 +207,8 @@ RULES = [
             "bindings/*/once.*",  # they pass the job ledger's option `retry` on
             "bindings/python/interrex/_once*.py",
             "bindings/python/interrex/once.c",
+            "bindings/python/interrex/_group*.py",  # they restart a partition's failed handler
+            "bindings/python/interrex/_partitions.py",
             "bindings/node/compat/raftq.js",  # raftq sends its data with every heartbeat
             "nestjs-module/src/cron-job.ts",
             "nestjs-module/src/schedule.ts",

@@ -94,7 +94,18 @@ def test_what_is_promised_is_there():
         expected = {
             *("start", "stop", "is_leader", "role", "id", "name", "term", "token", "leader"),
             *("guarantee", "members", "lead", "run", "leader_only", "events", "resign"),
-            *("transfer", "metrics", "history", "meta", "set_meta", "send", "publish", "value"),
+            *(
+                "transfer",
+                "metrics",
+                "history",
+                "meta",
+                "set_meta",
+                "set_priority",
+                "set_eligible",
+                "send",
+                "publish",
+                "value",
+            ),
             *("connected", "receive", "set_voters", "add_voter", "remove_voter"),
             *("run_once", "jobs", "reset_job", "is_caught_up", "wait_caught_up"),
         }

@@ -50,9 +50,8 @@ EventKind = Literal[
     "stopped",
     "message",
     "value",
-    "assigned",
-    "revoked",
 ]
+GroupEventKind = Literal["assigned", "revoked"]
 
 # What the C module hands out; convert.c writes these tuples.
 RawToken: TypeAlias = tuple[int, str]
@@ -180,7 +179,7 @@ class Event:
         What was sent, or published. Iterators share it: treat it as read-only.
     """
 
-    kind: EventKind
+    kind: EventKind | GroupEventKind
     token: Token | None = None
     reason: Reason | None = None
     role: Role | None = None

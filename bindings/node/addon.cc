@@ -72,6 +72,15 @@ static Napi::Value Trim(const Napi::CallbackInfo &info)
     return Napi::String::New(info.Env(), start, length);
 }
 
+// partitionOf(bytes, count): the index of a key's partition.
+static Napi::Value PartitionOf(const Napi::CallbackInfo &info)
+{
+    const Napi::Uint8Array key = info[0].As<Napi::Uint8Array>();
+    const uint32_t count = info[1].As<Napi::Number>().Uint32Value();
+    return Napi::Number::New(info.Env(),
+                             Number(irx_partition_of(key.Data(), key.ByteLength(), count)));
+}
+
 // componentVersion(name): of what is compiled in or loaded, or null.
 static Napi::Value ComponentVersion(const Napi::CallbackInfo &info)
 {
@@ -141,6 +150,7 @@ static Napi::Object Init(Napi::Env env, Napi::Object exports)
     limits.Set("meta", static_cast<double>(IRX_META_MAX));
     limits.Set("message", static_cast<double>(IRX_MESSAGE_MAX));
     limits.Set("value", static_cast<double>(IRX_VALUE_MAX));
+    limits.Set("priority", static_cast<double>(IRX_PRIORITY_MAX));
     exports.Set("limits", limits);
     Napi::Array options = Napi::Array::New(env);
     for (uint32_t i = 0; irx_option_at(i) != nullptr; i++) {
@@ -149,6 +159,7 @@ static Napi::Object Init(Napi::Env env, Napi::Object exports)
     exports.Set("options", options);
     exports.Set("nearest", Napi::Function::New<Nearest>(env, "nearest"));
     exports.Set("trim", Napi::Function::New<Trim>(env, "trim"));
+    exports.Set("partitionOf", Napi::Function::New<PartitionOf>(env, "partitionOf"));
     exports.Set("closeAll", Napi::Function::New<CloseAll>(env, "closeAll"));
     exports.Set("componentVersion", Napi::Function::New<ComponentVersion>(env, "componentVersion"));
     exports.Set("setDefaultCa", Napi::Function::New<SetDefaultCa>(env, "setDefaultCa"));

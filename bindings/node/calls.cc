@@ -302,6 +302,12 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::OnceBegin>("onceBegin"),
                         InstanceMethod<&Handle::OnceEnd>("onceEnd"),
                         InstanceMethod<&Handle::Jobs>("jobs"),
+                        InstanceMethod<&Handle::SetPriority>("setPriority"),
+                        InstanceMethod<&Handle::SetEligible>("setEligible"),
+                        InstanceMethod<&Handle::Divide>("divide"),
+                        InstanceMethod<&Handle::Share>("share"),
+                        InstanceMethod<&Handle::NoteOwned>("noteOwned"),
+                        InstanceMethod<&Handle::Free>("close"),
                         InstanceMethod<&Handle::NextEvent>("nextEvent")});
 }
 

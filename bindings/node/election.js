@@ -7,7 +7,7 @@ const { EventEmitter } = require('node:events');
 const { inspect } = require('node:util');
 const native = require('./native.js');
 const { argumentError, checkNeed, checkWaiting } = require('./arguments.js');
-const { InterrexError, configError, warn } = require('./error.js');
+const { configError, warn } = require('./error.js');
 const { shape, openHandle } = require('./options.js');
 const { Events } = require('./events.js');
 const { Leaderships } = require('./leaderships.js');
@@ -21,13 +21,15 @@ const { Requests } = require('./requests.js');
 const { Pulse } = require('./pulse.js');
 const { releaseAtExit, begins, over } = require('./process.js');
 const { show } = require('./show.js');
-const { Waiters, deferred } = require('./waiters.js');
+const { Life, stopped } = require('./life.js');
+const { Standing } = require('./standing.js');
+const { Waiters } = require('./waiters.js');
 
 const OBSERVER =
   'this member was opened with candidate: false or hidden: true and never leads: remove that option, or listen for ' +
   'the leader event to learn who leads';
 
-const stopped = (what = 'the election is stopped') => new InterrexError(what, 'STOPPED');
+const IS_STARTED = Symbol('interrex.isStarted');
 
 class Election extends EventEmitter {
   #handle;
@@ -35,9 +37,8 @@ class Election extends EventEmitter {
   #mayLead;
   #events;
   #isLeader;
-  #starting = null; // deferred, from start() until it has stopped: the promise that start() gives
-  #stopping = null; // deferred, from stop() until the stopped event
-  #lastError = null; // of this start, before it took part
+  #life;
+  #standing;
   #leaderships;
   #waiters = new Waiters();
   #endings = new Waiters(); // for the next defeated event
@@ -52,15 +53,16 @@ class Election extends EventEmitter {
   [Symbol.for('interrex.workFailed')] = () => this.#handle.workFailed(); // for @interrex/nestjs
   [Symbol.for('interrex.refresh')] = () => this.#conversation.refreshMembers(); // for compat
 
-  constructor(options, /* from testing.js only */ Handle = native.Handle) {
+  /** `Handle` is for test doubles and groups. `within` is what a group's elections share: { shaped, pulse }. */
+  constructor(options, Handle = native.Handle, within = undefined) {
     super();
-    const { url, pairs, meta, stallLimitMs, name, mayLead } = shape(options);
+    const { url, pairs, meta, stallLimitMs, name, mayLead } = within?.shaped ?? shape(options);
     this.#handle = openHandle(Handle, options, url, pairs);
     this.#events = new Events(() => this.#handle.nextEvent());
     this.#leaderships = new Leaderships(this.#handle, this.#events);
     this.#isLeader = this.#handle.isLeader;
     this.#handle.onReady = () => this.#drain();
-    this.#pulse = new Pulse(this.#handle, stallLimitMs);
+    this.#pulse = within?.pulse ?? new Pulse(stallLimitMs);
     this.#name = name;
     this.#mayLead = mayLead;
     this.#conversation = new Conversation(this.#handle, meta, this.#requests);
@@ -68,59 +70,38 @@ class Election extends EventEmitter {
     this.#caughtUp = new CaughtUp(this.#handle, this.#requests);
     this.#carrier = new Carrier(this.#handle, options.transport);
     this.#credentials = options.credentials;
+    this.#standing = new Standing(this.#handle, this.#requests, this.#leaderships);
+    this.#life = new Life(this.#steps(within === undefined), this.#carrier);
     releaseAtExit();
   }
 
   // ---- life ------------------------------------------------------------------------------------
 
   start() {
-    if (this.#starting !== null) return this.#starting.promise;
-    const starting = deferred();
-    this.#starting = starting;
-    if (this.#stopping === null) this.#begin(starting); // else once it has stopped
-    return starting.promise;
-  }
-
-  async #begin(starting) {
-    const isWanted = () => this.#starting === starting;
-    try {
-      if (this.#carrier.awaitsState) await this.#carrier.restore(isWanted, () => this.#run());
-      else this.#run();
-    } catch (error) {
-      starting.reject(error);
-      if (!isWanted()) return;
-      this.#starting = null;
-      this.#waiters.reject(stopped());
-    }
-  }
-
-  #run() {
-    this.#lastError = null;
-    this.#handle.start();
-    begins(this);
-    this.#pulse.start();
+    return this.#life.start();
   }
 
   stop() {
-    const starting = this.#starting;
-    this.#starting = null;
-    if (starting !== null) {
-      starting.reject(stopped('the election was stopped before it joined'));
-      this.#waiters.reject(stopped());
-    }
-    if (this.#stopping !== null) return this.#stopping.promise;
-    if (starting === null || this.#carrier.awaitsState) return Promise.resolve();
-    const stopping = (this.#stopping = deferred());
-    try {
-      this.#handle.stop();
-    } catch (error) {
-      this.#stopping = null;
-      this.#starting = starting;
-      stopping.reject(error);
-      return stopping.promise;
-    }
-    this.#leaderships.givenUp('stopped');
-    return stopping.promise;
+    return this.#life.stop();
+  }
+
+  get [IS_STARTED]() {
+    return this.#life.joined !== undefined;
+  }
+
+  #steps(standsAlone) {
+    return {
+      start: () => {
+        this.#handle.start();
+        if (standsAlone) begins(this);
+        this.#pulse.start(this.#handle);
+      },
+      stop: () => {
+        this.#handle.stop();
+        this.#leaderships.givenUp('stopped');
+      },
+      abandon: () => this.#waiters.reject(stopped()),
+    };
   }
 
   [Symbol.asyncDispose]() {
@@ -150,7 +131,7 @@ class Election extends EventEmitter {
     const { signal } = options;
     if (signal?.aborted) throw signal.reason;
     if (!this.#mayLead) throw configError(OBSERVER);
-    if (this.#starting === null) throw stopped('the election is stopped: start() it first');
+    if (!this[IS_STARTED]) throw stopped('the election is stopped: start() it first');
     const { current } = this.#leaderships;
     if (current !== null && this.isLeader() && current.check()) return current;
     return this.#waiters.wait(signal);
@@ -191,6 +172,14 @@ class Election extends EventEmitter {
     await this.#endings.wait();
   }
 
+  setPriority(priority) {
+    return this.#standing.setPriority(priority, this.#life.isRunning);
+  }
+
+  setEligible(isEligible) {
+    return this.#standing.setEligible(isEligible, this.#life.isRunning);
+  }
+
   // ---- what is known ---------------------------------------------------------------------------
 
   get role() {
@@ -227,7 +216,7 @@ class Election extends EventEmitter {
   }
 
   whenCaughtUp(options = {}) {
-    return this.#caughtUp.wait(this.#starting?.promise, options);
+    return this.#caughtUp.wait(this.#life.joined, options);
   }
 
   members() {
@@ -264,7 +253,7 @@ class Election extends EventEmitter {
   }
 
   setMeta(value) {
-    return this.#conversation.setMeta(value, this.#starting !== null || this.#stopping !== null);
+    return this.#conversation.setMeta(value, this.#life.isRunning);
   }
 
   send(to, value) {
@@ -315,7 +304,7 @@ class Election extends EventEmitter {
   #take(event) {
     switch (event.kind) {
       case 'started':
-        return this.#starting?.resolve();
+        return this.#life.started();
       case 'elected':
         return this.#elected(event.token);
       case 'draining':
@@ -346,7 +335,7 @@ class Election extends EventEmitter {
       case 'warning':
         return this.#tell('warning', event.error);
       case 'error':
-        if (event.error.code !== 'OK') this.#lastError = event.error;
+        if (event.error.code !== 'OK') this.#life.lastError = event.error;
         return this.#tell('error', event.error);
       case 'stopped':
         return this.#stopped();
@@ -371,23 +360,11 @@ class Election extends EventEmitter {
 
   #stopped() {
     over(this);
-    this.#pulse.stop();
+    this.#pulse.stop(this.#handle);
     this.#handle.idle();
     this.#endings.resolve();
     this.#requests.end(stopped('the election was stopped before the operation completed'));
-    const stopping = this.#stopping;
-    const starting = this.#starting;
-    this.#stopping = null;
-    if (stopping !== null) {
-      stopping.resolve();
-      // In this turn: a stop() that came between would wait for the end of what never began.
-      if (starting !== null) this.#begin(starting);
-      return;
-    }
-    // Nobody asked: it could not take part.
-    this.#starting = null;
-    starting?.reject(this.#lastError ?? stopped('the election ended before it joined'));
-    this.#waiters.reject(stopped());
+    this.#life.stopped();
   }
 
   // Without a listener: a warning of the process. An unreachable store never kills it.
@@ -397,4 +374,4 @@ class Election extends EventEmitter {
   }
 }
 
-module.exports = { Election };
+module.exports = { Election, IS_STARTED };

@@ -121,6 +121,12 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value OnceBegin(const Napi::CallbackInfo &info);
     Napi::Value OnceEnd(const Napi::CallbackInfo &info);
     Napi::Value Jobs(const Napi::CallbackInfo &info);
+    Napi::Value SetPriority(const Napi::CallbackInfo &info);
+    Napi::Value SetEligible(const Napi::CallbackInfo &info);
+    Napi::Value Divide(const Napi::CallbackInfo &info);
+    Napi::Value Share(const Napi::CallbackInfo &info);
+    void NoteOwned(const Napi::CallbackInfo &info);
+    void Free(const Napi::CallbackInfo &info);
     Napi::Value NextEvent(const Napi::CallbackInfo &info);
 
     RealmPointer realm_;

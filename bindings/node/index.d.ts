@@ -1,9 +1,20 @@
 /// <reference types="node" />
 import { EventEmitter } from 'node:events';
 import type { ElectionOptions, SchemaOptions } from './option-types.js';
+import type { InterrexError } from './error-types.js';
 import type { JobRecord, JobRun, RunOnceOptions } from './job-types.js';
 
+export { InterrexError, type ErrorCode } from './error-types.js';
 export type { JobOutcome, JobRecord, JobRun, RunOnceOptions } from './job-types.js';
+export {
+  Partitions,
+  type Assignment,
+  type GroupError,
+  type GroupMember,
+  type PartitionsEvents,
+  type PartitionsOptions,
+  type Revocation,
+} from './partitions/group-types.js';
 export type {
   /** @deprecated Use `ElectionOptions`. */
   CommonOptions,
@@ -38,41 +49,6 @@ export type LossReason =
   | 'clock-jump'
   | 'host-stalled'
   | 'forked';
-
-/** The codes of {@link InterrexError}. */
-export type ErrorCode =
-  | 'CONFIG'
-  | 'MISMATCH'
-  | 'UNSUPPORTED'
-  | 'NO_MEMORY'
-  | 'FORKED'
-  | 'STATE'
-  | 'STOPPED'
-  | 'NOT_LEADER'
-  | 'NO_MEMBER'
-  | 'TIMEOUT'
-  | 'UNREACHABLE'
-  | 'AUTH'
-  | 'UNAVAILABLE'
-  | 'FULL'
-  | 'FOREIGN'
-  | 'PROTOCOL'
-  | 'SYSTEM'
-  | 'OVERFLOW'
-  | 'TOO_LARGE'
-  | 'TLS'
-  | 'MISSED'
-  | 'FENCED';
-
-export class InterrexError extends Error {
-  constructor(message: string, code: ErrorCode);
-  readonly name: string;
-  readonly code: ErrorCode;
-  /** The option that caused the error, if any. */
-  readonly option?: string;
-  /** On the abort reason of a leadership's signals: why the leadership ended. */
-  readonly reason?: LossReason;
-}
 
 /** A fencing token: `term` increases whenever any member acquires leadership. */
 export interface Token {
@@ -301,6 +277,13 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   resign(): Promise<void>;
   /** Transfers leadership to the candidate with this id. Rejects with `NOT_LEADER` or `NO_MEMBER`. */
   transfer(id: string): Promise<void>;
+  /** Changes the option `priority`. Resolves once it is written, or at once before `start()`. */
+  setPriority(priority: number): Promise<void>;
+  /**
+   * With false, drains and resigns if this member leads, and keeps it from leading until a call with true; it remains a
+   * member. Resolves once that is written and any leadership has ended. The setting persists across starts.
+   */
+  setEligible(eligible: boolean): Promise<void>;
 
   /** The members as last received, in the order in which they joined. */
   members(): Member<Meta>[];

@@ -5,6 +5,7 @@ const native = require('./native.js');
 const { Election } = require('./election.js');
 const { InterrexError } = require('./error.js');
 const { metaOf } = require('./options.js');
+const { Partitions } = require('./partitions/group.js');
 const { schema } = require('./schema.js');
 const settings = require('./settings.js');
 const { shown } = require('./values.js');
@@ -16,4 +17,4 @@ Object.defineProperty(Election, Symbol.for('interrex.settings'), {
   configurable: true,
 });
 
-module.exports = { Election, InterrexError, schema, version: native.version, versions };
+module.exports = { Election, InterrexError, Partitions, schema, version: native.version, versions };

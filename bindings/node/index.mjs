@@ -1,3 +1,3 @@
 import interrex from './index.js';
 
-export const { Election, InterrexError, schema, version, versions } = interrex;
+export const { Election, InterrexError, Partitions, schema, version, versions } = interrex;

@@ -93,6 +93,12 @@ export interface CommonOptions<Meta, Text = never> {
   meta?: Meta | undefined;
   /** False: only observe and exchange messages; never lead, vote or count toward a quorum. Default true. */
   candidate?: boolean | Text | undefined;
+  /** Candidates with a higher priority are elected first; an integer within ±1,000,000. Default 0. */
+  priority?: number | Text | undefined;
+  /** True: the leader drains and hands over to a candidate of higher priority once that is stable. Default false. */
+  preempt?: boolean | Text | undefined;
+  /** Which candidate of equal priority is elected first; `newest` suits rolling deploys. Default `oldest`. */
+  successor?: 'oldest' | 'newest' | undefined;
   /** True: observe without appearing in the member list. Default false. */
   hidden?: boolean | Text | undefined;
   /** True: delete the election when its last member stops. Default false. */

@@ -60,7 +60,7 @@ const READERS = Object.fromEntries(
  */
 function errorOfCore(text, code, about) {
   if (about === null) return new InterrexError(text, code);
-  const { option, kind } = TABLE.find(({ key }) => key === about.key);
+  const { option, kind } = TABLE.find(({ key }) => key === about.key) ?? { option: about.key };
   const value = ['text', 'word', 'pem'].includes(kind) ? shown(about.value) : about.value;
   const subject = about.value === '' ? option : `${option} is ${value}:`;
   const error = new InterrexError(about.rule === null ? text : `${subject} ${about.rule}`, code);
@@ -81,11 +81,11 @@ function metaOf({ meta = null }) {
  * The options as {url, pairs, meta, stallLimitMs, name, mayLead}: a URL or null, the core's keys and values in turn, bytes,
  * and what the binding itself goes by.
  */
-function shape(given) {
+function shape(given, moreOptions = []) {
   if (given === null || typeof given !== 'object' || Array.isArray(given)) {
     throw configError(`the options are ${shown(given)}: they must be an object, at least { name }`);
   }
-  refuseUnknown(given, OPTIONS, '');
+  refuseUnknown(given, [...OPTIONS, ...moreOptions], '');
   const options = converted(given, { ...READERS, tls: asTls });
   const meta = metaOf(options);
   const pairs = meta.length > 0 ? ['meta', meta.toString()] : [];

@@ -1,6 +1,6 @@
 /// <reference types="node" />
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Election } from './index.js';
+import type { Election, Partitions } from './index.js';
 
 /**
  * A live status page, for `http.createServer(statusPage(election))`, Express's `app.get('/leader',
@@ -8,5 +8,5 @@ import type { Election } from './index.js';
  * member's label and metadata: docs/status.md explains how to expose it.
  */
 export function statusPage(
-  election: Election<any, any, any>,
+  election: Election<any, any, any> | Partitions<any, any>,
 ): (request: IncomingMessage, response: ServerResponse) => void;

@@ -13,6 +13,7 @@ it('both module systems give the same things', () => {
   assert.deepEqual(Object.keys(cjs).sort(), [
     'Election',
     'InterrexError',
+    'Partitions',
     'schema',
     'version',
     'versions',
@@ -20,6 +21,7 @@ it('both module systems give the same things', () => {
   assert.deepEqual(Object.keys(esm).sort(), [
     'Election',
     'InterrexError',
+    'Partitions',
     'schema',
     'version',
     'versions',
@@ -81,7 +83,9 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'role',
     'runOnce',
     'send',
+    'setEligible',
     'setMeta',
+    'setPriority',
     'setVoters',
     'start',
     'stop',

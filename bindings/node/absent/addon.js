@@ -2,6 +2,7 @@
 // Takes the addon's place where none loads. It answers what imports, decorators and test elections ask; anything that needs
 // the core throws the reason why the addon is missing.
 
+const { crc32 } = require('node:zlib');
 const { InterrexError } = require('../error.js');
 
 // The rows of the core's option table that a test election uses.
@@ -32,9 +33,11 @@ function absentAddon(reason, version = '') {
     isAbsent: true,
     version,
     file: '',
-    limits: { meta: 4096, message: 65_536, value: 65_536 },
+    limits: { meta: 4096, message: 65_536, value: 65_536, priority: 1_000_000 },
     options: OPTIONS,
     trim,
+    /** @param {Uint8Array} key @param {number} count */
+    partitionOf: (key, count) => crc32(key) % count,
     nearest: () => null,
     /** @param {string} name */
     componentVersion: (name) => (['libpq', 'openssl'].includes(name) ? null : ''),

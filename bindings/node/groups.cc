@@ -1,0 +1,92 @@
+// A member's standing, and the calls that make an election a group of partitions. The core decides
+// the share; JavaScript runs the partitions' elections.
+#include "handle.h"
+
+#include <array>
+#include <string>
+#include <vector>
+
+namespace interrex
+{
+
+// setPriority(priority, waits): a ticket, or 0 if nobody waits.
+Napi::Value Handle::SetPriority(const Napi::CallbackInfo &info)
+{
+    uint64_t ticket = 0;
+    const int32_t priority = info[0].As<Napi::Number>().Int32Value();
+    const int code = election_ == nullptr
+                         ? IRX_ESTOPPED
+                         : irx_election_set_priority(election_, priority,
+                                                     info[1].ToBoolean() ? &ticket : nullptr);
+    return Ticket(info.Env(), code, ticket);
+}
+
+// setEligible(isEligible, waits): a ticket, or 0 if nobody waits.
+Napi::Value Handle::SetEligible(const Napi::CallbackInfo &info)
+{
+    uint64_t ticket = 0;
+    const int code = election_ == nullptr
+                         ? IRX_ESTOPPED
+                         : irx_election_set_eligible(election_, info[0].ToBoolean(),
+                                                     info[1].ToBoolean() ? &ticket : nullptr);
+    return Ticket(info.Env(), code, ticket);
+}
+
+// divide(names | null, count, weight)
+Napi::Value Handle::Divide(const Napi::CallbackInfo &info)
+{
+    const bool has_names = info[0].IsArray();
+    const auto count = static_cast<size_t>(info[1].As<Napi::Number>().Int64Value());
+    std::vector<std::string> texts;
+    std::vector<const char *> names;
+    for (uint32_t i = 0; has_names && i < count; i++) {
+        texts.push_back(info[0].As<Napi::Array>().Get(i).ToString());
+    }
+    names.reserve(texts.size());
+    for (const std::string &text : texts) {
+        names.push_back(text.c_str());
+    }
+    irx_error error{};
+    if (irx_election_divide(election_, has_names ? names.data() : nullptr, count,
+                            info[2].As<Napi::Number>().Uint32Value(), &error) != IRX_OK) {
+        return Throw(info.Env(), make_error_, error);
+    }
+    return info.Env().Undefined();
+}
+
+// share(): the indexes of the partitions whose elections are to run here.
+Napi::Value Handle::Share(const Napi::CallbackInfo &info)
+{
+    std::array<bool, IRX_PARTITIONS_MAX> flags{};
+    const int code = election_ == nullptr ? IRX_OK : irx_election_share(election_, flags.data());
+    if (code != IRX_OK) {
+        return Answer(info.Env(), code);
+    }
+    Napi::Array share = Napi::Array::New(info.Env());
+    uint32_t length = 0;
+    for (uint32_t index = 0; index < flags.size(); index++) {
+        if (flags[index]) {
+            share.Set(length++, index);
+        }
+    }
+    return share;
+}
+
+// noteOwned(index, isOwned)
+void Handle::NoteOwned(const Napi::CallbackInfo &info)
+{
+    if (election_ != nullptr) {
+        irx_election_note_owned(election_, info[0].As<Napi::Number>().Uint32Value(),
+                                info[1].ToBoolean());
+    }
+}
+
+// close(): frees a stopped election without waiting for the garbage collector.
+void Handle::Free(const Napi::CallbackInfo & /*info*/)
+{
+    if (!running_) {
+        Close();
+    }
+}
+
+} // namespace interrex

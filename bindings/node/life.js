@@ -1,0 +1,112 @@
+'use strict';
+// The promises of start() and stop(), which may be called in any order and any number of times.
+
+const { InterrexError } = require('./error.js');
+const { deferred } = require('./waiters.js');
+
+/** @import { Carrier } from './carrier.js' */
+/** @typedef {{ promise: Promise<void>, resolve(): void, reject(error: unknown): void }} Deferred */
+/**
+ * @typedef {object} Steps
+ * @property {() => void} start - starts the core's election
+ * @property {() => void} stop - stops it; `stopped()` is called when it has
+ * @property {() => void} abandon - no leadership will come of this start
+ */
+
+const stopped = (what = 'the election is stopped') => new InterrexError(what, 'STOPPED');
+
+class Life {
+  #steps;
+  #carrier;
+  /** @type {Deferred | null} From start() until stop(). */
+  #starting = null;
+  /** @type {Deferred | null} From stop() until the stopped event. */
+  #stopping = null;
+  /** @type {Error | null} Of this start; the reason if the election ends by itself. */
+  lastError = null;
+
+  /** @param {Steps} steps @param {Carrier} carrier */
+  constructor(steps, carrier) {
+    this.#steps = steps;
+    this.#carrier = carrier;
+  }
+
+  /** The promise of start(), until stop() is called. */
+  get joined() {
+    return this.#starting?.promise;
+  }
+
+  /** Whether the core will still deliver events. */
+  get isRunning() {
+    return this.#starting !== null || this.#stopping !== null;
+  }
+
+  start() {
+    if (this.#starting !== null) return this.#starting.promise;
+    const starting = /** @type {Deferred} */ (deferred());
+    this.#starting = starting;
+    if (this.#stopping === null) this.#begin(starting); // else once it has stopped
+    return starting.promise;
+  }
+
+  /** @param {Deferred} starting */
+  async #begin(starting) {
+    const isWanted = () => this.#starting === starting;
+    const run = () => {
+      this.lastError = null;
+      this.#steps.start();
+    };
+    try {
+      if (this.#carrier.awaitsState) await this.#carrier.restore(isWanted, run);
+      else run();
+    } catch (error) {
+      starting.reject(error);
+      if (!isWanted()) return;
+      this.#starting = null;
+      this.#steps.abandon();
+    }
+  }
+
+  stop() {
+    const starting = this.#starting;
+    this.#starting = null;
+    if (starting !== null) {
+      starting.reject(stopped('the election was stopped before it joined'));
+      this.#steps.abandon();
+    }
+    if (this.#stopping !== null) return this.#stopping.promise;
+    if (starting === null || this.#carrier.awaitsState) return Promise.resolve();
+    const stopping = /** @type {Deferred} */ (deferred());
+    this.#stopping = stopping;
+    try {
+      this.#steps.stop();
+    } catch (error) {
+      this.#stopping = null;
+      this.#starting = starting;
+      stopping.reject(error);
+    }
+    return stopping.promise;
+  }
+
+  started() {
+    this.#starting?.resolve();
+  }
+
+  stopped() {
+    const stopping = this.#stopping;
+    const starting = this.#starting;
+    this.#stopping = null;
+    if (stopping !== null) {
+      stopping.resolve();
+      // In this turn: a stop() that came between would wait for the end of what never began.
+      if (starting !== null) this.#begin(starting);
+      return;
+    }
+    // Nobody asked: it could not take part.
+    this.#starting = null;
+    starting?.reject(this.lastError ?? stopped('the election ended before it joined'));
+    this.#steps.abandon();
+  }
+}
+
+module.exports = { Life, stopped };

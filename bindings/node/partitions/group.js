@@ -1,0 +1,354 @@
+'use strict';
+// The Partitions class. The core decides which partitions belong here; this starts and stops their elections to match.
+
+const { EventEmitter } = require('node:events');
+const { inspect } = require('node:util');
+const native = require('../native.js');
+const { Election } = require('../election.js');
+const { configError } = require('../error.js');
+const { checkFunction } = require('../lead.js');
+const { stopped } = require('../life.js');
+const { shape } = require('../options.js');
+const { begins, over } = require('../process.js');
+const { Pulse } = require('../pulse.js');
+const { asNumber, asText } = require('../settings.js');
+const { show } = require('../show.js');
+const { shown } = require('../values.js');
+const { deferred } = require('../waiters.js');
+const { List } = require('./list.js');
+const { Reports } = require('./reports.js');
+const { Runner } = require('./runner.js');
+const { Slot } = require('./slot.js');
+
+/** @import { Defeat, Leadership, Member } from '../index.js' */
+/** @import { Deferred } from '../life.js' */
+/** @typedef {{ joined: Promise<void>, ended: Deferred, runners: Set<Runner> }} Session */
+
+const STATE = Symbol.for('interrex.state');
+const RETRY_MS = 1000;
+
+/** @param {unknown} option */
+function readWeight(option = 1) {
+  const weight = asNumber(option);
+  if (Number.isInteger(weight) && Number(weight) >= 0 && Number(weight) < 2 ** 32) return weight;
+  throw configError(
+    `weight is ${shown(weight)}: it must be a whole number from 1 to 1000`,
+    'weight',
+  );
+}
+
+class Partitions extends EventEmitter {
+  #list;
+  #election;
+  /** @type {any} */
+  #handle;
+  #reports;
+  #options;
+  #shaped;
+  #pulse;
+  #PartitionHandle;
+  /** @type {Map<number, Slot>} By index: those that run here, and those that were handed out. */
+  #slots = new Map();
+  /** @type {Session | null} From start() until stop(). */
+  #session = null;
+  /** @type {Promise<void> | null} */
+  #stopping = null;
+  /** @type {Error | null} */
+  #lastError = null;
+  /** @type {NodeJS.Timeout | undefined} */
+  #retry;
+
+  /** @param {any} options @param {any} Handle - this and the next are for the test double @param {any} PartitionHandle */
+  constructor(options, Handle = native.Handle, PartitionHandle = Handle) {
+    super();
+    const shaped = shape(options, ['partitions', 'weight']);
+    const list = new List(options.partitions);
+    const weight = readWeight(options.weight);
+    const group = this;
+    class GroupHandle extends Handle {
+      /** @param {unknown[]} core */
+      constructor(...core) {
+        super(...core);
+        try {
+          super.divide(list.names, list.count, weight);
+        } catch (error) {
+          super.close();
+          throw error;
+        }
+        group.#handle = this;
+      }
+
+      nextEvent() {
+        const event = super.nextEvent();
+        if (event !== null) group.#see(event.kind);
+        return event;
+      }
+    }
+    this.#list = list;
+    this.#pulse = new Pulse(shaped.stallLimitMs);
+    this.#election = new Election(options, GroupHandle, { shaped, pulse: this.#pulse });
+    // Partitions are opened later, by when the options or the environment may have changed.
+    this.#shaped = {
+      ...shaped,
+      name: this.#election.toJSON().name,
+      url: shaped.url ?? (asText(process.env.INTERREX_URL) || 'local:'),
+    };
+    this.#options = { credentials: options.credentials };
+    this.#PartitionHandle = PartitionHandle;
+    this.#reports = new Reports(this, this.#shaped.name);
+    this.#election.on('connected', (connected) => this.emit('connected', connected));
+    this.#election.on('warning', (warning) => this.#reports.ofGroup('warning', warning));
+    this.#election.on('error', (error) => {
+      this.#lastError = error;
+      this.#reports.ofGroup('error', error);
+    });
+  }
+
+  // ---- life ------------------------------------------------------------------------------------
+
+  start() {
+    if (this.#session !== null) return this.#session.joined;
+    const begin = async () => {
+      if (this.#session !== session) throw stopped('the group was stopped before it joined');
+      this.#lastError = null;
+      begins(this);
+      await this.#election.start();
+    };
+    const ended = /** @type {Deferred} */ (deferred());
+    /** @type {Session} */
+    const session = { joined: Promise.resolve(), ended, runners: new Set() };
+    this.#session = session;
+    session.joined = (this.#stopping?.then(begin) ?? begin()).catch((error) => {
+      if (this.#session === session) void this.#end(error);
+      throw error;
+    });
+    session.joined.catch(() => {}); // as for an election: only a caller who awaits it is told
+    return session.joined;
+  }
+
+  stop() {
+    return this.#end(null);
+  }
+
+  /** @param {unknown} failure - why the group ends, unless stop() was called */
+  #end(failure) {
+    const session = this.#session;
+    if (session === null) return this.#stopping ?? Promise.resolve();
+    this.#session = null;
+    clearTimeout(this.#retry);
+    this.#retry = undefined;
+    const left = this.#election.stop();
+    this.#follow();
+    for (const slot of this.#slots.values()) slot.groupStopped();
+    const stopping = Promise.all([this.#stopping, left, this.#drained()]).then(() => {
+      if (this.#stopping === stopping) this.#stopping = null;
+      if (this.#session === null) over(this);
+    });
+    this.#stopping = stopping;
+    stopping.then(
+      () => (failure ? session.ended.reject(failure) : session.ended.resolve()),
+      session.ended.reject,
+    );
+    return stopping;
+  }
+
+  [Symbol.asyncDispose]() {
+    return this.stop();
+  }
+
+  ref() {
+    this.#election.ref();
+    return this;
+  }
+
+  unref() {
+    this.#election.unref();
+    return this;
+  }
+
+  /** @param {boolean} isEligible */
+  setEligible(isEligible) {
+    const written = this.#election.setEligible(isEligible);
+    this.#follow();
+    const done = Promise.all([written, this.#drained()]).then(() => {});
+    written.catch((error) => error instanceof TypeError || done.catch(() => {}));
+    return done;
+  }
+
+  // ---- partitions ------------------------------------------------------------------------------
+
+  get partitions() {
+    return Array.from({ length: this.#list.count }, (_, index) => this.#list.at(index));
+  }
+
+  owned() {
+    const indexes = [...this.#slots.keys()].filter((index) => this.#leads(index));
+    return indexes.sort((a, b) => a - b).map((index) => this.#list.at(index));
+  }
+
+  /** @param {unknown} partition */
+  owns(partition) {
+    return this.#leads(this.#list.indexOf(partition));
+  }
+
+  /** @param {number} index */
+  #leads(index) {
+    return this.#slots.get(index)?.election.isLeader() ?? false;
+  }
+
+  /** @param {unknown} key */
+  partitionOf(key) {
+    return this.#list.partitionOf(key);
+  }
+
+  /** @param {unknown} partition */
+  election(partition) {
+    const slot = this.#slotAt(this.#list.indexOf(partition));
+    slot.isHandedOut = true;
+    return slot.election;
+  }
+
+  /** @param {(partition: any, leadership: Leadership) => unknown} handler */
+  run(handler) {
+    checkFunction(handler, 'run');
+    return this.#run(new Runner(handler, this.#reports));
+  }
+
+  /** @param {Runner} runner */
+  async #run(runner) {
+    const session = this.#session;
+    if (session === null) throw stopped('the group is stopped: start() it first');
+    session.runners.add(runner);
+    for (const [index, slot] of this.#slots)
+      if (slot.leadership) runner.assigned(this.#list.at(index), slot, slot.leadership);
+    try {
+      await session.ended.promise;
+    } finally {
+      await runner.finished();
+    }
+  }
+
+  // ---- what is known ---------------------------------------------------------------------------
+
+  get id() {
+    return this.#election.id;
+  }
+
+  get connected() {
+    return this.#election.connected;
+  }
+
+  members() {
+    return this.#election
+      .members()
+      .map((/** @type {Member} */ { id, label, candidate, lastSeenMs }) => ({
+        ...{ id, label, candidate, lastSeenMs },
+      }));
+  }
+
+  /** For the status page. */
+  [STATE]() {
+    return this.#handle.state();
+  }
+
+  toJSON() {
+    const { connected, id } = this;
+    const partitions = this.#list.count;
+    return { name: this.#shaped.name, connected, id, partitions, owned: this.owned() };
+  }
+
+  /** @param {Parameters<typeof show>} how */
+  [inspect.custom](...how) {
+    return show.apply(this, how);
+  }
+
+  // ---- following the share ---------------------------------------------------------------------
+
+  /** @param {string} kind - of an event that the group's election is about to handle */
+  #see(kind) {
+    if (kind === 'started' || kind === 'members') this.#follow();
+    const session = this.#session;
+    if (kind !== 'stopped' || session === null || this.#stopping !== null) return;
+    // Nobody asked, as after a MISMATCH. The election takes the event first.
+    queueMicrotask(() => {
+      if (this.#session === session) void this.#end(this.#lastError ?? stopped());
+    });
+  }
+
+  #follow() {
+    /** @type {Set<number>} */
+    const share = new Set(this.#session === null ? [] : this.#handle.share());
+    for (const [index, slot] of this.#slots)
+      if (slot.isWanted && !share.has(index)) void this.#release(index, slot);
+    for (const index of share) {
+      try {
+        this.#slotAt(index).join();
+      } catch (error) {
+        const report = () =>
+          this.#reports.ofPartition('error', /** @type {Error} */ (error), this.#list.at(index));
+        queueMicrotask(report);
+        this.#retryLater();
+      }
+    }
+  }
+
+  #retryLater() {
+    this.#retry ??= setTimeout(() => {
+      this.#retry = undefined;
+      this.#follow();
+    }, RETRY_MS).unref();
+  }
+
+  /** @param {number} index @param {Slot} slot */
+  async #release(index, slot) {
+    await slot.leave();
+    if (slot.isWanted || slot.leaving || slot.isHandedOut || this.#slots.get(index) !== slot)
+      return;
+    this.#slots.delete(index);
+    slot.handle.close();
+  }
+
+  #drained() {
+    return Promise.all([...this.#slots.values()].map((slot) => slot.leaving));
+  }
+
+  /** @param {number} index */
+  #slotAt(index) {
+    const slot = this.#slots.get(index) ?? this.#open(index);
+    this.#slots.set(index, slot);
+    return slot;
+  }
+
+  /** @param {number} index */
+  #open(index) {
+    const partition = this.#list.at(index);
+    const name = `${this.#shaped.name}/${partition}`;
+    const pairs = [...this.#shaped.pairs, 'name', name];
+    if (pairs.includes('start_timeout_ms')) pairs.push('start_timeout_ms', '0');
+    const slot = new Slot({
+      options: this.#options,
+      Handle: this.#PartitionHandle,
+      within: { shaped: { ...this.#shaped, name, pairs }, pulse: this.#pulse },
+      isRunning: () => this.#session !== null,
+      onFailure: () => this.#retryLater(),
+    });
+    slot.election
+      .on('warning', (warning) => this.#reports.ofPartition('warning', warning, partition))
+      .on('error', (error) => this.#reports.ofPartition('error', error, partition))
+      .on('elected', (/** @type {Leadership} */ leadership) => {
+        slot.leadership = leadership;
+        this.#handle.noteOwned(index, true);
+        for (const runner of this.#session?.runners ?? [])
+          runner.assigned(partition, slot, leadership);
+        this.emit('assigned', { partition, leadership });
+      })
+      .on('defeated', (/** @type {Defeat} */ { term, reason }) => {
+        slot.leadership = null;
+        this.#handle.noteOwned(index, false);
+        this.emit('revoked', { partition, term, reason });
+      });
+    return slot;
+  }
+}
+
+module.exports = { Partitions };

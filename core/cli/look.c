@@ -1,4 +1,4 @@
-/* The verbs that only look: status, members, watch. A terminal gets columns; a pipe gets lines with tabs,
+/* The verbs that only look: members, watch. A terminal gets columns; a pipe gets lines with tabs,
  * or one JSON object each. */
 #include "cli/cli.h"
 #include "os/clock.h"
@@ -10,34 +10,6 @@
 #include <time.h>
 
 enum { SHORT_ID = 8, LABEL_WIDTH = 28 };
-
-/* ---- status ---------------------------------------------------------------------------------- */
-
-int cli_status(cli_arguments *arguments)
-{
-    int exit_status;
-    irx_election *election = cli_look(arguments, &exit_status);
-    if (!election) {
-        return exit_status;
-    }
-    irx_status status;
-    cli_look_again(election, &status);
-    const size_t count = cli_member_count(election);
-    bool led = !irx_id_none(status.leader.session);
-    if (arguments->given[CLI_JSON]) {
-        fputs("{\"leader\":", stdout);
-        irx__state_leader(stdout, &status.leader);
-        printf(",\"memberCount\":%zu,\"guarantee\":\"%s\"}\n", count,
-               irx_guarantee_text(status.guarantee));
-    } else if (led) {
-        printf("%s leads, term %llu, %zu member%s\n", status.leader.label,
-               (unsigned long long)status.leader.term, count, count == 1 ? "" : "s");
-    } else {
-        printf("no leader, %zu member%s\n", count, count == 1 ? "" : "s");
-    }
-    irx_election_close(election);
-    return led ? CLI_DONE : CLI_NOT_SO;
-}
 
 /* ---- members --------------------------------------------------------------------------------- */
 
@@ -64,7 +36,8 @@ int cli_members(cli_arguments *arguments)
         char id[33];
         irx_id_print(members[i].session, id);
         if (arguments->given[CLI_JSON]) {
-            irx__state_member(stdout, &members[i]);
+            irx__state_member(stdout, &members[i],
+                              irx__state_priority(election, members[i].session));
             fputc('\n', stdout);
             continue;
         }

@@ -182,6 +182,15 @@ int64_t irx__state_renewed_ns(irx_election *e)
     return renewed_ns;
 }
 
+int32_t irx__state_priority(irx_election *e, irx_id session)
+{
+    pthread_mutex_lock(&e->lock);
+    const irx_member *row = irx__roster_find(e, session);
+    const int32_t priority = row ? irx__preference_of(row, e->roster.table->metas).priority : 0;
+    pthread_mutex_unlock(&e->lock);
+    return priority;
+}
+
 static void describe(const irx_election *e, size_t which, int64_t now_ns, irx_member_info *info)
 {
     const irx_member *member = &e->roster.members[which];

@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/written.h"
 #include "runtime/election.h"
+#include "runtime/ownership.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -17,6 +18,7 @@ typedef struct state {
     irx_status status;
     irx_member_info *members;
     size_t member_count;
+    irx__ownership ownership;
     char *history;
 } state;
 
@@ -51,11 +53,14 @@ void irx__state_leader(FILE *to, const irx_leader *leader)
     fputc('}', to);
 }
 
-void irx__state_member(FILE *to, const irx_member_info *member)
+void irx__state_member(FILE *to, const irx_member_info *member, int32_t priority)
 {
     fputc('{', to);
     write_id(to, member->session);
     write_label(to, member->label);
+    if (priority != 0) {
+        fprintf(to, ",\"priority\":%" PRId32, priority);
+    }
     fprintf(to, ",\"role\":\"%s\",\"candidate\":%s,\"lastSeenMs\":%" PRId64 ",\"meta\":",
             irx_role_text(member->role), member->candidate ? "true" : "false",
             member->last_seen_ms);
@@ -118,12 +123,25 @@ static void write_state(FILE *to, const state *s)
     fprintf(to, ",\"memberCount\":%zu,\"members\":[", s->member_count);
     for (size_t i = 0; i < s->member_count && i < MEMBERS_MAX; i++) {
         fputs(i == 0 ? "" : ",", to);
-        irx__state_member(to, &s->members[i]);
+        irx__state_member(to, &s->members[i],
+                          irx__state_priority(s->election, s->members[i].session));
     }
     fputs("],\"history\":[", to);
     write_history(to, s->history);
     fputs("],\"jobs\":", to);
-    fprintf(to, ",\"jobCount\":%zu}", irx__jobs_print(to, s->election, JOBS_MAX));
+    fprintf(to, ",\"jobCount\":%zu,\"partitions\":", irx__jobs_print(to, s->election, JOBS_MAX));
+    irx__ownership_print(to, &s->ownership, MEMBERS_MAX);
+    fputc('}', to);
+}
+
+/* `partitions` says what the cards do, and they can take 4 KB each. */
+static void drop_cards(state *s)
+{
+    for (size_t i = 0; i < s->ownership.owner_count; i++) {
+        irx_member_info *member = &s->members[s->ownership.owners[i].member - s->members];
+        member->meta = NULL;
+        member->meta_length = 0;
+    }
 }
 
 int irx_election_state(irx_election *election, char **json)
@@ -133,6 +151,10 @@ int irx_election_state(irx_election *election, char **json)
     int failed = irx_election_status(election, &s.status);
     if (!failed) {
         failed = irx_election_members(election, &s.members, &s.member_count);
+    }
+    if (!failed) {
+        failed = irx__ownership_read(&s.ownership, election, s.members, s.member_count);
+        drop_cards(&s);
     }
     if (!failed) {
         failed = irx_election_history(election, &s.history);
@@ -145,6 +167,7 @@ int irx_election_state(irx_election *election, char **json)
         irx__written_end(&written, to);
         *json = written.text;
     }
+    irx__ownership_free(&s.ownership);
     irx_members_free(s.members);
     irx_text_free(s.history);
     return failed || *json ? failed : IRX_ENOMEM;

@@ -8,7 +8,10 @@
 
 /* Its id, label and term; null where nobody leads. */
 void irx__state_leader(FILE *to, const irx_leader *leader);
-void irx__state_member(FILE *to, const irx_member_info *member);
+/* A priority of 0 is left out. */
+void irx__state_member(FILE *to, const irx_member_info *member, int32_t priority);
+/* 0 for a member that has no row. */
+int32_t irx__state_priority(irx_election *election, irx_id session);
 
 /* When the leader was last seen to renew, by the boot clock. It need not have a row for that. */
 int64_t irx__state_renewed_ns(irx_election *election);

@@ -77,3 +77,12 @@ groups:
         annotations:
           summary: The last run of the job {{ $labels.job_name }} of {{ $labels.name }} failed
           description: interrex jobs names the instance, whose log has the error.
+
+      # A member that is cut off keeps an old count.
+      - alert: PartitionsUnowned
+        expr: max by (name) (interrex_partitions_unowned and on (name, instance) interrex_connected == 1) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} partitions of {{ $labels.name }} have no owner'
+          description: interrex status lists them. Check that a member is eligible and not stalled.

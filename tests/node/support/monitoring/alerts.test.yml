@@ -152,3 +152,25 @@ tests:
               summary: A tick of a job of billing was missed or interrupted
               description: The log of a names the job and the reason.
       - { eval_time: 19m, alertname: JobTickMissed }
+
+  # "imports" rebalances for 30 s, and loses three partitions for good at 5m. Only b, which is cut off, doubts "mail".
+  - interval: 15s
+    input_series:
+      - series: interrex_partitions_unowned{name="imports", instance="a"}
+        values: 0x3 8x1 0x13 3x20
+      - series: interrex_connected{name="imports", instance="a"}
+        values: 1x40
+      - series: interrex_partitions_unowned{name="mail", instance="b"}
+        values: 5x40
+      - series: interrex_connected{name="mail", instance="b"}
+        values: 0x40
+    alert_rule_test:
+      - { eval_time: 1m, alertname: PartitionsUnowned }
+      - { eval_time: 4m, alertname: PartitionsUnowned }
+      - eval_time: 7m
+        alertname: PartitionsUnowned
+        exp_alerts:
+          - exp_labels: { name: imports, severity: critical }
+            exp_annotations:
+              summary: 3 partitions of imports have no owner
+              description: interrex status lists them. Check that a member is eligible and not stalled.

@@ -1,0 +1,118 @@
+/* `interrex status`: who leads an election, or who owns which partitions of a group. It never joins. */
+#include "cli/cli.h"
+#include "os/libc.h"
+#include "runtime/ownership.h"
+#include "runtime/state.h"
+
+#include <inttypes.h>
+
+typedef struct view {
+    irx_election *election;
+    irx_status status;
+    irx_member_info *members;
+    size_t count;
+    irx__ownership ownership;
+} view;
+
+static const char *plural(size_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+/* The keys after `guarantee` appear only where they apply, so an ordinary election's are unchanged. */
+static void print_json(const view *v)
+{
+    fputs("{\"leader\":", stdout);
+    irx__state_leader(stdout, &v->status.leader);
+    printf(",\"memberCount\":%zu,\"guarantee\":\"%s\"", v->count,
+           irx_guarantee_text(v->status.guarantee));
+    size_t listed = 0;
+    for (size_t i = 0; i < v->count; i++) {
+        const int32_t priority = irx__state_priority(v->election, v->members[i].session);
+        if (priority != 0) {
+            fputs(listed++ == 0 ? ",\"priorities\":[" : ",", stdout);
+            irx__state_member(stdout, &v->members[i], priority);
+        }
+    }
+    fputs(listed > 0 ? "]" : "", stdout);
+    if (v->ownership.count > 0) {
+        fputs(",\"partitions\":", stdout);
+        irx__ownership_print(stdout, &v->ownership, SIZE_MAX);
+    }
+    puts("}");
+}
+
+static void print_election(const view *v)
+{
+    const irx_leader *leader = &v->status.leader;
+    if (irx_id_none(leader->session)) {
+        printf("no leader, %zu member%s\n", v->count, plural(v->count));
+    } else {
+        printf("%s leads, term %" PRIu64 ", %zu member%s\n", leader->label, leader->term, v->count,
+               plural(v->count));
+    }
+    for (size_t i = 0; i < v->count; i++) {
+        const int32_t priority = irx__state_priority(v->election, v->members[i].session);
+        if (priority != 0) {
+            printf("%s\tpriority %" PRId32 "\n", v->members[i].label, priority);
+        }
+    }
+}
+
+static void print_set(const irx__ownership *o, const irx__set *set)
+{
+    char text[IRX_NAME_MAX + 1];
+    const char *separator = ": ";
+    for (size_t at = 0; irx__ownership_next(o, set, &at, text); separator = ", ") {
+        printf("%s%s", separator, text);
+    }
+    fputc('\n', stdout);
+}
+
+static void print_group(const view *v)
+{
+    const irx__ownership *o = &v->ownership;
+    printf("%zu partition%s, %zu member%s, %zu unowned", o->count, plural(o->count), v->count,
+           plural(v->count), irx__set_size(&o->unowned, o->count));
+    print_set(o, &o->unowned);
+    for (size_t i = 0; i < o->owner_count; i++) {
+        const irx__owner *owner = &o->owners[i];
+        printf("%s\tweight %" PRIu32 "\t", owner->member->label, owner->card.weight);
+        if (owner->is_down) {
+            puts("down");
+        } else {
+            printf("owns %zu", irx__set_size(&owner->card.leads, o->count));
+            print_set(o, &owner->card.leads);
+        }
+    }
+    if (irx_id_none(v->status.leader.session)) {
+        puts("no eligible member was seen alive: this is the last stored state");
+    }
+}
+
+int cli_status(cli_arguments *arguments)
+{
+    int exit_status;
+    view v = {.election = cli_look(arguments, &exit_status)};
+    if (!v.election) {
+        return exit_status;
+    }
+    cli_look_again(v.election, &v.status);
+    if (irx_election_members(v.election, &v.members, &v.count) != 0 ||
+        irx__ownership_read(&v.ownership, v.election, v.members, v.count) != 0) {
+        exit_status = CLI_INTERNAL;
+    } else {
+        const bool is_led = !irx_id_none(v.status.leader.session) &&
+                            irx__set_size(&v.ownership.unowned, v.ownership.count) == 0;
+        exit_status = is_led ? CLI_DONE : CLI_NOT_SO;
+        if (arguments->given[CLI_JSON]) {
+            print_json(&v);
+        } else {
+            (v.ownership.count > 0 ? print_group : print_election)(&v);
+        }
+    }
+    irx__ownership_free(&v.ownership);
+    irx_members_free(v.members);
+    irx_election_close(v.election);
+    return exit_status;
+}

@@ -8,7 +8,7 @@ import subprocess
 import pytest
 from private_servers import LIMIT, eventually, free_port
 
-from interrex import Election
+from interrex import Election, Partitions
 
 from .command import Place
 
@@ -44,6 +44,37 @@ def test_status_says_who_leads(place, members):
     leader = {"id": one.id, "label": "one", "term": one.token.term}
     assert lines(place, "status") == [{"leader": leader, "memberCount": 3, "guarantee": "term"}]
     assert len(one.members()) == 3  # nobody has joined
+
+
+def test_status_lists_priorities(place, redis):
+    with (
+        Election("x", url=redis.url, label="one", **LASTING) as one,
+        Election("x", url=redis.url, label="two", priority=-3, **LASTING),
+    ):
+        eventually(lambda: one.token)
+        assert place.ask("status").stdout.splitlines()[1:] == ["two\tpriority -3"]
+        (told,) = lines(place, "status")
+        assert [(it["label"], it["priority"]) for it in told["priorities"]] == [("two", -3)]
+
+
+def test_status_says_who_owns_which_partitions(place, redis):
+    options = {"url": redis.url, "partitions": ["eu", "us", "asia"], **LASTING}
+    with Partitions("x", label="one", weight=2, **options) as one:
+        eventually(lambda: len(one.owned()) == 3)
+        with Partitions("x", label="two", **options):
+            shared = [
+                "3 partitions, 2 members, 0 unowned",
+                "one\tweight 2\towns 2: eu, us",
+                "two\tweight 1\towns 1: asia",
+            ]
+            eventually(lambda: place.ask("status").stdout.splitlines() == shared)
+            asked = place.ask("status", "--json")
+            owned = [it["owned"] for it in json.loads(asked.stdout)["partitions"]["members"]]
+            assert (asked.returncode, owned) == (0, [["eu", "us"], ["asia"]])
+        one.set_eligible(False)
+        unowned = "3 partitions, 1 member, 3 unowned: eu, us, asia\none\tweight 0\towns 0\n"
+        eventually(lambda: place.ask("status").stdout.startswith(unowned))
+        assert place.ask("status").returncode == 1
 
 
 def test_status_tells_scripts_that_nobody_leads(place):

@@ -4,10 +4,12 @@
 
 const assert = require('node:assert/strict');
 const { execFileSync, spawn } = require('node:child_process');
+const { createServer } = require('node:http');
 const path = require('node:path');
 const { after, before, describe, it } = require('node:test');
 const fastify = require('fastify');
 const { chromium } = require('playwright-core');
+const { Partitions } = require('interrex');
 const { statusPage } = require('interrex/status');
 const { run } = require('./support/child.js');
 const { LIMIT_MS, started, until } = require('./support/elections.js');
@@ -123,5 +125,31 @@ describe('the status page', () => {
     python.kill('SIGCONT');
     await shows(pages[1], 'silent', /^$/);
     for (const page of pages) assert.deepEqual(page.troubles, []);
+  });
+
+  it('shows who owns which partitions, with their names as text', async (t) => {
+    const place = { name: 'imports', url: `redis://127.0.0.1:${store.port}` };
+    const partitions = ['eu', 'us', '<img src="x">'];
+    const one = new Partitions({ ...place, partitions, label: 'web-1', weight: 2 });
+    const two = new Partitions({ ...place, partitions, label: 'web-2' });
+    t.after(() => Promise.all([one.stop(), two.stop()]));
+    await one.start();
+    await until(() => one.owned().length === 3, 'the first member owns all');
+    await two.start();
+    const server = createServer(statusPage(await started(t, { ...place, hidden: true })));
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    t.after(() => server.close().closeAllConnections());
+
+    const page = await open(t, `http://127.0.0.1:${server.address().port}/`);
+    await shows(
+      page,
+      'members',
+      /^web-1\s+owns 2\s+weight 2 · eu, us\s+web-2\s+owns 1\s+<img src="x">$/,
+    );
+    await shows(page, 'who', /^3 of 3 partitions owned$/);
+    await Promise.all([one.setEligible(false), two.setEligible(false)]);
+    await shows(page, 'hold', /^unowned: eu, us, <img src="x">/);
+    await shows(page, 'members', /^web-1\s+owns 0\s+not eligible/);
+    assert.deepEqual(page.troubles, []);
   });
 });

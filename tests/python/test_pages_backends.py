@@ -10,7 +10,7 @@ from collections.abc import Callable
 import pytest
 from test_pages_reference import rows
 
-from interrex import Election, InterrexError
+from interrex import Election, InterrexError, Partitions
 
 THREE = "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3"
 AFTER_THE_SCHEME = {
@@ -46,12 +46,12 @@ def test_a_row_is_true(
     scheme: str, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("INTERREX_DIR", str(tmp_path))
-    default, safe, messages, value, quorum, ephemeral, _, credentials = MATRIX[scheme]
+    default, safe, messages, value, partitions, quorum, ephemeral, _, credentials = MATRIX[scheme]
 
-    def election(**options) -> Election:
+    def election(kind=Election, **options):
         if scheme == "host:":
             options["transport"] = lambda to, data: None
-        return Election("matrix", url=scheme + AFTER_THE_SCHEME[scheme], **options)
+        return kind("matrix", url=scheme + AFTER_THE_SCHEME[scheme], **options)
 
     assert election().guarantee == default
     # A guarantee with conditions is given only once the server has been seen to meet them.
@@ -64,6 +64,10 @@ def test_a_row_is_true(
     assert code_of(lambda: election().publish(1)) == (
         "UNSUPPORTED" if value == "no" else "NOT_LEADER"
     )
+    assert code_of(lambda: election(Partitions, partitions=2)) == (
+        "UNSUPPORTED" if partitions == "no" else None
+    )
+    assert partitions == "no" or (partitions == "without checkpoints") == (value == "no")
     for cell, call in (
         (quorum, lambda: election(protocol="quorum")),
         (ephemeral, lambda: election(ephemeral=True)),

@@ -69,7 +69,8 @@ class Standing {
 
   async #drained() {
     const { current } = this.#leaderships;
-    if (current?.draining.aborted && !current.signal.aborted) await once(current.signal, 'abort');
+    if (current === null || current.signal.aborted) return;
+    if (current.draining.aborted || !current.check()) await once(current.signal, 'abort');
   }
 }
 

@@ -1,9 +1,11 @@
 import {
   Election,
+  Partitions,
   type ElectionOptions,
   type Json,
   type Leadership,
   type LossReason,
+  type PartitionsOptions,
 } from './index.js';
 
 /** The reasons for losing leadership involuntarily. */
@@ -33,4 +35,32 @@ export class TestElection<Meta = Json, Value = Json, Message = Json> extends Ele
    * @param reason - the reported reason; default `superseded`. `metrics()` and `history()` report `resigned`
    */
   depose(reason?: Loss): Promise<void>;
+}
+
+/** Lets a test assign and revoke partitions. It owns none until `assign()`, and keeps their published values in memory. */
+export class TestPartitions<
+  Partition extends number | string = number,
+  Value = Json,
+> extends Partitions<Partition, Value> {
+  /**
+   * @param options - the application's own options can be passed; only `name`, `partitions`, `weight`, `label`, `meta`
+   * and `drainLimit` are used
+   */
+  constructor(
+    options: Partial<PartitionsOptions<number | string | readonly Partition[], unknown>> & {
+      partitions: number | string | readonly Partition[];
+    },
+  );
+
+  /**
+   * Makes this member the partition's owner, starting the group if necessary. Resolves after its listeners and handlers
+   * have been called. Rejects with the code `STATE` after `setEligible(false)`.
+   */
+  assign(partition: Partition): Promise<Leadership>;
+  /**
+   * Takes the partition away as a handover does, after draining. Resolves after its listeners have been called.
+   *
+   * @param reason - if given, the partition is lost for this reason, without waiting for work
+   */
+  revoke(partition: Partition, reason?: Loss): Promise<void>;
 }

@@ -1,3 +1,3 @@
 import testing from './testing.js';
 
-export const { TestElection } = testing;
+export const { TestElection, TestPartitions } = testing;

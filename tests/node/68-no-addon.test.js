@@ -6,6 +6,7 @@ const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { after, it } = require('node:test');
+const { crc32 } = require('node:zlib');
 const { absentAddon } = require('../../bindings/node/absent/addon.js');
 const native = require('../../bindings/node/native.js');
 const { exports: entryPoints, version } = require('../../package.json');
@@ -39,10 +40,11 @@ it('every entry point imports, and what needs the core says why it is missing', 
     import { createRequire } from 'node:module';
     const require = createRequire(import.meta.url);
     for (const name of ${JSON.stringify(names)}) [require(name), await import(name)];
-    const { Election, InterrexError, schema, version, versions } = await import('interrex');
+    const { Election, InterrexError, Partitions, schema, version, versions } = await import('interrex');
     const { redis, sql } = await import('interrex/fence');
     const calls = [
       () => new Election({ name: 'billing', url: 'memory:', candidate: false }),
+      () => new Partitions({ name: 'imports', url: 'memory:', partitions: 4 }),
       () => schema(),
       () => redis.lua,
       () => redis.before('return 1'),
@@ -66,6 +68,20 @@ it('a test election gives and tells the same as with the addon', async (t) => {
   const real = await output(t, program);
   assert.equal(real.at(-1), 'a tick of a standby: TIMEOUT false');
   assert.deepEqual(await inProject(t, 'transcript.js', fs.readFileSync(program)), real);
+});
+
+it('a test assigns partitions and withdraws eligibility, with and without the addon', async (t) => {
+  const program = path.join(__dirname, 'support', 'doubles-transcript.js');
+  const keys = ['123456789', 'zürich', '7'].map((key) => ['eu', 'us', 'asia'][crc32(key) % 3]);
+  const expected = [
+    ...[`keys ${keys}`, 'owned 0', 'handler us from 0', 'handler eu from 0', 'owned eu,us'],
+    ...['revoked us stopped', 'handler us from 1', 'revoked us cut-off', 'handler us from 1'],
+    ...['revoked eu stopped', 'ERR_INVALID_ARG_VALUE ERR_INVALID_ARG_VALUE'],
+    ...['revoked us stopped', 'owned 0 STATE'],
+    ...['leads false', 'defeated resigned', 'STATE', 'leads true', 'defeated stopped'],
+  ];
+  assert.deepEqual(await output(t, program), expected);
+  assert.deepEqual(await inProject(t, 'doubles.js', fs.readFileSync(program)), expected);
 });
 
 it('the constants that stand in for the core are the same', () => {

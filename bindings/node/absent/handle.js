@@ -28,15 +28,15 @@ const UNCOUNTED = [
 const newId = () => randomBytes(16).toString('hex');
 const noMember = () => new InterrexError('no such member in this election', 'NO_MEMBER');
 
-/** @type {Map<string, Place>} By namespace: the places whose second member has not been made yet. */
+/** @type {Map<string, Place>} By namespace and name: the places whose second member has not been made yet. */
 const unpaired = new Map();
 
-/** @param {string} namespace @returns {Place} */
-function placeOf(namespace) {
-  const place = unpaired.get(namespace) ?? {
+/** @param {string} key @returns {Place} */
+function placeOf(key) {
+  const place = unpaired.get(key) ?? {
     ...{ members: [], leader: null, term: Date.now(), incarnation: newId() },
   };
-  if (!unpaired.delete(namespace)) unpaired.set(namespace, place);
+  if (!unpaired.delete(key)) unpaired.set(key, place);
   return place;
 }
 
@@ -63,6 +63,7 @@ class StandIn {
   #work = 0;
   #tickets = 0;
   #isStopping = false;
+  #isEligible = true;
   #keepsAlive = true;
   #counts = { elected: 0, defeated: 0, messagesSent: 0 };
   #defeatedBy = Object.fromEntries(REASONS.map((reason) => [reason, 0]));
@@ -83,7 +84,7 @@ class StandIn {
     this.#label = options.get('label') ?? `${os.hostname()}:${process.pid}`;
     this.#meta = meta === undefined ? null : Buffer.from(meta);
     this.#drainLimitMs = Number(options.get('drain_limit_ms') ?? DRAIN_LIMIT_MS);
-    this.#place = placeOf(String(options.get('namespace')));
+    this.#place = placeOf(`${options.get('namespace')}/${this.#name}`);
     this.#ticks = new Ticks(this.#label, (ticket, answer) => this.#settle(ticket, answer));
   }
 
@@ -101,7 +102,7 @@ class StandIn {
     this.#seeLeader();
     this.#tellMembers();
     this.#tell({ kind: 'started' });
-    if (!this.#place.leader) this.#win();
+    if (!this.#place.leader && this.#isEligible) this.#win();
   }
 
   stop() {
@@ -220,7 +221,8 @@ class StandIn {
     this.#seeLeader();
     this.#become('follower');
     if (this.#isStopping) this.#leave();
-    const next = place.members.find((member) => member !== this) ?? place.members.at(0);
+    const candidates = place.members.filter((member) => member.#isEligible);
+    const next = candidates.find((member) => member !== this) ?? candidates.at(0);
     if (next) next.#win();
   }
 
@@ -250,7 +252,7 @@ class StandIn {
   members() {
     return this.#place.members.map((member) => ({
       ...{ id: member.#id, label: member.#label, role: member.#token ? 'leader' : 'follower' },
-      ...{ candidate: true, meta: member.#meta, lastSeenMs: 0 },
+      ...{ candidate: member.#isEligible, meta: member.#meta, lastSeenMs: 0 },
     }));
   }
 
@@ -285,6 +287,20 @@ class StandIn {
   /** @param {Buffer} bytes @param {boolean} waits */
   setMeta(bytes, waits) {
     this.#meta = bytes;
+    this.#tellMembers();
+    return waits ? this.#done() : 0;
+  }
+
+  /** The test decides who leads. @param {number} _priority @param {boolean} waits */
+  setPriority(_priority, waits) {
+    return waits ? this.#done() : 0;
+  }
+
+  /** @param {boolean} isEligible @param {boolean} waits */
+  setEligible(isEligible, waits) {
+    this.#isEligible = isEligible;
+    if (!isEligible && this.#role === 'leader') this.#drain('resigned');
+    if (isEligible && this.#role === 'follower' && !this.#place.leader) this.#win();
     this.#tellMembers();
     return waits ? this.#done() : 0;
   }

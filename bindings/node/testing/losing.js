@@ -1,0 +1,82 @@
+'use strict';
+// What the test doubles share. The core cannot be made to lose a leadership, only to give it up: LosingHandle reports that
+// as a loss. Without an addon, absent/handle.js stands in for the core.
+
+const native = require('../native.js');
+const { argumentError } = require('../arguments.js');
+const { INTERRUPTED } = require('../once.js');
+
+// A test may stand still for long, in a debugger above all. The heartbeat is short because setMeta() waits for one.
+const PATIENT = { url: 'memory:', heartbeat: 100, timeout: 600_000, stallLimit: 0 };
+
+const GIVEN_UP = ['resigned', 'transferred', 'stopped'];
+
+/** @type {any} */
+const Handle = native.isAbsent ? require('../absent/handle.js').StandIn : native.Handle;
+
+/** @param {{ metrics(): { defeatedBy: object } }} election @param {any} reason @param {string} caller @param {string} advice */
+function checkLoss(election, reason, caller, advice) {
+  const losses = Object.keys(election.metrics().defeatedBy).filter((it) => !GIVEN_UP.includes(it));
+  if (losses.includes(reason)) return;
+  throw argumentError(
+    `${caller}() takes a loss reason, not ${String(reason)}: the reasons are ${losses.join(', ')}. ${advice}`,
+    'ERR_INVALID_ARG_VALUE',
+  );
+}
+
+class LosingHandle extends Handle {
+  /** @type {string | null} The reason that the test gave, until the end has been reported. */
+  #loss = null;
+  #ticks = new Set(); // tickets of the ticks that run
+  #running = 0; // pieces of leader work
+  #forgotten = 0; // those that a loss did not wait for, and that have not ended yet
+
+  /** Ends the leadership at once, whatever runs. @param {string} reason @param {'resign' | 'stop'} how */
+  lose(reason, how) {
+    this[how]();
+    this.#loss = reason;
+    for (; this.#running > 0; this.#running--, this.#forgotten++) super.workEnd();
+    for (const ticket of this.#ticks) this.onceEnd(ticket, INTERRUPTED);
+  }
+
+  /** @param {number} ticket @param {number} outcome */
+  onceEnd(ticket, outcome) {
+    this.#ticks.delete(ticket);
+    return super.onceEnd(ticket, outcome);
+  }
+
+  workBegin() {
+    const token = super.workBegin();
+    if (token !== null) this.#running++;
+    return token;
+  }
+
+  workEnd() {
+    if (this.#forgotten > 0) {
+      this.#forgotten--;
+      return;
+    }
+    this.#running--;
+    super.workEnd();
+  }
+
+  /** @param {unknown[]} leadership */
+  check(...leadership) {
+    return this.#loss === null && super.check(...leadership);
+  }
+
+  /** @returns {any} */
+  nextEvent() {
+    const event = super.nextEvent();
+    if (event?.attempt > 0) this.#ticks.add(event.ticket);
+    if (event === null || this.#loss === null) return event;
+    // A loss knows no draining, which is told first, as an event of its own and as a role.
+    if (event.kind === 'draining' || event.previous === 'leader') return this.nextEvent();
+    if (event.kind === 'defeated') return { ...event, reason: this.#loss };
+    if (event.previous !== 'draining') return event;
+    this.#loss = null;
+    return { ...event, previous: 'leader' };
+  }
+}
+
+module.exports = { PATIENT, Handle, LosingHandle, checkLoss };

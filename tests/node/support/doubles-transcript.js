@@ -1,0 +1,59 @@
+'use strict';
+// Prints what code under test sees of TestPartitions, and of a TestElection's eligibility. It runs with and without the addon.
+
+const { once } = require('node:events');
+const { TestElection, TestPartitions } = require('interrex/testing');
+
+const say = (...words) => console.log(words.join(' '));
+const codeOf = (promise) => promise.catch((error) => error.code);
+
+async function partitions() {
+  const group = new TestPartitions({ partitions: ['eu', 'us', 'asia'], url: 'redis://unused' });
+  group.on('revoked', ({ partition, reason }) => say('revoked', partition, reason));
+  say(
+    'keys',
+    ['123456789', 'zürich', 7].map((key) => group.partitionOf(key)),
+  );
+  await group.start();
+  group.unref();
+  const running = group.run(async (partition, leadership) => {
+    const election = group.election(partition);
+    say('handler', partition, 'from', election.value ?? 0);
+    await once(leadership.draining, 'abort');
+    if (leadership.check()) await election.publish((election.value ?? 0) + 1);
+  });
+  say('owned', group.owned().length);
+  await Promise.all([group.assign('us'), group.assign('us')]);
+  await group.assign('eu');
+  say('owned', group.owned());
+  await group.revoke('us');
+  await group.assign('us');
+  await group.revoke('us', 'cut-off');
+  await group.revoke('us');
+  await group.assign('us');
+  await group.revoke('eu');
+  say(await codeOf(group.revoke('us', 'stopped')), await codeOf(group.assign('mars')));
+  group.ref();
+  await group.setEligible(false);
+  say('owned', group.owned().length, await codeOf(group.assign('us')));
+  await group.stop();
+  await running;
+}
+
+async function eligibility() {
+  const election = new TestElection({ label: 'me' });
+  election.on('defeated', ({ reason }) => say('defeated', reason));
+  await election.setPriority(3);
+  await election.elect();
+  await election.setPriority(-3);
+  const steppedAside = election.setEligible(false);
+  say('leads', election.isLeader());
+  await steppedAside;
+  say(await codeOf(election.elect()));
+  await election.setEligible(true);
+  await election.elect();
+  say('leads', election.isLeader());
+  await election.stop();
+}
+
+partitions().then(eligibility);

@@ -75,8 +75,13 @@ void irx__trouble_claimed(irx_engine *e);
 
 /* ---- members.c: who else is there ------------------------------------------------------------ */
 
-/* Returns the best candidate that may preempt this member, or null. */
-const irx_member *irx__members_look(irx_engine *e);
+/* Of the candidates that may preempt this member; both are null if there is none. */
+typedef struct irx__favourites {
+    const irx_member *best;
+    const irx_member *oldest;
+} irx__favourites;
+
+irx__favourites irx__members_look(irx_engine *e);
 /* The row of this session in the step's member table, or null. */
 const irx_member *irx__members_find(const irx_engine *e, irx_id session);
 
@@ -143,7 +148,7 @@ void irx__drain_advance(irx_engine *e);
 
 /* ---- preemption.c: handing over to a higher priority ----------------------------------------- */
 
-void irx__preemption_advance(irx_engine *e, const irx_member *favourite);
+void irx__preemption_advance(irx_engine *e, irx__favourites favourites);
 
 /* ---- requests.c: the operation in flight ----------------------------------------------------- */
 

@@ -6,6 +6,7 @@
  * presence ended. */
 #include "engine/engine.h"
 #include "engine/member.h"
+#include "engine/rank.h"
 
 typedef struct place {
     irx__preference preference;
@@ -31,6 +32,17 @@ static bool precedes(const place *a, const place *b)
                                           : a->session.lo < b->session.lo;
 }
 
+static place place_of(const irx_member *row, const char *metas)
+{
+    return (place){irx__preference_of(row, metas), row->join, row->session};
+}
+
+bool irx__ranks_before(const irx_member *a, const irx_member *b, const char *metas)
+{
+    const place first = place_of(a, metas), second = place_of(b, metas);
+    return precedes(&first, &second);
+}
+
 /* Where presence exists, a row without it comes before nobody: its member may have died before it had
  * any, and then no STRIKE removes the row. */
 static bool has_place(const irx_engine *e, const irx_member *member)
@@ -52,14 +64,27 @@ static bool row_is_ours(const irx_engine *e, const irx_member *row)
            IRX__LEFT_OUT(LATE_JOIN);
 }
 
-const irx_member *irx__members_look(irx_engine *e)
+/* It may also write an old standing. The answer to a JOIN is not judged, which keeps this to one write
+ * per poll whatever the store does with it. */
+static void check_standing(irx_engine *e, const irx_member *row)
+{
+    const bool is_fresh = e->input->kind == IRX_IN_RESULT && irx__op_idle(e) &&
+                          e->flight.op.kind != IRX_OP_JOIN && e->meta_told == e->meta;
+    if (e->has_new_standing && is_fresh && IRX__RULE(LATE_STANDING) &&
+        (row->candidate != e->options.candidate ||
+         !irx__preference_equals(irx__preference_of(row, e->metas), e->preference))) {
+        e->meta++;
+    }
+}
+
+irx__favourites irx__members_look(irx_engine *e)
 {
     const irx_input *input = e->input;
     irx_id holder = irx__held_by_other(e) ? e->record.session : (irx_id){0};
     irx_id successor = e->knowledge == IRX__PRESENT ? e->record.successor : (irx_id){0};
     const place own = {e->preference, e->join, e->session};
     place best = own;
-    const irx_member *favourite = NULL;
+    irx__favourites favourites = {0};
     bool listed = false;
     e->rank = 0;
     e->others = 0;
@@ -68,6 +93,7 @@ const irx_member *irx__members_look(irx_engine *e)
         const irx_member *member = &input->members[i];
         if (irx_id_equal(member->session, e->session)) {
             listed = row_is_ours(e, member);
+            check_standing(e, member);
             continue;
         }
         if (!member->candidate) {
@@ -77,14 +103,20 @@ const irx_member *irx__members_look(irx_engine *e)
         if (irx_id_equal(member->session, successor)) {
             e->successor_known = true;
         }
-        const place other = {irx__preference_of(member, e->metas), member->join, member->session};
+        const place other = place_of(member, e->metas);
         if (e->is_sentry || !has_place(e, member) || !precedes(&other, &own)) {
             continue;
         }
         e->rank += !irx_id_equal(member->session, holder);
-        if (may_preempt(e, &other) && precedes(&other, &best)) {
+        if (!may_preempt(e, &other)) {
+            continue;
+        }
+        if (precedes(&other, &best)) {
             best = other;
-            favourite = member;
+            favourites.best = member;
+        }
+        if (!favourites.oldest || member->join < favourites.oldest->join) {
+            favourites.oldest = member;
         }
     }
     /* The row was struck while this member was away, or the store was wiped. It is not merely late:
@@ -94,7 +126,7 @@ const irx_member *irx__members_look(irx_engine *e)
         irx__trace(e, "missing or outdated in the member table; rejoining");
         e->joined = false;
     }
-    return favourite;
+    return favourites;
 }
 
 const irx_member *irx__members_find(const irx_engine *e, irx_id session)

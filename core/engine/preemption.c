@@ -1,28 +1,43 @@
-/* Decides when a leader hands over to a candidate of higher priority, its *favourite*. The handover
- * is an ordinary transfer.
+/* Decides when a leader hands over to a candidate of higher priority, a *favourite*. The handover is
+ * an ordinary transfer.
  *
  * The favourite must have kept its session and presence for a while. If leadership then comes back
- * soon, the next one has to last twice as long as this one did, so a crash loop of any period causes
- * one handover, and not one per crash. */
+ * soon, the next one has to last twice as long as this one did, so a crash loop costs each leader one
+ * handover, and not one per crash.
+ *
+ * The best favourite may never become stable. So the one that joined first is timed too, and gets its
+ * turn a little later. */
 #include "engine/engine.h"
 
 #define LONGEST_WAIT_NS (600 * 1000 * IRX__MILLISECOND_NS)
 
 /* Without presence, the row of a dead member may stay for six timeouts. */
-static int64_t due_at(const irx_engine *e)
+static int64_t least_wait(const irx_engine *e)
 {
-    const int64_t least_ns = (e->options.has_presence ? 3 : 7) * e->options.timeout_ns;
-    const int64_t wait_ns = e->preemption.wait_ns > least_ns ? e->preemption.wait_ns : least_ns;
-    return e->preemption.since_ns + (IRX__RULE(PREEMPT_STABLE) ? wait_ns : 0);
+    return IRX__RULE(PREEMPT_STABLE) ? (e->options.has_presence ? 3 : 7) * e->options.timeout_ns
+                                     : 0;
 }
 
 static void learn(irx_engine *e)
 {
     irx__preemption *p = &e->preemption;
     const bool is_back_soon = e->now_ns - p->handed_ns < LONGEST_WAIT_NS;
-    const int64_t twice_ns = 2 * (e->now_ns - p->since_ns);
+    const int64_t twice_ns = 2 * (e->now_ns - p->best.since_ns);
     const int64_t wait_ns = twice_ns < LONGEST_WAIT_NS ? twice_ns : LONGEST_WAIT_NS;
     *p = (irx__preemption){.wait_ns = is_back_soon && IRX__RULE(PREEMPT_LEARNS) ? wait_ns : 0};
+}
+
+static bool is_of(const irx__favourite *timed, const irx_member *row)
+{
+    return irx_id_equal(timed->session, row->session) && irx_id_equal(timed->process, row->process);
+}
+
+static irx__favourite timed(const irx_engine *e, const irx_member *row)
+{
+    const irx__preemption *p = &e->preemption;
+    return is_of(&p->best, row)     ? p->best
+           : is_of(&p->oldest, row) ? p->oldest
+                                    : (irx__favourite){row->session, row->process, e->now_ns};
 }
 
 static bool has_struck_since(const irx_engine *e, int64_t at_ns)
@@ -32,30 +47,40 @@ static bool has_struck_since(const irx_engine *e, int64_t at_ns)
            e->input->result->status == IRX_RESULT_OK;
 }
 
-void irx__preemption_advance(irx_engine *e, const irx_member *favourite)
+static void consider(irx_engine *e, irx__favourite favourite, int64_t due_ns)
+{
+    irx__preemption *p = &e->preemption;
+    if (e->now_ns < due_ns) {
+        irx__want(e, due_ns);
+    } else if (!has_struck_since(e, due_ns) && IRX__RULE(PREEMPT_STRIKES)) {
+        p->needs_strike = true; /* the row may be a dead member's */
+    } else {
+        irx__trace(e, "a candidate of higher priority has been stable: handing over");
+        p->best = favourite;
+        p->handed_ns = e->now_ns;
+        irx__drain_begin(e, IRX_REASON_TRANSFERRED, favourite.session);
+    }
+}
+
+void irx__preemption_advance(irx_engine *e, irx__favourites favourites)
 {
     irx__preemption *p = &e->preemption;
     p->needs_strike = false;
     if (e->role == IRX_ROLE_LEADER && p->handed_ns != 0) {
         learn(e);
     }
-    if (e->role != IRX_ROLE_LEADER || !favourite) {
-        p->session = (irx_id){0};
+    if (e->role != IRX_ROLE_LEADER || !favourites.best) {
+        p->best.session = p->oldest.session = (irx_id){0};
         return;
     }
-    if (!irx_id_equal(favourite->session, p->session) ||
-        !irx_id_equal(favourite->process, p->process)) {
-        p->session = favourite->session;
-        p->process = favourite->process;
-        p->since_ns = e->now_ns;
-    }
-    if (e->now_ns < due_at(e)) {
-        irx__want(e, due_at(e));
-    } else if (!has_struck_since(e, due_at(e)) && IRX__RULE(PREEMPT_STRIKES)) {
-        p->needs_strike = true; /* the row may be a dead member's */
+    const irx__favourite best = timed(e, favourites.best), oldest = timed(e, favourites.oldest);
+    p->best = best;
+    p->oldest = oldest;
+    const int64_t wait_ns = p->wait_ns > least_wait(e) ? p->wait_ns : least_wait(e);
+    const int64_t oldest_due_ns = oldest.since_ns + wait_ns + least_wait(e);
+    if (oldest_due_ns < best.since_ns + wait_ns && IRX__RULE(PREEMPT_OLDEST)) {
+        consider(e, oldest, oldest_due_ns);
     } else {
-        irx__trace(e, "a candidate of higher priority has been stable: handing over");
-        p->handed_ns = e->now_ns;
-        irx__drain_begin(e, IRX_REASON_TRANSFERRED, favourite->session);
+        consider(e, best, best.since_ns + wait_ns);
     }
 }

@@ -18,9 +18,15 @@ _Static_assert(IRX_PRIORITY_MAX < (long)ZERO, "a priority has 21 bits");
 /* Whitespace alone is no JSON. */
 static const char NOTHING[4] = {'n', 'u', 'l', 'l'};
 
+bool irx__preference_equals(irx__preference a, irx__preference b)
+{
+    return a.priority == b.priority && a.preempts == b.preempts &&
+           a.is_newest_first == b.is_newest_first;
+}
+
 bool irx__preference_is_default(irx__preference preference)
 {
-    return preference.priority == 0 && !preference.preempts && !preference.is_newest_first;
+    return irx__preference_equals(preference, (irx__preference){0});
 }
 
 bool irx__preference_fits(irx__preference preference, size_t length)

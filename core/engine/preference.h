@@ -15,6 +15,7 @@ typedef struct irx__preference {
 
 enum { IRX__PREFERENCE_BYTES = 32 };
 
+bool irx__preference_equals(irx__preference a, irx__preference b);
 bool irx__preference_is_default(irx__preference preference);
 /* Does a meta of this length leave room for the preference? */
 bool irx__preference_fits(irx__preference preference, size_t length);

@@ -57,11 +57,16 @@ typedef struct irx__glance {
     int64_t misses; /* glances in a row that showed none */
 } irx__glance;
 
+typedef struct irx__favourite {
+    irx_id session; /* none: there is none */
+    irx_id process;
+    int64_t since_ns; /* when this leader began to time it */
+} irx__favourite;
+
 /* The leader's wait for a candidate of higher priority; see preemption.c. */
 typedef struct irx__preemption {
-    irx_id session; /* of the favourite; none: there is none */
-    irx_id process;
-    int64_t since_ns;  /* when this leader first saw it */
+    irx__favourite best; /* after a handover, the one that it went to */
+    irx__favourite oldest;
     int64_t wait_ns;   /* as learnt from the last handover */
     int64_t handed_ns; /* when that began; 0: this member has led since */
     bool needs_strike;
@@ -146,6 +151,7 @@ struct irx_engine {
     const char *metas; /* of the step's member table */
     irx__preference preference;
     irx__preemption preemption;
+    bool has_new_standing; /* its preference or candidacy has changed since the start */
 
     /* presence of the holder */
     irx_id watched;

@@ -41,6 +41,8 @@ void irx__engine_recast(irx_engine *e, bool is_candidate, bool overtakes)
 
 void irx__engine_prefer(irx_engine *e, irx__preference preference, bool is_candidate)
 {
+    e->has_new_standing |=
+        is_candidate != e->options.candidate || !irx__preference_equals(preference, e->preference);
     e->preference = preference;
     e->options.candidate = is_candidate;
 }

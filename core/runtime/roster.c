@@ -3,6 +3,7 @@
  * members. */
 #include "base/utf8.h"
 #include "engine/member.h"
+#include "engine/rank.h"
 #include "medium/seat.h"
 #include "os/clock.h"
 #include "os/thread.h"
@@ -135,14 +136,13 @@ bool irx__roster_is_urgent(irx_election *e)
     if (e->departures == 0 || irx_id_equal(e->holder, e->session) || atomic_load(&e->grouping)) {
         return e->departures > 0;
     }
+    const irx_member *own = irx__roster_find(e, e->session);
     size_t ahead = 0;
     for (size_t i = 0; i < e->roster.count && ahead < e->departures + WATCHERS; i++) {
         const irx_member *row = &e->roster.members[i];
-        if (irx_id_equal(row->session, e->session)) {
-            break;
-        }
-        ahead +=
-            row->candidate && !irx_id_none(row->process) && !irx_id_equal(row->session, e->holder);
+        ahead += row->candidate && !irx_id_none(row->process) &&
+                 !irx_id_equal(row->session, e->holder) &&
+                 (!own || irx__ranks_before(row, own, e->roster.table->metas));
     }
     return ahead < e->departures + WATCHERS;
 }

@@ -41,6 +41,15 @@ REST_OVER               -
 ALONE_AFTER_READ        -
 STAGGER                 handover            lease  safe none              5000  0
 SUCCESSOR_FIRST         handover,liveness   lease  safe ask               5000  0
+PRIORITY_FIRST          handover,liveness   lease  safe prefer            5000  0
+NEWEST_FIRST            handover            lease  safe prefer            5000  0
+PREEMPT_STABLE          handover            lease  safe prefer            5000  0
+PREEMPT_STRIKES         -
+PREEMPT_LEARNS          -
+PREEMPT_OLDEST          -
+PREEMPT_NO_REST         -
+INELIGIBLE_YIELDS       handover            lease  safe prefer            5000  0
+LATE_STANDING           -
 GONE_MATCH              -
 GONE_SEEN               -
 SEEN_STAYS              liveness            lease  fast none              5000  0

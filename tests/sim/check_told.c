@@ -83,7 +83,9 @@ static void check_defeated(sim_world *w, int who, const irx_output *o, int64_t s
                  (unsigned long long)m->led.term);
     }
     bool succeeded = w->acquisitions[m->acquisition - 1].superseded; /* before it gave up */
-    if ((reason == IRX_REASON_RESIGNED || reason == IRX_REASON_TRANSFERRED) && !succeeded) {
+    bool rests =
+        reason == IRX_REASON_RESIGNED || (reason == IRX_REASON_TRANSFERRED && !m->is_preempted);
+    if (rests && !succeeded) {
         m->rest_until_ns = step_ns + m->options.timeout_ns / 2 * 3;
     }
     m->led = (irx_token){0};

@@ -202,6 +202,18 @@ static bool unseat(sim_world *w, int who, int64_t heard_ms)
     return true;
 }
 
+static bool change_standing(sim_world *w, int who, const sim_fault *fault)
+{
+    const sim_member *m = &w->members[who];
+    if (m->stopped > 0) {
+        return false;
+    }
+    irx__preference preference = m->preference;
+    preference.priority = fault->kind == SIM_PRIORITY ? (int32_t)fault->by : preference.priority;
+    sim_prefer(w, who, preference, fault->kind == SIM_PRIORITY && m->options.candidate);
+    return true;
+}
+
 static bool member_fault(sim_world *w, int who, const sim_fault *fault, size_t index)
 {
     sim_member *m = &w->members[who];
@@ -233,6 +245,8 @@ static bool member_fault(sim_world *w, int who, const sim_fault *fault, size_t i
         return true;
     case SIM_SILENCE: silence(w, who); return true;
     case SIM_PUBLISH: return sim_register_publish(w, who);
+    case SIM_PRIORITY:
+    case SIM_ELIGIBLE: return change_standing(w, who, fault);
     case SIM_STRAY: return sim_bus_stray(w, who, fault->by);
     default: return true; /* a window, and nothing else */
     }
@@ -333,6 +347,11 @@ void sim_fault_end(sim_world *w, size_t index, int who, uint32_t life)
         }
         break;
     case SIM_RATE: restore_rate(w, who); break;
+    case SIM_ELIGIBLE:
+        if (m->running && m->stopped == 0) {
+            sim_prefer(w, who, m->preference, !w->plan->observer[who]);
+        }
+        break;
     case SIM_STOP: sim_member_start(w, who); break;
     case SIM_SILENCE: sim_send(w, POST_PULSE, who, w->now_ns); break;
     default: break;

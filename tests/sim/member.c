@@ -76,6 +76,13 @@ void sim_member_drop(sim_world *w, int who, irx_channel channel, int64_t heard_n
     p->generation = m->generation[channel];
 }
 
+static void send_request(sim_world *w, int who, const irx_op *op, int64_t late_ns)
+{
+    sim_post *p = sim_send(w, POST_REQUEST, who, w->now_ns + sim_latency(w, who) + late_ns);
+    p->op = *op;
+    p->preference = w->members[who].preference;
+}
+
 void sim_member_submit(sim_world *w, int who, const irx_op *op)
 {
     sim_member *m = &w->members[who];
@@ -90,11 +97,11 @@ void sim_member_submit(sim_world *w, int who, const irx_op *op)
     if (sim_request_lost(w, who)) {
         return;
     }
-    sim_send(w, POST_REQUEST, who, w->now_ns + sim_latency(w, who))->op = *op;
+    send_request(w, who, op, 0);
     if (sim_open(w, m, SIM_REPEAT) && sim_draw(&w->random, 2) == 0) {
         int64_t late_ns =
             (int64_t)sim_draw(&w->random, (uint64_t)m->amount[SIM_REPEAT] + 1) * SIM_MS;
-        sim_send(w, POST_REQUEST, who, w->now_ns + sim_latency(w, who) + late_ns)->op = *op;
+        send_request(w, who, op, late_ns);
     }
 }
 
@@ -209,6 +216,7 @@ void sim_step(sim_world *w, int who, irx_input *input)
     if (!irx_id_equal(session, irx_engine_session(m->engine))) {
         m->last_op = 0; /* the answer to what its last life asked is stale */
     }
+    sim_preference_watch(w, who, input);
     sim_digest_fold(w, who, &w->outputs);
     sim_shadow_follow(w, who, input);
     sim_check_outputs(w, who, input->kind, &w->outputs);
@@ -284,6 +292,10 @@ void sim_member_open(sim_world *w, int who)
         seed[i] = sim_draw(&w->random, 0);
     }
     m->engine = irx_engine_init(m->engine, &m->options, seed);
+    irx__engine_note_metas(m->engine, sim_metas());
+    m->preference = (irx__preference){(int32_t)w->plan->priority[who], w->plan->preempts[who] != 0,
+                                      w->plan->newest[who] != 0};
+    irx__engine_prefer(m->engine, m->preference, m->options.candidate);
     if (w->plan->glances) {
         irx__engine_enable_glances(m->engine);
     }

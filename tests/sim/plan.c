@@ -89,6 +89,7 @@ static void draw_fault(const sim_plan *plan, uint64_t *random, sim_kind kind, si
     case SIM_RATE: fault->by = between(random, -500000, 500000); break;
     case SIM_STRAY: fault->by = between(random, 0, 7); break;
     case SIM_TRANSFER: fault->by = between(random, 0, plan->members - 1); break;
+    case SIM_PRIORITY: fault->by = between(random, SIM_PRIORITY_LEAST, SIM_PRIORITY_MOST); break;
     case SIM_WORK:
     case SIM_RACE: fault->for_ms = duration(random, 3000); break;
     default: break;
@@ -96,7 +97,7 @@ static void draw_fault(const sim_plan *plan, uint64_t *random, sim_kind kind, si
     bool instant = kind == SIM_DROP || kind == SIM_UNSEAT || kind == SIM_FAILOVER ||
                    kind == SIM_EVICT || kind == SIM_FLUSH || kind == SIM_CLOCKBACK ||
                    kind == SIM_RESIGN || kind == SIM_TRANSFER || kind == SIM_STRAY ||
-                   kind == SIM_PUBLISH;
+                   kind == SIM_PUBLISH || kind == SIM_PRIORITY;
     if (instant) {
         fault->for_ms = 0;
     }
@@ -281,6 +282,7 @@ static void draw_servers(sim_plan *plan, const sim_wish *wish)
 static sim_wish narrowed(const sim_wish *wish)
 {
     sim_wish narrow = *wish;
+    narrow.kinds &= ~SIM_PREFERRING;
     if (wish->servers > 0) {
         narrow.protocol = IRX_PROTOCOL_LEASE;
         narrow.takeover = wish->takeover != 0 ? wish->takeover : IRX_TAKEOVER_SAFE;
@@ -298,6 +300,24 @@ static void draw_habits(sim_plan *plan)
     for (int i = 0; i < SIM_MEMBERS_MAX; i++) {
         plan->ephemeral[i] = sim_draw(&random, 2) == 0;
         plan->linked[i] = sim_draw(&random, 2) == 0;
+    }
+}
+
+static void draw_preferences(sim_plan *plan, sim_kinds kinds)
+{
+    uint64_t random = plan->seed ^ UINT64_C(0x1d8e4e27c47d124f);
+    for (int i = 0; i < SIM_MEMBERS_MAX; i++) {
+        plan->priority[i] =
+            between(&random, SIM_PRIORITY_LEAST, SIM_PRIORITY_MOST) * (plan->seed % 4 != 0);
+        plan->preempts[i] = between(&random, 0, 1);
+        plan->newest[i] = between(&random, 0, 1);
+    }
+    for (int64_t left = between(&random, 0, plan->length_ms / 2000); left > 0; left--) {
+        sim_fault fault;
+        draw_fault(plan, &random, sim_draw(&random, 2) == 0 ? SIM_PRIORITY : SIM_ELIGIBLE, &fault);
+        if (kinds & SIM_BIT(fault.kind)) {
+            sim_plan_add(plan, fault);
+        }
     }
 }
 
@@ -337,10 +357,13 @@ void sim_plan_draw(sim_plan *plan, uint64_t seed, const sim_wish *wished)
         }
     } else {
         draw_habits(plan);
+        if (wished->kinds & SIM_PREFERRING) {
+            draw_preferences(plan, wished->kinds);
+        }
     }
 }
 
-/* A list by commas of kinds, sets, "all" and "none"; a minus leaves one out. */
+/* A list by commas of kinds, sets, "all", "prefer" and "none"; a minus leaves one out. */
 bool sim_kinds_parse(const char *text, sim_kinds *kinds)
 {
     char copy[SIM_TEXT_MAX];
@@ -357,6 +380,7 @@ bool sim_kinds_parse(const char *text, sim_kinds *kinds)
                 some |= SIM_BIT(i);
             }
         }
+        some |= strcmp(word, "prefer") == 0 ? SIM_PREFERRING : 0;
         if (some == 0 && strcmp(word, "none") != 0) {
             return false;
         }

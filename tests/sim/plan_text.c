@@ -79,6 +79,9 @@ void sim_plan_print(const sim_plan *plan, FILE *file)
     }
     print_row(file, "timeouts", plan->timeout_ms, plan->members, 1500);
     print_row(file, "rates", plan->rate_ppm, plan->members, 0);
+    print_row(file, "priorities", plan->priority, plan->members, 0);
+    print_row(file, "preempt", plan->preempts, plan->members, 0);
+    print_row(file, "newest", plan->newest, plan->members, 0);
     print_row(file, "starts", plan->start_ms, plan->members, 0);
     for (int i = 0; i < plan->members; i++) {
         if (plan->observer[i]) {
@@ -154,6 +157,12 @@ bool sim_head_parse(const char *line, sim_plan *plan)
         read_row(line + at, plan->timeout_ms);
     } else if (strcmp(word, "rates") == 0) {
         read_row(line + at, plan->rate_ppm);
+    } else if (strcmp(word, "priorities") == 0) {
+        read_row(line + at, plan->priority);
+    } else if (strcmp(word, "preempt") == 0) {
+        read_row(line + at, plan->preempts);
+    } else if (strcmp(word, "newest") == 0) {
+        read_row(line + at, plan->newest);
     } else if (strcmp(word, "starts") == 0) {
         read_row(line + at, plan->start_ms);
     } else if (strcmp(word, "observer") == 0 && number >= 1 && number <= SIM_MEMBERS_MAX) {

@@ -298,6 +298,7 @@ static void begin(sim_world *w, sim_drill kind, int leader)
         break;
     case SIM_DRILL_STOP:
         input.kind = IRX_IN_STOP;
+        w->drill.successor = sim_first_in_line(w, leader);
         w->drill.bound_ns = RELEASE_BOUND_NS;
         sim_step(w, leader, &input);
         sim_send(w, POST_START, leader, w->now_ns + away_ns);
@@ -339,7 +340,8 @@ void sim_quiet_lost(sim_world *w, int who, irx_reason reason)
     bool one_of_several = w->plan->servers > 2 &&
                           (w->drill.kind == SIM_DRILL_WIPE || w->drill.kind == SIM_DRILL_EVICT);
     bool costs = w->drill.on && w->drill.kind != SIM_DRILL_SCALE && !one_of_several;
-    if (w->now_ns < w->quiet_ns || reason == IRX_REASON_STORE_CHANGED || costs) {
+    bool preempted = reason == IRX_REASON_TRANSFERRED && w->members[who].is_preempted;
+    if (w->now_ns < w->quiet_ns || reason == IRX_REASON_STORE_CHANGED || costs || preempted) {
         return;
     }
     sim_fail(w, SIM_INV_LIVENESS, "member %d loses its term (%s) though all is quiet%s", who + 1,
@@ -381,8 +383,8 @@ void sim_quiet_led(sim_world *w, int who)
     bool at_once = w->now_ns - w->members[who].vacant_ns < 47 * SIM_MS / 10;
     bool first = w->plan->servers == 0 || w->members[who].led.term == w->drill.term + 1;
     if (w->drill.successor >= 0 && who != w->drill.successor && at_once && first) {
-        sim_fail(w, SIM_INV_HANDOVER, "member %d leads, not member %d, to whom it was transferred",
-                 who + 1, w->drill.successor + 1);
+        sim_fail(w, SIM_INV_HANDOVER, "member %d leads, not member %d, whose turn it was", who + 1,
+                 w->drill.successor + 1);
     }
 }
 
@@ -417,6 +419,9 @@ void sim_quiet_watch(sim_world *w)
     /* Rows of the dead are struck, rests are over, the deputy watches, who was away is back. */
     int64_t settled_ns = w->settled_ns + 6 * longest_timeout_ns(w);
     if (w->now_ns < settled_ns || w->now_ns < w->quiet_ns + 2 * longest_timeout_ns(w)) {
+        return;
+    }
+    if (sim_awaits_preemption(w, leader, longest_timeout_ns(w))) {
         return;
     }
     if (w->drill.on && (w->drill.kind == SIM_DRILL_WIPE || w->drill.kind == SIM_DRILL_EVICT ||

@@ -179,7 +179,7 @@ static irx_outcome apply(sim_world *w, int who, sim_server *s, const irx_op *op,
         sim_store_push(w, who);
     }
     if (status != IRX_RESULT_EPOCH) {
-        sim_store_change_table(w, op, join);
+        sim_store_change_table(w, op, (irx__preference){0}, join);
     }
     return status;
 }

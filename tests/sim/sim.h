@@ -52,7 +52,9 @@ enum { SIM_MEMBERS_MAX = 9, SIM_FAULTS_MAX = 96, SIM_TEXT_MAX = 320 };
     X(RACE,     "race",     ASK,     "work begins between the engine's look at it and the next snapshot")      \
     X(SILENCE,  "silence",  ASK,     "the application's own loop shows no life")                                \
     X(PUBLISH,  "publish",  ASK,     "publishes a value, if it leads; a stopped one as soon as it goes on")    \
-    X(VOTERS,   "voters",   STORE,   "it counts with one server more, or no longer: only with several servers")
+    X(VOTERS,   "voters",   STORE,   "it counts with one server more, or no longer: only with several servers") \
+    X(PRIORITY, "priority", ASK,     "its priority becomes `by`: only with preferences")                       \
+    X(ELIGIBLE, "eligible", ASK,     "it is no candidate for a time: only with preferences")
 // clang-format on
 
 typedef enum sim_kind {
@@ -66,6 +68,11 @@ typedef enum sim_kind {
 /* Bit masks of kinds. */
 typedef uint64_t sim_kinds;
 #define SIM_BIT(kind) (UINT64_C(1) << (kind))
+
+/* Plans have preferences if one of these is wished. */
+#define SIM_PREFERRING (SIM_BIT(SIM_PRIORITY) | SIM_BIT(SIM_ELIGIBLE))
+
+enum { SIM_PRIORITY_LEAST = -1, SIM_PRIORITY_MOST = 2 };
 
 typedef struct sim_fault {
     int64_t at_ms;
@@ -90,6 +97,9 @@ typedef struct sim_plan {
     int64_t rate_ppm[SIM_MEMBERS_MAX];   /* what clocks do, within the drift */
     int64_t start_ms[SIM_MEMBERS_MAX];
     bool observer[SIM_MEMBERS_MAX];
+    int64_t priority[SIM_MEMBERS_MAX];
+    int64_t preempts[SIM_MEMBERS_MAX]; /* 0 or 1 */
+    int64_t newest[SIM_MEMBERS_MAX];   /* 0 or 1 */
     bool ephemeral[SIM_MEMBERS_MAX];
     bool linked[SIM_MEMBERS_MAX]; /* it has links to those whom it watches */
     bool larger[SIM_MEMBERS_MAX]; /* it begins with one server more, as while the set is changed */
@@ -164,6 +174,8 @@ typedef struct sim_report {
     uint64_t elected_if_gone;
     uint64_t elected_by_votes;
     uint64_t draining;
+    uint64_t preemptions;
+    int64_t longest_handover_ns; /* from the end of a preempted leadership to the next */
     uint64_t started;
     uint64_t stopped;
     uint64_t defeated[IRX_REASON_FORKED + 1];

@@ -119,10 +119,13 @@ void sim_store_push(sim_world *w, int sender)
     }
 }
 
-void sim_store_change_table(sim_world *w, const irx_op *op, uint64_t *join)
+void sim_store_change_table(sim_world *w, const irx_op *op, irx__preference preference,
+                            uint64_t *join)
 {
     if (op->kind == IRX_OP_JOIN) {
-        const irx__joiner who = {.process = op->process, .label = ""};
+        char meta[2 * IRX__PREFERENCE_BYTES];
+        const irx__joiner who = {op->process, "", meta,
+                                 irx__preference_append(preference, meta, 0)};
         bool changed;
         irx__table_join(&w->table, op, &who, SIM_ROWS_MAX, join, &changed, NULL);
         w->table_version++;
@@ -153,6 +156,9 @@ void sim_store_add_table(const sim_world *w, const sim_member *m, const irx_op *
         }
         memcpy(reply->rows, w->table.rows, w->table.count * sizeof *reply->rows);
     }
+    for (size_t i = 0; i < reply->row_count; i++) {
+        sim_meta_point(&reply->rows[i], irx__preference_of(&reply->rows[i], w->table.metas));
+    }
 }
 
 /* Who votes from now on: for the transcript. */
@@ -171,8 +177,10 @@ static void say_voters(sim_world *w, const irx_op *op, const irx_record *before)
     sim_say(w, "store: voters of term %llu:%s", (unsigned long long)r->term, text);
 }
 
-static irx_outcome apply(sim_world *w, int who, const irx_op *op, uint64_t *join)
+static irx_outcome apply(sim_world *w, const sim_post *request, uint64_t *join)
 {
+    const int who = request->member;
+    const irx_op *op = &request->op;
     irx__ledger_facts facts = {
         .epoch =
             compares_identity(op->kind) || irx_id_none(w->epoch) ? sim_store_identify(w) : w->epoch,
@@ -221,7 +229,7 @@ static irx_outcome apply(sim_world *w, int who, const irx_op *op, uint64_t *join
         sim_store_push(w, who);
     }
     if (status != IRX_RESULT_EPOCH) {
-        sim_store_change_table(w, op, join);
+        sim_store_change_table(w, op, request->preference, join);
     }
     if (op->kind == IRX_OP_LEAVE) {
         sim_store_push(w, who);
@@ -239,7 +247,7 @@ void sim_store_serve(sim_world *w, const sim_post *request)
     }
     bool refused = w->now_ns < w->refuse_until_ns && writes(op->kind);
     uint64_t join = 0;
-    irx_outcome status = refused ? IRX_RESULT_FAILED : apply(w, who, op, &join);
+    irx_outcome status = refused ? IRX_RESULT_FAILED : apply(w, request, &join);
     if (request->life != m->life || sim_reply_lost(w, who)) {
         return;
     }

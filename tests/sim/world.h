@@ -3,6 +3,7 @@
 #ifndef SIM_WORLD_H
 #define SIM_WORLD_H
 
+#include "engine/preference.h"
 #include "ledger/ledger.h"
 #include "ledger/table.h"
 #include "several.h"
@@ -63,6 +64,7 @@ typedef struct sim_post {
     uint64_t losses; /* of the store's data, when it answered */
     irx_id id;
     irx_op op;
+    irx__preference preference; /* of a request's sender */
     irx_result result;
     irx__stamp
         stamp; /* of a request to one of several servers; of its reply, what that one sealed */
@@ -86,9 +88,12 @@ typedef struct sim_member {
     sim_voting voting;
     sim_publisher publisher;
     irx_engine_options options;
-    uint32_t life; /* grows at every death */
-    bool running;  /* the process lives */
-    bool handle;   /* its election is started */
+    irx__preference preference;
+    bool is_preempted;  /* its last drain was its own idea */
+    int64_t elected_ns; /* on its clock */
+    uint32_t life;      /* grows at every death */
+    bool running;       /* the process lives */
+    bool handle;        /* its election is started */
 
     /* clock: local = local_base + (true - true_base) * rate */
     int64_t local_base_ns;
@@ -247,6 +252,7 @@ typedef struct sim_world {
     int64_t epoch_ns;   /* the last change of epoch */
     int64_t settled_ns; /* since when the same one leads */
     int leader;
+    int64_t preempted_ns; /* when a preempted leadership ended; 0: somebody has led since */
     int64_t end_ns;
     int drills_left;
     struct {
@@ -340,7 +346,8 @@ bool sim_register_asked(const irx_result *result);
 /* store.c */
 void sim_store_serve(sim_world *w, const sim_post *request);
 void sim_store_push(sim_world *w, int sender);
-void sim_store_change_table(sim_world *w, const irx_op *op, uint64_t *join);
+void sim_store_change_table(sim_world *w, const irx_op *op, irx__preference preference,
+                            uint64_t *join);
 void sim_store_add_table(const sim_world *w, const sim_member *m, const irx_op *op,
                          sim_post *reply);
 irx_id sim_store_identify(sim_world *w);
@@ -387,6 +394,17 @@ void sim_check_outputs(sim_world *w, int who, irx_input_kind kind, const irx_out
 void sim_rests_are_over(sim_world *w, int leader, bool named);
 void sim_check_event(sim_world *w, int who, const irx_output *output, int64_t step_ns);
 void sim_check_snapshot(sim_world *w, int who, const irx_snapshot *snapshot, int64_t step_ns);
+
+/* preferences.c */
+/* One meta for each preference; the rows that members receive refer to these. */
+const char *sim_metas(void);
+void sim_meta_point(irx_member *row, irx__preference preference);
+void sim_prefer(sim_world *w, int who, irx__preference preference, bool is_candidate);
+void sim_preference_watch(sim_world *w, int who, const irx_input *input);
+/* The candidate that should succeed this leader, or -1. */
+int sim_first_in_line(const sim_world *w, int leader);
+/* In the quiet time: is a preemption still to come? Fails the run if it is overdue. */
+bool sim_awaits_preemption(sim_world *w, int leader, int64_t timeout_ns);
 
 /* shadow.c */
 void sim_shadow_begin(sim_world *w, int who, irx_message_kind kind);

@@ -1,0 +1,271 @@
+/* Who claims first, when a leader hands over unasked, and what an ineligible member does. */
+#include "cmocka_all.h"
+#include "driver.h"
+#include "engine/preference.h"
+
+enum { TIMEOUT_MS = 1500, STABLE_MS = 3 * TIMEOUT_MS, META_BYTES = 64, OWN_JOIN = 50 };
+
+static const irx__preference PLAIN = {0}, NEWEST = {.is_newest_first = true};
+static const irx__preference HIGH = {.priority = 1}, EAGER = {.priority = 1, .preempts = true};
+
+static driver *d;
+static char metas[8 * META_BYTES];
+
+static int setup(void **state)
+{
+    (void)state;
+    const irx_engine_options options = driver_options();
+    d = driver_new(&options);
+    irx__engine_note_metas(d->engine, metas);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    driver_free(d);
+    return 0;
+}
+
+static void write_preference(size_t index, irx__preference preference)
+{
+    irx_member *row = &d->members[index];
+    row->meta_at = (uint32_t)index * META_BYTES;
+    row->meta_length = (uint32_t)irx__preference_append(preference, metas + row->meta_at, 0);
+}
+
+/* Its session and its process are id_of(join). */
+static void add(uint64_t join, irx__preference preference)
+{
+    driver_add_member(d, id_of(join), join);
+    write_preference(d->member_count - 1, preference);
+    driver_do(d, IRX_IN_WAKE);
+}
+
+static void remove_last(void)
+{
+    d->member_count--;
+    driver_do(d, IRX_IN_WAKE);
+}
+
+static void change(irx__preference preference, bool is_candidate)
+{
+    irx__engine_prefer(d->engine, preference, is_candidate);
+    driver_do(d, IRX_IN_META);
+}
+
+/* Grants every request for so long, or until one of this kind. Returns the time that passed. */
+static int64_t serve_until(irx_op_kind kind, int64_t ms)
+{
+    int64_t passed_ms = 0;
+    while (passed_ms < ms && !driver_asks(d, kind)) {
+        if (d->op.id != 0) {
+            driver_ok(d);
+        } else {
+            driver_advance(d, 1);
+            passed_ms++;
+        }
+    }
+    return passed_ms;
+}
+
+static void expect_handover(uint64_t to, int64_t after_ms)
+{
+    assert_in_range(serve_until(IRX_OP_RELEASE, after_ms + 10), after_ms - 5, after_ms + 5);
+    assert_true(irx_id_equal(d->op.successor, id_of(to)));
+}
+
+static void expect_no_handover(int64_t ms)
+{
+    assert_int_equal(serve_until(IRX_OP_RELEASE, ms), ms);
+    assert_true(driver_leads(d));
+}
+
+static bool claims_at_once(irx__preference own, uint64_t join, irx__preference other)
+{
+    teardown(NULL);
+    setup(NULL);
+    irx__engine_prefer(d->engine, own, true);
+    add(join, other);
+    const irx_record record = vacant(7);
+    driver_join(d, &record);
+    const bool is_first = driver_asks(d, IRX_OP_CLAIM);
+    assert_in_range(serve_until(IRX_OP_CLAIM, 100), 0, 11);
+    return is_first;
+}
+
+static void a_higher_priority_claims_first(void **state)
+{
+    (void)state;
+    assert_true(claims_at_once(HIGH, OWN_JOIN - 1, PLAIN));
+    assert_false(claims_at_once(PLAIN, OWN_JOIN + 1, HIGH));
+    assert_true(claims_at_once(PLAIN, OWN_JOIN - 1, (irx__preference){.priority = -1}));
+    assert_true(claims_at_once(HIGH, OWN_JOIN + 1, NEWEST));
+    assert_false(claims_at_once(HIGH, OWN_JOIN - 1, HIGH));
+}
+
+static void the_newest_claims_first_where_that_is_asked(void **state)
+{
+    (void)state;
+    assert_true(claims_at_once(NEWEST, OWN_JOIN - 1, NEWEST));
+    assert_false(claims_at_once(NEWEST, OWN_JOIN + 1, NEWEST));
+    assert_true(claims_at_once(NEWEST, OWN_JOIN - 1, PLAIN));
+    assert_false(claims_at_once(PLAIN, OWN_JOIN + 1, NEWEST));
+}
+
+static void preemption_needs_the_option_and_a_higher_candidate(void **state)
+{
+    (void)state;
+    driver_lead(d);
+    add(60, HIGH);
+    add(61, (irx__preference){.preempts = true, .is_newest_first = true});
+    add(62, EAGER);
+    d->members[d->member_count - 1].candidate = false;
+    expect_no_handover(3 * STABLE_MS);
+    write_preference(0, (irx__preference){.preempts = true});
+    change((irx__preference){.preempts = true}, true);
+    expect_handover(60, STABLE_MS);
+}
+
+static void a_new_presence_begins_the_wait_anew(void **state)
+{
+    (void)state;
+    driver_lead(d);
+    add(60, EAGER);
+    expect_no_handover(STABLE_MS - 100);
+    d->members[1].process = id_of(99);
+    expect_handover(60, STABLE_MS);
+}
+
+static void a_dead_favourite_is_struck_instead(void **state)
+{
+    (void)state;
+    driver_lead(d);
+    expect_no_handover(TIMEOUT_MS / 2); /* so that no periodic STRIKE coincides */
+    add(60, EAGER);
+    expect_no_handover(STABLE_MS);
+    assert_true(driver_asks(d, IRX_OP_STRIKE));
+    d->member_count--;
+    expect_no_handover(STABLE_MS);
+}
+
+static void the_best_of_two_favourites_is_chosen(void **state)
+{
+    (void)state;
+    driver_lead(d);
+    add(60, EAGER);
+    expect_no_handover(1000);
+    add(61, (irx__preference){.priority = 2, .preempts = true});
+    expect_handover(61, STABLE_MS);
+}
+
+static void a_restarting_favourite_does_not_block_a_stable_one(void **state)
+{
+    (void)state;
+    const irx__preference highest = {.priority = 2, .preempts = true};
+    driver_lead(d);
+    add(60, EAGER);
+    for (uint64_t join = 61; join < 69; join++) {
+        add(join, highest);
+        expect_no_handover(1000);
+        d->member_count--;
+    }
+    add(69, highest);
+    expect_handover(60, 2 * STABLE_MS - 8000);
+}
+
+static void hand_over_in_vain(void)
+{
+    driver_lead(d);
+    add(60, EAGER);
+    expect_handover(60, STABLE_MS);
+}
+
+static void a_hung_favourite_costs_one_stagger(void **state)
+{
+    (void)state;
+    hand_over_in_vain();
+    assert_in_range(serve_until(IRX_OP_CLAIM, TIMEOUT_MS), 10, 20);
+}
+
+static void a_leadership_that_came_back_waits_twice_as_long(void **state)
+{
+    (void)state;
+    hand_over_in_vain();
+    const int64_t lasted_ms = STABLE_MS + serve_until(IRX_OP_CLAIM, 2 * TIMEOUT_MS);
+    remove_last();
+    driver_ok(d);
+    add(61, EAGER);
+    expect_handover(61, 2 * lasted_ms);
+}
+
+static void an_ineligible_leader_drains_and_stays_out(void **state)
+{
+    (void)state;
+    driver_lead(d);
+    driver_events(d);
+    d->work = 1;
+    change(PLAIN, false);
+    assert_string_equal(driver_events(d), "draining resigned, role draining");
+    assert_in_range(serve_until(IRX_OP_JOIN, 1000), 0, 999);
+    assert_false(d->op.candidate);
+    d->members[0].candidate = false;
+    assert_int_equal(serve_until(IRX_OP_RELEASE, 1000), 1000);
+    d->work = 0;
+    assert_in_range(serve_until(IRX_OP_RELEASE, 1000), 0, 1);
+    assert_int_equal(serve_until(IRX_OP_CLAIM, STABLE_MS), STABLE_MS);
+    d->members[0].candidate = true;
+    change(PLAIN, true);
+    assert_in_range(serve_until(IRX_OP_CLAIM, 100), 0, 1);
+}
+
+static void a_claim_that_lands_after_a_withdrawal_is_released(void **state)
+{
+    (void)state;
+    const irx_record record = vacant(7);
+    driver_join(d, &record);
+    assert_true(driver_asks(d, IRX_OP_CLAIM));
+    change(PLAIN, false);
+    driver_ok(d);
+    assert_false(driver_leads(d));
+    assert_true(driver_asks(d, IRX_OP_RELEASE));
+}
+
+static void a_row_with_an_old_standing_is_written_anew(void **state)
+{
+    (void)state;
+    driver_lead(d);
+    write_preference(0, HIGH);
+    change(HIGH, true);
+    serve_until(IRX_OP_JOIN, TIMEOUT_MS);
+    driver_ok(d);
+    assert_int_equal(serve_until(IRX_OP_JOIN, STABLE_MS), STABLE_MS);
+    write_preference(0, PLAIN);
+    assert_in_range(serve_until(IRX_OP_JOIN, STABLE_MS), 0, TIMEOUT_MS);
+    driver_ok(d);
+    assert_false(driver_asks(d, IRX_OP_JOIN));
+    write_preference(0, HIGH);
+    d->members[0].candidate = false;
+    assert_in_range(serve_until(IRX_OP_JOIN, STABLE_MS), 0, TIMEOUT_MS);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_higher_priority_claims_first),
+        TEST(the_newest_claims_first_where_that_is_asked),
+        TEST(preemption_needs_the_option_and_a_higher_candidate),
+        TEST(a_new_presence_begins_the_wait_anew),
+        TEST(a_dead_favourite_is_struck_instead),
+        TEST(the_best_of_two_favourites_is_chosen),
+        TEST(a_restarting_favourite_does_not_block_a_stable_one),
+        TEST(a_hung_favourite_costs_one_stagger),
+        TEST(a_leadership_that_came_back_waits_twice_as_long),
+        TEST(an_ineligible_leader_drains_and_stays_out),
+        TEST(a_claim_that_lands_after_a_withdrawal_is_released),
+        TEST(a_row_with_an_old_standing_is_written_anew),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,135 @@
+/* Preferences in the simulator: every invariant under every fault, and how often leadership moves. */
+#include "cmocka_all.h"
+#include "sim.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static sim_report run(const sim_plan *plan)
+{
+    sim_report report = {0};
+    sim_run(plan, &report, NULL);
+    if (report.failed != SIM_INV_NONE) {
+        sim_plan_print(plan, stderr);
+        fail_msg("%s: %s", sim_invariant_word(report.failed), report.failure);
+    }
+    return report;
+}
+
+static void every_invariant_holds_under_all_faults(void **state)
+{
+    (void)state;
+    const char *tests = getenv("INTERREX_TESTS");
+    const uint64_t seeds = tests && strcmp(tests, "all") == 0 ? 10000 : 600;
+    sim_wish wish = {0};
+    assert_true(sim_kinds_parse("all,prefer", &wish.kinds));
+    uint64_t preemptions = 0, priorities = 0, withdrawals = 0;
+    for (uint64_t seed = 1; seed <= seeds; seed++) {
+        sim_plan plan;
+        sim_plan_draw(&plan, seed, &wish);
+        const sim_report report = run(&plan);
+        preemptions += report.preemptions;
+        priorities += report.faults[SIM_PRIORITY];
+        withdrawals += report.faults[SIM_ELIGIBLE];
+    }
+    assert_true(preemptions > 100 && priorities > 100 && withdrawals > 100);
+}
+
+/* Four members that start in turn; the last is the favourite. */
+static sim_plan with_favourite(uint64_t seed, int64_t length_ms)
+{
+    sim_plan plan;
+    sim_plan_default(&plan);
+    plan.seed = seed;
+    plan.members = 4;
+    plan.length_ms = length_ms;
+    plan.protocol = seed % 2 == 0 ? IRX_PROTOCOL_LEASE : IRX_PROTOCOL_QUORUM;
+    for (int i = 0; i < plan.members; i++) {
+        plan.start_ms[i] = (int64_t)i * 100;
+    }
+    plan.priority[3] = 2;
+    plan.preempts[3] = 1;
+    return plan;
+}
+
+static void add_crash_loop(sim_plan *plan, int64_t period_ms, int64_t away_ms)
+{
+    for (int64_t at_ms = period_ms; at_ms < plan->length_ms; at_ms += period_ms) {
+        sim_plan_add(plan, (sim_fault){at_ms, SIM_CRASH, 3, away_ms, 0});
+    }
+}
+
+static void a_crash_loop_causes_at_most_two_handovers(void **state)
+{
+    (void)state;
+    static const int64_t PERIODS_MS[] = {1000, 3000, 5000, 6500, 9000, 20000, 100000, 500000};
+    for (size_t i = 0; i < sizeof PERIODS_MS / sizeof PERIODS_MS[0]; i++) {
+        for (uint64_t seed = 0; seed < 4; seed++) {
+            sim_plan plan = with_favourite(seed, 12 * PERIODS_MS[i]);
+            add_crash_loop(&plan, PERIODS_MS[i], seed < 2 ? 100 : 900);
+            const sim_report report = run(&plan);
+            assert_in_range(report.preemptions, PERIODS_MS[i] >= 9000,
+                            PERIODS_MS[i] < 4500 ? 0 : 2);
+            assert_in_range(report.elected, 1, 1 + 2 * report.preemptions);
+        }
+    }
+}
+
+static void a_crash_loop_does_not_keep_a_stable_candidate_waiting(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 4; seed++) {
+        sim_plan plan = with_favourite(seed, 30000);
+        plan.priority[2] = plan.preempts[2] = 1;
+        add_crash_loop(&plan, 2000, 100);
+        const sim_report report = run(&plan);
+        assert_int_equal(report.preemptions, 1);
+        assert_int_equal(report.elected, 2);
+    }
+}
+
+/* A frozen process keeps its presence. The tries become rarer, and none costs a takeover delay. */
+static void a_hung_favourite_costs_one_stagger(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 8; seed++) {
+        sim_plan plan = with_favourite(seed, 120000);
+        plan.members = seed < 4 ? 4 : 2;
+        plan.priority[1] = plan.preempts[1] = seed >= 4;
+        sim_plan_add(&plan, (sim_fault){2000, SIM_PAUSE, plan.members - 1, plan.length_ms, 0});
+        const sim_report report = run(&plan);
+        assert_in_range(report.preemptions, 1, 8);
+        assert_int_equal(report.elected, report.preemptions + 1);
+        assert_in_range(report.longest_handover_ns, 1, 50 * SIM_MS);
+    }
+}
+
+/* Four old members are replaced one by one, the leader first, each after its replacement is up. */
+static void newest_first_makes_a_rolling_deploy_one_handover(void **state)
+{
+    (void)state;
+    for (int64_t is_newest = 0; is_newest <= 1; is_newest++) {
+        sim_plan plan;
+        sim_plan_default(&plan);
+        plan.members = 8;
+        for (int i = 0; i < 4; i++) {
+            plan.newest[i] = plan.newest[4 + i] = is_newest;
+            plan.start_ms[i] = (int64_t)i * 100;
+            plan.start_ms[4 + i] = 3000 + (int64_t)i * 1000;
+            sim_plan_add(&plan, (sim_fault){plan.start_ms[4 + i] + 200, SIM_STOP, i, 0, 0});
+        }
+        assert_int_equal(run(&plan).elected, is_newest ? 2 : 5);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_invariant_holds_under_all_faults),
+        cmocka_unit_test(a_crash_loop_causes_at_most_two_handovers),
+        cmocka_unit_test(a_crash_loop_does_not_keep_a_stable_candidate_waiting),
+        cmocka_unit_test(a_hung_favourite_costs_one_stagger),
+        cmocka_unit_test(newest_first_makes_a_rolling_deploy_one_handover),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

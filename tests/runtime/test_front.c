@@ -170,6 +170,53 @@ static void a_distant_member_that_nears_the_front_fetches_the_table(void **state
     assert_int_equal(rows_held(member[LAST - 2], MEMBERS + 10), MEMBERS + 10);
 }
 
+static void rejoin_with(int index, const char *priority)
+{
+    char most[12];
+    snprintf(most, sizeof most, "%u", 1000 + opened++);
+    irx_election_close(member[index]);
+    member[index] =
+        open_election(redis_server_url(server), "crowd", "heartbeat_ms", "60000", "timeout_ms",
+                      "300000", "max_members", most, "links", "off", "priority", priority, NULL);
+    assert_int_equal(irx_election_start(member[index]), 0);
+    expect_event(member[index], IRX_STARTED);
+}
+
+static void await_whole_table(irx_election *election)
+{
+    for (const int64_t until_ms = now_ms() + PATIENCE_MS; rows_held(election, MEMBERS) < MEMBERS;
+         sleep_ms(1)) {
+        assert_true(now_ms() < until_ms);
+    }
+}
+
+/* On a busy machine it may lose a race of a few milliseconds; by age it would lose them all. */
+static void a_distant_member_of_higher_priority_succeeds_the_leader(void **state)
+{
+    (void)state;
+    rejoin_with(LAST, "1");
+    await_whole_table(member[LAST]);
+    for (int leader = 0, round = 0; leader != LAST; round++) {
+        assert_true(round < 3);
+        assert_int_equal(irx_election_resign(member[leader]), 0);
+        for (const int64_t until_ms = now_ms() + PATIENCE_MS;
+             !irx_election_is_leader(member[leader]); sleep_ms(1)) {
+            assert_true(now_ms() < until_ms);
+            leader = (leader + 1) % MEMBERS;
+        }
+    }
+}
+
+static void a_front_of_lower_priority_makes_a_member_fetch_the_table(void **state)
+{
+    (void)state;
+    rejoin_with(1, "-1");
+    for (int i = 2; i < MEMBERS; i++) {
+        rejoin_with(i, "0");
+    }
+    await_whole_table(member[LAST]);
+}
+
 static void a_distant_member_can_be_given_the_lead_and_pass_it_on(void **state)
 {
     (void)state;
@@ -233,6 +280,8 @@ int main(void)
         TEST(a_broadcast_fetches_no_table),
         TEST(a_distant_member_can_be_given_the_lead_and_pass_it_on),
         TEST(a_distant_member_that_nears_the_front_fetches_the_table),
+        TEST(a_distant_member_of_higher_priority_succeeds_the_leader),
+        TEST(a_front_of_lower_priority_makes_a_member_fetch_the_table),
         TEST(a_silent_server_leaves_the_front_until_it_answers),
         TEST(an_acl_without_the_log_still_admits_a_member),
     };

@@ -40,7 +40,7 @@ spec:
         - name: billing
           image: billing:1.0 # your image, with the interrex command in it
           # Append `-- PROGRAM` to run it on the leader, or ask localhost:8080/leader from another container.
-          command: [interrex, run, --name, billing, --http, '0.0.0.0:8080']
+          command: [interrex, run, --name, billing, --successor, newest, --http, '0.0.0.0:8080']
           env:
             - name: POD
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

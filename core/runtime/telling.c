@@ -60,6 +60,11 @@ void irx__drive_connected(irx_election *e, bool connected)
 
 static void stopped(irx_election *e)
 {
+    pthread_mutex_lock(&e->lock);
+    if (e->pending == 0) { /* if it stopped by itself, the next start must count as one */
+        e->wanted = e->wanted_told = false;
+    }
+    pthread_mutex_unlock(&e->lock);
     e->active = false;
     irx__drive_connected(e, false);
     e->started = false;

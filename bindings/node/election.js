@@ -53,8 +53,12 @@ class Election extends EventEmitter {
   [Symbol.for('interrex.workFailed')] = () => this.#handle.workFailed(); // for @interrex/nestjs
   [Symbol.for('interrex.refresh')] = () => this.#conversation.refreshMembers(); // for compat
 
-  /** `Handle` is for test doubles and groups. `within` is what a group's elections share: { shaped, pulse }. */
-  constructor(options, Handle = native.Handle, within = undefined) {
+  /**
+   * @param {any} options
+   * @param {any} Handle - for test doubles and groups
+   * @param {{ shaped: any, pulse: Pulse }} [within] - what a group's elections share
+   */
+  constructor(options, Handle = native.Handle, within) {
     super();
     const { url, pairs, meta, stallLimitMs, name, mayLead } = within?.shaped ?? shape(options);
     this.#handle = openHandle(Handle, options, url, pairs);

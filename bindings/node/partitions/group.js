@@ -171,7 +171,10 @@ class Partitions extends EventEmitter {
     const written = this.#election.setEligible(isEligible);
     this.#follow();
     const done = Promise.all([written, this.#drained()]).then(() => {});
-    written.catch((error) => error instanceof TypeError || done.catch(() => {}));
+    // As for an election, only a programming error may become an unhandled rejection.
+    written.catch((error) => {
+      if (!(error instanceof TypeError)) done.catch(() => {});
+    });
     return done;
   }
 

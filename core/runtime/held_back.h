@@ -8,7 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-enum { IRX__HELD_BACK_MAX = 64, IRX__HELD_BACK_BYTES_MAX = 1 << 20 };
+/* As many as the event queue holds. */
+enum { IRX__HELD_BACK_MAX = 1024, IRX__HELD_BACK_BYTES_MAX = 8 << 20 };
 
 typedef struct irx__held_message {
     struct irx__held_message *next;

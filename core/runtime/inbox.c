@@ -86,6 +86,7 @@ static void doubt(irx_election *e, irx_id from, const void *bytes, size_t length
 {
     if (!irx__held_back_keep(&e->held_back, from, bytes, length, e->last_op.id)) {
         irx__count(&e->counters.messages_dropped);
+        irx__events_miss(&e->events);
         return;
     }
     irx_input input = {.kind = IRX_IN_HINT};

@@ -311,6 +311,9 @@ static void what_can_not_be_held_back_is_counted(void **state)
     counts before = counted();
     on_loop(e, bring_too_many);
     assert_int_equal(counted().dropped - before.dropped, 3);
+    irx_event *warning = await_event(e, IRX_WARNING);
+    assert_int_equal(warning->error.code, IRX_EOVERFLOW);
+    irx_event_free(warning);
     for (int i = 0; i < IRX__HELD_BACK_MAX; i++) {
         irx_event_free(await_message(e, "hello"));
     }

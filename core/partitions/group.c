@@ -39,9 +39,11 @@ bool irx__group_take(irx__group *g, const irx_member *rows, size_t count, const 
         irx__peer *peer = &peers[i];
         const char *meta = rows[i].meta_length > 0 ? metas + rows[i].meta_at : "";
         peer->session = rows[i].session;
-        peer->agrees = irx__card_read(meta, rows[i].meta_length, &peer->card) &&
-                       peer->card.count == g->card.count && peer->card.digest == g->card.digest;
-        peer->is_rival = !peer->agrees && rows[i].candidate;
+        const bool has_card = irx__card_read(meta, rows[i].meta_length, &peer->card);
+        peer->agrees =
+            has_card && peer->card.count == g->card.count && peer->card.digest == g->card.digest;
+        peer->is_candidate = rows[i].candidate;
+        peer->is_rival = !peer->agrees && (has_card || peer->is_candidate);
         if (!peer->agrees) {
             peer->card = (irx__card){0};
         }
@@ -68,14 +70,24 @@ static irx__peer *find(const irx__group *g, irx_id session)
 /* ---- joining --------------------------------------------------------------------------------- */
 
 /* Rows with other partitions may be those of dead members, so the group's leader decides: this member
- * is in the wrong only if that has other partitions and lives. */
+ * is in the wrong if that has other partitions and lives. If this member leads, it evicts the dead. A
+ * rival that remains is frozen, since it would have led first, or else it is ineligible and alive. */
 static void admit(irx__group *g, const irx__group_facts *facts)
 {
-    bool has_rival = false;
+    bool has_rival = false, has_idle_rival = false;
     for (size_t i = 0; i < g->peer_count; i++) {
         has_rival = has_rival || g->peers[i].is_rival;
+        has_idle_rival = has_idle_rival || (g->peers[i].is_rival && !g->peers[i].is_candidate);
+    }
+    if (has_rival && irx_id_equal(facts->holder, facts->session)) {
+        g->rivalled_ns = g->rivalled_ns == 0 ? facts->now_ns : g->rivalled_ns;
+        const bool has_waited = facts->now_ns - g->rivalled_ns >= facts->timeout_ns / 2 * 3;
+        g->is_admitted = has_waited && !has_idle_rival;
+        g->is_mismatched = has_waited && has_idle_rival;
+        return;
     }
     const irx__peer *holder = find(g, facts->holder);
+    g->rivalled_ns = 0;
     g->is_admitted = !has_rival || (holder && holder->agrees) || IRX__LEFT_OUT(SHARE_AGREED);
     g->is_mismatched = !g->is_admitted && holder && facts->is_holder_alive;
 }

@@ -25,7 +25,8 @@ typedef struct irx__group_facts {
 typedef struct irx__peer {
     irx_id session;
     bool agrees;   /* its card has the same partitions */
-    bool is_rival; /* a candidate with other partitions, or with none */
+    bool is_rival; /* it has other partitions, or is a candidate without any */
+    bool is_candidate;
     bool is_down;
     irx__card card;
 } irx__peer;
@@ -46,6 +47,7 @@ typedef struct irx__group {
     uint32_t owners[IRX_PARTITIONS_MAX]; /* of each partition, as an index into the peers */
     bool is_planned;                     /* `owners` and all that follows from them are current */
     irx__group_facts last;
+    int64_t rivalled_ns; /* since when it has led the group beside a rival; 0: it does not */
     int64_t frozen_until_ns; /* the table may lack members that are alive */
     int64_t calm_until_ns;   /* the sentry may be mistaken */
     irx__down suspect;       /* the owner of `watched` */

@@ -212,6 +212,19 @@ static void a_drain_ends_before_the_next_owner_begins_at_the_checkpoint(void **s
     irx_partitions_close(second);
 }
 
+static void an_ineligible_member_defends_its_list(void **state)
+{
+    (void)state;
+    irx_partitions *first = open_group("idle", COUNT, 1);
+    await_owned(first, COUNT);
+    irx_election_set_eligible(irx_partitions_election(first, IRX_GROUP), false, NULL);
+    await_owned(first, 0);
+    irx_partitions *second = open_group("idle", COUNT + 1, 1);
+    assert_int_equal(await_stopped(second), IRX_EMISMATCH);
+    irx_partitions_close(second);
+    irx_partitions_close(first);
+}
+
 static void expect_refusal(const char *address, const char *key, const char *const *names,
                            size_t count, uint32_t weight, const char *words)
 {
@@ -259,6 +272,7 @@ int main(int count, char **arguments)
         cmocka_unit_test(on_postgresql),
         cmocka_unit_test(on_etcd),
         cmocka_unit_test(a_drain_ends_before_the_next_owner_begins_at_the_checkpoint),
+        cmocka_unit_test(an_ineligible_member_defends_its_list),
         cmocka_unit_test(bad_groups_are_refused_by_name),
         cmocka_unit_test(a_key_has_the_partition_of_its_crc32),
     };

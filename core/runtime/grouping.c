@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "os/clock.h"
+#include "os/memory.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
@@ -129,6 +130,22 @@ static void tell_share(irx__grouping *g, const irx__set *share)
     }
 }
 
+/* The first member of a large group owns everything until the others start. Its binding then frees
+ * most of those elections. */
+static void return_memory(irx__grouping *g, const irx__set *leads)
+{
+    enum { WORTH = 128 }; /* elections */
+    const size_t size = irx__set_size(leads, g->list.count);
+    const int64_t now_ns = irx__clock_boot_ns();
+    g->most_led = size > g->most_led ? size : g->most_led;
+    if (size + WORTH > g->most_led) {
+        g->high_ns = now_ns;
+    } else if (now_ns - g->high_ns >= g->election->options.timeout_ns) {
+        g->most_led = size;
+        irx__memory_trim();
+    }
+}
+
 static void step(struct ev_loop *loop, ev_timer *timer, int events)
 {
     static const irx__set NOTHING = {{0}};
@@ -150,6 +167,7 @@ static void step(struct ev_loop *loop, ev_timer *timer, int events)
         listen_to_sentry(g);
         decide(g, &leads);
         write_card(g);
+        return_memory(g, &leads);
     }
     if (takes_part && g->group.is_mismatched) {
         refuse(g);

@@ -32,6 +32,8 @@ typedef struct irx__grouping {
     bool is_closed;
     irx_election *sentry;
     size_t watched;
+    size_t most_led; /* since memory was last returned */
+    int64_t high_ns; /* when it last led nearly as many */
     ev_timer timer;
 } irx__grouping;
 

@@ -19,6 +19,8 @@ export const ON_LEADER_MESSAGE = Symbol.for('interrex:on-leader-message');
 export const LEADER_ONLY = Symbol.for('interrex:leader-only');
 /** On a method: the options of {@link WhileLeader}, with their defaults. */
 export const WHILE_LEADER = Symbol.for('interrex:while-leader');
+/** On a method: the group and the options of {@link WhileOwner}. */
+export const WHILE_OWNER = Symbol.for('interrex:while-owner');
 
 /** The logger's context, and the prefix of every line this module logs. */
 export const LOG_CONTEXT = 'LeaderElection';
@@ -33,4 +35,9 @@ export const HOOKS_CHECK_DELAY_MS = 1000;
  */
 export function getElectionToken(name?: string): string {
   return name === undefined ? 'interrex:election' : `interrex:election:${asName(name)}`;
+}
+
+/** The injection token of the group that `forPartitions` set up under this name. */
+export function getPartitionsToken(name: string): string {
+  return `interrex:partitions:${asName(name)}`;
 }

@@ -1,5 +1,5 @@
 /**
- * The decorators. `WhileLeader`, `OnElected`, `OnDefeated` and `OnLeaderMessage` only leave metadata for the
+ * The decorators. `WhileLeader`, `WhileOwner`, `OnElected`, `OnDefeated` and `OnLeaderMessage` only leave metadata for the
  * explorer; `InjectElection` names a token; `LeaderOnly` wraps its method there and then, because other decorators (a cron, a
  * job handler) keep the function they find. They never look for an election themselves: that
  * is done at the call.
@@ -8,14 +8,21 @@ import { Inject } from '@nestjs/common';
 import type { Defeat, Leadership, ReceivedMessage } from 'interrex';
 import {
   getElectionToken,
+  getPartitionsToken,
   LEADER_ONLY,
   ON_DEFEATED,
   ON_ELECTED,
   ON_LEADER_MESSAGE,
   WHILE_LEADER,
+  WHILE_OWNER,
 } from './constants.js';
 import { askForModule, callAsLeader, type Method } from './leader-only.js';
-import { supervisionOf, type WhileLeaderOptions } from './supervision.js';
+import {
+  ownerSupervisionOf,
+  supervisionOf,
+  type WhileLeaderOptions,
+  type WhileOwnerOptions,
+} from './supervision.js';
 
 /**
  * Of a method of instances that can be called as a `Call`. A static method and a getter are errors of the compiler. The
@@ -61,6 +68,24 @@ export function WhileLeader(
     refuseGenerator('@WhileLeader', key, method);
     const where = `@WhileLeader on ${target.constructor.name}.${String(key)}`;
     Reflect.defineMetadata(WHILE_LEADER, supervisionOf(options, where), method);
+  };
+}
+
+/**
+ * Runs the method once for each partition that this instance owns, with the partition and its `Leadership`. It is
+ * supervised like a {@link WhileLeader} method, except that failures never move the partition.
+ *
+ * @param name - the group's name, as in `forPartitions`
+ */
+export function WhileOwner(
+  name: string,
+  options: WhileOwnerOptions = {},
+): HandlerDecorator<(partition: never, leadership: Leadership) => PromiseLike<unknown>> {
+  return (target: object, key: string | symbol, descriptor?: PropertyDescriptor) => {
+    const method = methodOf('@WhileOwner', target, key, descriptor);
+    refuseGenerator('@WhileOwner', key, method);
+    const where = `@WhileOwner on ${target.constructor.name}.${String(key)}`;
+    Reflect.defineMetadata(WHILE_OWNER, ownerSupervisionOf(name, options, where), method);
   };
 }
 
@@ -136,6 +161,11 @@ export function leaderOnly(decorator: string, options: LeaderOnlyOptions): Async
  */
 export function InjectElection(name?: string): PropertyDecorator & ParameterDecorator {
   return Inject(getElectionToken(name));
+}
+
+/** Injects the `Partitions` that `forPartitions` set up under this name. */
+export function InjectPartitions(name: string): PropertyDecorator & ParameterDecorator {
+  return Inject(getPartitionsToken(name));
 }
 
 function keepMetadata(decorator: string, metadataKey: symbol, value: { name?: string }) {

@@ -16,6 +16,7 @@ import {
   ON_LEADER_MESSAGE,
   ON_LEADER_SEEN,
   WHILE_LEADER,
+  WHILE_OWNER,
 } from './constants.js';
 import { findEventBus, tellEventBus } from './events.js';
 import { introduce, type Method } from './leader-only.js';
@@ -28,6 +29,7 @@ type InstanceWrapper = ReturnType<DiscoveryService['getProviders']>[number];
 /** `event`: the election's event that calls the method; LeaderOnly is called by the application. */
 const DECORATORS = [
   { metadataKey: WHILE_LEADER, decorator: 'WhileLeader', event: 'elected' },
+  { metadataKey: WHILE_OWNER, decorator: 'WhileOwner', event: 'assigned' },
   { metadataKey: ON_ELECTED, decorator: 'OnElected', event: 'elected' },
   { metadataKey: ON_DEFEATED, decorator: 'OnDefeated', event: 'defeated' },
   { metadataKey: ON_LEADER_MESSAGE, decorator: 'OnLeaderMessage', event: 'message' },
@@ -116,6 +118,11 @@ export class LeaderElectionExplorer implements OnModuleInit {
     for (const found of this.decorated(Object.getPrototypeOf(instance) as object | null)) {
       const { decorator, event, method, name, key, options } = found;
       const where = `@${decorator} on ${wrapper.name}.${key}`;
+      if (event === 'assigned') {
+        const supervised = { where, call: method.bind(instance), options: options as Supervision };
+        this.registry.namedGroup(name!, where).supervise(supervised);
+        continue;
+      }
       const election = this.registry.named(name, where);
       if (event === null) continue;
       const call = (argument: unknown) => method.call(instance, argument);
@@ -137,7 +144,8 @@ export class LeaderElectionExplorer implements OnModuleInit {
     const metatype = wrapper.metatype as { prototype?: object } | null;
     for (const { decorator, event, name, key } of this.decorated(metatype?.prototype ?? null)) {
       const where = `@${decorator} on ${wrapper.name}.${key}`;
-      this.registry.named(name, where);
+      if (event === 'assigned') this.registry.namedGroup(name!, where);
+      else this.registry.named(name, where);
       if (event === null) continue;
       this.logger.warn(
         `${where} is never called: ${wrapper.name} is request-scoped or transient, so it has no single instance. ` +

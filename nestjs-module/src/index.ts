@@ -1,10 +1,11 @@
 /** Everything that `@interrex/nestjs` makes public. */
 import 'reflect-metadata';
 
-export { getElectionToken } from './constants.js';
+export { getElectionToken, getPartitionsToken } from './constants.js';
 export {
   type AsyncMethodDecorator,
   InjectElection,
+  InjectPartitions,
   type InstanceMethodDecorator,
   LeaderOnly,
   type LeaderOnlyOptions,
@@ -12,6 +13,7 @@ export {
   OnElected,
   OnLeaderMessage,
   WhileLeader,
+  WhileOwner,
 } from './decorators.js';
 export { LeaderGuard } from './guard.js';
 export { LeaderElectionModule } from './module.js';
@@ -19,8 +21,10 @@ export type {
   LeaderElectionFeatureOptions,
   LeaderElectionOptions,
   LeaderElectionOptionsFactory,
+  LeaderPartitionsAsyncOptions,
+  LeaderPartitionsOptions,
 } from './options.js';
 export { LeaderElectionService } from './service.js';
 export { LeaderStatusModule, type LeaderStatusOptions } from './status.js';
-export type { WhileLeaderOptions } from './supervision.js';
+export type { WhileLeaderOptions, WhileOwnerOptions } from './supervision.js';
 export { LeaderElectionTestingModule, type LeaderElectionTestingOptions } from './testing.js';

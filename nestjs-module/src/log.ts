@@ -4,7 +4,8 @@
  * end another.
  */
 import type { Logger } from '@nestjs/common';
-import type { Election } from 'interrex';
+import type { Election, Partitions } from 'interrex';
+import type { Partition } from './group.js';
 
 export function logElection(election: Election, name: string, logger: Logger): void {
   election.on('elected', ({ term }) =>
@@ -24,7 +25,18 @@ export function logElection(election: Election, name: string, logger: Logger): v
   logTrouble(election, name, logger);
 }
 
-function logTrouble(election: Election, name: string, logger: Logger): void {
+/** A rebalance may move hundreds of partitions, so each is only a line of debug. */
+export function logGroup(group: Partitions<Partition>, name: string, logger: Logger): void {
+  group.on('assigned', ({ partition }) => logger.debug(`${name}: owns partition ${partition}`));
+  group.on('revoked', ({ partition, reason }) =>
+    logger.debug(`${name}: no longer owns partition ${partition} (${reason})`),
+  );
+  logTrouble(group as unknown as Troubled, name, logger);
+}
+
+type Troubled = Pick<Election, 'on' | 'connected'>;
+
+function logTrouble(election: Troubled, name: string, logger: Logger): void {
   let away = false;
   election.on('error', (error) => {
     away ||= !election.connected;

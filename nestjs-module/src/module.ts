@@ -1,11 +1,11 @@
 /**
  * `LeaderElectionModule`: `forRoot` and `forRootAsync` set up an application's election, `forFeature`
- * further ones beside it. It only says what is provided where; the registry has the elections, and
+ * further ones beside it, and `forPartitions` groups. It only says what is provided where; the registry has the elections, and
  * `life.ts` says when they run.
  */
 import { type DynamicModule, Inject, Module, Optional, type Provider } from '@nestjs/common';
 import { MetadataScanner, ModulesContainer } from '@nestjs/core';
-import { getElectionToken } from './constants.js';
+import { getElectionToken, getPartitionsToken } from './constants.js';
 import { discovery } from './discovery.js';
 import { LeaderElectionExplorer } from './explorer.js';
 import { ElectionLife, LastInLineModule, placeAtTheEdges } from './life.js';
@@ -13,9 +13,14 @@ import {
   type ASYNC_OPTIONS_TYPE,
   checkAsync,
   checkFeature,
+  checkPartitions,
+  checkPartitionsAsync,
   checkSync,
   ConfigurableModuleClass,
   type LeaderElectionFeatureOptions,
+  type LeaderPartitionsAsyncOptions,
+  type LeaderPartitionsOptions,
+  madePartitions,
   type OPTIONS_TYPE,
 } from './options.js';
 import { ElectionRegistry } from './registry.js';
@@ -84,8 +89,46 @@ export class LeaderElectionModule extends ConfigurableModuleClass {
       exports: [token],
     };
   }
+
+  /**
+   * A group of partitions, injected with `@InjectPartitions(name)` and named by `@WhileOwner`. Options
+   * that are not given are those of `forRoot`.
+   */
+  static forPartitions(options: LeaderPartitionsOptions): DynamicModule {
+    checkPartitions(options);
+    return groupModule({ name: options.name, useFactory: () => options });
+  }
+
+  /** As `forPartitions`, with options that a factory makes. */
+  static forPartitionsAsync(options: LeaderPartitionsAsyncOptions): DynamicModule {
+    checkPartitionsAsync(options);
+    return groupModule(options);
+  }
 }
 
-/** Holds what one `forFeature` provides. */
+let groupModules = 0;
+
+function groupModule(options: LeaderPartitionsAsyncOptions): DynamicModule {
+  const { name, imports = [], inject = [], useFactory } = options;
+  const token = getPartitionsToken(name);
+  return {
+    module: LeaderElectionFeatureModule,
+    global: true,
+    imports,
+    providers: [
+      // Nest 10 merges modules that serialize alike, which would hide conflicting options.
+      { provide: 'interrex:registration', useValue: ++groupModules },
+      {
+        provide: token,
+        useFactory: async (registry: ElectionRegistry, ...injected: never[]) =>
+          registry.group(madePartitions(name, await useFactory(...injected))),
+        inject: [ElectionRegistry, ...inject],
+      },
+    ],
+    exports: [token],
+  };
+}
+
+/** Holds what one `forFeature` or `forPartitions` provides. */
 @Module({})
 class LeaderElectionFeatureModule {}

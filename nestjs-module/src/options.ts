@@ -3,8 +3,12 @@
  * Their values are not checked or defaulted here: the core does that, and its errors name the option.
  * What is checked is whether they stand where they are read.
  */
-import { ConfigurableModuleBuilder } from '@nestjs/common';
-import { type ElectionOptions, type Json, InterrexError } from 'interrex';
+import {
+  ConfigurableModuleBuilder,
+  type FactoryProvider,
+  type ModuleMetadata,
+} from '@nestjs/common';
+import { type ElectionOptions, type Json, InterrexError, type PartitionsOptions } from 'interrex';
 import { LEADER_ELECTION_OPTIONS } from './constants.js';
 import { booleanOf, checkMeta } from './settings.js';
 
@@ -28,6 +32,21 @@ export interface LeaderElectionOptionsFactory {
 export type LeaderElectionFeatureOptions<Text = never> = Partial<ElectionOptions<Json, Text>> & {
   name: string;
 };
+
+/** What `forPartitions` takes; options that are not given are those of `forRoot`. */
+export type LeaderPartitionsOptions = Partial<PartitionsOptions> &
+  Pick<PartitionsOptions, 'partitions'> & { name: string };
+
+type Unnamed<Options> = Options extends unknown ? Omit<Options, 'name'> : never;
+
+/** What `forPartitionsAsync` takes. The name stands beside the factory, because it is the injection token. */
+export interface LeaderPartitionsAsyncOptions
+  extends Pick<ModuleMetadata, 'imports'>, Pick<FactoryProvider, 'inject'> {
+  name: string;
+  useFactory: (
+    ...injected: never[]
+  ) => Unnamed<LeaderPartitionsOptions> | Promise<Unnamed<LeaderPartitionsOptions>>;
+}
 
 export const { ConfigurableModuleClass, OPTIONS_TYPE, ASYNC_OPTIONS_TYPE } =
   new ConfigurableModuleBuilder<LeaderElectionOptions<string>>({
@@ -98,12 +117,45 @@ export function checkMade(options: LeaderElectionOptions<string> | null | undefi
   }
 }
 
-/** Of `forFeature`: these two are the application's, once. */
-export function checkFeature(options: object): void {
+/** Of `forFeature` and `forPartitions`: these two are the application's, once. */
+export function checkFeature(options: object, method = 'forFeature'): void {
   const stray = ['isGlobal', 'waitForStart'].find((key) => key in options);
   if (stray === undefined) return;
   throw new InterrexError(
-    `LeaderElectionModule.forFeature: ${stray} is an option of forRoot, and applies to all elections`,
+    `LeaderElectionModule.${method}: ${stray} is an option of forRoot, and applies to all elections`,
     'CONFIG',
   );
+}
+
+export function checkPartitions(options: unknown, method = 'forPartitions'): void {
+  if (typeof (options as { name?: unknown } | null | undefined)?.name !== 'string') {
+    throw new InterrexError(`LeaderElectionModule.${method}: name is required`, 'CONFIG');
+  }
+  checkFeature(options as object, method);
+}
+
+export function checkPartitionsAsync(options: LeaderPartitionsAsyncOptions): void {
+  checkPartitions(options, 'forPartitionsAsync');
+  const beside = ['name', 'imports', 'inject', 'useFactory'];
+  const stray = Object.keys(options).find((key) => !beside.includes(key));
+  if (stray === undefined && typeof options.useFactory === 'function') return;
+  throw new InterrexError(
+    'LeaderElectionModule.forPartitionsAsync: ' +
+      (typeof options.useFactory === 'function'
+        ? `${stray} is ignored next to the factory: return it from the factory`
+        : 'useFactory is required'),
+    'CONFIG',
+  );
+}
+
+/** The options of the group `name`, from what its factory returned. */
+export function madePartitions(name: string, made: unknown): LeaderPartitionsOptions {
+  if (typeof made !== 'object' || made === null || ('name' in made && made.name !== name)) {
+    throw new InterrexError(
+      `LeaderElectionModule.forPartitionsAsync: the factory of '${name}' must return { partitions, … }, without another name`,
+      'CONFIG',
+    );
+  }
+  checkFeature(made, 'forPartitionsAsync');
+  return { ...made, name } as LeaderPartitionsOptions;
 }

@@ -12,15 +12,29 @@ import type {
 } from '@nestjs/bullmq';
 import { type DynamicModule, type FactoryProvider, Module } from '@nestjs/common';
 import type { Queue } from 'bullmq';
-import { type Election, InterrexError } from 'interrex';
+import { type Election, InterrexError, type Partitions } from 'interrex';
 import { type FencedQueueOptions, fencedQueue } from 'interrex/bullmq';
-import { getElectionToken } from './constants.js';
+import { getElectionToken, getPartitionsToken } from './constants.js';
+import type { Partition } from './group.js';
+import { getPartitionQueuesToken, PartitionQueues } from './partition-queues.js';
 import { ElectionRegistry } from './registry.js';
+
+export {
+  getPartitionQueuesToken,
+  InjectPartitionQueues,
+  type PartitionQueues,
+} from './partition-queues.js';
 
 /** What stands beside the options of `BullModule`. */
 export interface LeaderQueueOptions extends FencedQueueOptions {
   /** Whose leader adds: an election that `forRoot` or `forFeature` sets up. Default: that of `forRoot`. */
   election?: string | undefined;
+}
+
+/** What stands beside the options of `BullModule` for a queue that partitions add to. */
+export interface PartitionQueuesOptions extends FencedQueueOptions {
+  /** The name of a group that `forPartitions` sets up. */
+  group: string;
 }
 
 type Registration = { name?: string } & LeaderQueueOptions;
@@ -54,6 +68,44 @@ export class LeaderQueueModule {
     const made = BullModule.registerFlowProducerAsync(...flows.map(bare));
     return fenced(made, flows, getFlowProducerToken);
   }
+
+  /** As `BullModule.registerQueue`; `@InjectPartitionQueues(name)` injects a fenced queue for each partition of `group`. */
+  static registerPartitionQueues(
+    queue: RegisterQueueOptions & PartitionQueuesOptions,
+  ): DynamicModule {
+    const { group: _, ...options } = queue;
+    return partitioned(BullModule.registerQueue(bare(options)), queue);
+  }
+
+  /** As `registerPartitionQueues`; `group`, `slot` and `chunk` stand beside the factory. */
+  static registerPartitionQueuesAsync(
+    queue: RegisterQueueAsyncOptions & PartitionQueuesOptions,
+  ): DynamicModule {
+    const { group: _, ...options } = queue;
+    return partitioned(BullModule.registerQueueAsync(bare(options)), queue);
+  }
+}
+
+function partitioned(
+  made: DynamicModule,
+  { name = 'default', group, slot, chunk }: { name?: string } & PartitionQueuesOptions,
+): DynamicModule {
+  const token = getPartitionQueuesToken(name);
+  const useFactory = (queue: Queue, partitions?: Partitions<Partition>) => {
+    if (partitions !== undefined) return new PartitionQueues(queue, partitions, { slot, chunk });
+    queue.close().catch(() => {}); // nobody else would, and it keeps a process alive
+    throw new InterrexError(
+      `LeaderQueueModule: the queue "${name}" is to be fenced by the group "${group}", which no forPartitions sets up`,
+      'CONFIG',
+    );
+  };
+  const inject = [getQueueToken(name), { token: getPartitionsToken(group), optional: true }];
+  return {
+    module: LeaderQueueModule,
+    imports: [made],
+    providers: [{ provide: token, useFactory, inject }],
+    exports: [token],
+  };
 }
 
 /** Holds the queues as `BullModule` made them, under names that nobody injects. */

@@ -1,21 +1,32 @@
 /**
- * The elections of one application, by name: opened when they are first asked for, started and
+ * The elections and groups of one application, by name: opened when they are first asked for, started and
  * stopped all together. When that is, `life.ts` decides. It must never decide who leads, nor retry
  * anything.
  */
 import { Inject, Injectable, Logger } from '@nestjs/common';
-import { type Election, type ElectionOptions, type Json, InterrexError } from 'interrex';
+import {
+  type Election,
+  type ElectionOptions,
+  type Json,
+  InterrexError,
+  Partitions,
+  type PartitionsOptions,
+} from 'interrex';
 import { ApplicationElection, Beginning } from './application-election.js';
 import { LEADER_ELECTION_OPTIONS, LOG_CONTEXT } from './constants.js';
+import { Group, type Partition } from './group.js';
 import { Handlers } from './handlers.js';
-import { logElection } from './log.js';
+import { logElection, logGroup } from './log.js';
 import {
   checkMade,
   type LeaderElectionFeatureOptions,
   type LeaderElectionOptions,
+  type LeaderPartitionsOptions,
 } from './options.js';
 import { asName, booleanOf } from './settings.js';
 import { Shared } from './shared.js';
+
+type Runnable = Pick<Election, 'start' | 'stop'>;
 
 interface Entry {
   readonly election: Election;
@@ -24,11 +35,15 @@ interface Entry {
   readonly asked: string | undefined;
 }
 
+/** Options of `forRoot` that a group refuses, and so does not inherit. */
+const NOT_FOR_GROUPS = ['hidden', 'ephemeral', 'priority', 'preempt'];
+
 @Shared('ElectionRegistry')
 @Injectable()
 export class ElectionRegistry {
   protected readonly logger = new Logger(LOG_CONTEXT);
   private readonly entries = new Map<string, Entry>();
+  private readonly groups = new Map<string, { group: Group; asked: string }>();
   private readonly beginning = new Beginning(this.logger);
   private state: 'waiting' | 'started' | 'stopped' = 'waiting';
   /** The election that `forRoot` set up. */
@@ -56,6 +71,12 @@ export class ElectionRegistry {
     const name = asName(options.name);
     const asked = comparable(options);
     const known = this.entries.get(name);
+    if (this.groups.has(name)) {
+      throw new InterrexError(
+        `LeaderElectionModule.forFeature({ name: '${name}' }): forPartitions already has a group of this name`,
+        'CONFIG',
+      );
+    }
     if (known !== undefined) {
       if (known.asked !== asked) {
         throw new InterrexError(
@@ -68,12 +89,44 @@ export class ElectionRegistry {
       }
       return known.election;
     }
-    const inherited: Partial<ElectionOptions<Json, string>> = this.electionOptions();
-    if ('url' in options || 'redis' in options) {
-      delete inherited.url;
-      delete inherited.redis;
+    return this.open(this.inheriting(options) as ElectionOptions<Json, string>, asked);
+  }
+
+  /** A group. As with `feature`, the same name and options twice are one. */
+  group(options: LeaderPartitionsOptions): Partitions<Partition> | Promise<Partitions<Partition>> {
+    const name = asName(options.name);
+    const asked = comparable(options);
+    const known = this.groups.get(name);
+    if (known?.asked === asked) return known.group.partitions;
+    if (known !== undefined || this.entries.has(name)) {
+      throw new InterrexError(
+        `LeaderElectionModule.forPartitions({ name: '${name}' }): ` +
+          (known === undefined
+            ? 'an election already has this name'
+            : 'another module registers this group with different options'),
+        'CONFIG',
+      );
     }
-    return this.open({ ...inherited, ...options } as ElectionOptions<Json, string>, asked);
+    const partitions = this.makeGroup(this.inheriting(options, NOT_FOR_GROUPS));
+    logGroup(partitions, name, this.logger);
+    this.groups.set(name, { group: new Group(partitions, this.logger), asked });
+    this.startIfLate(partitions);
+    return partitions;
+  }
+
+  findGroup(name: string | undefined): Group | undefined {
+    return name === undefined ? undefined : this.groups.get(asName(name))?.group;
+  }
+
+  /** As `findGroup`; where there is none, `who` names it is told so. */
+  namedGroup(name: string, who: string): Group {
+    const group = this.findGroup(name);
+    if (group !== undefined) return group;
+    throw new InterrexError(
+      `${who} names the group '${name}', which no forPartitions sets up ` +
+        `(there are: ${[...this.groups.keys()].join(', ') || 'none'})`,
+      'CONFIG',
+    );
   }
 
   /** The election of that name, or that of `forRoot`; undefined if there is none. */
@@ -134,15 +187,29 @@ export class ElectionRegistry {
     return new ApplicationElection(options, this.beginning);
   }
 
+  protected makeGroup(options: LeaderPartitionsOptions): Partitions<Partition> {
+    return new Partitions<Partition>(options as PartitionsOptions);
+  }
+
+  private inheriting<Options extends object>(options: Options, except: string[] = []): Options {
+    const place = 'url' in options || 'redis' in options ? ['url', 'redis'] : [];
+    const inherited = Object.entries(this.electionOptions()).filter(
+      ([key]) => !place.includes(key) && !except.includes(key),
+    );
+    return { ...Object.fromEntries(inherited), ...options };
+  }
+
+  private startIfLate(it: Runnable): void {
+    if (this.state === 'started') it.start().catch((error: unknown) => this.logFailedStart(error));
+  }
+
   private open(options: ElectionOptions<Json, string>, asked?: string): Election {
     const election = this.make(options);
     const name = asName(options.name);
     logElection(election, name, this.logger);
     const handlers = new Handlers(election, this.logger);
     this.entries.set(name, { election, handlers, asked });
-    if (this.state === 'started') {
-      election.start().catch((error: unknown) => this.logFailedStart(error));
-    }
+    this.startIfLate(election);
     return election;
   }
 
@@ -150,14 +217,17 @@ export class ElectionRegistry {
     return [...this.entries.values()].find((entry) => entry.election === election)!;
   }
 
-  private async stopAll(elections: Election[]): Promise<void> {
+  private async stopAll(elections: Runnable[]): Promise<void> {
     for (const result of await Promise.allSettled(elections.map((election) => election.stop()))) {
       if (result.status === 'rejected') this.logger.error(result.reason);
     }
   }
 
-  private all(): Election[] {
-    return [...this.entries.values()].map(({ election }) => election);
+  private all(): Runnable[] {
+    return [
+      ...[...this.entries.values()].map(({ election }) => election),
+      ...[...this.groups.values()].map(({ group }) => group.partitions),
+    ];
   }
 }
 

@@ -118,6 +118,16 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     return this.election.resign();
   }
 
+  /** Changes this instance's priority; resolves once it is written. */
+  setPriority(priority: number): Promise<void> {
+    return this.election.setPriority(priority);
+  }
+
+  /** With false, drains and resigns, and does not lead until a call with true. */
+  setEligible(eligible: boolean): Promise<void> {
+    return this.election.setEligible(eligible);
+  }
+
   /** Gives leadership to the member with this id. */
   transfer(id: string): Promise<void> {
     return this.election.transfer(id);

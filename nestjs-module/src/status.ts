@@ -25,7 +25,7 @@ import { Shared } from './shared.js';
 export interface LeaderStatusOptions {
   /** Where the page is, as a controller's path: `'leader'`. */
   path: string;
-  /** The election's name; that of `forRoot` if absent. */
+  /** The name of an election or a group; that of `forRoot` if absent. */
   election?: string;
   /** Who may see it, beside the application's global guards. */
   guards?: (CanActivate | Type<CanActivate>)[];
@@ -50,7 +50,7 @@ export class LeaderStatusModule {
       constructor(@Inject(ElectionRegistry) private readonly registry: ElectionRegistry) {}
 
       onModuleInit(): void {
-        const election = this.registry.find(name);
+        const election = this.registry.find(name) ?? this.registry.findGroup(name)?.partitions;
         if (election === undefined) {
           throw new InterrexError(
             `LeaderStatusModule.forRoot({ election: '${name}' }): there is no election of this name; ` +

@@ -1,4 +1,4 @@
-/** The options of `@WhileLeader`: their defaults and their validation. */
+/** The options of `@WhileLeader` and `@WhileOwner`: their defaults and their validation. */
 import { inspect } from 'node:util';
 import { InterrexError } from 'interrex';
 import { asNumber, shown } from './settings.js';
@@ -16,6 +16,9 @@ export interface WhileLeaderOptions {
   /** A run that lasts this long resets the failure count and the delay. Default 60,000. */
   resetAfter?: number | string | undefined;
 }
+
+/** How a `@WhileOwner` method is supervised. */
+export type WhileOwnerOptions = Omit<WhileLeaderOptions, 'election' | 'resignAfter'>;
 
 export interface Supervision {
   readonly election: string | undefined;
@@ -65,4 +68,27 @@ export function supervisionOf(options: WhileLeaderOptions, where: string): Super
     `${where}: unknown option ${unknown} (the options are ${Object.keys(supervision).join(', ')})`,
     'CONFIG',
   );
+}
+
+/** A partition's owner never resigns: the partition would be assigned to it again. */
+export function ownerSupervisionOf(
+  name: string,
+  options: WhileOwnerOptions,
+  where: string,
+): Supervision {
+  const known = ['restartDelay', 'maxRestartDelay', 'resetAfter'];
+  if (typeof name !== 'string' || typeof options !== 'object' || options === null) {
+    throw new InterrexError(
+      `${where}: it takes the name of a group, and optionally { ${known.join(', ')} }`,
+      'CONFIG',
+    );
+  }
+  const unknown = Object.keys(options).find((key) => !known.includes(key));
+  if (unknown !== undefined) {
+    throw new InterrexError(
+      `${where}: unknown option ${unknown} (the options are ${known.join(', ')})`,
+      'CONFIG',
+    );
+  }
+  return supervisionOf({ ...options, election: name, resignAfter: Infinity }, where);
 }

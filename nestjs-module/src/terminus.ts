@@ -19,7 +19,7 @@ const installed = terminus as unknown as {
 };
 
 export interface LeaderHealthOptions {
-  /** The election's name; that of `forRoot` if absent. */
+  /** The name of an election or a group; that of `forRoot` if absent. */
   election?: string;
   /**
    * What an instance is that does not reach its store. Default `degraded`, which Terminus 12 knows: the check succeeds, and
@@ -43,17 +43,16 @@ export class LeaderHealthIndicator {
    * @param key - what the result is called
    */
   async check(key: string, options: LeaderHealthOptions = {}): Promise<HealthIndicatorResult> {
-    const election = electionIn(this.module, 'LeaderHealthIndicator', options.election);
-    const { role, connected, leader } = election;
-    const failures = registryIn(this.module)!.handlers(election).failures.current;
+    const { facts, failures, isCaughtUp } = this.look(options.election);
+    const { connected } = facts;
     const failed = failures.length > 0;
-    const detail = { role, connected, leader: leader?.label ?? null, ...(failed && { failures }) };
+    const detail = { ...facts, ...(failed && { failures }) };
     const failing = statusOf('failing', options.failing ?? 'up');
     const disconnected = statusOf('disconnected', options.disconnected ?? 'degraded');
     const catchingUp = statusOf('catchingUp', options.catchingUp ?? 'up');
     const degraded = installed.HealthIndicatorStatus?.DEGRADED ?? 'up';
     if (failed && failing === 'down') return down(key, detail);
-    if (catchingUp !== 'up' && (connected || catchingUp === 'down') && !election.isCaughtUp()) {
+    if (catchingUp !== 'up' && (connected || catchingUp === 'down') && !isCaughtUp()) {
       const behind = { ...detail, message: 'This instance has not caught up with the election' };
       return catchingUp === 'down' ? down(key, behind) : resultOf(key, degraded, behind);
     }
@@ -61,6 +60,22 @@ export class LeaderHealthIndicator {
     const message = 'The backend of the election is unreachable: this instance cannot be elected';
     if (disconnected === 'down') return down(key, { ...detail, message });
     return resultOf(key, degraded, { ...detail, message });
+  }
+
+  private look(name: string | undefined) {
+    const group = registryIn(this.module)?.findGroup(name);
+    if (group !== undefined) {
+      const { connected } = group.partitions;
+      const facts = { connected, owned: group.partitions.owned().length };
+      return { facts, failures: group.failures, isCaughtUp: () => connected };
+    }
+    const election = electionIn(this.module, 'LeaderHealthIndicator', name);
+    const { role, connected, leader } = election;
+    return {
+      facts: { role, connected, leader: leader?.label ?? null },
+      failures: registryIn(this.module)!.handlers(election).failures.current,
+      isCaughtUp: () => election.isCaughtUp(),
+    };
   }
 }
 

@@ -6,12 +6,13 @@
  */
 import { type DynamicModule, Inject, Module, Optional } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
-import type { Election, ElectionOptions, Json } from 'interrex';
-import { TestElection } from 'interrex/testing';
+import type { Election, ElectionOptions, Json, Partitions } from 'interrex';
+import { TestElection, TestPartitions } from 'interrex/testing';
 import { getElectionToken } from './constants.js';
+import type { Partition } from './group.js';
 import { LastInLineModule, placeAtTheEdges } from './life.js';
 import { parts } from './module.js';
-import type { LeaderElectionFeatureOptions } from './options.js';
+import type { LeaderElectionFeatureOptions, LeaderPartitionsOptions } from './options.js';
 import { ElectionRegistry } from './registry.js';
 import { LeaderElectionService } from './service.js';
 import { booleanOf } from './settings.js';
@@ -19,7 +20,7 @@ import { Shared } from './shared.js';
 
 /** What {@link LeaderElectionTestingModule.forRoot} takes. */
 export interface LeaderElectionTestingOptions<Text = never> {
-  /** True: this instance leads every election. False: somebody else does. */
+  /** True: this instance leads every election and owns every partition. False: somebody else does. */
   leads: boolean | Text;
   /** The name of the election of `forRoot`. Default `testing`. */
   name?: string | undefined;
@@ -50,6 +51,17 @@ class TestingRegistry extends ElectionRegistry {
     return this.settle(await super.feature(options));
   }
 
+  override async group(options: LeaderPartitionsOptions): Promise<Partitions<Partition>> {
+    const group = (await super.group(options)) as TestPartitions<Partition>;
+    await group.start();
+    if (this.leads) await Promise.all(group.partitions.map((partition) => group.assign(partition)));
+    return group.unref();
+  }
+
+  protected override makeGroup(options: LeaderPartitionsOptions): Partitions<Partition> {
+    return new TestPartitions<Partition>(options);
+  }
+
   protected override make(options: ElectionOptions<Json, string>): Election {
     return new TestElection(options);
   }
@@ -73,7 +85,7 @@ export class LeaderElectionTestingModule {
     placeAtTheEdges(modules, LeaderElectionTestingModule, LastInLineModule);
   }
 
-  /** Stands where the application has `LeaderElectionModule.forRoot`; `forFeature` works beside it. */
+  /** Stands where the application has `LeaderElectionModule.forRoot`; `forFeature` and `forPartitions` work beside it. */
   static forRoot(options: LeaderElectionTestingOptions<string>): DynamicModule {
     return {
       module: LeaderElectionTestingModule,

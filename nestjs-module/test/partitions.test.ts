@@ -11,6 +11,7 @@ import {
   InjectPartitions,
   LeaderElectionModule,
   LeaderElectionService,
+  LeaderElectionTestingModule,
   LeaderStatusModule,
   WhileOwner,
 } from '@interrex/nestjs';
@@ -23,6 +24,7 @@ import { LeaderHealthIndicator } from '@interrex/nestjs/terminus';
 import type { Job } from 'bullmq';
 import type { Leadership, Partitions } from 'interrex';
 import { origin } from 'interrex/bullmq';
+import type { TestPartitions } from 'interrex/testing';
 import { Redis } from 'ioredis';
 import { boot, bootWith, closeAll, RecordingLogger, tick, uniqueName, until } from './support.js';
 
@@ -152,6 +154,26 @@ describe('a group of partitions', () => {
     await closed;
     assert.deepEqual([partitions.count, partitions.members[0].weight], [2, 3]);
   });
+
+  for (const leads of [true, false]) {
+    it(`is a test double beside the testing module with leads: ${leads}`, async () => {
+      const imports = [
+        LeaderElectionTestingModule.forRoot({ leads }),
+        LeaderElectionModule.forPartitions({ name: 'imports', partitions: 2 }),
+      ];
+      const app = await boot({ imports, providers: [Importer] });
+      const group = app.get<TestPartitions>(getPartitionsToken('imports'));
+      const { running } = app.get(Importer);
+      assert.deepEqual(group.owned(), leads ? [0, 1] : []);
+      await until('it runs in those', () => running.size === group.owned().length);
+      await group.assign(1);
+      await until('it runs in 1', () => running.get(1) === 0);
+      await group.revoke(1);
+      assert.equal(running.has(1), false);
+      await group.assign(1);
+      await until('it resumes from its checkpoint', () => running.get(1) === 1);
+    });
+  }
 
   it('refuses what cannot work, by name', async () => {
     const { forPartitions, forPartitionsAsync, forFeature } = LeaderElectionModule;

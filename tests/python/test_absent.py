@@ -24,7 +24,8 @@ def bare(tmp_path_factory):
 
 
 def output(code, first_on_path):
-    path = os.pathsep.join(map(str, (first_on_path, HERE, os.environ.get("PYTHONPATH", HERE))))
+    folders = (first_on_path, HERE, HERE.parent / "support", os.environ.get("PYTHONPATH", HERE))
+    path = os.pathsep.join(map(str, folders))
     done = subprocess.run(
         [sys.executable, "-W", "error::ResourceWarning", "-c", code],
         env={**os.environ, "PYTHONPATH": path},
@@ -47,6 +48,7 @@ def test_every_module_imports_and_what_needs_the_core_says_why_it_is_missing(bar
         for call in (
             lambda: interrex.Election("billing", url="memory:", timeout=3),
             lambda: interrex.aio.Election("billing"),
+            lambda: interrex.Partitions("billing", partitions=2),
             lambda: interrex._settings.refuse_unknown(["timeout"], "{}"),
             interrex.schema,
             lambda: interrex.fence.redis.lua,
@@ -61,7 +63,7 @@ def test_every_module_imports_and_what_needs_the_core_says_why_it_is_missing(bar
         bare,
     )
     assert lines[0] == "None"
-    assert len(lines) == 8
+    assert len(lines) == 9
     for line in lines[1:]:
         assert line.startswith("UNSUPPORTED interrex cannot load its extension module for ")
         assert sysconfig.get_platform() in line
@@ -78,8 +80,9 @@ def test_a_test_election_gives_and_tells_the_same_as_with_it(bare):
 
 def test_the_tests_of_test_elections_pass(bare):
     code = """if True:
-        import interrex, test_testing
-        tests = [test for name, test in vars(test_testing).items() if name.startswith("test_")]
+        import interrex, test_testing, test_testing_partitions
+        found = vars(test_testing) | vars(test_testing_partitions)
+        tests = [test for name, test in found.items() if name.startswith("test_")]
         for test in tests:
             test()
         print(interrex.versions["extension"], len(tests) > 0)

@@ -120,8 +120,8 @@ async def test_a_stalled_loop_steps_down(name):
 
 
 async def test_the_default_stall_limit_is_for_asyncio_alone(name):
-    assert aio.Election(name, url="memory:")._wait._stall_limit == 30
-    assert aio.Election(name, url="memory:", stall_limit=0)._wait._stall_limit == 0
+    assert aio.Election(name, url="memory:")._wait.stall_limit == 30
+    assert aio.Election(name, url="memory:", stall_limit=0)._wait.stall_limit == 0
 
 
 async def test_run(losing):

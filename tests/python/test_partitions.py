@@ -6,6 +6,7 @@ import gc
 import json
 import logging
 import os
+import signal
 import threading
 import zlib
 
@@ -70,10 +71,15 @@ def test_events_and_a_second_start(name):
             eventually(lambda: group.owned() == ["eu", "us"])
             assert group.owns("eu")
             assert repr(group).endswith("started, owns 2 of 2>")
-        told = [(e.kind, e.partition, e.reason) for e in events if e.kind != "members"]
+        told = [
+            (e.kind, e.partition, e.reason)
+            for e in events
+            if e.kind not in ("members", "connected")
+        ]
         assert (told[0][0], told[-1][0]) == ("started", "stopped")
-        assert sorted(told[1:3]) == [("assigned", "eu", None), ("assigned", "us", None)]
-        assert sorted(told[3:-1]) == [("revoked", "eu", "stopped"), ("revoked", "us", "stopped")]
+        for partition in group.partitions:
+            own = [(kind, reason) for kind, of, reason in told if of == partition]
+            assert own == [("assigned", None), ("revoked", "stopped")]
         assert group.owned() == []
 
 
@@ -128,12 +134,13 @@ def test_misuse_is_refused(name):
     with pytest.raises(TypeError, match="str, bytes or an int"):
         group.partition_of(1.5)
     refused("STATE", group.election(0).start, "with its group")
+    refused("STOPPED", lambda: group.run(print))
     observer = Partitions(name, url="memory:", partitions=2, candidate=False)
     refused("CONFIG", lambda: observer.run(print), "only observes")
 
 
 def test_partition_of_is_crc32(name):
-    group = Partitions(name, url="memory:", partitions=1000)
+    group = Partitions(name, url="memory:", partitions="1000\n")
     assert group.partition_of("123456789") == 0xCBF43926 % 1000  # the standard's check value
     assert group.partition_of(123456789) == group.partition_of(b"123456789") == 262
     assert group.partition_of("zürich") == zlib.crc32(b"z\xc3\xbcrich") % 1000
@@ -141,9 +148,9 @@ def test_partition_of_is_crc32(name):
 
 
 def test_another_list_is_a_mismatch(name):
-    with Partitions(name, url="memory:", partitions=2, **LASTING) as group:
+    with Partitions(name, url="memory:", partitions=2, **QUICK) as group:
         eventually(lambda: group.owned() == [0, 1])
-        refused("MISMATCH", Partitions(name, url="memory:", partitions=3, **LASTING).start)
+        refused("MISMATCH", Partitions(name, url="memory:", partitions=3, **QUICK).start)
         assert group.owned() == [0, 1]
 
 
@@ -166,7 +173,7 @@ def test_a_handler_that_raises_is_reported_and_restarted(name, caplog):
     assert [r.exc_info[0] for r in caplog.records if r.levelno == logging.ERROR] == [KeyError] * 2
 
 
-def test_a_handler_that_ignores_its_drain_loses_the_partition(name):
+def test_a_handler_that_ignores_its_drain_loses_the_partition(name, caplog):
     release, seen = threading.Event(), []
 
     def work(partition, leadership):
@@ -183,6 +190,7 @@ def test_a_handler_that_ignores_its_drain_loses_the_partition(name):
         first.set_eligible(True)
         second.stop()
         eventually(lambda: first.owns(0))
+        eventually(lambda: "idle until the handler" in caplog.text)
         assert len(seen) == 1  # calls for one partition do not overlap
         release.set()
         eventually(lambda: len(seen) == 2)
@@ -202,6 +210,7 @@ def test_an_election_outlasts_its_assignments(name):
             group.set_eligible(False)
             assert not group.owns(0)
             eventually(lambda: election.role == "stopped")
+            assert election.run_once("job", tick, print) is None
             threading.Timer(0.05, group.set_eligible, (True,)).start()
             with election.lead(LIMIT):
                 assert election.run_once("job", tick, lambda run: run.tick).value == tick
@@ -282,11 +291,29 @@ def test_credentials_and_one_outage_report(own_redis, name, caplog):
 
 
 def test_a_partition_that_cannot_start_is_reported(name):
-    with Partitions(name, url="memory:", partitions=2, **LASTING) as group:
+    with Partitions(name, url="memory:", partitions=2, **QUICK) as group:
         group.set_eligible(False)
         events = group.events(LIMIT)
-        with Election(f"{name}/1", url="memory:", protocol="quorum", **LASTING):
+        with Election(f"{name}/1", url="memory:", protocol="quorum", **QUICK):
             group.set_eligible(True)
             error = next(event for event in events if event.kind == "error")
             assert isinstance(error.error, InterrexError)
             assert (error.partition, error.error.code) == (1, "MISMATCH")
+        eventually(lambda: group.owned() == [0, 1])
+
+
+def test_a_signal_handler_stops_the_group(name, programs):
+    code = """
+        import signal, interrex
+        def work(partition, leadership):
+            print("working")
+            leadership.draining.wait()
+            print("drained", leadership.check())
+        with interrex.Partitions("a", url="memory:", partitions=1) as group:
+            signal.signal(signal.SIGINT, lambda *_: group.stop())
+            group.run(work)
+    """
+    program = programs(code)
+    assert program.line() == "working"
+    program.signal(signal.SIGINT)
+    assert program.finish() == "drained True"

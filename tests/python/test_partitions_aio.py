@@ -4,11 +4,15 @@ import asyncio
 import collections
 import contextlib
 import gc
+import json
 
 import pytest
+from bullmq import Queue
 from conftest import LASTING, LIMIT, eventually
 
-from interrex import ConfigError, Credentials, Partitions, aio
+from interrex import ConfigError, Credentials, NotLeaderError, Partitions, aio, status
+from interrex.bullmq import fenced_queue, origin, resource_of
+from interrex.metrics import Collector
 
 QUICK = {"heartbeat": 0.05, "timeout": 1}
 
@@ -132,3 +136,40 @@ def test_a_closed_loop_stops_the_group(name):
     assert group.owned() == []
     asyncio.run(own_all())
     asyncio.run(group.stop())
+
+
+async def test_partitions_on_one_queue_have_separate_fences(shared_redis, name):
+    async with aio.Partitions(name, url="memory:", partitions=2, **LASTING) as group:
+        elections = [group.election(partition) for partition in group.partitions]
+        queues = [fenced_queue(Queue(name, {"connection": shared_redis.url}), e) for e in elections]
+        await until(lambda: group.owned() == [0, 1])
+        for _ in range(2):
+            jobs = [await queue.add("job", {}) for queue in queues * 2]
+            origins = [(origin(job).election, origin(job).token) for job in jobs]
+            assert origins == [(f"{name}/{p}", elections[p].token) for p in (0, 1, 0, 1)]
+            await group.set_eligible(False)
+            with pytest.raises(NotLeaderError):
+                await queues[0].add("job", {})
+            await group.set_eligible(True)
+            await until(lambda: group.owned() == [0, 1])
+        assert resource_of(queues[1]).endswith(f":{name}%2F1")  # as in Node
+        assert await queues[0].getWaitingCount() == 8
+        for queue in queues:
+            await queue.close()
+
+
+async def test_the_status_page_and_metrics_show_a_group(name):
+    sent = asyncio.Queue()
+    scope = {"type": "http", "method": "GET", "headers": [(b"accept", b"text/event-stream")]}
+
+    def counted():
+        samples = [sample for family in Collector().collect() for sample in family.samples]
+        told = {sample.name: sample.value for sample in samples if sample.labels["name"] == name}
+        return [told.get(f"interrex_partitions{end}") for end in ("", "_owned", "_unowned")]
+
+    async with aio.Partitions(name, url="memory:", partitions=3, **LASTING) as group:
+        await until(lambda: counted() == [3, 3, 0])
+        serving = asyncio.create_task(status.page(group)(scope, sent.get, sent.put))
+        *_, state = [await sent.get() for _ in range(3)]
+        serving.cancel()
+        assert json.loads(state["body"].removeprefix(b"data: "))["name"] == name

@@ -2,9 +2,9 @@
 
 import threading
 
-from conftest import LIMIT
+from conftest import LASTING, LIMIT
 
-from interrex import Event, Version
+from interrex import Election, Event, Version
 from interrex._queue import EventQueue
 
 
@@ -74,3 +74,15 @@ def test_taken_by_one_thread_while_another_puts():
     numbers = [event.data for event in taken]
     assert numbers == sorted(set(numbers))
     assert queue._bytes_waiting() == 0
+
+
+def test_an_iterator_that_fell_behind_gets_one_warning(name):
+    with Election(name, url="memory:", **LASTING) as election, election.lead(LIMIT):
+        events = election.events(timeout=0)
+        list(events)
+        for _ in range(2):
+            for _ in range(130):  # each call takes the events from the core
+                election.publish("x" * 65534)
+            warning, *rest = (event for event in events if event.kind in ("warning", "value"))
+            assert (warning.error.code, str(warning.error)[:8]) == ("OVERFLOW", "2 events")
+            assert [event.kind for event in rest] == ["value"] * 128

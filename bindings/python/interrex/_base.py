@@ -241,7 +241,7 @@ class BaseElection(HostCalls):
         """Iterate over events, from now on; the first iterator begins with the start.
 
         Ends after ``stopped``. An iterator that is not advanced keeps the newest 1024 events, plus
-        the newest 1024 messages and values, or 8 MiB.
+        the newest 1024 messages and values, or 8 MiB; an ``OVERFLOW`` warning reports a loss.
 
         Parameters
         ----------

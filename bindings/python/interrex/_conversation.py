@@ -36,6 +36,7 @@ class Conversation:
 
     def __init__(self, name: str, handle: Handle, meta: bytes) -> None:
         self.requests = Requests()
+        self.is_eligible = True
         self._name = name
         self._handle = handle
         self._meta = meta  # bytes: a copy that nobody can change behind our back
@@ -66,8 +67,13 @@ class Conversation:
     def set_eligible(self, eligible: object) -> Request:
         if not isinstance(eligible, bool):
             raise TypeError(f"eligible: True or False was expected, not {eligible!r:.60}")
-        what = f"{self._name}: the change of eligibility"
-        return Request(what, lambda: self._handle.set_eligible(eligible))
+
+        def ask() -> int:
+            ticket = self._handle.set_eligible(eligible)
+            self.is_eligible = eligible
+            return ticket
+
+        return Request(f"{self._name}: the change of eligibility", ask)
 
     def send(self, to: object, value: Json) -> Request:
         if not isinstance(to, str):

@@ -41,7 +41,9 @@ class Events(Iterator[Event]):
     def __next__(self) -> Event:
         if self._timeout == 0.0:
             self._wait.take_ready()  # what has come already needs no time
-        event = None if self._queue.ended else self._wait.until(self._queue.take, self._timeout)
+        event = (
+            None if self._queue.ended else self._wait.until(self._queue.take_or_warn, self._timeout)
+        )
         if event is None:
             raise StopIteration
         return event

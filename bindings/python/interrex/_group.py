@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import math
 import threading
 import weakref
 from collections import deque
@@ -19,7 +20,7 @@ from interrex._base import BaseElection
 from interrex._conversation import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
-from interrex._queue import EventQueues
+from interrex._queue import EventQueue, EventQueues
 from interrex._requests import Request
 from interrex._types import Event, Partition
 
@@ -28,7 +29,9 @@ E = TypeVar("E", bound=BaseElection)
 TICK_S = 1.0  # the longest pause between steps
 _OWN = -1  # in place of an index: the group's own election
 _REPEAT_AFTER_S = 30.0
-_FOLLOWED = {"started", "stopped", "members", "elected", "defeated", "warning", "error"}
+_REPORTS_KEPT = 256
+_OF_A_PARTITION = {"stopped", "elected", "defeated", "warning", "error"}
+_OF_THE_GROUP = {"started", "stopped", "members", "connected", "warning", "error"}
 
 
 class Group(Generic[E]):
@@ -43,13 +46,11 @@ class Group(Generic[E]):
         self.is_active = False  # from a start until every election has stopped
         self.lives = 0  # the number of starts
         self.share: Callable[[], Iterable[int]] = functools.partial(_share_of, own)
-        self.note_owned = own._handle.note_owned
         self._make = make
         self._lent: set[int] = set()
         self._news: deque[tuple[int, Event]] = deque()
-        self._wanted: set[int] = set()
         self._retry_at: dict[int, float] = {}
-        self._reported_at: dict[tuple[str, str], float] = {}
+        self._muted_until: dict[tuple[str, str], float] = {}
         self._adopt(_OWN, own)
 
     def all(self) -> list[E]:
@@ -57,9 +58,15 @@ class Group(Generic[E]):
 
     def lend(self, index: int) -> E:
         """Return a partition's election, and keep it for the life of the group."""
+        if index not in self._lent:
+            with self.lock:
+                self._election(index)
+                self._lent.add(index)
+        return self.elections[index]
+
+    def open_queue(self) -> EventQueue:
         with self.lock:
-            self._lent.add(index)
-            return self._election(index)
+            return self.queues.open()
 
     def is_running(self) -> bool:
         return not self.own._life.is_ending()
@@ -85,15 +92,14 @@ class Group(Generic[E]):
             return True
 
     def ask_to_stop(self) -> None:
-        with self.lock:
-            for election in self.all():
-                election._wait.ask_to_stop()
+        """Take no lock, for a signal handler may call; the next step stops what this missed."""
+        for election in self.all():
+            election._wait.ask_to_stop()
         self.ring()
 
     def follow_now(self) -> None:
         """Apply a share that the application has just changed."""
         with self.lock:
-            self._wanted = set(self.share()) if self.is_running() else set()
             self._follow()
         self.ring()
 
@@ -131,7 +137,6 @@ class Group(Generic[E]):
             while self._news:
                 self._tell(*self._news.popleft(), logged)
             if has_news or self._retry_at or not self.is_running():
-                self._wanted = set(self.share()) if self.is_running() else set()
                 self._follow()
             if was_active and not self._news and self._is_at_rest():
                 self.is_active = False
@@ -161,7 +166,7 @@ class Group(Generic[E]):
         life, known, news, handle = election._life, weakref.ref(self), self._news, self.own._handle
 
         def follow(event: Event) -> None:
-            if event.kind in _FOLLOWED and (index == _OWN or event.kind != "members"):
+            if event.kind in (_OF_THE_GROUP if index == _OWN else _OF_A_PARTITION):
                 news.append((index, event))
                 handle.ring(True)
 
@@ -175,16 +180,17 @@ class Group(Generic[E]):
             life.may_restart = lambda: (group := known()) is not None and group.is_running()
 
     def _follow(self) -> None:
+        wanted = set(self.share()) if self.is_running() else set()
         for index, election in self.elections.copy().items():
             life = election._life
-            if index in self._wanted:
+            if index in wanted:
                 continue
             if life.phase in ("starting", "started"):
                 election._wait.ask_to_stop()
             elif life.phase == "stopped" and index not in self._lent:
                 del self.elections[index]
         self._retry_at = {index: at for index, at in self._retry_at.items() if at > now()}
-        for index in sorted(self._wanted.difference(self._retry_at)):
+        for index in sorted(wanted.difference(self._retry_at)):
             try:
                 election = self._election(index)
                 if election._life.phase == "stopped":
@@ -195,14 +201,14 @@ class Group(Generic[E]):
 
     def _tell(self, index: int, event: Event, logged: list[Event]) -> None:
         if index == _OWN:
-            self._is_news(event)
-            if event.kind in ("started", "members", "warning", "error"):
+            self._is_news(event, self.own.name)
+            if event.kind != "stopped":  # which waits for the partitions
                 self.queues.put(event, 0)
             return
         partition = self.partitions[index]
         if event.kind in ("elected", "defeated"):
             is_owned = event.kind == "elected"
-            self.note_owned(index, is_owned)
+            self.own._handle.note_owned(index, is_owned)
             told = Event(
                 "assigned" if is_owned else "revoked",
                 token=event.token,
@@ -214,18 +220,22 @@ class Group(Generic[E]):
             with contextlib.suppress(KeyError):
                 if self.elections[index]._life.has_failed():
                     self._retry_at[index] = now() + TICK_S
-        elif self._is_news(event):
+        elif self._is_news(event, f"{self.own.name}/{partition}"):
             logged.append(Event(event.kind, error=event.error, partition=partition))
             self.queues.put(logged[-1], 0)
 
-    def _is_news(self, event: Event) -> bool:
-        """Whether no election of the group has reported this kind of problem lately."""
+    def _is_news(self, event: Event, name: str) -> bool:
+        """Whether no election of the group has reported this problem lately."""
         if event.error is None:
             return False
-        key = event.kind, event.error.code
-        if now() < self._reported_at.get(key, -_REPEAT_AFTER_S) + _REPEAT_AFTER_S:
+        key = event.kind, str(event.error).replace(name, self.own.name)
+        if now() < self._muted_until.get(key, 0.0):
             return False
-        self._reported_at[key] = now()
+        # A warning about the backend's setup recurs at each assignment.
+        is_lasting = event.kind == "warning" and name == self.own.name
+        self._muted_until[key] = math.inf if is_lasting else now() + _REPEAT_AFTER_S
+        if len(self._muted_until) > _REPORTS_KEPT:
+            del self._muted_until[next(iter(self._muted_until))]
         return True
 
 

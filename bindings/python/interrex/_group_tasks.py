@@ -13,7 +13,7 @@ from interrex import _process
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._group import TICK_S, Group
 from interrex._lead_aio import Body, Leadership
-from interrex._partitions import Backoff, BasePartitions, wanted_login
+from interrex._partitions import Backoff, BasePartitions, Calls, wanted_login
 from interrex._types import Token
 from interrex._watching import watch
 from interrex._work import Work
@@ -132,36 +132,31 @@ class TaskPartitions(BasePartitions["Election"]):
         """
         self._check_run(fn)
         self._bind()
-        group = self._group
-        served: dict[int, Token] = {}
-        busy: dict[int, asyncio.Task[None]] = {}
-
-        def due() -> list[tuple[int, Election, Token]]:
-            found = self._leaderships()
-            return [one for one in found if one[0] not in busy and served.get(one[0]) != one[2]]
+        group, calls = self._group, Calls(self._group)
 
         async def handle(index: int, election: Election, token: Token) -> None:
             try:
                 with contextlib.suppress(InterrexError):  # closed
                     await _supervise(group, index, election, token, fn)
             finally:
-                del busy[index]
-                group.ring()
+                calls.end(index)
 
         try:
             while group.is_active:
-                await self._wait.until(lambda: not group.is_active or due())
-                for index, election, token in due():
-                    served[index] = token
+                await self._wait.until(calls.is_due)
+                for index, election, token in calls.take():
                     name = f"interrex-{election.name}"
-                    busy[index] = asyncio.create_task(handle(index, election, token), name=name)
+                    calls.running[index] = asyncio.create_task(
+                        handle(index, election, token), name=name
+                    )
         except BaseException:
-            for task in busy.values():
+            for task in calls.running.values():
                 task.cancel()
             raise
         finally:
-            if busy:
-                await asyncio.wait(busy.values())
+            if calls.running:
+                await asyncio.wait(calls.running.values())
+        self._raise_failure()
 
     def _bind(self) -> None:
         """Refuse another loop; take over from a closed one."""
@@ -195,7 +190,9 @@ async def _supervise(
             if isinstance(error, KeyboardInterrupt | SystemExit) or (task and task.cancelling()):
                 raise
             is_loss = isinstance(error, LeadershipLost | NotLeaderError | asyncio.CancelledError)
-            if (is_loss and draining) or await wait.until(draining.is_set, backoff.after(error)):
+            if is_loss and draining:
+                return
+            if await wait.until(draining.is_set, backoff.after(error)):
                 return
         else:
             with contextlib.suppress(LeadershipLost):

@@ -15,7 +15,7 @@ from interrex._election import Election, Events
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._group import TICK_S, Group
 from interrex._lead import Leadership
-from interrex._partitions import Backoff, BasePartitions, refuse_own_life, wanted_login
+from interrex._partitions import Backoff, BasePartitions, Calls, refuse_own_life, wanted_login
 from interrex._types import Partition, Token
 from interrex._work import Work
 
@@ -34,9 +34,8 @@ class PartitionElection(Election):
         raise refuse_own_life(self)
 
 
-def _serve(group: Group[Election]) -> None:
+def _serve(group: Group[Election], life: int) -> None:
     """Step until the group has stopped or is closed."""
-    life = group.lives
     with contextlib.suppress(InterrexError), selectors.DefaultSelector() as selector:
         selector.register(group.own._handle.bell_fd(), selectors.EVENT_READ)
         while True:
@@ -118,9 +117,7 @@ class Partitions(BasePartitions[Election]):
         life.refuse_fork()
         self._wait.until(lambda: group.is_running() or not group.is_active)
         try:
-            with group.lock:
-                if group.start():
-                    _spawn(f"interrex-partitions-{self.name}", _serve, group)
+            self._wait.amidst(self._start)
             self._wait.until(lambda: life.phase == "started" or not group.is_active)
         except BaseException:
             group.ask_to_stop()
@@ -137,7 +134,7 @@ class Partitions(BasePartitions[Election]):
     def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
         """With False, give up all partitions but remain a member; return once they have drained."""
         pending = self._wait.ask(self._wait.life.conversation.set_eligible(eligible))
-        self._group.follow_now()
+        self._wait.amidst(self._group.follow_now)
         self._wait.until(lambda: pending.settled, timeout)
         pending.answer(timeout)
         if not eligible:
@@ -147,11 +144,11 @@ class Partitions(BasePartitions[Election]):
         """Iterate over events, as `Election.events` does.
 
         Their kinds are ``"started"``, ``"assigned"`` (partition, token), ``"revoked"`` (partition,
-        token, reason), ``"members"``, ``"warning"``, ``"error"`` and ``"stopped"``.
+        token, reason), ``"members"``, ``"connected"``, ``"warning"``, ``"error"`` and
+        ``"stopped"``.
         """
         self._wait.life.refuse_fork()
-        with self._group.lock:
-            return Events(self._wait, self._group.queues.open(), timeout)
+        return Events(self._wait, self._wait.amidst(self._group.open_queue), timeout)
 
     def run(self, fn: Handler) -> None:
         """Call ``fn(partition, leadership)`` in a thread at each assignment, until the group stops.
@@ -165,36 +162,41 @@ class Partitions(BasePartitions[Election]):
         ------
         ConfigError
             At once: this member only observes (``candidate=False``).
+        InterrexError
+            The group was never started (code ``"STOPPED"``), or an error has stopped it.
         """
         self._check_run(fn)
         if inspect.iscoroutinefunction(fn):
             raise TypeError("run() cannot await a coroutine function: use interrex.aio.Partitions")
-        group = self._group
-        served: dict[int, Token] = {}
-        busy: set[int] = set()
-
-        def due() -> list[tuple[int, Election, Token]]:
-            found = self._leaderships()
-            return [one for one in found if one[0] not in busy and served.get(one[0]) != one[2]]
+        group, calls = self._group, Calls(self._group)
 
         def handle(index: int, election: Election, token: Token) -> None:
             try:
                 with contextlib.suppress(InterrexError):  # closed
                     _supervise(group, index, election, token, fn)
             finally:
-                busy.discard(index)
-                group.ring()
+                calls.end(index)
 
         while group.is_active:
-            self._wait.until(lambda: not group.is_active or due())
-            for index, election, token in due():
-                served[index] = token
-                busy.add(index)
+            self._wait.until(calls.is_due)
+            for index, election, token in calls.take():
+                calls.running[index] = token
                 _spawn(f"interrex-{election.name}", handle, index, election, token)
+        self._raise_failure()
+
+    def _start(self) -> None:
+        with self._group.lock:
+            if self._group.start():
+                _spawn(f"interrex-partitions-{self.name}", _serve, self._group, self._group.lives)
+
+    def _lend(self, index: int) -> Election:
+        return self._wait.amidst(lambda: self._group.lend(index))
 
     def _until_ended(self, look: Callable[[], bool]) -> None:
-        if not self._is_inside_work():
-            self._wait.until_ended(look)
+        """Wait, unless inside a handler, or in a signal handler that interrupted a call."""
+        is_amidst = any(election._wait.is_amidst() for election in self._group.all())
+        if not is_amidst and not self._is_inside_work():
+            self._wait.until(look)
 
 
 def _supervise(

@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any, Literal, NamedTuple, TypeVar
 
-from interrex._errors import ConfigError
+from interrex._errors import ConfigError, InterrexError
 from interrex._life import Life
 from interrex._requests import Pending, Request
 from interrex._types import Token
@@ -143,6 +143,11 @@ class Call(Work):
         self.has_started = False
         self.was_interrupted = False
         self._wake = wake
+
+    def is_for_another_owner(self, error: Exception) -> bool:
+        """Whether the error only means that this partition of a running group is not here."""
+        is_stopped = isinstance(error, InterrexError) and error.code == "STOPPED"
+        return is_stopped and not self.has_started and self._life.may_restart()
 
     @property
     def request(self) -> Request:

@@ -110,7 +110,9 @@ class ThreadJobs:
             call = Call(self._wait.life, once)
             try:
                 ran = self._attempt(call, fn)
-            except Exception:
+            except Exception as error:
+                if call.is_for_another_owner(error):
+                    return None
                 if not (retry and call.was_interrupted and call.has_started):
                     raise
             else:
@@ -172,7 +174,9 @@ class TaskJobs:
             call = Call(self._wait.life, once)
             try:
                 ran = await self._attempt(call, fn)
-            except Exception:
+            except Exception as error:
+                if call.is_for_another_owner(error):
+                    return None
                 if not (retry and call.was_interrupted and call.has_started):
                     raise
             else:

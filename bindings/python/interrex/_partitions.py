@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import copy
 import functools
+import re
 import weakref
 import zlib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, ClassVar, Generic, TypeVar
 
 from interrex import _options
@@ -19,10 +20,20 @@ from interrex._interrex import now
 from interrex._types import Member, Partition, Token
 from interrex._work import Work
 
+T = TypeVar("T")
 E = TypeVar("E", bound=BaseElection)
 
 _FIRST_PAUSE_S, _LONGEST_PAUSE_S = 0.1, 30.0
 _INT_MAX = 2**31 - 1
+
+
+def _number(value: T) -> T | int:
+    """Return the number that a str from the environment holds; anything else as it is."""
+    return (
+        int(value)
+        if isinstance(value, str) and re.fullmatch(r"\s*[0-9]{1,10}\s*", value)
+        else value
+    )
 
 
 def _names(partitions: object) -> tuple[str, ...] | None:
@@ -52,6 +63,7 @@ class Backoff:
         self._resumed_at = now()
 
     def after(self, cause: BaseException) -> float:
+        self._election._life.status()  # raises if it is closed, which is not the handler's fault
         if now() - self._resumed_at > _LONGEST_PAUSE_S:
             self._pause = _FIRST_PAUSE_S
         pause, self._pause = self._pause, min(self._pause * 2, _LONGEST_PAUSE_S)
@@ -64,6 +76,41 @@ class Backoff:
         return pause
 
 
+class Calls:
+    """The assignments for which one `run` has called its handler."""
+
+    def __init__(self, group: Group[Any]) -> None:
+        self.running: dict[int, Any] = {}  # by index; under asyncio, the task
+        self._group = group
+        self._called: dict[int, Token] = {}
+        self._delayed: dict[int, Token] = {}
+
+    def is_due(self) -> bool:
+        return not self._group.is_active or any(self._due())
+
+    def take(self) -> list[tuple[int, Any, Token]]:
+        """Return the index, election and token of each call to make now."""
+        due = list(self._due())
+        self._called.update((index, token) for index, _, token in due)
+        return due
+
+    def end(self, index: int) -> None:
+        del self.running[index]
+        self._group.ring()
+
+    def _due(self) -> Iterator[tuple[int, Any, Token]]:
+        for index, election in self._group.elections.copy().items():
+            token = election._handle.leads()
+            if token is None or token == self._called.get(index):
+                continue
+            if index not in self.running:
+                yield index, election, Token(*token)
+            elif self._delayed.get(index) != token:
+                self._delayed[index] = token
+                text = "%s: idle until the handler of its previous assignment returns"
+                LOGGER.warning(text, election.name)
+
+
 class BasePartitions(Generic[E]):
     """One member of a group that shares partitions."""
 
@@ -73,12 +120,13 @@ class BasePartitions(Generic[E]):
     def __init__(
         self, name: str, *, partitions: int | Sequence[str], weight: int = 1, **options: Any
     ) -> None:
+        partitions, weight = _number(partitions), _number(weight)
         names = _names(partitions)
         if not _options.is_whole(weight) or not 0 <= weight <= _INT_MAX:
             raise _options.refusal("weight", weight, "it must be a whole number from 1 to 1000")
         own: E = type(self)._own_class(name, **{**options, "meta": None})
         count = len(partitions) if isinstance(partitions, Sequence) else partitions
-        self._divide(own, names, count, weight)
+        own._handle.divide(names, count, weight)
         _options.texts({"name": name, "meta": options.get("meta")})  # fails now rather than later
         shared = {**options, "meta": copy.deepcopy(options.get("meta")), "start_timeout": None}
         shared.setdefault("url", _options.inherited_url() or "local:")
@@ -109,9 +157,20 @@ class BasePartitions(Generic[E]):
         """All partitions: the numbers from 0, or the given names."""
         return self._group.partitions
 
+    @property
+    def id(self) -> str | None:
+        """The session in the group; None before the first start."""
+        return self._group.own.id
+
+    @property
+    def connected(self) -> bool:
+        """Whether it has joined and is connected to the backend."""
+        return self._group.own.connected
+
     def owned(self) -> list[Partition]:
         """Return the partitions that this member leads now, in the order of `partitions`."""
-        return [self.partitions[index] for index, _, _ in self._leaderships()]
+        found = sorted(self._group.elections.copy().items())
+        return [self.partitions[index] for index, one in found if one._handle.leads()]
 
     def owns(self, partition: Partition) -> bool:
         """Whether this member leads the partition now; false while it drains.
@@ -150,26 +209,28 @@ class BasePartitions(Generic[E]):
             The group has no such partition.
         """
         self._group.own._life.refuse_fork()
-        return self._group.lend(self._index(partition))
+        return self._lend(self._index(partition))
 
     def members(self) -> list[Member]:
         """Return the group's members in the order of joining; their roles mean nothing."""
         return [Member(*row[:-1]) for row in self._handle.members()]
 
-    def _divide(self, own: E, names: tuple[str, ...] | None, count: int, weight: int) -> None:
-        own._handle.divide(names, count, weight)
+    def _lend(self, index: int) -> E:
+        return self._group.lend(index)
+
+    def _raise_failure(self) -> None:
+        life = self._group.own._life
+        if life.has_failed() or self._group.lives == 0:
+            raise life.why_stopped()
 
     def _index(self, partition: object) -> int:
-        is_name = isinstance(partition, str) or _options.is_whole(partition)
-        index = self._indexes.get(partition) if is_name else None  # type: ignore[arg-type]
+        index = None
+        if isinstance(partition, str) or _options.is_whole(partition):
+            index = self._indexes.get(partition)
         if index is None:
             first, last = self.partitions[0], self.partitions[-1]
             raise ValueError(f"{self.name} has no partition {partition!r}: {first!r} to {last!r}")
         return index
-
-    def _leaderships(self) -> list[tuple[int, E, Token]]:
-        found = sorted(self._group.elections.copy().items())
-        return [(i, one, Token(*token)) for i, one in found if (token := one._handle.leads())]
 
     def _is_inside_work(self) -> bool:
         return any(Work.here(election._life) for election in self._group.all())

@@ -12,6 +12,7 @@ import weakref
 from collections import deque
 from typing import NamedTuple
 
+from interrex._errors import InterrexError
 from interrex._types import Event
 from interrex._weak import those_alive
 
@@ -36,12 +37,16 @@ class EventQueue:
         self._bytes_put = 0
         self._bytes_dropped = 0
         self._bytes_taken = 0
+        self._dropped = 0  # events
+        self._reported = 0  # of those
+        self._is_behind = False  # a loss was reported, and the queue has not been empty since
 
     def put(self, event: Event, size: int) -> None:
         """Add an event; ``size`` is that of the message or value it carries, 0 for others."""
         self._put += 1
         entry = _Entry(self._put, event, size)
         if size == 0:
+            self._dropped += len(self._changes) == _EVENTS_KEPT
             self._changes.append(entry)
             return
         self._bulk.append(entry)
@@ -51,6 +56,19 @@ class EventQueue:
                 self._bytes_dropped += self._bulk.popleft().size
             except IndexError:  # taken meanwhile
                 return
+            self._dropped += 1
+
+    def take_or_warn(self) -> Event | None:
+        """Like `take`; but as in the core, one warning precedes the events after a loss."""
+        dropped = self._dropped
+        if dropped > self._reported and not self._is_behind:
+            text = f"{dropped - self._reported} events were dropped because nobody read them"
+            self._reported, self._is_behind = dropped, True
+            return Event("warning", error=InterrexError(text, "OVERFLOW"))
+        event = self.take()
+        if self._is_behind and not self._changes and not self._bulk:
+            self._reported, self._is_behind = dropped, False
+        return event
 
     def take(self) -> Event | None:
         """Remove and return the oldest event."""

@@ -17,7 +17,7 @@ from typing import Any, Never, get_args
 
 from interrex._errors import error_for
 from interrex._once import Mode, Outcome
-from interrex._stand_in_events import Events
+from interrex._stand_in_group import Grouped
 from interrex._stand_in_ticks import Tick, Ticks
 from interrex._types import Metrics, RawError, RawLeader, RawToken, RawVersion, Reason, Status
 
@@ -44,9 +44,9 @@ def _check_size(what: str, data: bytes) -> None:
         raise error_for("TOO_LARGE", story)
 
 
-class StandIn(Events):
+class StandIn(Grouped):
     def __init__(self, url: str | None, options: dict[str, str]) -> None:
-        self._place = _places.setdefault(options["namespace"], _Place())
+        self._place = _places.setdefault(f"{options['namespace']} {options['name']}", _Place())
         super().__init__(self._place.lock)
         self._name = options["name"]
         self._label = options.get("label", f"{socket.gethostname()}:{os.getpid()}")
@@ -78,7 +78,7 @@ class StandIn(Events):
             self._see_leader()
             self._tell_members()
             self._tell("started")
-            if self._place.leader is None:
+            if self._place.leader is None and self._is_eligible:
                 self._win()
 
     def stop(self) -> None:
@@ -183,7 +183,7 @@ class StandIn(Events):
         self._become("follower")
         if self._is_stopping:
             self._leave()
-        if members := self._place.members:
+        if members := [member for member in self._place.members if member._is_eligible]:
             next((member for member in members if member is not self), self)._win()
 
     def _need_to_lead(self) -> None:
@@ -207,7 +207,7 @@ class StandIn(Events):
 
     def _row(self, is_self: bool) -> tuple[Any, ...]:
         role = "leader" if self._token else "follower"
-        return self._id, self._label, role, True, is_self, 0.0, self._meta or None
+        return self._id, self._label, role, self._is_eligible, is_self, 0.0, self._meta or None
 
     def meta_of(self, session: str) -> bytes | None:
         member = self._find(session)
@@ -247,6 +247,20 @@ class StandIn(Events):
         _check_size("meta", meta)
         with self._lock:
             self._meta = meta
+            self._tell_members()
+            return self._done()
+
+    def set_priority(self, priority: int) -> int:
+        """Change nothing: the test decides who leads."""
+        return self._done()
+
+    def set_eligible(self, is_eligible: bool) -> int:
+        with self._lock:
+            self._is_eligible = is_eligible
+            if self._role == "leader" and not is_eligible:
+                self._drain("resigned")
+            elif self._role == "follower" and is_eligible and self._place.leader is None:
+                self._win()
             self._tell_members()
             return self._done()
 

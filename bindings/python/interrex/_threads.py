@@ -14,7 +14,7 @@ assignment, which nothing can interrupt. And who sleeps looks up now and then, l
 should have woken him was interrupted.
 
 A handler may also call the election that it interrupted. What goes on only after the handler can't
-be waited for there (`_amidst`): `stop`, `resign` and `transfer` ask and return, others refuse.
+be waited for there (`amidst`): `stop`, `resign` and `transfer` ask and return, others refuse.
 
 Under gevent threads are greenlets, and who drains waits through its hub (`_gevent`).
 
@@ -61,7 +61,7 @@ class Threads:
     def reset(self) -> None:
         """Make what waiting needs; after a fork anew, for another thread may have held it."""
         self.lock = threading.RLock()  # a signal handler may come while its thread has it
-        self._amid: set[int] = set()  # threads inside of `_amidst`
+        self._amid: set[int] = set()  # threads inside of `amidst`
         self._sleepers: set[threading.Lock] = set()  # each is held until its thread may wake
         self._pumping = False  # somebody is taking events from the core
         self._sequence = 0  # of events applied
@@ -101,20 +101,20 @@ class Threads:
     def until_over(self, token: Token | None) -> None:
         """Wait for the end of a leadership."""
         if token is not None:
-            self.until_ended(lambda: self.life.is_over(token))
+            self._until_ended(lambda: self.life.is_over(token))
 
     def until_stopped(self) -> None:
         """Wait for the end of a session."""
-        self.until_ended(lambda: self.life.phase == "stopped")
+        self._until_ended(lambda: self.life.phase == "stopped")
 
-    def until_ended(self, look: Callable[[], bool]) -> None:
+    def _until_ended(self, look: Callable[[], bool]) -> None:
         """Wait for an end, but never in the midst of what has to end first."""
-        if not Work.here(self.life) and not self._is_amidst():
+        if not Work.here(self.life) and not self.is_amidst():
             self.until(look)
 
     def ask(self, request: Request) -> Pending:
         """Begin a request."""
-        return self._amidst(lambda: self._begin(request))
+        return self.amidst(lambda: self._begin(request))
 
     def request(self, request: Request, timeout: float | None) -> Version:
         """Begin a request, and return once the core has settled it."""
@@ -125,19 +125,19 @@ class Threads:
     def take_ready(self) -> None:
         """Take the events that have come, without waiting for anybody."""
         try:
-            while not self._is_amidst() and self._drain(0.0, self._sequence):
+            while not self.is_amidst() and self._drain(0.0, self._sequence):
                 pass
         except InterrexError:
             pass  # closed or forked: is_leader says no
 
-    def _is_amidst(self) -> bool:
+    def is_amidst(self) -> bool:
         """Whether a signal handler asks, in the midst of a call that it interrupted."""
         return threading.get_ident() in self._amid or _gevent.in_hub()
 
-    def _amidst(self, do: Callable[[], T]) -> T:
+    def amidst(self, do: Callable[[], T]) -> T:
         """Return what ``do`` returns; a signal handler that comes meanwhile must not come here."""
         here = threading.get_ident()
-        if self._is_amidst():
+        if self.is_amidst():
             raise RuntimeError(
                 f"{self.life.name}: a signal handler cannot wait for the election during the "
                 "call that it interrupted: only stop or resign there, and wait outside the handler"
@@ -155,7 +155,7 @@ class Threads:
     def _drain(self, left: float | None, seen: int) -> bool:
         """Take an event as `_take` does, and log it; say whether one was there."""
         told: list[Event | Foreign | None] = []
-        taken = self._amidst(lambda: self._take(left, seen, told))
+        taken = self.amidst(lambda: self._take(left, seen, told))
         for event in told:
             self.life.log(event)
         return taken

@@ -43,7 +43,7 @@ class Events(AsyncIterator[Event]):
     async def __anext__(self) -> Event:
         if self._queue.ended:
             raise StopAsyncIteration
-        event = await self._wait.until(self._queue.take, self._timeout)
+        event = await self._wait.until(self._queue.take_or_warn, self._timeout)
         if event is None:
             raise StopAsyncIteration
         return event
@@ -271,4 +271,4 @@ class Partitions(TaskPartitions):
     def events(self, timeout: float | None = None) -> Events:
         """Iterate over events; see `interrex.Partitions.events`."""
         self._wait.life.refuse_fork()
-        return Events(self._wait, self._group.queues.open(), timeout)
+        return Events(self._wait, self._group.open_queue(), timeout)

@@ -15,19 +15,22 @@ core can only be made to resign, which `_Life` reports as a loss. Without the ex
 from __future__ import annotations
 
 import uuid
+from collections.abc import Callable, Sequence
 from typing import Any, Literal, cast, get_args
 
 from interrex import _load, aio
 from interrex._base import BaseElection
 from interrex._conversation import Foreign
 from interrex._election import Election
-from interrex._errors import NotLeaderError
+from interrex._errors import InterrexError, NotLeaderError
+from interrex._group_threads import PartitionElection, Partitions
 from interrex._interrex import Handle
 from interrex._life import Life
 from interrex._once import Outcome
-from interrex._types import Event, Json, RawEvent, RawToken, Token
+from interrex._partitions import BasePartitions
+from interrex._types import Event, Json, Partition, RawEvent, RawToken, Token
 
-__all__ = ["AioTestElection", "Loss", "TestElection"]
+__all__ = ["AioTestElection", "AioTestPartitions", "Loss", "TestElection", "TestPartitions"]
 
 Loss = Literal[
     "expired",
@@ -44,6 +47,27 @@ Loss = Literal[
 # A test may stand still for long, in a debugger above all.
 # The heartbeat is short because set_meta() waits for one.
 _HEARTBEAT_S, _TIMEOUT_S = 0.1, 600.0
+
+
+def _new_place() -> dict[str, Any]:
+    namespace = f"testing-{uuid.uuid4()}"
+    return {
+        "url": "memory:",
+        "namespace": namespace,
+        "heartbeat": _HEARTBEAT_S,
+        "timeout": _TIMEOUT_S,
+    }
+
+
+def _check_loss(reason: Loss) -> None:
+    if reason not in get_args(Loss):
+        losses = ", ".join(get_args(Loss))
+        raise ValueError(f"depose() takes a loss reason, not {reason!r}: {losses}")
+
+
+def _check_eligible(election: BaseElection) -> None:
+    if not election._conversation.is_eligible:
+        raise InterrexError(f"{election.name}: it cannot lead: call set_eligible(True) first")
 
 
 class _Handle:
@@ -110,6 +134,10 @@ class _Anywhere(BaseElection):
 
         return cast("type[Handle]", StandIn)
 
+    def _control_life(self) -> None:
+        self._life.__class__ = _Life
+        self._life.handle = cast(Handle, _Handle(self._handle))
+
 
 class _Rival(_Anywhere, Election):
     pass
@@ -127,16 +155,10 @@ class _Decided(_Anywhere):
         meta: Json = None,
         drain_limit: float | None = None,
     ) -> None:
-        place: dict[str, Any] = {
-            "url": "memory:",
-            "namespace": f"testing-{uuid.uuid4()}",
-            "heartbeat": _HEARTBEAT_S,
-            "timeout": _TIMEOUT_S,
-        }
+        place = _new_place()
         super().__init__(name, label=label, meta=meta, drain_limit=drain_limit, **place)
         self._rival = _Rival(name, label="another", **place)
-        self._life.__class__ = _Life
-        self._life.handle = cast(Handle, _Handle(self._handle))
+        self._control_life()
 
     def _occupy(self) -> None:
         """Let the rival lead before this member takes part."""
@@ -145,9 +167,7 @@ class _Decided(_Anywhere):
             self._rival._wait.until(self._rival.is_leader)
 
     def _lose(self, reason: Loss) -> Token | None:
-        if reason not in get_args(Loss):
-            losses = ", ".join(get_args(Loss))
-            raise ValueError(f"depose() takes a loss reason, not {reason!r}: {losses}")
+        _check_loss(reason)
         return self._life.lose(reason)
 
     def _is_succeeded(self, token: Token) -> bool:
@@ -169,6 +189,7 @@ class TestElection(_Decided, Election):
 
     def elect(self) -> None:
         """Start it if necessary, and return once it leads."""
+        _check_eligible(self)
         self.start()
         self._rival.stop()
         self._wait.until(self._life.handle.leads)
@@ -202,6 +223,7 @@ class AioTestElection(_Decided, aio.Election):
 
     async def elect(self) -> aio.Leadership:
         """Start it if necessary, and return once it leads."""
+        _check_eligible(self)
         await self.start()
         self._rival.stop()
         leadership = await self.wait_leader()
@@ -213,3 +235,108 @@ class AioTestElection(_Decided, aio.Election):
         token = self._lose(reason)
         if token is not None:
             await self._wait.until(lambda: self._is_succeeded(token))
+
+
+class _AioAnywhere(_Anywhere, aio.Election):
+    pass
+
+
+class _Partition(_Anywhere, PartitionElection):
+    pass
+
+
+class _AioPartition(_Anywhere, aio.PartitionElection):
+    pass
+
+
+class _Assigned(BasePartitions[Any]):
+    """The only member of its group. Of its share it takes only what the test has assigned."""
+
+    __test__ = False
+
+    def __init__(
+        self,
+        name: str = "testing",
+        *,
+        partitions: int | Sequence[str],
+        label: str | None = None,
+        meta: Json = None,
+        drain_limit: float | None = None,
+    ) -> None:
+        options = {"label": label, "meta": meta, "drain_limit": drain_limit, **_new_place()}
+        super().__init__(name, partitions=partitions, **options)
+        assigned: set[int] = set()
+        share = self._group.share
+        self._assigned = assigned
+        self._group.share = lambda: assigned.intersection(share())
+
+    def _assign(self, partitions: Sequence[Partition]) -> Callable[[], bool]:
+        _check_eligible(self._group.own)
+        indexes = {self._index(partition) for partition in partitions or self.partitions}
+        elections = [self._group.lend(index) for index in indexes]
+        before = [
+            (one, 0 if one._handle.leads() else one.metrics()["elected"]) for one in elections
+        ]
+        with self._group.lock:
+            for election in elections:
+                if not isinstance(election._life, _Life):
+                    election._control_life()
+            self._assigned.update(indexes)
+        self._group.follow_now()
+        # A handler may give the partition up again before anyone looks.
+        return lambda: all(one.metrics()["elected"] > count for one, count in before)
+
+    def _revoke(self, partitions: Sequence[Partition], loss: Loss | None) -> Callable[[], bool]:
+        indexes = {self._index(partition) for partition in partitions or self.partitions}
+        with self._group.lock:
+            lives = [self._group.lend(index)._life for index in indexes & self._assigned]
+            lost = [life for life in lives if loss and life.token_in_force()]
+            for life in lost:
+                life.losing = loss
+            self._assigned.difference_update(indexes)
+            self._group.follow_now()
+            for life in lost:
+                life.handle.forget_work()
+        return lambda: all(life.phase == "stopped" for life in lives)
+
+
+class TestPartitions(_Assigned, Partitions):
+    """An `interrex.Partitions` that owns only what a test assigns; it always runs in memory."""
+
+    _own_class = _Rival
+    _partition_class = _Partition
+
+    def assign(self, *partitions: Partition) -> None:
+        """Start it if necessary, and return once it owns these partitions; all by default."""
+        self.start()
+        self._wait.until(self._assign(partitions))
+
+    def revoke(self, *partitions: Partition) -> None:
+        """Drain these partitions, all by default, and return once they are given up."""
+        self._until_ended(self._revoke(partitions, None))
+
+    def depose(self, *partitions: Partition, reason: Loss = "superseded") -> None:
+        """Take these partitions away without a drain, all by default."""
+        _check_loss(reason)
+        self._wait.until(self._revoke(partitions, reason))
+
+
+class AioTestPartitions(_Assigned, aio.Partitions):
+    """The same for asyncio: an `interrex.aio.Partitions`."""
+
+    _own_class = _AioAnywhere
+    _partition_class = _AioPartition
+
+    async def assign(self, *partitions: Partition) -> None:
+        """Start it if necessary, and return once it owns these partitions; all by default."""
+        await self.start()
+        await self._wait.until(self._assign(partitions))
+
+    async def revoke(self, *partitions: Partition) -> None:
+        """Drain these partitions, all by default, and return once they are given up."""
+        await self._until_ended(self._revoke(partitions, None))
+
+    async def depose(self, *partitions: Partition, reason: Loss = "superseded") -> None:
+        """Take these partitions away without a drain, all by default."""
+        _check_loss(reason)
+        await self._wait.until(self._revoke(partitions, reason))

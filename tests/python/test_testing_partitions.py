@@ -1,0 +1,87 @@
+"""Test partitions and eligibility. test_absent.py runs these without the compiled part too."""
+
+import asyncio
+import queue
+import threading
+
+import pytest
+from conftest import LIMIT, eventually, refused
+
+from interrex.testing import AioTestPartitions, TestElection, TestPartitions
+
+
+def test_a_test_assigns_revokes_and_deposes():
+    calls = queue.Queue()
+
+    def work(partition, leadership):
+        election = group.election(partition)
+        calls.put((partition, election.value))
+        leadership.draining.wait()
+        if leadership.check():
+            election.publish("drained")
+
+    with TestPartitions(partitions=["eu", "us"]) as group:
+        events = group.events()
+        runner = threading.Thread(target=group.run, args=(work,))
+        runner.start()
+        assert group.owned() == []
+        group.assign("us")
+        assert (group.owned(), calls.get(timeout=LIMIT)) == (["us"], ("us", None))
+        group.revoke("us")
+        assert group.owned() == []
+        group.assign("us")
+        assert calls.get(timeout=LIMIT) == ("us", "drained")
+        with group.election("us").lead() as leadership:
+            group.assign()
+            assert group.owned() == ["eu", "us"]
+            group.depose("eu", reason="cut-off")
+            assert leadership.check()
+            group.revoke("us")
+        with pytest.raises(ValueError, match="has no partition"):
+            group.assign("asia")
+    runner.join(LIMIT)
+    revoked = [(event.partition, event.reason) for event in events if event.kind == "revoked"]
+    assert revoked == [("us", "stopped"), ("eu", "cut-off"), ("us", "stopped")]
+
+
+def test_a_deposed_handler_is_cancelled():
+    async def main():
+        started, cancelled = asyncio.Queue(), asyncio.Queue()
+
+        async def work(partition, leadership):
+            started.put_nowait(partition)
+            try:
+                await asyncio.Event().wait()
+            finally:
+                cancelled.put_nowait(partition)
+
+        async with (
+            asyncio.timeout(LIMIT),
+            AioTestPartitions(partitions=4, drain_limit=600) as group,
+        ):
+            runner = asyncio.create_task(group.run(work))
+            await group.assign(2)
+            assert await started.get() == 2
+            await group.depose(2)
+            assert (await cancelled.get(), group.owned()) == (2, [])
+        await runner
+
+    asyncio.run(main())
+
+
+def test_ineligible_doubles_give_up_and_cannot_be_made_to_lead():
+    with TestElection() as election, TestPartitions(partitions=2) as group:
+        election.elect()
+        group.assign()
+        election.set_priority(3)
+        for double, lead in ((election, election.elect), (group, group.assign)):
+            double.set_eligible(False)
+            refused("STATE", lead, "set_eligible(True)")
+        assert (election.is_leader(), group.owned()) == (False, [])
+        assert election.metrics()["defeated_by"]["resigned"] == 1
+        eventually(lambda: not election.is_leader() and election.leader)
+        assert election.leader.label == "another"
+        election.set_eligible(True)
+        election.elect()
+        group.set_eligible(True)
+        eventually(lambda: election.is_leader() and group.owned() == [0, 1])

@@ -49,7 +49,7 @@ describe('a group', { concurrency: true }, () => {
   it('follows weights, and leaves surplus members idle', async (t) => {
     const at = place(8);
     const groups = [await joined(t, { ...at, weight: 3 }), await joined(t, at)];
-    await until(() => groups[1].owned().length === 2, 'the lighter member has its share');
+    await spread(groups, [6, 2]);
     assert.equal(groups[0].owned().length, 6);
     const few = place(['eu', 'us']);
     const many = await Promise.all([1, 2, 3].map(() => joined(t, few)));

@@ -7,6 +7,7 @@ const { Partitions } = require('../partitions/group.js');
 const { List } = require('../partitions/list.js');
 const { PATIENT, Handle, LosingHandle, checkLoss } = require('./losing.js');
 
+/** @import { PartitionsOptions } from '../index.js' */
 /** @import { Partition } from '../partitions/list.js' */
 
 // The stand-in for the core knows nothing of groups, hence the optional calls.
@@ -63,7 +64,7 @@ class TestPartitions extends Partitions {
   #isHeld = true;
   #commands = 0;
 
-  /** @param {Partial<import('../index.js').PartitionsOptions>} options */
+  /** @param {Partial<PartitionsOptions>} options */
   constructor({ name = 'testing', partitions, weight, label, meta, drainLimit } = {}) {
     /** @type {any[]} The group's handle, then the partitions' in the order of opening. */
     const opened = [];

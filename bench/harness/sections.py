@@ -43,6 +43,7 @@ HEADLINE = (
     (Section("idle", "harness.idle:run", 120, (SEMAPHORE,)),),
     (Section("elections", "harness.load:thousand", 180),),
     (Section("release-cost", "harness.release_cost:run", 240, (RELEASE,)),),
+    (Section("partitions", "harness.partitions:run", 180),),
     (Section("crowd", "harness.crowd:run", 240),),
     (Section("postgres-fleet", "harness.postgres_fleet:run", 180),),
     (Section("etcd-fleet", "harness.etcd_fleet:run", 180),),

@@ -64,7 +64,8 @@ struct irx_medium {
     IRX__QUEUE(irx__redis_table) tables;
     irx_id reader; /* under which the server notes what it last sent of a table */
     ev_timer watch;
-    bool probing; /* a question is under way */
+    bool probing;      /* a question is under way */
+    bool watches_more; /* than the last question asked about */
     bool warned_eviction;
     bool warned_unchecked;
     bool warned_probe;

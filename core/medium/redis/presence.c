@@ -161,6 +161,7 @@ void irx__redis_watch(irx_medium *medium, irx_seat *seat, irx_id process, int64_
     if (irx__server_watch(medium, seat, process, every_ns) != 0) {
         out_of_memory(medium, IRX_CHANNEL_COMMAND);
     }
+    medium->watches_more = true;
     irx__redis_look(medium);
 }
 
@@ -176,7 +177,7 @@ static bool counted(void *owner, irx__redis_request *request, const redisReply *
     (void)request;
 
     medium->probing = false;
-    if (irx__server_hastens(medium)) {
+    if (irx__server_hastens(medium) || medium->watches_more) {
         irx__redis_look(medium);
     }
     if (irx__redis_is_noscript(reply)) {
@@ -222,6 +223,7 @@ static void send_probe(irx_medium *medium)
         }
         request->reply = counted;
         medium->probing = true;
+        medium->watches_more = false;
         irx__redis_send(irx__redis_command(medium), request, (int)count + HEAD, list, lengths);
     }
     free(list);

@@ -23,7 +23,7 @@ void irx__group_begin(irx__group *g, const irx__partition_list *list, uint32_t w
     g->card = (irx__card){.count = list->count, .digest = list->digest, .weight = weight};
     g->watched = g->unowned = list->count;
     g->weight = weight;
-    g->doubted_ns = IRX_NEVER;
+    g->doubted_ns = g->card_at_ns = IRX_NEVER;
 }
 
 bool irx__group_take(irx__group *g, const irx_member *rows, size_t count, const char *metas)
@@ -163,6 +163,7 @@ static void judge(irx__group *g, const irx__group_facts *facts)
         /* In a full list it replaces a report that others have too. */
         g->card.down_count -= g->card.down_count == IRX__DOWN_MAX;
         g->card.down[g->card.down_count++] = g->suspect;
+        g->card_at_ns = facts->now_ns;
         g->is_planned = false;
     }
 }
@@ -237,12 +238,16 @@ static void plan(irx__group *g, irx__peer *self)
     g->is_planned = true;
 }
 
-void irx__group_advance(irx__group *g, const irx__group_facts *facts)
+static void decide(irx__group *g, const irx__group_facts *facts)
 {
     const uint32_t weight = facts->is_willing ? g->weight : 0;
     if (weight != g->card.weight || !irx__set_equals(facts->leads, &g->card.leads)) {
         g->is_planned = false;
     }
+    if (!g->is_planned && g->card_at_ns == IRX_NEVER) {
+        g->card_at_ns = facts->now_ns + facts->timeout_ns / 10;
+    }
+    g->card_at_ns = weight != g->card.weight ? facts->now_ns : g->card_at_ns;
     g->card.weight = weight;
     g->card.leads = *facts->leads;
     if (weight == 0) {
@@ -268,4 +273,13 @@ void irx__group_advance(irx__group *g, const irx__group_facts *facts)
     if (g->is_admitted && !g->is_planned) {
         plan(g, self);
     }
+}
+
+/* Every member reads every card that is written, which would slow a takeover down. So only a report or
+ * a new weight is written at once. */
+void irx__group_advance(irx__group *g, const irx__group_facts *facts)
+{
+    decide(g, facts);
+    g->is_card_due = facts->now_ns >= g->card_at_ns;
+    g->card_at_ns = g->is_card_due ? IRX_NEVER : g->card_at_ns;
 }

@@ -37,6 +37,7 @@ typedef struct irx__group {
     irx__set share;   /* the partitions whose elections it is to take part in */
     size_t watched;   /* the partition that needs a sentry; the number of partitions: none */
     size_t unowned;   /* partitions that no member is known to lead */
+    bool is_card_due; /* the step has found that it is time to write it */
     bool is_admitted; /* no live member has other partitions */
     bool is_mismatched;
 
@@ -46,8 +47,9 @@ typedef struct irx__group {
     size_t peer_count;
     uint32_t owners[IRX_PARTITIONS_MAX]; /* of each partition, as an index into the peers */
     bool is_planned;                     /* `owners` and all that follows from them are current */
+    int64_t card_at_ns;                  /* when a change of the card is to be written */
     irx__group_facts last;
-    int64_t rivalled_ns; /* since when it has led the group beside a rival; 0: it does not */
+    int64_t rivalled_ns;     /* since when it has led the group beside a rival; 0: it does not */
     int64_t frozen_until_ns; /* the table may lack members that are alive */
     int64_t calm_until_ns;   /* the sentry may be mistaken */
     irx__down suspect;       /* the owner of `watched` */

@@ -166,7 +166,9 @@ static void step(struct ev_loop *loop, ev_timer *timer, int events)
         pthread_mutex_unlock(&e->lock);
         listen_to_sentry(g);
         decide(g, &leads);
-        write_card(g);
+        if (g->group.is_card_due) {
+            write_card(g);
+        }
         return_memory(g, &leads);
     }
     if (takes_part && g->group.is_mismatched) {

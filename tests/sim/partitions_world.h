@@ -297,10 +297,13 @@ static void decide(member *m)
         .leads = &led,
         .verdict = sentry->runs ? irx__engine_verdict(sentry->engine) : IRX__VERDICT_NONE,
     };
-    const irx__card before = m->group.card;
+    char card[IRX__CARD_MAX];
     irx__group_advance(&m->group, &facts);
-    if (memcmp(&before, &m->group.card, sizeof before) != 0) {
-        m->card_length = irx__card_print(&m->group.card, &m->list, m->card);
+    const size_t length =
+        m->group.is_card_due ? irx__card_print(&m->group.card, &m->list, card) : 0;
+    if (length > 0 && (length != m->card_length || memcmp(card, m->card, length) != 0)) {
+        memcpy(m->card, card, length);
+        m->card_length = length;
         feed(m, own, (irx_input){.kind = IRX_IN_META});
     }
     if (m->group.watched == m->list.count) {

@@ -7,7 +7,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { crc32 } = require('node:zlib');
 const { Partitions } = require('interrex');
 const { freshName, leading, next, until } = require('./support/elections.js');
-const { drained, joined, open, spread } = require('./support/groups.js');
+const { joined, open, spread } = require('./support/groups.js');
 
 const place = (partitions, more) => ({ name: freshName(), url: 'memory:', partitions, ...more });
 

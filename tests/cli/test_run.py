@@ -49,6 +49,11 @@ def test_the_exit_status_is_the_commands(place, command, status):
     assert place.ask("run", "--", *command).returncode == status
 
 
+def test_a_preference_is_taken(place):
+    words = ("--priority", "-5", "--preempt", "--successor", "newest")
+    assert place.ask("run", *words, "--", "echo", "led").stdout == "led\n"
+
+
 def test_the_command_learns_its_token_and_when_to_stop(place):
     code = "import os, sys; print(*(os.environ['INTERREX_' + word] for word in sys.argv[1:]))"
     told = place.ask("run", sys.executable, "-c", code, "TERM", "TOKEN", "STOP_FD").stdout

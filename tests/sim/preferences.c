@@ -76,12 +76,22 @@ static const irx_member *candidate_row(const sim_world *w, int who)
                : NULL;
 }
 
-/* With several servers, or after the table was lost, equal numbers leave the order open. */
+static bool has_preferences(const sim_world *w)
+{
+    for (int i = 0; i < w->plan->members; i++) {
+        if (!irx__preference_is_default(w->members[i].preference)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* After the table was lost, equal join numbers leave the order open. */
 int sim_first_in_line(const sim_world *w, int leader)
 {
     int first = -1;
     int64_t best = INT64_MIN;
-    for (int i = 0; i < w->plan->members && w->plan->servers == 0; i++) {
+    for (int i = 0; i < w->plan->members && has_preferences(w); i++) {
         const irx__preference preference = w->members[i].preference;
         const irx_member *row = i != leader ? candidate_row(w, i) : NULL;
         const int64_t score = row ? preference.priority * (INT64_C(1) << 32) +

@@ -401,7 +401,7 @@ const char *sim_metas(void);
 void sim_meta_point(irx_member *row, irx__preference preference);
 void sim_prefer(sim_world *w, int who, irx__preference preference, bool is_candidate);
 void sim_preference_watch(sim_world *w, int who, const irx_input *input);
-/* The candidate that should succeed this leader, or -1. */
+/* The candidate that should succeed this leader by the preferences, or -1. */
 int sim_first_in_line(const sim_world *w, int leader);
 /* In the quiet time: is a preemption still to come? Fails the run if it is overdue. */
 bool sim_awaits_preemption(sim_world *w, int leader, int64_t timeout_ns);

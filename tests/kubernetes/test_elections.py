@@ -60,6 +60,13 @@ def test_meta_and_the_value_reach_all_and_outlive_their_leader(place):
     assert place.member("three").value == {"at": 7}
 
 
+def test_a_change_of_eligibility_reaches_the_others(place):
+    one, two = place.leader(**PATIENT), place.member("two", **PATIENT)
+    for wanted in (False, True):
+        two.set_eligible(wanted)
+        eventually(lambda it=wanted: [m.candidate for m in one.members()] == [True, it])
+
+
 @pytest.mark.parametrize("fate", [signal.SIGKILL, signal.SIGSTOP], ids=lambda fate: fate.name)
 def test_a_silent_leader_is_followed_and_struck(place, fate):
     place.create(leaseDurationSeconds=1)

@@ -234,7 +234,8 @@ static bool has_row(const irx_seat *seat)
     const irx__kube_seat *mine = seat->data;
     const irx__table *table = &mine->rows.table;
     const irx_member *row = irx__table_find(table, mine->session);
-    return mine->is_row_sure && row && row->meta_length == seat->meta_length &&
+    return mine->is_row_sure && row && row->candidate == op_of(seat)->candidate &&
+           row->meta_length == seat->meta_length &&
            (row->meta_length == 0 ||
             memcmp(table->metas + row->meta_at, seat->meta, row->meta_length) == 0);
 }

@@ -30,7 +30,7 @@ static int teardown(void **state)
 static void write_preference(size_t index, irx__preference preference)
 {
     irx_member *row = &d->members[index];
-    row->meta_at = (uint32_t)index * META_BYTES;
+    row->meta_at = (uint32_t)(index * META_BYTES);
     row->meta_length = (uint32_t)irx__preference_append(preference, metas + row->meta_at, 0);
 }
 
@@ -121,7 +121,7 @@ static void preemption_needs_the_option_and_a_higher_candidate(void **state)
     add(61, (irx__preference){.preempts = true, .is_newest_first = true});
     add(62, EAGER);
     d->members[d->member_count - 1].candidate = false;
-    expect_no_handover(3 * STABLE_MS);
+    expect_no_handover(INT64_C(3) * STABLE_MS);
     write_preference(0, (irx__preference){.preempts = true});
     change((irx__preference){.preempts = true}, true);
     expect_handover(60, STABLE_MS);
@@ -171,7 +171,7 @@ static void a_restarting_favourite_does_not_block_a_stable_one(void **state)
         d->member_count--;
     }
     add(69, highest);
-    expect_handover(60, 2 * STABLE_MS - 8000);
+    expect_handover(60, INT64_C(2) * STABLE_MS - 8000);
 }
 
 static void hand_over_in_vain(void)
@@ -192,7 +192,7 @@ static void a_leadership_that_came_back_waits_twice_as_long(void **state)
 {
     (void)state;
     hand_over_in_vain();
-    const int64_t lasted_ms = STABLE_MS + serve_until(IRX_OP_CLAIM, 2 * TIMEOUT_MS);
+    const int64_t lasted_ms = STABLE_MS + serve_until(IRX_OP_CLAIM, STABLE_MS);
     remove_last();
     driver_ok(d);
     add(61, EAGER);

@@ -22,7 +22,7 @@ EXAMPLES = sorted([*ROOT.glob("examples/node/*"), *ROOT.glob("examples/python/*.
 # One that has a name is a file of a project, which test_pages_python.py runs.
 PROGRAMS = [*(block for block in programs(*SUFFIXES) if not block.file), *EXAMPLES]
 # How a program names its election, in each language.
-NAME = re.compile(r"(?:name: '|Election\(\s*\"|\"name\", \")([\w-]+)['\"]")
+NAME = re.compile(r"(?:name: '|(?:Election|Partitions)\(\s*\"|\"name\", \")([\w-]+)['\"]")
 
 
 def label(program: Block | pathlib.Path) -> str:

@@ -143,6 +143,9 @@ class Site:
         found = {tenant: position(at) for value in values for tenant, at in value.items()}
         return dict.fromkeys(TENANTS, (0, 0)) | found
 
+    def fenced(self) -> int:
+        return self.redis.info("errorstats").get("errorstat_FENCED", {"count": 0})["count"]
+
     def wait(self, what: str, look) -> None:
         def is_done() -> bool:
             for worker in self.workers:

@@ -53,7 +53,10 @@ def pause(site, language, is_aimed):
     site.wait("a takeover", lambda: worker.pid not in site.owners())
     site.catch_up()
     site.consume()
+    before = site.fenced()
     worker.process.send_signal(signal.SIGCONT)
+    if is_aimed:
+        site.wait("the fence rejects the late batch", lambda: site.fenced() > before)
 
 
 def schedule(dice):
@@ -84,7 +87,7 @@ def test_no_event_is_lost_doubled_or_stale(site):
         fault(site, language, dice.random() < 0.7 or not IN_FULL)
         applied[fault.__name__] += 1
     stop(site, dice.choice(LANGUAGES), False)
-    print(f"seed {SEED}: {dict(applied)}")
+    print(f"seed {SEED}: {dict(applied)}, {site.fenced()} adds fenced")
     assert site.finish() == CLEAN
 
 

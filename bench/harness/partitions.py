@@ -1,6 +1,6 @@
 """A group of Node.js processes on Redis: its idle cost, and how fast it rebalances.
 
-The first process owns every partition before the others start, which is the worst case for memory.
+Processes start one at a time. The first owns every partition, which is the worst case for memory.
 A change has taken until the last handler that it caused has started, on the monotonic clock that
 all processes share. A newcomer's time runs from just before it creates its group.
 """
@@ -34,7 +34,7 @@ class Size:
 
 
 # The last two change one number at a time, which tells a sum from a product.
-SIZES = (Size(1024, 16, 10, 7, 2), Size(102, 2, 4, 3, 1), Size(102, 16, 4), Size(1024, 2, 4))
+SIZES = (Size(1024, 16, 8, 5, 2), Size(102, 2, 4, 3, 1), Size(102, 16, 4), Size(1024, 2, 4))
 QUICK = (Size(1024, 16, 4, 2, 1), Size(102, 2, 2, 1))
 
 
@@ -77,9 +77,8 @@ class Group:
         return len({p for it in self.owners for p in it.leading}) == self.size.partitions
 
     def start(self) -> None:
-        for count in (1, self.size.processes - 1):
-            for _ in range(count):
-                self.cluster.add()
+        for _ in range(self.size.processes):
+            self.cluster.add()
             self.cluster.until(self.is_balanced, LIMIT_S, "balance")
         self.cluster.listen(2)
 

@@ -31,5 +31,10 @@ if (count === '0') {
   const group = new Partitions({ name: 'bench', url, partitions: Number(count) });
   group.on('revoked', ({ partition, reason }) => say(`defeated ${now()} ${partition} ${reason}`));
   group.on('warning', complain).on('error', complain);
-  group.start().then(() => group.run(hold));
+  group.start().then(() =>
+    group.run((partition, leadership) => {
+      void group.election(partition).value; // as a handler reads its checkpoint
+      return hold(partition, leadership);
+    }),
+  );
 }

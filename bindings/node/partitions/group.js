@@ -47,8 +47,10 @@ class Partitions extends EventEmitter {
   #shaped;
   #pulse;
   #PartitionHandle;
-  /** @type {Map<number, Slot>} By index: those that run here, and those that were handed out. */
+  /** @type {Map<number, Slot>} By index: those that run here, and those that the application listens to. */
   #slots = new Map();
+  /** @type {Map<number, WeakRef<Slot>>} Those that were handed out; most handlers keep no reference. */
+  #lent = new Map();
   /** @type {Session | null} From start() until stop(). */
   #session = null;
   /** @type {Promise<void> | null} */
@@ -206,8 +208,9 @@ class Partitions extends EventEmitter {
 
   /** @param {unknown} partition */
   election(partition) {
-    const slot = this.#slotAt(this.#list.indexOf(partition));
-    slot.isHandedOut = true;
+    const index = this.#list.indexOf(partition);
+    const slot = this.#slotAt(index);
+    if (this.#lent.get(index)?.deref() !== slot) this.#lent.set(index, new WeakRef(slot));
     return slot.election;
   }
 
@@ -305,10 +308,9 @@ class Partitions extends EventEmitter {
   /** @param {number} index @param {Slot} slot */
   async #release(index, slot) {
     await slot.leave();
-    if (slot.isWanted || slot.leaving || slot.isHandedOut || this.#slots.get(index) !== slot)
-      return;
+    if (slot.isWanted || slot.leaving || slot.isObserved || this.#slots.get(index) !== slot) return;
     this.#slots.delete(index);
-    slot.handle.close();
+    if (this.#lent.get(index)?.deref() !== slot) slot.handle.close();
   }
 
   #drained() {
@@ -317,7 +319,7 @@ class Partitions extends EventEmitter {
 
   /** @param {number} index */
   #slotAt(index) {
-    const slot = this.#slots.get(index) ?? this.#open(index);
+    const slot = this.#slots.get(index) ?? this.#lent.get(index)?.deref() ?? this.#open(index);
     this.#slots.set(index, slot);
     return slot;
   }
@@ -334,6 +336,7 @@ class Partitions extends EventEmitter {
       within: { shaped: { ...this.#shaped, name, pairs }, pulse: this.#pulse },
       isRunning: () => this.#session !== null,
       onFailure: () => this.#retryLater(),
+      keep: (observed) => this.#slots.set(index, observed),
     });
     slot.election
       .on('warning', (warning) => this.#reports.ofPartition('warning', warning, partition))
@@ -349,7 +352,8 @@ class Partitions extends EventEmitter {
         slot.leadership = null;
         this.#handle.noteOwned(index, false);
         this.emit('revoked', { partition, term, reason });
-      });
+      })
+      .once('newListener', () => slot.observe());
     return slot;
   }
 }

@@ -16,6 +16,7 @@ const { Waiters } = require('../waiters.js');
  * @property {any} within - what the election shares with the group
  * @property {() => boolean} isRunning
  * @property {() => void} onFailure - the election may have ended although it is wanted
+ * @property {(slot: Slot) => void} keep
  */
 
 /** @param {unknown} error */
@@ -82,8 +83,8 @@ class Slot {
   handle;
   election;
   isGroupRunning;
-  /** The application holds the election, so it is kept. */
-  isHandedOut = false;
+  /** The application has listened to the election or waited for it, perhaps without keeping a reference. */
+  isObserved = false;
   isWanted = false;
   /** @type {Leadership | null} Between `assigned` and `revoked`. */
   leadership = null;
@@ -92,6 +93,7 @@ class Slot {
   /** @type {Promise<void> | null} The start that is in force. */
   #joining = null;
   #onFailure;
+  #keep;
   #waiters = new Waiters();
 
   /** @param {Group} group */
@@ -99,6 +101,7 @@ class Slot {
     const slot = this;
     this.isGroupRunning = group.isRunning;
     this.#onFailure = group.onFailure;
+    this.#keep = group.keep;
     /** @param {unknown[]} core */
     function open(...core) {
       slot.handle = new group.Handle(...core);
@@ -129,9 +132,15 @@ class Slot {
     return leaving;
   }
 
+  observe() {
+    this.isObserved = true;
+    this.#keep(this);
+  }
+
   /** Resolves when the election is next started. @param {AbortSignal} [signal] */
   async whenJoining(signal) {
     if (!this.isGroupRunning()) throw stopped('the group is stopped');
+    this.observe();
     if (!this.election[IS_STARTED]) await this.#waiters.wait(signal);
   }
 

@@ -47,22 +47,28 @@ class Group(Generic[E]):
         self.lives = 0  # the number of starts
         self.share: Callable[[], Iterable[int]] = functools.partial(_share_of, own)
         self._make = make
-        self._lent: set[int] = set()
+        self._lent: dict[int, weakref.ref[E]] = {}
         self._news: deque[tuple[int, Event]] = deque()
         self._retry_at: dict[int, float] = {}
         self._muted_until: dict[tuple[str, str], float] = {}
         self._adopt(_OWN, own)
 
     def all(self) -> list[E]:
-        return [self.own, *self.elections.copy().values()]
+        lent = (it for reference in self._lent.copy().values() if (it := reference()) is not None)
+        return list(dict.fromkeys([self.own, *self.elections.copy().values(), *lent]))
 
     def lend(self, index: int) -> E:
-        """Return a partition's election, and keep it for the life of the group."""
-        if index not in self._lent:
+        """Return a partition's election, which stays the same while the application holds it."""
+        election = self._still_lent(index)
+        if election is None:
             with self.lock:
-                self._election(index)
-                self._lent.add(index)
-        return self.elections[index]
+                election = self._election(index)
+                self._lent[index] = weakref.ref(election)
+        return election
+
+    def _still_lent(self, index: int) -> E | None:
+        reference = self._lent.get(index)
+        return None if reference is None else reference()
 
     def open_queue(self) -> EventQueue:
         with self.lock:
@@ -153,7 +159,9 @@ class Group(Generic[E]):
         return all(election._life.phase == "stopped" for election in self.all())
 
     def _election(self, index: int) -> E:
-        if index not in self.elections:
+        if (lent := self._still_lent(index)) is not None:
+            self.elections[index] = lent
+        elif index not in self.elections:
             election = self._make(f"{self.own.name}/{self.partitions[index]}")
             while election._handle.take(0, deque()):
                 pass  # warnings about the options, which the group's election gives too
@@ -187,7 +195,7 @@ class Group(Generic[E]):
                 continue
             if life.phase in ("starting", "started"):
                 election._wait.ask_to_stop()
-            elif life.phase == "stopped" and index not in self._lent:
+            elif life.phase == "stopped":
                 del self.elections[index]
         self._retry_at = {index: at for index, at in self._retry_at.items() if at > now()}
         for index in sorted(wanted.difference(self._retry_at)):

@@ -200,8 +200,8 @@ class BasePartitions(Generic[E]):
     def election(self, partition: Partition) -> E:
         """Return a partition's election, for its token, ``publish``, ``value`` and fencing.
 
-        It is the same object for the life of the group, which starts and stops it. Its ``value``
-        is current only while this member owns the partition.
+        It is the same object as long as you hold it, and the group starts and stops it. Its
+        ``value`` is current only while this member owns the partition.
 
         Raises
         ------

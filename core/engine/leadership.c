@@ -69,14 +69,14 @@ static bool given_up(irx_reason reason)
            reason == IRX_REASON_STOPPED || reason == IRX_REASON_HOST_STALLED;
 }
 
-/* A favourite that hangs must not leave the election without a leader for a whole rest. A member that
+/* A favourite that hangs must cost one stagger, and not let a lower priority lead. A member that
  * lacks its presence probably gets no notifications, and then neither does the favourite. */
 static int64_t rest(const irx_engine *e)
 {
     const bool is_notified = !e->options.has_presence || !irx_id_none(e->process);
-    const bool goes_last =
+    const bool keeps_rank =
         e->preemption.handed_ns != 0 && is_notified && IRX__RULE(PREEMPT_NO_REST);
-    return goes_last ? irx__stagger(e, e->others + 1) : irx__rest(e);
+    return keeps_rank ? 0 : irx__rest(e);
 }
 
 void irx__lead_end(irx_engine *e, irx_reason reason)

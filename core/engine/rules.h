@@ -47,7 +47,7 @@
     X(PREEMPT_STRIKES, "and only after the store has just checked its presence")                   \
     X(PREEMPT_LEARNS, "a leadership that came back soon lengthens the next wait")                  \
     X(PREEMPT_OLDEST, "an unstable favourite does not keep a stable one waiting")                  \
-    X(PREEMPT_NO_REST, "a preempted leader goes last instead of resting")                          \
+    X(PREEMPT_NO_REST, "a preempted leader keeps its rank and does not rest")                      \
     X(INELIGIBLE_YIELDS, "a member that stops being a candidate gives up leadership")              \
     X(LATE_STANDING, "a row that a late JOIN gave an old preference or candidacy is written anew") \
     X(GONE_MATCH, "GONE counts only for the process the record names")                             \

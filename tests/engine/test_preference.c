@@ -185,7 +185,7 @@ static void a_hung_favourite_costs_one_stagger(void **state)
 {
     (void)state;
     hand_over_in_vain();
-    assert_in_range(serve_until(IRX_OP_CLAIM, TIMEOUT_MS), 10, 20);
+    assert_in_range(serve_until(IRX_OP_CLAIM, TIMEOUT_MS), 10, 11); /* before the next rank */
 }
 
 static void a_leadership_that_came_back_waits_twice_as_long(void **state)

@@ -62,7 +62,18 @@ STAND_INS = ("bindings/node/absent/*", "bindings/python/interrex/_stand_in*.py")
 ENGINE = ("core/engine/*.[ch]", "core/include/interrex_engine.h")
 
 # The floors of the core, from the ground up: a file includes from its own and from those below.
-FLOORS = ("include", "os", "base", "engine", "ledger", "ticks", "partitions", "medium", "runtime", "cli")
+FLOORS = (
+    "include",
+    "os",
+    "base",
+    "engine",
+    "ledger",
+    "ticks",
+    "partitions",
+    "medium",
+    "runtime",
+    "cli",
+)
 # What several wings of the medium's floor share. A wing includes from itself, from these and below.
 GROUND_OF_MEDIA = ("server", "inprocess")
 SHARED_BY_MEDIA = (*GROUND_OF_MEDIA, "majority", "http", "document")  # which stand on that ground

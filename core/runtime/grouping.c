@@ -105,8 +105,8 @@ static void refuse(irx__grouping *g)
 {
     irx_event event = {.kind = IRX_ERROR};
     irx__error_set(&event.error, IRX_EMISMATCH,
-                   "the members of \"%s\" have other partitions than these %zu, or none: stop them "
-                   "all before changing the list, or use another name",
+                   "the running members of \"%s\" have other partitions than these %zu, or another "
+                   "order: stop them all before changing the list, or use another name",
                    g->election->settings.name, g->list.count);
     g->has_joined = false;
     irx__drive_tell(g->election, &event);

@@ -95,7 +95,6 @@ static void steer(const irx_election *owner, irx__pages *pages, size_t index, ir
     if (role == IRX__PAGE_IDLE) {
         return;
     }
-    irx_election_stop(page); /* one that stopped by itself still counts as wanted */
     memcpy(page->meta, meta, length);
     page->seat.meta_length = length;
     irx__election_recast(page, role == IRX__PAGE_OWN, can_overtake(page));

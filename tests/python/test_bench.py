@@ -106,8 +106,8 @@ def test_a_leader_that_never_came_counts_as_a_loss(root, found):
 
 
 def test_a_section_without_markers_is_refused(root, found):
-    with pytest.raises(ValueError, match="needs .*partitions"):
-        page.write(root, [*PUBLISHED, "partitions"], found)
+    with pytest.raises(ValueError, match="needs .*unheard-of"):
+        page.write(root, [*PUBLISHED, "unheard-of"], found)
     assert (root / page.FIGURES).read_text() == (ROOT / page.FIGURES).read_text()
 
 

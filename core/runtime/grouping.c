@@ -131,10 +131,10 @@ static void tell_share(irx__grouping *g, const irx__set *share)
 }
 
 /* The first member of a large group owns everything until the others start. Its binding then frees
- * most of those elections. */
+ * most of those elections, some of them only at a later garbage collection. */
 static void return_memory(irx__grouping *g, const irx__set *leads)
 {
-    enum { WORTH = 128 }; /* elections */
+    enum { WORTH = 128 /* elections */, LATER_S = 60 };
     const size_t size = irx__set_size(leads, g->list.count);
     const int64_t now_ns = irx__clock_boot_ns();
     g->most_led = size > g->most_led ? size : g->most_led;
@@ -142,6 +142,11 @@ static void return_memory(irx__grouping *g, const irx__set *leads)
         g->high_ns = now_ns;
     } else if (now_ns - g->high_ns >= g->election->options.timeout_ns) {
         g->most_led = size;
+        g->trim_at_ns = now_ns + LATER_S * INT64_C(1000000000);
+        irx__memory_trim();
+    }
+    if (g->trim_at_ns != 0 && now_ns >= g->trim_at_ns) {
+        g->trim_at_ns = 0;
         irx__memory_trim();
     }
 }

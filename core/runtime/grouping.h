@@ -32,8 +32,9 @@ typedef struct irx__grouping {
     bool is_closed;
     irx_election *sentry;
     size_t watched;
-    size_t most_led; /* since memory was last returned */
-    int64_t high_ns; /* when it last led nearly as many */
+    size_t most_led;    /* since memory was last returned */
+    int64_t high_ns;    /* when it last led nearly as many */
+    int64_t trim_at_ns; /* 0: none is planned */
     ev_timer timer;
 } irx__grouping;
 

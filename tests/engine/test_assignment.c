@@ -66,6 +66,15 @@ static void adopting_the_result_does_not_change_it(void **state)
     }
 }
 
+static void the_odd_partition_stays_with_the_later_member(void **state)
+{
+    static const irx__set earlier = {{1}}, later = {{6}};
+    irx__claimant two[] = {{1, &earlier, &earlier, 0, 0}, {1, &later, &later, 0, 0}};
+    (void)state;
+    irx__assign(two, 2, owners, 3);
+    assert_memory_equal(owners, ((uint32_t[]){0, 1, 1}), 3 * sizeof *owners);
+}
+
 static void the_largest_cards_fit_a_meta(void **state)
 {
     static char letters[512][4];
@@ -125,10 +134,40 @@ static void a_report_that_nobody_else_has_is_kept(void **state)
     irx__group_free(&group);
 }
 
+/* The sentry's last answer may be from before the pause, when the leader had not yet renewed. */
+static void a_member_reports_nobody_just_after_its_own_pause(void **state)
+{
+    static char meta[IRX__CARD_MAX];
+    static irx__group group;
+    irx__partition_list list;
+    (void)state;
+    assert_int_equal(irx__partition_list_make(&list, "g", NULL, 1, NULL), 0);
+    irx__group_begin(&group, &list, 1);
+    irx__card owner = group.card;
+    owner.claims.bytes[0] = owner.leads.bytes[0] = 1;
+    const irx_member rows[] = {
+        {.session = {1, 1}, .meta_length = (uint32_t)irx__card_print(&owner, &list, meta)},
+        {.session = {1, 2}}};
+    assert_true(irx__group_take(&group, rows, 2, meta));
+    irx__group_facts facts = {.timeout_ns = 1500,
+                              .session = rows[1].session,
+                              .is_connected = true,
+                              .leads = &(irx__set){{0}}};
+    irx__group_advance(&group, &facts);
+    facts.verdict = IRX__VERDICT_ABANDONED;
+    for (facts.now_ns = 5000; facts.now_ns <= 6500; facts.now_ns += 300) {
+        irx__group_advance(&group, &facts);
+        assert_int_equal(irx__card_reports(&group.card, rows[0].session, 0), facts.now_ns == 6500);
+    }
+    irx__group_free(&group);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(adopting_the_result_does_not_change_it),
+        cmocka_unit_test(the_odd_partition_stays_with_the_later_member),
+        cmocka_unit_test(a_member_reports_nobody_just_after_its_own_pause),
         cmocka_unit_test(the_largest_cards_fit_a_meta),
         cmocka_unit_test(a_report_that_nobody_else_has_is_kept),
     };

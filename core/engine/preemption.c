@@ -9,7 +9,7 @@
  * turn a little later. */
 #include "engine/engine.h"
 
-#define LONGEST_WAIT_NS (600 * 1000 * IRX__MILLISECOND_NS)
+#define LONGEST_WAIT_NS (600000 * IRX__MILLISECOND_NS)
 
 /* Without presence, the row of a dead member may stay for six timeouts. */
 static int64_t least_wait(const irx_engine *e)

@@ -76,7 +76,7 @@ static int open_partitions(irx_partitions *group, const char *url, const irx_opt
 static irx_partitions *allocate(irx_election *election, size_t count)
 {
     irx_partitions *group = calloc(1, sizeof *group);
-    irx_election **elections = (irx_election **)calloc(count + 1, sizeof *elections);
+    irx_election **elections = (irx_election **)calloc(count + 1, sizeof(irx_election *));
     if (!group || !elections) {
         free(group);
         free((void *)elections);
@@ -138,7 +138,7 @@ int irx_partitions_stop(irx_partitions *group)
     pthread_mutex_lock(&group->lock);
     group->is_wanted = false;
     pthread_mutex_unlock(&group->lock);
-    follow(group, NULL);
+    follow(group, &(irx__set){{0}});
     return 0;
 }
 

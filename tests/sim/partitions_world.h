@@ -92,7 +92,7 @@ static void feed(member *m, seat *s, irx_input input)
     for (const irx_output *o = outputs.list; o < outputs.list + outputs.count; o++) {
         if (o->kind == IRX_OUT_OP) {
             s->op = o->op;
-            s->op_at_ns = w.now_ns + (int64_t)draw(TICK_MS * 2) * MS + 1;
+            s->op_at_ns = w.now_ns + (int64_t)draw((uint64_t)TICK_MS * 2) * MS + 1;
         } else if (o->kind == IRX_OUT_SNAPSHOT) {
             s->snapshot = o->snapshot;
         } else if (o->kind == IRX_OUT_WATCH || o->kind == IRX_OUT_UNWATCH) {
@@ -100,7 +100,7 @@ static void feed(member *m, seat *s, irx_input input)
         } else if (o->kind == IRX_OUT_EVENT) {
             note_event(m, s, o);
         } else if (o->kind == IRX_OUT_DISCONNECT && o->channel.generation == m->generation) {
-            m->cut_until_ns = w.now_ns + 2 * TICK_MS * MS;
+            m->cut_until_ns = w.now_ns + MS * 2 * TICK_MS;
         }
     }
 }

@@ -18,7 +18,7 @@ void sim_meta_point(irx_member *row, irx__preference preference)
     const int index = 4 * (preference.priority - SIM_PRIORITY_LEAST) + 2 * preference.preempts +
                       preference.is_newest_first;
     assert(index >= 0 && index < METAS);
-    row->meta_at = (uint32_t)index * META_BYTES;
+    row->meta_at = (size_t)index * META_BYTES;
     row->meta_length = (uint32_t)irx__preference_append(preference, metas + row->meta_at, 0);
 }
 

@@ -159,7 +159,7 @@ static void disturb(void)
 {
     const size_t index = draw(MEMBERS);
     member *m = &w.members[index];
-    const int64_t until_ns = w.now_ns + (int64_t)draw(4 * TIMEOUT_MS) * MS;
+    const int64_t until_ns = w.now_ns + (int64_t)draw((uint64_t)TIMEOUT_MS * 4) * MS;
     switch (m->lives ? draw(12) : 0) {
     case 0: join_with(index, 1 + (uint32_t)draw(3), w.count); break;
     case 1:
@@ -176,7 +176,7 @@ static void disturb(void)
         wipe_store();
         w.overlap_until_ns = w.takeover == IRX_TAKEOVER_FAST ? w.now_ns + TIMEOUT_MS * MS : 0;
         for (m = w.members; m < w.members + MEMBERS; m++) {
-            m->cut_until_ns = w.now_ns + (int64_t)(2 * TICK_MS + draw(TIMEOUT_MS)) * MS;
+            m->cut_until_ns = w.now_ns + (int64_t)((uint64_t)TICK_MS * 2 + draw(TIMEOUT_MS)) * MS;
         }
     }
 }

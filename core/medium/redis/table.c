@@ -133,7 +133,7 @@ static int read_changes(irx__redis_table *table, const redisReply *changes,
         changes->element[COUNT]->type != REDIS_REPLY_INTEGER) {
         return irx__answer_senseless(error, "the changes to the member table are malformed");
     }
-    if (!passes(irx__redis_text(changes->element[VERSIONS]), table->version)) {
+    if (!table->rows || !passes(irx__redis_text(changes->element[VERSIONS]), table->version)) {
         return out_of_step(error);
     }
     int code =
@@ -149,7 +149,7 @@ static int read_changes(irx__redis_table *table, const redisReply *changes,
 }
 
 /* Takes the members out of `whole`. */
-static int replace(irx__redis_table *table, irx__answer *whole, const char *version,
+static int replace(irx__redis_table *table, irx__answer *whole, const char *version, size_t omitted,
                    irx_error *error)
 {
     irx__shared_table *rows =
@@ -157,6 +157,7 @@ static int replace(irx__redis_table *table, irx__answer *whole, const char *vers
     if (!rows) {
         return irx__error_set(error, IRX_ENOMEM, "out of memory for a member table");
     }
+    rows->omitted = omitted;
     whole->members = NULL;
     whole->metas = NULL;
     irx__shared_table_drop(table->rows);
@@ -171,11 +172,7 @@ static int read_front(irx__redis_table *table, long long count, irx__answer *ans
     if (count <= (long long)answer->member_count || count > IRX_REDIS_MEMBERS_MAX) {
         return irx__answer_senseless(error, "the number of members does not fit their table");
     }
-    const int code = replace(table, answer, answer->version, error);
-    if (code == 0) {
-        table->rows->omitted = (size_t)count - table->rows->count;
-    }
-    return code;
+    return replace(table, answer, answer->version, (size_t)count - answer->member_count, error);
 }
 
 static int update(irx__redis_table *table, const redisReply *reply, irx__answer *answer,
@@ -189,7 +186,7 @@ static int update(irx__redis_table *table, const redisReply *reply, irx__answer 
         return out_of_step(error);
     }
     if (reply->elements <= CHANGES_PART) {
-        return replace(table, answer, answer->version, error);
+        return replace(table, answer, answer->version, 0, error);
     }
     if (reply->element[CHANGES_PART]->type == REDIS_REPLY_INTEGER) {
         return read_front(table, reply->element[CHANGES_PART]->integer, answer, error);
@@ -197,7 +194,7 @@ static int update(irx__redis_table *table, const redisReply *reply, irx__answer 
     irx__answer whole = {0};
     int code = read_changes(table, reply->element[CHANGES_PART], answer, &whole, error);
     if (code == 0) {
-        code = replace(table, &whole, answer->version, error);
+        code = replace(table, &whole, answer->version, 0, error);
     }
     irx__answer_free(&whole);
     return code;

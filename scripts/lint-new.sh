@@ -59,6 +59,8 @@ check_clang_tidy() {
         [ "$(language "$file")" = c ] || dialect=(-xc++ -std=c++17 -DNAPI_VERSION=8)
         # cmocka does not declare that a failed assertion ends the test, so the analyser walks on past assert_non_null.
         ! is_test "$file" || options=('--checks=-clang-analyzer-core.NullDereference,-clang-analyzer-core.NonNullParamChecker')
+        # Following calls through a test's helpers takes half of the whole check's time.
+        ! is_test "$file" || [ "${INTERREX_TESTS:-}" = all ] || dialect+=(-Xclang -analyzer-config -Xclang mode=shallow)
         printf '%q ' clang-tidy-14 --quiet "${options[@]}" "$file" -- "${dialect[@]}" "${flags[@]}"
         printf '\0'
     done | huge_pages xargs -0 -n 1 -P "$(nproc)" bash -c

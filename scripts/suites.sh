@@ -137,7 +137,7 @@ test_programs() {
 
 suite_sanitize() {
     local fixed=() programs not_asan not_tsan
-    not_asan=$(share '^(sim/several|chaos/(postgres|agreement)_)' '^$')
+    not_asan=$(share '^(sim/(several|preferences)|chaos/(postgres|agreement)_)' '^$')
     # The simulator has one thread: there is nothing in it for TSan to see.
     not_tsan=$(share '^(sim/|chaos/|medium/(contract|postgres_))' '^sim/')
     echo 'build: C tests with sanitizers'

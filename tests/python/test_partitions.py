@@ -67,8 +67,8 @@ def test_events_and_a_second_start(name):
     group = Partitions(name, url="memory:", partitions=["eu", "us"], **LASTING)
     for _ in range(2):
         with group:
-            events = group.events()
             eventually(lambda: group.owned() == ["eu", "us"])
+            events = group.events()  # the first round's iterator, which has ended, still exists
             assert group.owns("eu")
             assert repr(group).endswith("started, owns 2 of 2>")
         told = [

@@ -106,7 +106,8 @@ class EventQueues:
         return queue
 
     def put(self, event: Event, size: int) -> None:
-        for queue in those_alive(self._open) or ([self._backlog] if self.keeps_backlog else []):
+        listening = [queue for queue in those_alive(self._open) if not queue.ended]
+        for queue in listening or ([self._backlog] if self.keeps_backlog else []):
             queue.put(event, size)
 
     def forget(self) -> None:

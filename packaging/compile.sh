@@ -33,6 +33,7 @@ fi
 
 # ---- the compiler, as CMake wants to call it -------------------------------------------------------
 
+. packaging/progress.sh
 . packaging/zig.sh
 mkdir -p "$build/tools"
 # tool NAME ARGUMENTS: a program that is zig with these. CMake asks a compiler who it is by a program; were that
@@ -51,8 +52,8 @@ tool ar ar
 tool ranlib ranlib
 tool dlltool dlltool
 packaging/sources.sh
-PATH=$build/tools:$PATH packaging/openssl.sh "$target"
-PATH=$build/tools:$PATH packaging/libpq.sh "$target"
+PATH=$build/tools:$PATH packaging/openssl.sh "$target" "$target"
+PATH=$build/tools:$PATH packaging/libpq.sh "$target" "$target"
 
 # ---- headers of the hosts ----------------------------------------------------------------------------
 
@@ -81,8 +82,8 @@ node_headers=$(node -p 'require("path").resolve(process.execPath, "../../include
 
 # No path of this machine, no debugging data and no undefined-behaviour traps, which zig adds unasked.
 flags="-g0 -fno-sanitize=undefined -ffile-prefix-map=$root=. -ffile-prefix-map=$build=build"
-# The npm package holds the core fourteen times. So yyjson does without its forced inlining, and only Linux is compiled for speed.
-flags+=" -Dyyjson_inline=inline $([ $system = Linux ] && echo -O2 || echo -Os)"
+# yyjson's forced inlining would make it as large as the core.
+flags+=" -Dyyjson_inline=inline -O2"
 if [ $system = Linux ]; then
     goals=(all)
     options=(-DCMAKE_LINKER="$(command -v "$processor-linux-gnu-ld")" -DCMAKE_OBJCOPY="$(command -v "$processor-linux-gnu-objcopy")"
@@ -102,4 +103,4 @@ cached() { grep -qsxF "$1" "$build/CMakeCache.txt"; }
     -DCMAKE_SHARED_LINKER_FLAGS=-s -DCMAKE_MODULE_LINKER_FLAGS=-s \
     -DNODE_HEADERS="$node_headers" -DPYTHON_HEADERS="$python_headers;$build/python-headers" \
     -DFREE_THREADED_HEADERS:STRING="$free_threaded_headers" -DINTERREX_PRINTER="$printer"
-NINJA_STATUS="$target [%f/%t] " ninja -C "$build" --quiet "${goals[@]}"
+compile_modules "$target" "${goals[@]}"

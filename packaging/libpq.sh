@@ -1,17 +1,18 @@
 #!/usr/bin/env bash
-# libpq for what is published: libpq.sh TARGET, called after packaging/openssl.sh and like it. build/packages/TARGET/libpq gets
+# libpq for what is published: libpq.sh TARGET NAME, called after packaging/openssl.sh and like it. build/packages/NAME/libpq gets
 # libpq.a, which needs that OpenSSL.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/../scripts/env.sh"
 cd "$root"
 target=$1
-build=$root/build/packages/$target/libpq
-openssl=$root/build/packages/$target/openssl
+build=$root/build/packages/$2/libpq
+openssl=$root/build/packages/$2/openssl
 crate=$root/.toolchain/libpq
 sources=$crate/source/src
 
-pins="$(cat "${BASH_SOURCE[0]}" packaging/zig.lock "$crate/.pin" "$openssl/.pins" | sha256sum)"
+pins="$(cat packaging/{libpq.sh,zig.lock} "$crate/.pin" "$openssl/.pins" | cksum)"
 [ "$(cat "$build/.pins" 2>/dev/null)" != "$pins" ] || exit 0
+echo "packages: $2: libpq"
 rm -rf "$build"
 mkdir -p "$build/include"
 
@@ -19,17 +20,17 @@ client=(fe-auth fe-auth-oauth fe-auth-scram fe-cancel fe-connect fe-exec fe-lobj
     fe-secure-common fe-secure-openssl fe-trace legacy-pqsignal libpq-events pqexpbuffer)
 common=(base64 cryptohash_openssl encnames fe_memutils hmac_openssl ip jsonapi link-canary md5_common pg_prng psprintf saslprep
     scram-common string stringinfo unicode_norm username wchar)
-port=(chklocale explicit_bzero getpeereid inet_net_ntop noblock pg_bitutils pg_strong_random pgsleep pgstrcasecmp pqsignal
-    snprintf strerror strlcat strlcpy timingsafe_bcmp)
+port=(chklocale explicit_bzero inet_net_ntop noblock pg_bitutils pg_strong_random pgsleep pgstrcasecmp pqsignal snprintf
+    strerror timingsafe_bcmp)
+[[ $target = darwin-* ]] || port+=(getpeereid strlcat strlcpy)
 
-system=linux sockets=/var/run/postgresql settings=/etc/postgresql-common generated=()
+system=linux sockets=/var/run/postgresql settings=/etc/postgresql-common files=()
 system_flags=(-D_GNU_SOURCE -DHAVE_STRCHRNUL -DHAVE_STRSIGNAL)
 case $target in
 *-musl) system_flags+=(-DSTRERROR_R_INT) ;;
 darwin-*)
     system=darwin sockets=/tmp settings=/etc
     system_flags=(-D_FORTIFY_SOURCE=0 -DHAVE_STRSIGNAL -DHAVE_GETPEEREID -DHAVE_DECL_STRLCAT -DHAVE_DECL_STRLCPY)
-    mapfile -t port < <(printf '%s\n' "${port[@]}" | grep -vxE 'getpeereid|strlcat|strlcpy')
     ;;
 win32-*)
     system=win32 sockets=/tmp settings='C:/Program Files/PostgreSQL/etc' # only an administrator can write there
@@ -40,7 +41,7 @@ win32-*)
     system_flags+=(-Dgetenv=irx__windows_getenv -Dconnect=irx__windows_connect -DWINSOCK_API_LINKAGE=)
     # libpq opens no file unless it finds this function, which only the server calls and Wine 8 lacks.
     sed '/"NtFlushBuffersFileEx"/d' "$sources/port/win32ntdll.c" >"$build/win32ntdll.c"
-    generated=("$build/win32ntdll")
+    files=("$build/win32ntdll")
     client+=(pthread-win32 win32)
     port+=(dirmod inet_aton open win32common win32env win32error win32gai_strerror win32setlocale win32stat)
     ;;
@@ -66,7 +67,10 @@ flags=(-c -std=gnu11 -Os -g0 -w -fPIC -fvisibility=hidden -ffunction-sections -f
 
 cd "$sources"
 export BUILD=$build
-printf '%s\n' "${client[@]/#/interfaces/libpq/}" "${common[@]/#/common/}" "${port[@]/#/port/}" "${generated[@]}" |
-    xargs -P "$(nproc)" -I {} sh -c 'cc "$@" "$0.c" -o "$BUILD/$(basename "$0").o"' {} "${flags[@]}"
+for name in "${client[@]}"; do files+=("interfaces/libpq/$name"); done
+for name in "${common[@]}"; do files+=("common/$name"); done
+for name in "${port[@]}"; do files+=("port/$name"); done
+printf '%s\0' "${files[@]}" |
+    xargs -0 -P "$(cores)" -I {} sh -c 'cc "$@" "$0.c" -o "$BUILD/$(basename "$0").o"' {} "${flags[@]}"
 ar rcs "$build/libpq.a" "$build"/*.o
 echo "$pins" >"$build/.pins"

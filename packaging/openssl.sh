@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# OpenSSL for what is published: openssl.sh TARGET, by packaging/compile.sh, which has the compiler of that machine in PATH as
-# cc, ar and ranlib, and has called packaging/sources.sh. build/packages/TARGET/openssl gets libssl.a and libcrypto.a, with what
-# a client of TLS 1.2 and 1.3 needs.
+# OpenSSL for what is published: openssl.sh TARGET NAME, by packaging/compile.sh or native.sh, which has the compiler for TARGET in
+# PATH as cc, ar and ranlib, and has called packaging/sources.sh. build/packages/NAME/openssl gets libssl.a and libcrypto.a, with
+# what a client of TLS 1.2 and 1.3 needs.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/../scripts/env.sh"
 cd "$root"
+. packaging/progress.sh
 target=$1
-build=$root/build/packages/$target/openssl
+build=$root/build/packages/$2/openssl
 sources=$root/.toolchain/openssl
 
 # Whatever is left out is no hole in what we publish either: most of OpenSSL's advisories are about these.
@@ -26,7 +27,7 @@ settings=/etc/ssl
 
 # ---- the build -----------------------------------------------------------------------------------------
 
-pins="$(cat "${BASH_SOURCE[0]}" packaging/zig.lock "$sources/.pin" | sha256sum)"
+pins="$target $(cat packaging/{openssl.sh,zig.lock} "$sources/.pin" | cksum)"
 [ "$(cat "$build/.pins" 2>/dev/null)" != "$pins" ] || exit 0
 rm -rf "$build"
 mkdir -p "$build"
@@ -52,13 +53,13 @@ if [[ $platform != linux-* ]]; then
 fi
 # OpenSSL keeps the day and the command by which it was compiled: no day, and a command without a path.
 export SOURCE_DATE_EPOCH=0
-perl "$(realpath --relative-to=. "$sources")/Configure" "$platform" CC=cc AR=ar RANLIB=ranlib CFLAGS="${flags//$'\n'/ }" \
+perl ../../../../.toolchain/openssl/Configure "$platform" CC=cc AR=ar RANLIB=ranlib CFLAGS="${flags//$'\n'/ }" \
     --prefix=/usr --openssldir="$settings" "${without[@]/#/no-}" >log
 # The assembly is made for what the compiler says it can do. To one that says no more than that it is clang, it is without the
 # variants for AVX, which are as large as all the rest, for the sake of gigabytes a second.
-mapfile -t assembly < <(sed -nE 's/^([^ ]+\.s):.*/\1/p' Makefile)
+assembly=$(sed -nE 's/^([^ ]+\.s):.*/\1/p' Makefile)
 {
-    [ ${#assembly[@]} = 0 ] || make -s CC='echo clang' "${assembly[@]}"
-    make -s -j "$(nproc)" build_libs
-} >>log 2>&1 || { tail -n 30 log >&2; exit 1; }
+    [ -z "$assembly" ] || xargs make -s -j "$(cores)" CC='echo clang' <<<"$assembly"
+    make -j "$(cores)" build_libs
+} 2>&1 | progress "$2: OpenSSL" log '* -c -o *' "$(grep -c -- ' -c -o ' Makefile)" || { tail -n 30 log >&2; exit 1; }
 echo "$pins" >.pins

@@ -13,3 +13,6 @@ huge_pages() { GLIBC_TUNABLES=glibc.malloc.hugetlb=1 "$@"; }
 
 # share SOME ALL: prints ALL under INTERREX_TESTS=all, else SOME, the fixed share that CI runs.
 share() { if [ "${INTERREX_TESTS:-}" = all ]; then echo "$2"; else echo "$1"; fi; }
+
+# cores: how many jobs to run at once. macOS has no nproc.
+cores() { nproc 2>/dev/null || getconf _NPROCESSORS_ONLN; }

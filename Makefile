@@ -54,11 +54,11 @@ test-windows: build ## the Windows packages under Wine, on real servers; needs m
 bench: build ## failover times and costs beside the rivals, written into docs/figures.md and the README
 	@bench/run
 
-packages: ## all that is published, in dist/; TARGETS="x64 darwin-arm64" builds only these
-	@scripts/bootstrap.sh binutils-aarch64-linux-gnu binutils-x86-64-linux-gnu
+packages: ## the npm, Nest and Python packages for this machine, in dist/; TARGETS=all makes a release
 	@packaging/run $(TARGETS)
 
-install-matrix: build packages ## what is published, installed as strangers do: managers, versions, machines
+install-matrix: build ## what is published, installed as strangers do: managers, versions, machines
+	@packaging/run all
 	@scripts/bootstrap.sh qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross debootstrap lintian
 	@tests/package/matrix/run
 

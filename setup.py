@@ -118,7 +118,8 @@ class StableWheel(bdist_wheel):
 if sys.platform == "win32":
     sys.exit(
         "interrex: it cannot be compiled on Windows. Install the win_amd64 wheel, which needs "
-        "a 64-bit CPython for x64 that is not free-threaded; `make packages` builds it on Linux."
+        "a 64-bit CPython for x64 that is not free-threaded; "
+        "`make packages TARGETS=win32-x64` builds it on Linux."
     )
 bring_third_party()
 setup(

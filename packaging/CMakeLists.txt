@@ -1,11 +1,13 @@
 # What is published for one kind of machine, in one go: the library, the Node addon, the Python
-# extension and the command, from the same objects. packaging/compile.sh runs this with a compiler for that machine.
+# extension and the command, from the same objects. packaging/compile.sh runs this with a compiler for that machine,
+# and packaging/native.sh with the compiler of this one.
 cmake_minimum_required(VERSION 3.22)
 project(interrex_published LANGUAGES C CXX)
 get_filename_component(root "${CMAKE_CURRENT_SOURCE_DIR}" DIRECTORY)
 set(THREADS_PREFER_PTHREAD_FLAG ON)
 find_package(Threads REQUIRED)
 set(INTERREX_BUILD_COMMAND ON)
+option(BUNDLE "Link OpenSSL and libpq in, instead of loading the system's" ON)
 add_subdirectory("${root}" library)
 string(TOLOWER "${CMAKE_SYSTEM_NAME}" system)
 include("${system}.cmake")
@@ -15,13 +17,15 @@ include("${system}.cmake")
 add_library(interrex_inside STATIC "${root}/core/medium/server/openssl.c"
                                    "${root}/core/medium/postgres/libpq/library.c")
 set_target_properties(interrex_inside PROPERTIES POSITION_INDEPENDENT_CODE ON)
-target_compile_definitions(interrex_inside PRIVATE IRX_STATIC_OPENSSL IRX_STATIC_LIBPQ)
 target_include_directories(interrex_inside PRIVATE "${root}/core/include" "${root}/core")
-target_link_libraries(interrex_inside PRIVATE interrex_flags
-                                      PUBLIC "${CMAKE_BINARY_DIR}/libpq/libpq.a"
-                                             "${CMAKE_BINARY_DIR}/openssl/libssl.a"
-                                             "${CMAKE_BINARY_DIR}/openssl/libcrypto.a"
-                                             ${system_dlls})
+target_link_libraries(interrex_inside PRIVATE interrex_flags)
+if(BUNDLE)
+  target_compile_definitions(interrex_inside PRIVATE IRX_STATIC_OPENSSL IRX_STATIC_LIBPQ)
+  target_link_libraries(interrex_inside PUBLIC "${CMAKE_BINARY_DIR}/libpq/libpq.a"
+                                               "${CMAKE_BINARY_DIR}/openssl/libssl.a"
+                                               "${CMAKE_BINARY_DIR}/openssl/libcrypto.a"
+                                               ${system_dlls})
+endif()
 
 # Objects come before the library, which has the same functions and is not asked for them any more.
 target_sources(interrex_command PRIVATE $<TARGET_OBJECTS:interrex_inside>)
@@ -49,7 +53,8 @@ list(TRANSFORM flags_all REPLACE "^[a-z]+ +" "")
 file(GLOB addon_sources CONFIGURE_DEPENDS "${root}/bindings/node/*.cc")
 published_module(interrex "${CMAKE_BINARY_DIR}/node"
                  "napi_register_module_v1;node_api_module_get_api_version_v1" ${addon_sources})
-set_target_properties(interrex PROPERTIES SUFFIX .node)
+# Most of the time goes into napi.h, which one translation unit reads once.
+set_target_properties(interrex PROPERTIES SUFFIX .node UNITY_BUILD ON)
 target_compile_options(interrex PRIVATE ${flags_all} -fexceptions)
 target_compile_definitions(interrex PRIVATE NAPI_VERSION=8 NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS)
 target_include_directories(interrex SYSTEM PRIVATE "${root}/third_party/node-addon-api"

@@ -13,23 +13,20 @@ libpq_sha256=e70bbe4cdadd409f38beac5496e6b2d3f8a6a2881dc2705add79dfc9905b683c
 is_there() { [ "$(cat ".toolchain/$1/.pin" 2>/dev/null)" = "$2" ]; }
 ! is_there openssl "$openssl_sha256" || ! is_there libpq "$libpq_sha256" || exit 0
 
+perl -MFindBin -MIPC::Cmd -e '' 2>/dev/null ||
+    { echo "packages: OpenSSL's build needs Perl with FindBin and IPC::Cmd, which is missing" >&2; exit 1; }
 echo 'packages: OpenSSL and libpq into .toolchain' >&2
 mkdir -p .toolchain
 work=$root/$(mktemp -d .toolchain/fetch.XXXXXX)
 trap 'rm -rf "$work"' EXIT
 
-# Cargo alone is enough to fetch, and Debian's would bring in all of Rust. CMake has installed libcurl for it.
-own_cargo() {
-    local folder=$work/debian
-    mkdir "$folder"
-    (
-        cd "$folder"
-        apt-get download -qq cargo-web libgit2-1.5 libhttp-parser2.9 libmbedcrypto7 libmbedtls14 libmbedx509-1
-        for package in *.deb; do dpkg-deb -x "$package" .; done
-    )
-    export LD_LIBRARY_PATH=$folder/usr/lib/$(uname -m)-linux-gnu PATH=$folder/usr/bin:$PATH
-}
-command -v cargo >/dev/null || own_cargo
+# Cargo alone is enough to fetch, and installing Debian's would bring in all of Rust.
+if ! command -v cargo >/dev/null; then
+    LIBRARIES=1 scripts/unpack-debian.sh "$work/debian" cargo-web cargo ||
+        { echo 'packages: the sources of OpenSSL and libpq are fetched with Cargo, which is missing' >&2; exit 1; }
+    LD_LIBRARY_PATH=$work/debian/usr/lib/$(uname -m)-linux-gnu
+    export LD_LIBRARY_PATH PATH=$work/debian/usr/bin:$PATH
+fi
 
 {
     printf '[package]\nname = "fetch"\nversion = "0.0.0"\nedition = "2021"\n[lib]\npath = "none"\n[dependencies]\n'

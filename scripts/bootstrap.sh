@@ -1,25 +1,34 @@
 #!/usr/bin/env bash
 # Brings in whatever building and testing need and the machine lacks; a second run finds nothing to
-# do and costs well under a second. Arguments: --demo, for no more than the demo uses, or further
-# Debian packages for this run.
+# do and costs well under a second. Arguments: --demo or --packages, for no more than `make demo` or
+# `make packages` uses, and further Debian packages for this run. Only --packages runs on macOS, in its bash 3.2.
 # Everything but the Debian packages stays in ignored folders of this checkout.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/env.sh"
 cd "$root"
 
+purpose=tests
+case ${1:-} in --demo | --packages) purpose=${1#--} && shift ;; esac
+if [ "$purpose" != packages ] && [ "$(uname -s)" != Linux ]; then
+    echo "bootstrap: the demo, the tests and 'make build' need Linux. On $(uname -s), run 'make packages' and install what it builds" >&2
+    exit 1
+fi
+
 # One bootstrap at a time: `make -j` and a second terminal would otherwise install over each other.
 mkdir -p .toolchain
 exec 9>.toolchain/lock
-flock 9
+if command -v flock >/dev/null; then flock 9; fi
 
 # ---- Debian packages -------------------------------------------------------------------------
 
 debian=(gcc g++ make cmake ninja-build ccache python3-dev redis-server)
 tools=(gcc g++ cmake ninja python3 redis-server)
-if [ "${1:-}" = --demo ]; then
-    purpose=demo
-else
-    purpose=tests
+if [ "$purpose" = packages ]; then # any compiler and Python will do, wherever they come from
+    debian=(make "$@") tools=(cc c++ python3)
+    command -v cc >/dev/null || debian+=(gcc libc6-dev)
+    command -v c++ >/dev/null || debian+=(g++)
+    command -v python3 >/dev/null || debian+=(python3)
+elif [ "$purpose" = tests ]; then
     debian+=(pkg-config libcmocka-dev postgresql libpq-dev libssl-dev openssl pgbouncer mariadb-server-core
         mariadb-client-core etcd-server etcd-client groff-base zsh fish tmux iproute2 "$@")
     tools+=(pkg-config openssl postgres pgbouncer mariadbd etcd etcdctl promtool ip)
@@ -79,6 +88,35 @@ python_packages() {
     echo "$want" >"$stamp"
 }
 
+# locked_tool NAME: installs packaging/NAME.lock into .venv.
+locked_tool() {
+    ! cmp -s "packaging/$1.lock" ".venv/$1.lock" || return 0
+    echo "bootstrap: $1 into .venv"
+    .venv/bin/pip install --quiet --no-compile --require-hashes --only-binary :all: --no-deps -r "packaging/$1.lock"
+    cp "packaging/$1.lock" .venv/
+}
+
+# Debian and Ubuntu keep pip and Python's headers in packages of their own, which only root could install.
+packaging_tools() {
+    local include wheel
+    if [ ! -x .venv/bin/pip ] && ! python3 -m venv .venv >/dev/null 2>&1; then
+        echo 'bootstrap: pip into .venv'
+        python3 -m venv --without-pip .venv
+        scripts/unpack-debian.sh .toolchain/pip python3-pip-whl ||
+            { echo 'bootstrap: please install the venv and pip modules of python3' >&2; exit 1; }
+        wheel=$(echo .toolchain/pip/usr/share/python-wheels/pip-*.whl)
+        .venv/bin/python "$wheel/pip" install --quiet --no-index "$wheel"
+    fi
+    include=$(.venv/bin/python -c 'import sysconfig; print(sysconfig.get_path("include"))')
+    if [ ! -e "$include/Python.h" ] && [ ! -e ".toolchain/python-headers$include/Python.h" ] && command -v apt-get >/dev/null; then
+        echo "bootstrap: Python's headers into .toolchain"
+        scripts/unpack-debian.sh .toolchain/python-headers "lib${include##*/}-dev" || true # only the wheel needs them
+    fi
+    locked_tool setuptools
+    command -v ninja >/dev/null && cmake --version 2>/dev/null | grep -E 'version (3\.(2[2-9]|[3-9][0-9])|[4-9])' >/dev/null ||
+        locked_tool cmake
+}
+
 # ---- Node: the machine's if it will do, else one of our own ----------------------------------------
 
 # Building an addon takes Node 20.19 or newer, npm, and the headers that lie beside the binary.
@@ -126,19 +164,30 @@ own_promtool() {
 
 npm_packages() {
     local stamp=node_modules/.stamp want
-    want=$(cat package-lock.json package.json nestjs-module/package.json | sha256sum)
+    want=$(cat package-lock.json package.json nestjs-module/package.json | cksum)
     [ "$(cat "$stamp" 2>/dev/null)" = "$want" ] && return
     local only=()
-    if [ $purpose = demo ]; then
-        want="$want demo" only=(--workspace nestjs-module)
+    if [ "$purpose" != tests ]; then
+        want="$want nest" only=(--workspace nestjs-module)
         [ "$(cat "$stamp" 2>/dev/null)" = "$want" ] && return
     fi
     echo "bootstrap: npm packages into node_modules"
-    npm ci --ignore-scripts --prefer-offline --loglevel=error "${only[@]}"
+    npm ci --ignore-scripts --prefer-offline --loglevel=error ${only[@]+"${only[@]}"}
     echo "$want" >"$stamp"
 }
 
 # ---- all of it, side by side: each installer keeps one core busy at most -----------------------------
+
+if [ "$purpose" = packages ]; then
+    install_debian "${debian[@]}"
+    packaging_tools
+    node_will_do || own_node
+    npm_packages &
+    trap wait EXIT
+    scripts/third-party.sh
+    wait $!
+    exit
+fi
 
 # The other installers need Python. Who is not root gets one command for all that is missing.
 if [ "$(id -u)" = 0 ]; then install_debian python3 python3-venv; else install_debian python3 python3-venv "${debian[@]}"; fi
@@ -146,7 +195,7 @@ if [ "$(id -u)" = 0 ]; then install_debian python3 python3-venv; else install_de
 started=()
 {
     install_debian "${debian[@]}"
-    if [ $purpose = tests ] && ! command -v promtool >/dev/null; then own_promtool; fi
+    if [ "$purpose" = tests ] && ! command -v promtool >/dev/null; then own_promtool; fi
 } &
 started+=($!)
 trap wait EXIT
@@ -155,5 +204,5 @@ node_will_do || own_node
 npm_packages &
 started+=($!)
 scripts/third-party.sh
-[ $purpose = demo ] || python_packages
+[ "$purpose" = demo ] || python_packages
 for job in "${started[@]}"; do wait "$job"; done

@@ -1,5 +1,5 @@
 'use strict';
-// Compiles the addon and the command into prebuilds/, where a published package has them. An installation from git runs
+// Compiles the addon and the command into prebuilds/, where the loader looks for them. An installation from git runs
 // this through packaging/from-git; where scripts were disabled, the loader's error names it.
 //   --unless-built: leave a checkout alone that `make build` looks after
 
@@ -7,6 +7,7 @@ const { spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
+const { platform } = require('../bindings/node/platform.js');
 
 const root = path.dirname(__dirname);
 
@@ -43,16 +44,6 @@ function runNodeGyp(cwd) {
   }
 }
 
-/** The folder that bindings/node/native.js and bindings/node/interrex.bin look in. */
-function destination() {
-  if (process.platform === 'darwin') return path.join(root, 'prebuilds', `darwin-${process.arch}`);
-  const report = /** @type {{ header: { glibcVersionRuntime?: string } }} */ (
-    process.report.getReport()
-  );
-  const libc = report.header.glibcVersionRuntime ? '' : '-musl';
-  return path.join(root, 'prebuilds', `linux-${process.arch}${libc}`);
-}
-
 function compile() {
   run(root, 'python3', ['scripts/third_party.py']);
   // In a copy, because node-gyp empties build/ and fails in a path that contains a space.
@@ -64,7 +55,7 @@ function compile() {
     fs.copyFileSync(path.join(root, 'bindings/node/binding.gyp'), path.join(work, 'binding.gyp'));
     runNodeGyp(work);
 
-    const into = destination();
+    const into = path.join(root, 'prebuilds', platform());
     fs.rmSync(into, { recursive: true, force: true }); // a running process may have the old files mapped
     fs.mkdirSync(into, { recursive: true });
     fs.copyFileSync(
@@ -82,7 +73,7 @@ if (!['linux', 'darwin'].includes(process.platform)) {
   // Not a failure: the test doubles work without an addon.
   console.error(
     'interrex: nothing was compiled, because source builds need Linux or macOS. ' +
-      'For Windows, install the package that `make packages` builds',
+      'For Windows, install the package that `make packages TARGETS=win32-x64` builds on Linux',
   );
 } else if (!(isBuilt && process.argv.includes('--unless-built'))) {
   try {

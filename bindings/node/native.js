@@ -1,11 +1,12 @@
 'use strict';
-// Finds the compiled addon and loads it: where INTERREX_ADDON says, what was built here, or the binary that came with the
-// package. It never throws: where none loads, absent/addon.js takes its place, and reports why when an election is made.
+// Finds the compiled addon and loads it: where INTERREX_ADDON says, what was built here, in this package, or in that of the
+// platform. It never throws: where none loads, absent/addon.js takes its place, and reports why when an election is made.
 
 const fs = require('node:fs');
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const { InterrexError } = require('./error.js');
+const { platform } = require('./platform.js');
 
 const RUNS_ON =
   'Linux on x64 and arm64 (glibc 2.28 or newer, or musl), macOS on x64 and arm64, and Windows on x64';
@@ -18,8 +19,9 @@ const unsupported = (message) => new InterrexError(message, 'UNSUPPORTED');
 function findPackage() {
   try {
     const root = path.join(__dirname, '..', '..');
-    const { name, version } = JSON.parse(fs.readFileSync(path.join(root, 'package.json'), 'utf8'));
-    return name === 'interrex' ? { root, version } : null;
+    const manifest = JSON.parse(fs.readFileSync(path.join(root, 'package.json'), 'utf8'));
+    const { name, version, optionalDependencies = {} } = manifest;
+    return name === 'interrex' ? { root, version, optionalDependencies } : null;
   } catch {
     return null; // no such file, or a bundle of ES modules, which has no __dirname
   }
@@ -34,18 +36,13 @@ function isThere(file) {
   }
 }
 
-/** The C library that this process runs on: whoever has glibc has it mapped. */
-function onMusl() {
+/** The addon in the package of this platform, found as Node.js would find the package; null if that is not installed. */
+function resolveAddon(root, dependency) {
   try {
-    return !/\/libc(\.so\.6|-[\d.]+\.so)$/m.test(fs.readFileSync('/proc/self/maps', 'latin1'));
+    return createRequire(path.join(root, 'package.json')).resolve(`${dependency}/interrex.node`);
   } catch {
-    return false;
+    return null;
   }
-}
-
-function platform() {
-  const name = `${process.platform}-${process.arch}`;
-  return process.platform === 'linux' && onMusl() ? `${name}-musl` : name;
 }
 
 /** As a shell takes it for one word. */
@@ -55,11 +52,12 @@ function word(text) {
 
 /** The one command that compiles the addon: a checkout fetches what it is compiled with, a package has it. */
 function command(root) {
-  if (isThere(path.join(root, 'Makefile'))) return `make -C ${word(root)} build`;
+  const isCheckout = isThere(path.join(root, 'Makefile'));
+  if (isCheckout && process.platform === 'linux') return `make -C ${word(root)} build`;
   // Installed from git with scripts disabled: the libraries that are compiled in were never fetched.
   const script = path.join(root, 'scripts', 'compile.js');
   const fetched = isThere(path.join(root, 'third_party', '.pins'));
-  if (!fetched && isThere(script)) return `node ${word(script)}`;
+  if ((isCheckout || !fetched) && isThere(script)) return `node ${word(script)}`;
   // A binding.gyp at the root of a package would be built unasked, or refused, by its installers.
   const nodedir = path.dirname(path.dirname(process.execPath));
   const headers = isThere(path.join(nodedir, 'include', 'node', 'node_api.h'));
@@ -138,7 +136,7 @@ function load(found) {
         'externals: /^interrex(\\/|$)/ (webpack), external: [/^interrex(\\/|$)/] (Rollup, Vite, tsup)',
     );
   }
-  const { root, version } = found;
+  const { root, version, optionalDependencies } = found;
   const name = platform();
   const compiles = process.platform !== 'win32'; // the addon for Windows is cross-compiled
   const built = path.join(root, 'build', 'Release', 'interrex.node');
@@ -149,6 +147,17 @@ function load(found) {
   if (isThere(prebuilt)) {
     const orBuild = compiles ? `, or build it:\n    ${command(root)}` : '';
     return open(prebuilt, version, `Reinstall interrex${orBuild}`);
+  }
+  const dependency = `@interrex/${name}`;
+  if (optionalDependencies[dependency]) {
+    const install = `npm install --save-exact ${dependency}@${version}`;
+    const file = resolveAddon(root, dependency);
+    if (file) return open(file, version, `Reinstall interrex, or its addon alone:\n    ${install}`);
+    throw unsupported(
+      `interrex needs its optional dependency ${dependency}, which is not installed: it was left out by --omit=optional ` +
+        'or --no-optional, or node_modules or the lock file comes from another platform. Install again on this machine ' +
+        `with optional dependencies, or add the package:\n    ${install}`,
+    );
   }
   const advice = compiles
     ? `on other platforms, build it with a C++17 compiler, make and Python 3:\n    ${command(root)}`

@@ -1,0 +1,101 @@
+'use strict';
+// Packs the npm package `interrex` with the binaries in PREBUILDS/<platform>: npm.js [--split] PREBUILDS DESTINATION
+// Without --split they go inside it, so that the one archive installs without a registry. With it, each platform becomes
+// the package @interrex/<platform>, an optional dependency that package managers install on that platform only.
+
+const { execFileSync } = require('node:child_process');
+const fs = require('node:fs');
+const os = require('node:os');
+const path = require('node:path');
+const { parseArgs } = require('node:util');
+
+/** @typedef {Record<string, unknown>} Manifest */
+
+const root = path.dirname(__dirname);
+/** @type {Manifest} */
+const checkout = JSON.parse(fs.readFileSync(path.join(root, 'package.json'), 'utf8'));
+
+/**
+ * @param {string} cwd
+ * @param {string[]} options
+ */
+function npmPack(cwd, options) {
+  const args = ['pack', '--ignore-scripts', '--loglevel=error', ...options];
+  return execFileSync('npm', args, { cwd, encoding: 'utf8', maxBuffer: Infinity });
+}
+
+/**
+ * @param {Manifest} manifest
+ * @param {[string, string][]} contents files or folders, each with its path in the package
+ * @param {string} destination
+ */
+function pack(manifest, contents, destination) {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-'));
+  try {
+    for (const [from, to] of contents) {
+      fs.cpSync(from, path.join(folder, to), { recursive: true, dereference: true });
+    }
+    // Yarn's Plug'n'Play would keep the package in a zip file, from which no program can be run.
+    const text = JSON.stringify({ ...manifest, preferUnplugged: true }, null, 2);
+    fs.writeFileSync(path.join(folder, 'package.json'), `${text}\n`);
+    npmPack(folder, ['--pack-destination', path.resolve(destination)]);
+  } finally {
+    fs.rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** @param {string} platform such as linux-x64-musl */
+function platformManifest(platform) {
+  const [system, cpu, libc = 'glibc'] = platform.split('-');
+  return {
+    name: `@interrex/${platform}`,
+    version: checkout.version,
+    description: `The native addon and the command of interrex for ${platform}`,
+    license: checkout.license,
+    os: [system],
+    cpu: [cpu],
+    ...(system === 'linux' && { libc: [libc] }),
+    // The command of `interrex` is a shell script, so that it runs without Node.js, and Windows cannot start one. Of two
+    // packages with the same command, npm links the one whose path sorts first, which is this one.
+    ...(system === 'win32' && { bin: { interrex: 'interrex.exe' } }),
+  };
+}
+
+/** @returns {[string, string][]} what package.json's `files` selects, without binaries of an earlier build */
+function sources() {
+  /** @type {Record<string, { files: { path: string }[] }>} an array before npm 12 */
+  const packages = JSON.parse(npmPack(root, ['--dry-run', '--json']));
+  return Object.values(packages)
+    .flatMap(({ files }) => files.map((file) => file.path))
+    .filter((file) => !file.startsWith('prebuilds/'))
+    .map((file) => [path.join(root, file), file]);
+}
+
+const { values, positionals } = parseArgs({
+  options: { split: { type: 'boolean' } },
+  allowPositionals: true,
+});
+const [prebuilds, destination] = positionals;
+if (!prebuilds || !destination) throw new Error('usage: npm.js [--split] PREBUILDS DESTINATION');
+const platforms = fs.readdirSync(prebuilds).sort();
+
+const manifest = { ...checkout };
+for (const key of ['devDependencies', 'scripts', 'workspaces']) delete manifest[key];
+const contents = sources();
+if (values.split) {
+  /** @type {[string, string][]} */
+  const licences = ['LICENSE', 'THIRD_PARTY.md'].map((file) => [path.join(root, file), file]);
+  for (const platform of platforms) {
+    const binaries = path.join(prebuilds, platform);
+    pack(platformManifest(platform), [[binaries, '.'], ...licences], destination);
+  }
+  manifest.optionalDependencies = Object.fromEntries(
+    platforms.map((platform) => [`@interrex/${platform}`, checkout.version]),
+  );
+} else {
+  contents.push([prebuilds, 'prebuilds']);
+  if (platforms.join() === 'win32-x64') {
+    manifest.bin = { interrex: 'prebuilds/win32-x64/interrex.exe' };
+  }
+}
+pack(manifest, contents, destination);

@@ -166,13 +166,17 @@ npm_packages() {
     local stamp=node_modules/.stamp want
     want=$(cat package-lock.json package.json nestjs-module/package.json | cksum)
     [ "$(cat "$stamp" 2>/dev/null)" = "$want" ] && return
-    local only=()
-    if [ "$purpose" != tests ]; then
-        want="$want nest" only=(--workspace nestjs-module)
+    if [ "$purpose" = packages ]; then
+        want="$want packages"
         [ "$(cat "$stamp" 2>/dev/null)" = "$want" ] && return
     fi
     echo "bootstrap: npm packages into node_modules"
-    npm ci --ignore-scripts --prefer-offline --loglevel=error ${only[@]+"${only[@]}"}
+    if [ "$purpose" = packages ]; then
+        npm ci --ignore-scripts --prefer-offline --loglevel=error --include=dev --workspace packaging/nest-build
+        ln -sfn .. node_modules/interrex # as a dependency, this link would bring the root's test tools along
+    else
+        npm ci --ignore-scripts --prefer-offline --loglevel=error
+    fi
     echo "$want" >"$stamp"
 }
 

@@ -20,4 +20,8 @@ void *irx__library_load(const char *file, const char *oldest, const irx__symbol 
 void *irx__library_open(const char *file, char *why, size_t why_size);
 void *irx__library_symbol(void *handle, const char *name);
 
+/* Keeps the shared library or addon that contains the core loaded until the process ends. Only the
+ * first call does anything, and nothing in an executable, which is never unloaded. */
+void irx__library_pin_self(void);
+
 #endif

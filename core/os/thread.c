@@ -1,19 +1,36 @@
-/* Threads on pthreads, which is winpthreads on Windows. */
+/* Threads on pthreads, which is winpthreads on Windows. A detached thread outlives the election
+ * that started it, and macOS never removes a fork handler, so both pin the module with their code. */
 #include "os/thread.h"
 
 #include "os/clock.h"
+#include "os/library.h"
 #include "os/platform.h"
 
 #include <errno.h>
 #include <sched.h>
 #include <signal.h>
 
+#ifdef IRX_OS_POSIX
+/* A fault whose signal is blocked bypasses the application's crash handler on Linux. On macOS the
+ * instruction is repeated for ever. */
+void irx__thread_block_signals(sigset_t *before)
+{
+    static const int faults[] = {SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
+    sigset_t blocked;
+    sigfillset(&blocked);
+    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+        sigdelset(&blocked, faults[i]);
+    }
+    pthread_sigmask(SIG_SETMASK, &blocked, before);
+}
+#endif
+
 int irx__thread_create(pthread_t *thread, void *(*run)(void *argument), void *argument)
 {
+    irx__library_pin_self();
 #ifdef IRX_OS_POSIX
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
+    sigset_t before;
+    irx__thread_block_signals(&before);
     const int failed = pthread_create(thread, NULL, run, argument);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     return failed;
@@ -92,6 +109,7 @@ int irx__thread_cond_wait(pthread_cond_t *cond, pthread_mutex_t *lock, const str
 int irx__thread_at_fork(void (*before)(void), void (*in_parent)(void), void (*in_child)(void))
 {
 #ifdef IRX_OS_POSIX
+    irx__library_pin_self();
     return pthread_atfork(before, in_parent, in_child);
 #else
     (void)before;

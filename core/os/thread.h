@@ -3,10 +3,21 @@
 #ifndef IRX_OS_THREAD_H
 #define IRX_OS_THREAD_H
 
+#include "os/platform.h"
+
 #include <pthread.h>
 #include <time.h>
 
-/* Starts a thread that the caller joins. It takes no signals: those belong to the application. */
+#ifdef IRX_OS_POSIX
+#include <signal.h>
+
+/* Blocks all signals on this thread except those that a fault raises. `before` may be null. */
+void irx__thread_block_signals(sigset_t *before);
+#endif
+
+/* Starts a thread that the caller joins. It blocks signals, which belong to the application, so it
+ * must never call sigprocmask, even through tmpfile or system: on macOS, that gives its mask to every
+ * thread. From then on the module that contains the core cannot be unloaded. */
 int irx__thread_create(pthread_t *thread, void *(*run)(void *argument), void *argument);
 /* Starts such a thread detached. */
 int irx__thread_start(void *(*run)(void *argument), void *argument);

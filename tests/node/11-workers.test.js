@@ -2,10 +2,13 @@
 // Worker threads open elections of their own; one that ends, whichever way, leaves nothing behind.
 
 const assert = require('node:assert/strict');
+const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { it } = require('node:test');
 const { Worker } = require('node:worker_threads');
+const { file: addonFile } = require('../../bindings/node/native.js');
+const { run } = require('./support/child.js');
 const { freshName, next, started, until } = require('./support/elections.js');
 const { onEveryMedium } = require('./support/media.js');
 
@@ -109,4 +112,47 @@ onEveryMedium((place) => {
       await worker.terminate();
     }
   });
+});
+
+/** The addon as it is published. g++ exports a GNU_UNIQUE symbol, for which glibc never unloads a library. */
+function unloadableAddon() {
+  const [DYNSYM, GNU_UNIQUE, WEAK] = [11, 10, 2];
+  const bytes = fs.readFileSync(addonFile);
+  if (bytes.toString('latin1', 0, 6) !== '\x7fELF\x02\x01') return bytes;
+  const offset = (at) => Number(bytes.readBigUInt64LE(at));
+  for (let i = 0; i < bytes.readUInt16LE(60); i++) {
+    const section = offset(40) + i * 64;
+    if (bytes.readUInt32LE(section + 4) !== DYNSYM) continue;
+    const start = offset(section + 24);
+    for (let info = start + 4; info < start + offset(section + 32); info += 24) {
+      if (bytes[info] >> 4 === GNU_UNIQUE) bytes[info] = (WEAK << 4) | (bytes[info] & 15);
+    }
+  }
+  return bytes;
+}
+
+// Node.js closes an addon with the last worker that loaded it. A name lookup or a credential plugin may still be running on a
+// detached thread, which would return into unmapped code.
+it('the addon stays loaded after the last worker that used it, and serves the next', async (t) => {
+  const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-addon-'));
+  t.after(() => fs.rmSync(directory, { recursive: true, maxRetries: 5 }));
+  const copy = path.join(directory, 'unloadable.node');
+  fs.writeFileSync(copy, unloadableAddon());
+  const source = `
+    const election = new (require(${entry}).Election)({ name: 'pinned', url: 'memory:' });
+    election.start().then(() => election.whenLeader()).then(() => election.stop()).then(() => console.log('led'));`;
+  const code = `
+    const { once } = require('node:events');
+    const { Worker } = require('node:worker_threads');
+    process.report.excludeNetwork = true;
+    (async () => {
+      for (let round = 0; round < 2; round++) {
+        await once(new Worker(settings.source, { eval: true }), 'exit');
+        const isLoaded = process.report.getReport().sharedObjects.some((file) => file.endsWith('unloadable.node'));
+        console.log(isLoaded ? 'loaded' : 'unloaded');
+      }
+    })();`;
+  const ended = await run(t, code, { source }, [], { INTERREX_ADDON: copy }).ended();
+  assert.deepEqual(ended.lines.sort(), ['led', 'led', 'loaded', 'loaded'], ended.errors);
+  assert.equal(ended.code, 0);
 });

@@ -6,6 +6,8 @@
 
 #ifdef IRX_OS_POSIX
 #include <dlfcn.h>
+#include <stdatomic.h>
+#include <stdbool.h>
 #include <stdio.h>
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
@@ -36,5 +38,16 @@ void *irx__library_open(const char *file, char *why, size_t why_size)
 void *irx__library_symbol(void *handle, const char *name)
 {
     return dlsym(handle, name);
+}
+
+/* Without RTLD_LOCAL, macOS would make the module's symbols global. */
+void irx__library_pin_self(void)
+{
+    static atomic_bool is_pinned;
+    Dl_info self;
+    if (!atomic_exchange(&is_pinned, true) && dladdr(&is_pinned, &self) && self.dli_fname &&
+        !dlopen(self.dli_fname, RTLD_LAZY | RTLD_LOCAL | RTLD_NOLOAD | RTLD_NODELETE)) {
+        (void)dlerror(); /* an executable: the application must not find this error */
+    }
 }
 #endif

@@ -5,6 +5,8 @@
 #include "os/platform.h"
 
 #ifdef IRX_OS_WINDOWS
+#include <stdatomic.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <windows.h>
 
@@ -35,5 +37,15 @@ void *irx__library_symbol(void *handle, const char *name)
         found = imported ? GetProcAddress(imported, name) : NULL;
     }
     return (void *)found;
+}
+
+void irx__library_pin_self(void)
+{
+    static atomic_bool is_pinned;
+    HMODULE self;
+    if (!atomic_exchange(&is_pinned, true)) {
+        GetModuleHandleExW(GET_MODULE_HANDLE_EX_FLAG_FROM_ADDRESS | GET_MODULE_HANDLE_EX_FLAG_PIN,
+                           (const void *)&is_pinned, &self);
+    }
 }
 #endif

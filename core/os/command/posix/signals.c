@@ -6,6 +6,7 @@
 
 #ifdef IRX_OS_POSIX
 #include "os/command/wait.h"
+#include "os/thread.h"
 #include "os/wakeup.h"
 
 #include <errno.h>
@@ -53,9 +54,7 @@ bool irx__signals_catch(void)
 
 bool irx__signals_block(void)
 {
-    sigset_t all;
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, NULL);
+    irx__thread_block_signals(NULL);
     sigemptyset(&handled);
     handle(SIGCHLD);
     return (errno = irx__wakeup_open(&wakeup)) == 0;

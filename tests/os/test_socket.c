@@ -13,6 +13,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum { PATIENCE_MS = 60000 };
 
@@ -187,6 +188,10 @@ static void a_file_of_authorities_is_read_by_its_path(void **state)
     irx__trust_file file;
     assert_int_equal(irx__trust_file_open(&file), 0);
     assert_int_equal(irx__file_write(file.fd, "PEM", 3), 0);
+    struct stat about;
+    assert_int_equal(fstat(file.fd, &about), 0);
+    assert_int_equal(about.st_nlink, 0);
+    assert_int_equal(fcntl(file.fd, F_GETFD), FD_CLOEXEC);
     for (int i = 0; i < 2; i++) {
         char text[8] = "";
         irx__trust_file_rewind(&file);

@@ -70,15 +70,23 @@ static int create_nameless(void)
 
 #define DESCRIPTORS "/dev/fd"
 
+static int create_in(const char *directory)
+{
+    char path[1024]; /* if it is cut short, mkostemp rejects it */
+    snprintf(path, sizeof path, "%s/interrex-ca-XXXXXX", directory);
+    const int fd = mkostemp(path, O_CLOEXEC);
+    if (fd >= 0) {
+        unlink(path);
+    }
+    return fd;
+}
+
+/* macOS's tmpfile would give this thread's signal mask to every thread of the process. */
 static int create_nameless(void)
 {
-    FILE *stream = tmpfile();
-    if (!stream) {
-        return -1;
-    }
-    const int fd = fcntl(fileno(stream), F_DUPFD_CLOEXEC, 0);
-    fclose(stream);
-    return fd;
+    const char *preferred = getenv("TMPDIR");
+    const int fd = preferred && preferred[0] ? create_in(preferred) : -1;
+    return fd >= 0 ? fd : create_in("/tmp");
 }
 
 #endif

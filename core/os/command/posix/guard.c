@@ -61,7 +61,7 @@ _Noreturn static void become_command(guard *g, const irx__process_order *order, 
     setenv(g->plan->stop_variable, text, 1);
     signal(SIGCHLD, SIG_DFL);
     signal(SIGPIPE, SIG_DFL);
-    sigprocmask(SIG_SETMASK, &g->signals, NULL);
+    pthread_sigmask(SIG_SETMASK, &g->signals, NULL);
     execvp(command[0], command);
     int number = errno;
     g->plan->say("cannot run %s: %s", command[0], strerror(number));
@@ -170,7 +170,7 @@ static bool obey(guard *g)
 _Noreturn void irx__guard_run(int fd, const irx__process_plan *plan)
 {
     guard g = {.fd = fd, .plan = plan};
-    sigprocmask(SIG_BLOCK, NULL, &g.signals);
+    pthread_sigmask(SIG_BLOCK, NULL, &g.signals);
     bool served = irx__signals_block(); /* they are for the caller, which passes them on */
     signal(SIGPIPE, SIG_IGN);
     setsid(); /* a terminal that stops its foreground job must not stop the keeper */

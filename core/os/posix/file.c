@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { CREATE_TRIES = 3 };
+
 static int base(int at)
 {
     return at == IRX__FILE_CWD ? AT_FDCWD : at;
@@ -27,7 +29,14 @@ int irx__file_open(int at, const char *path, int flags)
     how |= flags & IRX__FILE_TRUNCATE ? O_TRUNC : 0;
     how |= flags & IRX__FILE_DIRECTORY ? O_DIRECTORY : 0;
     how |= flags & IRX__FILE_FOLLOW ? 0 : O_NOFOLLOW;
-    return openat(base(at), path, how | O_CLOEXEC, flags & IRX__FILE_UMASK ? 0666 : 0600);
+    /* On macOS, the loser of a race to create the file gets ENOENT, and finds it the next time. */
+    for (int tries = how & O_CREAT ? CREATE_TRIES : 1;;) {
+        const int fd =
+            openat(base(at), path, how | O_CLOEXEC, flags & IRX__FILE_UMASK ? 0666 : 0600);
+        if (fd >= 0 || errno != ENOENT || --tries == 0) {
+            return fd;
+        }
+    }
 }
 
 int irx__file_close(int fd)

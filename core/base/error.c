@@ -72,8 +72,9 @@ static int meaning(int number)
 int irx__error_system(irx_error *error, int number, const char *doing, const char *where,
                       const char *file)
 {
-    return irx__error_set(error, meaning(number), "cannot %s %s%s%s: %s", doing, where,
-                          *file ? "/" : "", file, strerror(number));
+    return irx__error_set(error, meaning(number), "cannot %s %s%s%s: %s%s", doing, where,
+                          *file ? "/" : "", file, strerror(number),
+                          number == EMFILE ? "; raise the process's limit (ulimit -n)" : "");
 }
 
 irx_id irx__random_id(void)

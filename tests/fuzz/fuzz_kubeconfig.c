@@ -36,7 +36,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     if (length > 0) {
         memcpy(text, bytes, length);
     }
-    yyjson_doc *output = yyjson_read(text, strlen(text), 0);
+    yyjson_doc *output = irx__kube_output_parse(text, length);
     irx__kube_credential credential;
     irx__kube_pod pod = {0};
     read_kubeconfig(bytes, length);

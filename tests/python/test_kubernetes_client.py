@@ -89,6 +89,19 @@ def test_arguments_reach_no_shell_and_version_1_works(server, join):
     renews(server, 1, lambda request: request.token == "$HOME; *")
 
 
+@pytest.mark.parametrize(
+    "output",
+    [
+        f"kind: ExecCredential\napiVersion: {BETA}\nstatus:\n  token: t",
+        json.dumps({"apiVersion": BETA, "status": {"token": "t"}}),
+    ],
+    ids=["YAML", "no kind"],
+)
+def test_a_plugin_may_print_whatever_kubectl_reads(server, join, output):
+    join(server.url(install(server.directory, f"echo '{output}'")))
+    renews(server, 1, lambda request: request.token == "t")
+
+
 def test_a_token_is_renewed_when_it_expires(server, join):
     expiry = "$(date -u -d '3 seconds' +%FT%TZ)"
     user = install(server.directory, printing(token="t$run", expirationTimestamp=expiry))
@@ -136,6 +149,7 @@ FAILURES = {
     "was killed by signal 15": "kill $$",
     "printed more than 256 KiB": "yes hunter2",
     "did not print an ExecCredential": "echo hunter2",
+    "did not print an ExecCredential in JSON or YAML": "echo 'error: hunter2'",
     "printed an apiVersion that differs": printing("v9", token="hunter2"),
     "printed neither a token nor": printing(),
     "printed a token that has control": printing(token="hunter2\r\nHost: x"),

@@ -159,7 +159,7 @@ static int64_t lifetime_ns(const irx__kube_credential *credential)
 /* Returns null, or what the plugin did wrong. */
 static const char *take_output(irx_medium *medium, const irx__kube_outcome *outcome)
 {
-    yyjson_doc *document = yyjson_read(outcome->output, outcome->length, 0);
+    yyjson_doc *document = irx__kube_output_parse(outcome->output, outcome->length);
     irx__kube_credential credential;
     const char *fault = irx__kube_credential_read(yyjson_doc_get_root(document),
                                                   medium->cluster.plugin.version, &credential);

@@ -5,6 +5,7 @@
 #include "base/base64.h"
 #include "base/date.h"
 #include "medium/kubernetes/object.h"
+#include "medium/kubernetes/yaml_tree.h"
 #include "medium/server/tls_internal.h"
 #include "os/environment.h"
 #include "os/path.h"
@@ -201,18 +202,34 @@ void irx__kube_plugin_drop(irx__kube_plugin *plugin)
 
 /* ---- its output ------------------------------------------------------------------------------ */
 
+yyjson_doc *irx__kube_output_parse(const char *output, size_t length)
+{
+    yyjson_doc *document = yyjson_read(output, length, 0);
+    if (!document) {
+        irx_error ignored;
+        yyjson_mut_doc *yaml = irx__yaml_read_text(output, length, &ignored);
+        document = yyjson_mut_doc_imut_copy(yaml, NULL);
+        yyjson_mut_doc_free(yaml);
+    }
+    return document;
+}
+
+/* As in client-go, the kind may be missing, and Go's zero time means that it never expires. */
 const char *irx__kube_credential_read(yyjson_val *root, const char *version,
                                       irx__kube_credential *credential)
 {
     const irx__span token = irx__kube_text(root, "status token");
+    const irx__span kind = irx__kube_text(root, "kind");
     yyjson_val *expiry = yyjson_obj_get(yyjson_obj_get(root, "status"), "expirationTimestamp");
     *credential = (irx__kube_credential){
         .token = token.text,
         .certificate = irx__kube_text(root, "status clientCertificateData").text,
         .key = irx__kube_text(root, "status clientKeyData").text,
-        .expires = expiry && !yyjson_is_null(expiry)};
-    if (!irx__span_is(irx__kube_text(root, "kind"), "ExecCredential")) {
-        return "did not print an ExecCredential in JSON";
+        .expires = expiry && !yyjson_is_null(expiry) &&
+                   !yyjson_equals_str(expiry, "0001-01-01T00:00:00Z")};
+    if (kind.length > 0 ? !irx__span_is(kind, "ExecCredential")
+                        : !yyjson_obj_get(root, "apiVersion")) {
+        return "did not print an ExecCredential in JSON or YAML";
     }
     if (!irx__span_is(irx__kube_text(root, "apiVersion"), version)) {
         return "printed an apiVersion that differs from the kubeconfig's exec section";

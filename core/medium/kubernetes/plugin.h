@@ -37,6 +37,9 @@ typedef struct irx__kube_credential {
     int64_t expiry_unix_s;
 } irx__kube_credential;
 
+/* Parses a plugin's output, which may be JSON or YAML. Null if it is neither. */
+yyjson_doc *irx__kube_output_parse(const char *output, size_t length);
+
 /* Reads an ExecCredential of that API version. Returns null, or what the plugin did wrong. */
 const char *irx__kube_credential_read(yyjson_val *root, const char *version,
                                       irx__kube_credential *credential);

@@ -292,7 +292,9 @@ static yyjson_mut_val *read_node(reader *r, int depth)
     return r->problem ? NULL : node;
 }
 
-yyjson_mut_doc *irx__yaml_read(FILE *stream, irx_error *error)
+/* Reads the stream, or without one the text. */
+static yyjson_mut_doc *read_document(FILE *stream, const char *text, size_t length,
+                                     irx_error *error)
 {
     reader r = {.document = yyjson_mut_doc_new(NULL)};
     r.anchors = yyjson_mut_obj(r.document);
@@ -301,7 +303,11 @@ yyjson_mut_doc *irx__yaml_read(FILE *stream, irx_error *error)
         irx__error_set(error, IRX_ENOMEM, "out of memory");
         return NULL;
     }
-    yaml_parser_set_input_file(&r.parser, stream);
+    if (stream) {
+        yaml_parser_set_input_file(&r.parser, stream);
+    } else {
+        yaml_parser_set_input_string(&r.parser, (const unsigned char *)text, length);
+    }
     advance(&r); /* the start of the stream */
     if (advance(&r) && r.event.type == YAML_DOCUMENT_START_EVENT && advance(&r)) {
         yyjson_mut_doc_set_root(r.document, read_node(&r, 0));
@@ -320,4 +326,14 @@ yyjson_mut_doc *irx__yaml_read(FILE *stream, irx_error *error)
         return NULL;
     }
     return r.document;
+}
+
+yyjson_mut_doc *irx__yaml_read(FILE *stream, irx_error *error)
+{
+    return read_document(stream, NULL, 0, error);
+}
+
+yyjson_mut_doc *irx__yaml_read_text(const char *text, size_t length, irx_error *error)
+{
+    return read_document(NULL, length > 0 ? text : "", length, error);
 }

@@ -70,7 +70,10 @@ static void flush(irx__peer_stream *stream)
     if (sent > 0) {
         stream->out_used -= (size_t)sent;
         memmove(stream->out, stream->out + sent, stream->out_used);
-    } /* an error is told by the next read */
+    } else if (sent < 0 && errno != EAGAIN && errno != ECONNRESET && errno != EPIPE) {
+        /* A timeout is reported only once: the next read looks as if the other side had closed. */
+        stream->gave_up = true;
+    }
     if (stream->out_used > 0) {
         ev_io_start(stream->loop, &stream->writing);
     } else {

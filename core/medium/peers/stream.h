@@ -30,7 +30,7 @@ struct irx__peer_stream {
     size_t out_used, out_room;
     irx_id drawn;
     bool is_greeted;
-    bool gave_up; /* we end it */
+    bool gave_up; /* we or our kernel end it */
     unsigned char key[32];
     uint64_t said, listened; /* frames under this key */
     bool *closed;            /* told where it is closed within `heard` */

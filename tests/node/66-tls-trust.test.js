@@ -30,7 +30,11 @@ function newKey() {
 }
 
 /** The paths and texts of a new certificate and its key. */
-function issue(name, issuer, { isCa = false, key = newKey() } = {}) {
+function issue(
+  name,
+  issuer,
+  { isCa = false, key = newKey(), names = 'DNS:localhost,IP:127.0.0.1' } = {},
+) {
   const cert = write('');
   const args = [
     'req',
@@ -44,10 +48,7 @@ function issue(name, issuer, { isCa = false, key = newKey() } = {}) {
     '-out',
     cert,
   ];
-  args.push(
-    '-addext',
-    isCa ? 'basicConstraints=critical,CA:TRUE' : 'subjectAltName=DNS:localhost,IP:127.0.0.1',
-  );
+  args.push('-addext', isCa ? 'basicConstraints=critical,CA:TRUE' : `subjectAltName=${names}`);
   if (issuer) args.push('-CA', issuer.cert, '-CAkey', issuer.key);
   execFileSync('openssl', args, { stdio: 'pipe' });
   return { cert, key, pem: fs.readFileSync(cert, 'utf8'), keyPem: fs.readFileSync(key, 'utf8') };
@@ -67,7 +68,8 @@ async function listen(t, options = {}) {
       socket.on('error', () => {});
       socket.once('data', () => {
         const client = socket.getPeerCertificate().subject?.CN;
-        visits.push({ client, authorized: socket.authorized, resumed: socket.isSessionReused() });
+        const { authorized, servername } = socket;
+        visits.push({ client, authorized, servername, resumed: socket.isSessionReused() });
         socket.end();
       });
     },
@@ -164,6 +166,61 @@ describe('a given CA', () => {
     const url = kubernetes(server, { 'certificate-authority': root.cert });
     connect(t, { url, tls: { servername: 'localhost' } });
     await accepted(server);
+  });
+});
+
+describe('a host name with a final dot', () => {
+  const dotted = issue('dotted', root, { names: 'DNS:localhost.' });
+
+  for (const [scheme, urlOf] of Object.entries(SCHEMES)) {
+    it(`is verified and sent without it on ${scheme}`, async (t) => {
+      const server = await listen(t);
+      connect(t, { url: urlOf(server), tls: { ca: root.cert, servername: 'localhost.' } });
+      await accepted(server);
+      assert.equal(server.visits[0].servername, 'localhost');
+    });
+  }
+
+  it('matches a certificate that has the dot too', async (t) => {
+    const server = await listen(t, { cert: dotted.pem, key: dotted.keyPem });
+    const cluster = { 'certificate-authority': root.cert, 'tls-server-name': 'localhost.' };
+    connect(t, { url: kubernetes(server, cluster) });
+    await accepted(server);
+  });
+
+  it('on PostgreSQL matches a certificate or a password file with or without it', async (t) => {
+    const server = await startPostgres({ secure: true });
+    t.after(() => server.stop());
+    const own = path.join(server.directory, 'server.crt');
+    const outcome = async (login, host, ca, query = 'sslmode=verify-full') => {
+      const url = `postgres://${login}@${host}:${server.port}/postgres?hostaddr=127.0.0.1&sslrootcert=${ca}&${query}`;
+      const election = open(t, { name: freshName(), url });
+      const failed = once(election, 'error').then(([error]) => error.message);
+      const result = await Promise.race([failed, election.start().then(() => 'joined')]);
+      await election.stop();
+      return result;
+    };
+    assert.equal(await outcome('postgres:secret', 'localhost.', own), 'joined');
+    assert.match(await outcome('postgres:wrong', 'localhost.', own), /password authentication/);
+    assert.match(await outcome('postgres', 'localhost.', own), /a password is required/);
+    assert.match(await outcome('postgres:secret', 'other.', own), /does not match host name/);
+
+    fs.writeFileSync(own, dotted.pem);
+    fs.writeFileSync(path.join(server.directory, 'server.key'), dotted.keyPem);
+    await server.shutdown();
+    await server.restart();
+    assert.equal(await outcome('postgres:secret', 'localhost.', root.cert), 'joined');
+    assert.match(
+      await outcome('postgres:wrong', 'localhost.', root.cert),
+      /password authentication/,
+    );
+
+    for (const entries of ['localhost.:*:*:*:secret', 'localhost.:*:*:*:secret\n*:*:*:*:wrong']) {
+      const passfile = write(entries);
+      fs.chmodSync(passfile, 0o600);
+      const query = `sslmode=require&passfile=${passfile}`;
+      assert.equal(await outcome('postgres', 'localhost.', root.cert, query), 'joined');
+    }
   });
 });
 

@@ -80,6 +80,8 @@ typedef int irx__ssl_on_password(char *to, int size, int writing, void *argument
     X(int, ASN1_TIME_print, (struct bio_st * to, const struct asn1_string_st *time))               \
     X(int, X509_VERIFY_PARAM_set1_host,                                                            \
       (struct X509_VERIFY_PARAM_st * parameters, const char *name, size_t length))                 \
+    X(int, X509_VERIFY_PARAM_add1_host,                                                            \
+      (struct X509_VERIFY_PARAM_st * parameters, const char *name, size_t length))                 \
     X(int, X509_VERIFY_PARAM_set1_ip_asc,                                                          \
       (struct X509_VERIFY_PARAM_st * parameters, const char *address))                             \
     X(int, X509_VERIFY_PARAM_set_flags,                                                            \

@@ -124,7 +124,8 @@ irx__tls *irx__tls_of(const irx__openssl *openssl, const struct x509_store_ctx_s
     return openssl->SSL_get_ex_data(openssl->X509_STORE_CTX_get_ex_data(context, index), 0);
 }
 
-/* Whom the server has to be. A name is also said to it, since it may have several certificates. */
+/* Whom the server has to be. A name is also said to it, since it may have several certificates.
+ * A final dot is for the resolver: SNI forbids it, and only some private CAs put it in certificates. */
 static bool set_name(const irx__tls *tls)
 {
     const irx__openssl *openssl = tls->client->openssl;
@@ -134,7 +135,12 @@ static bool set_name(const irx__tls *tls)
         return true;
     }
     memcpy(name, tls->client->name, sizeof name);
+    const size_t length = strlen(name);
+    if (length > 1 && name[length - 1] == '.') {
+        name[length - 1] = '\0';
+    }
     return openssl->X509_VERIFY_PARAM_set1_host(parameters, name, 0) &&
+           openssl->X509_VERIFY_PARAM_add1_host(parameters, tls->client->name, 0) &&
            openssl->SSL_ctrl(tls->ssl, CTRL_HOST_NAME, 0, name);
 }
 

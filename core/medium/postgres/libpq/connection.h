@@ -76,10 +76,12 @@ struct irx__pg_connection {
     ev_timer attempt; /* bounds the way from open to ready */
     ev_timer soon;    /* fed, never started: runs once the loop's present round is over */
     irx__pg_waiter waiter;
-    size_t turn;     /* of the place's hosts, with which this attempt began */
-    bool half;       /* of the attempt's time is over */
-    bool unread;     /* bytes wait where the loop can't see them */
-    bool has_failed; /* an error waits for `soon` */
+    size_t turn;            /* of the place's hosts, with which this attempt began */
+    bool half;              /* of the attempt's time is over */
+    bool dots_dropped;      /* libpq was given the host names without their final dots */
+    irx_error without_dots; /* why that failed; code 0: it has not */
+    bool unread;            /* bytes wait where the loop can't see them */
+    bool has_failed;        /* an error waits for `soon` */
     irx_error failure;
     bool has_last_words; /* what the server said when it ended the connection */
     irx_error last_words;

@@ -327,6 +327,21 @@ int irx__pg_hosts_list(const irx__pg_hosts *hosts, size_t turn, irx__pg_host_tex
     return 0;
 }
 
+bool irx__pg_host_texts_drop_dots(irx__pg_host_texts *texts)
+{
+    bool dropped = false;
+    for (char *name = texts->host; name && *name != '\0'; name += *name == ',') {
+        char *end = name + strcspn(name, ",");
+        if (end - name > 1 && end[-1] == '.' && *name != '/' && *name != '@') {
+            memmove(end - 1, end, strlen(end) + 1);
+            end--;
+            dropped = true;
+        }
+        name = end;
+    }
+    return dropped;
+}
+
 void irx__pg_host_texts_free(irx__pg_host_texts *texts)
 {
     free(texts->host);

@@ -43,6 +43,8 @@ int irx__pg_hosts_list(const irx__pg_hosts *hosts, size_t turn, irx__pg_host_tex
                        irx_error *error);
 /* Is there an entry by now? */
 bool irx__pg_hosts_any(const irx__pg_hosts *hosts);
+/* Removes the final dot from each host name. Returns whether there was one. */
+bool irx__pg_host_texts_drop_dots(irx__pg_host_texts *texts);
 void irx__pg_host_texts_free(irx__pg_host_texts *texts);
 
 #endif

@@ -65,6 +65,8 @@ static void begin(irx__pg_connection *connection)
         irx__pg_fail(connection, &error);
         return;
     }
+    connection->dots_dropped =
+        connection->without_dots.code == 0 && irx__pg_host_texts_drop_dots(&parameters.hosts);
     connection->pg = pq->connectStartParams(parameters.keywords, parameters.values, 0);
     irx__pg_parameters_free(&parameters);
     if (!connection->pg) {
@@ -96,6 +98,7 @@ void irx__pg_open(irx__pg_connection *connection)
     connection->state = IRX_PG_CONNECTING;
     connection->prepared = 0;
     connection->half = false;
+    connection->without_dots.code = 0;
     connection->waiter.known = hosts_known;
     connection->waiter.owner = connection;
     /* The loop's time may be old, and the attempt would be over too soon. */
@@ -130,9 +133,32 @@ static void opened(irx__pg_connection *connection)
     connection->hooks->opened(connection->owner, connection);
 }
 
+/* libpq compares a host name literally with the certificate and the password file, and sends it as
+ * SNI. So a name is first given without its final dot, and as written only if that may help. */
+static void not_opened(irx__pg_connection *connection)
+{
+    const irx__libpq *pq = connection->pq;
+    const char *message = pq->errorMessage(connection->pg);
+    const bool is_mismatch = strstr(message, "does not match host name");
+    irx_error error;
+
+    explain_failure(connection, &error);
+    if (connection->dots_dropped && (is_mismatch || pq->connectionNeedsPassword(connection->pg) ||
+                                     strstr(message, "password retrieved from file"))) {
+        connection->without_dots = error;
+        pq->finish(connection->pg);
+        connection->pg = NULL;
+        begin(connection);
+        return;
+    }
+    if (is_mismatch && connection->without_dots.code != 0) {
+        error = connection->without_dots;
+    }
+    irx__pg_fail_now(connection, &error);
+}
+
 void irx__pg_advance(irx__pg_connection *connection)
 {
-    irx_error error;
     int polled;
 
     ev_io_stop(connection->loop, &connection->reading);
@@ -145,8 +171,7 @@ void irx__pg_advance(irx__pg_connection *connection)
     } else if (polled == IRX_PQ_POLL_READING || polled == IRX_PQ_POLL_WRITING) {
         wait_for(connection, polled);
     } else {
-        explain_failure(connection, &error);
-        irx__pg_fail_now(connection, &error);
+        not_opened(connection);
     }
 }
 

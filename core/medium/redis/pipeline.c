@@ -33,16 +33,25 @@ void irx__redis_opened(irx__stream *stream)
     connection->hooks->opened(connection->owner, connection);
 }
 
-static void lose(irx__stream *stream, int code, const char *what)
+/* The likely reason why a connection ended during the greeting. */
+static const char *advice(const irx__stream *stream)
 {
+    if (stream->state != IRX_STREAM_GREETING) {
+        return "";
+    }
+    if (stream->timed_out) {
+        return "; the server may be busy with a script or a slow command";
+    }
     /* Redis hangs up on whoever does not begin with TLS where it is wanted; others send an alert. */
     const irx__dial *dial = &stream->dial;
     bool is_local = dial->addresses.list[dial->address].address.ss_family == AF_UNIX;
+    return stream->tls || is_local ? "" : "; if this port uses TLS, write rediss://";
+}
+
+static void lose(irx__stream *stream, int code, const char *what)
+{
     irx_error why;
-    irx__error_set(&why, code, "%s%s", what,
-                   stream->state == IRX_STREAM_GREETING && !stream->tls && !is_local
-                       ? "; if this port uses TLS, write rediss://"
-                       : "");
+    irx__error_set(&why, code, "%s%s", what, advice(stream));
     irx__stream_lose(stream, why.code, why.text);
 }
 

@@ -210,7 +210,7 @@ void irx__stream_close(irx__stream *stream)
     stream->serial++;
     stream->state = IRX_STREAM_CLOSED;
     stream->flushing = false;
-    stream->has_failed = false;
+    stream->has_failed = stream->timed_out = false;
     stream->earliest_ns = IRX_NEVER;
     ev_io_stop(stream->loop, &stream->reading);
     ev_io_stop(stream->loop, &stream->writing);

@@ -57,6 +57,7 @@ struct irx__stream {
     int64_t earliest_ns; /* what `deadline` is set for */
     ev_timer flush;      /* fed, never started: runs at the end of the loop's iteration */
     bool flushing;
+    bool timed_out;  /* the kernel gave the connection up */
     bool has_failed; /* `failure` waits for the flush */
     irx_error failure;
 };

@@ -15,7 +15,7 @@ typedef enum progress { FAILED, BLOCKED, DONE } progress;
 /* ---- the socket ------------------------------------------------------------------------------ */
 
 /* The number of bytes, 0 if there are none yet, or -1 with *why if no more will come. */
-static ssize_t take(const irx__stream *stream, char bytes[PIECE_MAX], irx_error *why)
+static ssize_t take(irx__stream *stream, char bytes[PIECE_MAX], irx_error *why)
 {
     ssize_t length = irx__socket_receive(stream->dial.fd, bytes, PIECE_MAX);
     if (length > 0) {
@@ -24,6 +24,7 @@ static ssize_t take(const irx__stream *stream, char bytes[PIECE_MAX], irx_error 
     if (length < 0 && errno == EAGAIN) {
         return 0;
     }
+    stream->timed_out = length < 0 && errno == ETIMEDOUT;
     irx__error_set(why, IRX_EUNREACHABLE, "%s",
                    length < 0 ? irx__socket_strerror(errno) : "the server closed the connection");
     return -1;

@@ -63,9 +63,20 @@ static void print_names(const cli_verb *verb, bool with_word)
 
 /* ---- bash ------------------------------------------------------------------------------------ */
 
-/* Bash makes words of their own of "--wait", "=" and "5". */
+/* Bash makes words of their own of "--wait", "=" and "5". macOS has bash 3.2, which lacks mapfile
+ * and compopt. */
 static const char bash_begins[] =
     "# Completes interrex in bash; printed by `interrex completion bash`.\n"
+    "_interrex_offer() {\n"
+    "    local found line\n"
+    "    found=$(compgen \"$@\") || return 0\n"
+    "    while IFS= read -r line; do\n"
+    "        COMPREPLY+=(\"$line\")\n"
+    "    done <<<\"$found\"\n"
+    "}\n"
+    "_interrex_files() {\n"
+    "    compopt -o default 2>/dev/null || _interrex_offer -f -- \"$1\"\n"
+    "}\n"
     "_interrex() {\n"
     "    local word=${COMP_WORDS[COMP_CWORD]} words= valued= switches= operands= option= at=2\n"
     "    COMPREPLY=()\n"
@@ -99,12 +110,12 @@ static const char bash_last[] =
     "        _command_offset $at\n"
     "        return\n"
     "    elif [ $at = $COMP_CWORD ]; then\n"
-    "        mapfile -t COMPREPLY < <(compgen -c -- \"$word\")\n"
+    "        _interrex_offer -c -- \"$word\"\n"
     "        return\n"
     "    else\n"
-    "        compopt -o default\n"
+    "        _interrex_files \"$word\"\n"
     "    fi\n"
-    "    mapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$word\")\n"
+    "    _interrex_offer -W \"$words\" -- \"$word\"\n"
     "}\n"
     "complete -F _interrex interrex\n";
 
@@ -134,7 +145,7 @@ static void print_bash(void)
             continue;
         }
         if (is_file(&entry.option)) {
-            printf("        --%s) compopt -o default ;;\n", entry.option.name);
+            printf("        --%s) _interrex_files \"$word\" ;;\n", entry.option.name);
         } else if (argument && strchr(argument, '|')) {
             printf("        --%s) words='", entry.option.name);
             print_choices(argument);

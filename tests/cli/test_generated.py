@@ -100,6 +100,27 @@ def test_bash_completes(typed: str, offered: list[str]):
     assert output("bash", "--norc", "-c", script).split() == offered
 
 
+@pytest.mark.parametrize(
+    ("typed", "offered"),
+    [
+        ("interrex sta", ["status"]),
+        ("interrex run -- compge", ["compgen"]),
+        ("interrex run -- cat {}/a", ["{}/a file"]),
+        ("interrex run --tls-ca {}/a", ["{}/a file"]),
+    ],
+)
+def test_bash_completes_with_the_builtins_of_macos(
+    typed: str, offered: list[str], tmp_path: pathlib.Path
+):
+    (tmp_path / "a file").touch()
+    script = f"""enable -n mapfile readarray compopt
+        {interrex("completion", "bash")}
+        COMP_WORDS=({typed.format(tmp_path)}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1))
+        _interrex; printf '%s\\n' "${{COMPREPLY[@]}}" """
+    lines = output("bash", "--norc", "-c", script).splitlines()
+    assert lines == [word.format(tmp_path) for word in offered]
+
+
 def test_another_shell_is_refused():
     done = subprocess.run([PROGRAM, "completion", "csh"], capture_output=True, text=True)
     assert (done.returncode, done.stdout) == (64, "")

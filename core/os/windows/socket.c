@@ -118,6 +118,17 @@ static int create(const irx__address *address)
                               WSA_FLAG_OVERLAPPED | WSA_FLAG_NO_HANDLE_INHERIT));
 }
 
+/* Before Windows 10 1709, the value for "no retransmissions" has no such meaning. Unlike
+ * GetVersionEx, RtlGetVersion does not depend on the program's manifest. */
+static bool can_send_one_syn(void)
+{
+    enum { BUILD_1709 = 16299 };
+    OSVERSIONINFOW version = {.dwOSVersionInfoSize = sizeof version};
+    LONG(WINAPI * get_version)
+    (OSVERSIONINFOW *) = (void *)GetProcAddress(GetModuleHandleW(L"ntdll.dll"), "RtlGetVersion");
+    return get_version && get_version(&version) == 0 && version.dwBuildNumber >= BUILD_1709;
+}
+
 /* Windows repeats a refused SYN for two seconds, which on loopback cannot help. */
 int WSAAPI irx__windows_connect(SOCKET fd, const struct sockaddr *to, int length)
 {
@@ -125,7 +136,7 @@ int WSAAPI irx__windows_connect(SOCKET fd, const struct sockaddr *to, int length
     TCP_INITIAL_RTO_PARAMETERS once = {TCP_INITIAL_RTO_UNSPECIFIED_RTT,
                                        TCP_INITIAL_RTO_NO_SYN_RETRANSMISSIONS};
     memcpy(&address.address, to, (size_t)length);
-    if (irx__address_is_loopback(&address)) {
+    if (irx__address_is_loopback(&address) && can_send_one_syn()) {
         (void)control((int)fd, SIO_TCP_INITIAL_RTO, &once, sizeof once, NULL, 0);
     }
     return connect(fd, to, length);

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks that the core, the command and the bindings' C compile for macOS and Windows without a warning. It generates no code and
-# links nothing, which takes seconds where `make packages` takes minutes. Prints one TAP line for each system.
+# links nothing, which takes seconds where linking them takes minutes. Prints one TAP line for each system.
 #   cross-check.sh [macos] [windows]
 set -euo pipefail
 # shellcheck source=env.sh

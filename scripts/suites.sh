@@ -127,6 +127,9 @@ suite_package() {
     for file in tests/package/*.sh; do
         [[ $file =~ /(lib|published$left_out).sh ]] || computes "${file#tests/}" "$file"
     done
+    computes package/install-nest nestjs-module/smoke/locked.sh ../../tests/nest-apps/12
+    needs package/readme.sh package/install-nest
+    early package/{install-nest,readme.sh}
 }
 
 # test_programs BUILD-DIRECTORY LEFT-OUT-REGEX: the targets that c_tests runs.
@@ -175,10 +178,31 @@ suite_recipes() {
 
 suite_cross() { computes cross-check scripts/cross-check.sh && early cross-check; }
 
+# over_build NAME FOLDER FILE...: Node and Python test files over FOLDER/Release/interrex.node and the extension in FOLDER/python.
+over_build() {
+    local name=$1 build=$2 file installs=()
+    local over=(-u NODE_EXTRA_CA_CERTS "INTERREX_ADDON=$build/Release/interrex.node" "PYTHONPATH=$build/python" "${limited[@]}")
+    if [ "${INTERREX_TESTS:-}" = all ]; then
+        computes "$name/install-browser" scripts/bootstrap.sh chromium-headless-shell
+        installs=("$name/install-browser")
+        for file in node/queues nest-apps/{10,11,12}; do
+            computes "$name/install-${file#*/}" nestjs-module/smoke/locked.sh "../../tests/$file"
+            installs+=("$name/install-${file#*/}")
+        done
+        early "${installs[@]}"
+    fi
+    for file in "${@:3}"; do
+        case $file in
+        *.py) waits "$name/${file#tests/}" "${over[@]}" pytest -q -p no:cacheprovider "$file" ;;
+        *) waits "$name/${file#tests/}" "${over[@]}" node --test --test-reporter=spec "$file" ;;
+        esac
+        needs "$name/${file#tests/}" "${installs[@]}"
+    done
+}
+
 # The C, Node and Python tests over the portable POSIX code, which macOS runs. The engine and the simulator use no OS layer.
 suite_portable() {
-    local build=$PWD/build/portable file programs=() files=() installs=()
-    local over=(-u NODE_EXTRA_CA_CERTS "INTERREX_ADDON=$build/Release/interrex.node" "PYTHONPATH=$build/python" "${limited[@]}")
+    local build=$PWD/build/portable file programs=() files=()
     if [ "${INTERREX_TESTS:-}" = all ]; then
         programs=(all) files=(tests/node/*.test.{js,mjs} tests/python/test_*.py)
     else
@@ -195,23 +219,10 @@ suite_portable() {
 
     if [ "${programs[0]}" = all ]; then
         c_tests portable/ build/portable '^(engine|sim)/' "${limited[@]}"
-        computes portable/install-browser scripts/bootstrap.sh chromium-headless-shell
-        installs=(portable/install-browser)
-        for file in node/queues nest-apps/{10,11,12}; do
-            computes "portable/install-${file#*/}" nestjs-module/smoke/locked.sh "../../tests/$file"
-            installs+=("portable/install-${file#*/}")
-        done
-        early "${installs[@]}"
     else
         for file in "${programs[@]:2}"; do waits "portable/$file" "${limited[@]}" "build/portable/tests/$file"; done
     fi
-    for file in "${files[@]}"; do
-        case $file in
-        *.py) waits "portable/${file#tests/}" "${over[@]}" pytest -q -p no:cacheprovider "$file" ;;
-        *) waits "portable/${file#tests/}" "${over[@]}" node --test --test-reporter=spec "$file" ;;
-        esac
-        needs "portable/${file#tests/}" "${installs[@]}"
-    done
+    over_build portable "$build" "${files[@]}"
 }
 
 suite_new() { computes lint/new scripts/lint-new.sh && early lint/new; }
@@ -221,12 +232,21 @@ suite_model() { computes model scripts/model.sh; }
 
 # ---- make test-all -----------------------------------------------------------------------------------
 
-# It puts prebuilds into the checkout for a while, which the other package tests must not find.
-suite_published() { computes package/published.sh tests/package/published.sh; }
+# Another compiler builds what is published, with OpenSSL and libpq inside. So the Node and Python suites run over that too.
+suite_published() {
+    local build=$PWD/build/published target
+    target=$(node -p process.arch)
+    rm -rf "$build"
+    DIST=$build/dist packaging/run --split "$target"
+    mkdir "$build/Release"
+    tar -C "$build/Release" --strip-components=1 -xf "$build/dist/interrex-linux-$target"-*.tgz
+    python -m zipfile -e "$build"/dist/*-abi3-*.whl "$build/python"
+    computes package/published.sh DIST="$build/dist" tests/package/published.sh
+    INTERREX_TESTS=all over_build published "$build" tests/node/*.test.{js,mjs} tests/python/test_*.py
+}
 
-# Likewise.
 suite_binaries() {
-    computes binaries/pack DIST="$PWD/build/binaries" packaging/run darwin-arm64 darwin-x64 win32-x64
+    computes binaries/pack DIST="$PWD/build/binaries" packaging/run --split darwin-arm64 darwin-x64 win32-x64
     computes binaries/check DIST=build/binaries pytest -q -p no:cacheprovider tests/ports/test_binaries.py
     needs binaries/check binaries/pack
 }

@@ -32,3 +32,5 @@ jobs:
       - run: brew install redis postgresql@17
       - run: PATH="$(brew --prefix postgresql@17)/bin:$PATH" tests/ports/native.sh elect postgres redis
       - run: tests/ports/native.sh compile
+      - run: brew install libpq
+      - run: PATH="$(brew --prefix postgresql@17)/bin:$PATH" tests/ports/native.sh packages

@@ -23,7 +23,7 @@ jobs:
           micromamba-version: 2.9.0-0
           init-shell: none
       - run: make test-all
-      - run: make packages && mv dist /tmp/first && rm -r build/packages && make packages && diff -r /tmp/first dist
+      - run: make packages TARGETS=all && mv dist /tmp/first && rm -r build/packages && make packages TARGETS=all && diff -r /tmp/first dist
       - run: make install-matrix
       - uses: actions/upload-artifact@v4
         with:

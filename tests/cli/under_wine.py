@@ -7,6 +7,7 @@ import re
 import signal
 import subprocess
 
+import pytest
 from private_servers import LIMIT, eventually
 
 from interrex import Election
@@ -39,6 +40,26 @@ def ask(*words, **environment):
     with started(*words, **environment) as process:
         output, errors = process.communicate(timeout=LIMIT)
     return process.returncode, output.decode(), errors.decode()
+
+
+@pytest.mark.timeout(900)
+def test_npx_starts_the_command(tmp_path):
+    """Windows's own npm installs, since the links that it makes there differ from those on Linux."""
+    tools = ROOT / ".toolchain/windows/programs/node_modules/npm/bin"
+    (tmp_path / "package.json").write_text("{}")
+
+    def run(tool, *words):
+        command = [COMMAND[0], "node", f"Z:{tools / tool}-cli.js", "--offline", *words]
+        with (tmp_path / "output").open("w+") as output:  # Wine's services would hold a pipe open
+            streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
+            status = subprocess.run(command, cwd=tmp_path, timeout=600, **streams).returncode
+        return status, (tmp_path / "output").read_text()
+
+    archives = [f"Z:{path}" for path in (ROOT / "build/windows/dist").glob("*.tgz")]
+    status, output = run("npm", "install", *(name for name in archives if "nestjs" not in name))
+    assert status == 0, output
+    status, output = run("npx", "--no", "interrex", "status", "--name", NAME, "--url", "memory:")
+    assert "no leader" in output and NAME in output, output
 
 
 @contextlib.contextmanager

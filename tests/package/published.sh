@@ -5,12 +5,10 @@
 needs bindings/node/index.js nestjs-module/dist/cjs/index.js
 
 target=$(node -p process.arch)
-export DIST=$work/dist # what `make packages` made stays
-claim "packages for $target" packaging/run "$target"
-[ "$failed" = 0 ] || exit
+export DIST=${DIST:?names the packages; scripts/test.sh published builds them}
 . tests/package/matrix/cells.sh
-addon=$(tar -tf "$tarball" | grep '\.node$')
-claim 'the addon is in the package' test "$addon" = "package/prebuilds/linux-$target/interrex.node"
+binaries=$DIST/interrex-linux-$target-$version.tgz
+claim "the addon is in its platform's package" tar -tf "$binaries" package/{interrex,interrex.node,LICENSE.openssl}
 
 looks() { # looks COMMAND: it reaches every store, by an OpenSSL and a libpq of its own
     local url
@@ -27,11 +25,11 @@ ln -s "$(command -v node)" "$plain/"
 printf '#!/bin/sh\nexec "%s" "$@"\n' "$(command -v npm)" >"$plain/npm"
 chmod +x "$plain/npm"
 project npm
-claim 'npm install' plainly npm install --offline "$tarball"
+claim 'npm install' plainly npm install --offline "$tarball" "$binaries"
 claim 'it elects' plainly node elect.cjs "${urls[@]}"
 claim 'its command looks at elections' looks node_modules/.bin/interrex
 claim 'its types are accepted' types
-cp "$(find node_modules/interrex -name interrex.node)" "$work/addon.node"
+cp "$(find node_modules/@interrex -name interrex.node)" "$work/addon.node"
 claim 'import' plainly node --input-type=module -e \
     'import { Election } from "interrex"; if (typeof Election !== "function") process.exit(1)'
 claim 'the stand-in for node-raft-redis' plainly node --input-type=module -e \

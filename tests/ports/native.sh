@@ -3,6 +3,7 @@
 #   native.sh install            into build/native and the current Python
 #   native.sh elect BACKEND...   from Node.js, Python and the command, on local: and on these servers: postgres, redis
 #   native.sh compile            the source builds
+#   native.sh packages           `make packages` there, with the system's OpenSSL and libpq and with its own; replaces dist/
 # It runs in macOS's bash 3.2 and in Git Bash.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -14,7 +15,7 @@ free_port() { python -c 'import socket; print(socket.create_server(("127.0.0.1",
 
 install_packages() {
     echo '{ "private": true }' >package.json
-    npm install --legacy-peer-deps "$root"/dist/*.tgz
+    npm install --legacy-peer-deps "$root"/dist/interrex-{,nestjs-,"$(node -p 'process.platform + "-" + process.arch')"-}[0-9]*.tgz
     python -m pip install --no-index --only-binary :all: --find-links "$root/dist" interrex
     # The versions without their hashes, which would make pip refuse the dependencies that only this system has.
     sed -nE 's/^([a-z][a-z0-9_.-]*)(\[.*\])?(==[^ ]+).*/\1\3/p' "$root/requirements-dev.txt" >requirements.txt
@@ -67,9 +68,25 @@ compile() {
     library/interrex --version
 }
 
+# The scripts find bash through PATH, where a newer one may come before macOS's own.
+packages() {
+    local bundle
+    mkdir -p bin
+    ln -sf /bin/bash bin/
+    for bundle in 0 1; do
+        PATH=$PWD/bin:$PATH make -C "$root" packages BUNDLE=$bundle
+        rm -rf node_modules package-lock.json
+        echo '{ "private": true }' >package.json
+        npm install --legacy-peer-deps "$root"/dist/*.tgz
+        python -m pip install --force-reinstall --no-index --find-links "$root/dist" interrex
+        (elect postgres redis)
+    done
+}
+
 case ${1:-} in
+packages) packages ;;
 install) install_packages ;;
 elect) elect "${@:2}" ;;
 compile) compile ;;
-*) echo 'usage: native.sh install | elect [BACKEND...] | compile' >&2 && exit 2 ;;
+*) echo 'usage: native.sh install | elect [BACKEND...] | compile | packages' >&2 && exit 2 ;;
 esac

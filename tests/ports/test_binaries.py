@@ -38,12 +38,12 @@ def packed(target: str, part: str) -> bytes:
     windows = target.startswith("win32")
     command = "interrex.exe" if windows else "interrex"
     (wheel_path,) = DIST.glob(f"interrex-*-cp311-abi3-{WHEELS[target]}.whl")
-    (tarball_path,) = DIST.glob("interrex-[0-9]*.tgz")
+    (tarball_path,) = DIST.glob(f"interrex-{target}-*.tgz")
     with zipfile.ZipFile(wheel_path) as wheel, tarfile.open(tarball_path) as tarball:
         if part == "extension":
             return wheel.read("interrex/_interrex" + (".pyd" if windows else ".abi3.so"))
         name = "interrex.node" if part == "addon" else command
-        data = tarball.extractfile(f"package/prebuilds/{target}/{name}").read()
+        data = tarball.extractfile(f"package/{name}").read()
         if part == "command":
             (script,) = (n for n in wheel.namelist() if n.endswith(f".data/scripts/{command}"))
             assert wheel.read(script) == data

@@ -28,7 +28,7 @@ function cluster(t, url) {
     t.after(() => instance.kill());
     const ready = await instance.next('ready');
     assert.equal(ready.platform, platform);
-    if (platform === 'win32') assert.match(ready.addon, /prebuilds\\win32-x64\\interrex\.node$/);
+    if (platform === 'win32') assert.match(ready.addon, /@interrex\\win32-x64\\interrex\.node$/);
     return instance;
   };
 }

@@ -5,6 +5,7 @@ gunicorn and Celery load it once and fork; uvicorn loads it in each worker.
 
 import contextlib
 import os
+import pathlib
 
 import celery
 import fastapi
@@ -22,7 +23,7 @@ election = Election(**OPTIONS)
 
 
 def post_worker_init(worker):
-    election.start()
+    election.start(wait=False)
 
 
 def wsgi(environ, start_response):
@@ -35,12 +36,17 @@ def wsgi(environ, start_response):
 
 # ---- a pool of Celery's -----------------------------------------------------------------------
 
-pool = celery.Celery(broker=URL)
+pool = celery.Celery(broker=os.environ.get("BROKER", URL))
+
+
+@pool.task(name="touch")
+def touch(path):
+    pathlib.Path(path).touch()
 
 
 @worker_process_init.connect
 def begin(**_):
-    election.start()
+    election.start(wait=False)
 
 
 # ---- uvicorn --workers ------------------------------------------------------------------------
@@ -48,8 +54,10 @@ def begin(**_):
 
 @contextlib.asynccontextmanager
 async def lifespan(_):
-    async with aio.Election(**OPTIONS):
-        yield
+    own = aio.Election(**OPTIONS)
+    await own.start(wait=False)
+    yield
+    await own.stop()
 
 
 asgi = fastapi.FastAPI(lifespan=lifespan)

@@ -1,5 +1,6 @@
 """Servers that run several workers: whatever loads and forks them, one of all workers leads."""
 
+import contextlib
 import os
 import pathlib
 import signal
@@ -7,6 +8,7 @@ import subprocess
 import threading
 import urllib.request
 
+import celery
 import pytest
 from conftest import LIMIT, eventually, free_port
 
@@ -18,14 +20,14 @@ def serve(name, shared_redis, tmp_path):
     """Starts a server over served.py; it gets the time to end as it is used to."""
     servers = []
 
-    def start(*command):
+    def start(*command, **variables):
         environment = {"ELECTION": name, "STORE": shared_redis.url, "HOME": str(tmp_path)}
         with (tmp_path / command[0]).open("wb") as log:
             servers.append(
                 subprocess.Popen(
                     command,
                     cwd=pathlib.Path(__file__).parent,
-                    env={**os.environ, **environment},
+                    env={**os.environ, **environment, **variables},
                     stdout=log,
                     stderr=log,
                 )
@@ -83,3 +85,31 @@ def test_one_of_all_workers_leads(name, shared_redis, serve):
         os.kill(first, signal.SIGKILL)
         eventually(lambda: election.leader and pid(election.leader) != first)
         eventually(lambda: len(workers()) == 5 and first not in workers())
+
+
+def test_workers_serve_while_the_store_is_down_and_join_later(
+    name, own_redis, shared_redis, serve, tmp_path
+):
+    def answers(port, path):
+        with (
+            contextlib.suppress(OSError),
+            urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=1) as answer,
+        ):
+            return answer.status == 200
+
+    own_redis.kill()
+    down = {"STORE": own_redis.url, "BROKER": f"{shared_redis.url}/1"}
+    wsgi, asgi, done = free_port(), free_port(), tmp_path / "done"
+    serve("gunicorn", "--preload", f"-b127.0.0.1:{wsgi}", "-cpython:served", "served:wsgi", **down)
+    serve("uvicorn", "--workers=2", f"--port={asgi}", "served:asgi", **down)
+    serve("celery", "-Aserved:pool", "worker", "-c1", "--without-mingle", **down)
+    with celery.Celery(broker=down["BROKER"], set_as_current=False) as sender:
+        sender.send_task("touch", [str(done)])
+    eventually(lambda: done.exists() and answers(wsgi, "/") and answers(asgi, "/docs"))
+    for server in ("gunicorn", "uvicorn", "celery"):
+        log = tmp_path / server
+        eventually(lambda log=log: f":{own_redis.port}" in log.read_text())  # the outage
+
+    own_redis.restart()
+    with Election(name, url=own_redis.url, candidate=False, heartbeat=0.05, timeout=2) as observer:
+        eventually(lambda: observer.leader and len(observer.members()) == 5)

@@ -7,7 +7,6 @@ has answered, and `Runs.advance` goes on in the scheduler's own thread.
 from __future__ import annotations
 
 import collections
-import contextlib
 import functools
 import inspect
 import threading
@@ -17,6 +16,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
+from interrex._background import until_closed
 from interrex._base import BaseElection
 from interrex._conversation import LOGGER
 from interrex._errors import InterrexError, NotLeaderError
@@ -145,7 +145,7 @@ class Runs:
                 return not self._is_listening
 
         def listen() -> None:
-            with contextlib.suppress(InterrexError):  # closed
+            with until_closed(f"{wait.life.name}: waiting for the job ledger"):
                 wait.until(is_over)
 
         with self._lock:
@@ -178,7 +178,9 @@ class Runs:
 
     def report(self, run: Run) -> None:
         """Log the error that a run was answered with, if it is news."""
-        if run.error is not None and run.error.code not in ("STOPPED", "UNSUPPORTED"):
+        if run.error is not None and run.error.code in ("STOPPED", "FORKED"):
+            self._election._life.warn_skipped(run.job)
+        elif run.error is not None and run.error.code != "UNSUPPORTED":
             text = "%s: %s is run unrecorded: %s" if run.is_unrecorded else "%s: %s is not run: %s"
             LOGGER.warning(text, self._election.name, run.job, run.error)
 

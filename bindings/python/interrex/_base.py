@@ -209,17 +209,23 @@ class BaseElection(HostCalls):
         otherwise : object, default None
             What a call returns if this member is not the leader; an exception is raised instead.
         """
-        decorator: LeaderOnly[Any] = leader_only(self._wait, otherwise, self._guard)
+        decorator: LeaderOnly[Any] = leader_only(self._wait, otherwise, self._guard, self.is_leader)
         return decorator
 
     # Calls that one surface blocks in and the other awaits. Each has them once more, as it carries
     # them out; their documentation is here, where help() and editors find it.
 
-    def start(self) -> Any:
+    def start(self, *, wait: bool = True) -> Any:
         """Join the election; return once connected and the role is known.
 
         An unreachable backend is logged and retried. If Ctrl-C or a cancellation ends the wait, the
         election is stopped. If it is already started, this returns at once.
+
+        Parameters
+        ----------
+        wait : bool, default True
+            False: return at once and join in the background, as a server's startup hook must. A
+            failure to join is then logged instead of raised.
 
         Raises
         ------

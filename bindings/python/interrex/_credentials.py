@@ -5,12 +5,12 @@ When it is asked, and what comes of no answer, is the core's to say.
 
 from __future__ import annotations
 
-import contextlib
+import re
 import threading
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from interrex._errors import InterrexError
+from interrex._background import until_closed
 
 if TYPE_CHECKING:
     from interrex._interrex import Handle
@@ -59,7 +59,7 @@ class Login:
         return Login(self._ask, *handles)
 
     def answer_now(self) -> None:
-        with contextlib.suppress(InterrexError):  # closed
+        with until_closed("supplying credentials"):
             self._tell(self._ask)
 
     def serve(self, wait: Threads) -> None:
@@ -71,7 +71,7 @@ class Login:
 
     def _answer_all(self, wait: Threads) -> None:
         life = wait.life
-        with contextlib.suppress(InterrexError):  # closed
+        with until_closed("supplying credentials"):
             while True:
                 wait.until(lambda: life.wants_login or life.phase == "stopped")
                 with wait.lock:
@@ -85,7 +85,7 @@ class Login:
         """Answer once, from a loop, which goes on meanwhile."""
         from asyncio import to_thread
 
-        with contextlib.suppress(InterrexError):  # closed
+        with until_closed("supplying credentials"):
             try:
                 answer = await to_thread(self._ask)
                 if isinstance(answer, Awaitable):
@@ -98,15 +98,15 @@ class Login:
     def _tell(self, ask: Callable[[], Any]) -> None:
         try:
             username, password, expires_in = _checked(ask())
-        except Exception as error:
-            self._fail(error)
-        else:
             for handle in self._handles:
                 handle.log_in(username, password, round(expires_in * 1000))
+        except Exception as error:
+            self._fail(error)
 
     def _fail(self, error: Exception) -> None:
+        why = f"{type(error).__name__}: {error}".encode(errors="backslashreplace").decode()
         for handle in self._handles:
-            handle.login_failed(f"{type(error).__name__}: {error}")
+            handle.login_failed(why)
 
 
 def _checked(answer: Any) -> Credentials:
@@ -116,8 +116,8 @@ def _checked(answer: Any) -> Credentials:
         raise TypeError(f"it returned a {type(answer).__name__}, not interrex.Credentials")
     checked = Credentials(*answer)
     for text in (checked.username or "", checked.password):
-        if not isinstance(text, str) or "\0" in text:
-            raise TypeError("username and password must be str without zero characters")
+        if not isinstance(text, str) or re.search("[\0\ud800-\udfff]", text):
+            raise TypeError("username and password must be str in UTF-8 without zero characters")
     if not 0 <= checked.expires_in < 1e9:
         raise ValueError(f"expires_in is {checked.expires_in!r}: it must be a number of seconds")
     return checked

@@ -153,7 +153,7 @@ class Election(ThreadJobs, ThreadCaughtUp, ThreadPreference, BaseElection):
         if not self._life.is_forked():
             self.stop()
 
-    def start(self) -> None:
+    def start(self, *, wait: bool = True) -> None:
         life = self._life
         life.refuse_fork()
         if persister := life.unrestored():
@@ -169,6 +169,9 @@ class Election(ThreadJobs, ThreadCaughtUp, ThreadPreference, BaseElection):
                 self._login.serve(self._wait)
             if life.transport is not None:
                 life.transport.serve(self._wait)
+        if not wait:
+            self._wait.log_start_in_background()
+            return
         try:
             self._wait.until(lambda: life.phase != "starting")
         except BaseException:

@@ -10,6 +10,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, Self
 
 from interrex import _process
+from interrex._background import log_unless_closed, until_closed
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._group import TICK_S, Group
 from interrex._lead_aio import Body, Leadership
@@ -40,7 +41,8 @@ class _Server:
         group = self._group
         try:
             group.step()
-        except InterrexError:  # closed, or the child of a fork
+        except InterrexError as error:
+            log_unless_closed(f"{group.own.name}: the group", error)
             group.is_active = False
         if login := wanted_login(group):
             task = asyncio.ensure_future(login.answer())
@@ -95,7 +97,7 @@ class TaskPartitions(BasePartitions["Election"]):
         if not self._wait.life.is_forked():
             await self.stop()
 
-    async def start(self) -> None:
+    async def start(self, *, wait: bool = True) -> None:
         """Join the group; see `interrex.Partitions.start`."""
         group, life = self._group, self._wait.life
         self._bind()
@@ -103,6 +105,8 @@ class TaskPartitions(BasePartitions["Election"]):
         try:
             if group.start():
                 self._server = weakref.ref(_Server(group, self._stall_limit))
+            if not wait:
+                return
             await self._wait.until(lambda: life.phase == "started" or not group.is_active)
         except BaseException:
             group.ask_to_stop()
@@ -136,7 +140,7 @@ class TaskPartitions(BasePartitions["Election"]):
 
         async def handle(index: int, election: Election, token: Token) -> None:
             try:
-                with contextlib.suppress(InterrexError):  # closed
+                with until_closed(f"{election.name}: calling the handler"):
                     await _supervise(group, index, election, token, fn)
             finally:
                 calls.end(index)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import inspect
 import selectors
 import threading
@@ -11,8 +10,9 @@ from types import TracebackType
 from typing import Any, Self
 
 from interrex import _options
+from interrex._background import until_closed
 from interrex._election import Election, Events
-from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
+from interrex._errors import LeadershipLost, NotLeaderError
 from interrex._group import TICK_S, Group
 from interrex._lead import Leadership
 from interrex._partitions import Backoff, BasePartitions, Calls, refuse_own_life, wanted_login
@@ -27,7 +27,7 @@ _AGAIN_S = 0.002  # another thread was taking an election's events
 class PartitionElection(Election):
     """The election of one partition."""
 
-    def start(self) -> None:
+    def start(self, *, wait: bool = True) -> None:
         raise refuse_own_life(self)
 
     def stop(self) -> None:
@@ -36,7 +36,7 @@ class PartitionElection(Election):
 
 def _serve(group: Group[Election], life: int) -> None:
     """Step until the group has stopped or is closed."""
-    with contextlib.suppress(InterrexError), selectors.DefaultSelector() as selector:
+    with until_closed(f"{group.own.name}: the group"), selectors.DefaultSelector() as selector:
         selector.register(group.own._handle.bell_fd(), selectors.EVENT_READ)
         while True:
             group.step()
@@ -103,8 +103,13 @@ class Partitions(BasePartitions[Election]):
         if not self._wait.life.is_forked():
             self.stop()
 
-    def start(self) -> None:
+    def start(self, *, wait: bool = True) -> None:
         """Join the group, as `Election.start` joins an election; partitions are assigned later.
+
+        Parameters
+        ----------
+        wait : bool, default True
+            False: return at once and join in the background.
 
         Raises
         ------
@@ -118,6 +123,8 @@ class Partitions(BasePartitions[Election]):
         self._wait.until(lambda: group.is_running() or not group.is_active)
         try:
             self._wait.amidst(self._start)
+            if not wait:
+                return
             self._wait.until(lambda: life.phase == "started" or not group.is_active)
         except BaseException:
             group.ask_to_stop()
@@ -172,7 +179,7 @@ class Partitions(BasePartitions[Election]):
 
         def handle(index: int, election: Election, token: Token) -> None:
             try:
-                with contextlib.suppress(InterrexError):  # closed
+                with until_closed(f"{election.name}: calling the handler"):
                     _supervise(group, index, election, token, fn)
             finally:
                 calls.end(index)

@@ -40,12 +40,16 @@ Guard = Callable[[Token, Work, Callable[[], Awaitable[Any]]], Coroutine[Any, Any
 """Awaits what the last argument makes, as that work of the leadership of that token; ends it."""
 
 
-def leader_only(wait: Waiting, otherwise: object, guard: Guard) -> Any:
+def leader_only(
+    wait: Waiting, otherwise: object, guard: Guard, log_events: Callable[[], object]
+) -> Any:
     """Return the decorator; see `interrex.Election.leader_only`."""
     if inspect.isroutine(otherwise):
         raise TypeError("leader_only must be called: write @election.leader_only()")
 
-    def declined() -> object:
+    def declined(function: object) -> object:
+        log_events()  # an application may make no other call, and an outage would go unreported
+        wait.life.warn_skipped(getattr(function, "__qualname__", "a leader_only function"))
         if isinstance(otherwise, BaseException) or (
             isinstance(otherwise, type) and issubclass(otherwise, BaseException)
         ):
@@ -68,7 +72,7 @@ def leader_only(wait: Waiting, otherwise: object, guard: Guard) -> Any:
                 work = Work(wait.life)
                 raw = work.begin()
                 if raw is None:
-                    return declined()
+                    return declined(function)
                 call = functools.partial(function, *args, **kwargs)
                 return await guard(Token(*raw), work, call)
 
@@ -79,7 +83,7 @@ def leader_only(wait: Waiting, otherwise: object, guard: Guard) -> Any:
             work = Work(wait.life)
             raw = work.begin()
             if raw is None:
-                return declined()
+                return declined(function)
             goes_on = False
             try:
                 result = function(*args, **kwargs)

@@ -22,6 +22,10 @@ from interrex._transport import Transport
 from interrex._types import Event, Leader, RawEvent, RawToken, Reason, Status, Token
 
 _DEFEATS_KEPT = 64
+_SAME_PROCESS = (
+    "Call its start() in the process that runs the work. Under gunicorn --preload, start both the "
+    "election and the scheduler in post_worker_init, and neither at import"
+)
 
 
 class Life:
@@ -48,6 +52,7 @@ class Life:
         self._is_away = False  # an outage was logged, and its end was not
         self._last_error: InterrexError | None = None
         self._trouble: InterrexError | None = None  # why it stopped unasked
+        self._warned_pid: int | None = None  # of the process that has logged `warn_skipped`
 
     def start(self) -> None:
         """Ask the core to take part, if it does not, and forget an earlier session."""
@@ -55,7 +60,7 @@ class Life:
             self.handle.start()
             self._begun = True
             self.phase = "starting"
-            self._last_error = self._trouble = None
+            self._last_error = self._trouble = self._warned_pid = None
             self.queues.forget()
 
     def ask_to_stop(self) -> None:
@@ -131,6 +136,27 @@ class Life:
         else:
             self._is_away = self._is_away or not self._is_connected
             LOGGER.error("%s: %s", self.name, told.error)
+
+    def why_never_leads(self) -> str | None:
+        """Return the cause and the remedy if this process takes no part, unless by `stop`."""
+        if self.follow is not None:  # a group starts and stops its partitions' elections
+            return None
+        if self.is_forked():
+            return "the election was started before this process was forked. " + _SAME_PROCESS
+        if not self._begun:
+            return "the election has not been started in this process. " + _SAME_PROCESS
+        if self._trouble is not None:
+            return f"the election has stopped after an error: {self._trouble}"
+        return None
+
+    def has_warned(self) -> bool:
+        return self._warned_pid == os.getpid()
+
+    def warn_skipped(self, work: object) -> None:
+        """Log, once, that work is skipped by a process that is not even a standby."""
+        if (why := self.why_never_leads()) and not self.has_warned():
+            self._warned_pid = os.getpid()
+            LOGGER.warning("%s: %s is not run in process %d: %s", self.name, work, os.getpid(), why)
 
     def describe(self) -> str:
         """Return what `repr` shows; one that never began is not asked, lest it begin here."""

@@ -5,13 +5,12 @@ The core asks for one write at a time, and must never be told of a success that 
 
 from __future__ import annotations
 
-import contextlib
 import threading
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 
 from interrex import _options
-from interrex._errors import InterrexError
+from interrex._background import until_closed
 from interrex._interrex import Handle
 
 if TYPE_CHECKING:
@@ -72,7 +71,7 @@ class Persister:
             await saved
 
     def _answer(self, failure: object) -> None:
-        with contextlib.suppress(InterrexError):  # closed
+        with until_closed("reporting the result of persist()"):
             self._handle.persisted(None if failure is None else ascii(failure))
 
 

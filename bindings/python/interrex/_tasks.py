@@ -23,6 +23,7 @@ from collections.abc import Callable
 from typing import Protocol, TypeVar
 
 from interrex import _process
+from interrex._background import log_unless_closed
 from interrex._conversation import LOGGER
 from interrex._credentials import Login
 from interrex._errors import InterrexError
@@ -255,8 +256,9 @@ class Tasks:
                 if isinstance(event, Event) and event.kind == "defeated" and event.token:
                     for body in list(self.bodies):
                         body.leadership_over(event.token)
-        except InterrexError:
-            self._detach()  # closed, or the child of a fork
+        except InterrexError as error:
+            log_unless_closed(f"{self.life.name}: reading events", error)
+            self._detach()
         if self.life.wants_login and self._login is not None and not self.life.is_served():
             self.life.wants_login = False
             self._answer = asyncio.ensure_future(self._login.answer())

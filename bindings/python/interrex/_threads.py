@@ -31,6 +31,7 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from interrex import _gevent, _process
+from interrex._background import log_unless_closed, until_closed
 from interrex._conversation import Foreign
 from interrex._errors import InterrexError
 from interrex._interrex import now
@@ -89,6 +90,17 @@ class Threads:
         with self.lock:
             self.life.start()
 
+    def log_start_in_background(self) -> None:
+        """Have a thread take the events of a start that nobody waits for."""
+
+        def take() -> None:
+            with until_closed(f"{self.life.name}: joining"):
+                self.until(lambda: self.life.phase != "starting")
+
+        if self.life.phase == "starting":
+            name = f"interrex-start-{self.life.name}"
+            threading.Thread(target=take, name=name, daemon=True).start()
+
     def wake(self) -> None:
         with self.lock:
             self._sequence += 1
@@ -127,8 +139,8 @@ class Threads:
         try:
             while not self.is_amidst() and self._drain(0.0, self._sequence):
                 pass
-        except InterrexError:
-            pass  # closed or forked: is_leader says no
+        except InterrexError as error:  # is_leader says no
+            log_unless_closed(f"{self.life.name}: reading events", error)
 
     def is_amidst(self) -> bool:
         """Whether a signal handler asks, in the midst of a call that it interrupted."""

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import contextlib
 import threading
 from collections import deque
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Protocol
 
 from interrex import _options
+from interrex._background import until_closed
 from interrex._conversation import LOGGER
-from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._persister import Persister, persister_of
 
@@ -37,6 +36,9 @@ _IDLE_S = 60.0
 
 _SUSPECT_FAILURES = 10
 """So many sends that fail before any has worked look like a mistake."""
+
+_BROKEN_FAILURES = 100
+"""So many in a row, to whatever destination, are more than one member's restart explains."""
 
 
 class Lane:
@@ -79,7 +81,8 @@ class Transport:
         self.persister = persister
         self._send = send
         self._served = False
-        self._failures = 0.0  # before the first send that worked
+        self._failures = 0  # since the last send that worked
+        self._has_worked = False
         self._under_way: dict[asyncio.Future[object], str] = {}  # to whom
         self.packets: deque[tuple[str, bytes]] = deque()
 
@@ -92,8 +95,12 @@ class Transport:
 
     def _note(self, error: BaseException | None) -> None:
         """Take the outcome of a send: one that failed is lost on its way."""
-        self._failures = failures = float("inf") if error is None else self._failures + 1
-        if failures == _SUSPECT_FAILURES:
+        self._failures = failures = 0 if error is None else self._failures + 1
+        if error is None:
+            self._has_worked = True
+        elif self._has_worked and failures == _BROKEN_FAILURES:
+            LOGGER.warning("transport has failed %d times in a row: %r", failures, error)
+        elif not self._has_worked and failures == _SUSPECT_FAILURES:
             LOGGER.warning("transport has failed every time so far: %r", error)
 
     def _send_blocking(self, to: str, data: bytes) -> None:
@@ -111,7 +118,7 @@ class Transport:
     def _serve(self, wait: Threads, name: str) -> None:
         lanes: dict[str, Lane] = {}
         serving = True
-        with contextlib.suppress(InterrexError):  # closed
+        with until_closed(f"{wait.life.name}: the transport"):
             while serving:
                 wait.until(lambda: self._has_work() or wait.life.phase == "stopped")
                 if self.persister is not None:

@@ -77,7 +77,7 @@ class Election(TaskJobs, TaskCaughtUp, TaskPreference, BaseElection):
         if not self._life.is_forked():
             await self.stop()
 
-    async def start(self) -> None:
+    async def start(self, *, wait: bool = True) -> None:
         life = self._life
         life.refuse_fork()
         if persister := life.unrestored():
@@ -90,6 +90,8 @@ class Election(TaskJobs, TaskCaughtUp, TaskPreference, BaseElection):
         self._wait.attach()
         try:
             life.start()
+            if not wait:
+                return
             await self._wait.until(lambda: life.phase != "starting")
         except BaseException:
             life.ask_to_stop()
@@ -251,7 +253,7 @@ class Election(TaskJobs, TaskCaughtUp, TaskPreference, BaseElection):
 class PartitionElection(Election):
     """The election of one partition."""
 
-    async def start(self) -> None:
+    async def start(self, *, wait: bool = True) -> None:
         raise refuse_own_life(self)
 
     async def stop(self) -> None:

@@ -122,12 +122,13 @@ def _refusal(election: Election) -> HTTPException:
 async def _start(election: Election) -> None:
     try:
         await election.start()
-    except InterrexError as error:
-        if error.code != "STOPPED":
+    except Exception as error:  # also the application's own, from a transport's restore()
+        if not isinstance(error, InterrexError) or error.code != "STOPPED":
             LOGGER.error(
                 "%s: this worker could not join the election, and will never lead: %s",
                 election.name,
                 error,
+                exc_info=not isinstance(error, InterrexError),
             )
 
 

@@ -179,9 +179,9 @@ class TestElection(_Decided, Election):
 
     _life: _Life
 
-    def start(self) -> None:
+    def start(self, *, wait: bool = True) -> None:
         self._occupy()
-        super().start()
+        super().start(wait=wait)
 
     def stop(self) -> None:
         super().stop()
@@ -213,9 +213,9 @@ class AioTestElection(_Decided, aio.Election):
 
     _life: _Life
 
-    async def start(self) -> None:
+    async def start(self, *, wait: bool = True) -> None:
         self._occupy()
-        await super().start()
+        await super().start(wait=wait)
 
     async def stop(self) -> None:
         await super().stop()

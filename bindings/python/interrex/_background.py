@@ -1,0 +1,24 @@
+"""Errors in the library's own threads and tasks, which have no caller to raise them to."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+
+from interrex._conversation import LOGGER
+from interrex._errors import InterrexError
+
+
+def log_unless_closed(what: str, error: InterrexError) -> None:
+    """Log an error, unless it only means that the election was closed or is a parent process's."""
+    if error.code not in ("STOPPED", "FORKED"):
+        LOGGER.error("%s failed: %s", what, error, exc_info=error)
+
+
+@contextlib.contextmanager
+def until_closed(what: str) -> Iterator[None]:
+    """End the block quietly if the election is closed, and log any other `InterrexError`."""
+    try:
+        yield
+    except InterrexError as error:
+        log_unless_closed(what, error)

@@ -5,7 +5,7 @@ import signal
 import time
 
 import pytest
-from apscheduler.executors.pool import ProcessPoolExecutor
+from apscheduler.executors.pool import ProcessPoolExecutor, ThreadPoolExecutor
 from apscheduler.jobstores.redis import RedisJobStore
 from apscheduler.schedulers.asyncio import AsyncIOScheduler
 from apscheduler.schedulers.background import BackgroundScheduler
@@ -109,3 +109,53 @@ def test_what_it_refuses(name):
     with pytest.raises(RuntimeError, match="before it is started"):
         gate(scheduler, election)
     scheduler.shutdown()
+
+
+@pytest.mark.parametrize(
+    "add",
+    [
+        lambda scheduler: scheduler.add_executor("processpool"),
+        lambda scheduler: scheduler.add_executor(executor=ProcessPoolExecutor(), alias="other"),
+        lambda scheduler: scheduler.configure(executors={"default": {"type": "processpool"}}),
+        lambda scheduler: scheduler.configure(executors={"default": ProcessPoolExecutor()}),
+    ],
+)
+def test_a_process_pool_is_refused_after_the_gate_too(name, add):
+    scheduler = gate(BackgroundScheduler(), Election(name, url="memory:"))
+    with pytest.raises(TypeError, match="a separate process"):
+        add(scheduler)
+    assert scheduler._executors == {}
+
+
+def test_an_executor_that_is_configured_again_runs_each_job_once(name, shared_redis):
+    RUNS.clear()
+    executors = {"default": ThreadPoolExecutor()}
+    with Election(name, url="memory:", **LASTING) as election:
+        scheduler = gate(BackgroundScheduler(executors=executors), election)
+        scheduler.configure(executors=executors)
+        keys = {"jobs_key": f"{name}.jobs", "run_times_key": f"{name}.times"}
+        scheduler.add_jobstore("redis", port=shared_redis.port, **keys)
+        scheduler.add_job(job, args=["it"], id="it", misfire_grace_time=60)
+        scheduler.start()
+        eventually(lambda: [record.outcome for record in election.jobs()] == ["done"])
+        scheduler.shutdown()
+    assert [what for what, _ in RUNS] == ["it"]
+
+
+@pytest.mark.parametrize("store", ["memory", "redis"])
+def test_a_scheduler_without_a_started_election_warns_once(name, store, shared_redis, caplog):
+    """As in the master of gunicorn --preload, when only the workers start the election."""
+    RUNS.clear()
+    election = Election(name, url="memory:", **LASTING)
+    scheduler = gate(BackgroundScheduler(), election)
+    keys = {"jobs_key": f"{name}.jobs", "run_times_key": f"{name}.times"}
+    scheduler.add_jobstore(store, **{"port": shared_redis.port, **keys} if store == "redis" else {})
+    for what in ("one", "two"):
+        scheduler.add_job(job, "interval", [what], seconds=0.05, misfire_grace_time=60)
+    scheduler.start()
+    eventually(lambda: "has not been started in this process" in caplog.text)
+    assert RUNS == []
+    with election:
+        eventually(lambda: {what for what, _ in RUNS} == {"one", "two"})
+        scheduler.shutdown()
+    assert caplog.text.count("both the election and the scheduler in post_worker_init") == 1

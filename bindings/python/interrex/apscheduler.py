@@ -9,6 +9,8 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import weakref
+from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from typing import Any, TypeVar
 
@@ -19,8 +21,9 @@ from interrex._once import Mode, Once, records
 
 try:
     from apscheduler import events
-    from apscheduler.executors.base import MaxInstancesReachedError
+    from apscheduler.executors.base import BaseExecutor, MaxInstancesReachedError
     from apscheduler.executors.pool import ProcessPoolExecutor
+    from apscheduler.jobstores.base import BaseJobStore
     from apscheduler.jobstores.memory import MemoryJobStore
     from apscheduler.schedulers.base import STATE_PAUSED, STATE_STOPPED
 except ImportError as error:
@@ -57,7 +60,8 @@ def gate(scheduler: Scheduler, election: BaseElection) -> Scheduler:
     Raises
     ------
     TypeError
-        The scheduler runs jobs in separate processes, which cannot check leadership.
+        The scheduler runs jobs in separate processes, which cannot check leadership. Its
+        ``add_executor`` and ``configure`` refuse a process pool in the same way from now on.
     """
     made: Any = scheduler
     if made.running:
@@ -82,13 +86,46 @@ class _Gate:
         self._now = datetime.fromtimestamp(0, UTC)  # when the scheduler last looked for due jobs
         self._swept = self._now
         self._led = False  # at that time
+        self._gated: weakref.WeakSet[Any] = weakref.WeakSet()  # `configure` may add one again
         for executor in scheduler._executors.values():
-            self._gate_executor(executor)
+            self._gate_once(self._gate_executor, executor)
         for store in scheduler._jobstores.values():
-            self._gate_store(store)
+            self._gate_once(self._gate_store, store)
+        self._gate_additions()
         scheduler._process_jobs = functools.partial(self._process, scheduler._process_jobs)
         self._dispatch, scheduler._dispatch_event = scheduler._dispatch_event, self._pass_on
         scheduler.add_listener(self._hear)
+
+    def _gate_additions(self) -> None:
+        """Gate executors and stores before the scheduler has them, also for `configure`.
+
+        A listener would come too late for a running scheduler, and what it raises is only logged.
+        """
+        scheduler = self._scheduler
+        add_executor, add_jobstore = scheduler.add_executor, scheduler.add_jobstore
+
+        @functools.wraps(add_executor)
+        def add_gated_executor(executor: Any, alias: str = "default", **options: Any) -> None:
+            if isinstance(executor, str):
+                executor = scheduler._create_plugin_instance("executor", executor, options)
+            if isinstance(executor, BaseExecutor):  # the scheduler refuses anything else
+                self._gate_once(self._gate_executor, executor)
+            add_executor(executor, alias, **options)
+
+        @functools.wraps(add_jobstore)
+        def add_gated_jobstore(jobstore: Any, alias: str = "default", **options: Any) -> None:
+            if isinstance(jobstore, str):
+                jobstore = scheduler._create_plugin_instance("jobstore", jobstore, options)
+            if isinstance(jobstore, BaseJobStore):
+                self._gate_once(self._gate_store, jobstore)
+            add_jobstore(jobstore, alias, **options)
+
+        scheduler.add_executor, scheduler.add_jobstore = add_gated_executor, add_gated_jobstore
+
+    def _gate_once(self, gate_part: Callable[[Any], None], part: Any) -> None:
+        if part not in self._gated:
+            gate_part(part)
+            self._gated.add(part)
 
     def _pass_on(self, event: Any) -> None:
         # What the scheduler takes for submitted has only begun to wait for the ledger.
@@ -102,11 +139,7 @@ class _Gate:
                 self._scheduler.wakeup()
 
     def _hear(self, event: Any) -> None:
-        if event.code == events.EVENT_EXECUTOR_ADDED:
-            self._gate_executor(self._scheduler._lookup_executor(event.alias))
-        elif event.code == events.EVENT_JOBSTORE_ADDED:
-            self._gate_store(self._scheduler._lookup_jobstore(event.alias))
-        elif event.code == events.EVENT_JOB_REMOVED:
+        if event.code == events.EVENT_JOB_REMOVED:
             self._removed.append(event.job_id)
         elif event.code & _RUN_ENDED:
             self._runs.ended(event.job_id, event.scheduled_run_time)
@@ -202,6 +235,9 @@ class _Gate:
             self._now = now
             if not shared:
                 return get_due_jobs(now)
+            life = self._election._life
+            if life.why_never_leads() and not life.has_warned() and (skipped := get_due_jobs(now)):
+                life.warn_skipped(skipped[0])
             due = get_due_jobs(now) if self._election.is_leader() or self._held else []
             ids = {job.id for job in due}
             for job_id, run in list(self._held.items()):

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import os
 from collections.abc import Callable
 from typing import Any
 
@@ -27,7 +26,9 @@ try:
 except ImportError as error:
     raise ImportError("interrex.celery needs Celery: pip install 'interrex[celery]'") from error
 
+from interrex._beat_broker import inherited_options, refuse_unencrypted
 from interrex._beat_ledger import Ledger, is_one_off
+from interrex._beat_queues import Queues
 from interrex._beat_signals import signals_deferred
 
 __all__ = ["LeaderScheduler"]
@@ -35,7 +36,6 @@ __all__ = ["LeaderScheduler"]
 LOGGER = get_logger("celery.beat")
 
 _PREFIX = "interrex_"
-_REDIS = ("redis:", "rediss:", "redis+socket:")
 _LOOK_UP_S = 1.0  # each look is a sign of life, and lets an embedded beat end
 _START_TIMEOUT_S = 10.0  # without a store, too, an embedded beat can end
 _STALL_LIMIT_S = 30.0  # a beat that hangs in a broker or a database lets another one try
@@ -53,6 +53,8 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         scheduler, options = _settings(app)
         super().__init__(app, lazy=True, **kwargs)  # it has no schedule of its own
         self._make: Callable[..., Any] = functools.partial(_led(scheduler), app=app, **kwargs)
+        self._queues = Queues(app)
+        options["meta"] = self._queues.added_to(options.get("meta"))
         self._election = Election(**options)
         self._leading = contextlib.ExitStack()
         self._leadership: Leadership | None = None
@@ -102,6 +104,8 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
             leader = self._election.leader
             if leader and leader != self._followed:
                 LOGGER.info("%s: this beat stands by, %s leads", self._election.name, leader.label)
+            if leader:
+                self._queues.compare(self._election.name, leader)
             self._followed = leader
             return
         try:
@@ -253,15 +257,10 @@ def _settings(app: Any) -> tuple[type, dict[str, Any]]:
                 _PREFIX,
             )
     given.setdefault("start_timeout", _START_TIMEOUT_S)
-    given.setdefault("stall_limit", _STALL_LIMIT_S)
-    if "url" not in given:
-        broker = app.conf.broker_write_url
-        if isinstance(broker, str) and broker.startswith(_REDIS) and ";" not in broker:
-            given["url"] = broker
-        elif "INTERREX_URL" not in os.environ:
-            raise ConfigError(
-                "beat needs a backend for its election, and the broker is not a single Redis "
-                f"server: set {_PREFIX}url, or $INTERREX_URL, to a Redis or PostgreSQL URL",
-                "CONFIG",
-            )
+    if "url" in given:
+        refuse_unencrypted(app, given)
+    else:
+        given = {**inherited_options(app, given), **given}
+    if given.get("credentials") is None:  # the thread that refreshes them hides stalls
+        given.setdefault("stall_limit", _STALL_LIMIT_S)
     return scheduler, given

@@ -22,7 +22,7 @@ COMMANDS = [(name, line) for name, (_, lines) in PROJECTS.items() for line in li
 # something, Redis has a key, or a connection rests after a command. Celery's beat is not that
 # delicate.
 SIGNS = {"uvicorn": "collecting", "jobs.py": "in one process", "schedule.py": "dramatiq:default"}
-SIGNS |= {"cron.py": "exec"}
+SIGNS |= {"cron.py": "exec", "gunicorn": "in one worker"}
 
 
 def make(files: dict[str, str], server: RedisServer, folder: pathlib.Path) -> None:
@@ -57,10 +57,12 @@ def test_a_project_of_a_page(name, line, shared_redis, tmp_path):
     command, *arguments = shlex.split(line)
     module = [] if command == "python" else ["-m", command]
     log = tmp_path / "log"
+    port = free_port()
+    servers = {"UVICORN_PORT": str(port), "GUNICORN_CMD_ARGS": f"-b127.0.0.1:{port}"}
     process = subprocess.Popen(
         [sys.executable, *module, *arguments],
         cwd=tmp_path,
-        env={**os.environ, "PYTHONUNBUFFERED": "1", "UVICORN_PORT": str(free_port())},
+        env={**os.environ, "PYTHONUNBUFFERED": "1", "HOME": str(tmp_path), **servers},
         stdout=log.open("w"),
         stderr=subprocess.STDOUT,
     )

@@ -7,7 +7,7 @@ const { EventEmitter } = require('node:events');
 const { inspect } = require('node:util');
 const native = require('./native.js');
 const { argumentError, checkNeed, checkWaiting } = require('./arguments.js');
-const { configError, warn } = require('./error.js');
+const { configError, tell } = require('./error.js');
 const { shape, openHandle } = require('./options.js');
 const { Events } = require('./events.js');
 const { Leaderships } = require('./leaderships.js');
@@ -70,7 +70,7 @@ class Election extends EventEmitter {
     this.#name = name;
     this.#mayLead = mayLead;
     this.#conversation = new Conversation(this.#handle, meta, this.#requests);
-    this.#jobs = new Jobs(this.#handle, this.#requests, (token) => this.#leaderships.of(token));
+    this.#jobs = new Jobs(this.#handle, this.#requests, this.#leaderships, this);
     this.#caughtUp = new CaughtUp(this.#handle, this.#requests);
     this.#carrier = new Carrier(this.#handle, options.transport);
     this.#credentials = options.credentials;
@@ -105,6 +105,7 @@ class Election extends EventEmitter {
         this.#leaderships.givenUp('stopped');
       },
       abandon: () => this.#waiters.reject(stopped()),
+      report: (error) => tell(this, 'error', error),
     };
   }
 
@@ -135,7 +136,7 @@ class Election extends EventEmitter {
     const { signal } = options;
     if (signal?.aborted) throw signal.reason;
     if (!this.#mayLead) throw configError(OBSERVER);
-    if (!this[IS_STARTED]) throw stopped('the election is stopped: start() it first');
+    if (!this[IS_STARTED]) throw this.#life.notStarted();
     const { current } = this.#leaderships;
     if (current !== null && this.isLeader() && current.check()) return current;
     return this.#waiters.wait(signal);
@@ -328,7 +329,7 @@ class Election extends EventEmitter {
       case 'message':
       case 'value': {
         const told = this.#conversation.read(event);
-        return told instanceof Error ? this.#tell('warning', told) : this.emit(event.kind, told);
+        return told instanceof Error ? tell(this, 'warning', told) : this.emit(event.kind, told);
       }
       case 'packet':
         return void this.#carrier.carry(event);
@@ -337,10 +338,10 @@ class Election extends EventEmitter {
       case 'settled':
         return this.#requests.settle(event);
       case 'warning':
-        return this.#tell('warning', event.error);
+        return tell(this, 'warning', event.error);
       case 'error':
         if (event.error.code !== 'OK') this.#life.lastError = event.error;
-        return this.#tell('error', event.error);
+        return tell(this, 'error', event.error);
       case 'stopped':
         return this.#stopped();
     }
@@ -369,12 +370,6 @@ class Election extends EventEmitter {
     this.#endings.resolve();
     this.#requests.end(stopped('the election was stopped before the operation completed'));
     this.#life.stopped();
-  }
-
-  // Without a listener: a warning of the process. An unreachable store never kills it.
-  #tell(event, error) {
-    if (this.listenerCount(event) > 0) this.emit(event, error);
-    else warn(error);
   }
 }
 

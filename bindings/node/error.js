@@ -34,4 +34,10 @@ function warn({ message, name, code }) {
   process.emitWarning(message, { type: name, code });
 }
 
-module.exports = { InterrexError, configError, warn };
+/** Emits a `warning` or `error` event. Without a listener it is a process warning: an unreachable store never kills it. */
+function tell(emitter, event, error) {
+  if (emitter.listenerCount?.(event) > 0) emitter.emit(event, error);
+  else warn(error);
+}
+
+module.exports = { InterrexError, configError, tell, warn };

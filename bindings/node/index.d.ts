@@ -236,10 +236,11 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    */
   whenLeader(options?: WhenLeaderOptions): Promise<Leadership>;
   /**
-   * Runs `fn` when elected. On loss it aborts `leadership.signal`, awaits `fn`, and runs it again when re-elected. When
-   * `fn` settles, it resigns (unless `keep`) and settles the same way. `stop()` while waiting rejects with the code
-   * `STOPPED`. It is a TypeError for `fn` to return a generator, an async iterable, a stream or an observable, whose
-   * work would outlast the leadership. With `candidate: false` it rejects at once, with the code `CONFIG`.
+   * Runs `fn` when elected. On loss it aborts `leadership.signal`, awaits `fn`, and runs it again when re-elected; an
+   * unexpected error of the interrupted run is emitted as a `warning`. When `fn` settles, it resigns (unless `keep`) and
+   * settles the same way. `stop()` while waiting rejects with the code `STOPPED`. It is a TypeError for `fn` to return
+   * a generator, an async iterable, a stream or an observable, whose work would outlast the leadership.
+   * With `candidate: false` it rejects at once, with the code `CONFIG`.
    */
   lead<Result>(
     fn: (leadership: Leadership) => Result,

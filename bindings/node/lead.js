@@ -5,7 +5,9 @@
 
 const { types } = require('node:util');
 const { argumentError, checkWaiting } = require('./arguments.js');
-const { InterrexError } = require('./error.js');
+const { InterrexError, tell } = require('./error.js');
+const { lateFailure } = require('./interruption.js');
+const { isStop } = require('./life.js');
 const { asSwitch } = require('./settings.js');
 const { shown } = require('./values.js');
 
@@ -55,7 +57,7 @@ function lead(election, work, fn, options) {
   const promise = new Promise((resolve, reject) => {
     result.then(resolve, (error) => {
       // stop() is how a lead() without end ends: no unhandled rejection where nobody looks.
-      if (error instanceof InterrexError && error.code === 'STOPPED') promise.catch(() => {});
+      if (isStop(error)) promise.catch(() => {});
       reject(error);
     });
   });
@@ -75,10 +77,12 @@ async function run(election, work, fn, signal, keep) {
     signal?.addEventListener('abort', abort, { once: true });
     let settled;
     let lost;
+    let warning = null; // in case the caller does not get the error
     try {
       const value = await settle(fn, leadership);
       settled = () => value;
     } catch (error) {
+      warning = lateFailure('lead()', error, leadership, signal);
       settled = () => {
         throw error;
       };
@@ -87,6 +91,8 @@ async function run(election, work, fn, signal, keep) {
       lost = !leadership.check(); // before the work ends: draining is over then
       work.end();
     }
+    if (warning && (lost || signal?.aborted))
+      queueMicrotask(() => tell(election, 'warning', warning));
     if (signal?.aborted) {
       await resigning;
       throw signal.reason;

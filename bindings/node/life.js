@@ -2,6 +2,7 @@
 // The promises of start() and stop(), which may be called in any order and any number of times.
 
 const { InterrexError } = require('./error.js');
+const { failure } = require('./interruption.js');
 const { deferred } = require('./waiters.js');
 
 /** @import { Carrier } from './carrier.js' */
@@ -11,11 +12,20 @@ const { deferred } = require('./waiters.js');
  * @property {() => void} start - starts the core's election
  * @property {() => void} stop - stops it; `stopped()` is called when it has
  * @property {() => void} abandon - no leadership will come of this start
+ * @property {(error: unknown) => void} report - emits the reason why a start failed
  */
 
 const stopped = (what = 'the election is stopped') => new InterrexError(what, 'STOPPED');
 
+/** @type {WeakSet<object>} The STOPPED errors of elections that were never started. */
+const unstarted = new WeakSet();
+
+/** Whether stop() caused the error, so that nobody needs to hear of it. @param {unknown} error */
+const isStop = (error) =>
+  error instanceof InterrexError && error.code === 'STOPPED' && !unstarted.has(error);
+
 class Life {
+  #wasUsed = false;
   #steps;
   #carrier;
   /** @type {Deferred | null} From start() until stop(). */
@@ -41,7 +51,15 @@ class Life {
     return this.#starting !== null || this.#stopping !== null;
   }
 
+  /** The error for a call that needs start() first. */
+  notStarted() {
+    const error = stopped('the election is stopped: start() it first');
+    if (!this.#wasUsed) unstarted.add(error);
+    return error;
+  }
+
   start() {
+    this.#wasUsed = true;
     if (this.#starting !== null) return this.#starting.promise;
     const starting = /** @type {Deferred} */ (deferred());
     this.#starting = starting;
@@ -64,10 +82,17 @@ class Life {
       if (!isWanted()) return;
       this.#starting = null;
       this.#steps.abandon();
+      // As the core reports its own reasons: nobody may be awaiting start().
+      const reason =
+        error instanceof InterrexError
+          ? error
+          : failure('the election cannot start', error, 'SYSTEM');
+      queueMicrotask(() => this.#steps.report(reason));
     }
   }
 
   stop() {
+    this.#wasUsed = true;
     const starting = this.#starting;
     this.#starting = null;
     if (starting !== null) {
@@ -109,4 +134,4 @@ class Life {
   }
 }
 
-module.exports = { Life, stopped };
+module.exports = { Life, isStop, stopped };

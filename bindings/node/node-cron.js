@@ -66,7 +66,8 @@ function runCoordinator(election) {
       await election.runOnce(slot.job, slot.tick, (run) => work(run.leadership), AS_SCHEDULER);
     } catch (error) {
       if (error.code === 'UNSUPPORTED') return election.tryLead(work);
-      if (error.code !== 'STOPPED') throw error;
+      // After stop() the others run the tick. Without any start(), nobody may.
+      if (error.code !== 'STOPPED' || election.id === null) throw error;
     }
   };
   return {

@@ -3,7 +3,8 @@
 // ended.
 
 const { argumentError, checkWaiting } = require('./arguments.js');
-const { InterrexError } = require('./error.js');
+const { InterrexError, tell } = require('./error.js');
+const { lateFailure } = require('./interruption.js');
 const { checkFunction, settle } = require('./lead.js');
 const { asBoolean, asNumber } = require('./settings.js');
 const { shown } = require('./values.js');
@@ -64,17 +65,20 @@ function readOptions(options) {
 class Jobs {
   #handle;
   #requests;
-  #leadershipOf;
+  #leaderships;
+  #election;
 
   /**
    * @param {Handle} handle
    * @param {Requests} requests
-   * @param {(token: Token) => Leadership} leadershipOf
+   * @param {{ of(token: Token): Leadership }} leaderships
+   * @param {import('node:events').EventEmitter} election - emits the warnings
    */
-  constructor(handle, requests, leadershipOf) {
+  constructor(handle, requests, leaderships, election) {
     this.#handle = handle;
     this.#requests = requests;
-    this.#leadershipOf = leadershipOf;
+    this.#leaderships = leaderships;
+    this.#election = election;
   }
 
   /** @param {string} job @param {number} tick @param {(run: JobRun) => unknown} fn @param {RunOnceOptions} options */
@@ -99,6 +103,8 @@ class Jobs {
         if (!this.#handle.onceEnd(ticket, DONE) || !retry) return { value };
       } catch (error) {
         if (!this.#handle.onceEnd(ticket, FAILED) || !retry) throw error;
+        const warning = lateFailure(`the job ${shown(job)}`, error, leadership);
+        if (warning) queueMicrotask(() => tell(this.#election, 'warning', warning));
       }
     }
   }
@@ -126,7 +132,7 @@ class Jobs {
         ticket,
         attempt: event.attempt,
         // Now, in the order of events: by the next turn its end may have been announced.
-        leadership: event.attempt > 0 ? this.#leadershipOf(event.token) : null,
+        leadership: event.attempt > 0 ? this.#leaderships.of(event.token) : null,
       }));
       signal?.throwIfAborted();
       return answer;

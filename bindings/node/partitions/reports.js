@@ -2,7 +2,7 @@
 // Passes a group's warnings and errors on. Its elections share a backend, so most problems are reported by all of them;
 // the application hears of each once.
 
-const { warn } = require('../error.js');
+const { tell } = require('../error.js');
 
 /** @import { EventEmitter } from 'node:events' */
 /** @typedef {'warning' | 'error'} Kind */
@@ -46,8 +46,7 @@ class Reports {
 
   /** Without a listener it is a process warning. @param {Kind} kind @param {Problem} problem */
   tell(kind, problem) {
-    if (this.#group.listenerCount(kind) > 0) this.#group.emit(kind, problem);
-    else warn({ message: problem.message, name: problem.name, code: problem.code });
+    tell(this.#group, kind, problem);
   }
 
   /** @param {string} key @param {boolean} isOwn */

@@ -2,8 +2,8 @@
 // One call of run(): calls the handler for each assignment, and restarts it with backoff if it throws.
 
 const { setTimeout: sleep } = require('node:timers/promises');
-const { inspect } = require('node:util');
 const { InterrexError } = require('../error.js');
+const { failure, isInterruption } = require('../interruption.js');
 const { settle } = require('../lead.js');
 
 /** @import { Leadership } from '../index.js' */
@@ -14,14 +14,6 @@ const { settle } = require('../lead.js');
 const FIRST_DELAY_MS = 100;
 const LONGEST_DELAY_MS = 30_000;
 const PATIENCE_MS = 1000;
-
-/** Whether the handler merely stopped as it was asked to. @param {any} error @param {Leadership} leadership */
-function isAbort(error, leadership) {
-  if (!leadership.check()) return true;
-  return (
-    leadership.draining.aborted && (error?.name === 'AbortError' || error?.code === 'NOT_LEADER')
-  );
-}
 
 class Runner {
   #handler;
@@ -85,10 +77,10 @@ class Runner {
         try {
           await settle(() => this.#handler(partition, leadership), leadership);
         } catch (error) {
-          if (isAbort(error, leadership)) return 'done';
-          slot.handle.workFailed();
+          if (isInterruption(error, leadership)) return 'done';
+          if (leadership.check()) slot.handle.workFailed(); // later the handle may be closed
           this.#report(error, partition);
-          return 'failed';
+          return leadership.check() ? 'failed' : 'done';
         }
         return 'done';
       });
@@ -100,8 +92,7 @@ class Runner {
 
   /** @param {any} cause @param {Partition} partition */
   #report(cause, partition) {
-    const why = typeof cause?.message === 'string' ? cause.message : inspect(cause);
-    const error = new Error(`the handler of partition ${partition} failed: ${why}`, { cause });
+    const error = failure(`the handler of partition ${partition} failed`, cause);
     // A listener that throws must not end the supervision.
     queueMicrotask(() => this.#reports.tell('error', Object.assign(error, { partition })));
   }

@@ -4,7 +4,7 @@
 // Only a person can know that no later leader is left, so this says what is wrong, and deletes nothing.
 
 const { EventEmitter } = require('node:events');
-const { warn } = require('../error.js');
+const { tell } = require('../error.js');
 const { FencedError } = require('../fence/token.js');
 const { sameToken } = require('../leadership.js');
 
@@ -32,8 +32,8 @@ class Ahead {
     const leadership = await this.#election.whenLeader().catch(() => null);
     if (leadership === null) return; // stopped meanwhile
     const leftMs = leadership.remaining();
-    const tell = () => this.#leadsBy(token) && this.#tell(refusal);
-    setTimeout(tell, Number.isFinite(leftMs) ? leftMs : 0).unref();
+    const report = () => this.#leadsBy(token) && this.#tell(refusal);
+    setTimeout(report, Number.isFinite(leftMs) ? leftMs : 0).unref();
   }
 
   #tell(refusal) {
@@ -43,8 +43,7 @@ class Ahead {
         'earlier leader is running',
       { cause: refusal },
     );
-    if (this.#election.listenerCount('warning') > 0) this.#election.emit('warning', warning);
-    else warn(warning);
+    tell(this.#election, 'warning', warning);
   }
 }
 

@@ -1,0 +1,46 @@
+'use strict';
+// Tells the errors that the end of a leadership causes from the failures of leader work, which must not go unreported.
+
+const { inspect } = require('node:util');
+const { InterrexError } = require('./error.js');
+
+/** @import { Leadership } from './index.js' */
+
+const CODES = ['NOT_LEADER', 'FENCED', 'STOPPED'];
+const CAUSES_MAX = 5;
+
+/**
+ * Whether the error, or one of its causes, only says that this leadership is ending, or that the caller's signal aborted.
+ *
+ * @param {any} error
+ * @param {Leadership} leadership
+ * @param {AbortSignal} [signal]
+ */
+function isInterruption(error, leadership, signal) {
+  if (leadership.check() && !leadership.draining.aborted && !signal?.aborted) return false;
+  for (let at = error, depth = 0; at && depth < CAUSES_MAX; at = at.cause, depth++)
+    if (at === signal?.reason || at.name === 'AbortError' || CODES.includes(at.code)) return true;
+  return false;
+}
+
+/** @param {string} story @param {any} cause - anything can be thrown @param {string} [code] */
+function failure(story, cause, code) {
+  const message = `${story}: ${typeof cause?.message === 'string' ? cause.message : inspect(cause)}`;
+  if (code === undefined) return new Error(message, { cause });
+  return Object.assign(new InterrexError(message, code), { cause });
+}
+
+/**
+ * The warning for an error that no caller will receive; null for an interruption.
+ *
+ * @param {string} caller
+ * @param {unknown} error
+ * @param {Leadership} leadership
+ * @param {AbortSignal} [signal]
+ */
+function lateFailure(caller, error, leadership, signal) {
+  if (isInterruption(error, leadership, signal)) return null;
+  return failure(`the function of ${caller} was interrupted and then failed`, error, 'NOT_LEADER');
+}
+
+module.exports = { failure, isInterruption, lateFailure };

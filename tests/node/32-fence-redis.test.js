@@ -194,6 +194,12 @@ describe('a token', () => {
       });
   });
 
+  it('a refusal is recognized with the colon that Valkey GLIDE adds', () => {
+    const refused = refusal(new Error('FENCED: x has seen more'));
+    assert.ok(refused instanceof FencedError);
+    assert.equal(refused.message, 'x has seen more');
+  });
+
   it('an error that is no refusal stays what it was', () => {
     const error = new Error('READONLY You can not write');
     assert.equal(refusal(error), error);

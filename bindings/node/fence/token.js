@@ -47,7 +47,8 @@ function print(token) {
 function refusal(error) {
   for (let at = error, depth = 0; at && depth < 5; at = at.cause ?? at.driverError, depth++) {
     if (at instanceof FencedError) return at;
-    const [, told] = /\bFENCED (.+)/.exec(at.message ?? '') ?? [];
+    // Valkey GLIDE puts a colon after an error's code.
+    const [, told] = /\bFENCED:? (.+)/.exec(at.message ?? '') ?? [];
     if (told) return new FencedError(told, { cause: error });
   }
   return error;

@@ -50,5 +50,5 @@ def refusal(error: BaseException) -> BaseException:
     """
     if isinstance(error, FencedError):
         return error
-    told = re.search(r"\bFENCED (.+)", str(error))
+    told = re.search(r"\bFENCED:? (.+)", str(error))  # Valkey GLIDE adds the colon
     return FencedError(told[1]) if told else error

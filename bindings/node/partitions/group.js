@@ -331,6 +331,7 @@ class Partitions extends EventEmitter {
     const pairs = [...this.#shaped.pairs, 'name', name];
     if (pairs.includes('start_timeout_ms')) pairs.push('start_timeout_ms', '0');
     const slot = new Slot({
+      election: this.#election,
       options: this.#options,
       Handle: this.#PartitionHandle,
       within: { shaped: { ...this.#shaped, name, pairs }, pulse: this.#pulse },

@@ -11,6 +11,7 @@ const { Waiters } = require('../waiters.js');
 /** @import { Leadership } from '../index.js' */
 /**
  * @typedef {object} Group
+ * @property {Election} election - the group's own
  * @property {any} options
  * @property {any} Handle
  * @property {any} within - what the election shares with the group
@@ -32,9 +33,10 @@ class PartitionElection extends Election {
   #slot;
 
   /** @param {Slot} slot @param {Group} group @param {any} Handle */
-  constructor(slot, { options, within }, Handle) {
+  constructor(slot, { election, options, within }, Handle) {
     super(options, Handle, within);
     this.#slot = slot;
+    Object.defineProperty(this, Symbol.for('interrex.group'), { value: election }); // for fenced queues
     super.unref(); // the group's election keeps the process alive
   }
 

@@ -4,7 +4,7 @@
 
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { argumentError } = require('../arguments.js');
-const { InterrexError, configError, warn } = require('../error.js');
+const { InterrexError, configError, tell } = require('../error.js');
 const fences = require('../fence/redis.js');
 const { print } = require('../fence/token.js');
 const { sameToken } = require('../leadership.js');
@@ -12,6 +12,7 @@ const { asNumber } = require('../settings.js');
 const { refuseUnknown, shown } = require('../values.js');
 const { Ahead } = require('./ahead.js');
 const { Bulks } = require('./bulk.js');
+const { watchPrefix } = require('./prefixes.js');
 
 const leaderships = new AsyncLocalStorage(); // the one that during() was given
 const calls = new AsyncLocalStorage(); // the adding call under way: { gate, token, sent, over }
@@ -51,7 +52,9 @@ class Gate {
     this.#slot = slot;
     this.#client = client;
     this.#ahead = new Ahead(election);
-    this.#bulks = new Bulks(asNumber(options?.chunk), (warning) => this.#warn(warning));
+    this.#bulks = new Bulks(asNumber(options?.chunk), (warning) =>
+      tell(election, 'warning', warning),
+    );
     this.name = nameOf(election);
     fences.key(this.resource()); // throws where there can be no register
   }
@@ -64,9 +67,10 @@ class Gate {
     return this.#bulks.chunk;
   }
 
-  #warn(warning) {
-    if (this.#election.listenerCount?.('warning') > 0) this.#election.emit('warning', warning);
-    else warn(warning);
+  /** Has this member warned if the leader's queues are elsewhere. */
+  watch(queue) {
+    const isClosed = () => Boolean(queue.closing);
+    watchPrefix(this.#election, { prefix: this.#prefix, client: this.#client, isClosed });
   }
 
   /** What the register is called by: one for all queues of a prefix, or of a hash tag, as Redis Cluster needs it. */
@@ -197,6 +201,7 @@ function gateOf(queue, election, options, open) {
       `chunk is ${shown(options.chunk)}, but this queue is already fenced with ${gate.chunk ?? 'none'}: set it where the queue is first fenced`,
       'chunk',
     );
+  if (queue[GATE] === undefined) gate.watch(queue);
   Object.defineProperty(queue, GATE, { value: gate, configurable: true });
   return gate;
 }

@@ -18,6 +18,7 @@ from urllib.parse import quote
 from interrex import fence
 from interrex._base import BaseElection
 from interrex._bullmq_bulk import Bulks
+from interrex._bullmq_prefixes import Prefixes
 from interrex._errors import ConfigError, FencedError, NotLeaderError
 from interrex._types import Token
 
@@ -38,7 +39,7 @@ _CALL: ContextVar[_Call | None] = ContextVar("interrex.bullmq.call", default=Non
 
 _HASH_TAG = re.compile(r"[^{}]*\{[^{}]+\}")
 # For a transaction redis-py quotes the reply, inside a message of its own.
-_REFUSAL = re.compile(r"\bFENCED (.+ may write no more)")
+_REFUSAL = re.compile(r"\bFENCED:? (.+ may write no more)")
 
 
 def _encoded(text: str) -> str:
@@ -58,6 +59,7 @@ class Gate:
         self.election = election
         self.bulks = bulks
         self.slot = slot
+        self.prefixes: Prefixes | None = None
         self._client = client
         self._prefix = prefix
         self._turns: weakref.WeakValueDictionary[str, asyncio.Lock] = weakref.WeakValueDictionary()
@@ -70,6 +72,8 @@ class Gate:
 
     def token(self, expected: Token | None = None) -> Token:
         """Return this member's token, which has to be the expected one, or that of `during`."""
+        if self.prefixes:
+            self.prefixes.before_add()
         token, expected = self.election.token, expected or LEADERSHIP.get()
         if token is not None and expected in (None, token):
             return token

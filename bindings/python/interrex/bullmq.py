@@ -18,6 +18,7 @@ from typing import Any, NamedTuple, TypeVar
 from interrex._base import BaseElection
 from interrex._bullmq_bulk import Bulks
 from interrex._bullmq_gate import LEADERSHIP, Gate
+from interrex._bullmq_prefixes import watch_prefix
 from interrex._bullmq_schedule import kept_scheduler
 from interrex._errors import ConfigError
 from interrex._leadership import BaseLeadership
@@ -104,6 +105,7 @@ def fenced_queue(
         return queue
 
     gate = Gate(election, it.backend.connection.conn, it.prefix, bulks, slot)
+    gate.prefixes = watch_prefix(election, it)
     # Each producer has its own table of scripts, even on a shared client.
     for name in filter(_ADDS.match, list(commands)):
         commands[name] = gate.fenced(commands[name].script)

@@ -1,0 +1,114 @@
+"""Members of one election whose queues are in different places: who gets no jobs is warned."""
+
+import asyncio
+import contextlib
+import json
+import subprocess
+
+import pytest
+from bullmq import Queue
+from conftest import LIMIT
+from pages import ROOT
+
+from interrex import Election, aio, fence
+from interrex.bullmq import fenced_queue
+
+NODE_MEMBER = """
+const { Election } = require('interrex');
+const { fencedQueue } = require('interrex/bullmq');
+const { Queue } = require('bullmq');
+const { name, url, prefix } = JSON.parse(process.argv[1]);
+const election = new Election({ name, url, label: 'node', timeout: 3000 });
+election.on('warning', ({ message }) => console.log(message));
+fencedQueue(new Queue(name, { connection: { url }, prefix }), election);
+election.start().then(() => console.log('started'));
+process.stdin.once('data', () => election.resign().catch(() => {})).on('end', () => process.exit());
+"""
+
+
+@pytest.fixture
+async def stack():
+    async with contextlib.AsyncExitStack() as it:
+        yield it
+
+
+@pytest.fixture
+def member(stack, shared_redis, name):
+    async def join(label, prefix, database=0, kind=aio.Election):
+        election = kind(name, url=shared_redis.url, label=label, timeout=3)
+        opts = {"connection": f"{shared_redis.url}/{database}", "prefix": prefix}
+        # As at import, where no loop runs.
+        fence_it = lambda: fenced_queue(Queue(name, opts), election)  # noqa: E731
+        if kind is aio.Election:
+            queue = await asyncio.to_thread(fence_it)
+            await stack.enter_async_context(election)
+        else:
+            queue = fence_it()
+            stack.enter_context(election)
+        stack.push_async_callback(queue.close)
+        return election, queue
+
+    return join
+
+
+async def warnings_of(caplog, count):
+    async with asyncio.timeout(LIMIT):
+        while len(found := [it for it in caplog.messages if "no fenced queue" in it]) < count:
+            await asyncio.sleep(0.05)
+    return sorted(found)
+
+
+@pytest.mark.parametrize("kind", [aio.Election, Election], ids=["asyncio", "threads"])
+async def test_another_prefix_or_database_is_logged_and_the_same_is_not(kind, member, caplog):
+    leader, fed = await member("staging", "staging", kind=kind)
+    async with asyncio.timeout(LIMIT):
+        while not leader.is_leader():
+            await asyncio.sleep(0.05)
+    await asyncio.sleep(1.5)  # the leader has been alone for a while
+    await member("same", "staging", kind=kind)
+    _, starved = await member("prefix", "production", kind=kind)
+    await member("database", "staging", 2, kind=kind)
+    async with asyncio.timeout(LIMIT):
+        while len(leader.members()) < 4:
+            await asyncio.sleep(0.05)
+    await fed.add("job", {})
+    first, second = await warnings_of(caplog, 2)
+    assert 'the leader, staging, has no fenced queue with the prefix "production"' in first
+    assert "its own namespace" in first
+    assert '"staging" in Redis database 2' in second
+    assert [await it.getWaitingCount() for it in (fed, starved)] == [1, 0]
+
+
+async def test_node_and_python_read_each_others_flags(member, stack, shared_redis, name, caplog):
+    given = json.dumps({"name": name, "url": shared_redis.url, "prefix": "stägïng"})
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    node = await asyncio.create_subprocess_exec("node", "-e", NODE_MEMBER, given, cwd=ROOT, **pipes)
+    stack.push_async_callback(node.communicate, b"\n")
+    assert await asyncio.wait_for(node.stdout.readline(), LIMIT) == b"started\n"
+    same, _ = await member("same", "stägïng")
+    await member("python", "production")
+    (warning,) = await warnings_of(caplog, 1)
+    assert 'leader, node, has no fenced queue with the prefix "production"' in warning
+
+    await same.set_eligible(False)
+    node.stdin.write(b"resign\n")
+    said = await asyncio.wait_for(node.stdout.readline(), LIMIT)
+    assert said.startswith(b"the leader, python, has no fenced queue")
+
+
+async def test_a_closed_queue_is_not_reconnected(own_redis, name):
+    async with (
+        aio.Election(name, url="memory:", timeout=20) as leader,
+        aio.Election(name, url="memory:", timeout=20) as standby,
+    ):
+        queues = [Queue(name, {"connection": own_redis.url}) for _ in range(2)]
+        for queue, election in zip(queues, (leader, standby), strict=True):
+            await fenced_queue(queue, election).close()
+        await asyncio.sleep(1.5)
+        assert [queue.backend.connection.conn.connection for queue in queues] == [None, None]
+
+
+def test_a_refusal_is_recognized_with_the_colon_that_valkey_glide_adds():
+    refused = fence.refusal(RuntimeError("FENCED: x has seen more"))
+    assert isinstance(refused, fence.FencedError)
+    assert str(refused) == "x has seen more"

@@ -1,13 +1,16 @@
 /**
  * An election whose application may still be booting. A service may ask for a leadership in its
  * constructor or in a hook of the boot: the question waits until the boot is over instead of being
- * answered that the election is stopped. Nothing else differs from an `Election`.
+ * answered that the election is stopped. The election starts a moment after the boot, and other calls
+ * that need the backend wait out that moment. Nothing else differs from an `Election`.
  */
 import type { Logger } from '@nestjs/common';
 import {
+  type Audience,
   Election,
   type ElectionOptions,
   type Json,
+  type JobRecord,
   type JobRun,
   type Leadership,
   type RunOnceOptions,
@@ -21,6 +24,8 @@ export class Beginning {
   private readonly end: Promise<void>;
   private finish!: () => void;
   private impatience: NodeJS.Timeout | undefined;
+  /** The bootstrap hooks have all run. */
+  isNear = false;
   isOver = false;
 
   constructor(private readonly logger: Logger) {
@@ -54,17 +59,65 @@ export class Beginning {
   private warn(): void {
     this.logger.warn(
       `A call has waited ${PATIENCE_MS / 1000} s for leadership, but the application is not up yet: elections start ` +
-        'after bootstrap. A bootstrap hook must not await whenLeader() or lead(); forRoot must not be loaded lazily.',
+        'after bootstrap. A bootstrap hook must not await whenLeader(), whenCaughtUp() or lead(); forRoot must not be loaded lazily.',
     );
   }
 }
 
 export class ApplicationElection extends Election {
   readonly #beginning: Beginning;
+  /** Resolves when the first start has connected or met an error; undefined from then on. */
+  #firstAttempt: Promise<void> | undefined;
+  #endAttempt = () => {};
 
   constructor(options: ElectionOptions<Json, string>, beginning: Beginning) {
     super(options);
     this.#beginning = beginning;
+    this.#firstAttempt = new Promise((resolve) => {
+      this.#endAttempt = () => {
+        this.#firstAttempt = undefined;
+        resolve();
+      };
+    });
+    this.once('error', this.#endAttempt);
+  }
+
+  override start(): Promise<void> {
+    const started = super.start();
+    started.then(this.#endAttempt, this.#endAttempt);
+    return started;
+  }
+
+  override stop(): Promise<void> {
+    this.#endAttempt();
+    return super.stop();
+  }
+
+  override async whenCaughtUp(options: WhenLeaderOptions = {}): Promise<void> {
+    if (!this.#beginning.isOver && this.id === null) await this.#beginning.wait(options?.signal);
+    return super.whenCaughtUp(options);
+  }
+
+  override send(to: Audience, value: Json): Promise<void> {
+    if (!this.#beginning.isNear || !this.#firstAttempt) return super.send(to, value);
+    const copy = snapshot(value);
+    const sent = this.#firstAttempt.then(() => super.send(to, copy));
+    // As for an election, only a programming error may become an unhandled rejection.
+    const result: Promise<void> = sent.catch((error: unknown) => {
+      if (!(error instanceof TypeError)) result.catch(() => {});
+      throw error;
+    });
+    return result;
+  }
+
+  override async jobs(): Promise<JobRecord[]> {
+    if (this.#beginning.isNear && !this.#beginning.isOver) await this.#beginning.wait(undefined);
+    return super.jobs();
+  }
+
+  override async resetJob(job: string): Promise<void> {
+    if (this.#beginning.isNear && !this.#beginning.isOver) await this.#beginning.wait(undefined);
+    return super.resetJob(job);
   }
 
   override async whenLeader(options: WhenLeaderOptions = {}): Promise<Leadership> {
@@ -80,5 +133,14 @@ export class ApplicationElection extends Election {
   ): Promise<{ value: T } | null> {
     if (!this.#beginning.isOver) await this.#beginning.wait(options?.signal);
     return super.runOnce(job, tick, fn, options);
+  }
+}
+
+/** The caller may change a message once `send` has returned. What is no JSON is left for the election to refuse. */
+function snapshot(value: Json): Json {
+  try {
+    return JSON.parse(JSON.stringify(value)) as Json;
+  } catch {
+    return value;
   }
 }

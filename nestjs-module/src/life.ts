@@ -92,6 +92,7 @@ export class ElectionLife implements OnModuleDestroy, BeforeApplicationShutdown 
   async begin(): Promise<void> {
     if (this.stopping !== undefined) return; // closed while it booted
     this.watchServer();
+    this.registry.booted();
     if (!this.registry.waitsForStart) {
       // An `app.listen()` that boots the application goes on to listen in this turn.
       this.beginning = afterThisTurn(() => {

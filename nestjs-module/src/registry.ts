@@ -168,6 +168,11 @@ export class ElectionRegistry {
     await this.stopAll(this.all());
   }
 
+  /** The last bootstrap hook has run, so a call can wait for the start without blocking the boot. */
+  booted(): void {
+    this.beginning.isNear = true;
+  }
+
   /** The boot will never be over: a wait for a leadership ends with that. */
   abandon(): void {
     this.beginning.over();

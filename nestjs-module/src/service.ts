@@ -7,9 +7,11 @@ import { Inject, Injectable } from '@nestjs/common';
 import type {
   Audience,
   Election,
+  JobRecord,
   JobRun,
   Json,
   Leadership,
+  Metrics,
   RunOnceOptions,
   Version,
 } from 'interrex';
@@ -29,6 +31,15 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
 
   get role(): Election['role'] {
     return this.election.role;
+  }
+
+  /** This instance's session id; null before the election has started. */
+  get id(): string | null {
+    return this.election.id;
+  }
+
+  get guarantee(): Election['guarantee'] {
+    return this.election.guarantee;
   }
 
   get term(): Election['term'] {
@@ -103,6 +114,11 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     return this.election.lead(fn, options);
   }
 
+  /** Runs `fn` at once as leader work if this instance leads; otherwise resolves with null. It never waits. */
+  tryLead<T>(fn: (leadership: Leadership) => T | PromiseLike<T>): Promise<{ value: T } | null> {
+    return this.election.tryLead(fn);
+  }
+
   /** Runs one tick of a job once among all instances, each of which makes the same call. */
   runOnce<T>(
     job: string,
@@ -111,6 +127,25 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     options?: RunOnceOptions,
   ): Promise<{ value: T } | null> {
     return this.election.runOnce(job, tick, fn, options);
+  }
+
+  /** The last run of every job in the ledger. */
+  jobs(): Promise<JobRecord[]> {
+    return this.election.jobs();
+  }
+
+  /** Deletes a job's record, so that any tick can run again. */
+  resetJob(job: string): Promise<void> {
+    return this.election.resetJob(job);
+  }
+
+  metrics(): Metrics {
+    return this.election.metrics();
+  }
+
+  /** The recent state transitions, oldest first. */
+  history(): string[] {
+    return this.election.history();
   }
 
   /** Gives leadership up, work in progress first. */

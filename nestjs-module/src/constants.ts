@@ -5,7 +5,7 @@
  */
 import { asName } from './settings.js';
 
-export const LEADER_ELECTION_OPTIONS = Symbol('interrex:options');
+export const LEADER_ELECTION_OPTIONS = Symbol.for('interrex:options');
 
 /** On a method: where its {@link OnElected} handler belongs. */
 export const ON_ELECTED = Symbol.for('interrex:on-elected');

@@ -8,11 +8,15 @@ import { type DynamicModule, Inject, Module, Optional } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import type { Election, ElectionOptions, Json, Partitions } from 'interrex';
 import { TestElection, TestPartitions } from 'interrex/testing';
-import { getElectionToken } from './constants.js';
+import { getElectionToken, LEADER_ELECTION_OPTIONS } from './constants.js';
 import type { Partition } from './group.js';
 import { LastInLineModule, placeAtTheEdges } from './life.js';
 import { parts } from './module.js';
-import type { LeaderElectionFeatureOptions, LeaderPartitionsOptions } from './options.js';
+import {
+  type LeaderElectionFeatureOptions,
+  type LeaderElectionOptions,
+  type LeaderPartitionsOptions,
+} from './options.js';
 import { ElectionRegistry } from './registry.js';
 import { LeaderElectionService } from './service.js';
 import { booleanOf } from './settings.js';
@@ -22,8 +26,16 @@ import { Shared } from './shared.js';
 export interface LeaderElectionTestingOptions<Text = never> {
   /** True: this instance leads every election and owns every partition. False: somebody else does. */
   leads: boolean | Text;
-  /** The name of the election of `forRoot`. Default `testing`. */
+  /** The name of the election of `forRoot`. Default `testing`, or with `override` the application's. */
   name?: string | undefined;
+}
+
+/** What {@link LeaderElectionTestingModule.override} needs of a `TestingModuleBuilder`. */
+export interface ProviderOverrides {
+  overrideProvider(token: unknown): {
+    useValue(value: unknown): unknown;
+    useFactory(options: { factory: (...injected: never[]) => unknown; inject: unknown[] }): unknown;
+  };
 }
 
 class TestingRegistry extends ElectionRegistry {
@@ -31,15 +43,16 @@ class TestingRegistry extends ElectionRegistry {
   override explored = true;
 
   private constructor(
-    name: string,
+    options: LeaderElectionOptions<string>,
     private readonly leads: boolean,
   ) {
-    super({ name, url: 'memory:' });
+    super(options);
   }
 
-  static async begin({ leads, name = 'testing' }: LeaderElectionTestingOptions<string>) {
+  /** A `TestElection` ignores the options that say where the backend is. */
+  static async begin(options: LeaderElectionOptions<string>, leads: boolean | string) {
     const registry = new TestingRegistry(
-      name,
+      options,
       booleanOf('LeaderElectionTestingModule: leads', leads) ?? false,
     );
     registry.start();
@@ -87,10 +100,37 @@ export class LeaderElectionTestingModule {
 
   /** Stands where the application has `LeaderElectionModule.forRoot`; `forFeature` and `forPartitions` work beside it. */
   static forRoot(options: LeaderElectionTestingOptions<string>): DynamicModule {
+    const useFactory = () =>
+      TestingRegistry.begin({ name: options.name ?? 'testing' }, options.leads);
     return {
       module: LeaderElectionTestingModule,
       global: true,
-      providers: [{ provide: ElectionRegistry, useFactory: () => TestingRegistry.begin(options) }],
+      providers: [{ provide: ElectionRegistry, useFactory }],
     };
+  }
+
+  /**
+   * Replaces every election and group of an application that imports `LeaderElectionModule`, and returns the builder.
+   * Nest's `overrideModule` cannot do that: it does not match a dynamic module by its class.
+   *
+   * @param builder - the result of `Test.createTestingModule`
+   * @param options - with a `name`, the factory of `forRootAsync` is not called
+   */
+  static override<Builder extends ProviderOverrides>(
+    builder: Builder,
+    options: LeaderElectionTestingOptions<string>,
+  ): Builder {
+    if (typeof builder?.overrideProvider !== 'function' || options?.leads === undefined) {
+      throw new TypeError(
+        'LeaderElectionTestingModule.override takes the result of Test.createTestingModule(), before compile(), and { leads }',
+      );
+    }
+    const { leads, name } = options;
+    if (name !== undefined) builder.overrideProvider(LEADER_ELECTION_OPTIONS).useValue({ name });
+    builder.overrideProvider(ElectionRegistry).useFactory({
+      factory: (given: LeaderElectionOptions<string>) => TestingRegistry.begin(given, leads),
+      inject: [LEADER_ELECTION_OPTIONS],
+    });
+    return builder;
   }
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The ways from git that take a step by hand: with install scripts disabled, and with the Nest module.
+# The ways from git that take a step by hand: with install scripts disabled, and with the Nest module packed by npm alone.
 . "$(dirname "$0")/lib.sh"
 export CFLAGS=-O0 CXXFLAGS=-O0 npm_config_prefer_offline=true
 
@@ -25,8 +25,10 @@ cd "$work/nest" || exit 1
 mapfile -t nest < <(node -p 'const { devDependencies: pins } = require(process.argv[1]);
     ["@nestjs/common", "@nestjs/core"].map((name) => name + "@" + pins[name]).join("\n")' "$root/nestjs-module/package.json")
 claim 'a Nest application' npm install "${nest[@]}"
-steps=$(sed -n '/^git clone /,/^npm install /p' "$root/docs/install.md")
-claim 'the steps of docs/install.md' env REPOSITORY="file://$work/repository" bash -ec "${steps:-false}"
+claim 'npm ci and npm pack in a clone' env REPOSITORY="file://$work/repository" bash -ec '
+    git clone "$REPOSITORY" ../interrex
+    (cd ../interrex && npm ci && npm pack . ./nestjs-module --pack-destination "$OLDPWD")
+    npm install ./interrex-*.tgz'
 rm -rf "$work/interrex"
 claim 'the Nest module elects, without the clone' test "$(timeout 120 node --input-type=module -e '
     import { NestFactory } from "@nestjs/core";

@@ -58,7 +58,7 @@ fi
 goals=(interrex interrex_command)
 if [ -n "$python_headers" ]; then goals+=(_interrex); else rm -rf "$build/python"; fi
 flags="-O2 -Dyyjson_inline=inline"
-cmake -S packaging -B "$build" -G Ninja --log-level=WARNING --no-warn-unused-cli -DCMAKE_BUILD_TYPE=Release \
+cmake -S packaging -B "$build" -G Ninja --log-level=WARNING -DCMAKE_BUILD_TYPE=Release \
     -DCMAKE_C_FLAGS_RELEASE="$flags ${CFLAGS:-}" -DCMAKE_CXX_FLAGS_RELEASE="$flags ${CXXFLAGS:-}" -DBUNDLE=$bundle \
     -DNODE_HEADERS="$(node -p 'path.resolve(process.execPath, "../../include/node")')" -DPYTHON_HEADERS="$python_headers" >/dev/null
 compile_modules native "${goals[@]}"

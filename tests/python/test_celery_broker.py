@@ -83,6 +83,40 @@ def test_a_beat_sends_through_a_tls_broker(server, name, way):
     sends_a_task(server, name, url, broker_use_ssl=tls)
 
 
+def test_a_beat_sends_and_warns_where_kombu_ignores_broker_use_ssl(server, name, caplog):
+    url = f"redis://beat:{QUOTED}@127.0.0.1:{server.port}"
+    sends_a_task(server, name, url, broker_use_ssl=True)
+    assert "broker_use_ssl is not a dict" in caplog.text
+    assert "s3cr3t" not in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("tls", "words"),
+    [
+        ({"ssl_ciphers": "HIGH"}, "ssl_ciphers"),
+        ({"ssl_min_version": ssl.TLSVersion.TLSv1_3}, "ssl_min_version"),
+        ({"ssl_certfile": "a", "ssl_keyfile": "b", "ssl_password": SECRET}, "ssl_password"),
+        ({"ssl_ca_certs": "a", "ssl_ca_path": "b"}, "only one of"),
+    ],
+)
+def test_a_rediss_broker_is_not_refused_for_a_setting_without_an_equivalent(tls, words, caplog):
+    assert inherited_options(app("rediss://a", broker_use_ssl=tls), {}) == {"url": "rediss://a"}
+    (warning,) = caplog.messages
+    assert words in warning
+    assert "s3cr3t" not in warning
+
+
+@pytest.mark.parametrize("option", ["tls_ca", "tls_server_name"])
+def test_an_election_that_is_set_up_to_verify_still_does(option):
+    made = app("rediss://a", broker_use_ssl={"ssl_cert_reqs": ssl.CERT_NONE})
+    assert inherited_options(made, {option: "given"}) == {"url": "rediss://a"}
+
+
+def test_an_unencrypted_redis_may_share_a_host_with_a_tls_rabbitmq():
+    settings = {"broker_use_ssl": {"cert_reqs": ssl.CERT_REQUIRED}, "interrex_url": "redis://a"}
+    assert "at redis://a" in LeaderScheduler(app("amqp://a//", **settings), lazy=True).info
+
+
 def test_a_beat_sends_with_a_login_and_port_outside_the_url(server, name):
     settings = {"broker_user": "beat", "broker_password": SECRET, "broker_port": server.port}
     assert f":{server.port}" in inherited_options(app("redis://127.0.0.1", **settings), {})["url"]
@@ -147,7 +181,8 @@ def test_the_variable_still_takes_precedence_over_sentinel(monkeypatch):
 @pytest.mark.parametrize(
     ("broker", "settings", "words"),
     [
-        (None, {"broker_use_ssl": True}, "broker_use_ssl is not a dict"),
+        (f"redis://:{QUOTED}@127.0.0.1:1?ssl=true", {}, "ssl parameter"),
+        ("rediss://127.0.0.1:1?ssl_ciphers=HIGH", {}, "TLS setting ssl_ciphers"),
         (None, {"broker_use_ssl": {"ssl_password": SECRET}}, "TLS setting ssl_password"),
         (None, {"broker_use_ssl": {"ssl_validate_ocsp": True}}, "setting ssl_validate_ocsp"),
         (None, {"broker_use_ssl": {"ssl_min_version": ssl.TLSVersion.TLSv1_3}}, "ssl_min_version"),

@@ -2,7 +2,8 @@
 
 They follow kombu's Redis transport, with two exceptions. A server's certificate and name are
 verified unless ``ssl_cert_reqs`` is none. And the database is always the URL's, where running beats
-hold their election. A setting that adds security and has no equivalent is refused, never dropped.
+hold their election. A setting that adds security and has no equivalent is refused, or logged where
+earlier releases held the election without it.
 """
 
 from __future__ import annotations
@@ -14,11 +15,15 @@ from typing import Any
 from urllib.parse import parse_qsl, quote, urlencode, urlsplit
 
 from celery.utils.imports import symbol_by_name
+from celery.utils.log import get_logger
 
 from interrex._errors import ConfigError
 
+LOGGER = get_logger("celery.beat")
+
 _PORT = 6379
 _SINGLE = ("redis:", "rediss:", "redis+socket:")
+_TRANSPORTS = ("redis", "rediss")
 _AUTHORITIES = ("ssl_ca_certs", "ssl_ca_path", "ssl_ca_data")
 _INHERITED = (*_AUTHORITIES, "ssl_certfile", "ssl_keyfile", "ssl_cert_reqs")
 _UNVERIFIED = (None, ssl.CERT_NONE, "none", "CERT_NONE")
@@ -48,7 +53,7 @@ def inherited_options(app: Any, given: Mapping[str, Any]) -> dict[str, Any]:
     urls = list(connection.alt) or [broker]
     query = dict(parse_qsl(urlsplit(urls[0]).query))
     is_sentinel = connection.transport_cls == "sentinel" or urls[0].startswith("sentinel:")
-    is_redis = connection.transport_cls in ("redis", "rediss") or urls[0].startswith(_SINGLE)
+    is_redis = connection.transport_cls in _TRANSPORTS or urls[0].startswith(_SINGLE)
     if not is_sentinel and not (is_redis and len(set(urls)) == 1):
         # Beats that have failed over to different servers would each elect a leader.
         raise _refusal("the broker is neither a single Redis server nor behind Sentinel")
@@ -61,10 +66,11 @@ def inherited_options(app: Any, given: Mapping[str, Any]) -> dict[str, Any]:
     if urls[0].startswith("redis+socket:"):
         return {**options, "url": urls[0]}
 
-    has_secret = connection.password or provider or given.get("credentials")
-    tls = _tls_settings(app.conf.broker_use_ssl, urls[0], query, has_secret=bool(has_secret))
+    tls = _tls_settings(app.conf.broker_use_ssl, urls[0], query)
     if tls is not None:
-        options |= _tls_options(tls, given)
+        # Earlier releases ignored broker_use_ssl, and connected if TLS was on without it.
+        is_on = urls[0].startswith("rediss:") or bool(given.get("tls"))
+        options |= _tls_options(tls, given, is_lenient=is_on and tls is app.conf.broker_use_ssl)
     parameters = {}
     scheme = "redis" if tls is None else "rediss"
     if is_sentinel:
@@ -86,6 +92,8 @@ def refuse_unencrypted(app: Any, given: Mapping[str, Any]) -> None:
     if not isinstance(url, str) or not url.startswith("redis:") or given.get("tls"):
         return
     connection = connection_of(app)
+    if connection.transport_cls not in _TRANSPORTS:  # RabbitMQ, say, has another default port
+        return
     try:
         own = urlsplit(url)
         is_broker = (own.hostname, own.port or _PORT) == (
@@ -122,9 +130,7 @@ def _address(host: str | None, port: int | None) -> str:
     return (f"[{host}]" if ":" in host else host) + (f":{port}" if port else "")
 
 
-def _tls_settings(
-    use_ssl: object, url: str, query: Mapping[str, str], *, has_secret: bool
-) -> Mapping[str, Any] | None:
+def _tls_settings(use_ssl: object, url: str, query: Mapping[str, str]) -> Mapping[str, Any] | None:
     """Return redis-py's TLS arguments; None for an unencrypted broker."""
     if in_url := {name: value for name, value in query.items() if name.startswith("ssl_")}:
         return in_url  # they replace broker_use_ssl as a whole
@@ -132,10 +138,12 @@ def _tls_settings(
         return use_ssl
     if url.startswith("rediss:"):
         return {}
-    if use_ssl and has_secret:
-        raise _refusal(
-            "broker_use_ssl is not a dict, so kombu ignores it and would send the password "
-            'unencrypted; write {"ssl_cert_reqs": ssl.CERT_REQUIRED}, or remove it'
+    if "ssl" in query:
+        raise _refusal("kombu cannot use the URL's ssl parameter; write rediss://")
+    if use_ssl:  # a refusal would protect nothing: every worker connects in the same way
+        LOGGER.warning(
+            "beat: broker_use_ssl is not a dict, so kombu ignores it and connects unencrypted. "
+            'Write {"ssl_cert_reqs": ssl.CERT_REQUIRED}, or remove it'
         )
     return None
 
@@ -149,24 +157,33 @@ def _is_met(name: str, value: Any, given: Mapping[str, Any]) -> bool:
     return not value or name in ("ssl_check_hostname", "ssl_exclude_verify_flags")
 
 
-def _tls_options(tls: Mapping[str, Any], given: Mapping[str, Any]) -> dict[str, Any]:
+def _tls_options(
+    tls: Mapping[str, Any], given: Mapping[str, Any], *, is_lenient: bool
+) -> dict[str, Any]:
+    def leave_out(why: str) -> None:
+        if not is_lenient:
+            raise _refusal(why)
+        LOGGER.warning("beat: part of broker_use_ssl is not applied: %s", why)
+
     for name, value in tls.items():
         if name not in _INHERITED and not _is_met(name, value, given):
-            raise _refusal(f"the election has no equivalent of the TLS setting {name}")
+            leave_out(f"the election has no equivalent of the TLS setting {name}")
     options: dict[str, Any] = {}
     requirement = tls.get("ssl_cert_reqs", ssl.CERT_REQUIRED)
     if requirement in _UNVERIFIED:
-        options["tls_verify"] = False
+        if "tls_ca" not in given and "tls_server_name" not in given:  # they ask for verification
+            options["tls_verify"] = False
     elif requirement not in (*_VERIFIED, *_VERIFIED_IF_SENT):
         raise _refusal("ssl_cert_reqs must be required, optional or none")
     named = [name for name in _AUTHORITIES if tls.get(name)]
     if named[1:] and "tls_ca" not in given:
-        raise _refusal(f"the election takes only one of {' and '.join(named)}, or interrex_tls_ca")
-    if named:
+        leave_out(f"the election takes only one of {' and '.join(named)}, or interrex_tls_ca")
+    elif named:
         authority = tls[named[0]]
         is_der = named[0] == "ssl_ca_data" and not isinstance(authority, str)
         options["tls_ca"] = ssl.DER_cert_to_PEM_cert(authority) if is_der else authority
-    if certificate := tls.get("ssl_certfile"):
+    is_readable = _is_met("ssl_password", tls.get("ssl_password"), given)
+    if is_readable and (certificate := tls.get("ssl_certfile")):
         options["tls_cert"] = certificate
         options["tls_key"] = tls.get("ssl_keyfile") or certificate  # one file may hold both
     return options

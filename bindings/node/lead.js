@@ -7,7 +7,7 @@ const { types } = require('node:util');
 const { argumentError, checkWaiting } = require('./arguments.js');
 const { InterrexError, tell } = require('./error.js');
 const { lateFailure } = require('./interruption.js');
-const { isStop } = require('./life.js');
+const { isUnstarted } = require('./life.js');
 const { asSwitch } = require('./settings.js');
 const { shown } = require('./values.js');
 
@@ -57,8 +57,9 @@ function lead(election, work, fn, options) {
   const promise = new Promise((resolve, reject) => {
     result.then(resolve, (error) => {
       // stop() is how a lead() without end ends: no unhandled rejection where nobody looks.
-      if (isStop(error)) promise.catch(() => {});
+      if (error instanceof InterrexError && error.code === 'STOPPED') promise.catch(() => {});
       reject(error);
+      if (isUnstarted(error)) tell(election, 'warning', error);
     });
   });
   return promise;

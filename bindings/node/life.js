@@ -20,9 +20,8 @@ const stopped = (what = 'the election is stopped') => new InterrexError(what, 'S
 /** @type {WeakSet<object>} The STOPPED errors of elections that were never started. */
 const unstarted = new WeakSet();
 
-/** Whether stop() caused the error, so that nobody needs to hear of it. @param {unknown} error */
-const isStop = (error) =>
-  error instanceof InterrexError && error.code === 'STOPPED' && !unstarted.has(error);
+/** Whether a STOPPED error comes from a missing start(), and not from stop(). @param {object} error */
+const isUnstarted = (error) => unstarted.has(error);
 
 class Life {
   #wasUsed = false;
@@ -134,4 +133,4 @@ class Life {
   }
 }
 
-module.exports = { Life, isStop, stopped };
+module.exports = { Life, isUnstarted, stopped };

@@ -97,13 +97,16 @@ it('a start that nobody awaits reports why it failed', async (t) => {
   );
 });
 
-it('a lead() that nobody awaits is an unhandled rejection if start() was forgotten', async (t) => {
+it('a lead() that nobody awaits warns if start() was forgotten, and the process goes on', async (t) => {
   const child = run(
     t,
-    `process.on('unhandledRejection', (error) => console.log('unhandled', error.message));
-     new (require('interrex').Election)({ name: 'forgotten', url: 'memory:' }).lead(() => {});`,
+    `const election = new (require('interrex').Election)({ name: 'forgotten', url: 'memory:' });
+     const warnings = [];
+     election.on('warning', ({ message }) => warnings.push(message));
+     election.lead(() => {});
+     setImmediate(() => console.log('alive', warnings.join()));`,
   );
-  assert.match(await child.line('unhandled'), /start\(\) it first/);
+  assert.match(await child.line('alive'), /start\(\) it first/);
 });
 
 it('node-cron is told if start() was forgotten, and not after stop()', async (t) => {

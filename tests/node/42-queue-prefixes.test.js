@@ -190,4 +190,23 @@ describe('a queue that no leader feeds', { concurrency: true }, () => {
     assert.match(groups[0].problems[0].message, /member production .* "staging"/);
     assert.match(groups[1].problems[0].message, /member staging .* "production"/);
   });
+
+  it('a group whose partitions have their own prefixes is not warned', async (t) => {
+    const place = { name: freshName(), url: server.url, partitions: 3, timeout: 3000 };
+    const groups = [await joined(t, place), await joined(t, place)];
+    await until(() => groups.map((it) => it.owned().length).sort() + '' === '1,2', 'a spread');
+    for (const group of groups)
+      for (const tenant of group.owned()) queueOf(t, group.election(tenant), `tenant-${tenant}`);
+    // A mismatch that begins later has been reported by then.
+    await sleep(1500);
+    const join = election(t);
+    queueOf(t, await join(), 'staging');
+    const other = await join();
+    queueOf(t, other, 'production');
+    await warned(other);
+    assert.deepEqual(
+      groups.flatMap(({ problems }) => problems.map(({ message }) => message)),
+      [],
+    );
+  });
 });

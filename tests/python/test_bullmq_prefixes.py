@@ -4,13 +4,14 @@ import asyncio
 import contextlib
 import json
 import subprocess
+import threading
 
 import pytest
 from bullmq import Queue
 from conftest import LIMIT
 from pages import ROOT
 
-from interrex import Election, aio, fence
+from interrex import Election, Partitions, aio, fence
 from interrex.bullmq import fenced_queue
 
 NODE_MEMBER = """
@@ -71,12 +72,79 @@ async def test_another_prefix_or_database_is_logged_and_the_same_is_not(kind, me
     async with asyncio.timeout(LIMIT):
         while len(leader.members()) < 4:
             await asyncio.sleep(0.05)
+    first, second = await warnings_of(caplog, 2)  # before the leader has added anything
     await fed.add("job", {})
-    first, second = await warnings_of(caplog, 2)
     assert 'the leader, staging, has no fenced queue with the prefix "production"' in first
     assert "its own namespace" in first
     assert '"staging" in Redis database 2' in second
     assert [await it.getWaitingCount() for it in (fed, starved)] == [1, 0]
+
+
+async def spread(stack, kind, url, name, partitions):
+    """Return the members `staging` and `production` once each owns its share."""
+    groups = [
+        kind(name, partitions=partitions, url=url, label=label, timeout=3)
+        for label in ("staging", "production")
+    ]
+    for group in groups:
+        if kind is Partitions:
+            stack.enter_context(group)
+        else:
+            await stack.enter_async_context(group)
+    async with asyncio.timeout(LIMIT):
+        while sorted(len(group.owned()) for group in groups) != [1, partitions - 1]:
+            await asyncio.sleep(0.05)
+    return groups
+
+
+@pytest.mark.parametrize("kind", [aio.Partitions, Partitions], ids=["asyncio", "threads"])
+async def test_a_group_is_warned_of_environments_and_not_of_tenants(
+    kind, stack, shared_redis, name, caplog
+):
+    def fence_all(group, prefix):
+        for partition in group.owned():
+            opts = {"connection": shared_redis.url, "prefix": prefix.format(partition)}
+            queue = fenced_queue(Queue(name, opts), group.election(partition))
+            stack.push_async_callback(queue.close)
+
+    for group in await spread(stack, kind, shared_redis.url, f"{name}-tenants", 3):
+        fence_all(group, "tenant-{}")
+    staging, production = await spread(stack, kind, shared_redis.url, name, 2)
+    fence_all(staging, "staging")
+    fence_all(production, "production")
+    first, second = await warnings_of(caplog, 2)
+    assert 'the member production has no fenced queue with the prefix "staging"' in first
+    assert 'the member staging has no fenced queue with the prefix "production"' in second
+
+
+async def test_a_queue_of_another_loop_is_left_to_that_loop(member, shared_redis, name, caplog):
+    leader, _ = await member("staging", "staging", kind=Election)
+    async with asyncio.timeout(LIMIT):
+        while not leader.is_leader():
+            await asyncio.sleep(0.05)
+    await member("same", "elsewhere", kind=Election)
+    _, starved = await member("other", "production", kind=Election)
+    warned = threading.Event()
+
+    async def produce():
+        opts = {"connection": shared_redis.url, "prefix": "elsewhere"}
+        queue = fenced_queue(Queue(name, opts), leader)
+        await asyncio.to_thread(warned.wait, LIMIT)
+        await queue.add("job", {})
+        count = await queue.getWaitingCount()
+        await queue.close()
+        return count
+
+    producer = asyncio.create_task(asyncio.to_thread(asyncio.run, produce()))
+    async with asyncio.timeout(LIMIT):
+        while len(leader.members()) < 3:
+            await asyncio.sleep(0.05)
+    try:
+        (warning,) = await warnings_of(caplog, 1)
+    finally:
+        warned.set()
+    assert await producer == 1
+    assert f'"{starved.prefix}"' in warning
 
 
 async def test_node_and_python_read_each_others_flags(member, stack, shared_redis, name, caplog):

@@ -43,8 +43,10 @@ async function placeOf(producer) {
 class Prefixes {
   #election;
   #isGroup;
-  /** @type {Set<Producer>} */
-  #producers = new Set();
+  /** @type {Map<Producer, object>} Each with the election that fences it. */
+  #producers = new Map();
+  /** The partitions have their own prefixes, as tenants may, so other members are expected to have others. */
+  #isPerPartition = false;
   /** @type {Map<string, Map<string, number>>} By feeder and place: the mismatches seen, or Infinity once it is decided. */
   #verdicts = new Map();
   #round = 0;
@@ -58,10 +60,10 @@ class Prefixes {
     for (const event of ['leader', 'elected', 'connected']) election.on(event, this.#changed);
   }
 
-  /** @param {Producer} producer */
-  add(producer) {
-    for (const known of this.#producers) if (known.isClosed()) this.#producers.delete(known);
-    this.#producers.add(producer);
+  /** @param {Producer} producer @param {object} fencing */
+  add(producer, fencing) {
+    for (const [known] of this.#producers) if (known.isClosed()) this.#producers.delete(known);
+    this.#producers.set(producer, fencing);
     this.#changed();
   }
 
@@ -92,18 +94,21 @@ class Prefixes {
   async #compare() {
     const election = this.#election;
     if (!election.connected) return true;
-    const open = [...this.#producers].filter((producer) => !producer.isClosed());
-    const all = await Promise.all(open.map(placeOf));
+    const open = [...this.#producers].filter(([producer]) => !producer.isClosed());
+    const all = await Promise.all(open.map(([producer]) => placeOf(producer)));
     // A command in a client's offline queue would delay its close().
     if (all.some(({ client }) => client.status !== 'ready')) return false;
     const places = [...new Map(all.map((place) => [place.key, place])).values()];
+    this.#isPerPartition ||= differ(open.map(([, fencing], at) => [fencing, all[at]?.key]));
 
     const { id, leader } = election;
     /** @type {Feeder[]} Each member of a group feeds the queue for its own partitions. */
     const feeders = this.#isGroup ? election.members() : leader ? [leader] : [];
     const others = feeders.filter((feeder) => feeder.id !== id);
     // A process that runs alone, perhaps every minute, leaves no flags behind.
-    if (others.length < feeders.length && election.members().length > 1) await announce(id, places);
+    if (others.length < feeders.length && election.members().length > 1)
+      await announce(id, places, this.#isPerPartition || places.length > PLACES_MAX);
+    if (this.#isPerPartition) return true;
 
     const before = this.#verdicts;
     this.#verdicts = new Map(others.map((it) => [it.id, before.get(it.id) ?? new Map()]));
@@ -146,9 +151,16 @@ class Prefixes {
   }
 }
 
-/** @param {string} id @param {Place[]} places */
-async function announce(id, places) {
-  const isMany = places.length > PLACES_MAX;
+/** Whether one of the elections lacks a place that another has. @param {[object, string | undefined][]} uses */
+function differ(uses) {
+  const byElection = new Map(uses.map(([election]) => [election, new Set()]));
+  for (const [election, key] of uses) byElection.get(election)?.add(key);
+  const { size } = new Set(uses.map(([, key]) => key));
+  return [...byElection.values()].some((keys) => keys.size < size);
+}
+
+/** @param {string} id @param {Place[]} places @param {boolean} isMany */
+async function announce(id, places, isMany) {
   const flagOf = (/** @type {Place} */ { key }) => `${id} ${isMany ? ANY_PLACE : key}`;
   await Promise.all(places.map((place) => setFlag(place.client, flagOf(place))));
   await Promise.all(places.map((place) => setFlag(place.client, id)));
@@ -160,7 +172,7 @@ function watchPrefix(fencing, producer) {
   if (!(election instanceof EventEmitter)) return;
   const watcher = watchers.get(election) ?? new Prefixes(election, election !== fencing);
   watchers.set(election, watcher);
-  watcher.add(producer);
+  watcher.add(producer, fencing);
 }
 
 module.exports = { watchPrefix };

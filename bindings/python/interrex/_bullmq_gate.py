@@ -18,7 +18,6 @@ from urllib.parse import quote
 from interrex import fence
 from interrex._base import BaseElection
 from interrex._bullmq_bulk import Bulks
-from interrex._bullmq_prefixes import Prefixes
 from interrex._errors import ConfigError, FencedError, NotLeaderError
 from interrex._types import Token
 
@@ -59,7 +58,7 @@ class Gate:
         self.election = election
         self.bulks = bulks
         self.slot = slot
-        self.prefixes: Prefixes | None = None
+        self.before_add: Callable[[], None] = lambda: None
         self._client = client
         self._prefix = prefix
         self._turns: weakref.WeakValueDictionary[str, asyncio.Lock] = weakref.WeakValueDictionary()
@@ -72,8 +71,7 @@ class Gate:
 
     def token(self, expected: Token | None = None) -> Token:
         """Return this member's token, which has to be the expected one, or that of `during`."""
-        if self.prefixes:
-            self.prefixes.before_add()
+        self.before_add()
         token, expected = self.election.token, expected or LEADERSHIP.get()
         if token is not None and expected in (None, token):
             return token

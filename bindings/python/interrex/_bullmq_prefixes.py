@@ -13,20 +13,23 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import hashlib
 import weakref
 from collections import Counter
-from typing import Any, NamedTuple
+from collections.abc import Callable, Collection, Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any, Literal, NamedTuple
 
-from interrex import _group_threads, aio
 from interrex._base import BaseElection
-from interrex._conversation import LOGGER, Foreign
-from interrex._life import Life
-from interrex._types import Event, Leader
+from interrex._conversation import LOGGER
+from interrex._election import Election
+from interrex._types import Event, Leader, Member
 
 # The pauses between the rounds that follow a change. A leader takes about one `timeout` to see a
 # new member.
 _DELAYS_S = (1, 1, 1, 2, 4, 8, 16, 32, 64)
+_POLL_S = 1.0
 # Flags stay until Redis restarts. A leader with more prefixes than this sets one flag for all.
 _PLACES_MAX = 16
 _ANY_PLACE = "*"
@@ -35,6 +38,8 @@ _MISMATCHES = 3
 _CHANGES = frozenset({"leader", "elected", "connected", "members"})
 _WATCHER = "_interrex_prefixes"
 
+_Verdict = Literal["unknown", "decided", "mismatch"]
+
 
 class _Place(NamedTuple):
     database: int
@@ -42,6 +47,21 @@ class _Place(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.database} {self.prefix}"
+
+
+@dataclass
+class _Use:
+    """The name of the election that fences a queue, and the queue's loop, once that is known."""
+
+    election: str
+    loop: asyncio.AbstractEventLoop | None
+
+
+def _running_loop() -> asyncio.AbstractEventLoop | None:
+    try:
+        return asyncio.get_running_loop()
+    except RuntimeError:
+        return None
 
 
 def _sha1(text: str) -> str:
@@ -70,42 +90,42 @@ async def _has_flag(client: Any, flag: str) -> bool:
 class Prefixes:
     """Compares the queues of one member with the leader's, on the loop that uses them."""
 
-    def __init__(self, election: BaseElection) -> None:
+    def __init__(self, election: BaseElection, *, is_group: bool) -> None:
         self._election = weakref.ref(election)
-        self._queues: weakref.WeakSet[Any] = weakref.WeakSet()
+        self._is_group = is_group
+        # The partitions have their own prefixes, as tenants may, so other members have others.
+        self._is_per_partition = False
+        self._queues: weakref.WeakKeyDictionary[Any, _Use] = weakref.WeakKeyDictionary()
         self._loop: asyncio.AbstractEventLoop | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._task: asyncio.Task[None] | None = None
+        self._poller: asyncio.TimerHandle | None = None
         self._round = 0
-        self._leader: str | None = None
-        self._mismatches: Counter[_Place] = Counter()  # with this leader
-        self._decided: set[_Place] = set()
-        # An iterator would take the backlog of events from the application. Every event is logged.
-        self._life = weakref.proxy(election._life)
-        election._life.log = self._log  # type: ignore[method-assign]
+        self._mismatches: dict[str, Counter[_Place]] = {}  # by feeder; the maximum: it is decided
+        election._life.observers.append(self._observe)
 
-    def add(self, queue: Any) -> None:
-        self._queues.add(queue)
+    def add(self, queue: Any, use: _Use) -> None:
+        self._queues[queue] = use
         self._changed()
 
     async def discard(self, queue: Any) -> None:
         """Leave a queue alone from now on: redis-py would reconnect a closed client."""
-        self._queues.discard(queue)
+        self._queues.pop(queue, None)
         if self._task and self._task.get_loop() is asyncio.get_running_loop():
             self._task.cancel()
             await asyncio.wait([self._task])
             self._changed()
 
-    def before_add(self) -> None:
+    def before_add(self, use: _Use) -> None:
         """Serve an election for threads, which has no loop, and takes events only when asked."""
+        use.loop = _running_loop()
         if self._loop is None or self._loop.is_closed():
             self._changed()
         if election := self._election():
             election.is_leader()
 
-    def _log(self, told: Event | Foreign | None) -> None:
-        Life.log(self._life, told)
-        if isinstance(told, Event) and told.kind in _CHANGES:
+    def _observe(self, event: Event) -> None:
+        if event.kind in _CHANGES:
             self._changed()
 
     def _changed(self) -> None:
@@ -115,7 +135,17 @@ class Prefixes:
                 self._loop, self._timer, self._task = asyncio.get_running_loop(), None, None
             self._loop.call_soon_threadsafe(self._restart)
 
+    def _poll(self) -> None:
+        """Have an election for threads take its events, even if the application adds rarely."""
+        if self._poller:
+            self._poller.cancel()
+        election = self._election()
+        if self._queues and isinstance(election, Election) and not self._is_group:
+            self._poller = asyncio.get_running_loop().call_later(_POLL_S, self._poll)
+            election.is_leader()
+
     def _restart(self) -> None:
+        self._poll()
         if self._round or not self._timer:
             self._round = 0
             self._schedule()
@@ -146,71 +176,91 @@ class Prefixes:
         if not is_done and not self._timer:
             self._schedule()
 
-    def _places(self) -> dict[_Place, Any]:
-        """Return a client for each place."""
-        places = {}
-        for queue in self._queues:
+    def _places(self) -> tuple[dict[_Place, Any], set[_Place]]:
+        """Return a client for each place that this loop serves, and all places."""
+        clients = {}
+        by_election: dict[str, set[_Place]] = {}
+        for queue, use in self._queues.copy().items():
             client = queue.backend.connection.conn
-            database = int(client.get_connection_kwargs().get("db") or 0)
-            places[_Place(database, queue.prefix)] = client
-        return places
+            place = _Place(int(client.get_connection_kwargs().get("db") or 0), queue.prefix)
+            by_election.setdefault(use.election, set()).add(place)
+            if use.loop in (None, self._loop):  # a client works on one loop only
+                clients[place] = client
+        places: set[_Place] = set().union(*by_election.values())
+        self._is_per_partition |= any(own != places for own in by_election.values())
+        return clients, places
 
     async def _compare(self) -> bool:
         """Return False if another round could learn more."""
         election = self._election()
         if election is None or election._life.phase != "started":
             return True
-        leader, places = election.leader, self._places()
-        if leader is None:
+        clients, places = self._places()
+        feeders: Sequence[Leader | Member]
+        if self._is_group:  # each member feeds the queue for its own partitions
+            feeders = election.members()
+        else:
+            feeders = [leader] if (leader := election.leader) else []
+        others = [feeder for feeder in feeders if feeder.id != election.id]
+        # A process that runs alone leaves no flags behind.
+        if len(others) < len(feeders) and len(election.members()) > 1:
+            is_many = self._is_per_partition or len(places) > _PLACES_MAX
+            await _announce(str(election.id), clients.values(), [_ANY_PLACE] if is_many else places)
+        if self._is_per_partition:
             return True
-        if leader.id == election.id:
-            if len(election.members()) > 1:  # a process that runs alone leaves no flags behind
-                await _announce(leader.id, places)
-            return True
-        if leader.id != self._leader:
-            self._leader, self._mismatches, self._decided = leader.id, Counter(), set()
-        wanted = sorted(places)[:_PLACES_MAX]
-        for place in wanted:
-            if place not in self._decided:
-                await self._judge(election.name, leader, place, places[place])
-        return self._decided.issuperset(wanted)
+        self._mismatches = {it.id: self._mismatches.get(it.id, Counter()) for it in others}
+        is_done = True
+        for place in sorted(clients)[:_PLACES_MAX]:
+            verdicts = [await self._judge(other.id, place, clients[place]) for other in others]
+            if "mismatch" in verdicts:
+                self._warn(election.name, others[verdicts.index("mismatch")].label, place)
+            is_done = is_done and "unknown" not in verdicts
+        return is_done
 
-    async def _judge(self, name: str, leader: Leader, place: _Place, client: Any) -> None:
-        if not await _has_flag(client, leader.id):
-            return
+    async def _judge(self, feeder: str, place: _Place, client: Any) -> _Verdict:
+        mismatches = self._mismatches[feeder]
+        if mismatches[place] == _MISMATCHES:
+            return "decided"
+        if not await _has_flag(client, feeder):
+            return "unknown"
         for key in (place, _ANY_PLACE):
-            if await _has_flag(client, f"{leader.id} {key}"):
-                self._decided.add(place)
-                return
-        self._mismatches[place] += 1
-        if self._mismatches[place] < _MISMATCHES:
-            self._round = 0
-            return
-        self._decided.add(place)
+            if await _has_flag(client, f"{feeder} {key}"):
+                mismatches[place] = _MISMATCHES
+                return "decided"
+        mismatches[place] += 1
+        if mismatches[place] == _MISMATCHES:
+            return "mismatch"
+        self._round = 0
+        return "unknown"
+
+    def _warn(self, name: str, label: str, place: _Place) -> None:
         LOGGER.warning(
-            '%s: the leader, %s, has no fenced queue with the prefix "%s" in Redis database %d, so '
-            "this member's queue gets no jobs. A queue's prefix does not separate elections: give "
+            '%s: %s has no fenced queue with the prefix "%s" in Redis database %d, so this '
+            "member's queue gets no jobs%s. A queue's prefix does not separate elections: give "
             "each environment its own namespace or election name. Within one environment, give all "
             "members the same prefix and database",
             name,
-            leader.label,
+            f"the member {label}" if self._is_group else f"the leader, {label},",
             place.prefix,
             place.database,
+            " from that member's partitions" if self._is_group else "",
         )
 
 
-async def _announce(member: str, places: dict[_Place, Any]) -> None:
-    for place, client in places.items():
-        await _set_flag(client, f"{member} {_ANY_PLACE if len(places) > _PLACES_MAX else place}")
-    for client in places.values():
+async def _announce(member: str, clients: Iterable[Any], places: Collection[object]) -> None:
+    for client in clients:
+        for place in places:
+            await _set_flag(client, f"{member} {place}")
         await _set_flag(client, member)
 
 
-def watch_prefix(election: BaseElection, queue: Any) -> Prefixes | None:
-    """Have the member warned if the leader's queues are elsewhere."""
-    if isinstance(election, aio.PartitionElection | _group_threads.PartitionElection):
-        return None  # only its owner takes part, so there is no leader to compare with
-    watcher: Prefixes = getattr(election, _WATCHER, None) or Prefixes(election)
+def watch_prefix(fencing: BaseElection, queue: Any) -> Callable[[], None]:
+    """Have the member warned if the leader's queues are elsewhere; return a hook for each add."""
+    group = fencing._life.group_election()
+    election = group if isinstance(group, BaseElection) else fencing
+    watcher: Prefixes = getattr(election, _WATCHER, None) or Prefixes(
+        election, is_group=election is not fencing
+    )
     setattr(election, _WATCHER, watcher)
     plain_close = queue.backend.close
 
@@ -219,5 +269,6 @@ def watch_prefix(election: BaseElection, queue: Any) -> Prefixes | None:
         return await plain_close(*args, **options)
 
     queue.backend.close = close
-    watcher.add(queue)
-    return watcher
+    use = _Use(fencing.name, _running_loop())
+    watcher.add(queue, use)
+    return functools.partial(watcher.before_add, use)

@@ -41,7 +41,9 @@ class Life:
         self.wants_login = False  # the core asks who connects
         self.transport: Transport | None = None
         self.stops = 0  # counted, so that a start that waits for its state notices one
+        self.observers: list[Callable[[Event], None]] = []  # get every event; they must not wait
         # Set by a group of partitions for its elections.
+        self.group_election: Callable[[], object] = lambda: None  # a weak reference
         self.follow: Callable[[Event], None] | None = None  # gets every event; it must not wait
         self.is_served: Callable[[], bool] = bool  # the group takes the events, not who waits
         self.may_restart: Callable[[], bool] = bool  # so a stop does not end the wait to lead
@@ -108,6 +110,8 @@ class Life:
         self.queues.put(event, len(raw[-1][-1]) if event.kind in ("message", "value") else 0)
         if self.follow is not None:
             self.follow(event)
+        for observe in self.observers:
+            observe(event)
         return event
 
     def log(self, told: Event | Foreign | None) -> None:

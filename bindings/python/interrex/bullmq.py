@@ -105,7 +105,7 @@ def fenced_queue(
         return queue
 
     gate = Gate(election, it.backend.connection.conn, it.prefix, bulks, slot)
-    gate.prefixes = watch_prefix(election, it)
+    gate.before_add = watch_prefix(election, it)
     # Each producer has its own table of scripts, even on a shared client.
     for name in filter(_ADDS.match, list(commands)):
         commands[name] = gate.fenced(commands[name].script)

@@ -53,6 +53,10 @@ bytes=$(cat "$tarball" "$DIST/interrex-$here-$version.tgz" | wc -c)
 claim "the two archives have $bytes bytes, under 6 MB" test "$bytes" -lt 6000000
 claim 'the command needs no Node.js' bash -c '
     mkdir "$0/few" && ln -s "$1"/{dirname,readlink,uname} "$0/few" && PATH=$0/few node_modules/.bin/interrex --version' "$work" "$plain"
+claim "and starts in a shell for another processor than Node.js's, as with Rosetta" bash -c '
+    mkdir "$0/other" && echo "echo aarch64" >"$0/other/uname" && chmod +x "$0/other/uname"
+    [ "$(uname -m)" = x86_64 ] || echo "echo x86_64" >"$0/other/uname"
+    PATH=$0/other:$1 node_modules/.bin/interrex --version' "$work" "$plain"
 
 project omitted
 claim 'npm install --omit=optional' plainly npm install --omit=optional interrex

@@ -32,7 +32,7 @@ fi
     printf '[package]\nname = "fetch"\nversion = "0.0.0"\nedition = "2021"\n[lib]\npath = "none"\n[dependencies]\n'
     printf '%s = "=%s"\n' "${openssl_package%@*}" "${openssl_package#*@}" "${libpq_package%@*}" "${libpq_package#*@}"
 } >"$work/Cargo.toml"
-(cd "$work" && cargo vendor --quiet >/dev/null)
+(cd "$work" && cargo vendor --quiet >/dev/null) || exit 1 # in bash 3.2, set -e ignores a subshell
 
 # take NAME PACKAGE SHA256 FOLDER: Cargo has compared the archive with the hash that it wrote down.
 take() {

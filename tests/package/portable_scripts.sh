@@ -35,4 +35,5 @@ portable_part() {
 }
 lacks() { ! portable_part | grep -E -- "$1"; }
 claim 'nothing of bash 4' lacks '\b(mapfile|readarray|coproc)\b|(declare|local) -[a-zA-Z]*[Ang]|\$\{[a-z_]+(,|\^|@[A-Z])|&>>|\|&|;;?&|wait -n'
+claim 'no subshell that relies on set -e' lacks '^ *\(.*\)$'
 claim 'no GNU options' lacks '\bsed (-[a-zA-Z]* )*-[a-zA-Z]*[irz]|\bcp -[a-zA-Z]*T|\bstat -c|readlink -f|\bdate -d|grep -[a-zA-Z]*P|-printf'

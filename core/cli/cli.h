@@ -29,6 +29,7 @@ typedef enum cli_key {
     CLI_AT_LEAST,
     CLI_TICK,
     CLI_RETRY,
+    CLI_OVERLAP,
     CLI_JOB,
     CLI_RESET,
     CLI_QUIET,

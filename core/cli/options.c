@@ -29,6 +29,9 @@ const cli_option cli_options[CLI_KEYS + 1] = {
                   "run the command once for this tick among all hosts: minute (the nearest full "
                   "minute), or a number"},
     [CLI_RETRY] = {"retry", 0, NULL, CLI_RUN, "with --tick: run it again if it is interrupted"},
+    [CLI_OVERLAP] = {"overlap", 0, "POLICY", CLI_RUN,
+                     "with --tick, while the job is still running anywhere: skip the tick, or wait "
+                     "for that run"},
     [CLI_JOB] = {"job", 0, "JOB", CLI_RUN,
                  "with --tick: the job's name; the election's name by default"},
     [CLI_RESET] = {"reset", 0, "JOB", CLI_JOBS,

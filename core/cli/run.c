@@ -262,6 +262,7 @@ int cli_run(cli_arguments *arguments)
         irx__process_end(&r.keeper);
         return CLI_USAGE;
     }
+    irx__state_ask_once(r.election);
     cli_http *http = NULL;
     const char *address = arguments->given[CLI_HTTP];
     const char *hosts = arguments->given[CLI_HTTP_HOST];

@@ -22,9 +22,20 @@ static bool read_tick(const char *text, int64_t *tick)
     return is_number;
 }
 
+/* -1: it is no policy. */
+static int read_overlap(const char *text)
+{
+    static const char *const words[] = {"allow", "skip", "wait"}; /* as irx_overlap numbers them */
+    int overlap = text ? IRX_OVERLAP_WAIT : IRX_OVERLAP_ALLOW;
+    while (text && overlap >= 0 && strcmp(text, words[overlap]) != 0) {
+        overlap--;
+    }
+    return overlap;
+}
+
 int cli_tick_check(const cli_arguments *arguments)
 {
-    static const cli_key needs[] = {CLI_RETRY, CLI_JOB};
+    static const cli_key needs[] = {CLI_RETRY, CLI_JOB, CLI_OVERLAP};
     static const cli_key excluded[] = {CLI_NO_WAIT, CLI_RESTART, CLI_AT_LEAST, CLI_CONFLICT_STATUS};
     const char *text = arguments->given[CLI_TICK];
     int64_t tick;
@@ -44,6 +55,11 @@ int cli_tick_check(const cli_arguments *arguments)
     }
     if (text && !read_tick(text, &tick)) {
         cli_say("--tick is \"%s\": it must be minute, or a whole number from 0 to 2^53 - 1", text);
+        return CLI_USAGE;
+    }
+    if (read_overlap(arguments->given[CLI_OVERLAP]) < 0) {
+        cli_say("--overlap is \"%s\": it must be allow, skip or wait",
+                arguments->given[CLI_OVERLAP]);
         return CLI_USAGE;
     }
     if (text && !arguments->rest[0]) {
@@ -78,7 +94,9 @@ int cli_tick_ask(cli_tick *tick, const cli_arguments *arguments, irx_election *e
     if (!arguments->given[CLI_TICK]) {
         tick->once.tick = irx__clock_wall_ns() / 1000000;
     }
-    const int code = irx_election_once_begin(election, &tick->once, &tick->ticket, &error);
+    const irx_overlap overlap = (irx_overlap)read_overlap(arguments->given[CLI_OVERLAP]);
+    const int code =
+        irx_election_once_begin_with(election, &tick->once, overlap, &tick->ticket, &error);
     if (code == IRX_EUNSUPPORTED && !arguments->given[CLI_TICK]) {
         tick->is_used = false; /* --at-least still holds the leadership */
     } else if (code != 0) {

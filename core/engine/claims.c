@@ -53,7 +53,7 @@ static opening after(int64_t base_ns, const char *why)
 
 static opening never_held(const irx_engine *e)
 {
-    bool at_once = e->options.takeover == IRX_TAKEOVER_FAST || e->options.kernel;
+    bool at_once = e->options.takeover == IRX_TAKEOVER_FAST || e->options.kernel || e->is_lock;
     bool lifeless = !e->life_seen || IRX__LEFT_OUT(LIFE_SEEN);
     if ((at_once && lifeless) || IRX__LEFT_OUT(NEVER_HELD_WAIT)) {
         return after(e->sight_ns, "never held");

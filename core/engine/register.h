@@ -1,4 +1,4 @@
-/* An election that serves as a register: only its published value matters. */
+/* Elections that the library holds for itself: a register, of which only the published value matters, and a lock. */
 #ifndef IRX_REGISTER_H
 #define IRX_REGISTER_H
 
@@ -8,5 +8,11 @@
  * a live holder, until it has won. Two may then believe that they lead, but the store takes the writes
  * of the later term alone. */
 void irx__engine_recast(irx_engine *e, bool is_candidate, bool overtakes);
+
+/* Makes a stopped member a contender for a lock. It claims a record that was never held at once, under
+ * either takeover: a lock's record is new every time, so it excludes only while the store keeps its data. */
+void irx__engine_make_lock(irx_engine *e, bool is_ephemeral);
+/* Gives a stopped observer a row in the member table. */
+void irx__engine_show(irx_engine *e);
 
 #endif

@@ -122,6 +122,18 @@
     X(TICK_FIRST, "and before a job's first record, where the leader sees no gap")                 \
     X(TICK_OLD_LEADER, "only a leader of an earlier release is assumed to run a tick unrecorded")  \
     X(TICK_LEFT, "a tick that is left to any other leader is reported")                            \
+    X(TICK_ALONE, "a run that must not overlap waits for its member's own run")                    \
+    X(TICK_LOCK, "and starts only under its job's lock")                                           \
+    X(TICK_LOCK_OUTLIVES, "which it keeps after its leadership has ended")                         \
+    X(TICK_SKIP, "with skip, a tick that is due during a run is skipped")                          \
+    X(TICK_SKIP_COVERS, "and no member starts it afterwards")                                      \
+    X(TICK_QUEUED, "with wait, the grace period stands still during a run")                        \
+    X(TICK_BACKLOG, "and the oldest ticks of a full backlog are skipped")                          \
+    X(TICK_FINISHED, "a run that finishes after its member was re-elected counts as done")         \
+    X(TICK_TAKE_OVER, "a standby with a due job asks a leader that lacks it for the leadership")   \
+    X(TICK_MARK, "a leader marks the jobs that it has, so that it is not asked")                   \
+    X(TICK_NO_BOUNCE, "nor is a leader that has jobs which the standby lacks")                     \
+    X(TICK_HOLD_BACK, "a leader's first tick leaves a standby time to run the earlier ones")       \
     X(TICK_AHEAD, "a recorded tick far in the future does not cover the present one")              \
     X(TICK_BEFORE_JUMP, "but the ticks from before it stay covered")
 

@@ -199,6 +199,7 @@ struct irx_engine {
     int64_t rest_until_ns; /* no claims before */
     bool succeeded;        /* since it gave up somebody else was seen to lead */
     bool stalled;
+    bool is_lock;      /* see register.h */
     bool overtakes;    /* see register.h */
     bool is_sentry;    /* see sentry.h */
     bool is_answering; /* see postpone.h */

@@ -39,6 +39,19 @@ void irx__engine_recast(irx_engine *e, bool is_candidate, bool overtakes)
     e->overtakes = overtakes;
 }
 
+void irx__engine_make_lock(irx_engine *e, bool is_ephemeral)
+{
+    assert(!e->running);
+    e->is_lock = true;
+    e->options.ephemeral = is_ephemeral;
+}
+
+void irx__engine_show(irx_engine *e)
+{
+    assert(!e->running);
+    e->options.hidden = false;
+}
+
 void irx__engine_prefer(irx_engine *e, irx__preference preference, bool is_candidate)
 {
     e->has_new_standing |=
@@ -82,6 +95,7 @@ static void start(irx_engine *e)
         .metas = e->metas,
         .preference = e->preference,
         .overtakes = e->overtakes,
+        .is_lock = e->is_lock,
         .has_glances = e->has_glances,
         .is_sentry = e->is_sentry,
         .last_op_id = e->last_op_id, /* replies to an earlier life stay stale */

@@ -376,7 +376,8 @@ IRX_API void irx_value_free(irx_value *value);
 enum {
     IRX_JOB_NAME_MAX = 1024, /* bytes of a job's name, and of its schedule */
     IRX_JOBS_MAX = 20000,    /* jobs of one election */
-    IRX_GRACE_DEFAULT_MS = 60000
+    IRX_GRACE_DEFAULT_MS = 60000,
+    IRX_BACKLOG_MAX = 100 /* ticks of one job that wait for its run */
 };
 #define IRX_TICK_MAX INT64_C(9007199254740991)
 
@@ -385,13 +386,31 @@ typedef enum irx_once_mode {
     /* For a new leader, with the latest tick that is due: runs it if the recorded `next` has passed. A
      * job that is new, or has another schedule, is only announced. */
     IRX_ONCE_CATCH_UP,
-    /* Likewise, but a tick that has passed is reported instead of run. */
+    /* Likewise, but a tick that has passed is reported instead of run. On any member it also declares
+     * that the job is scheduled here, so a scheduler sends it as soon as it has the job. */
     IRX_ONCE_ANNOUNCE,
     /* Deletes the job's record. Any member may. */
     IRX_ONCE_RESET,
     /* Takes no job, and settles once irx_election_jobs shows the ledger. */
-    IRX_ONCE_READ
+    IRX_ONCE_READ,
+    /* The job is no longer scheduled here. On the leader its record loses its schedule too. */
+    IRX_ONCE_WITHDRAW
 } irx_once_mode;
+
+/* What becomes of a tick while the job is running, here or on any other member. All but ALLOW run the
+ * job under the lock whose key is its name. So does `retry`, as far as the backend permits. */
+typedef enum irx_overlap {
+    IRX_OVERLAP_ALLOW,
+    /* The tick is recorded as skipped, and settles with nothing to do. */
+    IRX_OVERLAP_SKIP,
+    /* The tick waits its turn, and `grace_ms` does not count meanwhile. Beyond IRX_BACKLOG_MAX, the
+     * oldest are skipped. */
+    IRX_OVERLAP_WAIT,
+    /* Where the backend or its permissions allow no lock, the two above fail with IRX_EUNSUPPORTED or
+     * IRX_EAUTH. These two warn once, and keep the runs of this member apart. */
+    IRX_OVERLAP_PREFER_SKIP,
+    IRX_OVERLAP_PREFER_WAIT
+} irx_overlap;
 
 /* Only `job` and `tick` are required; leave the rest zero. */
 typedef struct irx_once {
@@ -421,15 +440,56 @@ typedef struct irx_once {
 IRX_API int irx_election_once_begin(irx_election *election, const irx_once *once, uint64_t *ticket,
                                     irx_error *error);
 
+/* Likewise, with a policy for overlapping runs. irx_election_once_begin has IRX_OVERLAP_ALLOW. */
+IRX_API int irx_election_once_begin_with(irx_election *election, const irx_once *once,
+                                         irx_overlap overlap, uint64_t *ticket, irx_error *error);
+
 /* Ends a run as IRX_JOB_DONE, IRX_JOB_FAILED or IRX_JOB_INTERRUPTED, or withdraws a request that still
  * waits. The outcome is recorded in the background; a stop and a close wait for that. IRX_ENOTLEADER:
  * it counts as interrupted, as it does when its leadership is over or when it fails during a handover.
  * With `retry`, ask for the tick again then. IRX_ESTATE: no such request is open; IRX_ECONFIG. */
 IRX_API int irx_election_once_end(irx_election *election, uint64_t ticket, irx_job_outcome outcome);
 
+/* As irx_election_once_end with IRX_JOB_DONE, for a run that cannot have stopped early because of a lost
+ * leadership. It counts as done after a loss too, if this member leads again and no other has meanwhile. */
+IRX_API int irx_election_once_complete(irx_election *election, uint64_t ticket);
+
 /* The jobs as last received, as a JSON array; docs/jobs.md has the fields. It is empty until this member
  * has made a request. The caller frees it with irx_text_free. */
 IRX_API int irx_election_jobs(irx_election *election, char **json);
+
+/* True while this member and another candidate each have a job that the other lacks, so that one cannot
+ * run. *error (may be null) then repeats the IRX_ERROR event with IRX_ECONFLICT. Any thread. */
+IRX_API bool irx_election_job_conflict(irx_election *election, irx_error *error);
+
+/* ---- locks --------------------------------------------------------------------------------------
+ *
+ * A lock is an ephemeral election of one key, beside this one. Any started member may take it, and
+ * requests of one member exclude each other too. docs/locks.md has the guarantees. */
+
+enum { IRX_LOCKS_MAX = 10000 }; /* locks that one member holds or waits for */
+
+/* A request for a lock: the tickets of its two IRX_SETTLED events, which follow once each, in this order. */
+typedef struct irx_lock {
+    /* With a `token`: the lock is held. With neither a token nor an error: the key stayed taken, or the
+     * request was withdrawn. Errors: IRX_ESTOPPED, IRX_EAUTH, IRX_ETIMEOUT (the store did not answer). */
+    uint64_t taken;
+    /* Without an error: the lock is released, or was never held. IRX_ENOTLEADER, with a `reason`: it was lost. */
+    uint64_t ended;
+} irx_lock;
+
+/* Asks for the lock of `key` (printable UTF-8, up to IRX_JOB_NAME_MAX bytes), waiting up to `wait_ms`
+ * (negative: no limit); returns at once. A lock that was taken needs irx_election_unlock, also after its
+ * loss, and outlasts a stop but not a close. Any thread. IRX_ECONFIG, IRX_EUNSUPPORTED, IRX_ESTOPPED,
+ * IRX_EFULL and IRX_ENOMEM are explained in *error (may be null). */
+IRX_API int irx_election_lock(irx_election *election, const char *key, int64_t wait_ms,
+                              irx_lock *lock, irx_error *error);
+
+/* How long the lock is certain to be held; 0 if it is not. Needs no other thread. */
+IRX_API int64_t irx_election_lock_remaining_ms(irx_election *election, irx_lock lock);
+
+/* Releases the lock, or withdraws a request that still waits. IRX_ESTATE: there is no such request. */
+IRX_API int irx_election_unlock(irx_election *election, irx_lock lock);
 
 /* ---- the application's own network --------------------------------------------------------------
  *

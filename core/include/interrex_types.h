@@ -179,7 +179,9 @@ typedef enum irx_audience {
     X(EOVERFLOW, -18, "OVERFLOW", "events were dropped because the application did not read them") \
     X(ETOOLARGE, -19, "TOO_LARGE", "the size limit is exceeded")                                   \
     X(ETLS, -20, "TLS", "cannot establish a trusted TLS connection to the backend")                \
-    X(EMISSED, -21, "MISSED", "a job's tick was not run, or did not finish")
+    X(EMISSED, -21, "MISSED", "a job's tick was not run, or did not finish")                       \
+    X(ECONFLICT, -22, "JOB_CONFLICT", "the candidates of this election schedule different jobs")   \
+    X(ESKIPPED, -23, "SKIPPED", "a job's tick was skipped, because the job was still running")
 
 /* How the last run of a job ended. */
 #define IRX_JOB_OUTCOME_MAP(X)                                                                     \

@@ -46,6 +46,11 @@ void irx__election_recast(irx_election *e, bool is_candidate, bool overtakes)
     irx__engine_recast(e->engine, is_candidate, overtakes);
 }
 
+bool irx__election_is_at_rest(const irx_election *e)
+{
+    return !e || (!e->active && e->pending == 0);
+}
+
 void irx__election_drop(irx_election *e, bool is_forked)
 {
     if (!is_forked) {

@@ -150,7 +150,9 @@ void irx__drive_commands(irx_election *e)
     }
     irx__flow_advance(e);
     settle(e);
+    irx__locks_advance(e);
     irx__jobs_advance(e);
+    irx__warn_of_need(e);
     if (atomic_exchange(&e->look_asked, false) && e->active) {
         say(e, IRX_IN_HINT);
     }

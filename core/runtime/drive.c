@@ -203,7 +203,10 @@ static void note_record(irx_election *e, const irx_result *result)
             record->beat != e->beat || !irx_id_equal(record->session, e->holder);
         if (has_changed && !irx_id_none(e->holder) && !irx_id_equal(e->holder, e->session) &&
             !irx_id_equal(record->session, e->session)) {
-            atomic_store(&e->sees_life, true);
+            const bool is_news = !atomic_exchange(&e->sees_life, true);
+            if (is_news && e->asks_once) {
+                irx__loop_poke(e->loop, e);
+            }
         }
         e->beat = record->beat;
         e->holder = result->record.session;
@@ -253,6 +256,7 @@ void irx__drive_result(irx_election *e, const irx_result *result)
         }
     }
     irx__value_tell(e);
+    irx__locks_note_answer(e);
 }
 
 void irx__drive_trouble(irx_election *e, const irx_error *why)
@@ -267,7 +271,8 @@ void irx__drive_finish(irx_election *e)
         e->notify = false;
         irx__events_call_ready(&e->events);
     }
-    if (!e->closing || e->active || e->in_flight > 0 || irx__jobs_linger(e)) {
+    if (!e->closing || e->active || e->in_flight > 0 || irx__jobs_linger(e) ||
+        irx__locks_linger(e)) {
         return;
     }
     pthread_mutex_lock(&e->lock);

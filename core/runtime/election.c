@@ -1,4 +1,4 @@
-/* The life of a handle: open, start, stop, close, and its second beginning in the child of a fork.
+/* The life of a handle: open, start, stop, and its second beginning in the child of a fork.
  * It notes what the application wants and lets the loop thread do it. It must never touch the loop
  * thread's own fields, except by a call on that thread. */
 #include "runtime/election.h"
@@ -77,6 +77,7 @@ static void free_shared(irx_election *e)
     free(e->voters);
     irx__saved_free(e);
     irx__jobs_free(e);
+    irx__locks_free(e);
     irx__grouping_free(e);
     if (e->value_event) {
         irx_event_free(&e->value_event->event);
@@ -117,6 +118,7 @@ void irx__election_release(irx_election *e, bool is_forked)
 {
     if (is_forked) {
         irx__jobs_close(e, true);
+        irx__locks_close(e, true);
         irx__grouping_close(e, true);
         irx__events_free_forked(&e->events);
         irx__recorder_free_forked(&e->recorder);
@@ -149,6 +151,7 @@ int irx__election_attach(irx_election *e, irx_error *error)
 void irx__election_detach(irx_election *e)
 {
     irx__jobs_close(e, false);
+    irx__locks_close(e, false);
     irx__grouping_close(e, false);
     irx__heap_remove(&e->loop->deadlines, &e->due);
     irx__hub_leave(e);
@@ -164,12 +167,6 @@ static int attach(void *argument)
 {
     const attachment *what = argument;
     return irx__election_attach(what->election, what->error);
-}
-
-static int detach(void *argument)
-{
-    irx__election_detach(argument);
-    return 0;
 }
 
 static void prepare_engine(irx_election *e)
@@ -352,48 +349,4 @@ int irx_election_stop(irx_election *election)
         irx__loop_poke(election->loop, election);
     }
     return 0;
-}
-
-/* ---- close ----------------------------------------------------------------------------------- */
-
-/* A missed release can leave an election leaderless for its timeout, so a leader waits longer than
- * others. Once one has waited in vain, those closed right after it do not: a process with many
- * elections on a hung store would take that long for each. */
-static void wait_until_quiet(irx_election *e)
-{
-    static _Atomic int64_t hurry_until_ns;
-    const irx_role role = irx__snapshot_read(&e->snapshot).role;
-    const bool leads = role == IRX_ROLE_LEADER || role == IRX_ROLE_DRAINING;
-    const bool hurries = irx__clock_boot_ns() < atomic_load(&hurry_until_ns);
-    struct timespec until =
-        irx__clock_wait_until(leads && !hurries ? IRX__RELEASE_LIMIT_MS : IRX__CLOSE_LIMIT_MS);
-    pthread_mutex_lock(&e->lock);
-    e->close_asked = true;
-    irx__snapshot_withhold(&e->snapshot);
-    pthread_mutex_unlock(&e->lock);
-    irx__loop_poke(e->loop, e);
-    pthread_mutex_lock(&e->lock);
-    while (!e->quiet && !irx__thread_cond_wait(&e->quiet_changed, &e->lock, &until)) {
-        continue;
-    }
-    if (!e->quiet && (leads || hurries)) {
-        atomic_store(&hurry_until_ns,
-                     irx__clock_boot_ns() + IRX__RELEASE_LIMIT_MS * INT64_C(1000000));
-    }
-    pthread_mutex_unlock(&e->lock);
-}
-
-void irx_election_close(irx_election *e)
-{
-    if (!e) {
-        return;
-    }
-    if (atomic_load(&e->forked)) {
-        irx__election_release(e, true);
-        return;
-    }
-    wait_until_quiet(e);
-    irx__loop_call(e->loop, detach, e);
-    irx__runtime_leave(e);
-    irx__election_release(e, false);
 }

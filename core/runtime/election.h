@@ -13,6 +13,7 @@
 #include "runtime/held_back.h"
 #include "runtime/hub.h"
 #include "runtime/jobs.h"
+#include "runtime/locks.h"
 #include "runtime/loop.h"
 #include "runtime/options.h"
 #include "runtime/outbox.h"
@@ -70,7 +71,9 @@ struct irx_election {
     irx__events events;
     irx__recorder recorder;
     irx__counters counters;
-    _Atomic(irx__jobs *) jobs;                /* null: nobody has asked for a tick */
+    _Atomic(irx__jobs *) jobs;     /* null: nobody has asked for a tick */
+    _Atomic(irx__locks *) locks;   /* null: nobody has asked for a lock */
+    _Atomic int64_t unmet_need_ms; /* the first `need_ms` that no lease can meet; -1: reported */
     _Atomic(struct irx__grouping *) grouping; /* null: it is no group of partitions */
     _Atomic bool sees_life;  /* a holder other than this member has renewed, released or claimed */
     _Atomic bool wants_list; /* the application has needed the whole member table */
@@ -81,11 +84,14 @@ struct irx_election {
     irx_engine_options options;
     irx_url url;
     const char *password_oddity; /* of the password in the URL; null: none */
+    bool asks_once;              /* see irx__tick_facts; set before the first start */
     bool label_assumed;          /* none was given */
     const irx_medium_class *class;
     irx__loop *loop;
-    irx_election *owner; /* whose ledger page or sentry this is; null: it is the application's */
+    irx_election
+        *owner; /* whose ledger page, lock or sentry this is; null: it is the application's */
     size_t page;
+    struct irx__lock_key *lock_key; /* null: it is no lock */
 
     /* under the runtime's lock */
     irx_election *next_handle;
@@ -139,10 +145,11 @@ struct irx_election {
     irx__held_back held_back; /* messages that wait for newer rows */
     char meta[IRX_META_MAX];  /* what the seat's points to */
     irx__standing standing;
-    irx__saved *saved; /* null: the application saves nothing */
-    bool drops_jobs;   /* its pages are being closed */
-    uint64_t beat;     /* of the record last received */
-    irx_error story;   /* of the last trouble the medium told */
+    bool preempts_for_job; /* in place of the standing's preference */
+    irx__saved *saved;     /* null: the application saves nothing */
+    bool drops_jobs;       /* its pages are being closed */
+    uint64_t beat;         /* of the record last received */
+    irx_error story;       /* of the last trouble the medium told */
     struct {
         uint64_t id;
         irx_op_kind kind;
@@ -195,6 +202,8 @@ void irx__metrics_read(irx_election *election, irx_metrics *metrics);
 
 /* leading.c: the application lives. */
 void irx__pulse(irx_election *election, int64_t now_ns);
+/* On the loop thread: warns once of a `need_ms` that no lease can meet. */
+void irx__warn_of_need(irx_election *election);
 /* Does the leadership hold, draining included? No pulse; *token (may be null) only if so. */
 bool irx__holds(const irx_election *election, irx_token *token);
 
@@ -208,6 +217,8 @@ irx_election *irx__election_beside(irx_election *owner, const char *name, size_t
                                    irx_error *error);
 /* Makes a stopped one a candidate or a hidden observer. */
 void irx__election_recast(irx_election *election, bool is_candidate, bool overtakes);
+/* Neither started nor about to be, as is a null one. Only the loop thread starts and stops it. */
+bool irx__election_is_at_rest(const irx_election *election);
 /* Frees it without a word to the store. */
 void irx__election_drop(irx_election *election, bool is_forked);
 

@@ -43,6 +43,8 @@ void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
     print_number(to, "since", record->at_ms, !has_run && !record->is_brief);
     print_number(to, "next", record->next, record->next > 0);
     print_text(to, "schedule", record->schedule);
+    print_number(to, "skippedTick", record->skipped, record->skipped != IRX__NO_TICK);
+    print_number(to, "skips", record->skips, true);
     fputc('}', to);
 }
 

@@ -1,4 +1,4 @@
-/* Drives the tick ledger of one election. Requests come from any thread, under the ledger's lock; the
+/* Drives the tick ledger of one election. Requests come from job_calls.c, under the ledger's lock; the
  * loop thread tells the ledger how things stand and carries out what it asks for. The rules are in
  * ticks/rules.c. */
 #include "runtime/jobs.h"
@@ -7,34 +7,14 @@
 #include "engine/session.h"
 #include "os/clock.h"
 #include "runtime/drive.h"
-#include "runtime/election.h"
-#include "runtime/pages.h"
+#include "runtime/jobs_state.h"
 
 #include <stdlib.h>
 
 /* The event queue keeps only its newest warnings, so reports wait here until it has room. */
 enum { WARNINGS_QUEUED_MAX = IRX__EVENTS_KIND / 2, REPORTS_MAX = IRX_JOBS_MAX, AGAIN_MS = 100 };
 
-typedef struct report {
-    struct report *next;
-    struct report *previous;
-    irx_error what;
-} report;
-
-struct irx__jobs {
-    irx_election *owner;
-    pthread_mutex_t lock;
-    irx__ticks *ticks; /* under the lock */
-
-    /* the loop thread's own */
-    irx__pages pages;
-    IRX__QUEUE(report) reports;
-    size_t report_count;
-    bool works; /* it counts as one piece of leader work */
-    bool follows_old;
-    int64_t ask_at_ms;
-    ev_timer timer;
-};
+typedef irx__job_report report;
 
 /* ---- what the ledger asks for ---------------------------------------------------------------- */
 
@@ -61,6 +41,17 @@ static void settle(void *owner, void *cookie, const irx_event *event)
         slot->event = *event;
         irx__drive_hand(((irx__jobs *)owner)->owner, slot);
     }
+}
+
+static irx__lock_state lock(void *owner, const char *job, void *cookie, void **request,
+                            irx_error *why)
+{
+    return irx__locks_take_for_job(((irx__jobs *)owner)->owner, job, cookie, request, why);
+}
+
+static void unlock(void *owner, void *request)
+{
+    irx__locks_release_for_job(((irx__jobs *)owner)->owner, request);
 }
 
 static void discard(void *cookie)
@@ -117,7 +108,8 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 static irx__jobs *make(irx_election *e)
 {
     irx__jobs *jobs = calloc(1, sizeof *jobs);
-    const irx__tick_port port = {jobs, look, write_page, release, settle, keep_report};
+    const irx__tick_port port = {jobs,   look,        write_page, release,
+                                 settle, keep_report, lock,       unlock};
     irx__ticks *ticks = jobs ? irx__ticks_new(&port, IRX_VALUE_MAX) : NULL;
     if (!ticks) {
         free(jobs);
@@ -131,8 +123,7 @@ static irx__jobs *make(irx_election *e)
     return jobs;
 }
 
-/* Under the election's lock. */
-static irx__jobs *get(irx_election *e)
+irx__jobs *irx__jobs_get(irx_election *e)
 {
     if (!atomic_load(&e->jobs)) {
         atomic_store(&e->jobs, make(e));
@@ -175,7 +166,7 @@ void irx__jobs_free(irx_election *e)
 irx_election *irx__jobs_page(irx_election *e, size_t index, bool opens)
 {
     pthread_mutex_lock(&e->lock);
-    const irx__jobs *jobs = opens && e->wanted ? get(e) : atomic_load(&e->jobs);
+    const irx__jobs *jobs = opens && e->wanted ? irx__jobs_get(e) : atomic_load(&e->jobs);
     pthread_mutex_unlock(&e->lock);
     return jobs && index < jobs->pages.count ? jobs->pages.elections[index] : NULL;
 }
@@ -195,7 +186,7 @@ bool irx__jobs_work(const irx_election *e)
 /* ---- the step -------------------------------------------------------------------------------- */
 
 /* Not by the public calls: these would count as the application's sign of life. */
-static irx__tick_facts leadership_of(const irx_election *e)
+irx__tick_facts irx__jobs_leadership(const irx_election *e)
 {
     const irx__view view = irx__snapshot_read(&e->snapshot);
     const int64_t now_ns = irx__clock_boot_ns();
@@ -211,7 +202,7 @@ static irx__tick_facts leadership_of(const irx_election *e)
 static irx__tick_facts facts_of(irx__jobs *jobs)
 {
     irx_election *e = jobs->owner;
-    irx__tick_facts facts = leadership_of(e);
+    irx__tick_facts facts = irx__jobs_leadership(e);
     pthread_mutex_lock(&e->lock);
     facts.is_closing = e->close_asked;
     facts.is_stopping = e->close_asked || !e->wanted || (!e->active && e->pending == 0);
@@ -227,6 +218,8 @@ static irx__tick_facts facts_of(irx__jobs *jobs)
     }
     facts.follows_old = jobs->follows_old;
     facts.patience_ms = 2 * e->options.timeout_ns / 1000000; /* a dead leader is noticed sooner */
+    facts.asks_once = e->asks_once;
+    irx__job_takeover_facts(e, &facts);
     facts.label = e->settings.label;
     const irx_error *trouble = atomic_load(&e->connected) ? &jobs->pages.trouble : &e->story;
     facts.trouble = trouble->code ? trouble->text : NULL;
@@ -272,10 +265,14 @@ void irx__jobs_advance(irx_election *e)
     }
     pthread_mutex_lock(&jobs->lock);
     irx__pages_listen(e, &jobs->pages, jobs->ticks);
+    for (void *cookie; (cookie = irx__locks_next_changed(e));) {
+        irx__ticks_lock_changed(jobs->ticks, cookie);
+    }
     const irx__tick_facts facts = facts_of(jobs);
     irx__tick_needs needs = irx__ticks_advance(jobs->ticks, &facts);
     pthread_mutex_unlock(&jobs->lock);
 
+    irx__job_takeover_advance(e, &jobs->takeover, &jobs->pages, &facts, &needs);
     const bool is_steered =
         irx__pages_steer(e, &jobs->pages, needs.pages, role_for(&facts, &needs));
     set_work(jobs,
@@ -291,95 +288,4 @@ void irx__jobs_advance(irx_election *e)
     }
     wake_at(jobs, needs.wake_ms, facts.now_ms);
     irx__hub_touch(e); /* a close may be waiting for the pages */
-}
-
-/* ---- the application's calls ----------------------------------------------------------------- */
-
-static int check(irx_election *e, const irx_once *once, const uint64_t *ticket, irx_error *error)
-{
-    int failed = irx__enter(e);
-    if (failed) {
-        return irx__error_set(error, failed, "%s", irx_error_text(failed));
-    }
-    failed = irx__once_check(once, error);
-    if (failed) {
-        return failed;
-    }
-    if (!ticket && once->mode <= IRX_ONCE_CATCH_UP) {
-        return irx__error_set(error, IRX_ECONFIG, "a request that may start a run needs a ticket");
-    }
-    if (!e->class->has_value) {
-        return irx__error_set(error, IRX_EUNSUPPORTED,
-                              "%s: does not support a published value, which the job ledger needs",
-                              e->class->schemes[0]);
-    }
-    return 0;
-}
-
-int irx_election_once_begin(irx_election *e, const irx_once *once, uint64_t *ticket,
-                            irx_error *error)
-{
-    int failed = check(e, once, ticket, error);
-    if (failed) {
-        return failed;
-    }
-    pthread_mutex_lock(&e->lock);
-    const bool is_wanted = e->wanted;
-    const uint64_t number = ++e->outbox.last_number;
-    irx__jobs *jobs = is_wanted ? get(e) : NULL;
-    pthread_mutex_unlock(&e->lock);
-    if (!is_wanted) {
-        return irx__error_set(error, IRX_ESTOPPED, "the election is stopped: start it first");
-    }
-    irx__event_slot *told = jobs && ticket ? irx__event_new(IRX_SETTLED, NULL, 0) : NULL;
-    if (!jobs || (ticket && !told)) {
-        return irx__error_set(error, IRX_ENOMEM, "out of memory for a tick");
-    }
-    if (ticket) {
-        *ticket = number;
-    }
-    pthread_mutex_lock(&jobs->lock);
-    failed =
-        irx__ticks_begin(jobs->ticks, once, number, told, irx__clock_boot_ns() / 1000000, error);
-    pthread_mutex_unlock(&jobs->lock);
-    if (failed) {
-        free(told);
-    } else {
-        irx__loop_poke(e->loop, e);
-    }
-    return failed;
-}
-
-int irx_election_once_end(irx_election *e, uint64_t ticket, irx_job_outcome outcome)
-{
-    int code = irx__enter(e);
-    if (code) {
-        return code;
-    }
-    if (outcome < IRX_JOB_DONE || outcome > IRX_JOB_INTERRUPTED) {
-        return IRX_ECONFIG;
-    }
-    irx__jobs *jobs = atomic_load(&e->jobs);
-    if (!jobs) {
-        return IRX_ESTATE;
-    }
-    const irx__tick_facts facts = leadership_of(e);
-    pthread_mutex_lock(&jobs->lock);
-    code = irx__ticks_end(jobs->ticks, ticket, outcome, &facts);
-    pthread_mutex_unlock(&jobs->lock);
-    irx__loop_poke(e->loop, e);
-    return code;
-}
-
-uint64_t irx__jobs_each(irx_election *e, irx__tick_visit *visit, void *argument)
-{
-    irx__jobs *jobs = atomic_load(&e->jobs);
-    if (!jobs) {
-        return 0;
-    }
-    pthread_mutex_lock(&jobs->lock);
-    irx__ticks_each(jobs->ticks, visit, argument);
-    const uint64_t missed = irx__ticks_missed(jobs->ticks);
-    pthread_mutex_unlock(&jobs->lock);
-    return missed;
 }

@@ -1,7 +1,9 @@
 /* Answers "am I the leader?" in the caller's thread, and takes what the application says about its
  * leadership. The answers need no other thread: past the deadline they are no, even if the loop
  * thread stands still. */
+#include "base/error.h"
 #include "os/clock.h"
+#include "runtime/drive.h"
 #include "runtime/election.h"
 
 enum { PULSE_EVERY_NS = 1000000 };
@@ -58,6 +60,37 @@ static bool has_left(int64_t until_ns, int64_t now_ns, int64_t need_ms)
     return until_ns == IRX_NEVER || need_ms <= 0 || (until_ns - now_ns) / 1000000 >= need_ms;
 }
 
+/* A renewal is valid for this long from the moment it was sent, so what remains is always less. */
+static int64_t lease_ms(const irx_election *e)
+{
+    return e->options.timeout_ns / 1000000 * (1000000 - (int64_t)e->options.drift_ppm) / 1000000;
+}
+
+static void note_need(irx_election *e, int64_t need_ms)
+{
+    int64_t none = 0;
+    if (need_ms > 0 && need_ms >= lease_ms(e) && !e->options.kernel && !atomic_load(&e->forked) &&
+        atomic_compare_exchange_strong(&e->unmet_need_ms, &none, need_ms)) {
+        irx__loop_poke(e->loop, e);
+    }
+}
+
+void irx__warn_of_need(irx_election *e)
+{
+    const int64_t need_ms = atomic_load(&e->unmet_need_ms);
+    if (need_ms <= 0) {
+        return;
+    }
+    atomic_store(&e->unmet_need_ms, -1);
+    irx_event event = {.kind = IRX_WARNING};
+    irx__error_set(&event.error, IRX_ECONFIG,
+                   "a leadership check needs %lld ms, but a lease lasts only %lld ms, so the check "
+                   "is always false: ask for less, or raise the option timeout",
+                   (long long)need_ms, (long long)lease_ms(e));
+    event.error.option = "timeout_ms";
+    irx__drive_tell(e, &event);
+}
+
 static bool answer(irx_election *e, bool draining_too, int64_t need_ms, irx_token *token)
 {
     irx__view view = irx__snapshot_read(&e->snapshot);
@@ -65,6 +98,7 @@ static bool answer(irx_election *e, bool draining_too, int64_t need_ms, irx_toke
     note_call(e, now_ns);
     int64_t until_ns = draining_too ? view.valid_until_ns : view.leader_until_ns;
     if (!has_left(until_ns, now_ns, need_ms)) {
+        note_need(e, need_ms);
         return false;
     }
     if (token) {

@@ -214,24 +214,38 @@ static int fail_login(void *argument)
     return 0;
 }
 
-/* In a cluster the pages of the job ledger, and a sentry, have connections of their own, and the same login. */
-static int answer_all(void *argument)
+static int answer(login_call *call)
+{
+    return call->password ? log_in(call) : fail_login(call);
+}
+
+static void answer_beside(irx_election *beside, void *argument)
 {
     login_call call = *(const login_call *)argument;
-    irx_election *owner = call.election;
-    int (*answer)(void *argument) = call.password ? log_in : fail_login;
-    const int code = answer(&call);
-    for (size_t i = 0; code == 0 && (call.election = irx__jobs_page(owner, i, false)); i++) {
-        if (call.election->hub != owner->hub) {
-            answer(&call);
-        }
-    }
-    const irx__grouping *grouping = atomic_load(&owner->grouping);
-    call.election = grouping ? grouping->sentry : NULL;
-    if (code == 0 && call.election && call.election->hub != owner->hub) {
+    if (beside->hub != call.election->hub) {
+        call.election = beside;
         answer(&call);
     }
-    return code;
+}
+
+/* In a cluster the pages of the job ledger, locks and a sentry have connections of their own, and the same login. */
+static int answer_all(void *argument)
+{
+    login_call *call = argument;
+    const int code = answer(call);
+    if (code != 0) {
+        return code;
+    }
+    irx_election *page;
+    for (size_t i = 0; (page = irx__jobs_page(call->election, i, false)); i++) {
+        answer_beside(page, call);
+    }
+    const irx__grouping *grouping = atomic_load(&call->election->grouping);
+    if (grouping && grouping->sentry) {
+        answer_beside(grouping->sentry, call);
+    }
+    irx__locks_each(call->election, answer_beside, call);
+    return 0;
 }
 
 int irx_election_log_in(irx_election *election, const char *username, const char *password,

@@ -3,12 +3,14 @@
 
 #include "base/digits.h"
 #include "base/error.h"
+#include "engine/register.h"
 #include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Whoever takes a page from this member gets this long to write it. Two members that both took it back
@@ -73,19 +75,17 @@ static size_t print_meta(irx_id session, char meta[35])
     return 34;
 }
 
-/* Only this thread starts and stops a page. */
-static bool is_at_rest(const irx_election *page)
-{
-    return !page->active && page->pending == 0;
-}
-
 static void steer(const irx_election *owner, irx__pages *pages, size_t index, irx__page_role role)
 {
     irx_election *page = pages->elections[index];
-    char meta[35];
-    const size_t length = print_meta(owner->session, meta);
-    const bool is_stale = role == IRX__PAGE_OWN && memcmp(page->meta, meta, length) != 0;
-    if (!is_at_rest(page)) {
+    const bool reports = role == IRX__PAGE_WATCH && index == 0 && pages->report;
+    char session[35];
+    const char *meta = reports ? pages->report : session;
+    const size_t length = reports ? strlen(meta) : print_meta(owner->session, session);
+    const bool has_row = role == IRX__PAGE_OWN || reports;
+    const bool is_stale = has_row ? page->options.hidden || memcmp(page->meta, meta, length) != 0
+                                  : !page->options.hidden;
+    if (!irx__election_is_at_rest(page)) {
         if (pages->roles[index] != role || is_stale) {
             irx_election_stop(page);
         }
@@ -98,6 +98,10 @@ static void steer(const irx_election *owner, irx__pages *pages, size_t index, ir
     memcpy(page->meta, meta, length);
     page->seat.meta_length = length;
     irx__election_recast(page, role == IRX__PAGE_OWN, can_overtake(page));
+    if (reports) {
+        page->options.hidden = false;
+        irx__engine_show(page->engine);
+    }
     irx_election_start(page);
 }
 
@@ -117,7 +121,7 @@ bool irx__pages_steer(irx_election *owner, irx__pages *pages, size_t count, irx_
 bool irx__pages_act_as(const irx__pages *pages, irx__page_role role)
 {
     for (size_t i = 0; i < pages->count; i++) {
-        if (pages->roles[i] == role && !is_at_rest(pages->elections[i])) {
+        if (pages->roles[i] == role && !irx__election_is_at_rest(pages->elections[i])) {
             return true;
         }
     }
@@ -235,6 +239,8 @@ void irx__pages_listen(irx_election *owner, irx__pages *pages, irx__ticks *ticks
 
 void irx__pages_close(irx__pages *pages, bool is_forked)
 {
+    free(pages->report);
+    pages->report = NULL;
     while (pages->count > 0) {
         irx__election_drop(pages->elections[--pages->count], is_forked);
     }

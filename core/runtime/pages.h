@@ -15,6 +15,7 @@ typedef struct irx__pages {
     size_t count;
     int64_t yields_until_ns; /* no page is claimed before */
     irx_error trouble;       /* the last, until a page is written or read; code 0: none */
+    char *report;            /* JSON for the first page's row while it is watched; null: no row */
     irx_id writer;           /* the last leader that was seen to use the ledger */
 } irx__pages;
 

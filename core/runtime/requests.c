@@ -215,12 +215,8 @@ int irx_election_send(irx_election *e, irx_audience audience, irx_id member, con
     return ask(e, request, member, ticket);
 }
 
-int irx__ask_to_yield(irx_election *e, uint64_t term, irx_id successor, uint64_t *ticket)
+static int ask_to_yield(irx_election *e, uint64_t term, irx_id successor, uint64_t *ticket)
 {
-    int failed = irx__enter(e);
-    if (failed) {
-        return failed;
-    }
     if (!e->class->send) {
         return IRX_EUNSUPPORTED;
     }
@@ -232,6 +228,17 @@ int irx__ask_to_yield(irx_election *e, uint64_t term, irx_id successor, uint64_t
         request->token.term = term;
     }
     return ask(e, request, (irx_id){0, 0}, ticket);
+}
+
+int irx__ask_to_yield(irx_election *e, uint64_t term, irx_id successor, uint64_t *ticket)
+{
+    const int failed = irx__enter(e);
+    return failed ? failed : ask_to_yield(e, term, successor, ticket);
+}
+
+int irx__ask_to_yield_quietly(irx_election *e, uint64_t term, irx_id successor)
+{
+    return ask_to_yield(e, term, successor, NULL);
 }
 
 int irx_election_ask_to_yield(irx_election *e, irx_id successor, uint64_t *ticket)

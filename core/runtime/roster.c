@@ -85,7 +85,7 @@ bool irx__roster_takes_front(irx_election *e)
         }
     }
     return !atomic_load(&e->wants_list) && !e->owner && !e->options.hidden &&
-           irx__preference_is_default(e->standing.preference) &&
+           irx__preference_is_default(e->standing.preference) && !e->preempts_for_job &&
            !irx_id_equal(e->holder, e->session);
 }
 

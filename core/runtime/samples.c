@@ -25,6 +25,7 @@ typedef struct facts {
     double unowned;
     uint64_t work_failures; /* not in irx_metrics, which callers allocate and so cannot grow */
     irx__job_samples jobs;
+    bool has_job_conflict;
     const char *job_names; /* their copy behind the samples */
 } facts;
 
@@ -74,6 +75,11 @@ static double owned(const facts *f)
 static double unowned(const facts *f)
 {
     return f->unowned;
+}
+
+static double job_conflict(const facts *f)
+{
+    return f->has_job_conflict;
 }
 
 #define GAUGE(name, read, help) {{name, "gauge", NULL, help}, read, 0, 0}
@@ -129,6 +135,11 @@ static const row table[] = {
               "1 if this process ran the job's last run, else 0"),
     JOB_GAUGE("interrex_job_overdue_seconds", IRX__JOB_OVERDUE,
               "How long the job's next tick has been overdue; absent if its schedule is unknown"),
+    JOB_GAUGE("interrex_job_skipped_ticks", IRX__JOB_SKIPS,
+              "Ticks skipped because the job was still running; absent before the first"),
+    GAUGE("interrex_job_conflict", job_conflict,
+          "1 while this process and another candidate schedule different jobs, so that one cannot "
+          "run"),
     GAUGE("interrex_partitions", partitions, "Partitions of the group"),
     GAUGE("interrex_partitions_owned", owned, "Partitions that this process leads"),
     GAUGE("interrex_partitions_unowned", unowned, "Partitions that no member is known to lead"),
@@ -235,6 +246,7 @@ static bool note(irx_election *e, facts *f)
     const bool is_told = wanted || f->status.role != IRX_ROLE_STOPPED;
     if (is_told) {
         irx__job_samples_take(e, &f->jobs);
+        f->has_job_conflict = irx_election_job_conflict(e, NULL);
     }
     return is_told;
 }

@@ -18,10 +18,13 @@ irx__standing irx__standing_of(const irx__settings *settings)
 void irx__standing_apply(irx_election *e)
 {
     const irx__standing *standing = &e->standing;
-    e->seat.meta_length =
-        irx__preference_append(standing->preference, e->meta, standing->meta_length);
-    irx__engine_prefer(e->engine, standing->preference,
-                       e->options.candidate && standing->is_eligible);
+    const irx__preference highest = {IRX_PRIORITY_MAX, true, standing->preference.is_newest_first};
+    const irx__preference preference =
+        e->preempts_for_job && irx__preference_fits(highest, standing->meta_length)
+            ? highest
+            : standing->preference;
+    e->seat.meta_length = irx__preference_append(preference, e->meta, standing->meta_length);
+    irx__engine_prefer(e->engine, preference, e->options.candidate && standing->is_eligible);
     if (e->active) {
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_META});
     }

@@ -128,7 +128,14 @@ static void write_state(FILE *to, const state *s)
     }
     fputs("],\"history\":[", to);
     write_history(to, s->history);
-    fputs("],\"jobs\":", to);
+    irx_error conflict;
+    fputs("],\"jobConflict\":", to);
+    if (irx_election_job_conflict(s->election, &conflict)) {
+        irx__json_text(to, conflict.text, strlen(conflict.text));
+    } else {
+        fputs("null", to);
+    }
+    fputs(",\"jobs\":", to);
     fprintf(to, ",\"jobCount\":%zu,\"partitions\":", irx__jobs_print(to, s->election, JOBS_MAX));
     irx__ownership_print(to, &s->ownership, MEMBERS_MAX);
     fputc('}', to);
@@ -182,4 +189,16 @@ void irx__state_look(irx_election *election)
 bool irx__state_sees_life(const irx_election *election)
 {
     return atomic_load(&election->sees_life);
+}
+
+bool irx__state_holder_lives(const irx_election *e)
+{
+    const bool is_other = !irx_id_none(e->holder) && !irx_id_equal(e->holder, e->session);
+    return irx__state_sees_life(e) ||
+           (e->options.kernel && is_other && irx__roster_find(e, e->holder));
+}
+
+void irx__state_ask_once(irx_election *election)
+{
+    election->asks_once = true;
 }

@@ -16,13 +16,20 @@ int32_t irx__state_priority(irx_election *election, irx_id session);
 /* When the leader was last seen to renew, by the boot clock. It need not have a row for that. */
 int64_t irx__state_renewed_ns(irx_election *election);
 
+/* Before the first start: this member leaves after one tick, so it waits for its turn to lead. */
+void irx__state_ask_once(irx_election *election);
+
 /* Has the record read now, instead of at the next poll. */
 void irx__state_look(irx_election *election);
 /* Has another holder of the record renewed or released it, or taken it over, since it was first read? */
 bool irx__state_sees_life(const irx_election *election);
+/* On the loop thread: likewise, or where the kernel holds the record, does its holder have a row? */
+bool irx__state_holder_lives(const irx_election *election);
 
 /* As irx_election_ask_to_yield, but IRX_ENOMEMBER unless the leader has this term (0: any). It can
  * be repeated without ending a later leadership. */
 int irx__ask_to_yield(irx_election *election, uint64_t term, irx_id successor, uint64_t *ticket);
+/* Likewise without a ticket, for the library itself: it is no sign of the application's life. */
+int irx__ask_to_yield_quietly(irx_election *election, uint64_t term, irx_id successor);
 
 #endif

@@ -1,11 +1,7 @@
-/* Takes the calls of one job as far as they can go: applies the rules' verdicts to its record, and
- * answers a call once the write that carries it is confirmed. A record that changes here is
- * tentative. If its write fails, the page is loaded again and every call is judged anew. */
+/* Takes the calls of one job as far as they can go: applies the rules' verdicts, and
+ * answers a call once the write that carries it is confirmed. If a write fails, the page is loaded again and every call is judged anew. */
 #include "base/error.h"
 #include "ticks/internal.h"
-
-#include <stdlib.h>
-#include <string.h>
 
 enum { ASK_AGAIN_MS = 2000 };
 
@@ -48,25 +44,6 @@ static bool holds(const irx__tick_facts *facts, irx_token token)
     return facts->holds && facts->token.term == token.term;
 }
 
-static void wake_by(irx__ticks *ticks, int64_t at_ms)
-{
-    ticks->deadline_ms = at_ms < ticks->deadline_ms ? at_ms : ticks->deadline_ms;
-}
-
-/* ---- finding a page -------------------------------------------------------------------------- */
-
-/* Has the store shown every page, and with `owned`, are they all ours? */
-static bool knows_all(const irx__ticks *ticks, bool owned)
-{
-    for (size_t i = 0; i < ticks->page_count; i++) {
-        const irx__page *page = &ticks->pages[i];
-        if (!page->is_read || !page->is_loaded || (owned && page->term == 0)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool has_foreign_page(const irx__ticks *ticks)
 {
     for (size_t i = 0; i < ticks->page_count; i++) {
@@ -77,82 +54,50 @@ static bool has_foreign_page(const irx__ticks *ticks)
     return false;
 }
 
-/* The first page with room. Null: not yet, or with *is_full never. */
-static irx__page *page_for(irx__ticks *ticks, const irx__call *call, bool *is_full)
-{
-    const size_t bytes = irx__record_bytes(call->once.job, call->once.schedule);
-    *is_full = ticks->placed >= IRX_JOBS_MAX;
-    for (size_t i = 0; i < ticks->page_count && !*is_full; i++) {
-        irx__page *page = &ticks->pages[i];
-        if (page->reserved + bytes <= ticks->page_bytes) {
-            return irx__page_is_writable(ticks, page) ? page : NULL;
-        }
-    }
-    *is_full = *is_full || ticks->page_count == IRX__PAGES_MAX;
-    irx__page *last = &ticks->pages[ticks->page_count - 1];
-    if (!*is_full && irx__page_is_writable(ticks, last)) {
-        last->has_more = last->is_dirty = true;
-    }
-    return NULL;
-}
-
-/* ---- changing a record ----------------------------------------------------------------------- */
-
-static void stage(irx__call *call, irx__page *page)
-{
-    call->is_written = page->is_dirty = true;
-}
+/* ---- one call -------------------------------------------------------------------------------- */
 
 static void record_call(irx__ticks *ticks, irx__call *call, irx__verdict verdict)
 {
-    irx__job *job = call->job;
-    irx__tick_record *record = &job->record;
-    bool is_full = false;
-    irx__page *page = job->page ? job->page : page_for(ticks, call, &is_full);
-    if (is_full) {
-        irx_error error;
-        irx__error_set(&error, IRX_EFULL,
-                       "no room for another job: an election records up to %d jobs, and fewer with "
-                       "very long names; reset unused jobs, or use another election",
-                       IRX_JOBS_MAX);
+    irx_error error;
+    if (irx__record_verdict(ticks, call, verdict, &error) != 0) {
         finish(ticks, call, &error);
-        return;
     }
-    if (!page || !irx__page_is_writable(ticks, page)) {
-        return;
-    }
-    char *schedule = call->once.schedule ? strdup(call->once.schedule) : NULL;
-    if (call->once.schedule && !schedule) {
-        fail(ticks, call, IRX_ENOMEM, "out of memory for a tick");
-        return;
-    }
-    irx__report_before_write(ticks, call, record);
-    if (verdict == IRX__START) {
-        irx__runs_note_open(job);
-        irx__tick_start(call, record, &ticks->facts);
-    } else {
-        call->token = (irx_token){0};
-        record->at_ms = job->page ? record->at_ms : call->once.tick;
-        record->is_brief = false;
-    }
-    free(record->schedule);
-    record->schedule = schedule;
-    record->next = call->once.next;
-    irx__job_place(ticks, job, page);
-    stage(call, page);
 }
 
-/* ---- one call -------------------------------------------------------------------------------- */
-
-static void advance_reset(irx__ticks *ticks, irx__call *call)
+static void set_watching(irx__ticks *ticks, irx__call *call, bool is_watching)
 {
-    irx__job *job = call->job;
-    if (!job->page && knows_all(ticks, true)) {
-        finish(ticks, call, NULL);
-    } else if (job->page && irx__page_is_writable(ticks, job->page)) {
-        /* The job stays on its page until the write ends, so that the call hears of that. */
-        job->is_removed = true;
-        stage(call, job->page);
+    if (is_watching || call->is_watching) {
+        call->deadline_ms = ticks->facts.now_ms + call->once.grace_ms;
+    }
+    call->is_watching = is_watching;
+}
+
+/* The standbys learn from the record why the tick waits. A run of this leadership shows there already. */
+static void show_waiting(irx__ticks *ticks, irx__call *call)
+{
+    const irx__tick_record *record = &call->job->record;
+    const uint64_t term = ticks->facts.token.term;
+    const bool runs = record->outcome == IRX_JOB_RUNNING && record->term == term;
+    if (!runs && !(record->is_blocked && irx__scheduled_by(record, term))) {
+        record_call(ticks, call, IRX__OCCUPIED);
+    }
+}
+
+static void try_to_start(irx__ticks *ticks, irx__call *call)
+{
+    irx_error why;
+    if (irx__scheduled_holds_back(ticks, call)) {
+        return;
+    }
+    const irx__verdict verdict = irx__overlap_judge(ticks, call, &why);
+    if (verdict == IRX__START) {
+        record_call(ticks, call, verdict);
+    } else if (verdict == IRX__REFUSE) {
+        finish(ticks, call, &why);
+    } else if (verdict == IRX__OCCUPIED && irx__overlap_skips(ticks, call)) {
+        record_call(ticks, call, IRX__PASS);
+    } else if (verdict == IRX__OCCUPIED) {
+        show_waiting(ticks, call);
     }
 }
 
@@ -167,18 +112,22 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
         return false;
     }
     if (call->once.mode == IRX_ONCE_READ) {
-        if (knows_all(ticks, facts->leads)) {
+        if (irx__pages_are_known(ticks, facts->leads)) {
             finish(ticks, call, NULL);
         }
         return false;
     }
-    if (call->once.mode == IRX_ONCE_RESET) {
-        advance_reset(ticks, call);
+    if (call->once.mode == IRX_ONCE_RESET || call->once.mode == IRX_ONCE_WITHDRAW) {
+        const bool resets = call->once.mode == IRX_ONCE_RESET;
+        if (resets ? irx__record_reset(ticks, call) : irx__record_withdraw(ticks, call)) {
+            finish(ticks, call, NULL);
+            return false;
+        }
         return true;
     }
     /* A leader judges by what it owns: anything else may be out of date. */
     const bool is_unknown =
-        !job->page && !knows_all(ticks, facts->leads) && IRX__RULE(TICK_ALL_PAGES);
+        !job->page && !irx__pages_are_known(ticks, facts->leads) && IRX__RULE(TICK_ALL_PAGES);
     if (is_unknown || (job->page && facts->leads && job->page->term == 0)) {
         return true;
     }
@@ -189,10 +138,7 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
     const irx__verdict verdict = irx__tick_judge(call, job->page ? &job->record : NULL, facts);
     call->is_judged = true;
     call->is_first = call->is_first || !job->page;
-    if (verdict == IRX__WATCH || call->is_watching) {
-        call->deadline_ms = facts->now_ms + call->once.grace_ms;
-    }
-    call->is_watching = verdict == IRX__WATCH;
+    set_watching(ticks, call, verdict == IRX__WATCH || irx__overlap_is_queued(call, facts));
     if (verdict == IRX__SKIP) {
         irx__report_overtaken(ticks, call, &job->record);
         finish(ticks, call, NULL);
@@ -204,9 +150,15 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
         return false;
     }
     if (call->once.trust_leader && facts->leader_is_silent && facts->now_ms < call->leaves_ms) {
-        wake_by(ticks, call->leaves_ms);
+        irx__ticks_wake_by(ticks, call->leaves_ms);
     }
-    if (!is_behind && (verdict == IRX__START || verdict == IRX__NOTE)) {
+    if (irx__overlap_skips(ticks, call)) {
+        record_call(ticks, call, IRX__PASS);
+    } else if (verdict == IRX__WAIT) {
+        irx__scheduled_wait(ticks, call);
+    } else if (!is_behind && verdict == IRX__START) {
+        try_to_start(ticks, call);
+    } else if (!is_behind && verdict == IRX__NOTE) {
         record_call(ticks, call, verdict);
     }
     return true;
@@ -228,7 +180,7 @@ static void expire(irx__ticks *ticks, irx__job *job)
         } else if (call->is_watching) {
             continue;
         } else if (facts->now_ms < call->deadline_ms) {
-            wake_by(ticks, call->deadline_ms);
+            irx__ticks_wake_by(ticks, call->deadline_ms);
         } else if (waits) {
             irx__report_timeout(ticks, call, &error);
             finish(ticks, call, &error);
@@ -243,6 +195,7 @@ static void end_call(irx__ticks *ticks, irx__call *call, irx_job_outcome outcome
     call->duration_ms = call->state == IRX__CALL_RUNNING ? now_ms - call->began_ms : -1;
     call->outcome = outcome;
     call->is_watching = false;
+    irx__call_needs_pages(ticks, call, call->once.mode == IRX_ONCE_RESET);
     call->deadline_ms = now_ms + call->once.grace_ms;
     set_state(ticks, call, IRX__CALL_ENDING);
 }
@@ -254,7 +207,7 @@ static bool awaits_attempt(irx__ticks *ticks, const irx__job *job)
         return false;
     }
     if (ticks->facts.now_ms < job->awaited_until_ms) {
-        wake_by(ticks, job->awaited_until_ms);
+        irx__ticks_wake_by(ticks, job->awaited_until_ms);
         return true;
     }
     for (const irx__call *call = job->calls.first; call; call = call->next) {
@@ -288,8 +241,10 @@ void irx__job_advance(irx__ticks *ticks, irx__job *job)
                 }
             }
         }
+        irx__scheduled_mark(ticks, job);
     }
     expire(ticks, job);
+    irx__overlap_release(ticks, job);
 }
 
 /* ---- what happens ---------------------------------------------------------------------------- */
@@ -332,16 +287,27 @@ void irx__jobs_written(irx__ticks *ticks, const irx__job_list *jobs, bool confir
     }
 }
 
-int irx__ticks_end(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome,
+/* The member lost its leadership and regained it, and no other has led the ledger in between: that one
+ * would have marked the run as interrupted. */
+static bool is_still_recorded(const irx__call *call, const irx__tick_facts *facts)
+{
+    const irx__job *job = call->job;
+    return facts->holds && job->page && job->page->term > 0 && job->page->is_loaded &&
+           irx__tick_is_own(call, &job->record) && job->record.outcome == IRX_JOB_RUNNING &&
+           IRX__RULE(TICK_FINISHED);
+}
+
+static int end_run(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome, bool is_complete,
                    const irx__tick_facts *facts)
 {
     irx__call *call = irx__call_find(ticks, ticket);
     if (!call || call->state == IRX__CALL_ENDING) {
         return IRX_ESTATE;
     }
-    /* An error during a handover is most likely the function's answer to it. */
-    const bool is_over = outcome == IRX_JOB_DONE ? !holds(facts, call->token)
-                                                 : !facts->leads || !holds(facts, call->token);
+    /* A function that returns after a loss, or fails during a handover, most likely reacts to it. */
+    const bool is_lost =
+        !holds(facts, call->token) && !(is_complete && is_still_recorded(call, facts));
+    const bool is_over = is_lost || (outcome != IRX_JOB_DONE && !facts->leads);
     const bool is_interrupted = call->state != IRX__CALL_RUNNING ||
                                 outcome == IRX_JOB_INTERRUPTED ||
                                 (is_over && IRX__RULE(TICK_DEPOSED));
@@ -352,4 +318,15 @@ int irx__ticks_end(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome,
     end_call(ticks, call, is_interrupted ? IRX_JOB_INTERRUPTED : outcome, facts->now_ms);
     irx__job_stir(ticks, call->job);
     return is_interrupted ? IRX_ENOTLEADER : 0;
+}
+
+int irx__ticks_end(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome,
+                   const irx__tick_facts *facts)
+{
+    return end_run(ticks, ticket, outcome, false, facts);
+}
+
+int irx__ticks_complete(irx__ticks *ticks, uint64_t ticket, const irx__tick_facts *facts)
+{
+    return end_run(ticks, ticket, IRX_JOB_DONE, true, facts);
 }

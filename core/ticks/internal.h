@@ -24,6 +24,7 @@ typedef struct irx__call {
     struct irx__call *next_in_bucket;
     irx__job *job;
     irx_once once;
+    irx_overlap overlap;
     uint64_t ticket;
     void *cookie;
     bool is_settled;
@@ -32,6 +33,9 @@ typedef struct irx__call {
     bool is_judged;   /* at least once */
     bool is_first;    /* it has waited while its job had no record */
     bool is_watching; /* a live leader runs its tick, so its grace period stands still */
+    bool is_skipped;  /* it was due during a run, and is to be recorded as skipped */
+    bool wants_lock;
+    bool needs_pages; /* even without leadership */
     irx_token token;  /* under which it last tried to record a run; term 0: never */
     uint32_t attempt; /* likewise */
     int64_t began_ms; /* of the run */
@@ -58,6 +62,12 @@ struct irx__job {
     int64_t awaited_tick;     /* interrupted here, and about to be asked for again, */
     int64_t awaited_until_ms; /* by then; 0: none */
     uint64_t reported[2];     /* hashes of its last reports: a refused write must not repeat them */
+    void *lock;               /* the request for its lock; null: none */
+    bool is_scheduled;        /* this member has asked for it */
+    bool is_declared;         /* with a schedule, so it will ask again until it withdraws the job */
+    bool has_reported_skip;   /* since its last start */
+    uint64_t stranded_term;   /* of the leader that left a tick unanswered; 0: none */
+    int64_t stranded_until_ms;
     IRX__QUEUE(irx__call) calls;
     char name[];
 };
@@ -94,9 +104,14 @@ struct irx__ticks {
     irx__job *stirred; /* to be looked at */
     irx__job *last_stirred;
     size_t call_count;
-    size_t resets;
-    size_t busy; /* calls that run a tick, or record its end */
+    size_t resets; /* calls that need the pages */
+    size_t busy;   /* calls that run a tick, or record its end */
     int64_t deadline_ms;
+    int64_t lock_refused_until_ms; /* 0: no lock was ever refused */
+    bool schedules;                /* any job */
+    bool declares;                 /* any job with a schedule */
+    int64_t schedules_since_ms;    /* by the wall clock */
+    bool has_stranded;
     uint64_t missed;
     irx__tick_facts facts; /* of the last advance */
 };
@@ -105,7 +120,7 @@ struct irx__ticks {
 
 /* Makes the job if it is unknown. Null without memory. */
 irx__job *irx__job_get(irx__ticks *ticks, const char *name);
-/* Frees a job that has neither a record nor a call. */
+/* Frees a job that has neither a record nor a call, unless a scheduler or a conflict needs it. */
 void irx__job_tidy(irx__ticks *ticks, irx__job *job);
 /* Moves the job to a page, or with null takes its record away. */
 void irx__job_place(irx__ticks *ticks, irx__job *job, irx__page *page);
@@ -114,6 +129,7 @@ void irx__jobs_stir(irx__ticks *ticks, const irx__job_list *jobs);
 /* Null: none is left. */
 irx__job *irx__job_take_stirred(irx__ticks *ticks);
 irx__call *irx__call_find(const irx__ticks *ticks, uint64_t ticket);
+void irx__call_needs_pages(irx__ticks *ticks, irx__call *call, bool needs);
 void irx__call_free(irx__ticks *ticks, irx__call *call);
 
 /* page.c */
@@ -129,16 +145,21 @@ char *irx__page_print(const irx__ticks *ticks, const irx__page *page, size_t *le
 
 typedef enum irx__verdict {
     IRX__WAIT,
-    IRX__WATCH, /* wait while a live leader runs it */
-    IRX__SKIP,  /* nothing is to be done here */
-    IRX__LEAVE, /* stop waiting for a leader that does not use the ledger, and report that */
-    IRX__START, /* record a run */
-    IRX__NOTE   /* record the schedule alone */
+    IRX__WATCH,    /* wait while a live leader runs it */
+    IRX__SKIP,     /* nothing is to be done here */
+    IRX__LEAVE,    /* stop waiting for a leader that does not use the ledger, and report that */
+    IRX__START,    /* record a run */
+    IRX__NOTE,     /* record the schedule alone */
+    IRX__PASS,     /* record the tick as skipped */
+    IRX__OCCUPIED, /* wait for a run of the job, or for its lock's holder */
+    IRX__REFUSE    /* fail, because there can be no lock */
 } irx__verdict;
 
 /* What becomes of a waiting call. `record` is null for a job without one. */
 irx__verdict irx__tick_judge(const irx__call *call, const irx__tick_record *record,
                              const irx__tick_facts *facts);
+/* Is this tick a time, and not a counter? */
+bool irx__tick_is_time(int64_t tick);
 /* Is this the record that the call wrote? */
 bool irx__tick_is_own(const irx__call *call, const irx__tick_record *record);
 /* Is the recorded tick so far ahead that the call disregards it? */
@@ -166,6 +187,9 @@ void irx__report_interrupted(irx__ticks *ticks, irx__job *job);
 void irx__report_cut_short(irx__ticks *ticks, const irx__call *call);
 /* The runs from the record's `open` on. */
 void irx__report_left_open(irx__ticks *ticks, irx__job *job);
+/* Once per run. */
+void irx__report_skipped(irx__ticks *ticks, const irx__call *call);
+void irx__report_no_lock(irx__ticks *ticks, const irx__call *call, const irx_error *why);
 /* Why the call's grace period ran out. */
 void irx__report_timeout(irx__ticks *ticks, const irx__call *call, irx_error *error);
 
@@ -178,6 +202,44 @@ void irx__runs_mark_interrupted(irx__ticks *ticks, irx__job *job);
 /* Records the end of a call's run, or waits for its page. False: there is nothing to record. */
 bool irx__runs_record_end(irx__ticks *ticks, irx__call *call);
 
+/* overlap.c */
+
+/* A call has just been added to its job. */
+void irx__overlap_admit(irx__call *call);
+/* Is the call to be recorded as skipped now? */
+bool irx__overlap_skips(irx__ticks *ticks, irx__call *call);
+/* For a call that could start: START, WAIT, OCCUPIED, or REFUSE with *why. */
+irx__verdict irx__overlap_judge(irx__ticks *ticks, irx__call *call, irx_error *why);
+/* Does the record show that the leader keeps this call's tick for after a run? */
+bool irx__overlap_is_queued(const irx__call *call, const irx__tick_facts *facts);
+/* Gives the job's lock back unless a call needs it. */
+void irx__overlap_release(irx__ticks *ticks, irx__job *job);
+
+/* scheduled.c */
+
+/* Does the leader of this term have the record's job? */
+bool irx__scheduled_by(const irx__tick_record *record, uint64_t term);
+/* A call has just been added to its job. */
+void irx__scheduled_admit(irx__ticks *ticks, const irx__call *call);
+bool irx__scheduled_needs_mark(const irx__ticks *ticks, const irx__job *job);
+void irx__scheduled_mark(irx__ticks *ticks, irx__job *job);
+/* Must a call that could start leave a standby time to take over, for earlier ticks that it has? */
+bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call);
+/* A standby's call waits for the leader. */
+void irx__scheduled_wait(irx__ticks *ticks, const irx__call *call);
+/* Sets `seeks_leadership` and `conflict`. */
+void irx__scheduled_decide(irx__ticks *ticks, irx__tick_needs *needs);
+
+/* records.c: tentative changes of a job's record. */
+
+/* Has the store shown every page, and with `owned`, are they all ours? */
+bool irx__pages_are_known(const irx__ticks *ticks, bool owned);
+/* Writes a verdict of START, NOTE, PASS or OCCUPIED, if the page allows that now. IRX_EFULL, IRX_ENOMEM. */
+int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict, irx_error *error);
+/* Carry out IRX_ONCE_RESET and IRX_ONCE_WITHDRAW. True: there is nothing to write. */
+bool irx__record_reset(irx__ticks *ticks, irx__call *call);
+bool irx__record_withdraw(irx__ticks *ticks, irx__call *call);
+
 /* calls.c */
 
 void irx__job_advance(irx__ticks *ticks, irx__job *job);
@@ -186,6 +248,7 @@ void irx__jobs_written(irx__ticks *ticks, const irx__job_list *jobs, bool confir
 
 /* ticks.c */
 
+void irx__ticks_wake_by(irx__ticks *ticks, int64_t at_ms);
 bool irx__page_is_writable(const irx__ticks *ticks, const irx__page *page);
 
 #endif

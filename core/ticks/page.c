@@ -10,7 +10,8 @@
 #include <string.h>
 #include <yyjson/yyjson.h>
 
-/* Keys, punctuation, the longest numbers and the runner. The steps take what the others leave. */
+/* Keys, punctuation, the longest numbers and the runner. The steps and the counts of skips take what the
+ * others leave, because every release must find the same room on a page. */
 enum { RECORD_BYTES = 264 + IRX__RUNNER_MAX };
 
 /* What is printed of a record. */
@@ -78,6 +79,10 @@ static bool read_record(yyjson_val *object, irx__tick_record *record)
         .at_ms = number_of(object, "at", 0),
         .duration_ms = number_of(object, "ms", -1),
         .term = (uint64_t)number_of(object, "term", 0),
+        .by = number_of(object, "by", -1),
+        .skipped = number_of(object, "skipped", IRX__NO_TICK),
+        .skips = number_of(object, "skips", 0),
+        .is_blocked = yyjson_is_true(yyjson_obj_get(object, "blocked")),
         .attempt = attempt < INT32_MAX ? (uint32_t)attempt : INT32_MAX,
         .outcome = outcome_of(outcome),
         .is_brief = !outcome,
@@ -183,6 +188,9 @@ static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__
         {"term", (int64_t)record->term, 0},
         {"attempt", record->attempt, 0},
         {"open", record->open, IRX__NO_TICK},
+        {"by", record->by == (int64_t)record->term ? -1 : record->by, -1},
+        {"skipped", record->skipped, IRX__NO_TICK},
+        {"skips", is_tight ? 0 : record->skips, 0},
     };
     bool ok = !record->schedule || yyjson_mut_obj_add_str(document, to, "rule", record->schedule);
     const bool is_brief = record->is_brief || (is_tight && record->schedule && record->next > 0);
@@ -197,6 +205,9 @@ static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__
     for (size_t i = 0; ok && i < sizeof numbers / sizeof numbers[0]; i++) {
         ok = numbers[i].value == numbers[i].absent ||
              yyjson_mut_obj_add_int(document, to, numbers[i].key, numbers[i].value);
+    }
+    if (record->is_blocked) {
+        ok = ok && yyjson_mut_obj_add_true(document, to, "blocked");
     }
     if (how == WHOLE && record->steps[0].count > 0) {
         ok = ok && add_steps(document, to, record->steps);

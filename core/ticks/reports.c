@@ -84,7 +84,8 @@ void irx__report_overtaken(irx__ticks *ticks, const irx__call *call, const irx__
     const irx_once *once = &call->once;
     const bool is_unnoticed = once->next == 0 || (call->is_first && IRX__RULE(TICK_FIRST));
     if (once->mode == IRX_ONCE_RUN && is_unnoticed && once->window == 0 &&
-        irx__steps_pass_over(record, once->tick) && IRX__RULE(TICK_OVERTAKEN)) {
+        once->tick > record->skipped && irx__steps_pass_over(record, once->tick) &&
+        IRX__RULE(TICK_OVERTAKEN)) {
         report(ticks, call->job, once->tick, "was missed: a later tick was started first");
     }
 }
@@ -96,6 +97,32 @@ void irx__report_left(irx__ticks *ticks, const irx__call *call)
                "was not recorded: the leader does not use the job ledger; check that it schedules "
                "this job");
     }
+}
+
+void irx__report_skipped(irx__ticks *ticks, const irx__call *call)
+{
+    irx_error error;
+    const bool is_full =
+        call->overlap == IRX_OVERLAP_WAIT || call->overlap == IRX_OVERLAP_PREFER_WAIT;
+    if (!call->job->has_reported_skip && !ticks->facts.asks_once) {
+        call->job->has_reported_skip = true;
+        describe(&error, IRX_ESKIPPED, call->job->name, call->once.tick,
+                 is_full ? "was skipped, because too many ticks wait for the job's run; so may "
+                           "further ones be"
+                         : "was skipped, because the job is still running; so are further ticks "
+                           "until that run ends");
+        ticks->port.report(ticks->port.owner, &error);
+    }
+}
+
+void irx__report_no_lock(irx__ticks *ticks, const irx__call *call, const irx_error *why)
+{
+    irx_error error;
+    irx__error_set(&error, why->code,
+                   "job \"%.*s\" and any others run without a lock, so a run may overlap one that "
+                   "a former leader has not finished: %s",
+                   shown(call->job->name), call->job->name, why->text);
+    ticks->port.report(ticks->port.owner, &error);
 }
 
 static void report_attempt(irx__ticks *ticks, irx__job *job, int64_t tick, const char *runner,
@@ -142,8 +169,15 @@ static const char *cause(const irx__ticks *ticks, const irx__call *call)
     if (facts->leader_term == 0) {
         return "there is no leader";
     }
-    if (call->once.retry && record->outcome == IRX_JOB_RUNNING) {
+    if ((call->once.retry || call->overlap != IRX_OVERLAP_ALLOW) &&
+        (record->outcome == IRX_JOB_RUNNING || record->is_blocked)) {
         return "an earlier run has not finished";
+    }
+    if (call->job->lock) {
+        return "the job's lock could not be taken in time";
+    }
+    if (call->job->stranded_term > 0) {
+        return "the leader does not schedule this job, and leadership did not move";
     }
     return facts->leads ? "the ledger could not be written in time"
                         : "the leader did not start it; check its schedule and its clock";

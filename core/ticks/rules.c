@@ -14,7 +14,7 @@
 
 /* ---- input ----------------------------------------------------------------------------------- */
 
-static int check_text(const char *what, const char *text, irx_error *error)
+int irx__tick_check_text(const char *what, const char *text, irx_error *error)
 {
     const size_t length = text ? strnlen(text, IRX_JOB_NAME_MAX + 1) : 0;
     if (length == 0) {
@@ -36,12 +36,13 @@ static int check_text(const char *what, const char *text, irx_error *error)
 
 int irx__once_check(const irx_once *once, irx_error *error)
 {
-    if (!once || (unsigned)once->mode > IRX_ONCE_READ) {
+    if (!once || (unsigned)once->mode > IRX_ONCE_WITHDRAW) {
         return irx__error_set(error, IRX_ECONFIG, "the request is missing, or has an unknown mode");
     }
-    int failed = once->mode == IRX_ONCE_READ ? 0 : check_text("job name", once->job, error);
+    int failed =
+        once->mode == IRX_ONCE_READ ? 0 : irx__tick_check_text("job name", once->job, error);
     if (!failed && once->schedule) {
-        failed = check_text("schedule", once->schedule, error);
+        failed = irx__tick_check_text("schedule", once->schedule, error);
     }
     const struct {
         const char *name;
@@ -69,6 +70,11 @@ int irx__once_check(const irx_once *once, irx_error *error)
 
 /* ---- what a record says ---------------------------------------------------------------------- */
 
+bool irx__tick_is_time(int64_t tick)
+{
+    return tick >= FIRST_TIME_MS;
+}
+
 bool irx__tick_same_schedule(const irx_once *once, const irx__tick_record *record)
 {
     return !once->schedule || (record->schedule && strcmp(once->schedule, record->schedule) == 0);
@@ -93,8 +99,21 @@ bool irx__tick_is_ahead(const irx_once *once, const irx__tick_record *record, in
     return record->tick > horizon && (!was_started || IRX__LEFT_OUT(TICK_BEFORE_JUMP));
 }
 
+/* As with a started tick, one far in the future does not cover the present. */
+static bool was_skipped(const irx_once *once, const irx__tick_record *record, int64_t wall_ms)
+{
+    const int64_t horizon = wall_ms + AHEAD_MS;
+    const bool is_ahead =
+        record->skipped > horizon && once->tick >= FIRST_TIME_MS && once->tick <= horizon;
+    return record->skipped >= once->tick && once->tick != record->tick && !is_ahead &&
+           IRX__RULE(TICK_SKIP_COVERS);
+}
+
 static bool is_covered(const irx_once *once, const irx__tick_record *record, int64_t wall_ms)
 {
+    if (record && was_skipped(once, record, wall_ms)) {
+        return true;
+    }
     if (!record || irx__tick_is_ahead(once, record, wall_ms) || IRX__LEFT_OUT(TICK_COVERED)) {
         return false;
     }
@@ -129,7 +148,7 @@ static irx__verdict judge_covered(const irx__call *call, const irx__tick_record 
 }
 
 /* A leader of this release that is silent may just have been elected, or still be starting up. It has
- * not run the tick, so the call stays for whoever leads next. */
+ * not run the tick, so the call stays for whoever leads next. A candidate takes over instead of leaving. */
 static irx__verdict judge_unrecorded(const irx__call *call, const irx__tick_facts *facts)
 {
     if (!call->is_judged && (facts->leader_is_old || IRX__LEFT_OUT(TICK_OLD_LEADER))) {
@@ -163,7 +182,7 @@ irx__verdict irx__tick_judge(const irx__call *call, const irx__tick_record *reco
     if (once->mode == IRX_ONCE_CATCH_UP && once->trust_leader && facts->follows_old) {
         return IRX__NOTE;
     }
-    if (once->trust_leader && facts->leader_is_silent) {
+    if (once->trust_leader && facts->leader_is_silent && !facts->may_take_over) {
         return judge_unrecorded(call, facts);
     }
     return start_if_leading(facts);

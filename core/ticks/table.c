@@ -14,6 +14,8 @@ static const irx__tick_record no_record = {
     .open = IRX__NO_TICK,
     .before_jump = IRX__NO_TICK,
     .duration_ms = -1,
+    .by = -1,
+    .skipped = IRX__NO_TICK,
 };
 
 /* ---- jobs ------------------------------------------------------------------------------------ */
@@ -46,7 +48,8 @@ irx__job *irx__job_get(irx__ticks *ticks, const char *name)
 
 void irx__job_tidy(irx__ticks *ticks, irx__job *job)
 {
-    if (!job->page && !job->calls.first && !job->is_stirred) {
+    if (!job->page && !job->calls.first && !job->is_stirred && !job->is_declared &&
+        job->stranded_term == 0) {
         *job_link(ticks, job->name) = job->next_in_bucket;
         IRX__QUEUE_REMOVE(&ticks->unplaced, job);
         free(job);
@@ -90,7 +93,7 @@ void irx__jobs_stir(irx__ticks *ticks, const irx__job_list *jobs)
 {
     for (irx__job *job = jobs->first; job; job = job->next) {
         if (job->calls.first || job->record.outcome == IRX_JOB_RUNNING ||
-            job->record.open != IRX__NO_TICK) {
+            job->record.open != IRX__NO_TICK || irx__scheduled_needs_mark(ticks, job)) {
             irx__job_stir(ticks, job);
         }
     }
@@ -130,8 +133,8 @@ static void insert_by_tick(irx__job *job, irx__call *call)
     *(call->next ? &call->next->previous : &job->calls.last) = call;
 }
 
-int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, uint64_t ticket, void *cookie,
-                     int64_t now_ms, irx_error *error)
+int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, irx_overlap overlap, uint64_t ticket,
+                     void *cookie, int64_t now_ms, irx_error *error)
 {
     if (ticks->call_count >= CALLS_MAX) {
         return irx__error_set(error, IRX_EFULL, "%d ticks are waiting or running already",
@@ -147,6 +150,7 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, uint64_t ticket, v
     call->job = job;
     call->once = *once;
     call->once.job = job->name;
+    call->overlap = overlap;
     call->once.schedule = size > 0 ? memcpy(call->schedule, once->schedule, size) : NULL;
     call->once.grace_ms = once->grace_ms > 0 ? once->grace_ms : IRX_GRACE_DEFAULT_MS;
     call->ticket = ticket;
@@ -158,7 +162,9 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, uint64_t ticket, v
     call->next_in_bucket = *bucket;
     *bucket = call;
     ticks->call_count++;
-    ticks->resets += once->mode == IRX_ONCE_RESET;
+    irx__call_needs_pages(ticks, call, once->mode == IRX_ONCE_RESET);
+    irx__overlap_admit(call);
+    irx__scheduled_admit(ticks, call);
     irx__job_stir(ticks, job);
     return 0;
 }
@@ -172,6 +178,12 @@ irx__call *irx__call_find(const irx__ticks *ticks, uint64_t ticket)
     return call;
 }
 
+void irx__call_needs_pages(irx__ticks *ticks, irx__call *call, bool needs)
+{
+    ticks->resets = ticks->resets - call->needs_pages + needs;
+    call->needs_pages = needs;
+}
+
 void irx__call_free(irx__ticks *ticks, irx__call *call)
 {
     irx__call **link = &ticks->calls[call->ticket % IRX__TICK_BUCKETS];
@@ -181,7 +193,7 @@ void irx__call_free(irx__ticks *ticks, irx__call *call)
     *link = call->next_in_bucket;
     IRX__QUEUE_REMOVE(&call->job->calls, call);
     ticks->call_count--;
-    ticks->resets -= call->once.mode == IRX_ONCE_RESET;
+    irx__call_needs_pages(ticks, call, false);
     ticks->busy -= call->state != IRX__CALL_WAITING;
     free(call);
 }

@@ -12,6 +12,11 @@ bool irx__page_is_writable(const irx__ticks *ticks, const irx__page *page)
            ticks->facts.now_ms >= page->paused_until_ms;
 }
 
+void irx__ticks_wake_by(irx__ticks *ticks, int64_t at_ms)
+{
+    ticks->deadline_ms = at_ms < ticks->deadline_ms ? at_ms : ticks->deadline_ms;
+}
+
 static void stir_page(irx__ticks *ticks, const irx__page *page)
 {
     irx__jobs_stir(ticks, &page->jobs);
@@ -104,7 +109,8 @@ static bool is_alike(const irx__tick_facts *a, const irx__tick_facts *b)
 {
     return a->leads == b->leads && a->holds == b->holds && a->token.term == b->token.term &&
            a->leader_term == b->leader_term && a->is_stopping == b->is_stopping &&
-           a->is_closing == b->is_closing;
+           a->is_closing == b->is_closing && a->may_take_over == b->may_take_over &&
+           a->leader_lives == b->leader_lives;
 }
 
 irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *facts)
@@ -126,11 +132,12 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
         irx__job_tidy(ticks, job);
     }
     irx__tick_needs needs = {
-        .wake_ms = ticks->deadline_ms,
         .pages = ticks->page_count,
         .is_busy = ticks->busy > 0,
         .resets = ticks->resets > 0,
     };
+    irx__scheduled_decide(ticks, &needs);
+    needs.wake_ms = ticks->deadline_ms;
     for (size_t i = 0; i < ticks->page_count; i++) {
         const irx__page *page = &ticks->pages[i];
         if (page->is_dirty) {

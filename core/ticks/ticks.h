@@ -32,6 +32,10 @@ typedef struct irx__tick_record {
     int64_t at_ms;       /* when the run started; without a tick, since when the job is known */
     int64_t duration_ms; /* -1: unknown */
     uint64_t term;       /* of the runner's leadership */
+    int64_t by;          /* the term of the last leader that had the job; 0: none; -1: see `term` */
+    int64_t skipped;     /* the last tick that was skipped on purpose */
+    int64_t skips;       /* how many were */
+    bool is_blocked;     /* that leader has a tick that waits for the job's lock */
     uint32_t attempt;
     irx_job_outcome outcome;
     bool
@@ -53,6 +57,10 @@ typedef struct irx__tick_facts {
     bool leader_is_old;    /* and it is of a release that runs ticks without recording them */
     bool follows_old;      /* so was the last other leader that was seen */
     int64_t patience_ms;   /* how long a call waits for a silent leader */
+    bool leader_lives;     /* another member leads, and was seen to renew */
+    bool may_take_over; /* this member could lead instead, and that leader records what it runs */
+    bool has_elder;     /* this member leads, and another candidate joined before it */
+    bool asks_once;     /* this member leaves after one tick, as the command does */
     bool is_stopping;
     bool is_closing; /* runs in progress will never be ended */
     const char *label;
@@ -73,6 +81,13 @@ typedef enum irx__write_outcome {
     IRX__WRITE_UNKNOWN
 } irx__write_outcome;
 
+typedef enum irx__lock_state {
+    IRX__LOCK_PENDING,
+    IRX__LOCK_HELD,
+    IRX__LOCK_BUSY,   /* a live holder has it; the request keeps waiting */
+    IRX__LOCK_REFUSED /* the backend or its permissions allow no lock */
+} irx__lock_state;
+
 /* None of these may call back into the ledger, except that `write` may answer at once. */
 typedef struct irx__tick_port {
     void *owner;
@@ -84,6 +99,11 @@ typedef struct irx__tick_port {
     /* Once per call. `event` has the ticket and the error, or the token and the attempt of a run. */
     void (*settle)(void *owner, void *cookie, const irx_event *event);
     void (*report)(void *owner, const irx_error *what);
+    /* Requests the job's lock if *lock is null, which it may leave so, and gives the request's state;
+     * with REFUSED, also *why. When that changes, irx__ticks_lock_changed is due with the cookie. */
+    irx__lock_state (*lock)(void *owner, const char *job, void *cookie, void **lock,
+                            irx_error *why);
+    void (*unlock)(void *owner, void *lock);
 } irx__tick_port;
 
 typedef struct irx__ticks irx__ticks;
@@ -93,22 +113,29 @@ irx__ticks *irx__ticks_new(const irx__tick_port *port, size_t page_bytes);
 /* Cookies of unsettled calls go to `discard`, which may be null. */
 void irx__ticks_free(irx__ticks *ticks, void (*discard)(void *cookie));
 
+/* Refuses a bad job name, schedule or lock key, as `what`. */
+int irx__tick_check_text(const char *what, const char *text, irx_error *error);
 /* Refuses a bad job name, tick or option, and names it. */
 int irx__once_check(const irx_once *once, irx_error *error);
 /* Takes a checked request, and copies it. IRX_EFULL, IRX_ENOMEM. */
-int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, uint64_t ticket, void *cookie,
-                     int64_t now_ms, irx_error *error);
+int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, irx_overlap overlap, uint64_t ticket,
+                     void *cookie, int64_t now_ms, irx_error *error);
 /* As irx_election_once_end. */
 int irx__ticks_end(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome,
                    const irx__tick_facts *facts);
+/* As irx_election_once_complete. */
+int irx__ticks_complete(irx__ticks *ticks, uint64_t ticket, const irx__tick_facts *facts);
 void irx__ticks_written(irx__ticks *ticks, size_t page, irx__write_outcome outcome,
                         irx_version version);
+void irx__ticks_lock_changed(irx__ticks *ticks, void *cookie);
 
 typedef struct irx__tick_needs {
-    int64_t wake_ms; /* INT64_MAX: only when something happens */
-    size_t pages;    /* how many to watch or own */
-    bool is_busy;    /* a graceful end of the leadership has to wait */
-    bool resets;     /* pages are to be owned even without leadership */
+    int64_t wake_ms;       /* INT64_MAX: only when something happens */
+    size_t pages;          /* how many to watch or own */
+    bool is_busy;          /* a graceful end of the leadership has to wait */
+    bool resets;           /* pages are to be owned even without leadership */
+    bool seeks_leadership; /* the leader lacks a job that is due here */
+    irx_error conflict;    /* it does, and has one that this member lacks; code 0: no */
 } irx__tick_needs;
 
 /* Does whatever is possible now. To be called after any change of calls, pages or facts. */

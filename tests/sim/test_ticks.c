@@ -262,6 +262,19 @@ static void tend_pages(member *m, bool owns)
 
 /* ---- members --------------------------------------------------------------------------------- */
 
+static irx__lock_state grant_lock(void *owner, const char *job, void *cookie, void **lock,
+                                  irx_error *why)
+{
+    (void)job, (void)cookie, (void)why;
+    *lock = owner;
+    return IRX__LOCK_HELD;
+}
+
+static void unlock(void *owner, void *lock)
+{
+    (void)owner, (void)lock;
+}
+
 static irx__tick_facts facts_of(const member *m)
 {
     const bool holds = w.now_ms < m->holds_until_ms;
@@ -346,7 +359,8 @@ static call *ask(member *m, int job, irx_once once)
         w.tallies[job][index].is_asked = true;
     }
     assert_int_equal(irx__once_check(&once, NULL), 0);
-    assert_int_equal(irx__ticks_begin(m->ticks, &once, (uint64_t)m->call_count, c, w.now_ms, NULL),
+    assert_int_equal(irx__ticks_begin(m->ticks, &once, IRX_OVERLAP_ALLOW, (uint64_t)m->call_count,
+                                      c, w.now_ms, NULL),
                      0);
     return c;
 }
@@ -393,7 +407,7 @@ static void end_runs(member *m, const irx__tick_facts *facts)
 
 static void restart(member *m)
 {
-    const irx__tick_port port = {m, look, write_page, release, settle, hear};
+    const irx__tick_port port = {m, look, write_page, release, settle, hear, grant_lock, unlock};
     irx__ticks_free(m->ticks, NULL);
     m->ticks = irx__ticks_new(&port, PAGE_BYTES);
     m->life++;

@@ -1,0 +1,115 @@
+/* A standby gets the leadership in two ways at once, both understood by leaders that never opened the
+ * ledger: it asks the leader to yield, and, for backends without messages, it preempts. It reports a
+ * conflict in its row of the first page's member table, which the leader reads on every backend and
+ * which disappears with the standby. */
+#include "runtime/job_takeover.h"
+
+#include "base/error.h"
+#include "base/json.h"
+#include "base/utf8.h"
+#include "base/written.h"
+#include "engine/session.h"
+#include "runtime/drive.h"
+#include "runtime/election.h"
+#include "runtime/state.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <yyjson/yyjson.h>
+
+void irx__job_takeover_facts(irx_election *e, irx__tick_facts *facts)
+{
+    /* A leader of release 504ac8a or earlier may run a job without recording it. */
+    facts->may_take_over = !facts->holds && facts->leader_term > 0 && !facts->is_stopping &&
+                           !facts->asks_once && e->options.candidate && e->standing.is_eligible &&
+                           !atomic_load(&e->snapshot.stalled) &&
+                           irx__session_is_marked(e->leader.session);
+    facts->leader_lives = facts->asks_once && irx__state_holder_lives(e);
+    for (size_t i = 0; facts->leads && !facts->has_elder && i < e->roster.count; i++) {
+        const irx_member *row = &e->roster.members[i];
+        if (irx_id_equal(row->session, e->session)) {
+            break;
+        }
+        facts->has_elder = row->candidate;
+    }
+}
+
+static void seek_leadership(irx_election *e, irx__job_takeover *takeover,
+                            const irx__tick_facts *facts, irx__tick_needs *needs)
+{
+    if (e->preempts_for_job != needs->seeks_leadership) {
+        e->preempts_for_job = needs->seeks_leadership;
+        irx__standing_apply(e);
+    }
+    if (!needs->seeks_leadership) {
+        return;
+    }
+    if (takeover->asked_term != facts->leader_term) {
+        irx__recorder_add(&e->recorder, facts->wall_ms * 1000000,
+                          "the leader lacks a job that is due: asking for the leadership");
+    }
+    if (takeover->asked_term != facts->leader_term || facts->now_ms >= takeover->ask_at_ms) {
+        takeover->asked_term = facts->leader_term;
+        takeover->ask_at_ms = facts->now_ms + facts->patience_ms / 4;
+        (void)irx__ask_to_yield_quietly(e, facts->leader_term, e->session);
+    }
+    needs->wake_ms = takeover->ask_at_ms < needs->wake_ms ? takeover->ask_at_ms : needs->wake_ms;
+}
+
+/* {"term":…,"conflict":"…"}; null without memory. */
+static char *print_report(uint64_t term, const irx_error *conflict)
+{
+    irx__written written = {0};
+    FILE *to = irx__written_begin(&written);
+    if (!to) {
+        return NULL;
+    }
+    fprintf(to, "{\"term\":%" PRIu64 ",\"conflict\":", term);
+    irx__json_text(to, conflict->text, strlen(conflict->text));
+    fputc('}', to);
+    irx__written_end(&written, to);
+    return written.text;
+}
+
+static void read_reports(const irx_seat *seat, uint64_t term, irx_error *conflict)
+{
+    for (size_t i = 0; i < seat->member_count && !conflict->code; i++) {
+        const irx_member *row = &seat->members[i];
+        if (row->candidate || row->meta_length == 0) {
+            continue;
+        }
+        yyjson_doc *document = yyjson_read(seat->metas + row->meta_at, row->meta_length, 0);
+        yyjson_val *root = yyjson_doc_get_root(document);
+        const char *text = yyjson_get_str(yyjson_obj_get(root, "conflict"));
+        if (text && yyjson_get_uint(yyjson_obj_get(root, "term")) == term) {
+            irx__error_set(conflict, IRX_ECONFLICT, "%s", text);
+            irx__make_printable(conflict->text);
+        }
+        yyjson_doc_free(document);
+    }
+}
+
+void irx__job_takeover_advance(irx_election *e, irx__job_takeover *takeover, irx__pages *pages,
+                               const irx__tick_facts *facts, irx__tick_needs *needs)
+{
+    seek_leadership(e, takeover, facts, needs);
+    irx_error conflict = needs->conflict;
+    if (facts->holds && pages->count > 0) {
+        read_reports(&pages->elections[0]->seat, facts->token.term, &conflict);
+    }
+    /* The first text stays, so that a conflict is one error however the lists of names change. */
+    if (conflict.code == takeover->conflict.code &&
+        (!conflict.code || takeover->conflict_term == facts->leader_term)) {
+        return;
+    }
+    takeover->conflict_term = facts->leader_term;
+    pthread_mutex_lock(&e->lock);
+    takeover->conflict = conflict;
+    pthread_mutex_unlock(&e->lock);
+    free(pages->report);
+    pages->report = needs->conflict.code ? print_report(facts->leader_term, &conflict) : NULL;
+    if (conflict.code) {
+        irx__drive_tell(e, &(irx_event){.kind = IRX_ERROR, .error = conflict});
+    }
+}

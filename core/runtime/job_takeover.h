@@ -1,0 +1,22 @@
+/* Carries out what the job ledger decides about a leader that lacks a job: a standby's request for the
+ * leadership, or the report of a conflict on both sides. On the loop thread, unless noted. */
+#ifndef IRX_JOB_TAKEOVER_H
+#define IRX_JOB_TAKEOVER_H
+
+#include "runtime/pages.h"
+
+typedef struct irx__job_takeover {
+    uint64_t asked_term; /* of the leader that was last asked */
+    int64_t ask_at_ms;
+    uint64_t conflict_term; /* of the leader under which `conflict` was found */
+    irx_error conflict;     /* under the election's lock; code 0: none */
+} irx__job_takeover;
+
+/* Fills in the facts that depend on the member table and on this member's standing. */
+void irx__job_takeover_facts(irx_election *election, irx__tick_facts *facts);
+/* May lower needs->wake_ms, and sets what the first page's row reports. */
+void irx__job_takeover_advance(irx_election *election, irx__job_takeover *takeover,
+                               irx__pages *pages, const irx__tick_facts *facts,
+                               irx__tick_needs *needs);
+
+#endif

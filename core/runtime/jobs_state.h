@@ -1,0 +1,36 @@
+/* What jobs.c and job_calls.c share. */
+#ifndef IRX_JOBS_STATE_H
+#define IRX_JOBS_STATE_H
+
+#include "runtime/election.h"
+#include "runtime/job_takeover.h"
+#include "runtime/pages.h"
+
+typedef struct irx__job_report {
+    struct irx__job_report *next;
+    struct irx__job_report *previous;
+    irx_error what;
+} irx__job_report;
+
+struct irx__jobs {
+    irx_election *owner;
+    pthread_mutex_t lock;
+    irx__ticks *ticks; /* under the lock */
+
+    /* the loop thread's own */
+    irx__pages pages;
+    IRX__QUEUE(irx__job_report) reports;
+    size_t report_count;
+    bool works; /* it counts as one piece of leader work */
+    bool follows_old;
+    int64_t ask_at_ms;
+    irx__job_takeover takeover;
+    ev_timer timer;
+};
+
+/* Under the election's lock: its ledger, made on first use. Null without memory. */
+irx__jobs *irx__jobs_get(irx_election *election);
+/* The facts that any thread may read: the clocks and the leadership. */
+irx__tick_facts irx__jobs_leadership(const irx_election *election);
+
+#endif

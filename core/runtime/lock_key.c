@@ -1,0 +1,250 @@
+/* Runs the election of one key, and answers its requests from its state. A key counts as
+ * taken only once its holder was seen to live: a caller that never waits would otherwise never replace
+ * a holder that is frozen for good. */
+#include "base/error.h"
+#include "engine/register.h"
+#include "os/clock.h"
+#include "runtime/drive.h"
+#include "runtime/lock_table.h"
+#include "runtime/state.h"
+
+/* How long past its deadline a request waits for a verdict. A silent holder takes up to three. */
+enum { VERDICT_TIMEOUTS = 4, LOOKS_PER_HEARTBEAT = 8 };
+
+static void wake_by(irx__locks *locks, int64_t at_ns)
+{
+    locks->wake_ns = at_ns < locks->wake_ns ? at_ns : locks->wake_ns;
+}
+
+static void settle(irx__locks *locks, irx__event_slot **slot, const irx_error *error)
+{
+    if (*slot && error) {
+        (*slot)->event.error = *error;
+    }
+    if (*slot) {
+        irx__drive_hand(locks->owner, *slot);
+    }
+    *slot = NULL;
+}
+
+static void end_request(irx__lock *lock, const irx_error *error)
+{
+    settle(lock->key->locks, &lock->taken, error);
+    settle(lock->key->locks, &lock->ended, NULL);
+    irx__lock_remove(lock);
+}
+
+/* ---- a key's election ------------------------------------------------------------------------ */
+
+static void wake(void *argument)
+{
+    irx__lock_key *key = argument;
+    irx_election *owner = key->locks->owner;
+    pthread_mutex_lock(&key->locks->mutex);
+    irx__lock_key_mark(key);
+    pthread_mutex_unlock(&key->locks->mutex);
+    irx__loop_poke(owner->loop, owner);
+}
+
+void irx__locks_note_answer(irx_election *e)
+{
+    /* A holder's renewals change nothing. */
+    if (e->lock_key && !irx__holds(e, NULL)) {
+        wake(e->lock_key);
+    }
+}
+
+static void compete(irx__lock_key *key)
+{
+    irx_election *e = key->election;
+    if (!e) {
+        e = irx__election_beside(key->locks->owner, key->name, 0, &key->refusal);
+        if (!e) {
+            return;
+        }
+        key->election = e;
+        e->lock_key = key;
+        e->options.ephemeral = e->class->forgets;
+        irx__election_recast(e, true, false);
+        irx__engine_make_lock(e->engine, e->options.ephemeral);
+        irx__events_on_ready(&e->events, wake, key);
+    }
+    e->holder = (irx_id){0};
+    atomic_store(&e->sees_life, false);
+    key->competes = true;
+    key->look_at_ns = irx__clock_boot_ns() + e->options.heartbeat_ns / LOOKS_PER_HEARTBEAT;
+    irx_election_start(e);
+}
+
+static void withdraw(irx__lock_key *key)
+{
+    if (key->competes) {
+        key->competes = false;
+        irx_election_stop(key->election);
+    }
+}
+
+static void note_loss(irx__lock_key *key, const irx_event *event)
+{
+    irx__lock *first = key->requests.first;
+    if (first && first->term == event->token.term) {
+        irx_error error;
+        irx__error_set(&error, IRX_ENOTLEADER, "the lock was lost: %s",
+                       irx_reason_text(event->reason));
+        if (first->ended) {
+            first->ended->event.reason = event->reason;
+        }
+        settle(key->locks, &first->ended, &error);
+    }
+}
+
+/* Waiting does not cure these. */
+static bool is_refusal(int code)
+{
+    return code == IRX_EAUTH || code == IRX_EFOREIGN || code == IRX_EMISMATCH ||
+           code == IRX_EUNSUPPORTED;
+}
+
+static void take_events(irx__lock_key *key)
+{
+    irx_event *event;
+    while (key->election && irx_election_next_event(key->election, &event, 0) == 0) {
+        if (event->kind == IRX_DEFEATED) {
+            note_loss(key, event);
+        } else if (event->kind == IRX_LOGIN) {
+            irx__drive_tell(key->locks->owner, event);
+        } else if (event->kind == IRX_ERROR && key->competes && is_refusal(event->error.code)) {
+            irx__error_set(&key->refusal, event->error.code, "the lock %s: %s", key->name,
+                           event->error.text);
+        } else if (event->kind == IRX_ELECTED) {
+            key->refusal.code = 0;
+        }
+        irx_event_free(event);
+    }
+}
+
+/* ---- requests -------------------------------------------------------------------------------- */
+
+static bool is_taken_elsewhere(const irx__lock_key *key)
+{
+    return key->competes && irx__state_holder_lives(key->election);
+}
+
+static bool is_taken(const irx__lock_key *key)
+{
+    return key->requests.first->term > 0 || is_taken_elsewhere(key);
+}
+
+static void note_state(irx__lock *lock, irx__lock_state state)
+{
+    irx__locks *locks = lock->key->locks;
+    if (state != lock->state && !lock->is_changed) {
+        lock->is_changed = true;
+        lock->next_in_bucket = locks->changed;
+        locks->changed = lock;
+    }
+    lock->state = state;
+}
+
+/* A job's lock keeps competing after a loss, because its run may go on. */
+static void advance_job(irx__lock *lock, const irx_token *token)
+{
+    const irx__lock_key *key = lock->key;
+    const bool is_held = token && lock == key->requests.first;
+    lock->term = is_held ? token->term : 0;
+    note_state(lock, is_held             ? IRX__LOCK_HELD
+                     : key->refusal.code ? IRX__LOCK_REFUSED
+                     : is_taken(key)     ? IRX__LOCK_BUSY
+                                         : IRX__LOCK_PENDING);
+}
+
+static void advance_waiting(irx__lock *lock, const irx_token *token, int64_t now_ns)
+{
+    irx__lock_key *key = lock->key;
+    irx_election *owner = key->locks->owner;
+    const bool is_late = now_ns >= lock->deadline_ns;
+    const int64_t verdict_ns = VERDICT_TIMEOUTS * owner->options.timeout_ns;
+    irx_error error;
+    if (key->locks->was_stopping) {
+        irx__error_set(&error, IRX_ESTOPPED, "the election was stopped");
+        end_request(lock, &error);
+    } else if (key->refusal.code) {
+        end_request(lock, &key->refusal);
+    } else if (is_late && is_taken(key)) {
+        end_request(lock, NULL);
+    } else if (token && lock == key->requests.first) {
+        lock->term = token->term;
+        lock->taken->event.token = *token;
+        settle(key->locks, &lock->taken, NULL);
+    } else if (is_late && now_ns >= lock->deadline_ns + verdict_ns) {
+        const irx_error *story = key->election ? &key->election->story : &owner->story;
+        irx__error_set(&error, IRX_ETIMEOUT, "the store did not say who holds the lock %s%s%s",
+                       key->name, story->code ? ": " : "", story->code ? story->text : "");
+        end_request(lock, &error);
+    } else {
+        wake_by(key->locks, lock->deadline_ns + (is_late ? verdict_ns : 0));
+    }
+}
+
+/* Each holder gets a term of its own, and other members their turn, so an unlock ends the election. */
+static void end_unlocked(irx__lock_key *key)
+{
+    for (irx__lock *lock = key->requests.first, *next; lock; lock = next) {
+        next = lock->next;
+        if (lock->is_unlocked && lock->term > 0) {
+            key->released = lock->ended;
+            lock->ended = NULL;
+            withdraw(key);
+        }
+        if (lock->is_unlocked) {
+            end_request(lock, NULL);
+        }
+    }
+}
+
+/* Only the first standby reads each renewal by itself. */
+static void look_for_life(irx__lock_key *key, int64_t now_ns)
+{
+    if (!key->competes || is_taken(key)) {
+        return;
+    }
+    if (now_ns >= key->look_at_ns) {
+        key->look_at_ns = now_ns + key->election->options.heartbeat_ns / LOOKS_PER_HEARTBEAT;
+        if (!irx_id_none(key->election->holder)) {
+            irx__state_look(key->election);
+        }
+    }
+    wake_by(key->locks, key->look_at_ns);
+}
+
+void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
+{
+    const int64_t now_ns = irx__clock_boot_ns();
+    take_events(key);
+    end_unlocked(key);
+    irx_election *e = key->election;
+    if (key->released && (irx__election_is_at_rest(e) || !irx_id_equal(e->holder, e->session))) {
+        settle(key->locks, &key->released, NULL);
+    }
+    if (key->requests.first && irx__election_is_at_rest(e) && !key->refusal.code && !is_closing) {
+        compete(key);
+    }
+    irx_token token;
+    const bool holds = key->competes && irx__holds(key->election, &token);
+    for (irx__lock *lock = key->requests.first, *next; lock; lock = next) {
+        next = lock->next;
+        if (lock->ticket == 0) {
+            advance_job(lock, holds ? &token : NULL);
+        } else if (lock->term == 0) {
+            advance_waiting(lock, holds ? &token : NULL, now_ns);
+        }
+    }
+    if (key->requests.first && !is_closing) {
+        look_for_life(key, now_ns);
+        return;
+    }
+    withdraw(key);
+    if (!key->requests.first && irx__election_is_at_rest(key->election)) {
+        irx__lock_key_retire(key);
+    }
+}

@@ -1,0 +1,327 @@
+/* The lock requests of one election, found by key or by ticket, and the calls that add and end them.
+ * This file decides the name of a key's election; lock_key.c decides who gets the lock. */
+#include "runtime/lock_table.h"
+
+#include "base/digits.h"
+#include "base/error.h"
+#include "os/clock.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:"
+
+/* `<name>.lock.<key>`. Any other key is hashed, so that every backend accepts the name. Two keys with
+ * one hash only exclude each other needlessly. */
+static void name_key(const char *owner, const char *key, char name[IRX_NAME_MAX + 1])
+{
+    enum { HASH_BYTES = sizeof ".lock.~" - 1 + 16 };
+    const bool is_plain = key[strspn(key, PLAIN)] == '\0';
+    if (is_plain && snprintf(name, IRX_NAME_MAX + 1, "%s.lock.%s", owner, key) <= IRX_NAME_MAX) {
+        return;
+    }
+    int kept = (int)strnlen(owner, IRX_NAME_MAX - HASH_BYTES);
+    while (((unsigned char)owner[kept] & 0xc0) == 0x80) {
+        kept--;
+    }
+    const uint64_t hash = irx__fnv1a(IRX__FNV1A, owner, strlen(owner) + 1);
+    snprintf(name, IRX_NAME_MAX + 1, "%.*s.lock.~%016" PRIx64, kept, owner,
+             irx__fnv1a(hash, key, strlen(key)));
+}
+
+/* ---- the table ------------------------------------------------------------------------------- */
+
+irx__locks *irx__locks_of(irx_election *e)
+{
+    pthread_mutex_lock(&e->lock);
+    irx__locks *locks = atomic_load(&e->locks);
+    if (!locks) {
+        locks = calloc(1, sizeof *locks);
+        if (locks) {
+            locks->owner = e;
+            locks->wake_ns = IRX_NEVER;
+            pthread_mutex_init(&locks->mutex, NULL);
+            atomic_store(&e->locks, locks);
+        }
+    }
+    pthread_mutex_unlock(&e->lock);
+    return locks;
+}
+
+static irx__lock_key **key_link(irx__locks *locks, const char *name)
+{
+    irx__lock_key **link =
+        &locks->by_name[irx__fnv1a(IRX__FNV1A, name, strlen(name)) % IRX__LOCK_BUCKETS];
+    while (*link && strcmp((*link)->name, name) != 0) {
+        link = &(*link)->next_in_bucket;
+    }
+    return link;
+}
+
+static irx__lock_key *get_key(irx__locks *locks, const char *text)
+{
+    char name[IRX_NAME_MAX + 1];
+    name_key(locks->owner->settings.name, text, name);
+    irx__lock_key **link = key_link(locks, name);
+    irx__lock_key *key = *link ? NULL : calloc(1, sizeof *key);
+    if (key) {
+        key->locks = locks;
+        memcpy(key->name, name, strlen(name) + 1);
+        IRX__QUEUE_APPEND(&locks->keys, key);
+        atomic_fetch_add(&locks->key_count, 1);
+        *link = key;
+    }
+    return *link;
+}
+
+void irx__lock_key_mark(irx__lock_key *key)
+{
+    if (!key->is_due) {
+        key->is_due = true;
+        key->next_due = key->locks->due;
+        key->locks->due = key;
+    }
+}
+
+void irx__lock_key_retire(irx__lock_key *key)
+{
+    irx__locks *locks = key->locks;
+    *key_link(locks, key->name) = key->next_in_bucket;
+    IRX__QUEUE_REMOVE(&locks->keys, key);
+    IRX__QUEUE_APPEND(&locks->retired, key);
+    atomic_fetch_sub(&locks->key_count, 1);
+    key->is_due = true; /* so that it is never marked again */
+}
+
+irx__lock *irx__lock_add(irx__locks *locks, const char *text, uint64_t ticket, irx_error *error)
+{
+    if (locks->request_count >= IRX_LOCKS_MAX) {
+        irx__error_set(error, IRX_EFULL, "%d locks are held or awaited in this election already",
+                       IRX_LOCKS_MAX);
+        return NULL;
+    }
+    irx__lock *lock = calloc(1, sizeof *lock);
+    irx__lock_key *key = lock ? get_key(locks, text) : NULL;
+    if (!key) {
+        free(lock);
+        irx__error_set(error, IRX_ENOMEM, "out of memory for a lock");
+        return NULL;
+    }
+    lock->key = key;
+    lock->ticket = ticket;
+    lock->deadline_ns = IRX_NEVER;
+    if (ticket > 0) {
+        lock->next_in_bucket = locks->by_ticket[ticket % IRX__LOCK_BUCKETS];
+        locks->by_ticket[ticket % IRX__LOCK_BUCKETS] = lock;
+    }
+    IRX__QUEUE_APPEND(&key->requests, lock);
+    locks->request_count++;
+    irx__lock_key_mark(key);
+    return lock;
+}
+
+irx__lock *irx__lock_find(const irx__locks *locks, uint64_t ticket)
+{
+    irx__lock *lock = locks->by_ticket[ticket % IRX__LOCK_BUCKETS];
+    while (lock && lock->ticket != ticket) {
+        lock = lock->next_in_bucket;
+    }
+    return lock;
+}
+
+void irx__lock_remove(irx__lock *lock)
+{
+    irx__locks *locks = lock->key->locks;
+    irx__lock **link =
+        lock->ticket > 0 ? &locks->by_ticket[lock->ticket % IRX__LOCK_BUCKETS] : &locks->changed;
+    while (*link && *link != lock) {
+        link = &(*link)->next_in_bucket;
+    }
+    if (*link) {
+        *link = lock->next_in_bucket;
+    }
+    IRX__QUEUE_REMOVE(&lock->key->requests, lock);
+    locks->request_count--;
+    free(lock->taken);
+    free(lock->ended);
+    free(lock);
+}
+
+bool irx__locks_are_in_use(const irx_election *e)
+{
+    const irx__locks *locks = atomic_load(&e->locks);
+    return locks && atomic_load(&locks->key_count) > 0;
+}
+
+int irx__locks_check_backend(const irx_election *e, bool is_for_job, irx_error *error)
+{
+    if (e->class->forgets || (is_for_job && e->class->kernel)) {
+        return 0;
+    }
+    return irx__error_set(error, IRX_EUNSUPPORTED,
+                          "%s: does not support locks, because it cannot delete an election; use "
+                          "Redis, PostgreSQL, etcd or Kubernetes",
+                          e->class->schemes[0]);
+}
+
+/* ---- a job's lock ---------------------------------------------------------------------------- */
+
+irx__lock_state irx__locks_take_for_job(irx_election *e, const char *job, void *cookie,
+                                        void **handle, irx_error *why)
+{
+    if (irx__locks_check_backend(e, true, why) != 0) {
+        return IRX__LOCK_REFUSED;
+    }
+    irx__locks *locks = irx__locks_of(e);
+    if (!locks) {
+        return IRX__LOCK_PENDING;
+    }
+    pthread_mutex_lock(&locks->mutex);
+    irx__lock *lock = *handle;
+    if (!lock) {
+        *handle = lock = irx__lock_add(locks, job, 0, why);
+        irx__loop_poke(e->loop, e);
+    }
+    irx__lock_state state = IRX__LOCK_PENDING;
+    if (lock) {
+        lock->cookie = cookie;
+        *why = lock->key->refusal;
+        /* A lease can run out before its election has noticed. */
+        const bool has_lapsed =
+            lock->state == IRX__LOCK_HELD && !irx__holds(lock->key->election, NULL);
+        state = lock->state = has_lapsed ? IRX__LOCK_PENDING : lock->state;
+    }
+    pthread_mutex_unlock(&locks->mutex);
+    return state;
+}
+
+static void unlock(irx__lock *lock)
+{
+    lock->is_unlocked = true;
+    irx__lock_key_mark(lock->key);
+}
+
+void irx__locks_release_for_job(irx_election *e, void *lock)
+{
+    irx__locks *locks = atomic_load(&e->locks);
+    pthread_mutex_lock(&locks->mutex);
+    unlock(lock);
+    pthread_mutex_unlock(&locks->mutex);
+    irx__loop_poke(e->loop, e);
+}
+
+void *irx__locks_next_changed(irx_election *e)
+{
+    irx__locks *locks = atomic_load(&e->locks);
+    void *cookie = NULL;
+    if (!locks) {
+        return NULL;
+    }
+    pthread_mutex_lock(&locks->mutex);
+    while (!cookie && locks->changed) {
+        irx__lock *lock = locks->changed;
+        locks->changed = lock->next_in_bucket;
+        lock->is_changed = false;
+        cookie = lock->is_unlocked ? NULL : lock->cookie;
+    }
+    pthread_mutex_unlock(&locks->mutex);
+    return cookie;
+}
+
+/* ---- the application's calls ----------------------------------------------------------------- */
+
+static int check(irx_election *e, const char *key, const irx_lock *lock, irx_error *error)
+{
+    int failed = irx__enter(e);
+    if (failed) {
+        return irx__error_set(error, failed, "%s", irx_error_text(failed));
+    }
+    if (!lock) {
+        return irx__error_set(error, IRX_ECONFIG, "the output pointer for the lock is null");
+    }
+    failed = irx__tick_check_text("lock's key", key, error);
+    return failed ? failed : irx__locks_check_backend(e, false, error);
+}
+
+int irx_election_lock(irx_election *e, const char *key, int64_t wait_ms, irx_lock *tickets,
+                      irx_error *error)
+{
+    const int failed = check(e, key, tickets, error);
+    if (failed) {
+        return failed;
+    }
+    pthread_mutex_lock(&e->lock);
+    const bool is_wanted = e->wanted;
+    *tickets = (irx_lock){e->outbox.last_number + 1, e->outbox.last_number + 2};
+    e->outbox.last_number += 2;
+    pthread_mutex_unlock(&e->lock);
+    if (!is_wanted) {
+        return irx__error_set(error, IRX_ESTOPPED, "the election is stopped: start it first");
+    }
+    irx__locks *locks = irx__locks_of(e);
+    irx__event_slot *taken = irx__event_new(IRX_SETTLED, NULL, 0);
+    irx__event_slot *ended = irx__event_new(IRX_SETTLED, NULL, 0);
+    irx__lock *lock = NULL;
+    irx_error why;
+    irx__error_set(&why, IRX_ENOMEM, "out of memory for a lock");
+    if (locks && taken && ended) {
+        taken->event.ticket = tickets->taken;
+        ended->event.ticket = tickets->ended;
+        pthread_mutex_lock(&locks->mutex);
+        lock = irx__lock_add(locks, key, tickets->taken, &why);
+        if (lock) {
+            lock->taken = taken;
+            lock->ended = ended;
+        }
+        if (lock && wait_ms >= 0 && wait_ms < INT64_MAX / 4000000) {
+            lock->deadline_ns = irx__clock_boot_ns() + wait_ms * 1000000;
+        }
+        pthread_mutex_unlock(&locks->mutex);
+    }
+    if (!lock) {
+        free(taken);
+        free(ended);
+        return irx__error_set(error, why.code, "%s", why.text);
+    }
+    irx__loop_poke(e->loop, e);
+    return 0;
+}
+
+int64_t irx_election_lock_remaining_ms(irx_election *e, irx_lock tickets)
+{
+    irx__locks *locks = irx__enter(e) == 0 ? atomic_load(&e->locks) : NULL;
+    int64_t remaining_ns = 0;
+    if (!locks) {
+        return 0;
+    }
+    pthread_mutex_lock(&locks->mutex);
+    const irx__lock *lock = irx__lock_find(locks, tickets.taken);
+    if (lock && lock->term > 0 && !lock->is_unlocked) {
+        const irx__view view = irx__snapshot_read(&lock->key->election->snapshot);
+        if (view.token.term == lock->term && view.valid_until_ns > 0) {
+            remaining_ns = view.valid_until_ns - irx__clock_boot_ns();
+        }
+    }
+    pthread_mutex_unlock(&locks->mutex);
+    return remaining_ns > 0 ? remaining_ns / 1000000 : 0;
+}
+
+int irx_election_unlock(irx_election *e, irx_lock tickets)
+{
+    const int failed = irx__enter(e);
+    irx__locks *locks = failed ? NULL : atomic_load(&e->locks);
+    if (!locks) {
+        return failed ? failed : IRX_ESTATE;
+    }
+    pthread_mutex_lock(&locks->mutex);
+    irx__lock *lock = irx__lock_find(locks, tickets.taken);
+    const bool is_open = lock && !lock->is_unlocked;
+    if (is_open) {
+        unlock(lock);
+    }
+    pthread_mutex_unlock(&locks->mutex);
+    irx__loop_poke(e->loop, e);
+    return is_open ? 0 : IRX_ESTATE;
+}

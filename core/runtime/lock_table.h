@@ -1,0 +1,80 @@
+/* What the files of the locks share. Everything here is guarded by irx__locks.mutex. */
+#ifndef IRX_LOCK_TABLE_H
+#define IRX_LOCK_TABLE_H
+
+#include "base/queue.h"
+#include "runtime/election.h"
+#include "runtime/locks.h"
+
+enum { IRX__LOCK_BUCKETS = 1024 };
+
+typedef struct irx__lock_key irx__lock_key;
+
+/* One request for a key: the application's, or with a cookie a job's. */
+struct irx__lock {
+    irx__lock *next; /* of its key, in the order of asking */
+    irx__lock *previous;
+    irx__lock *next_in_bucket; /* by ticket; a job's: among the changed */
+    irx__lock_key *key;
+    uint64_t ticket;
+    int64_t deadline_ns;
+    irx__event_slot *taken; /* the two answers; null once given */
+    irx__event_slot *ended;
+    uint64_t term; /* under which it was granted; 0: it waits */
+    bool is_unlocked;
+    void *cookie;
+    irx__lock_state state; /* a job's, as last noted */
+    bool is_changed;
+};
+
+struct irx__lock_key {
+    irx__lock_key *next; /* among all, or among the retired */
+    irx__lock_key *previous;
+    irx__lock_key *next_in_bucket;
+    irx__lock_key *next_due;
+    bool is_due;
+    irx__locks *locks;
+    IRX__QUEUE(irx__lock) requests;
+    irx_election *election;    /* null: not opened yet */
+    bool competes;             /* the election was started, and not told to stop since */
+    irx__event_slot *released; /* an `ended` that waits for the store to confirm the release */
+    irx_error refusal;         /* why the lock cannot be had at all; code 0: none */
+    int64_t look_at_ns;
+    char name[IRX_NAME_MAX + 1];
+};
+
+struct irx__locks {
+    irx_election *owner;
+    pthread_mutex_t mutex;
+    IRX__QUEUE(irx__lock_key) keys;
+    IRX__QUEUE(irx__lock_key) retired; /* their elections are yet to be dropped */
+    irx__lock_key *by_name[IRX__LOCK_BUCKETS];
+    irx__lock *by_ticket[IRX__LOCK_BUCKETS];
+    irx__lock_key *due; /* to be looked at */
+    irx__lock *changed;
+    size_t request_count;
+    _Atomic size_t key_count;
+
+    /* the loop thread's own */
+    bool was_stopping;
+    bool is_closed;
+    int64_t wake_ns;
+    ev_timer timer;
+};
+
+/* lock_table.c */
+
+/* The election's locks, made on first use. Null without memory. */
+irx__locks *irx__locks_of(irx_election *election);
+/* Appends a request, which the caller completes. Null, with *error, beyond the limit or memory. */
+irx__lock *irx__lock_add(irx__locks *locks, const char *key, uint64_t ticket, irx_error *error);
+irx__lock *irx__lock_find(const irx__locks *locks, uint64_t ticket);
+void irx__lock_remove(irx__lock *lock);
+void irx__lock_key_mark(irx__lock_key *key);
+/* Moves a key without requests to the retired. */
+void irx__lock_key_retire(irx__lock_key *key);
+
+/* lock_key.c, on the loop thread: does what is due for one key, which it may retire. */
+void irx__lock_key_advance(irx__lock_key *key, bool is_closing);
+
+#endif

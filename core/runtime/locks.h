@@ -1,0 +1,42 @@
+/* Locks by key. Each key that this member holds or waits for is an ephemeral election beside the
+ * application's. The member's own requests for a key queue here, and only the first takes part. */
+#ifndef IRX_LOCKS_H
+#define IRX_LOCKS_H
+
+#include "interrex.h"
+#include "ticks/ticks.h"
+
+typedef struct irx__locks irx__locks;
+typedef struct irx__lock irx__lock;
+
+/* From any thread. */
+
+/* IRX_EUNSUPPORTED, naming the backend, unless it has locks. A job's lock may stay in the store,
+ * because jobs are few, so `local:` has those. */
+int irx__locks_check_backend(const irx_election *election, bool is_for_job, irx_error *error);
+/* Does this member hold, await or release any lock? */
+bool irx__locks_are_in_use(const irx_election *election);
+
+/* On the loop thread. */
+
+/* Does what is due. Within a batch. */
+void irx__locks_advance(irx_election *election);
+/* The election of a key has had an answer from the store. */
+void irx__locks_note_answer(irx_election *key_election);
+/* Does a key's election still take part, so that a close has to wait? */
+bool irx__locks_linger(const irx_election *election);
+/* Calls `visit` with the election of each key. */
+void irx__locks_each(irx_election *election, void (*visit)(irx_election *, void *), void *argument);
+/* Drops the keys' elections; also in a forked child. */
+void irx__locks_close(irx_election *election, bool is_forked);
+/* When no other thread can reach the election any more. */
+void irx__locks_free(irx_election *election);
+
+/* A job's lock, as irx__tick_port defines it. */
+irx__lock_state irx__locks_take_for_job(irx_election *election, const char *job, void *cookie,
+                                        void **lock, irx_error *why);
+void irx__locks_release_for_job(irx_election *election, void *lock);
+/* The cookie of a job's lock whose state may have changed; null after the last. */
+void *irx__locks_next_changed(irx_election *election);
+
+#endif

@@ -1,0 +1,166 @@
+/* Keeps the runs of a job apart. A run starts only under the job's lock, which its member holds until the
+ * run ends, even after its leadership has. The ledger alone would not do: the next leader cannot tell
+ * from it whether the last one's function is still executing. */
+#include "base/error.h"
+#include "ticks/internal.h"
+
+/* A store that has refused a lock is not asked again for each tick, and a lock that could not even be
+ * requested is. */
+enum { REFUSED_FOR_MS = 600000, REQUEST_AGAIN_MS = 100 };
+
+static bool skips(const irx__call *call)
+{
+    return call->overlap == IRX_OVERLAP_SKIP || call->overlap == IRX_OVERLAP_PREFER_SKIP;
+}
+
+static bool queues(const irx__call *call)
+{
+    return call->overlap == IRX_OVERLAP_WAIT || call->overlap == IRX_OVERLAP_PREFER_WAIT;
+}
+
+static bool is_exclusive(const irx__call *call)
+{
+    return call->overlap != IRX_OVERLAP_ALLOW || call->once.retry;
+}
+
+static bool may_run(const irx__call *call)
+{
+    return call->state == IRX__CALL_WAITING && call->once.mode <= IRX_ONCE_CATCH_UP;
+}
+
+static bool runs_here(const irx__job *job)
+{
+    const irx__call *call = job->calls.first;
+    while (call && call->state != IRX__CALL_RUNNING) {
+        call = call->next;
+    }
+    return call;
+}
+
+/* ---- skipping -------------------------------------------------------------------------------- */
+
+/* Ticks that piled up while nothing ran keep their turn, until a later one is skipped: its record
+ * covers them. */
+static void skip_up_to(irx__call *last)
+{
+    for (irx__call *call = last; call && !call->is_skipped; call = call->previous) {
+        call->is_skipped = call->state == IRX__CALL_WAITING && call->overlap != IRX_OVERLAP_ALLOW;
+    }
+}
+
+void irx__overlap_admit(irx__call *call)
+{
+    if (!may_run(call)) {
+        return;
+    }
+    if (skips(call) && runs_here(call->job) && IRX__RULE(TICK_SKIP)) {
+        skip_up_to(call);
+    }
+    irx__call *oldest = queues(call) && IRX__RULE(TICK_BACKLOG) ? call : NULL;
+    for (size_t kept = 0; oldest && kept < IRX_BACKLOG_MAX; oldest = oldest->previous) {
+        kept += may_run(oldest);
+    }
+    skip_up_to(oldest);
+}
+
+/* Only the command needs this: each of its processes asks for one tick, so the leader never hears of
+ * the next. */
+static bool sees_live_run(const irx__call *call, const irx__tick_facts *facts)
+{
+    const irx__tick_record *record = &call->job->record;
+    return facts->asks_once && skips(call) && !facts->holds && facts->leader_lives &&
+           record->outcome == IRX_JOB_RUNNING && record->term == facts->leader_term;
+}
+
+bool irx__overlap_skips(irx__ticks *ticks, irx__call *call)
+{
+    const irx__job *job = call->job;
+    irx__tick_facts facts = ticks->facts;
+    const bool is_for_leader = sees_live_run(call, &facts);
+    /* A draining leader starts nothing, but it alone knows that its run goes on. */
+    facts.leads = facts.holds || is_for_leader;
+    /* The recorded tick has started: asking for it again is another attempt. */
+    const bool is_skipped =
+        (call->is_skipped || is_for_leader) && call->once.tick != job->record.tick &&
+        irx__tick_judge(call, job->page ? &job->record : NULL, &facts) == IRX__START;
+    irx__call_needs_pages(ticks, call, is_skipped && is_for_leader);
+    return is_skipped;
+}
+
+/* ---- the lock -------------------------------------------------------------------------------- */
+
+static irx__verdict do_without_lock(irx__ticks *ticks, const irx__call *call, irx_error *why)
+{
+    if (call->overlap == IRX_OVERLAP_SKIP || call->overlap == IRX_OVERLAP_WAIT) {
+        return IRX__REFUSE;
+    }
+    if (ticks->lock_refused_until_ms == 0) {
+        irx__report_no_lock(ticks, call, why);
+    }
+    ticks->lock_refused_until_ms = ticks->facts.now_ms + REFUSED_FOR_MS;
+    return IRX__START;
+}
+
+irx__verdict irx__overlap_judge(irx__ticks *ticks, irx__call *call, irx_error *why)
+{
+    irx__job *job = call->job;
+    const bool is_optional = call->overlap != IRX_OVERLAP_SKIP && call->overlap != IRX_OVERLAP_WAIT;
+    if (!is_exclusive(call)) {
+        return IRX__START;
+    }
+    if (runs_here(job) && IRX__RULE(TICK_ALONE)) {
+        return IRX__OCCUPIED;
+    }
+    if ((is_optional && ticks->facts.now_ms < ticks->lock_refused_until_ms) ||
+        IRX__LEFT_OUT(TICK_LOCK)) {
+        return IRX__START;
+    }
+    call->wants_lock = true;
+    switch (ticks->port.lock(ticks->port.owner, job->name, job, &job->lock, why)) {
+    case IRX__LOCK_HELD: return IRX__START;
+    case IRX__LOCK_REFUSED: call->wants_lock = false; return do_without_lock(ticks, call, why);
+    case IRX__LOCK_PENDING:
+        if (!job->lock) {
+            irx__ticks_wake_by(ticks, ticks->facts.now_ms + REQUEST_AGAIN_MS);
+        }
+        return IRX__WAIT;
+    case IRX__LOCK_BUSY: break;
+    }
+    for (irx__call *later = call; later; later = later->next) {
+        if (may_run(later) && skips(later) && IRX__RULE(TICK_SKIP)) {
+            skip_up_to(later);
+        }
+    }
+    return IRX__OCCUPIED;
+}
+
+bool irx__overlap_is_queued(const irx__call *call, const irx__tick_facts *facts)
+{
+    const irx__tick_record *record = &call->job->record;
+    const bool runs = record->outcome == IRX_JOB_RUNNING && record->term == facts->leader_term;
+    const bool is_blocked = record->is_blocked && irx__scheduled_by(record, facts->leader_term);
+    return queues(call) && !facts->asks_once && facts->leader_term > 0 && (runs || is_blocked) &&
+           IRX__RULE(TICK_QUEUED);
+}
+
+void irx__overlap_release(irx__ticks *ticks, irx__job *job)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    bool is_needed = false;
+    for (const irx__call *call = job->calls.first; job->lock && call && !is_needed;
+         call = call->next) {
+        const bool runs = call->state == IRX__CALL_RUNNING && !facts->is_closing &&
+                          (facts->holds || IRX__RULE(TICK_LOCK_OUTLIVES));
+        const bool may_start = may_run(call) && (facts->leads || call->is_written);
+        is_needed = call->wants_lock && (runs || may_start);
+    }
+    if (job->lock && !is_needed) {
+        ticks->port.unlock(ticks->port.owner, job->lock);
+        job->lock = NULL;
+    }
+}
+
+void irx__ticks_lock_changed(irx__ticks *ticks, void *cookie)
+{
+    irx__job_stir(ticks, cookie);
+}

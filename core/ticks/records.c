@@ -1,0 +1,134 @@
+/* Finds a job's page and changes its record. The change is tentative until the page's write is
+ * confirmed; calls.c answers the calls that it carries. */
+#include "base/error.h"
+#include "ticks/internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+bool irx__pages_are_known(const irx__ticks *ticks, bool owned)
+{
+    for (size_t i = 0; i < ticks->page_count; i++) {
+        const irx__page *page = &ticks->pages[i];
+        if (!page->is_read || !page->is_loaded || (owned && page->term == 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The first page with room. Null: not yet, or with *is_full never. */
+static irx__page *page_for(irx__ticks *ticks, const irx__call *call, bool *is_full)
+{
+    const size_t bytes = irx__record_bytes(call->once.job, call->once.schedule);
+    *is_full = ticks->placed >= IRX_JOBS_MAX;
+    for (size_t i = 0; i < ticks->page_count && !*is_full; i++) {
+        irx__page *page = &ticks->pages[i];
+        if (page->reserved + bytes <= ticks->page_bytes) {
+            return irx__page_is_writable(ticks, page) ? page : NULL;
+        }
+    }
+    *is_full = *is_full || ticks->page_count == IRX__PAGES_MAX;
+    irx__page *last = &ticks->pages[ticks->page_count - 1];
+    if (!*is_full && irx__page_is_writable(ticks, last)) {
+        last->has_more = last->is_dirty = true;
+    }
+    return NULL;
+}
+
+static void stage(irx__call *call, irx__page *page)
+{
+    call->is_written = page->is_dirty = true;
+}
+
+static void note_skip(irx__ticks *ticks, const irx__call *call, irx__tick_record *record)
+{
+    irx__report_skipped(ticks, call);
+    record->skipped = call->once.tick;
+    record->skips += record->skips < IRX_TICK_MAX;
+}
+
+int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict, irx_error *error)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    irx__job *job = call->job;
+    irx__tick_record *record = &job->record;
+    bool is_full = false;
+    irx__page *page = job->page ? job->page : page_for(ticks, call, &is_full);
+    if (is_full) {
+        return irx__error_set(
+            error, IRX_EFULL,
+            "no room for another job: an election records up to %d jobs, and fewer with "
+            "very long names; reset unused jobs, or use another election",
+            IRX_JOBS_MAX);
+    }
+    if (!page || !irx__page_is_writable(ticks, page)) {
+        return 0;
+    }
+    char *schedule = call->once.schedule ? strdup(call->once.schedule) : NULL;
+    if (call->once.schedule && !schedule) {
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a tick");
+    }
+    if (verdict != IRX__OCCUPIED) {
+        irx__report_before_write(ticks, call, record);
+    }
+    if (verdict == IRX__START) {
+        irx__runs_note_open(job);
+        irx__tick_start(call, record, facts);
+        job->has_reported_skip = false;
+    } else {
+        call->token = (irx_token){0};
+        record->at_ms = job->page ? record->at_ms : call->once.tick;
+        record->is_brief = false;
+    }
+    if (verdict == IRX__PASS) {
+        note_skip(ticks, call, record);
+    }
+    if (facts->holds) {
+        const bool stays_blocked =
+            verdict == IRX__PASS && irx__scheduled_by(record, facts->token.term);
+        record->is_blocked = verdict == IRX__OCCUPIED || (stays_blocked && record->is_blocked);
+        record->by = (int64_t)facts->token.term;
+    }
+    /* A tick that waits is still the next one, and its call stays open. */
+    if (verdict == IRX__OCCUPIED && job->page) {
+        free(schedule);
+    } else {
+        free(record->schedule);
+        record->schedule = schedule;
+        record->next =
+            verdict == IRX__OCCUPIED && call->once.next > 0 ? call->once.tick : call->once.next;
+    }
+    irx__job_place(ticks, job, page);
+    page->is_dirty = true;
+    call->is_written = verdict != IRX__OCCUPIED;
+    return 0;
+}
+
+bool irx__record_reset(irx__ticks *ticks, irx__call *call)
+{
+    irx__job *job = call->job;
+    if (job->page && irx__page_is_writable(ticks, job->page)) {
+        /* The job stays on its page until the write ends, so that the call hears of that. */
+        job->is_removed = true;
+        stage(call, job->page);
+    }
+    return !job->page && irx__pages_are_known(ticks, true);
+}
+
+/* Without a schedule the job is not overdue, and a standby that still has it may take over. */
+bool irx__record_withdraw(irx__ticks *ticks, irx__call *call)
+{
+    irx__job *job = call->job;
+    if (!ticks->facts.leads || job->is_scheduled) {
+        return true;
+    }
+    if (job->page && irx__page_is_writable(ticks, job->page)) {
+        free(job->record.schedule);
+        job->record.schedule = NULL;
+        job->record.next = job->record.by = 0;
+        job->record.is_brief = job->record.is_blocked = false;
+        stage(call, job->page);
+    }
+    return !job->page && irx__pages_are_known(ticks, true);
+}

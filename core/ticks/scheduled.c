@@ -1,0 +1,223 @@
+/* Brings leadership to a member that can run a due job. A leader marks the records of the jobs that it
+ * schedules with its term. A standby whose tick goes unanswered, and unmarked, asks for the leadership,
+ * unless the leader has jobs that the standby lacks: leadership would then move back and forth. */
+#include "base/error.h"
+#include "ticks/internal.h"
+
+#include <string.h>
+
+enum {
+    RECENT_MS = 600000, /* for how long a job without a schedule is assumed to come again */
+    SAME_MOMENT_MS = 500,
+    NAMES_SHOWN = 2,
+    NAME_BYTES = 28
+};
+
+bool irx__scheduled_by(const irx__tick_record *record, uint64_t term)
+{
+    return (record->by >= 0 ? (uint64_t)record->by : record->term) == term;
+}
+
+static bool has_waiting_tick(const irx__job *job)
+{
+    const irx__call *call = job->calls.first;
+    while (call && (call->state != IRX__CALL_WAITING || call->once.mode > IRX_ONCE_CATCH_UP)) {
+        call = call->next;
+    }
+    return call;
+}
+
+void irx__scheduled_admit(irx__ticks *ticks, const irx__call *call)
+{
+    irx__job *job = call->job;
+    if (call->once.mode == IRX_ONCE_WITHDRAW) {
+        job->is_scheduled = job->is_declared = false;
+    } else if (call->once.mode <= IRX_ONCE_ANNOUNCE) {
+        job->is_scheduled = true;
+        job->is_declared = job->is_declared || call->once.schedule;
+        ticks->declares = ticks->declares || call->once.schedule;
+        ticks->schedules = true;
+    }
+}
+
+/* ---- the leader ------------------------------------------------------------------------------ */
+
+bool irx__scheduled_needs_mark(const irx__ticks *ticks, const irx__job *job)
+{
+    return ticks->facts.leads && job->is_scheduled && job->page && !job->record.is_brief &&
+           !irx__scheduled_by(&job->record, ticks->facts.token.term) && IRX__RULE(TICK_MARK);
+}
+
+/* A job with a tick that is due is marked by that tick's record, which irx__scheduled_holds_back may
+ * delay. */
+void irx__scheduled_mark(irx__ticks *ticks, irx__job *job)
+{
+    irx__tick_record *record = &job->record;
+    const bool is_due = record->next > 0 && record->next <= ticks->facts.wall_ms;
+    if (irx__scheduled_needs_mark(ticks, job) && irx__page_is_writable(ticks, job->page) &&
+        !is_due && !has_waiting_tick(job)) {
+        record->by = (int64_t)ticks->facts.token.term;
+        record->is_blocked = false;
+        job->page->is_dirty = true;
+    }
+}
+
+/* Would this tick cover earlier ones, recent enough for a standby to be waiting with them? */
+static bool leaves_gap(const irx_once *once, const irx__tick_record *record)
+{
+    if (record->next > 0) {
+        return irx__tick_same_schedule(once, record) && record->next < once->tick - once->window &&
+               once->next - once->tick <= once->grace_ms;
+    }
+    const int64_t step = record->steps[0].count > 0 ? record->steps[0].length : IRX_TICK_MAX;
+    const int64_t last = record->skipped > record->tick ? record->skipped : record->tick;
+    return irx__tick_is_time(once->tick) && step <= once->grace_ms &&
+           once->tick - last > step + step / 2;
+}
+
+bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    const irx__job *job = call->job;
+    if (!facts->has_elder || facts->asks_once || !job->page ||
+        irx__scheduled_by(&job->record, facts->token.term) ||
+        !leaves_gap(&call->once, &job->record) || IRX__LEFT_OUT(TICK_HOLD_BACK)) {
+        return false;
+    }
+    /* The standby asks for the leadership by `leaves_ms` at the latest. */
+    const int64_t asked_ms = call->leaves_ms + facts->patience_ms / 4;
+    const int64_t latest_ms = call->deadline_ms - call->once.grace_ms / 2;
+    const int64_t until_ms = asked_ms < latest_ms ? asked_ms : latest_ms;
+    if (facts->now_ms < until_ms) {
+        irx__ticks_wake_by(ticks, until_ms);
+    }
+    return facts->now_ms < until_ms;
+}
+
+/* ---- a standby ------------------------------------------------------------------------------- */
+
+/* A brief record has no room for a term. */
+static bool leader_lacks(const irx__ticks *ticks, const irx__job *job)
+{
+    return !job->page ||
+           (!job->record.is_brief && !irx__scheduled_by(&job->record, ticks->facts.leader_term));
+}
+
+void irx__scheduled_wait(irx__ticks *ticks, const irx__call *call)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    irx__job *job = call->job;
+    if (!facts->may_take_over || call->once.mode != IRX_ONCE_RUN || !leader_lacks(ticks, job)) {
+        return;
+    }
+    if (facts->now_ms < call->leaves_ms) {
+        irx__ticks_wake_by(ticks, call->leaves_ms);
+        return;
+    }
+    ticks->has_stranded = true;
+    job->stranded_term = facts->leader_term;
+    job->stranded_until_ms = job->is_declared ? INT64_MAX : facts->now_ms + RECENT_MS;
+}
+
+/* Only on evidence, because a job without a schedule is unknown here until its first tick. */
+static bool is_lacking_here(const irx__ticks *ticks, const irx__job *job)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    const irx__tick_record *record = &job->record;
+    if (job->is_scheduled || !job->page || !irx__scheduled_by(record, facts->leader_term)) {
+        return false;
+    }
+    if ((record->schedule && ticks->declares) ||
+        (record->outcome == IRX_JOB_RUNNING && record->term == facts->leader_term)) {
+        return true;
+    }
+    const int64_t gap_ms = record->previous >= 0 ? record->tick - record->previous : 0;
+    const int64_t age_ms = facts->wall_ms - record->at_ms;
+    const bool comes_again =
+        record->next > facts->wall_ms || age_ms < RECENT_MS || age_ms / 2 < gap_ms;
+    return record->tick != IRX__NO_TICK && comes_again &&
+           record->at_ms >= ticks->schedules_since_ms - SAME_MOMENT_MS;
+}
+
+typedef struct names {
+    size_t count;
+    char text[NAMES_SHOWN * (NAME_BYTES + 8) + 32];
+} names;
+
+static void add_name(names *list, const char *name)
+{
+    const size_t at = strlen(list->text);
+    int length = (int)strnlen(name, NAME_BYTES);
+    while (((unsigned char)name[length] & 0xc0) == 0x80) {
+        length--;
+    }
+    if (list->count++ < NAMES_SHOWN) {
+        snprintf(list->text + at, sizeof list->text - at, "%s\"%.*s%s\"", at > 0 ? ", " : "",
+                 length, name, name[length] ? "..." : "");
+    }
+}
+
+static const char *text_of(names *list)
+{
+    const size_t at = strlen(list->text);
+    if (list->count > NAMES_SHOWN) {
+        snprintf(list->text + at, sizeof list->text - at, " and %zu more",
+                 list->count - NAMES_SHOWN);
+    }
+    return list->text;
+}
+
+typedef struct survey {
+    names stranded;
+    names lacking;
+    bool is_waiting;
+} survey;
+
+static void survey_jobs(irx__ticks *ticks, const irx__job_list *jobs, survey *found)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    for (irx__job *job = jobs->first, *next; job; job = next) {
+        next = job->next;
+        if (is_lacking_here(ticks, job) && IRX__RULE(TICK_NO_BOUNCE)) {
+            add_name(&found->lacking, job->name);
+        }
+        if (job->stranded_term == 0) {
+            continue;
+        }
+        if (facts->may_take_over && job->stranded_term == facts->leader_term && job->is_scheduled &&
+            facts->now_ms < job->stranded_until_ms && leader_lacks(ticks, job)) {
+            add_name(&found->stranded, job->name);
+            found->is_waiting = found->is_waiting || has_waiting_tick(job);
+            irx__ticks_wake_by(ticks, job->stranded_until_ms);
+        } else {
+            job->stranded_term = 0;
+            irx__job_tidy(ticks, job);
+        }
+    }
+}
+
+void irx__scheduled_decide(irx__ticks *ticks, irx__tick_needs *needs)
+{
+    survey found = {0};
+    if (ticks->schedules && ticks->schedules_since_ms == 0) {
+        ticks->schedules_since_ms = ticks->facts.wall_ms;
+    }
+    if (!ticks->has_stranded) {
+        return;
+    }
+    for (size_t i = 0; i < ticks->page_count; i++) {
+        survey_jobs(ticks, &ticks->pages[i].jobs, &found);
+    }
+    survey_jobs(ticks, &ticks->unplaced, &found);
+    ticks->has_stranded = found.stranded.count > 0;
+    needs->seeks_leadership =
+        found.is_waiting && found.lacking.count == 0 && IRX__RULE(TICK_TAKE_OVER);
+    if (found.stranded.count > 0 && found.lacking.count > 0) {
+        irx__error_set(
+            &needs->conflict, IRX_ECONFLICT,
+            "the candidates schedule different jobs: the leader lacks %s, which cannot "
+            "run, and the standby %.40s lacks %s. Give every candidate all jobs, or each "
+            "set of jobs an election of its own",
+            text_of(&found.stranded), ticks->facts.label, text_of(&found.lacking));
+    }
+}

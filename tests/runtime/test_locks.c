@@ -1,0 +1,271 @@
+/* Locks through the public calls, on a real Redis and with real processes. */
+#include "cmocka_all.h"
+#include "handles.h"
+#include "redis_server.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static redis_server *redis;
+
+static irx_election *join_with(const char *option, const char *value)
+{
+    irx_election *e = open_election(redis_server_url(redis), "billing", "candidate", "false",
+                                    option, value, NULL);
+    assert_int_equal(irx_election_start(e), 0);
+    expect_event(e, IRX_STARTED);
+    return e;
+}
+
+static irx_election *join(void)
+{
+    return join_with("timeout_ms", "5000");
+}
+
+static irx_lock ask(irx_election *e, const char *key, int64_t wait_ms)
+{
+    irx_lock lock;
+    assert_int_equal(irx_election_lock(e, key, wait_ms, &lock, NULL), 0);
+    return lock;
+}
+
+/* The term under which the lock was granted; 0: it stayed taken. */
+static uint64_t answer(irx_election *e, irx_lock lock)
+{
+    irx_event *event = await_event(e, IRX_SETTLED);
+    const uint64_t term = event->token.term;
+    assert_int_equal(event->ticket, lock.taken);
+    assert_int_equal(event->error.code, 0);
+    irx_event_free(event);
+    if (term == 0) {
+        assert_int_equal(await_settled(e, lock.ended, NULL), 0);
+    }
+    return term;
+}
+
+static void release(irx_election *e, irx_lock lock)
+{
+    assert_int_equal(irx_election_unlock(e, lock), 0);
+    assert_int_equal(irx_election_lock_remaining_ms(e, lock), 0);
+    assert_int_equal(await_settled(e, lock.ended, NULL), 0);
+}
+
+static void expect_no_lock_stored(void)
+{
+    const int64_t until_ms = now_ms() + PATIENCE_MS;
+    while (strstr(redis_server_say(redis, "KEYS *"), ".lock.") && now_ms() < until_ms) {
+        sleep_ms(5);
+    }
+    assert_null(strstr(redis_server_say(redis, "KEYS *"), ".lock."));
+}
+
+/* A process that holds the key until it is killed. */
+static pid_t holder(const char *key, const char *timeout_ms)
+{
+    int ready[2];
+    char byte = 0;
+    assert_int_equal(pipe(ready), 0);
+    const pid_t child = fork();
+    if (child == 0) {
+        char self[] = "/proc/self/exe";
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        dup2(ready[1], STDOUT_FILENO);
+        execl(self, self, redis_server_url(redis), key, timeout_ms, (char *)NULL);
+        _exit(1);
+    }
+    close(ready[1]);
+    assert_int_equal(read(ready[0], &byte, 1), 1);
+    close(ready[0]);
+    return child;
+}
+
+static int hold(char **arguments)
+{
+    irx_election *e = open_election(arguments[1], "billing", "candidate", "false", "timeout_ms",
+                                    arguments[3], NULL);
+    irx_election_start(e);
+    if (answer(e, ask(e, arguments[2], -1)) > 0 && write(STDOUT_FILENO, "!", 1) == 1) {
+        pause();
+    }
+    return 1;
+}
+
+static void end(pid_t child)
+{
+    kill(child, SIGKILL);
+    waitpid(child, NULL, 0);
+}
+
+static void a_key_has_one_holder_and_each_a_higher_term(void **state)
+{
+    (void)state;
+    irx_election *one = join(), *two = join();
+    const irx_lock first = ask(one, "export:42", 0);
+    const uint64_t term = answer(one, first);
+    assert_true(term > 0 && irx_election_lock_remaining_ms(one, first) > 0);
+    assert_int_equal(answer(one, ask(one, "export:42", 0)), 0);
+    assert_int_equal(answer(two, ask(two, "export:42", 0)), 0);
+    const irx_lock other = ask(two, "export:43", 0);
+    assert_true(answer(two, other) > 0);
+    release(two, other);
+
+    const irx_lock second = ask(two, "export:42", -1);
+    release(one, first);
+    const uint64_t next = answer(two, second);
+    assert_true(next > term);
+    const irx_lock third = ask(two, "export:42", -1);
+    release(two, second);
+    assert_true(answer(two, third) > next);
+    release(two, third);
+    assert_int_equal(irx_election_unlock(two, third), IRX_ESTATE);
+    expect_no_lock_stored();
+    irx_election_close(one);
+    irx_election_close(two);
+}
+
+static void a_caller_that_does_not_wait_replaces_a_dead_holder(void **state)
+{
+    (void)state;
+    irx_election *e = join_with("timeout_ms", "60000");
+    end(holder("killed", "60000"));
+    const irx_lock lock = ask(e, "killed", 0);
+    assert_true(answer(e, lock) > 0);
+    release(e, lock);
+    expect_no_lock_stored();
+    irx_election_close(e);
+}
+
+static void and_one_that_is_frozen_for_good(void **state)
+{
+    (void)state;
+    irx_election *e = join_with("timeout_ms", "1500");
+    const pid_t child = holder("frozen", "1500");
+    kill(child, SIGSTOP);
+    waitpid(child, NULL, WUNTRACED);
+    const irx_lock lock = ask(e, "frozen", 0);
+    assert_true(answer(e, lock) > 0);
+    release(e, lock);
+    /* Its row keeps the election in the store, until a later holder finds it dead. */
+    end(child);
+    const irx_lock later = ask(e, "frozen", 0);
+    assert_true(answer(e, later) > 0);
+    release(e, later);
+    expect_no_lock_stored();
+    irx_election_close(e);
+}
+
+static void a_holder_that_is_cut_off_hears_of_its_loss(void **state)
+{
+    (void)state;
+    irx_election *e = join_with("timeout_ms", "1500");
+    const irx_lock lock = ask(e, "cut off", 0);
+    assert_true(answer(e, lock) > 0);
+    redis_server_signal(redis, SIGSTOP);
+    assert_int_equal(await_settled(e, lock.ended, NULL), IRX_ENOTLEADER);
+    assert_int_equal(irx_election_lock_remaining_ms(e, lock), 0);
+    assert_int_equal(await_settled(e, ask(e, "unknown", 0).taken, NULL), IRX_ETIMEOUT);
+    redis_server_signal(redis, SIGCONT);
+    assert_int_equal(irx_election_unlock(e, lock), 0);
+    irx_election_close(e);
+    redis_server_say(redis, "FLUSHALL");
+}
+
+static void a_stop_fails_the_waiters_and_a_close_releases(void **state)
+{
+    (void)state;
+    irx_election *e = join();
+    const irx_lock held = ask(e, "key", 0);
+    assert_true(answer(e, held) > 0);
+    const irx_lock withdrawn = ask(e, "key", -1);
+    assert_int_equal(irx_election_unlock(e, withdrawn), 0);
+    assert_int_equal(answer(e, withdrawn), 0);
+    const irx_lock waiting = ask(e, "key", -1);
+    irx_election_stop(e);
+    assert_int_equal(await_settled(e, waiting.taken, NULL), IRX_ESTOPPED);
+    assert_true(irx_election_lock_remaining_ms(e, held) > 0);
+    assert_int_equal(irx_election_lock(e, "key", 0, &(irx_lock){0}, NULL), IRX_ESTOPPED);
+    irx_election_close(e);
+    expect_no_lock_stored();
+}
+
+static void keys_of_any_shape_stay_apart(void **state)
+{
+    (void)state;
+    enum { KEYS = 4 };
+    char keys[KEYS][IRX_JOB_NAME_MAX + 1] = {"größe {1} *", "größe {2} *"};
+    memset(keys[2], 'k', IRX_JOB_NAME_MAX);
+    memset(keys[3], 'k', IRX_JOB_NAME_MAX - 1);
+    irx_election *e = join_with("takeover", "safe");
+    for (size_t i = 0; i < KEYS; i++) {
+        assert_true(answer(e, ask(e, keys[i], 0)) > 0);
+    }
+    irx_election_close(e);
+    expect_no_lock_stored();
+}
+
+static void bad_requests_are_refused_by_name(void **state)
+{
+    (void)state;
+    char directory[64], url[80];
+    irx_lock lock;
+    irx_error error;
+    irx_election *e = join();
+    assert_int_equal(irx_election_lock(e, "", 0, &lock, &error), IRX_ECONFIG);
+    assert_string_equal(error.text, "the lock's key is empty");
+    assert_int_equal(irx_election_lock(e, "a\nb", 0, &lock, &error), IRX_ECONFIG);
+    assert_int_equal(irx_election_lock(e, "key", 0, NULL, &error), IRX_ECONFIG);
+    for (int i = 0; i < IRX_LOCKS_MAX; i++) {
+        ask(e, "key", -1);
+    }
+    assert_int_equal(irx_election_lock(e, "key", -1, &lock, &error), IRX_EFULL);
+    irx_election_close(e);
+
+    make_directory(directory, url);
+    e = open_election(url, "billing", NULL);
+    irx_election_start(e);
+    assert_int_equal(irx_election_lock(e, "key", 0, &lock, &error), IRX_EUNSUPPORTED);
+    assert_non_null(strstr(error.text, "local: does not support locks"));
+    irx_election_close(e);
+    remove_directory(directory);
+}
+
+static void a_store_that_forbids_the_key_refuses_at_once(void **state)
+{
+    (void)state;
+    char url[96];
+    redis_server_say(redis,
+                     "ACL SETUSER narrow on >secret +@all &* ~interrex:{billing}* ~interrex:[^{]*");
+    snprintf(url, sizeof url, "redis://narrow:secret@127.0.0.1:%d", redis_server_port(redis));
+    irx_election *e = open_election(url, "billing", NULL);
+    irx_election_start(e);
+    await_leading(e);
+    assert_int_equal(await_settled(e, ask(e, "key", -1).taken, NULL), IRX_EAUTH);
+    assert_true(irx_election_is_leader(e));
+    assert_true(no_event_waits(e, IRX_DEFEATED));
+    irx_election_close(e);
+}
+
+int main(int count, char **arguments)
+{
+    if (count == 4) {
+        return hold(arguments);
+    }
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_key_has_one_holder_and_each_a_higher_term),
+        cmocka_unit_test(a_caller_that_does_not_wait_replaces_a_dead_holder),
+        cmocka_unit_test(and_one_that_is_frozen_for_good),
+        cmocka_unit_test(a_holder_that_is_cut_off_hears_of_its_loss),
+        cmocka_unit_test(a_stop_fails_the_waiters_and_a_close_releases),
+        cmocka_unit_test(keys_of_any_shape_stay_apart),
+        cmocka_unit_test(bad_requests_are_refused_by_name),
+        cmocka_unit_test(a_store_that_forbids_the_key_refuses_at_once),
+    };
+    redis = redis_server_start(NULL);
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    redis_server_stop(redis);
+    return failed;
+}

@@ -2,6 +2,9 @@
 // Checks the arguments of calls. A mistake in one is the program's: a TypeError with a code that begins with ERR_INVALID, as
 // Node's own calls throw it. What options of an election may be is not decided here.
 
+const { InterrexError } = require('./error.js');
+const { shown } = require('./values.js');
+
 /** `code` is ERR_INVALID_ARG_TYPE, ERR_INVALID_ARG_VALUE (of the right type) or ERR_INVALID_RETURN_VALUE. */
 function argumentError(message, code = 'ERR_INVALID_ARG_TYPE') {
   return Object.assign(new TypeError(message), { code });
@@ -27,4 +30,44 @@ function checkWaiting(options, caller) {
   );
 }
 
-module.exports = { argumentError, checkNeed, checkWaiting };
+/** @param {any} options @param {string} caller @param {string[]} known */
+function checkOptions(options, caller, known) {
+  checkWaiting(options, caller);
+  const unknown = Object.keys(options).find((key) => !known.includes(key));
+  if (unknown === undefined) return;
+  const message = `${caller}() has no option ${shown(unknown)}: its options are ${known.join(', ')}`;
+  throw argumentError(message, 'ERR_INVALID_ARG_VALUE');
+}
+
+/** @param {string} name @param {unknown} value @param {string} rule @param {string} type */
+function refusal(name, value, rule, type) {
+  const code = typeof value === type ? 'ERR_INVALID_ARG_VALUE' : 'ERR_INVALID_ARG_TYPE';
+  return argumentError(`${name} is ${shown(value)}: it must be ${rule}`, code);
+}
+
+/** A job's name or a lock's key. @param {string} name @param {unknown} text */
+function checkName(name, text) {
+  // Neither would reach the core as it is.
+  if (typeof text !== 'string' || /[\0\p{Surrogate}]/u.test(text))
+    throw refusal(name, text, 'a string without control characters', 'string');
+}
+
+/** For a call whose arguments the core checks. @template T @param {() => T} call */
+function withTypedErrors(call) {
+  try {
+    return call();
+  } catch (error) {
+    if (!(error instanceof InterrexError) || error.code !== 'CONFIG') throw error;
+    throw argumentError(error.message, 'ERR_INVALID_ARG_VALUE');
+  }
+}
+
+module.exports = {
+  argumentError,
+  checkName,
+  checkNeed,
+  checkOptions,
+  checkWaiting,
+  refusal,
+  withTypedErrors,
+};

@@ -28,6 +28,7 @@ Napi::Value Handle::Start(const Napi::CallbackInfo &info)
         return Answer(env, IRX_ENOMEM);
     }
     int code = irx_election_start(election_);
+    lingers_ = lingers_ && code != IRX_OK;
     if (code == IRX_OK && !running_) {
         running_ = true;
         Ref(); // not collected before it has stopped
@@ -60,6 +61,20 @@ void Handle::Idle(const Napi::CallbackInfo &)
     stopping_ = false;
     Unref();
     DropChannel();
+}
+
+// In place of Idle while a lock is held: events are still delivered, but the loop may end.
+void Handle::Linger(const Napi::CallbackInfo &info)
+{
+    stopping_ = false;
+    lingers_ = true;
+    KeepLoop(info.Env());
+}
+
+void Handle::Awaited(const Napi::CallbackInfo &info)
+{
+    awaited_ = info[0].ToBoolean();
+    KeepLoop(info.Env());
 }
 
 void Handle::KeepAlive(const Napi::CallbackInfo &info)
@@ -302,6 +317,12 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::OnceBegin>("onceBegin"),
                         InstanceMethod<&Handle::OnceEnd>("onceEnd"),
                         InstanceMethod<&Handle::Jobs>("jobs"),
+                        InstanceMethod<&Handle::JobConflict>("jobConflict"),
+                        InstanceMethod<&Handle::Lock>("lock"),
+                        InstanceMethod<&Handle::LockRemaining>("lockRemaining"),
+                        InstanceMethod<&Handle::Unlock>("unlock"),
+                        InstanceMethod<&Handle::Linger>("linger"),
+                        InstanceMethod<&Handle::Awaited>("awaited"),
                         InstanceMethod<&Handle::SetPriority>("setPriority"),
                         InstanceMethod<&Handle::SetEligible>("setEligible"),
                         InstanceMethod<&Handle::Divide>("divide"),

@@ -16,6 +16,8 @@ const { logIn } = require('./credentials.js');
 const { Carrier } = require('./carrier.js');
 const { CaughtUp } = require('./caught-up.js');
 const { Conversation } = require('./conversation.js');
+const { noteAwareness } = require('./current.js');
+const { Locks } = require('./locks.js');
 const { Jobs } = require('./once.js');
 const { Requests } = require('./requests.js');
 const { Pulse } = require('./pulse.js');
@@ -49,6 +51,7 @@ class Election extends EventEmitter {
   #pulse;
   #requests = new Requests();
   #jobs;
+  #locks;
   #work = { begin: () => this.#leaderships.beginWork(), end: () => this.#handle.workEnd() };
   [Symbol.for('interrex.workFailed')] = () => this.#handle.workFailed(); // for @interrex/nestjs
   [Symbol.for('interrex.refresh')] = () => this.#conversation.refreshMembers(); // for compat
@@ -60,7 +63,8 @@ class Election extends EventEmitter {
    */
   constructor(options, Handle = native.Handle, within) {
     super();
-    const { url, pairs, meta, stallLimitMs, name, mayLead } = within?.shaped ?? shape(options);
+    const shaped = within?.shaped ?? shape(options);
+    const { url, pairs, meta, stallLimitMs, name, mayLead } = shaped;
     this.#handle = openHandle(Handle, options, url, pairs);
     this.#events = new Events(() => this.#handle.nextEvent());
     this.#leaderships = new Leaderships(this.#handle, this.#events);
@@ -71,6 +75,7 @@ class Election extends EventEmitter {
     this.#mayLead = mayLead;
     this.#conversation = new Conversation(this.#handle, meta, this.#requests);
     this.#jobs = new Jobs(this.#handle, this.#requests, this.#leaderships, this);
+    this.#locks = new Locks(this.#handle, shaped.drainLimitMs);
     this.#caughtUp = new CaughtUp(this.#handle, this.#requests);
     this.#carrier = new Carrier(this.#handle, options.transport);
     this.#credentials = options.credentials;
@@ -97,12 +102,14 @@ class Election extends EventEmitter {
     return {
       start: () => {
         this.#handle.start();
+        this.#locks.start();
         if (standsAlone) begins(this);
         this.#pulse.start(this.#handle);
       },
       stop: () => {
         this.#handle.stop();
         this.#leaderships.givenUp('stopped');
+        this.#locks.stop();
       },
       abandon: () => this.#waiters.reject(stopped()),
       report: (error) => tell(this, 'error', error),
@@ -126,9 +133,10 @@ class Election extends EventEmitter {
   // ---- am I the leader? ------------------------------------------------------------------------
 
   isLeader(needMs = 0) {
-    if (needMs === 0) return this.#isLeader();
-    checkNeed(needMs);
-    return this.#handle.leads(needMs);
+    if (needMs !== 0) checkNeed(needMs);
+    const leads = needMs === 0 ? this.#isLeader() : this.#handle.leads(needMs);
+    if (!leads) noteAwareness();
+    return leads;
   }
 
   async whenLeader(options = {}) {
@@ -152,6 +160,14 @@ class Election extends EventEmitter {
 
   runOnce(job, tick, fn, options = {}) {
     return this.#jobs.run(job, tick, fn, options);
+  }
+
+  withLock(key, fn, options = {}) {
+    return this.#locks.run(key, fn, options);
+  }
+
+  get jobConflict() {
+    return this.#handle.jobConflict();
   }
 
   jobs() {
@@ -336,7 +352,7 @@ class Election extends EventEmitter {
       case 'persist':
         return void this.#carrier.persist(event);
       case 'settled':
-        return this.#requests.settle(event);
+        return this.#locks.settle(event) || this.#requests.settle(event);
       case 'warning':
         return tell(this, 'warning', event.error);
       case 'error':
@@ -365,11 +381,13 @@ class Election extends EventEmitter {
 
   #stopped() {
     over(this);
-    this.#pulse.stop(this.#handle);
-    this.#handle.idle();
     this.#endings.resolve();
     this.#requests.end(stopped('the election was stopped before the operation completed'));
-    this.#life.stopped();
+    const idle = () => {
+      this.#pulse.stop(this.#handle);
+      this.#handle.idle();
+    };
+    this.#locks.stopped(idle, () => this.#life.stopped());
   }
 }
 

@@ -23,6 +23,8 @@ export type ErrorCode =
   | 'TOO_LARGE'
   | 'TLS'
   | 'MISSED'
+  | 'SKIPPED'
+  | 'JOB_CONFLICT'
   | 'FENCED';
 
 export class InterrexError extends Error {

@@ -103,6 +103,8 @@ class Handle : public Napi::ObjectWrap<Handle>
     void WorkFailed(const Napi::CallbackInfo &info);
     void Pulse(const Napi::CallbackInfo &info);
     void Idle(const Napi::CallbackInfo &info);
+    void Linger(const Napi::CallbackInfo &info);
+    void Awaited(const Napi::CallbackInfo &info);
     void KeepAlive(const Napi::CallbackInfo &info);
     Napi::Value MessageMax(const Napi::CallbackInfo &info);
     Napi::Value Status(const Napi::CallbackInfo &info);
@@ -121,6 +123,10 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value OnceBegin(const Napi::CallbackInfo &info);
     Napi::Value OnceEnd(const Napi::CallbackInfo &info);
     Napi::Value Jobs(const Napi::CallbackInfo &info);
+    Napi::Value JobConflict(const Napi::CallbackInfo &info);
+    Napi::Value Lock(const Napi::CallbackInfo &info);
+    Napi::Value LockRemaining(const Napi::CallbackInfo &info);
+    void Unlock(const Napi::CallbackInfo &info);
     Napi::Value SetPriority(const Napi::CallbackInfo &info);
     Napi::Value SetEligible(const Napi::CallbackInfo &info);
     Napi::Value Divide(const Napi::CallbackInfo &info);
@@ -135,6 +141,8 @@ class Handle : public Napi::ObjectWrap<Handle>
     napi_threadsafe_function channel_ = nullptr;
     bool running_ = false;   // from start until JavaScript has taken the stopped event
     bool stopping_ = false;  // from stop until then: the loop must not end under who awaits it
+    bool lingers_ = false;   // stopped, but the events of a held lock are still to come
+    bool awaited_ = false;   // JavaScript waits for a lock or for its release
     bool keep_alive_ = true; // whether a running election keeps the event loop alive
 };
 

@@ -2,9 +2,10 @@
 import { EventEmitter } from 'node:events';
 import type { ElectionOptions, SchemaOptions } from './option-types.js';
 import type { InterrexError } from './error-types.js';
-import type { JobRecord, JobRun, RunOnceOptions } from './job-types.js';
+import type { JobRecord, JobRun, RunOnceOptions, WithLockOptions } from './job-types.js';
 
 export { InterrexError, type ErrorCode } from './error-types.js';
+export { current, type CurrentWork, type Overlap, type WithLockOptions } from './job-types.js';
 export type { JobOutcome, JobRecord, JobRun, RunOnceOptions } from './job-types.js';
 export {
   Partitions,
@@ -267,10 +268,24 @@ export class Election<Meta = Json, Value = Json, Message = Json>
     fn: (run: JobRun) => T | PromiseLike<T>,
     options?: RunOnceOptions,
   ): Promise<{ value: T } | null>;
+  /** Why a job cannot run, while this member and another candidate each have a job that the other lacks; else null. */
+  readonly jobConflict: string | null;
   /** Returns the last run of every job in the ledger. */
   jobs(): Promise<JobRecord[]>;
   /** Deletes a job's record, so that any tick can run again. Any member may call it. */
   resetJob(job: string): Promise<void>;
+
+  /**
+   * Calls `fn` under the lock of `key`, which any started member may take, and releases it. Resolves with `{ value }`, or
+   * with null if the key stayed taken for `wait`. `lock.signal` aborts if the lock is lost. Rejects with what `fn` throws,
+   * with `signal.reason`, or with the code `STOPPED`, `TIMEOUT` (the store did not answer), `AUTH`, `FULL`, `UNSUPPORTED`
+   * or `STATE` (it would wait for its own caller's lock).
+   */
+  withLock<T>(
+    key: string,
+    fn: (lock: Leadership) => T | PromiseLike<T>,
+    options?: WithLockOptions,
+  ): Promise<{ value: T } | null>;
 
   /**
    * Gives up leadership, resolves when it has ended, and competes again 1.5 timeouts later. Rejects with `NOT_LEADER`.

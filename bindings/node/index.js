@@ -2,6 +2,7 @@
 // Interrex for Node: leader election.
 
 const native = require('./native.js');
+const { current } = require('./current.js');
 const { Election } = require('./election.js');
 const { InterrexError } = require('./error.js');
 const { metaOf } = require('./options.js');
@@ -17,4 +18,12 @@ Object.defineProperty(Election, Symbol.for('interrex.settings'), {
   configurable: true,
 });
 
-module.exports = { Election, InterrexError, Partitions, schema, version: native.version, versions };
+module.exports = {
+  Election,
+  InterrexError,
+  Partitions,
+  current,
+  schema,
+  version: native.version,
+  versions,
+};

@@ -1,3 +1,3 @@
 import interrex from './index.js';
 
-export const { Election, InterrexError, Partitions, schema, version, versions } = interrex;
+export const { Election, InterrexError, Partitions, current, schema, version, versions } = interrex;

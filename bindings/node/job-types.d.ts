@@ -1,8 +1,35 @@
 import type { Leadership } from './index.js';
 
-/** The argument of the function passed to `runOnce()`. */
-export interface JobRun {
+/** The leader work or lock that the calling code runs under. */
+export interface CurrentWork {
+  /** Inside `withLock()`, the lock. */
   readonly leadership: Leadership;
+  /** The same as `leadership.signal`. */
+  readonly signal: AbortSignal;
+  /** In a job. */
+  readonly tick?: number;
+  readonly attempt?: number;
+  /** In a partition's handler. */
+  readonly partition?: string | number;
+  /** Inside `withLock()`. */
+  readonly key?: string;
+}
+
+/** Returns the innermost leader work or lock around the caller, at any call depth; undefined if there is none. */
+export function current(): CurrentWork | undefined;
+
+export interface WithLockOptions {
+  /** How long to wait while the key is taken, in milliseconds. Default 0; Infinity has no limit. */
+  wait?: number | string | undefined;
+  /** Ends the wait. It does not interrupt the function. */
+  signal?: AbortSignal | undefined;
+}
+
+/** What becomes of a tick while the job is still running on any member. */
+export type Overlap = 'allow' | 'skip' | 'wait';
+
+/** The argument of the function passed to `runOnce()`, which `current()` also returns. */
+export interface JobRun extends CurrentWork {
   readonly tick: number;
   /** Starts at 1, and increases each time `retry` runs the tick again. */
   readonly attempt: number;
@@ -11,6 +38,8 @@ export interface JobRun {
 export interface RunOnceOptions {
   /** False (default): the tick starts at most once. True: it is run again until an attempt has finished. */
   retry?: boolean | string | undefined;
+  /** Default 'allow'. The others run the job under the lock whose key is its name. */
+  overlap?: Overlap | undefined;
   /** How long to wait for any member to run the tick, in milliseconds. Default 60,000. */
   grace?: number | string | undefined;
   /** The following tick. With it, a gap is reported even if no instance was running, and the job can be overdue. */
@@ -37,4 +66,8 @@ export interface JobRecord {
   /** When it is next due, if its scheduler reports that. */
   readonly next: number | null;
   readonly schedule: string | null;
+  /** The last tick that was skipped because the job was running. */
+  readonly skippedTick: number | null;
+  /** How many ticks were skipped. */
+  readonly skips: number;
 }

@@ -5,6 +5,7 @@
 
 const { types } = require('node:util');
 const { argumentError, checkWaiting } = require('./arguments.js');
+const { frameOf, noteAwareness, runIn } = require('./current.js');
 const { InterrexError, tell } = require('./error.js');
 const { lateFailure } = require('./interruption.js');
 const { isUnstarted } = require('./life.js');
@@ -31,8 +32,8 @@ function isLazy(value) {
   );
 }
 
-async function settle(fn, leadership) {
-  const value = await fn(leadership);
+async function settle(fn, argument, frame = frameOf(argument)) {
+  const value = await runIn(frame, () => fn(argument));
   if (!isLazy(value)) return value;
   throw argumentError(
     'the function returned a generator, an async iterable, a stream or an observable, whose work would run after ' +
@@ -124,7 +125,10 @@ function tryLead(work, fn) {
 
 async function attempt(work, fn) {
   const leadership = work.begin();
-  if (leadership === null) return null;
+  if (leadership === null) {
+    noteAwareness();
+    return null;
+  }
   try {
     return { value: await settle(fn, leadership) };
   } finally {

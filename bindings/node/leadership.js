@@ -51,15 +51,12 @@ function sameToken(a, b) {
 }
 
 /** A leadership with the means to end it, for the election alone. Both `drain` and `end` may be called again. */
-function grant(handle, token) {
+function grant(handle, token, subject = `the leadership of term ${token.term}`) {
   const over = new AbortController();
   const draining = new AbortController();
   const leadership = new Leadership(handle, token, over.signal, draining.signal);
   const why = (verb, reason) => {
-    const error = new InterrexError(
-      `the leadership of term ${token.term} ${verb}: ${reason}`,
-      'NOT_LEADER',
-    );
+    const error = new InterrexError(`${subject} ${verb}: ${reason}`, 'NOT_LEADER');
     error.reason = reason;
     return error;
   };

@@ -1,4 +1,4 @@
-// The job ledger's calls. JavaScript has checked the types; the core checks the values.
+// The calls for jobs and locks. JavaScript has checked the types; the core checks the values.
 #include "handle.h"
 
 #include <string>
@@ -6,7 +6,7 @@
 namespace interrex
 {
 
-// onceBegin({job, tick, grace, retry, mode, next, schedule, window, trustLeader}): a ticket.
+// onceBegin({job, tick, grace, retry, mode, next, schedule, window, trustLeader, overlap}): a ticket.
 Napi::Value Handle::OnceBegin(const Napi::CallbackInfo &info)
 {
     if (election_ == nullptr) {
@@ -28,23 +28,71 @@ Napi::Value Handle::OnceBegin(const Napi::CallbackInfo &info)
     once.trust_leader = given.Get("trustLeader").ToBoolean();
     uint64_t ticket = 0;
     irx_error error{};
-    if (irx_election_once_begin(election_, &once, &ticket, &error) != IRX_OK) {
+    const auto overlap = static_cast<irx_overlap>(number("overlap"));
+    if (irx_election_once_begin_with(election_, &once, overlap, &ticket, &error) != IRX_OK) {
         return Throw(info.Env(), make_error_, error);
     }
     return Ticket(info.Env(), IRX_OK, ticket);
 }
 
-// onceEnd(ticket, outcome): true if the run counts as interrupted.
+// onceEnd(ticket, outcome, isComplete): true if the run counts as interrupted.
 Napi::Value Handle::OnceEnd(const Napi::CallbackInfo &info)
 {
     const auto ticket = static_cast<uint64_t>(info[0].ToNumber().Int64Value());
     const auto outcome = static_cast<irx_job_outcome>(info[1].ToNumber().Int32Value());
-    return Napi::Boolean::New(info.Env(), irx_election_once_end(election_, ticket, outcome) != 0);
+    const int code = info[2].ToBoolean() ? irx_election_once_complete(election_, ticket)
+                                         : irx_election_once_end(election_, ticket, outcome);
+    return Napi::Boolean::New(info.Env(), code != IRX_OK);
 }
 
 Napi::Value Handle::Jobs(const Napi::CallbackInfo &info)
 {
     return Text(info.Env(), irx_election_jobs);
+}
+
+// jobConflict(): its message, or null.
+Napi::Value Handle::JobConflict(const Napi::CallbackInfo &info)
+{
+    irx_error error{};
+    return irx_election_job_conflict(election_, &error) ? Napi::String::New(info.Env(), error.text)
+                                                        : info.Env().Null();
+}
+
+static irx_lock LockOf(const Napi::Value &value)
+{
+    const auto tickets = value.As<Napi::Object>();
+    return {static_cast<uint64_t>(tickets.Get("taken").ToNumber().Int64Value()),
+            static_cast<uint64_t>(tickets.Get("ended").ToNumber().Int64Value())};
+}
+
+// lock(key, waitMs): its tickets, {taken, ended}.
+Napi::Value Handle::Lock(const Napi::CallbackInfo &info)
+{
+    if (election_ == nullptr) {
+        return Answer(info.Env(), IRX_ESTOPPED);
+    }
+    const std::string key = info[0].ToString();
+    const int64_t wait_ms = info[1].ToNumber().Int64Value();
+    irx_lock lock{};
+    irx_error error{};
+    if (irx_election_lock(election_, key.c_str(), wait_ms, &lock, &error) != IRX_OK) {
+        return Throw(info.Env(), make_error_, error);
+    }
+    Napi::Object tickets = Napi::Object::New(info.Env());
+    tickets.Set("taken", Number(lock.taken));
+    tickets.Set("ended", Number(lock.ended));
+    return tickets;
+}
+
+Napi::Value Handle::LockRemaining(const Napi::CallbackInfo &info)
+{
+    return Milliseconds(info.Env(), irx_election_lock_remaining_ms(election_, LockOf(info[0])));
+}
+
+// A request that has ended already needs nothing.
+void Handle::Unlock(const Napi::CallbackInfo &info)
+{
+    (void)irx_election_unlock(election_, LockOf(info[0]));
 }
 
 } // namespace interrex

@@ -2,41 +2,32 @@
 // runOnce(), jobs() and resetJob(): the core's job ledger as promises. The core decides who runs a tick, and how a run
 // ended.
 
-const { argumentError, checkWaiting } = require('./arguments.js');
-const { InterrexError, tell } = require('./error.js');
+const { checkName, checkOptions, refusal, withTypedErrors } = require('./arguments.js');
+const { frameOf, heldLocks } = require('./current.js');
+const { tell } = require('./error.js');
 const { lateFailure } = require('./interruption.js');
 const { checkFunction, settle } = require('./lead.js');
-const { asBoolean, asNumber } = require('./settings.js');
+const { reentered } = require('./locks.js');
+const { asBoolean, asNumber, asText } = require('./settings.js');
 const { shown } = require('./values.js');
 
 /** @import { JobRecord, JobRun, Leadership, RunOnceOptions, Token } from './index.js' */
 /** @import { Requests } from './requests.js' */
 /**
- * @typedef {{ onceBegin(request: object): number, onceEnd(ticket: number, outcome: number): boolean, jobs(): string }} Handle
+ * @typedef {{ onceBegin(request: object): number, onceEnd(ticket: number, outcome: number, isComplete?: boolean): boolean, jobs(): string }} Handle
  * @typedef {{ attempt: number, token: Token }} Answer
  */
 
-// As irx_once_mode and irx_job_outcome number them.
-const MODES = ['run', 'catch-up', 'announce', 'reset', 'read'];
+// As irx_once_mode, irx_overlap and irx_job_outcome number them.
+const MODES = ['run', 'catch-up', 'announce', 'reset', 'read', 'withdraw'];
+const OVERLAPS = ['allow', 'skip', 'wait', 'prefer-skip', 'prefer-wait'];
+const PUBLIC_OVERLAPS = OVERLAPS.slice(0, 3);
 const [DONE, FAILED, INTERRUPTED] = [2, 3, 4];
 
-// For our own schedulers, which may use another copy of this package: { mode, schedule, trustLeader }.
+// For our own schedulers, which may use another copy of this package: { mode, schedule, trustLeader, overlap }.
 const SCHEDULER = Symbol.for('interrex.scheduler');
-const OPTIONS = ['retry', 'grace', 'next', 'signal'];
+const OPTIONS = ['retry', 'overlap', 'grace', 'next', 'signal'];
 const LEDGER_GRACE_MS = 30_000;
-
-/** @param {string} name @param {unknown} value @param {string} rule @param {string} type */
-function refusal(name, value, rule, type) {
-  const code = typeof value === type ? 'ERR_INVALID_ARG_VALUE' : 'ERR_INVALID_ARG_TYPE';
-  return argumentError(`${name} is ${shown(value)}: it must be ${rule}`, code);
-}
-
-/** @param {unknown} job */
-function checkJob(job) {
-  // Neither would reach the core as it is.
-  if (typeof job !== 'string' || /[\0\p{Surrogate}]/u.test(job))
-    throw refusal('the job name', job, 'a string without control characters', 'string');
-}
 
 /** @param {string} name @param {unknown} tick */
 function checkTick(name, tick) {
@@ -46,12 +37,7 @@ function checkTick(name, tick) {
 
 /** @param {RunOnceOptions} options */
 function readOptions(options) {
-  checkWaiting(options, 'runOnce');
-  const unknown = Object.keys(options).find((key) => !OPTIONS.includes(key));
-  if (unknown !== undefined) {
-    const message = `runOnce() has no option ${shown(unknown)}: its options are ${OPTIONS.join(', ')}`;
-    throw argumentError(message, 'ERR_INVALID_ARG_VALUE');
-  }
+  checkOptions(options, 'runOnce', OPTIONS);
   const retry = asBoolean(options.retry);
   const [grace, next] = [options.grace, options.next].map(asNumber);
   if (retry !== undefined && typeof retry !== 'boolean')
@@ -59,7 +45,10 @@ function readOptions(options) {
   if (grace !== undefined && !(typeof grace === 'number' && grace > 0))
     throw refusal('grace', grace, 'a number of milliseconds above 0', 'number');
   if (next !== undefined) checkTick('next', next);
-  return { retry, next, grace: Math.min(Math.ceil(grace ?? 0), Number.MAX_SAFE_INTEGER) };
+  const overlap = asText(options.overlap) ?? 'allow';
+  if (!PUBLIC_OVERLAPS.includes(overlap))
+    throw refusal('overlap', overlap, "'allow', 'skip' or 'wait'", 'string');
+  return { retry, overlap, next, grace: Math.min(Math.ceil(grace ?? 0), Number.MAX_SAFE_INTEGER) };
 }
 
 class Jobs {
@@ -83,12 +72,18 @@ class Jobs {
 
   /** @param {string} job @param {number} tick @param {(run: JobRun) => unknown} fn @param {RunOnceOptions} options */
   async run(job, tick, fn, options) {
-    checkJob(job);
+    checkName('the job name', job);
     checkTick('the tick', tick);
     checkFunction(fn, 'runOnce');
-    const { retry, next, grace } = readOptions(options);
+    const { retry, overlap, next, grace } = readOptions(options);
     const { signal } = options;
     const request = { job, tick, retry, next, grace, ...Reflect.get(options, SCHEDULER) };
+    if (overlap !== 'allow') request.overlap = overlap; // else the scheduler's preference applies
+    // A run may ask for its own next tick without awaiting it.
+    if (overlap === 'wait' && heldLocks(this.#handle, job).some(({ isOfJob }) => !isOfJob))
+      throw reentered(job, 'runOnce');
+    const takesLock = retry || (request.overlap ?? 'allow') !== 'allow';
+    const lock = takesLock ? { owner: this.#handle, key: job, isOfJob: true } : undefined;
     for (;;) {
       const { ticket, attempt, leadership } = await this.#ask(request, signal);
       if (leadership === null) return null;
@@ -99,8 +94,9 @@ class Jobs {
         return null;
       }
       try {
-        const value = await settle(fn, { leadership, tick, attempt });
-        if (!this.#handle.onceEnd(ticket, DONE) || !retry) return { value };
+        const frame = frameOf(leadership, { tick, attempt }, lock);
+        const value = await settle(fn, frame.work, frame);
+        if (!this.#handle.onceEnd(ticket, DONE, !frame.mayKnowOfLoss) || !retry) return { value };
       } catch (error) {
         if (!this.#handle.onceEnd(ticket, FAILED) || !retry) throw error;
         const warning = lateFailure(`the job ${shown(job)}`, error, leadership);
@@ -117,14 +113,16 @@ class Jobs {
 
   /** @param {string} job */
   async reset(job) {
-    checkJob(job);
+    checkName('the job name', job);
     await this.#ask({ job, mode: 'reset', grace: LEDGER_GRACE_MS });
   }
 
-  /** @param {{ mode?: string, [key: string]: unknown }} request @param {AbortSignal} [signal] */
+  /** @param {{ mode?: string, overlap?: string, [key: string]: unknown }} request @param {AbortSignal} [signal] */
   async #ask(request, signal) {
     signal?.throwIfAborted();
-    const ticket = this.#begin({ ...request, mode: MODES.indexOf(request.mode ?? 'run') });
+    const mode = MODES.indexOf(request.mode ?? 'run');
+    const overlap = OVERLAPS.indexOf(request.overlap ?? 'allow');
+    const ticket = withTypedErrors(() => this.#handle.onceBegin({ ...request, mode, overlap }));
     const withdraw = () => this.#handle.onceEnd(ticket, INTERRUPTED);
     signal?.addEventListener('abort', withdraw, { once: true });
     try {
@@ -141,16 +139,6 @@ class Jobs {
       throw error;
     } finally {
       signal?.removeEventListener('abort', withdraw);
-    }
-  }
-
-  /** @param {object} request */
-  #begin(request) {
-    try {
-      return this.#handle.onceBegin(request);
-    } catch (error) {
-      if (!(error instanceof InterrexError) || error.code !== 'CONFIG') throw error;
-      throw argumentError(error.message, 'ERR_INVALID_ARG_VALUE');
     }
   }
 }

@@ -20,6 +20,8 @@ const DEFAULTS = {
   label: isMainThread ? undefined : `${os.hostname().slice(0, 64)}:${process.pid}:w${threadId}`,
 };
 
+const DRAIN_LIMIT_MS = Number(native.options.find(({ name }) => name === 'drain_limit').default);
+
 // Every call of this binding comes from the loop that does the work.
 const NOT_HERE = ['pulse_on_call'];
 
@@ -78,7 +80,7 @@ function metaOf({ meta = null }) {
 }
 
 /**
- * The options as {url, pairs, meta, stallLimitMs, name, mayLead}: a URL or null, the core's keys and values in turn, bytes,
+ * The options as {url, pairs, meta, stallLimitMs, drainLimitMs, name, mayLead}: a URL or null, the core's keys and values in turn, bytes,
  * and what the binding itself goes by.
  */
 function shape(given, moreOptions = []) {
@@ -108,7 +110,8 @@ function shape(given, moreOptions = []) {
   checkTransport(options, place);
   pairs.push(...tlsPairs(options, place));
   const mayLead = options.candidate !== false && options.hidden !== true;
-  return { url, pairs, meta, stallLimitMs, name: options.name, mayLead };
+  const drainLimitMs = options.drainLimit ?? DRAIN_LIMIT_MS;
+  return { url, pairs, meta, stallLimitMs, drainLimitMs, name: options.name, mayLead };
 }
 
 /** The core's election. What it refuses without the name of an option is where the election is held. */

@@ -14,8 +14,8 @@ const OPTIONS = [
   ['label', 'text'],
   ['meta', 'bytes'],
   ['stall_limit_ms', 'milliseconds'],
-  ['drain_limit_ms', 'milliseconds'],
-].map(([key, kind]) => ({ key, kind, name: key.replace(/_ms$/, '') }));
+  ['drain_limit_ms', 'milliseconds', '5000'],
+].map(([key, kind, value]) => ({ key, kind, name: key.replace(/_ms$/, ''), default: value }));
 
 /** @param {string} text @param {boolean} isName */
 function trim(text, isName) {

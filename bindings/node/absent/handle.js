@@ -275,6 +275,7 @@ class StandIn {
   messageMax = () => MESSAGE_MAX;
   whenCaughtUp = () => this.#done();
   refreshMembers = () => (this.#channel ? this.#done() : 0);
+  jobConflict = () => null;
   workFailed() {}
 
   /** @param {string} id */
@@ -346,6 +347,13 @@ class StandIn {
 
   receive() {
     throw new InterrexError('only host: accepts packets and voters', 'UNSUPPORTED');
+  }
+
+  lock() {
+    throw new InterrexError(
+      'withLock() needs the native addon, which is not loaded',
+      'UNSUPPORTED',
+    );
   }
 
   setVoters = this.receive;

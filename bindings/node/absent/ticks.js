@@ -7,11 +7,12 @@ const { InterrexError } = require('../error.js');
 
 /** @import { JobOutcome, JobRecord, Token } from '../index.js' */
 /**
- * @typedef {{ job: string, tick: number, mode: number, grace: number, retry?: boolean, next?: number, schedule?: string }} Request
+ * @typedef {{ job: string, tick: number, mode: number, grace: number, retry?: boolean, overlap: number, next?: number, schedule?: string }} Request
  * @typedef {{ -readonly [Key in keyof JobRecord]: JobRecord[Key] }} Row
  */
 
-// As irx_once_mode and irx_job_outcome number them.
+// As irx_once_mode, irx_overlap and irx_job_outcome number them.
+const [ALLOW, SKIP, PREFER_SKIP] = [0, 1, 3];
 const [RUN, RESET] = [0, 3];
 /** @type {Record<number, JobOutcome>} */
 const OUTCOMES = { 2: 'done', 3: 'failed', 4: 'interrupted' };
@@ -61,7 +62,9 @@ class Ticks {
       const retried = request.retry && last?.tick === request.tick ? last : undefined;
       if (retried?.outcome === 'running') continue;
       const isCovered = (last?.tick ?? -1) >= request.tick && retried?.outcome !== 'interrupted';
-      if (isCovered) this.#answer(ticket);
+      const isBlocked = request.overlap !== ALLOW && last?.outcome === 'running';
+      if (isCovered || (last?.skippedTick === request.tick && !retried)) this.#answer(ticket);
+      else if (isBlocked) this.#overlap(ticket, request, last);
       else if (token) this.#run(ticket, request, token, (retried?.attempt ?? 0) + 1);
     }
   }
@@ -88,12 +91,22 @@ class Ticks {
       this.#answer(ticket, { error: new InterrexError('the election was stopped', 'STOPPED') });
   }
 
+  /** @param {number} ticket @param {Request} request @param {Row} running */
+  #overlap(ticket, { tick, overlap }, running) {
+    clearTimeout(this.#waiting.get(ticket)?.timer);
+    if (overlap !== SKIP && overlap !== PREFER_SKIP) return;
+    running.skippedTick = tick;
+    running.skips++;
+    this.#answer(ticket);
+  }
+
   /** @param {number} ticket @param {Request} request @param {Token} token @param {number} attempt */
   #run(ticket, { job, tick, next, schedule }, token, attempt) {
     /** @type {Row} */
     const record = {
       ...{ job, tick, outcome: 'running', attempt, runner: this.#label, startedAt: Date.now() },
       ...{ durationMs: null, since: null, next: next || null, schedule: schedule ?? null },
+      ...{ skippedTick: null, skips: 0 },
     };
     this.#records.set(job, record);
     this.#running.set(ticket, { record, token });

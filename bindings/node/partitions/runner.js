@@ -2,6 +2,7 @@
 // One call of run(): calls the handler for each assignment, and restarts it with backoff if it throws.
 
 const { setTimeout: sleep } = require('node:timers/promises');
+const { frameOf } = require('../current.js');
 const { InterrexError } = require('../error.js');
 const { failure, isInterruption } = require('../interruption.js');
 const { settle } = require('../lead.js');
@@ -75,7 +76,8 @@ class Runner {
       const outcome = await slot.election.tryLead(async (/** @type {Leadership} */ current) => {
         if (current !== leadership) return 'done'; // a later leadership has a run of its own
         try {
-          await settle(() => this.#handler(partition, leadership), leadership);
+          const frame = frameOf(leadership, { partition });
+          await settle(() => this.#handler(partition, leadership), leadership, frame);
         } catch (error) {
           if (isInterruption(error, leadership)) return 'done';
           if (leadership.check()) slot.handle.workFailed(); // later the handle may be closed

@@ -39,10 +39,10 @@ class LosingHandle extends Handle {
     for (const ticket of this.#ticks) this.onceEnd(ticket, INTERRUPTED);
   }
 
-  /** @param {number} ticket @param {number} outcome */
-  onceEnd(ticket, outcome) {
+  /** @param {number} ticket @param {number} outcome @param {boolean} [isComplete] */
+  onceEnd(ticket, outcome, isComplete) {
     this.#ticks.delete(ticket);
-    return super.onceEnd(ticket, outcome);
+    return super.onceEnd(ticket, outcome, isComplete);
   }
 
   workBegin() {

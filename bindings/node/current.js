@@ -1,0 +1,92 @@
+'use strict';
+// current(): the leader work or lock that the calling code runs under, at any call depth. Every copy of this package uses
+// one store, so the shape of a Frame must stay compatible.
+
+const { AsyncLocalStorage } = require('node:async_hooks');
+
+/** @import { CurrentWork, Leadership } from './index.js' */
+/**
+ * @typedef {object} Frame
+ * @property {CurrentWork} work
+ * @property {Frame[]} outer - the frames that were open around it when it began
+ * @property {boolean} isOpen - its function has not settled; timers that it set keep the frame after that
+ * @property {boolean} mayKnowOfLoss - its function may have returned early because the leadership ended
+ * @property {Leadership} [leadership]
+ * @property {{ owner: object, key: string, isOfJob: boolean } | undefined} [lock]
+ */
+
+const STORE = Symbol.for('interrex.current');
+if (!(STORE in globalThis))
+  Object.defineProperty(globalThis, STORE, { value: new AsyncLocalStorage(), configurable: true });
+/** @type {AsyncLocalStorage<Frame>} */
+const store = Reflect.get(globalThis, STORE);
+
+function current() {
+  return store.getStore()?.work;
+}
+
+/** The work that the caller is part of, innermost first. */
+function openFrames() {
+  const frame = store.getStore();
+  return frame ? [frame, ...frame.outer].filter(({ isOpen }) => isOpen) : [];
+}
+
+/** The caller was given a way to learn of a loss other than its own run's `leadership`. */
+function noteAwareness() {
+  if (store.getStore()) for (const frame of openFrames()) frame.mayKnowOfLoss = true;
+}
+
+/**
+ * @param {Leadership} leadership
+ * @param {Omit<CurrentWork, 'leadership' | 'signal'>} [details]
+ * @param {Frame['lock']} [lock] - held while the function runs
+ * @returns {Frame}
+ */
+function frameOf(leadership, details, lock) {
+  const outer = openFrames();
+  const read = () => {
+    frame.mayKnowOfLoss = true;
+    return leadership;
+  };
+  // A leader-only function that a job calls is still part of that job.
+  const isContinued = details === undefined && outer[0]?.leadership === leadership;
+  const work = isContinued
+    ? outer[0].work
+    : {
+        get leadership() {
+          return read();
+        },
+        get signal() {
+          return read().signal;
+        },
+        ...details,
+      };
+  const frame = { work, outer, leadership, lock, isOpen: true, mayKnowOfLoss: false };
+  return frame;
+}
+
+/** @template T @param {Frame} frame @param {() => T} fn @returns {Promise<Awaited<T>>} */
+async function runIn(frame, fn) {
+  noteAwareness();
+  try {
+    return await store.run(frame, fn);
+  } finally {
+    frame.isOpen = false;
+  }
+}
+
+/** The locks of this key that the caller runs under. @param {object} owner @param {string} key */
+function heldLocks(owner, key) {
+  return openFrames().flatMap(({ lock }) =>
+    lock?.owner === owner && lock.key === key ? [lock] : [],
+  );
+}
+
+// For @interrex/nestjs, which starts some work itself. It returns what `fn` returns.
+Object.defineProperty(current, Symbol.for('interrex.enter'), {
+  /** @param {CurrentWork} work @param {() => unknown} fn */
+  value: (work, fn) =>
+    store.run({ work, outer: openFrames(), isOpen: false, mayKnowOfLoss: false }, fn),
+});
+
+module.exports = { current, frameOf, heldLocks, noteAwareness, runIn };

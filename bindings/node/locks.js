@@ -1,0 +1,189 @@
+'use strict';
+// withLock(): the core's locks as promises. The core decides who holds a key; this file decides how long stop() waits for
+// the functions that run under one.
+
+const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
+const { checkName, checkOptions, refusal, withTypedErrors } = require('./arguments.js');
+const { frameOf, heldLocks } = require('./current.js');
+const { InterrexError } = require('./error.js');
+const { checkFunction, settle } = require('./lead.js');
+const { grant } = require('./leadership.js');
+const { asNumber } = require('./settings.js');
+const { shown } = require('./values.js');
+
+/** @import { Leadership, Token, WithLockOptions } from './index.js' */
+/**
+ * @typedef {{ taken: number, ended: number }} Tickets
+ * @typedef {{ ticket: number, token: Token | null, reason: string, error: Error | null }} Settled
+ * @typedef {object} Handle
+ * @property {(key: string, waitMs: number) => Tickets} lock
+ * @property {(tickets: Tickets) => number} lockRemaining
+ * @property {(tickets: Tickets) => void} unlock
+ * @property {(needMs: number) => boolean} leads
+ * @property {() => void} linger
+ * @property {(isAwaited: boolean) => void} awaited
+ */
+
+const OPTIONS = ['wait', 'signal'];
+
+/** @param {string} key @param {string} caller */
+function reentered(key, caller) {
+  return new InterrexError(
+    `${caller}() would wait for the lock ${shown(key)}, which its own caller holds. Locks are not re-entrant: ` +
+      'use the outer lock, which current() returns, or another key',
+    'STATE',
+  );
+}
+
+class Locks {
+  #handle;
+  #drainLimitMs;
+  /** @type {Map<number, (event: Settled) => void>} */
+  #waiting = new Map();
+  /** @type {Set<ReturnType<typeof grant>>} */
+  #held = new Set();
+  #calls = 0;
+  #awaited = 0;
+  #isStopping = false;
+  /** @type {NodeJS.Timeout | undefined} From stop() until the drain limit. */
+  #timer;
+  /** @type {(() => void) | null} Resolves stop(). */
+  #onDrained = null;
+  /** @type {(() => void) | null} Ends the delivery of events. */
+  #onUnused = null;
+
+  /** @param {Handle} handle @param {number} drainLimitMs */
+  constructor(handle, drainLimitMs) {
+    this.#handle = handle;
+    this.#drainLimitMs = drainLimitMs;
+  }
+
+  /** @param {string} key @param {(lock: Leadership) => unknown} fn @param {WithLockOptions} options */
+  async run(key, fn, options) {
+    checkName("the lock's key", key);
+    checkFunction(fn, 'withLock');
+    checkOptions(options, 'withLock', OPTIONS);
+    const { signal } = options;
+    const wait = asNumber(options.wait) ?? 0;
+    if (!(typeof wait === 'number' && wait >= 0))
+      throw refusal('wait', wait, 'a number of milliseconds, 0 or more, or Infinity', 'number');
+    if (wait > 0 && heldLocks(this.#handle, key).length > 0) throw reentered(key, 'withLock');
+    const deadline = performance.now() + wait;
+    this.#calls++;
+    try {
+      for (let left = wait; ; left = Math.max(0, deadline - performance.now())) {
+        const result = await this.#attempt(key, fn, left, signal);
+        if (result !== undefined) return result;
+      }
+    } finally {
+      // In a later turn, so that the caller gets its result before stop() resolves.
+      if (--this.#calls === 0 && this.#isStopping)
+        setTimeout(() => this.#calls === 0 && this.#endDrain(), 0);
+    }
+  }
+
+  /** Whether the event belongs to a lock. @param {Settled} event */
+  settle(event) {
+    this.#waiting.get(event.ticket)?.(event);
+    return this.#waiting.delete(event.ticket);
+  }
+
+  start() {
+    this.#isStopping = false;
+    this.#onUnused = null;
+  }
+
+  stop() {
+    this.#isStopping = true;
+    for (const lock of this.#held) lock.drain('stopped');
+    if (this.#calls > 0) this.#timer ??= setTimeout(() => this.#endDrain(), this.#drainLimitMs);
+  }
+
+  /** The core's election has stopped, and a lock may outlast it. @param {() => void} onUnused @param {() => void} onDrained */
+  stopped(onUnused, onDrained) {
+    this.#isStopping = true;
+    this.#onUnused = onUnused;
+    this.#onDrained = onDrained;
+    if (this.#timer === undefined) this.#endDrain();
+  }
+
+  #endDrain() {
+    clearTimeout(this.#timer);
+    const onDrained = this.#onDrained;
+    this.#timer = undefined;
+    this.#onDrained = null;
+    if (this.#calls === 0) {
+      this.#onUnused?.();
+      this.#onUnused = null;
+    } else if (onDrained) this.#handle.linger();
+    onDrained?.();
+  }
+
+  /**
+   * Undefined if the lock was lost before the function could start.
+   *
+   * @param {string} key @param {(lock: Leadership) => unknown} fn @param {number} waitMs @param {AbortSignal} [signal]
+   */
+  async #attempt(key, fn, waitMs, signal) {
+    signal?.throwIfAborted();
+    const limit = waitMs > Number.MAX_SAFE_INTEGER ? -1 : Math.ceil(waitMs);
+    const tickets = withTypedErrors(() => this.#handle.lock(key, limit));
+    const [taken, ended] = [this.#event(tickets.taken), this.#event(tickets.ended)];
+    const unlock = () => this.#handle.unlock(tickets);
+    /** @type {ReturnType<typeof grant> | undefined} */
+    let lock;
+    signal?.addEventListener('abort', unlock, { once: true });
+    try {
+      const { token, error } = await this.#keepingAlive(taken);
+      signal?.removeEventListener('abort', unlock);
+      signal?.throwIfAborted();
+      if (error) throw error;
+      if (token === null) return null;
+      lock = this.#grant(key, tickets, token, ended);
+      const { leadership } = lock;
+      if (!leadership.check()) return undefined;
+      const frame = frameOf(leadership, { key }, { owner: this.#handle, key, isOfJob: false });
+      return { value: await settle(fn, leadership, frame) };
+    } finally {
+      if (lock?.leadership.check()) lock.end('resigned');
+      unlock();
+      await this.#keepingAlive(ended);
+    }
+  }
+
+  /** @param {string} key @param {Tickets} tickets @param {Token} token @param {Promise<Settled>} ended */
+  #grant(key, tickets, token, ended) {
+    const remaining = () => this.#handle.lockRemaining(tickets);
+    const lease = {
+      status: () => ({ token, remainingMs: remaining() }),
+      check: (/** @type {number} */ needMs) => {
+        if (remaining() >= Math.max(needMs, 1)) return true;
+        this.#handle.leads(needMs); // so that the core warns of a need that no lease can meet
+        return false;
+      },
+    };
+    const lock = grant(lease, token, `the lock ${shown(key)}`);
+    this.#held.add(lock);
+    if (this.#isStopping) lock.drain('stopped');
+    void ended.then(({ error, reason }) => {
+      this.#held.delete(lock);
+      lock.end(error ? reason : 'expired'); // a release in time has given its reason already
+    });
+    return lock;
+  }
+
+  /** @param {number} ticket @returns {Promise<Settled>} */
+  #event(ticket) {
+    return new Promise((resolve) => this.#waiting.set(ticket, resolve));
+  }
+
+  /** The event loop must not end under a caller, even after unref() or stop(). @param {Promise<Settled>} event */
+  async #keepingAlive(event) {
+    if (this.#awaited++ === 0) this.#handle.awaited(true);
+    const settled = await event;
+    if (--this.#awaited === 0) this.#handle.awaited(false);
+    return settled;
+  }
+}
+
+module.exports = { Locks, reentered };

@@ -66,6 +66,7 @@ OTHERS = (
     Section("rolling", "harness.rolling:run"),
     Section("command", "harness.command:run"),
     Section("jobs", "harness.jobs:run"),
+    Section("locks", "harness.locks:run", setup=(SEMAPHORE,)),
 )
 PUBLISHED = [section.name for step in HEADLINE for section in step]
 BY_NAME = {section.name: section for step in (*HEADLINE, OTHERS) for section in step}

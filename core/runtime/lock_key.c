@@ -105,6 +105,16 @@ static bool is_refusal(int code)
            code == IRX_EUNSUPPORTED;
 }
 
+static void warn_of_leftovers(irx__lock_key *key, const irx_error *why)
+{
+    irx_event event = {.kind = IRX_WARNING};
+    if (key->is_for_application && !key->locks->has_warned) {
+        key->locks->has_warned = true;
+        irx__error_set(&event.error, why->code, "released locks stay in the store: %s", why->text);
+        irx__drive_tell(key->locks->owner, &event);
+    }
+}
+
 static void take_events(irx__lock_key *key)
 {
     irx_event *event;
@@ -116,6 +126,9 @@ static void take_events(irx__lock_key *key)
         } else if (event->kind == IRX_ERROR && key->competes && is_refusal(event->error.code)) {
             irx__error_set(&key->refusal, event->error.code, "the lock %s: %s", key->name,
                            event->error.text);
+        } else if (event->kind == IRX_ERROR && event->error.code == IRX_EAUTH &&
+                   key->election->last_op.kind == IRX_OP_FORGET) {
+            warn_of_leftovers(key, &event->error);
         } else if (event->kind == IRX_ELECTED) {
             key->refusal.code = 0;
         }

@@ -113,6 +113,7 @@ irx__lock *irx__lock_add(irx__locks *locks, const char *text, uint64_t ticket, i
     lock->ticket = ticket;
     lock->deadline_ns = IRX_NEVER;
     if (ticket > 0) {
+        key->is_for_application = true;
         lock->next_in_bucket = locks->by_ticket[ticket % IRX__LOCK_BUCKETS];
         locks->by_ticket[ticket % IRX__LOCK_BUCKETS] = lock;
     }

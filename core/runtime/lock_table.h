@@ -38,6 +38,7 @@ struct irx__lock_key {
     irx_election *election;    /* null: not opened yet */
     bool competes;             /* the election was started, and not told to stop since */
     irx__event_slot *released; /* an `ended` that waits for the store to confirm the release */
+    bool is_for_application;   /* and not for jobs alone, which are few */
     irx_error refusal;         /* why the lock cannot be had at all; code 0: none */
     int64_t look_at_ns;
     char name[IRX_NAME_MAX + 1];
@@ -58,6 +59,7 @@ struct irx__locks {
     /* the loop thread's own */
     bool was_stopping;
     bool is_closed;
+    bool has_warned; /* that released locks cannot be deleted */
     int64_t wake_ns;
     ev_timer timer;
 };

@@ -71,6 +71,14 @@ groups:
           summary: The job {{ $labels.job_name }} of {{ $labels.name }} is overdue
           description: No leader has started its next tick. If the job was removed, delete its record with interrex jobs --reset.
 
+      - alert: JobConflict
+        expr: max by (name) (interrex_job_conflict) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The candidates of {{ $labels.name }} schedule different jobs
+          description: A job cannot run. The status page and the JOB_CONFLICT error name it.
+
       - alert: JobFailed
         expr: max by (name, job_name) (interrex_job_last_outcome and on (name, instance) interrex_is_leader == 1) == 3
         labels: { severity: warning }

@@ -139,3 +139,42 @@ def test_what_makes_no_tick_is_refused(tmp_path, words, said):
     assert (refused.returncode, refused.stdout) == (64, "")
     assert said in refused.stderr
     assert "\x1b" not in refused.stderr
+
+
+def test_a_tick_that_is_due_during_a_run_is_skipped_or_waits(anywhere, tmp_path):
+    def line(tick, overlap, script):
+        return [*QUICK, "--tick", str(tick), "--overlap", overlap, "sh", "-c", script]
+
+    until_told = "echo 1 >> ran; until [ -e go ]; do sleep 0.01; done; echo 1 ended >> ran"
+    with anywhere.running(*line(1, "skip", until_told)) as first:
+        eventually((tmp_path / "ran").exists)
+        skipped = anywhere.ask("run", *line(2, "skip", "echo 2 >> ran"))
+        assert (skipped.returncode, skipped.stderr) == (0, "")
+        (job,) = jobs(anywhere)
+        assert (job["tick"], job["outcome"], job["skippedTick"]) == (1, "running", 2)
+        with anywhere.running(*line(3, "wait", "echo 3 >> ran")) as third:
+            eventually(lambda: len(anywhere.ask("members").stdout.splitlines()) == 2)
+            (tmp_path / "go").touch()
+            assert (first.wait(LIMIT), third.wait(LIMIT)) == (0, 0)
+    assert anywhere.ask("run", *line(2, "skip", "echo 2 >> ran")).returncode == 0
+    assert (tmp_path / "ran").read_text() == "1\n1 ended\n3\n"
+
+
+def test_a_killed_run_does_not_make_the_next_tick_skip(anywhere, tmp_path):
+    with anywhere.running(*QUICK, "--tick", "1", "--overlap", "skip", "sh", "-c", FOREVER) as host:
+        pid_in(tmp_path / "pid")
+        host.kill()
+    line = [*QUICK, "--tick", "2", "--overlap", "skip", "echo", "ran"]
+    assert anywhere.ask("run", *line).stdout == "ran\n"
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        (["--tick", "1", "--overlap", "Skip"], '--overlap is "Skip": it must be allow, skip or'),
+        (["--overlap", "skip"], "--overlap needs --tick"),
+    ],
+)
+def test_a_bad_overlap_is_refused(place, words, message):
+    refused = place.ask("run", *words, "true")
+    assert (refused.returncode, message in refused.stderr) == (64, True)

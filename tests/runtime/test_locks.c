@@ -1,6 +1,7 @@
 /* Locks through the public calls, on a real Redis and with real processes. */
 #include "cmocka_all.h"
 #include "handles.h"
+#include "postgres_server.h"
 #include "redis_server.h"
 
 #include <signal.h>
@@ -249,6 +250,33 @@ static void a_store_that_forbids_the_key_refuses_at_once(void **state)
     irx_election_close(e);
 }
 
+static void a_store_that_forbids_deleting_is_reported(void **state)
+{
+    (void)state;
+    char url[96];
+    postgres_server *server = postgres_server_start(NULL);
+    irx_election *owner = open_election(postgres_server_url(server), "creates the table", NULL);
+    irx_election_start(owner);
+    await_leading(owner);
+    irx_election_close(owner);
+    postgres_server_say(
+        server,
+        "CREATE ROLE narrow LOGIN; GRANT SELECT, INSERT, UPDATE ON interrex_ledger TO narrow");
+    snprintf(url, sizeof url, "postgres://narrow@127.0.0.1:%d/postgres",
+             postgres_server_port(server));
+    irx_election *e = open_election(url, "billing", NULL);
+    irx_election_start(e);
+    const irx_lock lock = ask(e, "key", 0);
+    assert_true(answer(e, lock) > 0);
+    irx_election_unlock(e, lock);
+    irx_event *warning = await_event(e, IRX_WARNING);
+    assert_non_null(strstr(warning->error.text, "released locks stay in the store"));
+    assert_non_null(strstr(warning->error.text, "DELETE"));
+    irx_event_free(warning);
+    irx_election_close(e);
+    postgres_server_stop(server);
+}
+
 int main(int count, char **arguments)
 {
     if (count == 4) {
@@ -263,6 +291,7 @@ int main(int count, char **arguments)
         cmocka_unit_test(keys_of_any_shape_stay_apart),
         cmocka_unit_test(bad_requests_are_refused_by_name),
         cmocka_unit_test(a_store_that_forbids_the_key_refuses_at_once),
+        cmocka_unit_test(a_store_that_forbids_deleting_is_reported),
     };
     redis = redis_server_start(NULL);
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -153,6 +153,23 @@ tests:
               description: The log of a names the job and the reason.
       - { eval_time: 19m, alertname: JobTickMissed }
 
+  # A deployment of "mail" renames a job. In "billing", two services share the election for good.
+  - interval: 15s
+    input_series:
+      - series: interrex_job_conflict{name="mail", instance="a"}
+        values: 0x3 1x2 0x20
+      - series: interrex_job_conflict{name="billing", instance="a"}
+        values: 0x3 1x22
+    alert_rule_test:
+      - { eval_time: 1m30s, alertname: JobConflict }
+      - eval_time: 3m
+        alertname: JobConflict
+        exp_alerts:
+          - exp_labels: { name: billing, severity: critical }
+            exp_annotations:
+              summary: The candidates of billing schedule different jobs
+              description: A job cannot run. The status page and the JOB_CONFLICT error name it.
+
   # "imports" rebalances for 30 s, and loses three partitions for good at 5m. Only b, which is cut off, doubts "mail".
   - interval: 15s
     input_series:

@@ -158,7 +158,7 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
         irx__scheduled_wait(ticks, call);
     } else if (!is_behind && verdict == IRX__START) {
         try_to_start(ticks, call);
-    } else if (!is_behind && verdict == IRX__NOTE) {
+    } else if (!is_behind && verdict == IRX__NOTE && !irx__scheduled_holds_back(ticks, call)) {
         record_call(ticks, call, verdict);
     }
     return true;
@@ -258,7 +258,8 @@ static void confirm(irx__ticks *ticks, irx__call *call)
     }
     if (call->state == IRX__CALL_ENDING || !is_start) {
         finish(ticks, call, NULL);
-    } else if (holds(&ticks->facts, call->token) || IRX__LEFT_OUT(TICK_STILL_LEADS)) {
+    } else if ((holds(&ticks->facts, call->token) || IRX__LEFT_OUT(TICK_STILL_LEADS)) &&
+               !irx__overlap_has_lapsed(ticks, call)) {
         set_state(ticks, call, IRX__CALL_RUNNING);
         call->began_ms = ticks->facts.now_ms;
         settle(ticks, call, NULL);
@@ -311,11 +312,15 @@ static int end_run(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome, 
     const bool is_interrupted = call->state != IRX__CALL_RUNNING ||
                                 outcome == IRX_JOB_INTERRUPTED ||
                                 (is_over && IRX__RULE(TICK_DEPOSED));
-    if (is_interrupted && call->once.retry && call->state == IRX__CALL_RUNNING) {
+    const bool is_retried = is_interrupted && call->once.retry && call->state == IRX__CALL_RUNNING;
+    if (is_retried) {
         call->job->awaited_tick = call->once.tick;
         call->job->awaited_until_ms = facts->now_ms + ASK_AGAIN_MS;
     }
-    end_call(ticks, call, is_interrupted ? IRX_JOB_INTERRUPTED : outcome, facts->now_ms);
+    /* If this member is the next to lead, it records the end, and the new request has nothing to do. */
+    const bool keeps_outcome =
+        !is_interrupted || (is_retried && is_complete && IRX__RULE(TICK_FINISHED));
+    end_call(ticks, call, keeps_outcome ? outcome : IRX_JOB_INTERRUPTED, facts->now_ms);
     irx__job_stir(ticks, call->job);
     return is_interrupted ? IRX_ENOTLEADER : 0;
 }

@@ -204,12 +204,15 @@ bool irx__runs_record_end(irx__ticks *ticks, irx__call *call);
 
 /* overlap.c */
 
+bool irx__job_runs_here(const irx__job *job);
 /* A call has just been added to its job. */
 void irx__overlap_admit(irx__call *call);
 /* Is the call to be recorded as skipped now? */
 bool irx__overlap_skips(irx__ticks *ticks, irx__call *call);
 /* For a call that could start: START, WAIT, OCCUPIED, or REFUSE with *why. */
 irx__verdict irx__overlap_judge(irx__ticks *ticks, irx__call *call, irx_error *why);
+/* Was the call to run under its job's lock, which is no longer held? */
+bool irx__overlap_has_lapsed(irx__ticks *ticks, const irx__call *call);
 /* Does the record show that the leader keeps this call's tick for after a run? */
 bool irx__overlap_is_queued(const irx__call *call, const irx__tick_facts *facts);
 /* Gives the job's lock back unless a call needs it. */
@@ -223,7 +226,7 @@ bool irx__scheduled_by(const irx__tick_record *record, uint64_t term);
 void irx__scheduled_admit(irx__ticks *ticks, const irx__call *call);
 bool irx__scheduled_needs_mark(const irx__ticks *ticks, const irx__job *job);
 void irx__scheduled_mark(irx__ticks *ticks, irx__job *job);
-/* Must a call that could start leave a standby time to take over, for earlier ticks that it has? */
+/* Must a call that could be recorded leave a standby time to take over, for earlier ticks that it has? */
 bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call);
 /* A standby's call waits for the leader. */
 void irx__scheduled_wait(irx__ticks *ticks, const irx__call *call);

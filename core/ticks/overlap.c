@@ -28,7 +28,7 @@ static bool may_run(const irx__call *call)
     return call->state == IRX__CALL_WAITING && call->once.mode <= IRX_ONCE_CATCH_UP;
 }
 
-static bool runs_here(const irx__job *job)
+bool irx__job_runs_here(const irx__job *job)
 {
     const irx__call *call = job->calls.first;
     while (call && call->state != IRX__CALL_RUNNING) {
@@ -53,14 +53,21 @@ void irx__overlap_admit(irx__call *call)
     if (!may_run(call)) {
         return;
     }
-    if (skips(call) && runs_here(call->job) && IRX__RULE(TICK_SKIP)) {
+    if (skips(call) && irx__job_runs_here(call->job) && IRX__RULE(TICK_SKIP)) {
         skip_up_to(call);
     }
-    irx__call *oldest = queues(call) && IRX__RULE(TICK_BACKLOG) ? call : NULL;
+    if (!queues(call) || IRX__LEFT_OUT(TICK_BACKLOG)) {
+        return;
+    }
+    /* Timers that are late together fire in any order, so this call may not be the newest. */
+    irx__call *oldest = call->job->calls.last;
     for (size_t kept = 0; oldest && kept < IRX_BACKLOG_MAX; oldest = oldest->previous) {
         kept += may_run(oldest);
     }
     skip_up_to(oldest);
+    if (call->next && call->next->is_skipped) {
+        skip_up_to(call);
+    }
 }
 
 /* Only the command needs this: each of its processes asks for one tick, so the leader never hears of
@@ -108,11 +115,12 @@ irx__verdict irx__overlap_judge(irx__ticks *ticks, irx__call *call, irx_error *w
     if (!is_exclusive(call)) {
         return IRX__START;
     }
-    if (runs_here(job) && IRX__RULE(TICK_ALONE)) {
+    if (irx__job_runs_here(job) && IRX__RULE(TICK_ALONE)) {
         return IRX__OCCUPIED;
     }
     if ((is_optional && ticks->facts.now_ms < ticks->lock_refused_until_ms) ||
         IRX__LEFT_OUT(TICK_LOCK)) {
+        call->wants_lock = false;
         return IRX__START;
     }
     call->wants_lock = true;
@@ -134,13 +142,23 @@ irx__verdict irx__overlap_judge(irx__ticks *ticks, irx__call *call, irx_error *w
     return IRX__OCCUPIED;
 }
 
+bool irx__overlap_has_lapsed(irx__ticks *ticks, const irx__call *call)
+{
+    irx__job *job = call->job;
+    irx_error why;
+    return call->wants_lock &&
+           ticks->port.lock(ticks->port.owner, job->name, job, &job->lock, &why) != IRX__LOCK_HELD;
+}
+
 bool irx__overlap_is_queued(const irx__call *call, const irx__tick_facts *facts)
 {
     const irx__tick_record *record = &call->job->record;
     const bool runs = record->outcome == IRX_JOB_RUNNING && record->term == facts->leader_term;
-    const bool is_blocked = record->is_blocked && irx__scheduled_by(record, facts->leader_term);
-    return queues(call) && !facts->asks_once && facts->leader_term > 0 && (runs || is_blocked) &&
-           IRX__RULE(TICK_QUEUED);
+    const bool is_blocked = (record->is_blocked || record->outcome == IRX_JOB_RUNNING) &&
+                            irx__scheduled_by(record, facts->leader_term);
+    const bool is_next_attempt = call->once.retry && call->once.tick == record->tick;
+    return (queues(call) || is_next_attempt) && !facts->asks_once && facts->leader_term > 0 &&
+           (runs || is_blocked) && IRX__RULE(TICK_QUEUED);
 }
 
 void irx__overlap_release(irx__ticks *ticks, irx__job *job)

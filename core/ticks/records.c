@@ -69,6 +69,11 @@ int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict
     if (call->once.schedule && !schedule) {
         return irx__error_set(error, IRX_ENOMEM, "out of memory for a tick");
     }
+    /* A tick that waits is still the next one. Another attempt must not make skipped ticks due again. */
+    const bool keeps_schedule =
+        job->page &&
+        (verdict == IRX__OCCUPIED || (verdict == IRX__START && call->once.tick == record->tick &&
+                                      record->skipped > record->tick));
     if (verdict != IRX__OCCUPIED) {
         irx__report_before_write(ticks, call, record);
     }
@@ -79,7 +84,7 @@ int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict
     } else {
         call->token = (irx_token){0};
         record->at_ms = job->page ? record->at_ms : call->once.tick;
-        record->is_brief = false;
+        record->is_brief = record->is_brief && keeps_schedule;
     }
     if (verdict == IRX__PASS) {
         note_skip(ticks, call, record);
@@ -90,8 +95,7 @@ int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict
         record->is_blocked = verdict == IRX__OCCUPIED || (stays_blocked && record->is_blocked);
         record->by = (int64_t)facts->token.term;
     }
-    /* A tick that waits is still the next one, and its call stays open. */
-    if (verdict == IRX__OCCUPIED && job->page) {
+    if (keeps_schedule) {
         free(schedule);
     } else {
         free(record->schedule);

@@ -105,8 +105,8 @@ static bool was_skipped(const irx_once *once, const irx__tick_record *record, in
     const int64_t horizon = wall_ms + AHEAD_MS;
     const bool is_ahead =
         record->skipped > horizon && once->tick >= FIRST_TIME_MS && once->tick <= horizon;
-    return record->skipped >= once->tick && once->tick != record->tick && !is_ahead &&
-           IRX__RULE(TICK_SKIP_COVERS);
+    return record->skipped != IRX__NO_TICK && record->skipped >= once->tick - once->window &&
+           once->tick != record->tick && !is_ahead && IRX__RULE(TICK_SKIP_COVERS);
 }
 
 static bool is_covered(const irx_once *once, const irx__tick_record *record, int64_t wall_ms)
@@ -209,6 +209,8 @@ void irx__tick_start(irx__call *call, irx__tick_record *record, const irx__tick_
         irx__steps_add(record, &call->once);
         record->previous = tick > record->tick ? record->tick : IRX__NO_TICK;
         record->attempt = 1;
+        /* A skipped tick that was disregarded would cover others once its time came near. */
+        record->skipped = record->skipped > tick ? IRX__NO_TICK : record->skipped;
     } else if (record->outcome == IRX_JOB_INTERRUPTED) {
         record->attempt++;
     }

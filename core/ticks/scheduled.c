@@ -45,17 +45,23 @@ void irx__scheduled_admit(irx__ticks *ticks, const irx__call *call)
 bool irx__scheduled_needs_mark(const irx__ticks *ticks, const irx__job *job)
 {
     return ticks->facts.leads && job->is_scheduled && job->page && !job->record.is_brief &&
-           !irx__scheduled_by(&job->record, ticks->facts.token.term) && IRX__RULE(TICK_MARK);
+           (job->record.is_blocked || !irx__scheduled_by(&job->record, ticks->facts.token.term)) &&
+           IRX__RULE(TICK_MARK);
 }
 
 /* A job with a tick that is due is marked by that tick's record, which irx__scheduled_holds_back may
- * delay. */
+ * delay, unless that tick waits for a run here. Once no tick waits, the record stops saying so: the
+ * standbys' grace periods stand still until then. */
 void irx__scheduled_mark(irx__ticks *ticks, irx__job *job)
 {
     irx__tick_record *record = &job->record;
     const bool is_due = record->next > 0 && record->next <= ticks->facts.wall_ms;
-    if (irx__scheduled_needs_mark(ticks, job) && irx__page_is_writable(ticks, job->page) &&
-        !is_due && !has_waiting_tick(job)) {
+    if (!irx__scheduled_needs_mark(ticks, job) || !irx__page_is_writable(ticks, job->page)) {
+        return;
+    }
+    const bool is_marked = irx__scheduled_by(record, ticks->facts.token.term);
+    const bool is_idle = !has_waiting_tick(job);
+    if (is_marked ? is_idle : (is_idle && !is_due) || irx__job_runs_here(job)) {
         record->by = (int64_t)ticks->facts.token.term;
         record->is_blocked = false;
         job->page->is_dirty = true;
@@ -63,8 +69,11 @@ void irx__scheduled_mark(irx__ticks *ticks, irx__job *job)
 }
 
 /* Would this tick cover earlier ones, recent enough for a standby to be waiting with them? */
-static bool leaves_gap(const irx_once *once, const irx__tick_record *record)
+static bool leaves_gap(const irx_once *once, const irx__tick_record *record, int64_t wall_ms)
 {
+    if (once->mode == IRX_ONCE_ANNOUNCE) { /* it gives up its own tick too */
+        return irx__tick_same_schedule(once, record) && wall_ms - once->tick <= once->grace_ms;
+    }
     if (record->next > 0) {
         return irx__tick_same_schedule(once, record) && record->next < once->tick - once->window &&
                once->next - once->tick <= once->grace_ms;
@@ -81,7 +90,7 @@ bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call)
     const irx__job *job = call->job;
     if (!facts->has_elder || facts->asks_once || !job->page ||
         irx__scheduled_by(&job->record, facts->token.term) ||
-        !leaves_gap(&call->once, &job->record) || IRX__LEFT_OUT(TICK_HOLD_BACK)) {
+        !leaves_gap(&call->once, &job->record, facts->wall_ms) || IRX__LEFT_OUT(TICK_HOLD_BACK)) {
         return false;
     }
     /* The standby asks for the leadership by `leaves_ms` at the latest. */

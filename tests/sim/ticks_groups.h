@@ -1,0 +1,13 @@
+/* The groups of test_ticks.c. Each returns the number of its failures. */
+#ifndef TICKS_GROUPS_H
+#define TICKS_GROUPS_H
+
+int run_call_cases(void);
+int run_overlap_cases(void);
+int run_takeover_cases(void);
+int run_page_cases(void);
+int run_scripted_worlds(void);
+int run_seeded_worlds(void);
+int run_policy_worlds(void);
+
+#endif

@@ -1,0 +1,159 @@
+/* The pages in the simulated store, and the claims, writes and answers on their way. */
+#include "ticks_world.h"
+
+static flight *send_off(const flight *what, int64_t after_ms)
+{
+    flight *free_one = w.flights;
+    while (free_one->at_ms != 0) {
+        assert_true(++free_one < w.flights + FLIGHTS);
+    }
+    w.flight_count += free_one == w.flights + w.flight_count;
+    *free_one = *what;
+    free_one->at_ms = w.now_ms + after_ms;
+    return free_one;
+}
+
+static flight from(const member *m, size_t page)
+{
+    return (flight){.who = (int)(m - w.members), .life = m->life, .page = page};
+}
+
+irx__page_view look(void *owner, size_t page)
+{
+    const member *m = owner;
+    const stored *view = &m->views[page];
+    return (irx__page_view){m->is_read[page], view->term, view->version, view->text,
+                            strlen(view->text)};
+}
+
+void write_page(void *owner, size_t page, const char *text, size_t length)
+{
+    const member *m = owner;
+    flight write = from(m, page);
+    assert_true(length <= PAGE_BYTES);
+    memcpy(write.data.text, text, length);
+    write.data.term = m->views[page].term;
+    write.kind = WRITE;
+    if (!happens(UNSURE, 12)) {
+        send_off(&write, 1 + draw(20));
+        return;
+    }
+    write.outcome = IRX__WRITE_UNKNOWN;
+    if (draw(3) > 0) { /* it lands, before the member gives up or long after */
+        send_off(&write, draw(2) ? 1 : 50 + draw(400));
+    }
+    write.kind = WRITTEN;
+    send_off(&write, 30);
+}
+
+void release(void *owner, size_t page)
+{
+    ((member *)owner)->views[page].term = 0;
+}
+
+static void note_skips(const char *text)
+{
+    char key[32];
+    for (int job = 0; job < JOBS; job++) {
+        snprintf(key, sizeof key, "\"%s\":{", names[job]);
+        const char *record = strstr(text, key);
+        const char *field = record ? strstr(record, "\"skipped\":") : NULL;
+        if (field && field < strchr(record, '}')) {
+            const int64_t index =
+                (strtoll(strchr(field, ':') + 1, NULL, 10) - EPOCH_MS) / PERIOD_MS;
+            if (index >= 0 && index < TICKS) {
+                w.tallies[job][index].is_skipped = true;
+            }
+        }
+    }
+}
+
+static void apply(flight *f)
+{
+    stored *page = &w.pages[f->page];
+    const bool refuses = w.now_ms < w.refuses_until_ms;
+    if (f->kind == CLAIM) {
+        page->term += !refuses;
+        f->data = *page;
+        f->data.term = refuses ? 0 : page->term;
+        f->kind = CLAIMED;
+        send_off(f, 1 + draw(20));
+        return;
+    }
+    const bool is_answered = f->outcome != IRX__WRITE_UNKNOWN;
+    if (refuses || f->data.term != page->term) {
+        f->outcome = refuses ? IRX__WRITE_REFUSED : IRX__WRITE_UNKNOWN;
+    } else {
+        f->data.version = (irx_version){page->term, page->version.index + 1};
+        *page = f->data;
+        note_skips(page->text);
+    }
+    if (is_answered) {
+        f->kind = WRITTEN;
+        send_off(f, 1 + draw(20));
+    }
+}
+
+static void answer(member *m, const flight *f)
+{
+    m->is_poked = true;
+    if (f->kind == CLAIMED) {
+        m->is_claiming[f->page] = false;
+        m->is_read[f->page] = true;
+    }
+    if (f->kind == CLAIMED || f->outcome == IRX__WRITE_CONFIRMED) {
+        m->views[f->page] = f->data;
+    }
+    if (f->kind == WRITTEN) {
+        irx__ticks_written(m->ticks, f->page, f->outcome, f->data.version);
+    }
+}
+
+void carry(void)
+{
+    for (flight *at = w.flights; at < w.flights + w.flight_count; at++) {
+        member *m = &w.members[at->who];
+        const bool is_answer = at->kind == CLAIMED || at->kind == WRITTEN;
+        if (at->at_ms == 0 || at->at_ms > w.now_ms || w.now_ms < m->cut_until_ms ||
+            (is_answer && w.now_ms < m->asleep_until_ms)) {
+            continue;
+        }
+        flight f = *at;
+        at->at_ms = 0;
+        if (!is_answer) {
+            apply(&f);
+        } else if (f.life == m->life) {
+            answer(m, &f);
+        }
+    }
+}
+
+/* As runtime/pages.c does. An owner hears late that it was overtaken. */
+void tend_pages(member *m, bool owns)
+{
+    assert_true(m->needs.pages <= PAGES);
+    for (size_t i = 0; i < m->needs.pages; i++) {
+        if (m->views[i].term > 0 && (!owns || (m->views[i].term != w.pages[i].term && !draw(8)))) {
+            m->views[i].term = 0;
+            m->is_poked = true;
+        }
+        if (m->views[i].term > 0 || m->is_claiming[i]) {
+            continue;
+        }
+        if (owns) {
+            flight claim = from(m, i);
+            m->is_claiming[i] = true;
+            send_off(&claim, 1 + draw(20));
+        } else if (is_in_touch(m) && draw(2)) {
+            if (!m->is_read[i] || m->views[i].version.index != w.pages[i].version.index) {
+                m->is_poked = true;
+            }
+            m->views[i] = w.pages[i];
+            m->views[i].term = 0;
+            m->is_read[i] = true;
+            if (w.leader >= 0 && w.members[w.leader].views[0].term > 0) {
+                m->writer_term = w.term;
+            }
+        }
+    }
+}

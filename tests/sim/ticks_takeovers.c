@@ -1,0 +1,281 @@
+/* Takeover, conflicts and the leader's marks, rule by rule. */
+#include "ticks_fixture.h"
+#include "ticks_groups.h"
+
+static void a_standby_asks_for_the_leadership_after_two_timeouts(void **state)
+{
+    (void)state;
+    follow(9);
+    ASK(.tick = 1);
+    pass_time(PATIENCE_MS - 1);
+    assert_false(f.needs.seeks_leadership);
+    pass_time(1);
+    assert_true(f.needs.seeks_leadership && !f.needs.conflict.code);
+}
+
+static void each_leader_has_two_timeouts(void **state)
+{
+    (void)state;
+    follow(9);
+    ASK(.tick = 1);
+    pass_time(PATIENCE_MS);
+    follow(10);
+    pass_time(PATIENCE_MS - 1);
+    assert_false(f.needs.seeks_leadership);
+    pass_time(1);
+    assert_true(f.needs.seeks_leadership);
+}
+
+static void a_member_that_cannot_lead_does_not_ask(void **state)
+{
+    (void)state;
+    follow(9);
+    f.facts.may_take_over = false;
+    ASK(.tick = 1);
+    pass_time(PATIENCE_MS);
+    assert_false(f.needs.seeks_leadership);
+}
+
+static void a_leader_that_has_the_job_is_not_asked(void **state)
+{
+    (void)state;
+    follow(9);
+    set_page(
+        "{'a':{'outcome':'done','term':8,'by':9},'b':{'outcome':'done','term':9},'c':{'dueMs':1}}");
+    ASK(.tick = 1);
+    ASK(.job = "b", .tick = 1);
+    ASK(.job = "c", .tick = 1);
+    pass_time(PATIENCE_MS);
+    assert_false(f.needs.seeks_leadership);
+}
+
+static void a_standby_stops_asking_when_its_tick_has_timed_out(void **state)
+{
+    (void)state;
+    follow(9);
+    const request *r = ASK(.tick = 1, .grace_ms = 5000);
+    pass_time(5000);
+    assert_true(has_failed(r, IRX_ETIMEOUT, "the leader does not schedule this job"));
+    assert_false(f.needs.seeks_leadership);
+    ASK(.tick = 2);
+    assert_true(f.needs.seeks_leadership);
+}
+
+static void a_new_leader_marks_the_jobs_that_it_has(void **state)
+{
+    (void)state;
+    assert_int_equal(end_request(ASK(.tick = NOW, .next = NOW + 1), IRX_JOB_DONE), 0);
+    lead(TERM + 1);
+    assert_true(page_has("'by':6"));
+    pass_time(1);
+    lead(TERM + 2);
+    assert_true(page_has("'by':6")); /* the tick that is due will mark it */
+}
+
+static void a_leader_marks_no_job_that_it_lacks(void **state)
+{
+    (void)state;
+    set_page("{'a':{'outcome':'running','tick':1,'term':4}}");
+    assert_true(page_has("'interrupted'") && !page_has("'by'"));
+}
+
+static void a_reelected_leader_marks_the_job_that_it_is_running(void **state)
+{
+    (void)state;
+    ASK(.tick = 1, .next = 2, .retry = true);
+    ASK(.tick = 2, .next = 3, .retry = true);
+    follow(0);
+    lead(TERM + 1);
+    assert_true(page_has("'by':6"));
+}
+
+static void a_withdrawn_job_loses_its_schedule_and_mark_but_not_its_tick(void **state)
+{
+    (void)state;
+    assert_int_equal(end_request(ASK(.tick = 1, .next = 2, .schedule = "r"), IRX_JOB_DONE), 0);
+    assert_true(is_declined(ASK(.mode = IRX_ONCE_WITHDRAW)));
+    assert_true(page_has("{'a':{'outcome':'done','tick':1,") && page_has("'by':0"));
+    lead(TERM + 1);
+    assert_true(page_has("'by':0") && is_declined(ASK(.tick = 1)));
+}
+
+static void a_standby_withdraws_a_job_without_a_write(void **state)
+{
+    (void)state;
+    follow(9);
+    set_page("{'a':{'rule':'r','dueMs':2,'outcome':'done','tick':1}}");
+    assert_true(is_declined(ASK(.mode = IRX_ONCE_WITHDRAW)) && f.writes == 0);
+}
+
+/* On a standby with the job "a" alone, once its tick has waited for the leader of term 9. */
+static bool finds_conflict(const char *page, const char *schedule)
+{
+    replace_member();
+    f.facts.wall_ms = NOW;
+    follow(9);
+    set_page(page);
+    ASK(.tick = 1, .schedule = schedule);
+    pass_time(PATIENCE_MS);
+    assert_true(f.needs.seeks_leadership == !f.needs.conflict.code);
+    return f.needs.conflict.code == IRX_ECONFLICT;
+}
+
+static void a_conflict_names_the_jobs_of_both_sides(void **state)
+{
+    (void)state;
+    assert_true(
+        finds_conflict("{'b':{'rule':'r','outcome':'none','by':9},'"
+                       "xxxxxxxxxxxxxxxxxxxxxxxxxxx\xc3\xa9':{'rule':'r','outcome':'none','by':9},"
+                       "'d':{'rule':'r','outcome':'none','by':9}}",
+                       "r"));
+    assert_non_null(
+        strstr(f.needs.conflict.text,
+               "the leader lacks \"a\", which cannot run, and the standby me lacks \"b\", "
+               "\"xxxxxxxxxxxxxxxxxxxxxxxxxxx...\" and 1 more. Give every candidate all jobs"));
+}
+
+static void a_conflict_needs_evidence_that_the_standby_lacks_a_job(void **state)
+{
+    (void)state;
+    assert_false(finds_conflict("{'b':{'rule':'r','outcome':'none','by':8}}", "r"));
+    assert_false(finds_conflict("{'b':{'rule':'r','outcome':'none','by':9}}", NULL));
+    assert_true(finds_conflict("{'b':{'outcome':'running','tick':1,'term':9}}", NULL));
+    assert_true(
+        finds_conflict("{'b':{'outcome':'done','tick':1,'term':9,'at':1799999999500}}", NULL));
+    assert_false(
+        finds_conflict("{'b':{'outcome':'done','tick':1,'term':9,'at':1799999999499}}", NULL));
+}
+
+static void a_conflict_ends_when_either_side_has_the_other_s_jobs(void **state)
+{
+    (void)state;
+    const char *page = "{'b':{'rule':'r','outcome':'none','by':9}}";
+    assert_true(finds_conflict(page, "r"));
+    ASK(.job = "b", .mode = IRX_ONCE_ANNOUNCE, .schedule = "r");
+    assert_true(f.needs.seeks_leadership && !f.needs.conflict.code);
+    assert_true(finds_conflict(page, "r"));
+    set_page("{'a':{'outcome':'none','by':9},'b':{'rule':'r','outcome':'none','by':9}}");
+    assert_true(!f.needs.seeks_leadership && !f.needs.conflict.code);
+}
+
+static void a_conflict_lasts_until_a_scheduled_job_is_withdrawn(void **state)
+{
+    (void)state;
+    assert_true(finds_conflict("{'b':{'rule':'r','outcome':'none','by':9}}", "r"));
+    pass_time(3600000);
+    advance();
+    assert_int_equal(f.needs.conflict.code, IRX_ECONFLICT);
+    ASK(.mode = IRX_ONCE_WITHDRAW);
+    assert_int_equal(f.needs.conflict.code, 0);
+}
+
+static void a_job_without_a_schedule_is_expected_again_for_ten_minutes(void **state)
+{
+    (void)state;
+    assert_true(finds_conflict("{'b':{'outcome':'running','tick':1,'term':9}}", NULL));
+    pass_time(IRX_GRACE_DEFAULT_MS - PATIENCE_MS + 599999);
+    assert_int_equal(f.needs.conflict.code, IRX_ECONFLICT);
+    pass_time(1);
+    assert_int_equal(f.needs.conflict.code, 0);
+}
+
+static void a_leader_s_job_counts_while_it_is_expected_again(void **state)
+{
+    (void)state;
+    follow(9);
+    ASK(.mode = IRX_ONCE_ANNOUNCE);
+    set_page("{'b':{'outcome':'done','prev':1000000,'tick':1400000,'term':9,'at':1800000000000}}");
+    ASK(.tick = 1, .grace_ms = 3600000);
+    pass_time(799999);
+    advance();
+    assert_int_equal(f.needs.conflict.code, IRX_ECONFLICT);
+    pass_time(1);
+    advance();
+    assert_true(f.needs.seeks_leadership);
+}
+
+/* How long a new leader with an older candidate beside it delays its first request. */
+static int64_t hold_back_ms(const char *page, irx_once once)
+{
+    replace_member();
+    f.facts.wall_ms = NOW;
+    set_page(page);
+    const int64_t began_ms = f.facts.now_ms;
+    for (const request *r = submit(once, IRX_OVERLAP_ALLOW); r->is_open;) {
+        pass_time(250);
+    }
+    return f.facts.now_ms - began_ms;
+}
+
+enum { HOLD_BACK_MS = PATIENCE_MS + PATIENCE_MS / 4 };
+
+static void a_first_tick_leaves_an_older_candidate_time_for_earlier_ones(void **state)
+{
+    (void)state;
+    const char *page = "{'a':{'dueMs':1799999999000,'outcome':'done','tick':1,'term':4}}";
+    assert_int_equal(hold_back_ms(page, (irx_once){.tick = NOW, .next = NOW + 1000}), 0);
+    f.facts.has_elder = true;
+    assert_int_equal(hold_back_ms(page, (irx_once){.tick = NOW, .next = NOW + 1000}), HOLD_BACK_MS);
+    assert_int_equal(
+        hold_back_ms(page, (irx_once){.tick = NOW, .next = NOW + 1000, .grace_ms = 1000}), 500);
+    assert_int_equal(
+        hold_back_ms(page, (irx_once){.tick = NOW, .next = NOW + 1001, .grace_ms = 1000}), 0);
+    assert_int_equal(
+        hold_back_ms(page, (irx_once){.tick = NOW, .next = NOW + 2000, .window = 1000}), 0);
+    assert_int_equal(
+        hold_back_ms(page, (irx_once){.tick = NOW, .next = NOW + 1000, .schedule = "new"}), 0);
+    page = "{'a':{'dueMs':1799999999000,'outcome':'done','tick':1,'term':5}}";
+    assert_int_equal(hold_back_ms(page, (irx_once){.tick = NOW, .next = NOW + 1000}), 0);
+}
+
+static void without_a_next_tick_the_gap_is_measured_by_the_last_interval(void **state)
+{
+    (void)state;
+    const char *page = "{'a':{'outcome':'done','tick':1800000000000,'steps':[1000,3]}}";
+    f.facts.has_elder = true;
+    assert_int_equal(hold_back_ms(page, (irx_once){.tick = NOW + 1500}), 0);
+    assert_int_equal(hold_back_ms(page, (irx_once){.tick = NOW + 1501}), HOLD_BACK_MS);
+    assert_int_equal(hold_back_ms(page, (irx_once){.tick = NOW + 2000, .grace_ms = 999}), 0);
+    page = "{'a':{'outcome':'done','tick':1800000000000,'skipped':1800000001000,'steps':[1000,3]}}";
+    assert_int_equal(hold_back_ms(page, (irx_once){.tick = NOW + 2000}), 0);
+    assert_int_equal(
+        hold_back_ms("{'a':{'outcome':'done','tick':3,'steps':[1,3]}}", (irx_once){.tick = 9}), 0);
+}
+
+static void an_announcement_does_not_give_up_a_tick_that_a_standby_may_have(void **state)
+{
+    (void)state;
+    const char *page = "{'a':{'rule':'r','dueMs':1799999000000,'outcome':'done','tick':1}}";
+    irx_once once = {
+        .tick = NOW - 1000, .next = NOW + 3600000, .schedule = "r", .mode = IRX_ONCE_ANNOUNCE};
+    f.facts.has_elder = true;
+    assert_int_equal(hold_back_ms(page, once), HOLD_BACK_MS);
+    once.tick = NOW - IRX_GRACE_DEFAULT_MS - 1;
+    assert_int_equal(hold_back_ms(page, once), 0);
+}
+
+int run_takeover_cases(void)
+{
+    static const struct CMUnitTest tests[] = {
+        CASE(a_standby_asks_for_the_leadership_after_two_timeouts),
+        CASE(each_leader_has_two_timeouts),
+        CASE(a_member_that_cannot_lead_does_not_ask),
+        CASE(a_leader_that_has_the_job_is_not_asked),
+        CASE(a_standby_stops_asking_when_its_tick_has_timed_out),
+        CASE(a_new_leader_marks_the_jobs_that_it_has),
+        CASE(a_leader_marks_no_job_that_it_lacks),
+        CASE(a_reelected_leader_marks_the_job_that_it_is_running),
+        CASE(a_withdrawn_job_loses_its_schedule_and_mark_but_not_its_tick),
+        CASE(a_standby_withdraws_a_job_without_a_write),
+        CASE(a_conflict_names_the_jobs_of_both_sides),
+        CASE(a_conflict_needs_evidence_that_the_standby_lacks_a_job),
+        CASE(a_conflict_ends_when_either_side_has_the_other_s_jobs),
+        CASE(a_conflict_lasts_until_a_scheduled_job_is_withdrawn),
+        CASE(a_job_without_a_schedule_is_expected_again_for_ten_minutes),
+        CASE(a_leader_s_job_counts_while_it_is_expected_again),
+        CASE(a_first_tick_leaves_an_older_candidate_time_for_earlier_ones),
+        CASE(without_a_next_tick_the_gap_is_measured_by_the_last_interval),
+        CASE(an_announcement_does_not_give_up_a_tick_that_a_standby_may_have),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,195 @@
+/* The tick ledger that ships, in a simulated world: three members with schedules of their own, a store
+ * that refuses, loses and delays writes, locks with leases, and a leadership that passes on, overlaps or
+ * is missing. What is counted is the work: starts, ends and reports, as seen from outside. */
+#ifndef TICKS_WORLD_H
+#define TICKS_WORLD_H
+
+#include "cmocka_all.h"
+#include "ticks/ticks.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { MEMBERS = 3, PAGES = 8, JOBS = 4, TICKS = 40, CALLS = 512, FLIGHTS = 256, PAGE_BYTES = 760 };
+enum { STEP_MS = 10, PERIOD_MS = 200, FAULTS_END_MS = 6000, END_MS = 12000, FIRST_RETRIED = 2 };
+enum { HANDOVER = 1, REFUSE = 2, UNSURE = 4, DEPOSE = 8, CRASH = 16, PAUSE = 32, SKEW = 64 };
+enum { BARE = 128 }; /* no fault: schedulers give no next tick and trust the leader, as node-cron */
+enum {
+    LINGER = 256, /* a drain ends before the run does, and the runner lives on */
+    CUT = 512,    /* a member cannot reach the store */
+    GONE = 1024,  /* a frozen or crashed member never returns */
+    PAIR = 2048,  /* a fault brings a second one with it */
+    NO_LOCKS = 4096,
+    /* No faults: */
+    LONG = 8192,      /* runs outlast their period, and each job has a policy for that */
+    DECLARED = 16384, /* schedulers name their schedule, and announce their jobs */
+    TAKE_OVER = 32768 /* a leader yields to a standby that asks */
+};
+enum { TIMEOUT_MS = 500, SHORT_GRACE_MS = 2000, ALL_JOBS = (1 << JOBS) - 1 };
+enum { SKIPS, WAITS, RETRIES, SKIPS_AND_RETRIES }; /* the jobs, with LONG */
+
+#define EPOCH_MS INT64_C(1800000000000)
+#define DAY_MS INT64_C(86400000)
+
+typedef struct stored {
+    uint64_t term;
+    irx_version version;
+    char text[PAGE_BYTES + 1];
+} stored;
+
+typedef struct call {
+    irx_once once;
+    irx_overlap overlap;
+    int job;
+    int index; /* of its tick; -1: one of a clock that is ahead */
+    bool is_open;
+    int code;
+    uint32_t attempt;
+    uint64_t term;
+    int64_t ends_ms;  /* of its run; 0: none */
+    int64_t again_ms; /* when its tick is asked for again; 0: never */
+    bool has_lapsed;  /* its member was frozen or cut off until the job's lock expired */
+} call;
+
+typedef struct lock_request {
+    void *cookie; /* null: unused */
+    irx__lock_state state;
+    int64_t since_ms; /* when it first found the lock taken; 0: never */
+    int64_t due_ms;   /* of its next operation */
+    int64_t valid_until_ms;
+} lock_request;
+
+typedef struct stored_lock {
+    const lock_request *holder; /* null: free, or left to expire */
+    int64_t renewed_ms;
+    int64_t expires_ms;
+} stored_lock;
+
+typedef struct member {
+    irx__ticks *ticks;
+    irx__tick_needs needs;
+    stored views[PAGES]; /* `term` is that of its own claim */
+    bool is_read[PAGES];
+    bool is_claiming[PAGES];
+    unsigned life;
+    uint64_t term; /* of the leadership that it believes in */
+    int64_t holds_until_ms;
+    bool drains;
+    bool stops;
+    int64_t asleep_until_ms;
+    int64_t skew_ms;
+    int64_t asked;        /* the last tick */
+    uint64_t writer_term; /* of the last leader that it saw with the ledger open */
+    bool is_idle;         /* it has not opened the ledger */
+    bool is_old;          /* of 504ac8a */
+    int64_t cut_until_ms;
+    int64_t joined_ms;
+    unsigned jobs; /* as bits */
+    int64_t schedules_from_ms;
+    uint64_t announced_term; /* 0: as a standby; UINT64_MAX: not yet */
+    bool is_poked;           /* something has happened since its last step */
+    irx__tick_facts facts;   /* of that step */
+    lock_request locks[JOBS];
+    call calls[CALLS];
+    int first_call; /* those before it are over */
+    int call_count;
+} member;
+
+typedef struct flight {
+    int64_t at_ms; /* 0: unused */
+    enum { CLAIM, CLAIMED, WRITE, WRITTEN } kind;
+    int who;
+    unsigned life;
+    size_t page;
+    irx__write_outcome outcome;
+    stored data;
+} flight;
+
+typedef struct tally {
+    int starts;
+    uint64_t attempts; /* as bits */
+    bool is_finished;
+    bool is_reported;
+    bool is_missed;  /* reported as not run */
+    bool is_skipped; /* by a stored record */
+    int64_t started_ms;
+    bool is_asked;
+    bool is_answered;
+} tally;
+
+typedef struct world {
+    uint64_t seed, random;
+    unsigned faults;
+    bool is_scripted; /* the test makes the calls, and passes the leadership on */
+    int64_t now_ms;
+    stored pages[PAGES];
+    stored_lock locks[JOBS];
+    member members[MEMBERS];
+    flight flights[FLIGHTS];
+    int flight_count; /* those beyond it are unused */
+    int successor;    /* whom the leader yields to; -1: anybody */
+    int64_t drains_until_ms;
+    int takeovers;
+    int overlaps;
+    int lock_warnings;
+    int leader; /* -1: nobody */
+    uint64_t term;
+    int64_t elect_at_ms;
+    int64_t refuses_until_ms;
+    int64_t patience_ms;
+    tally tallies[JOBS][TICKS];
+    int reports;
+    char report[IRX_ERROR_TEXT_MAX];
+} world;
+
+extern world w;
+extern const char *const names[JOBS];
+
+#define CHECK(condition, job, index)                                                               \
+    if (!(condition)) {                                                                            \
+        fail_msg("seed %" PRIu64 ", faults %u, job %d, tick %d: %s", w.seed, w.faults, job, index, \
+                 #condition);                                                                      \
+    }
+
+/* ticks_world.c */
+
+int64_t draw(int64_t below);
+bool happens(unsigned fault, int one_in);
+int64_t tick_of(int index);
+/* Can the member exchange anything with the store? */
+bool is_in_touch(const member *m);
+void elect(int who);
+/* The leader goes on believing in it for a while. */
+void depose(int64_t believes_ms);
+void begin_world(uint64_t seed, unsigned faults);
+void run_for(int64_t ms);
+int end_world(void **state);
+/* INTERREX_SEEDS / `divisor`, within bounds. */
+uint64_t seed_count(uint64_t divisor);
+
+/* ticks_members.c */
+
+call *ask(member *m, int job, irx_once once);
+call *ask_with(member *m, int job, irx_once once, irx_overlap overlap);
+void restart(member *m);
+void step(member *m);
+
+/* ticks_store.c */
+
+irx__page_view look(void *owner, size_t page);
+void write_page(void *owner, size_t page, const char *text, size_t length);
+void release(void *owner, size_t page);
+void carry(void);
+void tend_pages(member *m, bool owns);
+
+/* ticks_locks.c */
+
+irx__lock_state take_lock(void *owner, const char *job, void *cookie, void **lock, irx_error *why);
+void give_lock_back(void *owner, void *lock);
+void tend_locks(member *m);
+/* The member's process has ended. */
+void abandon_locks(member *m);
+
+#endif

@@ -23,6 +23,7 @@ from interrex._errors import (
     ForkedError,
     InterrexError,
     LeadershipLost,
+    LockTaken,
     MediumError,
     NotLeaderError,
 )
@@ -32,6 +33,7 @@ from interrex._once import JobRecord
 from interrex._once_calls import JobRun, Ran
 from interrex._schema import schema
 from interrex._types import Event, Json, Leader, Member, Metrics, Partition, Token, Version
+from interrex._work import CurrentWork, current
 
 if TYPE_CHECKING:
     from interrex import aio
@@ -41,6 +43,7 @@ if TYPE_CHECKING:
 __all__ = [
     "ConfigError",
     "Credentials",
+    "CurrentWork",
     "Draining",
     "Election",
     "ElectionTimeout",
@@ -53,6 +56,7 @@ __all__ = [
     "Leader",
     "Leadership",
     "LeadershipLost",
+    "LockTaken",
     "MediumError",
     "Member",
     "Metrics",
@@ -64,6 +68,7 @@ __all__ = [
     "Version",
     "__version__",
     "aio",
+    "current",
     "schema",
     "versions",
 ]

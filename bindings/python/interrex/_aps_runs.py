@@ -12,7 +12,7 @@ import inspect
 import threading
 import weakref
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any
 
@@ -21,7 +21,7 @@ from interrex._base import BaseElection
 from interrex._conversation import LOGGER
 from interrex._errors import InterrexError, NotLeaderError
 from interrex._interrex import now
-from interrex._once import Call, Once, Outcome
+from interrex._once import Call, Once, Outcome, Overlap, records
 from interrex._requests import Pending
 from interrex._threads import Threads
 from interrex._types import Token
@@ -54,6 +54,7 @@ class Run:
     time: datetime
     is_late: bool  # it waits for a leader, or for the runs before it
     lag: float  # seconds for which it may have waited for another member's time, and is no misfire
+    is_overrun: bool = False  # it fell due while `max_instances` runs were under way
     executor: Any = None  # None: its store has not handed it over yet
     submit: Callable[[Any, list[datetime]], None] | None = None
     call: Call | None = None
@@ -103,6 +104,9 @@ class Runs:
         if run.job.coalesce:
             self._coalesce(queue, run)
         queue.append(run)
+        if run.is_overrun:  # the record of a skipped tick covers the earlier ones
+            for each in queue:
+                each.is_overrun = True
 
     def _coalesce(self, queue: collections.deque[Run], run: Run) -> None:
         """Let a run stand for those that wait."""
@@ -112,8 +116,12 @@ class Runs:
             LOGGER.warning(text, self._election.name, run.job, now() - run.since)
             run.since = now()
 
-    def forget(self, job_id: str) -> None:
+    def drop(self, job_id: str) -> None:
+        """Withdraw the runs of a job that is gone, unless it only has no further run time."""
         self._catching_up.discard(job_id)
+        queue = self._queues.get(job_id)
+        if queue and queue[-1].job.trigger.get_next_fire_time(queue[-1].time, queue[-1].time):
+            self._drop_unrecorded(queue)
 
     def is_behind(self, job_id: str) -> bool:
         """Whether earlier runs of the job are still waiting, as after a failover."""
@@ -125,7 +133,8 @@ class Runs:
 
     def ask(self, run: Run) -> None:
         wait = self._election._wait
-        run.call = Call(wait.life, run.once, self._wake)
+        once = replace(run.once, overlap=Overlap.PREFER_SKIP) if run.is_overrun else run.once
+        run.call = Call(wait.life, once, self._wake)
         try:
             run.pending = wait.ask(run.call.request)
         except InterrexError as error:
@@ -154,27 +163,41 @@ class Runs:
         if not was_listening:
             threading.Thread(target=listen, name="interrex-apscheduler", daemon=True).start()
 
-    def advance(self) -> list[Run]:
-        """Take each job as far as it can go, and return the runs that were submitted."""
-        submitted = []
+    def advance(self) -> tuple[list[Run], list[Run]]:
+        """Take each job as far as it can go; return the runs that were submitted, and skipped."""
+        submitted: list[Run] = []
+        others: list[Run] = []
         for job_id, queue in list(self._queues.items()):
             while queue and self._is_answered(queue[0]):
                 run = queue.popleft()
                 try:
-                    if self._submit(run):
-                        submitted.append(run)
+                    (submitted if self._submit(run) else others).append(run)
                 except Exception:
                     LOGGER.exception("%s: %s could not be submitted", self._election.name, run.job)
                     self.ended(job_id, run.time)
             if not queue:
                 del self._queues[job_id]
-        return submitted
+        return submitted, self._skipped(others)
+
+    def _skipped(self, runs: list[Run]) -> list[Run]:
+        """Return those that this member left out because their job was running, here or not."""
+        if not runs or self._election._life.token_in_force() is None:
+            return []
+        last = {record.job: record.skipped_tick or -1 for record in records(self._election._life)}
+        return [
+            run
+            for run in runs
+            if (run.is_overrun and (run.is_unrecorded or not run.error))
+            or (not run.error and last.get(run.once.job, -1) >= run.once.tick)
+        ]
 
     def _is_answered(self, run: Run) -> bool:
-        # A tick that is recorded has to start, so it is not asked for until it can.
-        if run.call is None and not is_busy(run.executor, run.job):
+        # A tick that is recorded has to start, so it is not asked for until it can, unless the
+        # ledger is to skip it. That grants it after all if the job's function has just returned.
+        is_free = not is_busy(run.executor, run.job)
+        if run.call is None and (is_free or run.is_overrun):
             self.ask(run)
-        return run.is_answered
+        return run.is_answered and (is_free or not run.is_granted)
 
     def report(self, run: Run) -> None:
         """Log the error that a run was answered with, if it is news."""
@@ -190,7 +213,7 @@ class Runs:
         assert run.submit is not None
         election = self._election
         self.report(run)
-        if run.is_unrecorded and election.is_leader():
+        if run.is_unrecorded and election.is_leader() and not run.is_overrun:
             func = election.leader_only(otherwise=_deposed(election))(run.job.func)
         elif run.pending and not run.error and (granted := run.call.granted(run.pending)):
             func = self._func(run, granted[0])
@@ -204,6 +227,7 @@ class Runs:
     def _func(self, run: Run, token: Token) -> Callable[..., Any]:
         election, call, func = self._election, run.call, run.job.func
         assert call is not None
+        call.leadership = election._wait.leadership(token)
 
         def check() -> None:
             if election._life.is_over(token):  # it waited for a free thread

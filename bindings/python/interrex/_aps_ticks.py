@@ -12,7 +12,7 @@ from typing import Any
 from apscheduler.triggers.cron import CronTrigger
 from apscheduler.triggers.interval import IntervalTrigger
 
-from interrex._once import Once, fit
+from interrex._once import Once, Overlap, fit
 
 PREFIX = "apscheduler:"
 
@@ -22,6 +22,10 @@ _RANDOM_ID = re.compile(r"[0-9a-f]{32}")
 
 def to_ms(moment: datetime) -> int:
     return round(moment.timestamp() * 1000)
+
+
+def schedule_of(job: Any) -> str:
+    return fit(str(job.trigger))
 
 
 def _describe(job: Any) -> str:
@@ -89,9 +93,8 @@ class Ticks:
             length = max(round(trigger.interval_length * 1000), 1)
             if jitter_ms:
                 window, lag_ms = length - 1, length + jitter_ms
-            else:  # each member counts from its own start: the tick is the interval around the time
+            else:  # members may count from different starts: the tick is the interval around it
                 tick -= tick % length
-                due_again = tick + length if following else 0
                 # A start in whole seconds was given, and so is everybody's.
                 lag_ms = tick + length - to_ms(time) if trigger.start_date.microsecond else 0
         elif not shared:
@@ -102,5 +105,7 @@ class Ticks:
             tick = self._last[name] = tick if tick > last else max(to_ms(time), last + 1)
             window = min(window, tick - last - 1)
         grace = max(job.misfire_grace_time or 0, _GRACE_S) + lag_ms / 1000
-        rest: dict[str, Any] = {"next": due_again, "schedule": fit(str(trigger)), "window": window}
+        rest: dict[str, Any] = {"next": due_again, "schedule": schedule_of(job), "window": window}
+        if job.max_instances == 1:
+            rest["overlap"] = Overlap.PREFER_SKIP
         return Once(name, max(tick, 0), grace, trust_leader=True, **rest), lag_ms / 1000

@@ -106,6 +106,8 @@ class BaseElection(HostCalls):
         self._conversation = Conversation(name, handle, options.get("meta", "").encode())
         self._life = Life(name, handle, self._conversation)
         self._life.transport = carrier
+        if given["drain_limit"] is not None:
+            self._life.drain_limit = given["drain_limit"]
         self._login = None if credentials is None else Login(credentials, handle)
         self._begin_to_wait(given["stall_limit"] or 0.0)
 
@@ -238,9 +240,9 @@ class BaseElection(HostCalls):
     def stop(self) -> Any:
         """Give up leadership, leave, and return once that is done.
 
-        Leader work may continue for ``drain_limit`` seconds. Inside leader work, this requests the
-        stop and returns at once, as it does in a signal handler that interrupted a call on this
-        election. If the election is already stopped, it has no effect.
+        It waits ``drain_limit`` seconds for leader work and the blocks of locks. Inside leader
+        work, this requests the stop and returns at once, as it does in a signal handler that
+        interrupted a call on this election. If the election is already stopped, it has no effect.
         """
 
     def events(self, timeout: float | None = None) -> Any:

@@ -13,7 +13,7 @@ import json
 import math
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
-from typing import Any
+from typing import Any, NamedTuple
 
 from celery.beat import ScheduleEntry
 from celery.schedules import crontab
@@ -22,7 +22,8 @@ from celery.utils.log import get_logger
 
 from interrex._election import Election, Leadership
 from interrex._errors import InterrexError
-from interrex._once import Call, JobRecord, Mode, Once, fit
+from interrex._once import Call, JobRecord, Mode, Once, Outcome, fit
+from interrex._requests import Pending
 
 LOGGER = get_logger("celery.beat")
 
@@ -43,33 +44,55 @@ def is_one_off(entry: Any) -> bool:
     return _is_stored(entry) and bool(getattr(entry.model, "one_off", False))
 
 
-def _goes_by_app(entry: Any, app: Any) -> bool:
+def goes_by_app(entry: Any, app: Any) -> bool:
     """Whether the entry's clock is surely that of the application."""
     schedule = entry.schedule
     is_plain = type(entry) is ScheduleEntry and type(schedule) in (interval, crontab)
     return is_plain and schedule.nowfun is None and schedule.app is app
 
 
-def _name_of(entry: Any) -> str:
+def name_of(entry: Any) -> str:
     return fit(str(entry.name))
 
 
-def _schedule_of(entry: Any) -> str:
+def schedule_of(entry: Any) -> str:
     return fit(("once " if is_one_off(entry) else "") + " ".join(repr(entry.schedule).split()))
+
+
+class Claim(NamedTuple):
+    """A tick that this beat asked for while it stood by, and the record that made it due."""
+
+    call: Call
+    pending: Pending
+    record: JobRecord | None
 
 
 class Ledger:
     """What one leadership knows of the entries' last runs."""
 
-    def __init__(self, app: Any, election: Election, leadership: Leadership) -> None:
+    def __init__(
+        self, app: Any, election: Election, leadership: Leadership, claims: dict[str, Claim]
+    ) -> None:
         self.leads = leadership.check
         self._app = app
         self._election = election
         self._leadership = leadership
-        self._records = {record.job: record for record in election.jobs()}
+        self._claims = claims  # recorded, and yet to be sent
+        self._declared: set[str] = set()
+        election._wait.until(
+            lambda: all(claim.pending.settled for claim in claims.values()) or not self.leads()
+        )
+        for name, (_, pending, _) in list(claims.items()):
+            if not (pending.settled and pending.settled.token == leadership.token):
+                claims.pop(name).call.end()
+        self._read_records()
         value = election.value
         self._notes: dict[str, Any] = value if isinstance(value, dict) else {}
         self._pass_began: datetime | None = None
+
+    def _read_records(self) -> None:
+        self._records = {record.job: record for record in self._election.jobs()}
+        self._records |= {name: each.record for name, each in self._claims.items() if each.record}
 
     @contextlib.contextmanager
     def one_pass(self) -> Iterator[None]:
@@ -81,7 +104,7 @@ class Ledger:
             self._pass_began = None
 
     def _default_now(self, entry: Any) -> datetime:
-        known = self._pass_began if _goes_by_app(entry, self._app) else None
+        known = self._pass_began if goes_by_app(entry, self._app) else None
         now: datetime = known or entry.default_now()
         return now
 
@@ -122,7 +145,7 @@ class Ledger:
 
     def _last_ms(self, entry: Any) -> int | None:
         """Return when the entry last ran, or from when it counts."""
-        record, note = self._records.get(_name_of(entry)), self._notes.get(str(entry.name))
+        record, note = self._records.get(name_of(entry)), self._notes.get(str(entry.name))
         known = [] if record is None else [record.tick or record.since or 0]
         if isinstance(note, int | float):
             known.append(round(note * 1000) - self._note_shift_ms(entry))
@@ -130,9 +153,9 @@ class Ledger:
 
     def tell(self, entry: Any) -> bool:
         """Let an entry know when it last ran; return whether its stored row has to be saved."""
-        record = self._records.get(_name_of(entry))
+        record = self._records.get(name_of(entry))
         if is_one_off(entry):
-            if record and record.tick and record.schedule == _schedule_of(entry):
+            if record and record.tick and record.schedule == schedule_of(entry):
                 entry.model.total_run_count = max(entry.model.total_run_count, 1)
             return False
         last_ms = self._last_ms(entry)
@@ -157,8 +180,11 @@ class Ledger:
     def begin(self, entries: list[Any]) -> None:
         """Record from when new entries count, and forget those that are gone."""
         now_ms = self._now_ms()
-        names = set(map(_name_of, entries))
+        names = set(map(name_of, entries))
         is_partial = any(map(_is_stored, entries))
+        for name in self._claims.keys() - names:  # it stood for the scheduler as a whole
+            self._claims[name].call.outcome = Outcome.DONE
+            self._claims.pop(name).call.end()
         for name, record in list(self._records.items()):
             # django-celery-beat leaves out the rows that are not due for hours.
             if name not in names and not (is_partial and (record.next or 0) > now_ms):
@@ -174,18 +200,20 @@ class Ledger:
 
     def forget_if_disabled(self, entry: Any) -> None:
         """Let a one-off task run again from the moment its row can be enabled again."""
-        if is_one_off(entry) and not entry.model.enabled and _name_of(entry) in self._records:
+        if is_one_off(entry) and not entry.model.enabled and name_of(entry) in self._records:
             rows = getattr(type(entry.model), "_default_manager", None)  # saving may have failed
             if rows is not None and not rows.filter(pk=entry.model.pk, enabled=True).exists():
-                self._forget(_name_of(entry))
+                self._forget(name_of(entry))
 
     def _forget(self, name: str) -> None:
         self._records.pop(name, None)
+        self._declared.discard(name)
+        self._send(Once(name, mode=Mode.WITHDRAW))
         self._send(Once(name, mode=Mode.RESET))
 
     def _announce(self, entry: Any) -> int:
         """See that the entry has a record, and return from when it counts."""
-        name, schedule, since = _name_of(entry), _schedule_of(entry), self._last_ms(entry)
+        name, schedule, since = name_of(entry), schedule_of(entry), self._last_ms(entry)
         record = self._records.get(name)
         if record and self._is_ahead(record.tick or record.since):
             text = "beat: the last run of %s lies in the future and is ignored: check the clocks"
@@ -197,6 +225,9 @@ class Ledger:
             self._send(Once(name, since, mode=Mode.ANNOUNCE, schedule=schedule))
             new = JobRecord(name, None, "none", 0, None, None, None, since, None, None)
             self._records[name] = (record or new)._replace(schedule=schedule, next=None)
+        elif name not in self._declared:  # tick 0 is never overdue, so the record stays as it is
+            self._send(Once(name, mode=Mode.ANNOUNCE, schedule=schedule))
+        self._declared.add(name)
         return since
 
     def _send(self, once: Once) -> None:
@@ -208,7 +239,7 @@ class Ledger:
 
         Raises InterrexError where that could not be recorded.
         """
-        name, schedule, now_ms = _name_of(entry), _schedule_of(entry), self._now_ms()
+        name, schedule, now_ms = name_of(entry), schedule_of(entry), self._now_ms()
         known = self._records.get(name)
         last = known.tick if known and not self._is_ahead(known.tick) else None
         tick = max(now_ms, (last or 0) + 1)
@@ -217,13 +248,17 @@ class Ledger:
         once = Once(name, tick, _GRACE_S, next=due_again, schedule=schedule, window=window)
         if self.leads():  # first: the claim's record hides the gap from successors
             self._report_gap(entry, known, now_ms)
-        call, wait = Call(self._election._life, once), self._election._wait
-        pending = wait.ask(call.request)
+        wait = self._election._wait
+        if name in self._claims:
+            call, pending, _ = self._claims.pop(name)
+        else:
+            call = Call(self._election._life, once)
+            pending = wait.ask(call.request)
         wait.until(lambda: pending.settled or not self.leads())
         if pending.settled is None or call.granted(pending) is None:
             call.end()
             if not self._leadership.draining:
-                self._records = {record.job: record for record in self._election.jobs()}
+                self._read_records()
             return None
         self._records[name] = JobRecord(
             name, tick, "running", 1, None, tick, None, None, due_again or None, schedule
@@ -235,6 +270,11 @@ class Ledger:
             call.end()
             return None
         return call
+
+    def drop_claims(self) -> None:
+        """End the ticks that were recorded for entries that turned out not to be due."""
+        while self._claims:
+            self._claims.popitem()[1].call.end()
 
     def _report_gap(self, entry: Any, known: JobRecord | None, now_ms: int) -> None:
         """Celery sends an entry once, however many of its times have passed."""

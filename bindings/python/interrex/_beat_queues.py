@@ -20,6 +20,10 @@ _KEY = "celery_queues"
 _PREFIXES = ("global_keyprefix", "queue_name_prefix")  # of kombu's Redis and cloud transports
 
 
+def is_of_a_beat(meta: object) -> bool:
+    return isinstance(meta, dict) and _KEY in meta
+
+
 class Queues:
     """The settings that select this beat's queues within its broker."""
 

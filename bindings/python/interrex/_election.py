@@ -15,6 +15,7 @@ from interrex._base import BaseElection
 from interrex._caught_up import ThreadCaughtUp
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._lead import Draining, Lead, Leadership, begin
+from interrex._lock_calls import ThreadLocks
 from interrex._once_calls import ThreadJobs
 from interrex._preference import ThreadPreference
 from interrex._queue import EventQueue
@@ -49,7 +50,7 @@ class Events(Iterator[Event]):
         return event
 
 
-class Election(ThreadJobs, ThreadCaughtUp, ThreadPreference, BaseElection):
+class Election(ThreadJobs, ThreadLocks, ThreadCaughtUp, ThreadPreference, BaseElection):
     """One member of an election, in which the members with the same name elect a leader.
 
     Parameters

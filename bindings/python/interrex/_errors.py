@@ -57,6 +57,10 @@ class ElectionTimeout(InterrexError, TimeoutError):
     """An operation timed out."""
 
 
+class LockTaken(ElectionTimeout):
+    """Another holder had the lock for as long as the caller would wait."""
+
+
 class LeadershipLost(InterrexError):
     """The leadership ended while its work was still running.
 

@@ -185,6 +185,7 @@ class Group(Generic[E]):
             life.unlogged = frozenset({"elected", "defeated"})  # its leadership means nothing
         else:
             life.unlogged = frozenset({"warning", "error"})
+            life.partition = self.partitions[index]
             life.group_election = weakref.ref(self.own)
             life.may_restart = lambda: (group := known()) is not None and group.is_running()
 

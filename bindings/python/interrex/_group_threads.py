@@ -215,6 +215,7 @@ def _supervise(
     backoff = Backoff(group, index, election)
     while True:
         work = Work(election._life)
+        work.leadership = leadership
         try:
             if work.begin() == token:
                 fn(partition, leadership)

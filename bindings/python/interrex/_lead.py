@@ -27,19 +27,19 @@ class Draining(BaseDraining[Threads]):
 
 
 class Leadership(BaseLeadership[Threads]):
-    """One leadership of this member, as `Election.lead` and `Election.run` lend it."""
+    """One leadership of this member, as `Election.lead` and `Election.run` lend it; or a lock."""
 
     @property
     def draining(self) -> Draining:
         """True once the leadership is being given up, or over: begin nothing new."""
-        return Draining(self._wait, self._token)
+        return Draining(self._wait, self.token, self._lock)
 
 
 class Piece:
     """A piece of leader work of the calling thread."""
 
     def __init__(self, wait: Threads, token: Token, work: Work) -> None:
-        self.leadership = Leadership(wait, token)
+        self.leadership = work.leadership = Leadership(wait, token)
         self._wait = wait
         self._work = work
 

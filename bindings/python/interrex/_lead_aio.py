@@ -11,8 +11,9 @@ import asyncio
 import contextlib
 from types import TracebackType
 
-from interrex._errors import NotLeaderError
+from interrex._errors import LeadershipLost, NotLeaderError
 from interrex._leadership import BaseDraining, BaseLeadership
+from interrex._lock import Lock
 from interrex._tasks import Tasks
 from interrex._types import Token
 from interrex._work import Work, chain
@@ -29,19 +30,20 @@ class Draining(BaseDraining[Tasks]):
 
 
 class Leadership(BaseLeadership[Tasks]):
-    """One leadership of this member, as `Election.lead` and `Election.run` lend it."""
+    """One leadership of this member, as `Election.lead` and `Election.run` lend it; or a lock."""
 
     @property
     def draining(self) -> Draining:
         """True once the leadership is being given up, or over: begin nothing new."""
-        return Draining(self._wait, self._token)
+        return Draining(self._wait, self.token, self._lock)
 
 
 class Body:
     """A piece of leader work of the running task, which ends with the leadership."""
 
-    def __init__(self, wait: Tasks, token: Token, work: Work) -> None:
-        self.leadership = Leadership(wait, token)
+    def __init__(self, wait: Tasks, token: Token, work: Work, lock: Lock | None = None) -> None:
+        self.leadership = Leadership(wait, token, lock)
+        work.leadership = work.leadership or self.leadership
         self._wait = wait
         self._work = work
         task = asyncio.current_task()
@@ -57,14 +59,19 @@ class Body:
             self.leadership_over(token)
 
     def leadership_over(self, token: Token) -> None:
+        if token == self.leadership.token:
+            self._cancel_soon()
+
+    def _cancel_soon(self) -> None:
         # From the loop, never from the task itself: a running task would keep the cancellation
         # for its next await, which may be long after this body.
-        if token == self.leadership.token:
+        if not self._task.get_loop().is_closed():
             self._task.get_loop().call_soon(self._cancel)
 
     def _cancel(self) -> None:
         if not self._left and not self._cancelled:
             self._cancelled = True
+            self._work.note_end_seen()  # it may catch the cancellation
             self._task.cancel(f"leadership of term {self.leadership.term} is over")
 
     def end_if_abandoned(self) -> None:
@@ -84,9 +91,8 @@ class Body:
             and self._task.uncancel() <= self._cancels_before
             and isinstance(error, asyncio.CancelledError)
         )
-        if lost:
-            await self._learn_why(patient=error is None)
-            loss = wait.life.loss(token)
+        if lost and not self._work.is_complete:
+            loss = await self._loss(patient=error is None)
             if ours or error is None:
                 raise loss from error
             chain(error, loss)
@@ -96,13 +102,14 @@ class Body:
             if error is None:
                 await wait.until_over(token)
 
-    async def _learn_why(self, *, patient: bool) -> None:
-        """Let the event in that tells why this leadership is over."""
+    async def _loss(self, *, patient: bool) -> LeadershipLost:
+        """Let the event in that tells why this leadership is over, and return the exception."""
         life, token = self._wait.life, self.leadership.token
         if self._wait.is_here():
             self._wait.take_ready()
         if patient and not life.is_forked():
             await self._wait.until(lambda: token in life.defeats, _REASON_WITHIN_S)
+        return life.loss(token)
 
 
 async def begin(wait: Tasks, timeout: float | None) -> Body | None:

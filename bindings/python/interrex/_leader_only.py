@@ -73,6 +73,7 @@ def leader_only(
                 raw = work.begin()
                 if raw is None:
                     return declined(function)
+                work.leadership = wait.leadership(Token(*raw))
                 call = functools.partial(function, *args, **kwargs)
                 return await guard(Token(*raw), work, call)
 
@@ -86,6 +87,7 @@ def leader_only(
                 return declined(function)
             goes_on = False
             try:
+                work.leadership = wait.leadership(Token(*raw))
                 result = function(*args, **kwargs)
                 if inspect.isawaitable(result):
                     rest = guard(Token(*raw), work, functools.partial(_same, result))

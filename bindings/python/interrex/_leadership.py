@@ -5,10 +5,13 @@ It never remembers an answer: what was true a moment ago says nothing about now.
 
 from __future__ import annotations
 
-from typing import Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from interrex._process import Waiting
 from interrex._types import Token
+
+if TYPE_CHECKING:
+    from interrex._lock import Lock
 
 W = TypeVar("W", bound=Waiting)
 
@@ -16,9 +19,10 @@ W = TypeVar("W", bound=Waiting)
 class BaseDraining(Generic[W]):
     """Whether a leadership is draining: a truth value that can be waited for."""
 
-    def __init__(self, wait: W, token: Token) -> None:
+    def __init__(self, wait: W, token: Token, lock: Lock | None = None) -> None:
         self._wait = wait
         self._token = token
+        self._lock = lock
 
     def __bool__(self) -> bool:
         return self.is_set()
@@ -28,31 +32,39 @@ class BaseDraining(Generic[W]):
 
     def is_set(self) -> bool:
         """Whether the leadership is draining, or over."""
+        if self._lock is not None:
+            return self._lock.is_draining()
         return self._wait.life.handle.leads() != self._token
 
 
 class BaseLeadership(Generic[W]):
-    """One leadership of one member, from `elected` to `defeated`."""
+    """One leadership of one member, from `elected` to `defeated`; or of the key of a lock."""
 
-    def __init__(self, wait: W, token: Token) -> None:
+    _was_consulted = False  # so work that returns may have done so because it saw the end
+
+    def __init__(self, wait: W, token: Token, lock: Lock | None = None) -> None:
         self._wait = wait
         self._token = token
+        self._lock = lock
 
     def __repr__(self) -> str:
         state = "over"
-        if self.check():
-            state = "in force, draining" if BaseDraining(self._wait, self._token) else "in force"
-        return f"<Leadership of {self._wait.life.name!r}, term {self.term}, {state}>"
+        if self._lasts(0.0):
+            is_draining = BaseDraining(self._wait, self._token, self._lock)
+            state = "in force, draining" if is_draining else "in force"
+        lock = "" if self._lock is None else f", lock {self._lock.key!r}"
+        return f"<Leadership of {self._wait.life.name!r}{lock}, term {self._token.term}, {state}>"
 
     @property
     def token(self) -> Token:
         """The fencing token."""
+        self._was_consulted = True
         return self._token
 
     @property
     def term(self) -> int:
         """The token's term; it increases whenever any member acquires leadership."""
-        return self._token.term
+        return self.token.term
 
     def check(self, need: float = 0.0) -> bool:
         """Whether this leadership, draining included, lasts at least ``need`` seconds more.
@@ -66,11 +78,25 @@ class BaseLeadership(Generic[W]):
         -------
         bool
         """
-        return self._wait.life.handle.check(need) == self._token
+        self._was_consulted = True
+        return self._lasts(need)
 
     def remaining(self) -> float:
         """Return the seconds until the deadline; 0.0 once over, `math.inf` where none applies."""
         if not self.check():
             return 0.0
+        if self._lock is not None:
+            return self._lock.remaining()
         status = self._wait.life.status()
         return status.remaining if status.token == self._token else 0.0
+
+    def _lasts(self, need: float) -> bool:
+        # Also for a lock: the core refuses a bad need, and warns of one that no lease can meet.
+        token = self._wait.life.handle.check(need)
+        if self._lock is None:
+            return token == self._token
+        remaining = self._lock.remaining()
+        return remaining > 0.0 and remaining >= need
+
+    def _is_same(self, other: BaseLeadership[Any]) -> bool:
+        return (self._wait, self._token, self._lock) == (other._wait, other._token, other._lock)

@@ -10,7 +10,7 @@ from __future__ import annotations
 import os
 from collections import OrderedDict
 from collections.abc import Callable
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
 
 from interrex import _interrex
 from interrex._conversation import LOGGER, Conversation, Foreign
@@ -19,9 +19,13 @@ from interrex._interrex import Handle
 from interrex._persister import Persister
 from interrex._queue import EventQueues
 from interrex._transport import Transport
-from interrex._types import Event, Leader, RawEvent, RawToken, Reason, Status, Token
+from interrex._types import Event, Leader, Partition, RawEvent, RawToken, Reason, Status, Token
+
+if TYPE_CHECKING:
+    from interrex._lock import Lock
 
 _DEFEATS_KEPT = 64
+DRAIN_LIMIT_S = 5.0  # the core's default
 _SAME_PROCESS = (
     "Call its start() in the process that runs the work. Under gunicorn --preload, start both the "
     "election and the scheduler in post_worker_init, and neither at import"
@@ -42,7 +46,10 @@ class Life:
         self.transport: Transport | None = None
         self.stops = 0  # counted, so that a start that waits for its state notices one
         self.observers: list[Callable[[Event], None]] = []  # get every event; they must not wait
+        self.locks: set[Lock] = set()  # held or asked for
+        self.drain_limit = DRAIN_LIMIT_S
         # Set by a group of partitions for its elections.
+        self.partition: Partition | None = None
         self.group_election: Callable[[], object] = lambda: None  # a weak reference
         self.follow: Callable[[Event], None] | None = None  # gets every event; it must not wait
         self.is_served: Callable[[], bool] = bool  # the group takes the events, not who waits

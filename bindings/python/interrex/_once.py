@@ -11,14 +11,14 @@ import json
 import math
 import re
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
-from typing import Any, Literal, NamedTuple, TypeVar
+from dataclasses import dataclass, replace
+from typing import Literal, NamedTuple, TypeVar
 
 from interrex._errors import ConfigError, InterrexError
 from interrex._life import Life
 from interrex._requests import Pending, Request
 from interrex._types import Token
-from interrex._work import Work
+from interrex._work import CurrentWork, Work
 
 R = TypeVar("R")
 
@@ -35,6 +35,25 @@ class Mode(enum.IntEnum):
     ANNOUNCE = 2
     RESET = 3
     READ = 4
+    WITHDRAW = 5
+
+
+class Overlap(enum.IntEnum):
+    """As irx_overlap."""
+
+    ALLOW = 0
+    SKIP = 1
+    WAIT = 2
+    PREFER_SKIP = 3
+
+    @staticmethod
+    def named(name: object) -> Overlap:
+        rule = f'overlap is {name!r}: it must be "allow", "skip" or "wait"'
+        if not isinstance(name, str):
+            raise TypeError(rule)
+        if name not in ("allow", "skip", "wait"):
+            raise ValueError(rule)
+        return Overlap[name.upper()]
 
 
 class Outcome(enum.IntEnum):
@@ -58,6 +77,9 @@ class JobRecord(NamedTuple):
     since: int | None
     next: int | None
     schedule: str | None
+    skipped_tick: int | None = None
+    """The last tick that was skipped because the job was still running."""
+    skips: int = 0
 
 
 def records(life: Life) -> list[JobRecord]:
@@ -66,6 +88,7 @@ def records(life: Life) -> list[JobRecord]:
         JobRecord(
             **{key: row[key] for key in JobRecord._fields if key in row},
             started_at=row["startedAt"],
+            skipped_tick=row["skippedTick"],
             duration=None if row["durationMs"] is None else row["durationMs"] / 1000,
         )
         for row in json.loads(life.handle.jobs())
@@ -79,6 +102,14 @@ def fit(text: str) -> str:
         return text
     head = "".join(each if each.isprintable() else "?" for each in text[:200])
     return f"{head}#{hashlib.sha256(raw).hexdigest()[:16]}"
+
+
+def check_text(what: str, text: object) -> None:
+    """Refuse what cannot be passed to the core, which checks the rest."""
+    if not isinstance(text, str):
+        raise TypeError(f"the {what} is {text!r}: it must be a str")
+    if _NOT_FOR_C.search(text):
+        raise ValueError(f"the {what} {text[:40]!r} must be UTF-8 without control characters")
 
 
 def _check_tick(name: str, tick: object) -> None:
@@ -102,13 +133,10 @@ class Once:
     schedule: str | None = None
     window: int = 0
     trust_leader: bool = False
+    overlap: Overlap = Overlap.ALLOW
 
     def __post_init__(self) -> None:
-        if not isinstance(self.job, str):
-            raise TypeError(f"the job name is {self.job!r}: it must be a str")
-        if _NOT_FOR_C.search(self.job):
-            rule = "must be UTF-8 without control characters"
-            raise ValueError(f"the job name {self.job[:40]!r} {rule}")
+        check_text("job name", self.job)
         _check_tick("the tick", self.tick)
         _check_tick("next", self.next)
         if not isinstance(self.retry, bool):
@@ -124,7 +152,7 @@ class Once:
         grace_ms = math.ceil(min(self.grace * 1000, _TICK_MAX))
         rest = (self.retry, self.mode, self.next, self.schedule, self.window, self.trust_leader)
         try:
-            life.handle.once_begin(self.job, self.tick, grace_ms, *rest, tickets)
+            life.handle.once_begin(self.job, self.tick, grace_ms, *rest, self.overlap, tickets)
         except ConfigError as error:
             if error.code == "CONFIG":
                 raise ValueError(str(error)) from None
@@ -134,11 +162,13 @@ class Once:
 class Call(Work):
     """A request under way, and the run that it may become. The core counts that as leader work."""
 
-    _begun: list[Any]  # its ticket, until it has ended
+    _begun: list[int]  # its ticket, until it has ended
 
     def __init__(self, life: Life, once: Once, wake: Callable[[], None] | None = None) -> None:
         super().__init__(life)
         self.once = once
+        self.key = once.job if once.overlap or once.retry else None
+        self.attempt = 0
         self.outcome = Outcome.INTERRUPTED
         self.has_started = False
         self.was_interrupted = False
@@ -159,7 +189,7 @@ class Call(Work):
 
     def _ask(self) -> int:
         self.once.send(self._life, self._begun)
-        return int(self._begun[0])
+        return self._begun[0]
 
     def granted(self, pending: Pending) -> tuple[Token, int] | None:
         """Return the token and the attempt if the tick is to be run here and now.
@@ -174,8 +204,14 @@ class Call(Work):
         elif self._life.is_over(token):  # this process stood still for longer than it led
             self.end()
         else:
+            self.attempt = attempt
             return token, attempt
         return None
+
+    def describe(self, outer: CurrentWork | None) -> CurrentWork:
+        assert self.leadership is not None
+        found = super().describe(outer)
+        return replace(found, leadership=self.leadership, tick=self.once.tick, attempt=self.attempt)
 
     def run(self, fn: Callable[[], R]) -> R:
         """Call the job's function, and note how it ended."""
@@ -203,6 +239,9 @@ class Call(Work):
     def end(self) -> None:
         """Record ``outcome``, or withdraw the request; once."""
         for ticket in self._begun[:]:
-            self.was_interrupted = self._life.handle.once_end(ticket, self.outcome)
+            may_have_quit = self.leadership is None or self.leadership._was_consulted
+            is_complete = self.outcome == Outcome.DONE and not may_have_quit
+            self.was_interrupted = self._life.handle.once_end(ticket, self.outcome, is_complete)
+            self.is_complete = is_complete and not self.was_interrupted
             self._begun.clear()
             self.leave()

@@ -5,13 +5,14 @@ from __future__ import annotations
 import inspect
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 
 from interrex._lead import Leadership
-from interrex._once import Call, JobRecord, Mode, Once, records
+from interrex._life import Life
+from interrex._once import Call, JobRecord, Mode, Once, Overlap, records
 from interrex._threads import Threads
 from interrex._types import Token
-from interrex._work import Work
+from interrex._work import Work, running_here
 
 if TYPE_CHECKING:  # asyncio is loaded by those who use it
     from interrex import _lead_aio
@@ -55,7 +56,21 @@ def _finished(value: R) -> R:
     return value
 
 
-class ThreadJobs:
+class _Jobs:
+    _life: Life
+
+    @property
+    def job_conflict(self) -> str | None:
+        """Why a job cannot run, while the candidates schedule different jobs; else None."""
+        return self._life.handle.job_conflict()
+
+    def _on_not_leader(self) -> None:
+        """Note that a run may now quit early; the C module calls this from `is_leader`."""
+        for work in running_here():
+            work.note_end_seen()
+
+
+class ThreadJobs(_Jobs):
     """The job ledger's calls of `interrex.Election`."""
 
     _wait: Threads
@@ -69,6 +84,7 @@ class ThreadJobs:
         grace: float = 60.0,
         *,
         next: int = 0,
+        overlap: Literal["allow", "skip", "wait"] = "allow",
     ) -> Ran[R] | None:
         """Run one tick of a job once among all members, each of which makes the same call.
 
@@ -89,6 +105,8 @@ class ThreadJobs:
             Seconds to wait for any member to run it.
         next : int, optional
             The following tick. With it, a gap is reported even if no member was running.
+        overlap : {"allow", "skip", "wait"}, default "allow"
+            What becomes of the tick while the job is running, here or on any other member.
 
         Returns
         -------
@@ -102,7 +120,7 @@ class ThreadJobs:
         InterrexError
             With the code ``"STOPPED"``, ``"FULL"`` or ``"UNSUPPORTED"``.
         """
-        once = Once(job, tick, grace, retry, next=next)
+        once = Once(job, tick, grace, retry, next=next, overlap=Overlap.named(overlap))
         _check_function(fn)
         if inspect.iscoroutinefunction(fn):
             raise TypeError(_NO_LOOP)
@@ -137,12 +155,13 @@ class ThreadJobs:
             if granted is None:
                 return None
             run = JobRun(Leadership(self._wait, granted[0]), call.once.tick, granted[1])
+            call.leadership = run.leadership
             return Ran(call.run(lambda: _finished(fn(run))))
         finally:
             call.end()
 
 
-class TaskJobs:
+class TaskJobs(_Jobs):
     """The job ledger's calls of `interrex.aio.Election`."""
 
     _wait: Tasks
@@ -162,13 +181,15 @@ class TaskJobs:
         grace: float = 60.0,
         *,
         next: int = 0,
+        overlap: Literal["allow", "skip", "wait"] = "allow",
     ) -> Ran[R] | None:
         """Run one ``tick`` of a ``job`` once among all members, by awaiting ``fn``.
 
-        ``retry``, ``grace``, ``next`` and the result are as in `interrex.Election.run_once`. A run
-        is cancelled when the leadership is lost. Without ``retry`` that raises LeadershipLost.
+        ``retry``, ``grace``, ``next``, ``overlap`` and the result are as in
+        `interrex.Election.run_once`. A run is cancelled when the leadership is lost. Without
+        ``retry`` that raises LeadershipLost.
         """
-        once = Once(job, tick, grace, retry, next=next)
+        once = Once(job, tick, grace, retry, next=next, overlap=Overlap.named(overlap))
         _check_function(fn)
         while True:
             call = Call(self._wait.life, once)
@@ -206,6 +227,7 @@ class TaskJobs:
             if granted is None:
                 return None
             run = JobRun(Leadership(self._wait, granted[0]), call.once.tick, granted[1])
+            call.leadership = run.leadership
             return Ran(await self._guard(granted[0], call, lambda: call.await_run(lambda: fn(run))))
         finally:
             call.end()

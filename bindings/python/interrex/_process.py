@@ -5,11 +5,15 @@ from __future__ import annotations
 import atexit
 import os
 import weakref
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from interrex._life import Life
 from interrex._requests import Pending, Request
+from interrex._types import Token
 from interrex._weak import those_alive
+
+if TYPE_CHECKING:
+    from interrex import _lead, _lead_aio
 
 
 class Waiting(Protocol):
@@ -23,6 +27,9 @@ class Waiting(Protocol):
 
     def ask(self, request: Request) -> Pending:
         """Begin a request."""
+
+    def leadership(self, token: Token) -> _lead.Leadership | _lead_aio.Leadership:
+        """Return that leadership, with this way to wait for its end."""
 
     def start_now(self) -> None:
         """Start a partition's election, without waiting."""

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from interrex._errors import ElectionTimeout, InterrexError, error_for
-from interrex._types import RawEvent, Token, Version
+from interrex._types import RawEvent, Reason, Token, Version
 
 
 class Settled(NamedTuple):
@@ -20,6 +20,7 @@ class Settled(NamedTuple):
     version: Version
     token: Token | None  # under which a tick is to be run here,
     attempt: int  # and for which time
+    reason: Reason | None  # why a lock was lost
 
 
 class Request(NamedTuple):
@@ -69,11 +70,12 @@ class Requests:
 
     def settle(self, raw: RawEvent) -> None:
         """Tell who asked; an interrupted `begin` may have left a ticket of nobody's."""
-        _, token, *_, error, (ticket, version, attempt) = raw
+        _, token, reason, *_, error, (ticket, version, attempt) = raw
         pending = self._by_ticket.get(ticket)
         if pending is not None:
             told = error_for(*error) if error else None
-            pending.settled = Settled(told, Version(*version), token and Token(*token), attempt)
+            held = token and Token(*token)
+            pending.settled = Settled(told, Version(*version), held, attempt, reason)
             if pending.wake is not None:
                 pending.wake()
             self._by_ticket.pop(ticket, None)  # last: interrupted before, it is done again

@@ -15,8 +15,9 @@ import uuid
 import weakref
 from typing import Any, Never, get_args
 
+from interrex import _load
 from interrex._errors import error_for
-from interrex._once import Mode, Outcome
+from interrex._once import Mode, Outcome, Overlap
 from interrex._stand_in_group import Grouped
 from interrex._stand_in_ticks import Tick, Ticks
 from interrex._types import Metrics, RawError, RawLeader, RawToken, RawVersion, Reason, Status
@@ -290,7 +291,7 @@ class StandIn(Grouped):
     def once_begin(
         self, job: str, tick: int, grace_ms: int, retry: bool, mode: int, *rest: Any
     ) -> None:
-        next_tick, schedule, _window, _trust_leader, tickets = rest
+        next_tick, schedule, _window, _trust_leader, overlap, tickets = rest
         with self._lock:
             if self._is_stopping:
                 raise error_for("STOPPED", "the election is stopped")
@@ -304,21 +305,27 @@ class StandIn(Grouped):
                 return
             ticket = self._tickets = self._tickets + 1
             tickets.append(ticket)
-            self._ticks.waiting[ticket] = Tick(job, tick, retry, next_tick, schedule)
+            self._ticks.waiting[ticket] = Tick(job, tick, retry, next_tick, schedule, overlap)
             self._ticks.advance(self.leads())
-            if ticket in self._ticks.waiting:
+            if ticket in self._ticks.waiting and not (overlap == Overlap.WAIT and self.leads()):
                 story = f'job "{job}": tick {tick} was not run within {grace_ms} ms'
                 late: RawError = ("TIMEOUT", story, None, "", None)
                 timer = self._later(grace_ms, lambda: self._ticks.dismiss(ticket, late))
                 self._graces[ticket] = timer
 
-    def once_end(self, ticket: int, outcome: int) -> bool:
+    def once_end(self, ticket: int, outcome: int, is_complete: bool = False) -> bool:
         with self._lock:
             is_draining = self._draining is not None
             is_interrupted = self._ticks.end(ticket, Outcome(outcome), self._token, is_draining)
             self._ticks.advance(self.leads())
             self._end_if_drained()
             return is_interrupted
+
+    def job_conflict(self) -> None:
+        """Report none: the rival has no jobs."""
+
+    def lock(self, *_: object) -> None:
+        _load.require()
 
     def receive(self, *_: object) -> Never:
         raise error_for("UNSUPPORTED", "only host: accepts packets and voters")

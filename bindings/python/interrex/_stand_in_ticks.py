@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from interrex._once import Outcome
+from interrex._once import Outcome, Overlap
 from interrex._types import RawError, RawToken
 
 Settle = Callable[[int, RawToken | None, int, RawError | None], None]  # ticket, token, attempt
@@ -22,6 +22,7 @@ class Tick(NamedTuple):
     retry: bool
     next: int
     schedule: str | None
+    overlap: int
 
 
 def _wall_ms() -> int:
@@ -43,8 +44,14 @@ class Ticks:
             retried = last if asked.retry and last["tick"] == asked.tick else {}
             if retried.get("outcome") == "running":
                 continue
-            if last["tick"] >= asked.tick and retried.get("outcome") != "interrupted":
+            is_covered = max(last["tick"], last.get("skippedTick") or -1) >= asked.tick
+            is_running = any(run["job"] == asked.job for run, _ in self.running.values())
+            if is_covered and retried.get("outcome") != "interrupted":
                 self.dismiss(ticket)
+            elif is_running and asked.overlap != Overlap.ALLOW:
+                if asked.overlap != Overlap.WAIT:
+                    last.update(skippedTick=asked.tick, skips=last.get("skips", 0) + 1)
+                    self.dismiss(ticket)
             elif token:
                 self._run(ticket, token, retried.get("attempt", 0) + 1)
 
@@ -66,6 +73,7 @@ class Ticks:
 
     def _run(self, ticket: int, token: RawToken, attempt: int) -> None:
         asked = self.waiting.pop(ticket)
+        last = self.records.get(asked.job, {})
         record = self.records[asked.job] = {
             "job": asked.job,
             "tick": asked.tick,
@@ -77,6 +85,8 @@ class Ticks:
             "since": None,
             "next": asked.next or None,
             "schedule": asked.schedule,
+            "skippedTick": last.get("skippedTick"),
+            "skips": last.get("skips", 0),
         }
         self.running[ticket] = record, token
         self._settle(ticket, token, attempt, None)

@@ -20,18 +20,23 @@ import threading
 import weakref
 from collections import deque
 from collections.abc import Callable
-from typing import Protocol, TypeVar
+from typing import TYPE_CHECKING, Protocol, TypeVar
 
+import interrex
 from interrex import _process
 from interrex._background import log_unless_closed
 from interrex._conversation import LOGGER
 from interrex._credentials import Login
 from interrex._errors import InterrexError
+from interrex._interrex import now
 from interrex._life import Life
 from interrex._requests import Pending, Request
 from interrex._types import Event, RawEvent, Token, Version
 from interrex._watching import watch
 from interrex._work import Work
+
+if TYPE_CHECKING:
+    from interrex._lead_aio import Leadership
 
 T = TypeVar("T")
 
@@ -104,18 +109,19 @@ class Tasks:
         return found
 
     async def until_over(self, token: Token | None) -> None:
-        """Wait for the end of a leadership."""
-        if token is not None:
-            await self._until_ended(lambda: self.life.is_over(token))
+        """Wait for the end of a leadership, but never inside the work that has to end first."""
+        if token is not None and not Work.here(self.life):
+            await self.until(lambda: self.life.is_over(token))
 
     async def until_stopped(self) -> None:
-        """Wait for the end of a session."""
-        await self._until_ended(lambda: self.life.phase == "stopped")
-
-    async def _until_ended(self, look: Callable[[], bool]) -> None:
-        """Wait for an end, but never in the midst of the work that has to end first."""
+        """Wait for the end of a session, and up to the drain limit for the blocks of locks."""
+        life, deadline = self.life, now() + self.life.drain_limit
         if not Work.here(self.life):
-            await self.until(look)
+            await self.until(lambda: life.phase == "stopped")
+            await self.until(lambda: not Work.locks_elsewhere(life), max(deadline - now(), 0.0))
+
+    def leadership(self, token: Token) -> Leadership:
+        return interrex._lead_aio.Leadership(self, token)  # that module imports this one
 
     def start_now(self) -> None:
         self.attach()

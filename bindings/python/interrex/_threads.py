@@ -28,8 +28,9 @@ import math
 import threading
 from collections import deque
 from collections.abc import Callable
-from typing import TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
+import interrex
 from interrex import _gevent, _process
 from interrex._background import log_unless_closed, until_closed
 from interrex._conversation import Foreign
@@ -39,6 +40,9 @@ from interrex._life import Life
 from interrex._requests import Pending, Request
 from interrex._types import Event, RawEvent, Token, Version
 from interrex._work import Work
+
+if TYPE_CHECKING:
+    from interrex._lead import Leadership
 
 T = TypeVar("T")
 
@@ -86,6 +90,9 @@ class Threads:
                 threading.Event().wait()  # closed at exit: no daemon thread goes on
             raise
 
+    def leadership(self, token: Token) -> Leadership:
+        return interrex._lead.Leadership(self, token)  # that module imports this one
+
     def start_now(self) -> None:
         with self.lock:
             self.life.start()
@@ -111,18 +118,16 @@ class Threads:
             self.life.ask_to_stop()
 
     def until_over(self, token: Token | None) -> None:
-        """Wait for the end of a leadership."""
-        if token is not None:
-            self._until_ended(lambda: self.life.is_over(token))
+        """Wait for the end of a leadership, but never inside what has to end first."""
+        if token is not None and not Work.here(self.life) and not self.is_amidst():
+            self.until(lambda: self.life.is_over(token))
 
     def until_stopped(self) -> None:
-        """Wait for the end of a session."""
-        self._until_ended(lambda: self.life.phase == "stopped")
-
-    def _until_ended(self, look: Callable[[], bool]) -> None:
-        """Wait for an end, but never in the midst of what has to end first."""
+        """Wait for the end of a session, and up to the drain limit for the blocks of locks."""
+        life, deadline = self.life, now() + self.life.drain_limit
         if not Work.here(self.life) and not self.is_amidst():
-            self.until(look)
+            self.until(lambda: life.phase == "stopped")
+            self.until(lambda: not Work.locks_elsewhere(life), max(deadline - now(), 0.0))
 
     def ask(self, request: Request) -> Pending:
         """Begin a request."""

@@ -5,13 +5,43 @@ from __future__ import annotations
 import weakref
 from collections.abc import Iterator
 from contextvars import ContextVar
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any
 
 from interrex._errors import LeadershipLost
 from interrex._life import Life
-from interrex._types import RawToken
+from interrex._types import Partition, RawToken
+
+if TYPE_CHECKING:
+    from interrex import _lead, _lead_aio
 
 # Weakly: a context may last for long, and must not keep an election open.
 _at_work: ContextVar[tuple[weakref.ref[Work], ...]] = ContextVar("interrex_at_work", default=())
+
+
+@dataclass(frozen=True, slots=True)
+class CurrentWork:
+    """What `current` returns; fields that do not apply to the work are None."""
+
+    leadership: _lead.Leadership | _lead_aio.Leadership
+    """The member's or the partition's leadership; in the block of a lock, that lock."""
+    tick: int | None = None
+    attempt: int | None = None
+    partition: Partition | None = None
+    key: str | None = None
+    """The key of the lock that ``leadership`` is."""
+
+
+def current() -> CurrentWork | None:
+    """Return the leader work or the lock that the calling code runs in, at any depth, or None.
+
+    It follows `contextvars`: into new tasks and `asyncio.to_thread`, but not into other threads.
+    """
+    found = None
+    for work in running_here():
+        if work.leadership is not None:
+            found = work.describe(found)
+    return found
 
 
 class Work:
@@ -23,9 +53,14 @@ class Work:
     work, too; and what nobody ended ends with this object.
     """
 
+    is_leader_work = True
+    is_complete = False  # it has finished, although its leadership may be over
+    key: str | None = None  # of the lock that it holds
+    leadership: _lead.Leadership | _lead_aio.Leadership | None = None  # as `current` gives it
+
     def __init__(self, life: Life) -> None:
         self._life = life
-        self._begun: list[object] = []  # empty, or what the core counts until it is let go
+        self._begun: list[Any] = []  # empty, or what the core counts until it is let go
 
     def begin(self) -> RawToken | None:
         """Begin if this member leads, and return the token of its leadership."""
@@ -41,7 +76,7 @@ class Work:
 
     def leave(self) -> None:
         """Go on in other contexts alone."""
-        _at_work.set(tuple(weakref.ref(work) for work in _running_here() if work is not self))
+        _at_work.set(tuple(weakref.ref(work) for work in running_here() if work is not self))
 
     def end(self) -> None:
         """Tell the core that it has ended, once; who comes later finds it done."""
@@ -49,12 +84,37 @@ class Work:
             self._life.handle.work_end(self._begun)
             self.leave()
 
+    def note_end_seen(self) -> None:
+        """Note that it was told of the end other than by its leadership, and may return early."""
+        if self.leadership is not None:
+            self.leadership._was_consulted = True
+
+    def describe(self, outer: CurrentWork | None) -> CurrentWork:
+        """Return what `current` gives here. Work that a run calls keeps that run's tick."""
+        assert self.leadership is not None
+        if outer is not None and self.leadership._is_same(outer.leadership):
+            return outer
+        key = None if self.is_leader_work else self.key
+        found = replace(outer or CurrentWork(self.leadership), leadership=self.leadership, key=key)
+        partition = self._life.partition
+        return found if partition is None else replace(found, partition=partition)
+
     @staticmethod
     def here(life: Life) -> bool:
-        return any(work._life is life for work in _running_here())
+        return any(work._life is life and work.is_leader_work for work in running_here())
+
+    @staticmethod
+    def keys_here(life: Life) -> set[str | None]:
+        return {work.key for work in running_here() if work._life is life}
+
+    @staticmethod
+    def locks_elsewhere(life: Life) -> bool:
+        """Whether other code holds a lock, which `stop` can wait for."""
+        keys = Work.keys_here(life)
+        return any(lock.key not in keys for lock in life.locks.copy())
 
 
-def _running_here() -> Iterator[Work]:
+def running_here() -> Iterator[Work]:
     for known in _at_work.get():
         work = known()
         if work is not None and work._begun:

@@ -16,6 +16,7 @@ from interrex._caught_up import TaskCaughtUp
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._group_tasks import TaskPartitions
 from interrex._lead_aio import Body, Draining, Lead, Leadership, begin
+from interrex._lock_aio import TaskLocks
 from interrex._once_calls import TaskJobs
 from interrex._partitions import refuse_own_life
 from interrex._preference import TaskPreference
@@ -49,7 +50,7 @@ class Events(AsyncIterator[Event]):
         return event
 
 
-class Election(TaskJobs, TaskCaughtUp, TaskPreference, BaseElection):
+class Election(TaskJobs, TaskLocks, TaskCaughtUp, TaskPreference, BaseElection):
     """One member of an election, for asyncio; options as `interrex.Election`.
 
     Only ``stall_limit`` differs: 30 s by default. If its event loop is blocked for that long, or is

@@ -2,7 +2,8 @@
 
 Every member runs a scheduler. With jobs in memory, each asks the job ledger for every run time, so
 a standby has the ones of a failover waiting. A job store that the members share is processed only
-by the leader, and a job stays due there until its run is recorded.
+by the leader, and a job stays due there until its run is recorded. A standby asks for such a job
+only when it is overdue, in case the leader has no scheduler.
 """
 
 from __future__ import annotations
@@ -21,11 +22,10 @@ from interrex._once import Mode, Once, records
 
 try:
     from apscheduler import events
-    from apscheduler.executors.base import BaseExecutor, MaxInstancesReachedError
+    from apscheduler.executors.base import BaseExecutor
     from apscheduler.executors.pool import ProcessPoolExecutor
     from apscheduler.jobstores.base import BaseJobStore
-    from apscheduler.jobstores.memory import MemoryJobStore
-    from apscheduler.schedulers.base import STATE_PAUSED, STATE_STOPPED
+    from apscheduler.schedulers.base import STATE_PAUSED, STATE_RUNNING, STATE_STOPPED
 except ImportError as error:
     raise ImportError(
         "interrex.apscheduler needs APScheduler 3: pip install 'interrex[apscheduler]'; "
@@ -33,6 +33,7 @@ except ImportError as error:
     ) from error
 
 from interrex._aps_runs import Run, Runs, is_busy
+from interrex._aps_schedule import Schedule, is_shared, peek
 from interrex._aps_ticks import PREFIX, Ticks, to_ms
 
 __all__ = ["gate"]
@@ -44,6 +45,15 @@ _LOOK_UP = timedelta(seconds=0.5)
 _SWEEP = timedelta(seconds=60)
 _KEEP_MS = 120_000  # a standby may still ask for a tick during its grace period
 _BACKLOG_MAX = 100  # run times of one job that stay in a shared store; earlier ones wait in memory
+_OVERDUE = timedelta(seconds=0.5)  # a leader with a scheduler has looked by then
+_JOB_CHANGED = events.EVENT_JOB_ADDED | events.EVENT_JOB_MODIFIED | events.EVENT_JOB_REMOVED
+_ALL_CHANGED = (
+    events.EVENT_SCHEDULER_STARTED
+    | events.EVENT_SCHEDULER_RESUMED
+    | events.EVENT_JOBSTORE_ADDED
+    | events.EVENT_JOBSTORE_REMOVED
+    | events.EVENT_ALL_JOBS_REMOVED
+)
 _RUN_ENDED = events.EVENT_JOB_EXECUTED | events.EVENT_JOB_ERROR | events.EVENT_JOB_MISSED
 
 
@@ -53,7 +63,7 @@ def gate(scheduler: Scheduler, election: BaseElection) -> Scheduler:
     Parameters
     ----------
     scheduler : apscheduler.schedulers.base.BaseScheduler
-        Not started yet.
+        Not started yet. Gating it again with the same election has no effect.
     election : interrex.Election or interrex.aio.Election
         The caller starts and stops it.
 
@@ -62,14 +72,28 @@ def gate(scheduler: Scheduler, election: BaseElection) -> Scheduler:
     TypeError
         The scheduler runs jobs in separate processes, which cannot check leadership. Its
         ``add_executor`` and ``configure`` refuse a process pool in the same way from now on.
+    ValueError
+        The scheduler is gated by another election.
     """
     made: Any = scheduler
+    if known := getattr(made, "_interrex_election", None):
+        if known is election:
+            return scheduler
+        raise ValueError(
+            f"the scheduler is already gated by the election {known.name!r}, and would run jobs "
+            "only while both lead: gate it once, or use one scheduler for each election"
+        )
     if made.running:
         raise RuntimeError(
             "gate a scheduler before it is started: its jobs are already running on every instance"
         )
     _Gate(made, election)
+    made._interrex_election = election
     return scheduler
+
+
+def _is_overdue(time: datetime | None, now: datetime) -> bool:
+    return time is not None and time <= now - _OVERDUE
 
 
 class _Gate:
@@ -82,7 +106,7 @@ class _Gate:
         self._runs = Runs(election, self._wake)
         self._held: dict[str, Run] = {}  # due in a shared store, by job id
         self._backlogs: dict[str, datetime] = {}  # the last run time that such a job catches up on
-        self._removed: list[str] = []
+        self._schedule = Schedule(election._life, self._ticks, self._runs)
         self._now = datetime.fromtimestamp(0, UTC)  # when the scheduler last looked for due jobs
         self._swept = self._now
         self._led = False  # at that time
@@ -139,22 +163,24 @@ class _Gate:
                 self._scheduler.wakeup()
 
     def _hear(self, event: Any) -> None:
-        if event.code == events.EVENT_JOB_REMOVED:
-            self._removed.append(event.job_id)
+        if event.code & _JOB_CHANGED:
+            self._schedule.changed.add(event.job_id)
+            if event.code == events.EVENT_JOB_REMOVED:
+                self._backlogs.pop(event.job_id, None)
+        elif event.code & _ALL_CHANGED:
+            self._schedule.renew()
         elif event.code & _RUN_ENDED:
             self._runs.ended(event.job_id, event.scheduled_run_time)
         elif event.code == events.EVENT_SCHEDULER_SHUTDOWN:
             with self._scheduler._jobstores_lock:
                 self._runs.shut_down()
                 self._held.clear()
+                self._schedule.leave()
 
     def _process(self, process_jobs: Any) -> float:
-        while self._removed:
-            self._ticks.forget(job_id := self._removed.pop())
-            self._runs.forget(job_id)
-            self._backlogs.pop(job_id, None)
         seconds = None
         try:
+            self._declare()
             self._advance()  # first: a run that is answered must not be coalesced with the next
             seconds = process_jobs()
             self._advance()
@@ -170,10 +196,24 @@ class _Gate:
             if self._scheduler.state == STATE_PAUSED:
                 self._runs.pause()
                 self._held.clear()
-            submitted = self._runs.advance()
+                self._schedule.withdraw_all()
+            submitted, skipped = self._runs.advance()
         for run in submitted:
-            about = (run.job.id, run.job._jobstore_alias, [run.time])
-            self._dispatch(events.JobSubmissionEvent(events.EVENT_JOB_SUBMITTED, *about))
+            self._tell(events.EVENT_JOB_SUBMITTED, run)
+        for run in skipped:  # to the logger that APScheduler reports this to
+            text = 'Job "%s" is skipped at %s: it is still running (max_instances=%d)'
+            self._scheduler._logger.warning(text, run.job, run.time, run.job.max_instances)
+            self._tell(events.EVENT_JOB_MAX_INSTANCES, run)
+
+    def _tell(self, code: int, run: Run) -> None:
+        job = run.job
+        self._dispatch(events.JobSubmissionEvent(code, job.id, job._jobstore_alias, [run.time]))
+
+    def _declare(self) -> None:
+        """Tell the ledger of the jobs that have changed."""
+        with self._scheduler._jobstores_lock:
+            if self._scheduler.state == STATE_RUNNING:
+                self._schedule.update(self._scheduler._jobstores.values())
 
     def _gate_executor(self, executor: Any) -> None:
         if isinstance(executor, ProcessPoolExecutor):
@@ -186,8 +226,7 @@ class _Gate:
         @functools.wraps(submit)
         def submit_job(job: Any, run_times: list[datetime]) -> None:
             held = self._held.pop(job.id, None)
-            if held is None and self._runs.is_overrun(executor, job):
-                raise MaxInstancesReachedError(job)
+            is_overrun = held is None and self._runs.is_overrun(executor, job)
             if held is not None:
                 self._leave_due(held, run_times)
             first = held or self._run_of(job, run_times[0])
@@ -200,7 +239,7 @@ class _Gate:
                 first.time, later = max(first.time, run_times[0]), run_times[1:]
             first.job = job
             for run in (first, *(self._run_of(job, time, is_late=True) for time in later)):
-                run.executor, run.submit = executor, submit
+                run.executor, run.submit, run.is_overrun = executor, submit, is_overrun
                 self._runs.add(run)
 
         executor.submit_job = submit_job
@@ -219,16 +258,17 @@ class _Gate:
             self._wake()
 
     def _is_shared(self, job: Any) -> bool:
-        return not isinstance(self._scheduler._jobstores.get(job._jobstore_alias), MemoryJobStore)
+        return is_shared(self._scheduler._jobstores.get(job._jobstore_alias))
 
     def _run_of(self, job: Any, time: datetime, *, is_late: bool = False) -> Run:
         once, lag = self._ticks.request(job, time, shared=self._is_shared(job))
+        self._schedule.names[job.id] = once.job
         stands_by = not self._election.is_leader()
         return Run(job, once, time, is_late or stands_by, lag if stands_by else 0.0)
 
     def _gate_store(self, store: Any) -> None:
         get_due_jobs, get_next_run_time = store.get_due_jobs, store.get_next_run_time
-        shared = not isinstance(store, MemoryJobStore)
+        shared = is_shared(store)
 
         @functools.wraps(get_due_jobs)
         def due_jobs(now: datetime) -> Any:
@@ -238,7 +278,11 @@ class _Gate:
             life = self._election._life
             if life.why_never_leads() and not life.has_warned() and (skipped := get_due_jobs(now)):
                 life.warn_skipped(skipped[0])
-            due = get_due_jobs(now) if self._election.is_leader() or self._held else []
+            due = []
+            if self._election.is_leader():
+                due = get_due_jobs(now)
+            elif self._held or (self._follows() and _is_overdue(get_next_run_time(), now)):
+                due = peek(store, lambda: get_due_jobs(now))
             ids = {job.id for job in due}
             for job_id, run in list(self._held.items()):
                 if (
@@ -257,15 +301,19 @@ class _Gate:
 
         store.get_due_jobs, store.get_next_run_time = due_jobs, next_run_time
 
+    def _follows(self) -> bool:
+        life = self._election._life
+        return not life.why_never_leads() and life.status().leader is not None
+
     def _is_ready(self, job: Any, now: datetime) -> bool:
         """Whether a due job of a shared store may move on: the ledger has answered for it."""
         run, leads = self._held.get(job.id), self._election.is_leader()
         if run is None:
-            if not leads:
+            if not (leads or (self._follows() and _is_overdue(job.next_run_time, now))):
                 return False
             executor = self._scheduler._executors.get(job.executor)
             if executor is None or self._runs.is_overrun(executor, job):
-                return True  # APScheduler reports either
+                return leads  # APScheduler reports the one, and the ledger skips the other
             if self._runs.is_behind(job.id) or is_busy(executor, job):
                 return False
             time = job._get_run_times(now)[-1] if job.coalesce else job.next_run_time
@@ -280,16 +328,19 @@ class _Gate:
         return False
 
     def _sweep(self) -> None:
-        """Open the ledger when elected, and delete the records of jobs that are over."""
+        """Announce the jobs when elected, and delete the records of those that are over."""
         now, leads = self._now, self._election.is_leader()
         is_due = leads != self._led or now >= self._swept + _SWEEP
         if not is_due or self._scheduler.state == STATE_STOPPED:
             return
+        if leads and not self._led:
+            self._schedule.renew()
+        self._schedule.has_all_changed = True  # other members change a shared store
         self._swept, self._led, life = now, leads, self._election._life
         live = {
             self._ticks.name_of(job, shared=self._is_shared(job))
             for alias, store in list(self._scheduler._jobstores.items())
-            if leads or isinstance(store, MemoryJobStore)
+            if leads or not is_shared(store)
             for job in self._scheduler.get_jobs(alias)
             if getattr(job, "next_run_time", None)
         }
@@ -297,9 +348,9 @@ class _Gate:
         if not leads:
             return
         with contextlib.suppress(InterrexError):  # a run reports the same trouble
-            Once("", mode=Mode.READ).send(life)
             for record in records(life):
-                is_old = max(record.started_at or 0, record.next or 0) < to_ms(now) - _KEEP_MS
+                last = max(record.started_at or record.since or 0, record.next or 0)
+                is_old = last < to_ms(now) - _KEEP_MS
                 is_over = record.job not in live and record.outcome != "running"
                 if record.job.startswith(PREFIX) and is_old and is_over:
                     Once(record.job, mode=Mode.RESET).send(life)

@@ -28,6 +28,7 @@ typedef struct irx__py_handle {
     irx_election *election; /* null: not open yet, or closed; read and changed alone */
     irx_event *kept;        /* taken, but there was no memory to hand it out */
     atomic_bool ready;      /* events wait; set by the core's thread */
+    atomic_bool has_jobs;   /* a tick was asked for, so a run may be under way */
     atomic_int waiters;     /* C calls under way without the global lock */
     int64_t owner;          /* the process that these are of */
     irx__wakeup bell;       /* of a group; see group.c */
@@ -42,7 +43,8 @@ PyObject *irx__py_owner_type(PyObject *module);
 /* Whether the object is a `Handle`, a type that has no others derived from it. */
 bool irx__py_is_handle(PyObject *object);
 
-/* The handle's methods: those of calls.c, of exchange.c, of group.c, of once.c and of wait.c. */
+/* The handle's methods: those of calls.c, of exchange.c, of group.c, of lock.c, of once.c and of
+ * wait.c. */
 extern PyMethodDef irx__py_methods[];
 PyObject *irx__py_refresh_members(PyObject *object, PyObject *unused);
 PyObject *irx__py_is_caught_up(PyObject *object, PyObject *unused);
@@ -59,6 +61,10 @@ PyObject *irx__py_set_voters(PyObject *object, PyObject *args);
 PyObject *irx__py_value(PyObject *object, PyObject *unused);
 PyObject *irx__py_once_begin(PyObject *object, PyObject *args);
 PyObject *irx__py_once_end(PyObject *object, PyObject *args);
+PyObject *irx__py_job_conflict(PyObject *object, PyObject *unused);
+PyObject *irx__py_lock(PyObject *object, PyObject *args);
+PyObject *irx__py_lock_remaining(PyObject *object, PyObject *args);
+PyObject *irx__py_unlock(PyObject *object, PyObject *args);
 PyObject *irx__py_set_priority(PyObject *object, PyObject *args);
 PyObject *irx__py_set_eligible(PyObject *object, PyObject *flag);
 PyObject *irx__py_divide(PyObject *object, PyObject *args);

@@ -353,6 +353,10 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     _(value, irx__py_value, METH_NOARGS)                                                           \
     _(once_begin, irx__py_once_begin, METH_VARARGS)                                                \
     _(once_end, irx__py_once_end, METH_VARARGS)                                                    \
+    _(job_conflict, irx__py_job_conflict, METH_NOARGS)                                             \
+    _(lock, irx__py_lock, METH_VARARGS)                                                            \
+    _(lock_remaining, irx__py_lock_remaining, METH_VARARGS)                                        \
+    _(unlock, irx__py_unlock, METH_VARARGS)                                                        \
     _(set_priority, irx__py_set_priority, METH_VARARGS)                                            \
     _(set_eligible, irx__py_set_eligible, METH_O)                                                  \
     _(divide, irx__py_divide, METH_VARARGS)                                                        \

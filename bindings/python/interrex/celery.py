@@ -30,6 +30,7 @@ from interrex._beat_broker import inherited_options, refuse_unencrypted
 from interrex._beat_ledger import Ledger, is_one_off
 from interrex._beat_queues import Queues
 from interrex._beat_signals import signals_deferred
+from interrex._beat_standby import Standby
 
 __all__ = ["LeaderScheduler"]
 
@@ -56,6 +57,7 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         self._queues = Queues(app)
         options["meta"] = self._queues.added_to(options.get("meta"))
         self._election = Election(**options)
+        self._standby = Standby(app, self._election, scheduler)
         self._leading = contextlib.ExitStack()
         self._leadership: Leadership | None = None
         self._followed: Leader | None = None
@@ -106,10 +108,14 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
                 LOGGER.info("%s: this beat stands by, %s leads", self._election.name, leader.label)
             if leader:
                 self._queues.compare(self._election.name, leader)
+                self._standby.look(leader)
             self._followed = leader
             return
+        claims = self._standby.hand_over()
+        for claim in claims.values():
+            self._leading.callback(claim.call.end)
         try:
-            ledger = Ledger(self.app, self._election, leadership)
+            ledger = Ledger(self.app, self._election, leadership, claims)
         except InterrexError as error:
             self._step_down()
             if error.code not in ("TIMEOUT", "STOPPED"):
@@ -161,7 +167,10 @@ class _Led:
 
     def tick(self, *args: Any, **kwargs: Any) -> Any:
         with self._sending:
-            return super().tick(*args, **kwargs)  # type: ignore[misc]
+            seconds = super().tick(*args, **kwargs)  # type: ignore[misc]
+        if seconds and not self.failures:  # nothing is due
+            self._ledger.drop_claims()
+        return seconds
 
     def populate_heap(self, *args: Any, **kwargs: Any) -> None:
         entries = list(self.schedule.values())  # type: ignore[attr-defined]

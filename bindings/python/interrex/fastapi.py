@@ -90,7 +90,8 @@ def leader_only(election: Election) -> Callable[[], AsyncIterator[Leadership]]:
         if token is None:
             raise _refusal(election)
         try:
-            yield Leadership(election._wait, Token(*token))
+            work.leadership = leadership = Leadership(election._wait, Token(*token))
+            yield leadership
         finally:
             work.end()
 

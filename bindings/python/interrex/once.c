@@ -1,16 +1,17 @@
 /* The job ledger's calls. _once.py has checked the types; the core checks the values. */
 #include "binding.h"
 
-/* once_begin(job, tick, grace_ms, retry, mode, next, schedule, window, trust_leader, tickets).
+/* once_begin(job, tick, grace_ms, retry, mode, next, schedule, window, trust_leader, overlap, tickets).
  * The ticket goes into that list, where no signal handler can lose it; None: nobody waits. */
 PyObject *irx__py_once_begin(PyObject *object, PyObject *args)
 {
     irx_once once = {0};
     long long tick, grace_ms, next, window;
-    int retry, mode, trust_leader;
+    int retry, mode, trust_leader, overlap;
     PyObject *tickets;
-    if (!PyArg_ParseTuple(args, "sLLpiLzLpO:once_begin", &once.job, &tick, &grace_ms, &retry, &mode,
-                          &next, &once.schedule, &window, &trust_leader, &tickets)) {
+    if (!PyArg_ParseTuple(args, "sLLpiLzLpiO:once_begin", &once.job, &tick, &grace_ms, &retry,
+                          &mode, &next, &once.schedule, &window, &trust_leader, &overlap,
+                          &tickets)) {
         return NULL;
     }
     irx_election *election = irx__py_opened(object);
@@ -27,12 +28,14 @@ PyObject *irx__py_once_begin(PyObject *object, PyObject *args)
     const bool waits = tickets != Py_None;
     uint64_t ticket = 0;
     irx_error error;
-    if (irx_election_once_begin(election, &once, waits ? &ticket : NULL, &error) != 0) {
+    if (irx_election_once_begin_with(election, &once, (irx_overlap)overlap, waits ? &ticket : NULL,
+                                     &error) != 0) {
         return irx__py_raise_error(&error);
     }
     if (!waits) {
         return Py_NewRef(Py_None);
     }
+    atomic_store(&((irx__py_handle *)object)->has_jobs, true);
     PyObject *number = PyLong_FromUnsignedLongLong(ticket);
     const bool is_kept = number && PyList_Append(tickets, number) == 0;
     Py_XDECREF(number);
@@ -43,15 +46,29 @@ PyObject *irx__py_once_begin(PyObject *object, PyObject *args)
     return Py_NewRef(Py_None);
 }
 
-/* once_end(ticket, outcome): whether the run counts as interrupted. So it does once the handle is
- * closed, or in the child of a fork. */
+/* once_end(ticket, outcome, is_complete=False): whether the run counts as interrupted. So it does once
+ * the handle is closed, or in the child of a fork. */
 PyObject *irx__py_once_end(PyObject *object, PyObject *args)
 {
     unsigned long long ticket;
-    int outcome;
-    if (!PyArg_ParseTuple(args, "Ki:once_end", &ticket, &outcome)) {
+    int outcome, is_complete = 0;
+    if (!PyArg_ParseTuple(args, "Ki|p:once_end", &ticket, &outcome, &is_complete)) {
         return NULL;
     }
     irx_election *election = ((irx__py_handle *)object)->election;
-    return PyBool_FromLong(irx_election_once_end(election, ticket, (irx_job_outcome)outcome) != 0);
+    const int code = is_complete
+                         ? irx_election_once_complete(election, ticket)
+                         : irx_election_once_end(election, ticket, (irx_job_outcome)outcome);
+    return PyBool_FromLong(code != 0);
+}
+
+/* The text of the conflict, or None. */
+PyObject *irx__py_job_conflict(PyObject *object, PyObject *unused)
+{
+    (void)unused;
+    irx_error error;
+    if (!irx_election_job_conflict(((irx__py_handle *)object)->election, &error)) {
+        return Py_NewRef(Py_None);
+    }
+    return PyUnicode_DecodeUTF8(error.text, (Py_ssize_t)strlen(error.text), "replace");
 }

@@ -48,10 +48,10 @@ static void owner_dealloc(PyObject *object)
     Py_DECREF(type);
 }
 
-/* Lets the class that derives from this one take the events that wait. */
-static bool take_events(PyObject *object)
+/* Calls a method of the class that derives from this one. */
+static bool call_back(PyObject *object, const char *method)
 {
-    PyObject *result = PyObject_CallMethod(object, "_on_ready", NULL);
+    PyObject *result = PyObject_CallMethod(object, method, NULL);
     Py_XDECREF(result);
     return result;
 }
@@ -98,7 +98,8 @@ static PyObject *owner_is_leader(PyObject *object, PyObject *const *args, Py_ssi
     if (!handle) {
         return Py_NewRef(Py_False);
     }
-    if (atomic_load_explicit(&handle->ready, memory_order_relaxed) && !take_events(object)) {
+    if (atomic_load_explicit(&handle->ready, memory_order_relaxed) &&
+        !call_back(object, "_on_ready")) {
         return NULL;
     }
     bool leads = false;
@@ -108,6 +109,10 @@ static PyObject *owner_is_leader(PyObject *object, PyObject *const *args, Py_ssi
                              : irx_election_leads(handle->election, need_ms, NULL);
     }
     IRX_ALONE_END();
+    if (!leads && atomic_load_explicit(&handle->has_jobs, memory_order_relaxed) &&
+        !call_back(object, "_on_not_leader")) {
+        return NULL;
+    }
     return Py_NewRef(leads ? Py_True : Py_False);
 }
 

@@ -110,7 +110,7 @@ class _Life(Life):
         return token
 
     def apply(self, raw: RawEvent) -> Event | Foreign | None:
-        if raw[0] == "settled" and raw[1] is not None:
+        if raw[0] == "settled" and raw[-1][2] > 0:
             cast(_Handle, self.handle).ticks.append(raw[-1][0])
         if self.losing is None:
             return super().apply(raw)

@@ -13,12 +13,9 @@ from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
 
 from interrex import Election, InterrexError, LeadershipLost
-from interrex._options import converted
 from interrex._settings import refuse_unknown
 from interrex.django._program import find_program
 from interrex.django._watchdog import Watchdog
-
-_DRAIN_LIMIT_S = 5.0
 
 
 class Command(BaseCommand):  # type: ignore[misc]
@@ -45,16 +42,15 @@ class Command(BaseCommand):  # type: ignore[misc]
         options["name"] = given["name"] or options["name"]
         try:
             refuse_unknown(options, 'INTERREX["{}"]')
-            status = self._run(Election(**options), command, options)
+            status = self._run(Election(**options), command)
         except InterrexError as error:
             raise CommandError(str(error)) from error
         sys.exit(status)
 
-    def _run(self, election: Election, command: list[str], options: dict[str, Any]) -> int:
+    def _run(self, election: Election, command: list[str]) -> int:
         """Return the status of the command, once it has ended by itself or at a signal."""
         program = find_program()  # now, so that a standby does not find out during a failover
-        drain_limit = converted(options)["drain_limit"]
-        drain_limit = _DRAIN_LIMIT_S if drain_limit is None else drain_limit
+        drain_limit = election._life.drain_limit
         command = [sys.executable, *_manage(), *command]
         child: Watchdog | None = None
         asked: int | None = None  # to end, by a signal

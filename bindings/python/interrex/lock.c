@@ -1,0 +1,63 @@
+/* The calls for locks by key. _lock.py has checked the types; the core checks the values. */
+#include "binding.h"
+
+/* lock(key, wait_ms, requests). The pair of tickets goes into that list, where no signal handler can
+ * lose it. */
+PyObject *irx__py_lock(PyObject *object, PyObject *args)
+{
+    const char *key;
+    long long wait_ms;
+    PyObject *requests;
+    if (!PyArg_ParseTuple(args, "sLO:lock", &key, &wait_ms, &requests)) {
+        return NULL;
+    }
+    irx_election *election = irx__py_opened(object);
+    if (!election) {
+        return NULL;
+    }
+    irx_lock lock;
+    irx_error error;
+    if (irx_election_lock(election, key, wait_ms, &lock, &error) != 0) {
+        return irx__py_raise_error(&error);
+    }
+    PyObject *tickets =
+        Py_BuildValue("(KK)", (unsigned long long)lock.taken, (unsigned long long)lock.ended);
+    const bool is_kept = tickets && PyList_Append(requests, tickets) == 0;
+    Py_XDECREF(tickets);
+    if (!is_kept) {
+        irx_election_unlock(election, lock);
+        return NULL;
+    }
+    return Py_NewRef(Py_None);
+}
+
+static bool read_tickets(PyObject *args, irx_lock *lock)
+{
+    unsigned long long taken, ended;
+    if (!PyArg_ParseTuple(args, "KK", &taken, &ended)) {
+        return false;
+    }
+    *lock = (irx_lock){.taken = taken, .ended = ended};
+    return true;
+}
+
+/* lock_remaining(taken, ended), in seconds; 0 once the handle is closed, or in the child of a fork. */
+PyObject *irx__py_lock_remaining(PyObject *object, PyObject *args)
+{
+    irx_lock lock;
+    if (!read_tickets(args, &lock)) {
+        return NULL;
+    }
+    irx_election *election = ((irx__py_handle *)object)->election;
+    return PyFloat_FromDouble((double)irx_election_lock_remaining_ms(election, lock) / 1e3);
+}
+
+/* unlock(taken, ended): whether the event of `ended` can be waited for. */
+PyObject *irx__py_unlock(PyObject *object, PyObject *args)
+{
+    irx_lock lock;
+    if (!read_tickets(args, &lock)) {
+        return NULL;
+    }
+    return PyBool_FromLong(irx_election_unlock(((irx__py_handle *)object)->election, lock) == 0);
+}

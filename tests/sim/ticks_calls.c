@@ -275,6 +275,46 @@ static void a_tick_within_the_window_counts_as_the_recorded_one(void **state)
     assert_true(has_started(ASK(.tick = 111, .window = 10), 1));
 }
 
+static void a_request_that_waits_for_a_reset_is_recorded_after_it(void **state)
+{
+    (void)state;
+    assert_int_equal(end_request(ASK(.tick = 7), IRX_JOB_DONE), 0);
+    f.delays_writes = true;
+    ASK(.mode = IRX_ONCE_RESET);
+    const request *r = ASK(.tick = 7);
+    f.delays_writes = false;
+    answer_write(IRX__WRITE_CONFIRMED);
+    assert_true(has_started(r, 1) && page_has("'outcome':'running','tick':7"));
+}
+
+static void a_new_run_does_not_show_the_last_one_s_duration(void **state)
+{
+    (void)state;
+    assert_int_equal(end_request(ASK(.tick = 1), IRX_JOB_DONE), 0);
+    assert_true(page_has("'ms':0") && has_started(ASK(.tick = 2), 1) && !page_has("'ms'"));
+}
+
+static void a_bad_request_is_refused_by_name(void **state)
+{
+    (void)state;
+    static const struct {
+        irx_once once;
+        const char *text;
+    } cases[] = {
+        {{.job = ""}, "the job name is empty"},
+        {{.job = "a", .schedule = ""}, "the schedule is empty"},
+        {{.job = "a\n"}, "without control characters"},
+        {{.job = "a", .tick = -1}, "the tick is -1"},
+        {{.job = "a", .window = IRX_TICK_MAX + 1}, "the window is 9007199254740992"},
+        {{.job = "a", .tick = 2, .next = 2}, "the next tick is 2"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        irx_error error;
+        assert_int_equal(irx__once_check(&cases[i].once, &error), IRX_ECONFIG);
+        assert_non_null(strstr(error.text, cases[i].text));
+    }
+}
+
 int run_call_cases(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -302,6 +342,9 @@ int run_call_cases(void)
         CASE(a_standby_asks_for_the_pages_to_reset_a_job),
         CASE(a_leader_reads_only_pages_that_it_owns),
         CASE(a_tick_within_the_window_counts_as_the_recorded_one),
+        CASE(a_request_that_waits_for_a_reset_is_recorded_after_it),
+        CASE(a_new_run_does_not_show_the_last_one_s_duration),
+        CASE(a_bad_request_is_refused_by_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -185,7 +185,8 @@ request *submit(irx_once once, irx_overlap overlap)
 {
     assert_true(f.request_count < REQUESTS);
     request *r = &f.requests[f.request_count++];
-    *r = (request){.ticket = f.request_count, .is_open = true};
+    /* All tickets share one bucket. */
+    *r = (request){.ticket = f.request_count * IRX__TICK_BUCKETS, .is_open = true};
     once.job = once.job ? once.job : "a";
     assert_int_equal(irx__once_check(&once, NULL), 0);
     assert_int_equal(irx__ticks_begin(f.ticks, &once, overlap, r->ticket, r, f.facts.now_ms, NULL),

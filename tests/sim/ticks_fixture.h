@@ -4,7 +4,7 @@
 #define TICKS_FIXTURE_H
 
 #include "cmocka_all.h"
-#include "ticks/ticks.h"
+#include "ticks/internal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -270,6 +270,37 @@ static void the_command_records_its_own_skip_beside_a_live_leader(void **state)
     assert_true(page_has("'outcome':'running','tick':1,'term':9,'skipped':2"));
 }
 
+static void a_tick_that_is_caught_up_waits_like_any_other(void **state)
+{
+    (void)state;
+    set_page("{'a':{'dueMs':2,'outcome':'done','tick':1}}");
+    f.lock = IRX__LOCK_BUSY;
+    const request *r = ASK_AS(WAIT, .tick = 2, .next = 3, .mode = IRX_ONCE_CATCH_UP);
+    assert_true(page_has("'blocked':true"));
+    set_lock(IRX__LOCK_HELD);
+    assert_true(has_started(r, 1));
+}
+
+static void without_a_leader_no_tick_waits_without_limit(void **state)
+{
+    (void)state;
+    follow(0);
+    set_page("{'a':{'outcome':'running','tick':1,'term':4,'by':0}}");
+    const request *r = ASK_AS(WAIT, .tick = 2, .grace_ms = 500);
+    pass_time(500);
+    assert_true(has_failed(r, IRX_ETIMEOUT, "there is no leader"));
+}
+
+static void a_skipped_tick_is_ahead_by_the_same_five_minutes_as_a_started_one(void **state)
+{
+    (void)state;
+    set_page("{'a':{'outcome':'none','skipped':1800000300000},'b':{'outcome':'none','skipped':"
+             "1800000300001}}");
+    assert_true(is_declined(ASK(.tick = NOW)) &&
+                is_declined(ASK(.job = "b", .tick = NOW + 300001)));
+    assert_true(has_started(ASK(.job = "b", .tick = NOW + 300000), 1));
+}
+
 int run_overlap_cases(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -296,6 +327,9 @@ int run_overlap_cases(void)
         CASE(a_full_backlog_skips_its_oldest_ticks_in_whatever_order_they_came),
         CASE(a_tick_that_arrives_behind_a_full_backlog_is_counted_as_skipped),
         CASE(the_command_records_its_own_skip_beside_a_live_leader),
+        CASE(a_tick_that_is_caught_up_waits_like_any_other),
+        CASE(without_a_leader_no_tick_waits_without_limit),
+        CASE(a_skipped_tick_is_ahead_by_the_same_five_minutes_as_a_started_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -135,6 +135,23 @@ static void a_page_has_the_same_room_as_in_532043b(void **state)
     assert_non_null(strstr(f.pages[1].text, job));
 }
 
+static void a_job_counts_once_however_often_its_page_is_read(void **state)
+{
+    (void)state;
+    enum { COUNT = 3000 };
+    static char text[IRX_VALUE_MAX];
+    size_t at = 0;
+    for (int i = 0; i < COUNT; i++) {
+        at += (size_t)snprintf(text + at, sizeof text - at, "%c'%d':{'dueMs':1}", i ? ',' : '{', i);
+    }
+    text[at] = '}';
+    for (int reads = 0; reads <= IRX_JOBS_MAX / COUNT; reads++) {
+        set_page(text);
+    }
+    assert_true(has_started(ASK(.tick = 1), 1));
+    assert_int_equal(f.ticks->placed, COUNT + 1);
+}
+
 int run_page_cases(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -145,6 +162,7 @@ int run_page_cases(void)
         CASE(a_page_of_the_longest_records_fits_and_covers_their_ticks),
         CASE(so_does_one_whose_records_have_schedules),
         CASE(a_page_has_the_same_room_as_in_532043b),
+        CASE(a_job_counts_once_however_often_its_page_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -254,6 +254,31 @@ static void an_announcement_does_not_give_up_a_tick_that_a_standby_may_have(void
     assert_int_equal(hold_back_ms(page, once), 0);
 }
 
+static void a_job_without_a_record_is_forgotten_with_the_leader_that_lacked_it(void **state)
+{
+    (void)state;
+    follow(9);
+    ASK(.tick = 1);
+    pass_time(IRX_GRACE_DEFAULT_MS);
+    assert_non_null(f.ticks->unplaced.first);
+    follow(10);
+    assert_null(f.ticks->unplaced.first);
+}
+
+static void a_leader_s_job_that_ran_once_counts_for_ten_minutes(void **state)
+{
+    (void)state;
+    follow(9);
+    set_page("{'b':{'outcome':'done','tick':1,'term':9,'at':1800000000000}}");
+    ASK(.tick = 1, .grace_ms = 3600000);
+    pass_time(599999);
+    advance();
+    assert_int_equal(f.needs.conflict.code, IRX_ECONFLICT);
+    pass_time(1);
+    advance();
+    assert_true(f.needs.seeks_leadership);
+}
+
 int run_takeover_cases(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -276,6 +301,8 @@ int run_takeover_cases(void)
         CASE(a_first_tick_leaves_an_older_candidate_time_for_earlier_ones),
         CASE(without_a_next_tick_the_gap_is_measured_by_the_last_interval),
         CASE(an_announcement_does_not_give_up_a_tick_that_a_standby_may_have),
+        CASE(a_job_without_a_record_is_forgotten_with_the_leader_that_lacked_it),
+        CASE(a_leader_s_job_that_ran_once_counts_for_ten_minutes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

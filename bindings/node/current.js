@@ -7,7 +7,7 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 /** @import { CurrentWork, Leadership } from './index.js' */
 /**
  * @typedef {object} Frame
- * @property {CurrentWork} work
+ * @property {CurrentWork | undefined} work
  * @property {Frame[]} outer - the frames that were open around it when it began
  * @property {boolean} isOpen - its function has not settled; timers that it set keep the frame after that
  * @property {boolean} mayKnowOfLoss - its function may have returned early because the leadership ended
@@ -75,6 +75,17 @@ async function runIn(frame, fn) {
   }
 }
 
+/**
+ * For a scheduler that calls its task itself, after awaiting an answer. This gives the caller an empty frame, and returns a
+ * function that copies the running work's frame into it.
+ */
+function reserveFrame() {
+  /** @type {Frame} */
+  const frame = { work: undefined, outer: [], isOpen: false, mayKnowOfLoss: false };
+  store.enterWith(frame);
+  return () => Object.assign(frame, store.getStore());
+}
+
 /** The locks of this key that the caller runs under. @param {object} owner @param {string} key */
 function heldLocks(owner, key) {
   return openFrames().flatMap(({ lock }) =>
@@ -89,4 +100,4 @@ Object.defineProperty(current, Symbol.for('interrex.enter'), {
     store.run({ work, outer: openFrames(), isOpen: false, mayKnowOfLoss: false }, fn),
 });
 
-module.exports = { current, frameOf, heldLocks, noteAwareness, runIn };
+module.exports = { current, frameOf, heldLocks, noteAwareness, reserveFrame, runIn };

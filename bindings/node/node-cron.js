@@ -2,7 +2,9 @@
 // A run coordinator for node-cron: every instance asks the job ledger for the same tick, and the leader gets it. The run
 // counts as leader work from node-cron's question until its end.
 
+const { reserveFrame } = require('./current.js');
 const { configError } = require('./error.js');
+const { Tasks } = require('./node-cron-tasks.js');
 const { SCHEDULER } = require('./once.js');
 const { shown } = require('./values.js');
 
@@ -10,11 +12,13 @@ const AS_SCHEDULER = { [SCHEDULER]: { trustLeader: true } };
 
 // By election: for each task name, its last tick and how many tasks have asked for that.
 const asked = new WeakMap();
+const tasksOf = new WeakMap();
 
 /** A leader opens the ledger before its first tick. By that, standbys tell it from one that keeps no ledger. */
 function attend(election) {
   if (asked.has(election)) return;
   asked.set(election, new Map());
+  tasksOf.set(election, new Tasks(election));
   const open = () => election.jobs().catch(() => {}); // a tick reports the same trouble
   election.on('elected', open);
   if (election.isLeader()) open();
@@ -28,7 +32,8 @@ function slotOf(election, key) {
   const last = asked.get(election).get(name);
   const count = last?.tick === tick ? last.count + 1 : 1;
   asked.get(election).set(name, { tick, count });
-  return { job: count === 1 ? name : `${name} #${count}`, tick };
+  if (count > 1) return { job: `${name} #${count}`, tick };
+  return { job: name, tick, task: tasksOf.get(election).find(name) };
 }
 
 // By leadership's signal: what ends its runs. A listener for each would make Node.js warn of a leak from the eleventh on.
@@ -47,43 +52,56 @@ function runCoordinator(election) {
     throw configError(`the election is ${shown(election)}: it must be an Election`);
   attend(election);
   const runs = new Set(); // {key, end}
-  const begin = (key, { signal }) =>
-    new Promise((resolve) => {
-      const end = () => {
+  // node-cron drops such a tick without asking. The ledger skips it too, since the job is running here.
+  const recordDropped = ({ job, task }, tick) => {
+    const fail = () => Promise.reject(new Error('node-cron has dropped the tick'));
+    election.runOnce(job, tick, fail, task.options(tick)).catch(() => {});
+  };
+  const begin = (key, slot, { signal }, frame) =>
+    new Promise((resolve, reject) => {
+      const end = (hasFailed) => {
         runs.delete(run);
         endersOf(signal).delete(end);
-        resolve();
+        unwatch?.();
+        if (frame) frame.isOpen = false;
+        if (hasFailed) reject(new Error('the task has failed'));
+        else resolve();
       };
       const run = { key, end };
+      const unwatch = slot?.task?.watch(slot.tick, end, (tick) => recordDropped(slot, tick));
       runs.add(run);
-      // A background task whose process died is never complete.
-      endersOf(signal).add(end);
+      // An unwatched background task whose process died is never complete. A watched run keeps its lock to its end.
+      if (!unwatch) endersOf(signal).add(end);
     });
-  const coordinate = async (key, work) => {
-    const slot = slotOf(election, key);
+  const coordinate = async (slot, work) => {
     if (slot === null) return election.tryLead(work);
+    const options = slot.task?.options(slot.tick) ?? AS_SCHEDULER;
     try {
-      await election.runOnce(slot.job, slot.tick, (run) => work(run.leadership), AS_SCHEDULER);
+      await election.runOnce(slot.job, slot.tick, (run) => work(run.leadership), options);
     } catch (error) {
       if (error.code === 'UNSUPPORTED') return election.tryLead(work);
       // After stop() the others run the tick. Without any start(), nobody may.
       if (error.code !== 'STOPPED' || election.id === null) throw error;
     }
   };
-  return {
+  const coordinator = {
     shouldRun(key) {
       return new Promise((resolve, reject) => {
+        const slot = slotOf(election, key);
+        const fillFrame = slot?.task?.isInline === false ? undefined : reserveFrame();
         const work = (leadership) => {
           resolve(true);
-          return begin(key, leadership);
+          return begin(key, slot, leadership, fillFrame?.());
         };
-        coordinate(key, work).then(() => resolve(false), reject);
+        coordinate(slot, work).then(() => resolve(false), reject);
       });
     },
     onComplete(key) {
       [...runs].find((run) => run.key === key)?.end();
     },
   };
+  tasksOf.get(election).coordinators.add(coordinator);
+  return coordinator;
 }
 
 module.exports = { runCoordinator };

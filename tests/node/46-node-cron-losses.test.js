@@ -1,5 +1,5 @@
 'use strict';
-// node-cron gives the ledger no next tick, so only a standby can notice a tick that the leader did not run.
+// Without its task, a coordinator gives the ledger no next tick, so only a standby can notice a tick that the leader did not run.
 
 const assert = require('node:assert/strict');
 const { it } = require('node:test');
@@ -14,10 +14,10 @@ const missedBy = (election) =>
     .map(([, error]) => error.message);
 
 /** A leader that has not set up its schedule yet, and a standby that knows it. */
-async function pair(t, options) {
+async function pair(t, options, ofStandby) {
   const place = { name: freshName(), url: 'memory:', ...options };
   const leader = await leading(t, place);
-  const standby = await started(t, place);
+  const standby = await started(t, { ...place, ...ofStandby });
   await acquainted(leader, standby);
   await until(() => standby.leader?.id === leader.id, 'the standby knows the leader');
   return { leader, standby };
@@ -46,8 +46,16 @@ it('a standby reports a tick that is due before the leader has its schedule', as
   assert.match(missedBy(standby)[0], /"invoices": tick 2020-01-15T08:00:00Z was missed/);
 });
 
-it('a standby reports a tick if the leader never opens the ledger', async (t) => {
-  const { standby } = await pair(t);
+it('a standby takes over and runs a tick if the leader never opens the ledger', async (t) => {
+  const { standby } = await pair(t, { timeout: 1000 });
+  const coordinator = runCoordinator(standby);
+  assert.equal(await coordinator.shouldRun(key(0)), true);
+  coordinator.onComplete(key(0));
+  assert.deepEqual(missedBy(standby), []);
+});
+
+it('an observer reports a tick if the leader never opens the ledger', async (t) => {
+  const { standby } = await pair(t, { timeout: 1000 }, { candidate: false });
   assert.equal(await runCoordinator(standby).shouldRun(key(0)), false);
   await until(() => missedBy(standby).length > 0, 'the tick is reported');
   assert.match(missedBy(standby)[0], /08:00:00Z was not recorded: the leader does not use/);

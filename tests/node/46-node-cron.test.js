@@ -60,10 +60,10 @@ it('a tick during a failover is run by the next leader, for each of two tasks of
   assert.equal(await second.shouldRun(key(0)), false);
 });
 
-it('a leader that keeps no ledger, as one of 504ac8a, is left its ticks', async (t) => {
+it('a leader that keeps no ledger, as one of 504ac8a, is left its ticks by an observer', async (t) => {
   const place = { name: freshName(), url: 'memory:' };
   await leading(t, place);
-  const follower = await started(t, place);
+  const follower = await started(t, { ...place, candidate: false });
   assert.equal(
     await runCoordinator(follower).shouldRun('invoices:2027-01-15T08:00:00.000Z'),
     false,

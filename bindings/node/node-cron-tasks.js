@@ -1,0 +1,181 @@
+'use strict';
+// The node-cron tasks that use an election, read from node-cron's registry: a coordinator is told only a name and a time.
+// This file alone reads node-cron's undocumented fields. A task that it cannot find still runs, without a known schedule.
+
+const { setMaxListeners } = require('node:events');
+const { clearInterval, setInterval } = require('node:timers'); // taken now, before a test fakes them
+const { InterrexError, tell } = require('./error.js');
+const { SCHEDULER } = require('./once.js');
+const { shown } = require('./values.js');
+
+/** @import { Election } from './index.js' */
+
+// The registry has no events.
+const LOOK_EVERY_MS = 1000;
+// A more recent tick is not announced as missed, because a standby may still be waiting to run it.
+const GRACE_MS = 60_000;
+
+/** @type {Set<{ getTasks?(): Map<string, any> }>} Its CommonJS and ES module builds have a registry each. */
+const builds = new Set();
+
+async function loadBuilds() {
+  try {
+    builds.add(require('node-cron'));
+    builds.add(await import('node-cron'));
+  } catch {
+    // It is not installed beside this package, or a test runner allows no import().
+  }
+}
+
+/** @param {any} task */
+const isStarted = (task) => ['idle', 'running'].includes(task.getStatus());
+
+/** One started task. */
+class Task {
+  #task;
+  #withdrawn = new AbortController();
+  /** The session and leadership in which it was last announced. */
+  announcedIn = '';
+
+  /** @param {any} task */
+  constructor(task) {
+    this.#task = task;
+    this.isInline = task.runner !== undefined;
+    this.isExclusive = Boolean((task.runner ?? task.options).noOverlap);
+    this.schedule = [task.getPattern(), task.timeMatcher.timezone].filter(Boolean).join(' ');
+    setMaxListeners(0, this.#withdrawn.signal); // one for each waiting tick
+  }
+
+  get isStarted() {
+    return isStarted(this.#task);
+  }
+
+  /** @param {unknown} task */
+  is(task) {
+    return task === this.#task;
+  }
+
+  /** The options of runOnce(). @param {number} after - the next tick is the first after this time @param {string} [mode] */
+  options(after, mode = 'run') {
+    const overlap = this.isExclusive && mode === 'run' ? 'prefer-skip' : 'allow';
+    return {
+      next: this.#task.timeMatcher.getNextMatch(new Date(after)).getTime(),
+      signal: this.#withdrawn.signal,
+      [SCHEDULER]: { mode, overlap, schedule: this.schedule, trustLeader: true },
+    };
+  }
+
+  withdraw() {
+    this.#withdrawn.abort(new InterrexError('the task was stopped', 'STOPPED'));
+  }
+
+  /**
+   * Watches the run of a tick, also for the ends of which node-cron tells no coordinator. Returns what ends the watch.
+   *
+   * @param {number} tick @param {(hasFailed: boolean) => void} onEnd @param {(tick: number) => void} onDropped
+   */
+  watch(tick, onEnd, onDropped) {
+    /** @type {any} */
+    let execution;
+    /** @param {any} context */
+    const isOwn = (context) =>
+      context.execution?.reason === 'scheduled' && context.date.getTime() === tick;
+    /** @type {[string, (context: any) => unknown][]} */
+    const listeners = [
+      ['execution:started', (context) => isOwn(context) && (execution = context.execution)],
+      ['execution:finished', (context) => isOwn(context) && onEnd(false)],
+      ['execution:failed', (context) => isOwn(context) && onEnd(true)],
+      ['execution:overlap', (context) => this.isExclusive && onDropped(context.date.getTime())],
+      ['task:failed', () => onEnd(true)], // the process of a background task has died
+      // A stop during maxRandomDelay cancels the run.
+      ['task:stopped', () => this.isInline && execution && !execution.startedAt && onEnd(true)],
+    ];
+    this.#task.emitter.setMaxListeners(0); // runs may overlap
+    for (const listener of listeners) this.#task.on(...listener);
+    return () => listeners.forEach((listener) => this.#task.off(...listener));
+  }
+}
+
+class Tasks {
+  #election;
+  /** @type {WeakSet<object>} */
+  coordinators = new WeakSet();
+  /** @type {Map<string, Task>} */
+  #byName = new Map();
+  /** @type {Set<string>} The names that several tasks have. */
+  #shared = new Set();
+  /** @type {NodeJS.Timeout | undefined} */
+  #timer;
+
+  /** @param {Election} election */
+  constructor(election) {
+    this.#election = election;
+    election.on('role', () => this.#follow());
+    void loadBuilds().then(() => this.#follow());
+  }
+
+  /** @param {string} name */
+  find(name) {
+    if (!this.#byName.get(name)?.isStarted) this.#look();
+    return this.#byName.get(name);
+  }
+
+  #follow() {
+    clearInterval(this.#timer);
+    if (this.#election.role === 'stopped') return;
+    this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS).unref();
+    this.#look();
+  }
+
+  #look() {
+    const started = this.#readRegistries();
+    for (const [name, task] of this.#byName) {
+      if (task.is(started.get(name))) continue;
+      this.#byName.delete(name);
+      if (started.has(name)) continue; // it was replaced, and the job goes on
+      task.withdraw();
+      this.#send(name, 0, { [SCHEDULER]: { mode: 'withdraw' } });
+    }
+    const standing = `${this.#election.id} ${this.#election.token?.term}`;
+    for (const [name, found] of started) {
+      if (found === null) continue;
+      const task = this.#byName.get(name) ?? new Task(found);
+      this.#byName.set(name, task);
+      if (task.announcedIn === standing) continue;
+      task.announcedIn = standing;
+      this.#send(name, Math.max(0, Date.now() - GRACE_MS), task.options(Date.now(), 'announce'));
+    }
+  }
+
+  /** The started tasks by name; null where several have one name. */
+  #readRegistries() {
+    /** @type {Map<string, any>} */
+    const started = new Map();
+    const all = new Set([...builds].flatMap((build) => [...(build.getTasks?.().values() ?? [])]));
+    for (const task of all) {
+      const isOurs = this.coordinators.has((task.runner ?? task).runCoordinator);
+      const isReadable = task.timeMatcher && task.emitter && (task.runner ?? task.options);
+      if (!isOurs || !isReadable || !isStarted(task)) continue;
+      if (started.has(task.name)) this.#warnOfSharing(task.name);
+      started.set(task.name, started.has(task.name) ? null : task);
+    }
+    return started;
+  }
+
+  /** They may be different functions, so none can be left out. @param {string} name */
+  #warnOfSharing(name) {
+    if (this.#shared.has(name)) return;
+    this.#shared.add(name);
+    const message =
+      `several node-cron tasks are named ${shown(name)}, and each of them runs: schedule the task once, ` +
+      'or give each a name of its own';
+    queueMicrotask(() => tell(this.#election, 'warning', new InterrexError(message, 'CONFIG')));
+  }
+
+  /** @param {string} name @param {number} tick @param {object} options */
+  #send(name, tick, options) {
+    this.#election.runOnce(name, tick, () => {}, options).catch(() => {}); // a tick reports the same trouble
+  }
+}
+
+module.exports = { Tasks };

@@ -68,11 +68,10 @@ class Locks {
     if (!(typeof wait === 'number' && wait >= 0))
       throw refusal('wait', wait, 'a number of milliseconds, 0 or more, or Infinity', 'number');
     if (wait > 0 && heldLocks(this.#handle, key).length > 0) throw reentered(key, 'withLock');
-    const deadline = performance.now() + wait;
     this.#calls++;
     try {
-      for (let left = wait; ; left = Math.max(0, deadline - performance.now())) {
-        const result = await this.#attempt(key, fn, left, signal);
+      for (;;) {
+        const result = await this.#attempt(key, fn, wait, signal);
         if (result !== undefined) return result;
       }
     } finally {
@@ -140,7 +139,7 @@ class Locks {
       if (error) throw error;
       if (token === null) return null;
       lock = this.#grant(key, tickets, token, ended);
-      const { leadership } = lock;
+      const leadership = /** @type {Leadership} */ (lock.leadership);
       if (!leadership.check()) return undefined;
       const frame = frameOf(leadership, { key }, { owner: this.#handle, key, isOfJob: false });
       return { value: await settle(fn, leadership, frame) };

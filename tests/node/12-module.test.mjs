@@ -14,6 +14,7 @@ it('both module systems give the same things', () => {
     'Election',
     'InterrexError',
     'Partitions',
+    'current',
     'schema',
     'version',
     'versions',
@@ -22,6 +23,7 @@ it('both module systems give the same things', () => {
     'Election',
     'InterrexError',
     'Partitions',
+    'current',
     'schema',
     'version',
     'versions',
@@ -68,6 +70,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'id',
     'isCaughtUp',
     'isLeader',
+    'jobConflict',
     'jobs',
     'lead',
     'leader',
@@ -98,6 +101,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'value',
     'whenCaughtUp',
     'whenLeader',
+    'withLock',
   ]);
   assert.equal(typeof esm.Election.prototype[Symbol.asyncDispose], 'function');
 });

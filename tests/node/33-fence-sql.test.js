@@ -2,9 +2,12 @@
 // A leader that is paused between its check and its write is refused by the database itself, PostgreSQL and MySQL alike.
 
 const assert = require('node:assert/strict');
+const { execFile } = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
 const { after, before, describe, it } = require('node:test');
+const { promisify } = require('node:util');
+const { current } = require('interrex');
 const { FencedError, print, refusal, sql } = require('interrex/fence');
 const { run } = require('./support/child.js');
 const { connect } = require('./support/databases.js');
@@ -45,9 +48,10 @@ const TOKEN_OF_TRANSACTION = {
   mysql: 'SET @interrex_token = ?',
 };
 
+const page = fs.readFileSync(path.join(__dirname, '../../docs/fencing.md'), 'utf8');
+
 /** The SQL of the page's section about this database, as it stands there. */
 function ofPage(section) {
-  const page = fs.readFileSync(path.join(__dirname, '../../docs/fencing.md'), 'utf8');
   const [text] = page.split(`\n### ${section}\n`)[1].split('\n#');
   return [...text.matchAll(/^```sql\n(.*?)^```$/gms)].map(([, statements]) => statements);
 }
@@ -159,6 +163,57 @@ for (const [kind, start] of Object.entries(databases)) {
     });
   });
 }
+
+describe('the recipe of the page', () => {
+  const recipe = (start) => start + page.split(`\n${start}`)[1].split('```')[0];
+  const count = () => postgres.server.say('SELECT count FROM recipe.stock');
+  const OPTIONS = '-c search_path=recipe,public';
+  const SUCCESSOR = `SELECT interrex_fence('stock', '${token(Number.MAX_SAFE_INTEGER)}')`;
+  const restock = () =>
+    postgres.server.say(`${sql.postgres};
+      TRUNCATE interrex_fences; DROP SCHEMA IF EXISTS recipe CASCADE; CREATE SCHEMA recipe;
+      CREATE TABLE recipe.stock AS SELECT 1 AS id, 10 AS count`);
+
+  it('in Node.js sells in leader work and under a lock, until a successor has written', async (t) => {
+    await restock();
+    const source = `return ${recipe('async function sell(')}`;
+    const sell = new Function('current', 'print', 'refusal', source)(current, print, refusal);
+    const connection = { connectionString: postgres.server.url, options: OPTIONS };
+    const { client, end } = await connect('postgres', connection);
+    t.after(end);
+    const election = await started(t, { name: freshName(), url: 'memory:' });
+    await election.runOnce('sale', 1, () => sell(client, 1));
+    await assert.rejects(sell(client, 1), TypeError);
+    await client.query('TRUNCATE interrex_fences'); // a lock has terms of its own
+    await election.withLock('stock', () => sell(client, 1));
+    assert.equal(await count(), '8');
+    await client.query(SUCCESSOR);
+    await assert.rejects(
+      election.lead(() => sell(client, 1)),
+      FencedError,
+    );
+    assert.equal(await count(), '8');
+  });
+
+  it('in Python sells until a successor has written', async () => {
+    await restock();
+    const program = `
+import sys, interrex, psycopg
+from interrex import fence
+${recipe('def sell(')}
+connection = psycopg.connect(sys.argv[1], options=sys.argv[2], autocommit=True)
+with connection, interrex.Election("stock", url="memory:") as election, election.lead():
+    sell(connection, 1)
+    connection.execute(sys.argv[3])
+    try:
+        sell(connection, 1)
+    except interrex.InterrexError as error:
+        print(error.code)`;
+    const args = ['-c', program, postgres.server.url, OPTIONS, SUCCESSOR];
+    assert.equal((await promisify(execFile)('python3', args)).stdout, 'FENCED\n');
+    assert.equal(await count(), '9');
+  });
+});
 
 describe('the fence of PostgreSQL', () => {
   it('lets writes of one leader go side by side', async (t) => {

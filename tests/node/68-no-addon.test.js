@@ -88,8 +88,8 @@ it('the constants that stand in for the core are the same', () => {
   const absent = absentAddon('');
   assert.deepEqual(absent.limits, native.limits);
   for (const row of absent.options) {
-    const { key, kind, name } = native.options.find((real) => real.key === row.key);
-    assert.deepEqual(row, { key, kind, name });
+    const { key, kind, name, default: value } = native.options.find((real) => real.key === row.key);
+    assert.deepEqual(row, { key, kind, name, default: name === 'drain_limit' ? value : undefined });
   }
   for (const text of ['a', ' a \r\n', '\ufeff"5"', "' true '", '"a', '\n"a" '])
     for (const isName of [false, true])

@@ -17,6 +17,7 @@ const modules = {
   './error.js': (module, require) => { ${source('error.js')} },
   '../error.js': (module, require) => { module.exports = require('./error.js'); },
   './absent/addon.js': (module, require) => { ${source('absent/addon.js')} },
+  './platform.js': (module, require) => { ${source('platform.js')} },
   './native.js': (module, require) => { ${source('native.js')} },
 };
 const load = (name) => {

@@ -33,7 +33,7 @@ const { ExpressAdapter } = require('@nestjs/platform-express');
 const { FastifyAdapter } = require('@nestjs/platform-fastify');
 const { ScheduleModule } = require('@nestjs/schedule');
 const { HealthCheckService, TerminusModule } = require('@nestjs/terminus');
-const { LeaderCron } = require('@interrex/nestjs/schedule');
+const { LeaderCron, LeaderScheduler } = require('@interrex/nestjs/schedule');
 const { LeaderHealthIndicator } = require('@interrex/nestjs/terminus');
 
 async function until(what, check) {
@@ -107,7 +107,7 @@ async function start(adapter, options, said) {
       LeaderElectionModule.forRoot({ name: 'optional', url: 'memory:', ...options }),
     ],
     controllers: [Routes],
-    providers: [Work, LeaderHealthIndicator],
+    providers: [Work, LeaderHealthIndicator, LeaderScheduler],
   };
   const app = await NestFactory.create(module, adapter, { logger: false });
   const tcp = { transport: Transport.TCP, options: { host: '127.0.0.1', port: await freePort() } };
@@ -175,6 +175,9 @@ async function main() {
   });
   assert.deepEqual(silence, ['leader one']);
   assert.deepEqual(said.slice(0, 2).sort(), ['elected true optional', 'leader one']);
+  // It makes its timers with internals of this version of @nestjs/schedule.
+  leader.app.get(LeaderScheduler).add('added', '* * * * * *', () => said.push('added'));
+  await until('the added job runs', () => said.includes('added'));
   await Promise.all([leader.app.close(), follower.app.close()]);
 
   const url = 'redis://127.0.0.1:1'; // nobody listens there

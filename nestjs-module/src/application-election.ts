@@ -13,6 +13,7 @@ import {
   type JobRecord,
   type JobRun,
   type Leadership,
+  type WithLockOptions,
   type RunOnceOptions,
   type WhenLeaderOptions,
 } from 'interrex';
@@ -59,7 +60,7 @@ export class Beginning {
   private warn(): void {
     this.logger.warn(
       `A call has waited ${PATIENCE_MS / 1000} s for leadership, but the application is not up yet: elections start ` +
-        'after bootstrap. A bootstrap hook must not await whenLeader(), whenCaughtUp() or lead(); forRoot must not be loaded lazily.',
+        'after bootstrap. A bootstrap hook must not await whenLeader(), whenCaughtUp(), lead() or withLock(); forRoot must not be loaded lazily.',
     );
   }
 }
@@ -133,6 +134,15 @@ export class ApplicationElection extends Election {
   ): Promise<{ value: T } | null> {
     if (!this.#beginning.isOver) await this.#beginning.wait(options?.signal);
     return super.runOnce(job, tick, fn, options);
+  }
+
+  override async withLock<T>(
+    key: string,
+    fn: (lock: Leadership) => T | PromiseLike<T>,
+    options: WithLockOptions = {},
+  ): Promise<{ value: T } | null> {
+    if (!this.#beginning.isOver) await this.#beginning.wait(options?.signal);
+    return super.withLock(key, fn, options);
   }
 }
 

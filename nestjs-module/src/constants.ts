@@ -11,8 +11,8 @@ export const LEADER_ELECTION_OPTIONS = Symbol.for('interrex:options');
 export const ON_ELECTED = Symbol.for('interrex:on-elected');
 /** On a method: where its {@link OnDefeated} handler belongs. */
 export const ON_DEFEATED = Symbol.for('interrex:on-defeated');
-/** On a hidden method of `@LeaderCron`: the election whose changes of leader call it. */
-export const ON_LEADER_SEEN = Symbol.for('interrex:on-leader-seen');
+/** On a hidden method of `@LeaderCron`: its election. The explorer calls it once for each instance. */
+export const ON_JOB_FOUND = Symbol.for('interrex:on-job-found');
 /** On a method: where its {@link OnLeaderMessage} handler belongs. */
 export const ON_LEADER_MESSAGE = Symbol.for('interrex:on-leader-message');
 /** On a method: the options of {@link LeaderOnly}. */

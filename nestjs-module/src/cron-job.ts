@@ -1,116 +1,221 @@
 /**
  * Joins one job of `@nestjs/schedule` to the election's job ledger. The ledger decides which instance runs a
- * tick; this file decides which tick a timer, or a new leadership, asks for.
+ * tick; this file decides which ticks a timer, a new schedule or a new leadership asks for.
  */
-import { type Election, InterrexError, type RunOnceOptions } from 'interrex';
+import { setMaxListeners } from 'node:events';
+import { Logger } from '@nestjs/common';
+import type { Election, JobRecord, JobRun, Overlap } from 'interrex';
+import { LOG_CONTEXT } from './constants.js';
+import { hasCode, type JobFunction, Runs } from './cron-runs.js';
 import { type CronJob, scheduleOf, type Ticks, ticksAt } from './cron-times.js';
+import { describe } from './failures.js';
+import { shown } from './settings.js';
 
 const SCHEDULER = Symbol.for('interrex.scheduler');
 const GRACE_MS = 60_000;
+/** Five minutes of a job that runs every second: the ledger tolerates no larger difference between clocks. */
+const EARLIER_TICKS_MAX = 300;
+
+type Mode = 'run' | 'catch-up' | 'announce' | 'withdraw';
+type CronTime = CronJob['cronTime'];
+
+/** What differs between the versions of `cron`. */
+interface CronState {
+  readonly isActive?: boolean;
+  readonly running?: boolean;
+  readonly isCallbackRunning?: boolean;
+  readonly waitForCompletion?: boolean;
+}
+
+/** What `@LeaderCron` and `LeaderScheduler` both take. */
+export interface CommonOptions<Text> {
+  /** The election's name; that of `forRoot` if absent. */
+  election?: string;
+  /** True: a run that is interrupted by a crash or a loss of leadership is run again by the next leader. */
+  retry?: boolean | string;
+  /** How late a tick may start after a failover, in milliseconds. Default 60,000. */
+  grace?: number | string;
+  /** What becomes of a tick while the job is still running, on any instance. Default `allow`. */
+  overlap?: Overlap | (Text & {});
+  /** As `overlap: 'skip'`, but a backend without locks is accepted, with a warning. */
+  waitForCompletion?: boolean | Text;
+}
 
 export interface LedgerOptions {
   readonly catchUp?: boolean | undefined;
   readonly retry?: boolean | undefined;
   readonly grace?: number | undefined;
+  /** `prefer-skip` stands for `waitForCompletion`. */
+  readonly overlap: Overlap | 'prefer-skip';
 }
 
-export interface Work {
-  /** Under which the job is recorded. */
-  readonly name: string;
-  /** Calls the method, whoever leads. */
-  readonly call: () => Promise<unknown>;
+export interface Ledger {
+  readonly election: Election;
+  /** Undefined if there is none, or the ledger cannot be read. */
+  record(job: string): Promise<JobRecord | undefined>;
 }
 
 export class LedgerJob {
-  /** The last tick that a timer here asked for. */
+  private readonly runs: Runs;
+  /** Each timer, with the date of its last firing. A job that is registered twice has two. */
+  private readonly timers = new Map<CronJob, Date | null>();
+  /** The last tick that was asked for to be run here. */
   private asked = -1;
-  private lastFired: Date | null = null;
+  /** Set when this instance first knows a leader. Later ticks wait for it, or they would cover the earlier ones. */
+  private joined: Promise<void> | undefined;
+  private readonly ended = new AbortController();
 
+  /** @param call - calls the job's function, whoever leads */
   constructor(
-    private readonly election: Election,
-    private readonly cron: CronJob,
-    private readonly work: Work,
+    private readonly ledger: Ledger,
+    readonly name: string,
+    public call: JobFunction,
     private readonly options: LedgerOptions,
-    private readonly loadedMs: number,
-  ) {}
+    private readonly loadedMs = Date.now(),
+  ) {
+    const { overlap, retry } = options;
+    const skips = overlap === 'skip' || overlap === 'prefer-skip';
+    const waits = overlap === 'wait' || retry === true;
+    this.runs = new Runs(ledger.election, name, skips ? 'skip' : waits ? 'wait' : 'allow');
+    setMaxListeners(0, this.ended.signal); // one for each waiting tick
+  }
 
-  /** The job's timer has fired, or the application has called `fireOnTick()`. */
+  get hasTimer(): boolean {
+    return this.timers.size > 0;
+  }
+
+  addTimer(timer: CronJob): void {
+    if (this.timers.has(timer)) return;
+    this.timers.set(timer, null);
+    const state = timer as CronState;
+    if (!state.waitForCompletion) return;
+    // cron would drop a tick during a run, and the ledger would take it for a missed one.
+    const fireOnTick = timer.fireOnTick.bind(timer);
+    timer.fireOnTick = async () =>
+      state.isCallbackRunning ? this.logged(this.fire()) : fireOnTick();
+  }
+
+  /** A run that the application asks for. Null if it did not run. */
+  runNow(call = this.call): Promise<{ value: unknown } | null> {
+    return this.runs.unrecorded(call, Date.now());
+  }
+
+  /** A timer has fired, or the application has called `fireOnTick()`. */
   async fire(): Promise<void> {
-    const fired = this.cron.lastDate();
-    const byTimer = fired !== null && fired !== this.lastFired;
+    const [fired] = [...this.timers].find(([timer, last]) => timer.lastDate() !== last) ?? [];
     // A timer that is overtaken by the next tick fires twice in a row, with one date. Neither call is the application's.
-    queueMicrotask(() => (this.lastFired = fired));
-    if (!byTimer && this.options.catchUp !== true) {
-      await this.election.tryLead(this.work.call);
+    if (fired) queueMicrotask(() => this.timers.set(fired, fired.lastDate()));
+    if (!fired && this.options.catchUp !== true) {
+      await this.runNow();
       return;
     }
+    const { cronTime } = fired ?? [...this.timers.keys()][0]!;
     const nowMs = Date.now();
-    const ticks = ticksAt(this.cron.cronTime, nowMs);
+    const ticks = ticksAt(cronTime, nowMs);
     // The timer also fires at times that are none of the expression's: see cron-times.ts.
     const isFromBefore = ticks.tick < this.loadedMs && this.loadedMs <= nowMs;
-    if (byTimer && (ticks.tick === this.asked || isFromBefore)) return;
-    if (byTimer) this.asked = ticks.tick;
-    try {
-      await this.ask(ticks, 'run');
-    } catch (error) {
-      if (!this.canDoWithoutLedger(error)) throw error;
-      await this.election.tryLead(this.work.call);
-    }
+    if (fired && (ticks.tick === this.asked || isFromBefore)) return;
+    if (fired) this.asked = ticks.tick;
+    await this.joined;
+    if (await this.ask(cronTime, ticks, 'run')) return;
+    await this.runs.unrecorded(this.call, ticks.tick);
   }
 
-  /** This instance was elected: makes up what fell due while nobody led, or has that reported. */
-  async takeOver(): Promise<void> {
-    const { cronTime, isActive, running } = this.cron as CronJob & { running?: boolean };
-    if (!(isActive ?? running) || typeof cronTime.source !== 'string') return; // `running` before cron 4
+  /**
+   * The job is new here, or the leader has changed. Declares that this instance has the job. On a leader, that also
+   * makes up what fell due while nobody led, or has it reported.
+   */
+  async announce(): Promise<void> {
+    const { election } = this.ledger;
+    const isLeader = election.isLeader();
+    const time = this.activeTime();
+    if (time === undefined || (!isLeader && election.leader === null)) return;
+    await (this.joined ??= isLeader ? Promise.resolve() : this.askForEarlierTicks(time));
     const { catchUp, retry, grace = GRACE_MS } = this.options;
-    const ticks = ticksAt(cronTime, Date.now());
+    const ticks = ticksAt(time, Date.now());
     const isRecent = Date.now() - ticks.tick <= grace;
-    // A tick that the timer asked for is waiting still, or was left to a leader that keeps no ledger.
+    // A tick that was asked for is waiting still, or was left to a leader that keeps no ledger.
     if (ticks.tick === this.asked && isRecent) return;
-    const makesUp = catchUp === true || isRecent || (retry === true && (await this.isOpen(ticks)));
+    const mayBeOpen = async () => (await this.ledger.record(this.name))?.tick === ticks.tick;
+    // A standby chooses as a leader does, because it may be one by the time that its request is judged.
+    const makesUp = catchUp === true || isRecent || (retry === true && (await mayBeOpen()));
+    await this.ask(time, ticks, makesUp ? 'catch-up' : 'announce');
+  }
+
+  /** Stops the timers, and gives up the ticks that wait. A run in progress continues. */
+  end(): void {
+    for (const timer of this.timers.keys()) void timer.stop();
+    this.ended.abort();
+  }
+
+  /** Declares that this instance no longer has the job. */
+  async withdraw(): Promise<void> {
     try {
-      await this.ask(ticks, makesUp ? 'catch-up' : 'announce');
+      const options = { [SCHEDULER]: { mode: 'withdraw' satisfies Mode } } as object;
+      await this.ledger.election.runOnce(this.name, 0, () => {}, options);
     } catch (error) {
-      if (!this.canDoWithoutLedger(error)) throw error;
+      if (!hasCode(error, 'STOPPED', 'UNSUPPORTED')) throw error;
     }
   }
 
-  /** Whether the tick has started, and may need another attempt. */
-  private async isOpen({ tick }: Ticks): Promise<boolean> {
-    const records = await this.election.jobs().catch(() => []); // the next request has the same trouble
-    return records.some((record) => record.job === this.work.name && record.tick === tick);
+  /** For a call whose failure no caller would see. */
+  logged(call: Promise<unknown>): Promise<void> {
+    const log = (error: unknown) =>
+      new Logger(LOG_CONTEXT).error(`job ${shown(this.name)} failed: ${describe(error)}`);
+    return call.then(() => {}, log);
   }
 
-  private canDoWithoutLedger(error: unknown): boolean {
-    const { catchUp, retry } = this.options;
-    return hasCode(error, 'UNSUPPORTED') && catchUp !== true && retry !== true && !isOwn(error);
+  /** Undefined for a job that is disabled or stopped, or that runs at one date. */
+  private activeTime(): CronTime | undefined {
+    const isActive = ({ isActive, running }: CronState) => isActive ?? running; // `running` before cron 4
+    const time = [...this.timers.keys()].find((timer) => isActive(timer))?.cronTime;
+    return typeof time?.source === 'string' ? time : undefined;
   }
 
-  private async ask({ tick, next }: Ticks, mode: string): Promise<void> {
-    const { catchUp, retry, grace } = this.options;
-    const schedule = scheduleOf(this.cron.cronTime);
-    const options = { retry, grace, next, [SCHEDULER]: { mode, schedule, trustLeader: !catchUp } };
-    const call = () =>
-      this.work.call().catch((error: unknown) => {
-        if (error instanceof InterrexError) ownErrors.add(error);
-        throw error;
-      });
+  /** If this clock is ahead of the leader's, no timer here fires for the leader's next ticks. It may stop before them. */
+  private async askForEarlierTicks(time: CronTime): Promise<void> {
+    const asked = this.asked;
+    const nowMs = Date.now();
+    const record = await this.ledger.record(this.name);
+    if (!record?.next || record.schedule !== scheduleOf(time)) return;
+    const from = Math.max(record.next, nowMs - (this.options.grace ?? GRACE_MS));
+    const earlier: Ticks[] = [];
+    let ticks = ticksAt(time, nowMs);
+    while (ticks.tick >= from && earlier.length < EARLIER_TICKS_MAX) {
+      if (ticks.tick !== asked) earlier.unshift(ticks);
+      ticks = ticksAt(time, ticks.tick - 1);
+    }
+    for (const ticks of earlier) void this.logged(this.ask(time, ticks, 'run'));
+    this.asked = Math.max(this.asked, earlier.at(-1)?.tick ?? -1);
+  }
+
+  /** False if the backend has no ledger, and the job can do without one. */
+  private async ask(time: CronTime, { tick, next }: Ticks, mode: Mode): Promise<boolean> {
+    const { catchUp, retry, grace, overlap } = this.options;
+    const { signal } = this.ended;
+    const isStrict = overlap === 'skip' || overlap === 'wait';
+    const scheduler = { mode, schedule: scheduleOf(time), trustLeader: !catchUp };
+    const options = isStrict
+      ? { retry, grace, next, signal, overlap, [SCHEDULER]: scheduler }
+      : { retry, grace, next, signal, [SCHEDULER]: { ...scheduler, overlap } };
+    // What the job has thrown is never taken for the ledger's answer.
+    let ownError: unknown;
+    const call = (run: JobRun) =>
+      this.runs
+        .inTurn(() => this.call(run))
+        .catch((error: unknown) => {
+          ownError = error;
+          throw error;
+        });
     try {
-      await this.election.runOnce(this.work.name, tick, call, options as RunOnceOptions);
+      await this.ledger.election.runOnce(this.name, tick, call, options);
+      return true;
     } catch (error) {
+      if (error === ownError) throw error;
       // An instance that shuts down leaves the tick to the others, who report it if it is missed.
-      if (!hasCode(error, 'STOPPED') || isOwn(error)) throw error;
+      if (hasCode(error, 'STOPPED') || error === signal.reason) return true;
+      if (hasCode(error, 'UNSUPPORTED') && !catchUp && !retry && !isStrict) return false;
+      throw error;
     }
   }
-}
-
-/** What a job's method has thrown is never taken for the ledger's answer. */
-const ownErrors = new WeakSet<object>();
-
-function isOwn(error: unknown): boolean {
-  return ownErrors.has(error as object);
-}
-
-function hasCode(error: unknown, code: string): boolean {
-  return error instanceof InterrexError && error.code === code;
 }

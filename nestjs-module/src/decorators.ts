@@ -16,7 +16,7 @@ import {
   WHILE_LEADER,
   WHILE_OWNER,
 } from './constants.js';
-import { askForModule, callAsLeader, type Method } from './leader-only.js';
+import { askForModule, callAsLeader, type Lead, type Method } from './leader-only.js';
 import {
   ownerSupervisionOf,
   supervisionOf,
@@ -135,13 +135,17 @@ export function LeaderOnly(options: LeaderOnlyOptions = {}): AsyncMethodDecorato
 }
 
 /** `decorator`: what to call it where it can't stand. */
-export function leaderOnly(decorator: string, options: LeaderOnlyOptions): AsyncMethodDecorator {
+export function leaderOnly(
+  decorator: string,
+  options: LeaderOnlyOptions,
+  lead?: Lead,
+): AsyncMethodDecorator {
   return (target, key, descriptor) => {
     const method = methodOf(decorator, target, key, descriptor);
     refuseGenerator(decorator, key, method);
     askForModule(target);
     const wrapper = function (this: object, ...args: unknown[]): unknown {
-      return callAsLeader(this, method, args, options);
+      return callAsLeader(this, method, args, options, lead);
     };
     Object.defineProperty(wrapper, 'name', { value: method.name, configurable: true });
     Object.defineProperty(wrapper, 'length', { value: method.length, configurable: true });

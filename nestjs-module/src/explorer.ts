@@ -13,8 +13,8 @@ import {
   LOG_CONTEXT,
   ON_DEFEATED,
   ON_ELECTED,
+  ON_JOB_FOUND,
   ON_LEADER_MESSAGE,
-  ON_LEADER_SEEN,
   WHILE_LEADER,
   WHILE_OWNER,
 } from './constants.js';
@@ -33,7 +33,7 @@ const DECORATORS = [
   { metadataKey: ON_ELECTED, decorator: 'OnElected', event: 'elected' },
   { metadataKey: ON_DEFEATED, decorator: 'OnDefeated', event: 'defeated' },
   { metadataKey: ON_LEADER_MESSAGE, decorator: 'OnLeaderMessage', event: 'message' },
-  { metadataKey: ON_LEADER_SEEN, decorator: 'LeaderCron', event: 'leader' },
+  { metadataKey: ON_JOB_FOUND, decorator: 'LeaderCron', event: 'found' },
   { metadataKey: LEADER_ONLY, decorator: 'LeaderOnly', event: null },
 ] as const;
 
@@ -124,7 +124,8 @@ export class LeaderElectionExplorer implements OnModuleInit {
         continue;
       }
       const election = this.registry.named(name, where);
-      if (event === null) continue;
+      if (event === 'found') method.call(instance);
+      if (event === null || event === 'found') continue;
       const call = (argument: unknown) => method.call(instance, argument);
       const handlers = this.registry.handlers(election);
       if (decorator !== 'WhileLeader') {

@@ -4,6 +4,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Leadership, Partitions } from 'interrex';
+import { enter } from './current.js';
 import { Failures, type WorkFailure } from './failures.js';
 import type { Supervision } from './supervision.js';
 import { Supervisor } from './supervisor.js';
@@ -59,7 +60,7 @@ export class Group {
       work.supervisors.get(method) ??
       new Supervisor(
         `${method.where} (partition ${partition})`,
-        (now) => method.call(partition, now),
+        (now) => enter(now, { partition }, () => method.call(partition, now)),
         method.options,
         election,
         work.failures,

@@ -5,6 +5,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Election, Leadership } from 'interrex';
+import { enter } from './current.js';
 import { describe, Failures, isInterruption } from './failures.js';
 import type { Supervision } from './supervision.js';
 import { Supervisor } from './supervisor.js';
@@ -78,7 +79,9 @@ export class Handlers {
   private async call(handler: Handler, argument: unknown): Promise<void> {
     const { where, call, isLeaderWork } = handler;
     try {
-      await call(argument);
+      await (isLeaderWork
+        ? enter(argument as Leadership, {}, () => call(argument))
+        : call(argument));
     } catch (error) {
       const failed = isLeaderWork && !isInterruption(argument as Leadership, error);
       if (failed) this.failures.record(handler, argument as Leadership, error);

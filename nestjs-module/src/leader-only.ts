@@ -64,21 +64,29 @@ export function whileGranted(method: Method, call: () => unknown): unknown {
   return granted.run({ method }, call);
 }
 
+/** Takes the place of `tryLead` for one method. */
+export type Lead = (
+  instance: object,
+  args: unknown[],
+  call: (args: unknown[]) => unknown,
+) => Promise<{ value: unknown } | null>;
+
 export async function callAsLeader(
   instance: object,
   method: Method,
   args: unknown[],
   options: LeaderOnlyOptions,
+  lead: Lead | undefined,
 ): Promise<unknown> {
   const where = `${nameOf(instance)}.${method.name}`;
   const election = electionOf(instance, where, options.election);
-  const call = () => refuseIterators(method.apply(instance, args), where);
+  const call = (given: unknown[]) => refuseIterators(method.apply(instance, given), where);
   const grant = granted.getStore();
   if (grant?.method === method) {
     grant.method = undefined;
-    return call();
+    return call(args);
   }
-  const run = await election.tryLead(call);
+  const run = await (lead ? lead(instance, args, call) : election.tryLead(() => call(args)));
   if (run !== null) return run.value;
   if (options.else === undefined || options.else === 'skip') return undefined;
   if (options.else !== 'throw') return options.else;

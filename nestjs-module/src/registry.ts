@@ -45,6 +45,7 @@ export class ElectionRegistry {
   private readonly entries = new Map<string, Entry>();
   private readonly groups = new Map<string, { group: Group; asked: string }>();
   private readonly beginning = new Beginning(this.logger);
+  private readonly afterBoot: (() => void)[] = [];
   private state: 'waiting' | 'started' | 'stopped' = 'waiting';
   /** The election that `forRoot` set up. */
   readonly root: Election;
@@ -171,6 +172,13 @@ export class ElectionRegistry {
   /** The last bootstrap hook has run, so a call can wait for the start without blocking the boot. */
   booted(): void {
     this.beginning.isNear = true;
+    for (const call of this.afterBoot.splice(0)) call();
+  }
+
+  /** Calls it after the last bootstrap hook, or at once if that has run. */
+  whenBooted(call: () => void): void {
+    if (this.beginning.isNear) call();
+    else this.afterBoot.push(call);
   }
 
   /** The boot will never be over: a wait for a leadership ends with that. */

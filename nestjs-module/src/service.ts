@@ -11,6 +11,7 @@ import type {
   JobRun,
   Json,
   Leadership,
+  WithLockOptions,
   Metrics,
   RunOnceOptions,
   Version,
@@ -127,6 +128,20 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     options?: RunOnceOptions,
   ): Promise<{ value: T } | null> {
     return this.election.runOnce(job, tick, fn, options);
+  }
+
+  /** Runs `fn` under the lock of `key`, on any instance. Resolves with null if the key stays taken for `wait` ms. */
+  withLock<T>(
+    key: string,
+    fn: (lock: Leadership) => T | PromiseLike<T>,
+    options?: WithLockOptions,
+  ): Promise<{ value: T } | null> {
+    return this.election.withLock(key, fn, options);
+  }
+
+  /** Why a job cannot run, while this instance and another each have a job that the other lacks; otherwise null. */
+  get jobConflict(): string | null {
+    return this.election.jobConflict;
   }
 
   /** The last run of every job in the ledger. */

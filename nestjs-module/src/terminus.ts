@@ -43,10 +43,10 @@ export class LeaderHealthIndicator {
    * @param key - what the result is called
    */
   async check(key: string, options: LeaderHealthOptions = {}): Promise<HealthIndicatorResult> {
-    const { facts, failures, isCaughtUp } = this.look(options.election);
+    const { facts, failures, jobConflict, isCaughtUp } = this.look(options.election);
     const { connected } = facts;
     const failed = failures.length > 0;
-    const detail = { ...facts, ...(failed && { failures }) };
+    const detail = { ...facts, ...(failed && { failures }), ...(jobConflict && { jobConflict }) };
     const failing = statusOf('failing', options.failing ?? 'up');
     const disconnected = statusOf('disconnected', options.disconnected ?? 'degraded');
     const catchingUp = statusOf('catchingUp', options.catchingUp ?? 'up');
@@ -56,7 +56,9 @@ export class LeaderHealthIndicator {
       const behind = { ...detail, message: 'This instance has not caught up with the election' };
       return catchingUp === 'down' ? down(key, behind) : resultOf(key, degraded, behind);
     }
-    if (connected) return resultOf(key, failed && failing === 'degraded' ? degraded : 'up', detail);
+    // A conflict is never `down`: it is the same after a restart, and the instance's other work is sound.
+    const isDegraded = jobConflict !== null || (failed && failing === 'degraded');
+    if (connected) return resultOf(key, isDegraded ? degraded : 'up', detail);
     const message = 'The backend of the election is unreachable: this instance cannot be elected';
     if (disconnected === 'down') return down(key, { ...detail, message });
     return resultOf(key, degraded, { ...detail, message });
@@ -67,13 +69,14 @@ export class LeaderHealthIndicator {
     if (group !== undefined) {
       const { connected } = group.partitions;
       const facts = { connected, owned: group.partitions.owned().length };
-      return { facts, failures: group.failures, isCaughtUp: () => connected };
+      return { facts, failures: group.failures, jobConflict: null, isCaughtUp: () => connected };
     }
     const election = electionIn(this.module, 'LeaderHealthIndicator', name);
     const { role, connected, leader } = election;
     return {
       facts: { role, connected, leader: leader?.label ?? null },
       failures: registryIn(this.module)!.handlers(election).failures.current,
+      jobConflict: election.jobConflict,
       isCaughtUp: () => election.isCaughtUp(),
     };
   }

@@ -1,5 +1,6 @@
 /** `@LeaderCron`: where a tick runs, and what becomes of one that nobody was there for. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { Injectable, Scope, SetMetadata } from '@nestjs/common';
 import { Interval, ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import {
@@ -11,7 +12,7 @@ import {
   LeaderOnly,
 } from '@interrex/nestjs';
 import { LeaderCron } from '@interrex/nestjs/schedule';
-import { Election, type JobRecord } from 'interrex';
+import { Election, type JobRecord, type JobRun } from 'interrex';
 import type { TestElection } from 'interrex/testing';
 import { boot, bootWith, closeAll, RecordingLogger, tick, until, uniqueName } from './support.js';
 
@@ -255,9 +256,9 @@ describe('@LeaderCron', () => {
       @Injectable()
       class Work {
         @LeaderCron(EACH_SECOND, { retry: true })
-        async work() {
+        async work({ signal }: JobRun) {
           runs.push(label);
-          if (label === 'first') await new Promise(() => {});
+          if (label === 'first') await once(signal, 'abort');
         }
       }
       const metadata = { imports: [ScheduleModule.forRoot()], providers: [Work] };

@@ -163,6 +163,8 @@ RULES = [
             "nestjs-module/src/compat/fxdigital/service.ts",  # answers with dates, as the old one
             "nestjs-module/src/cron-job.ts",  # ticks go by the clock of the package cron
             "nestjs-module/src/schedule.ts",
+            "bindings/node/node-cron-tasks.js",  # and likewise by these schedulers' clocks
+            "bindings/python/interrex/_aps_schedule.py",
         ),
         forbidden=r"\b(clock_gettime|gettimeofday|timespec_get|ftime|ev_now|ev_time)\s*\("
         r"|(?<![\w.>])time\s*\(\s*(NULL|nullptr|0|&)"
@@ -206,7 +208,7 @@ RULES = [
         "bindings decide nothing: roles",
         "A binding asks the core whether it leads; it does not conclude so from a role.",
         where=NODE + PYTHON,
-        besides=STAND_INS,
+        besides=(*STAND_INS, "bindings/node/node-cron-tasks.js"),  # asks only if it is stopped
         forbidden=r"(?i:role\w*(\(\))?\s*[=!]==?\s*(['\"]|IRX_ROLE_))|[=!]=\s*IRX_ROLE_",
     ),
     Rule(

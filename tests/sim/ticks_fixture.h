@@ -9,8 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { TERM = 5, PATIENCE_MS = 3000, REQUESTS = 256, FIXTURE_PAGES = 3 };
+enum { TERM = 5, REQUESTS = 256, FIXTURE_PAGES = 3 };
 
+#define PATIENCE_MS INT64_C(3000)
 /* The wall clock at the start. */
 #define NOW INT64_C(1800000000000)
 

@@ -129,7 +129,7 @@ static void check_ticks_ran_in_time(void)
         for (int i = 0; i < TICKS; i++) {
             const tally *t = &w.tallies[job][i];
             CHECK(t->starts == 1 && t->is_finished && !t->is_reported, job, i);
-            CHECK(t->started_ms <= i * PERIOD_MS + 3 * TIMEOUT_MS, job, i);
+            CHECK(t->started_ms <= tick_of(i) - EPOCH_MS + 3 * TIMEOUT_MS, job, i);
         }
     }
 }

@@ -27,9 +27,10 @@ enum {
     DECLARED = 16384, /* schedulers name their schedule, and announce their jobs */
     TAKE_OVER = 32768 /* a leader yields to a standby that asks */
 };
-enum { TIMEOUT_MS = 500, SHORT_GRACE_MS = 2000, ALL_JOBS = (1 << JOBS) - 1 };
+enum { SHORT_GRACE_MS = 2000, ALL_JOBS = (1 << JOBS) - 1 };
 enum { SKIPS, WAITS, RETRIES, SKIPS_AND_RETRIES }; /* the jobs, with LONG */
 
+#define TIMEOUT_MS INT64_C(500)
 #define EPOCH_MS INT64_C(1800000000000)
 #define DAY_MS INT64_C(86400000)
 

@@ -83,6 +83,23 @@ static void show_waiting(irx__ticks *ticks, irx__call *call)
     }
 }
 
+/* Replacing a lock's silent holder can outlast the standbys' patience. They would take this leader for
+ * one without the job, and each successor would begin that wait anew. */
+static void show_pending(irx__ticks *ticks, irx__call *call)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    const irx__job *job = call->job;
+    const int64_t at_ms = call->leaves_ms - facts->patience_ms / 2;
+    if (job->page && (job->record.is_brief || irx__scheduled_by(&job->record, facts->token.term))) {
+        return;
+    }
+    if (facts->now_ms < at_ms) {
+        irx__ticks_wake_by(ticks, at_ms);
+    } else {
+        record_call(ticks, call, IRX__WAIT);
+    }
+}
+
 static void try_to_start(irx__ticks *ticks, irx__call *call)
 {
     irx_error why;
@@ -98,6 +115,8 @@ static void try_to_start(irx__ticks *ticks, irx__call *call)
         record_call(ticks, call, IRX__PASS);
     } else if (verdict == IRX__OCCUPIED) {
         show_waiting(ticks, call);
+    } else {
+        show_pending(ticks, call);
     }
 }
 

@@ -237,7 +237,8 @@ void irx__scheduled_decide(irx__ticks *ticks, irx__tick_needs *needs);
 
 /* Has the store shown every page, and with `owned`, are they all ours? */
 bool irx__pages_are_known(const irx__ticks *ticks, bool owned);
-/* Writes a verdict of START, NOTE, PASS or OCCUPIED, if the page allows that now. IRX_EFULL, IRX_ENOMEM. */
+/* Writes a verdict of START, NOTE, PASS, OCCUPIED or WAIT, if the page allows that now. IRX_EFULL,
+ * IRX_ENOMEM. */
 int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict, irx_error *error);
 /* Carry out IRX_ONCE_RESET and IRX_ONCE_WITHDRAW. True: there is nothing to write. */
 bool irx__record_reset(irx__ticks *ticks, irx__call *call);

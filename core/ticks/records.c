@@ -70,11 +70,11 @@ int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict
         return irx__error_set(error, IRX_ENOMEM, "out of memory for a tick");
     }
     /* A tick that waits is still the next one. Another attempt must not make skipped ticks due again. */
+    const bool waits = verdict == IRX__OCCUPIED || verdict == IRX__WAIT;
     const bool keeps_schedule =
-        job->page &&
-        (verdict == IRX__OCCUPIED || (verdict == IRX__START && call->once.tick == record->tick &&
-                                      record->skipped > record->tick));
-    if (verdict != IRX__OCCUPIED) {
+        job->page && (waits || (verdict == IRX__START && call->once.tick == record->tick &&
+                                record->skipped > record->tick));
+    if (!waits) {
         irx__report_before_write(ticks, call, record);
     }
     if (verdict == IRX__START) {
@@ -100,12 +100,11 @@ int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict
     } else {
         free(record->schedule);
         record->schedule = schedule;
-        record->next =
-            verdict == IRX__OCCUPIED && call->once.next > 0 ? call->once.tick : call->once.next;
+        record->next = waits && call->once.next > 0 ? call->once.tick : call->once.next;
     }
     irx__job_place(ticks, job, page);
     page->is_dirty = true;
-    call->is_written = verdict != IRX__OCCUPIED;
+    call->is_written = !waits;
     return 0;
 }
 

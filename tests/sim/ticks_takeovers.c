@@ -89,6 +89,24 @@ static void a_reelected_leader_marks_the_job_that_it_is_running(void **state)
     assert_true(page_has("'by':6"));
 }
 
+/* Otherwise each standby in turn would take over, and begin the wait for a silent holder anew. */
+static void a_leader_marks_a_job_whose_lock_is_slow_to_come(void **state)
+{
+    (void)state;
+    set_page("{'a':{'outcome':'done','tick':1,'term':4}}");
+    f.lock = IRX__LOCK_PENDING;
+    const request *r = ASK_AS(WAIT, .tick = 2, .grace_ms = 2 * PATIENCE_MS);
+    pass_time(PATIENCE_MS / 2);
+    assert_true(page_has("'by':5") && r->is_open && f.writes == 1);
+    pass_time(2 * PATIENCE_MS);
+    assert_true(has_failed(r, IRX_ETIMEOUT, "the job's lock could not be taken in time"));
+    r = ASK_AS(SKIP, .job = "b", .tick = 1, .next = 2);
+    pass_time(PATIENCE_MS / 2);
+    assert_true(page_has("'b':{") && r->is_open && f.writes == 2);
+    set_lock(IRX__LOCK_HELD);
+    assert_true(has_started(r, 1) && irx__ticks_missed(f.ticks) == 1);
+}
+
 static void a_withdrawn_job_loses_its_schedule_and_mark_but_not_its_tick(void **state)
 {
     (void)state;
@@ -290,6 +308,7 @@ int run_takeover_cases(void)
         CASE(a_new_leader_marks_the_jobs_that_it_has),
         CASE(a_leader_marks_no_job_that_it_lacks),
         CASE(a_reelected_leader_marks_the_job_that_it_is_running),
+        CASE(a_leader_marks_a_job_whose_lock_is_slow_to_come),
         CASE(a_withdrawn_job_loses_its_schedule_and_mark_but_not_its_tick),
         CASE(a_standby_withdraws_a_job_without_a_write),
         CASE(a_conflict_names_the_jobs_of_both_sides),

@@ -1,21 +1,60 @@
 """Where each kind of recipe leaves its work, read from outside: the journal, or a broker."""
 
 import base64
+import functools
 import json
+import re
 
+from overlaps import judge_overlaps, runs_in, was_running
 from redis import Redis
 from rq import Queue
-from verdict import PERIOD_MS, Verdict, judge, judge_intervals, reports_in
+from verdict import (
+    PERIOD_MS,
+    Verdict,
+    judge,
+    judge_intervals,
+    judge_losses,
+    judge_skips,
+    reports_in,
+)
+
+
+def _skips_in_ledger(trial) -> dict[str, tuple[int, int]]:
+    found = {}
+    for election in [trial.fleet.election] if trial.fleet.election else trial.site.jobs:
+        lines = trial.fleet.ask("jobs", "--json", election=election).splitlines()
+        for record in map(json.loads, lines):
+            if record["skips"]:
+                job = re.search(r"job\d\d", record["job"])[0]
+                found[job] = (record["skippedTick"], record["skips"])
+    return found
 
 
 def _judge(trial, starts, ends) -> Verdict:
     times = range(trial.first_ms, trial.last_ms + 1, PERIOD_MS)
     due = [(job, time) for job in trial.site.jobs for time in times]
-    return judge(due, starts, ends, reports_in(trial.fleet.logs()), trial.recipe.retry)
+    reports = reports_in(trial.fleet.logs())
+    verdict = judge(due, starts, ends, reports, trial.recipe.retry)
+    if trial.recipe.skips and verdict.unreported:
+        runs = runs_in(trial.journal.since(0))
+        ran = functools.partial(was_running, runs, skew_ms=trial.fleet.widest_skew_ms)
+        judge_skips(verdict, starts, reports, _skips_in_ledger(trial), ran)
+    judge_losses(verdict, trial.lossless, reports)
+    return verdict
 
 
 def journal(trial) -> Verdict:
     return _judge(trial, trial.journal.ticks("start"), trial.journal.ticks("end", "threw"))
+
+
+def long_runs(trial) -> Verdict:
+    with Redis.from_url(trial.site.broker) as client:
+        lists = {job: client.lrange(f"{{{job}}}:writes", 0, -1) for job in trial.site.jobs}
+    assert all(lists.values()), "a job has made no fenced write"
+    writes = [(job, int(tick)) for job, ticks in lists.items() for tick in ticks]
+    verdict = journal(trial)
+    judge_overlaps(verdict, runs_in(trial.journal.since(0)), writes)
+    return verdict
 
 
 def _sent(trial, labels):

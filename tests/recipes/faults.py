@@ -1,15 +1,45 @@
 """What is done to a trial. The seed decides the order, the moments and the durations."""
 
+import contextlib
 import signal
 import time
 
-from fleet import MACHINES
+from fleet import BYSTANDER, MACHINES
+
+
+def _start(trial, machine: int) -> None:
+    trial.fleet.start(machine)
+    trial.wait("a started machine joins", trial.fleet.has_joined, every_s=0.25)
 
 
 def _replace(trial, machine: int, number: int) -> None:
     trial.fleet.end(machine, number, trial.limit_s)
-    trial.fleet.start(machine)
-    trial.wait("a restarted machine joins", trial.fleet.has_joined, every_s=0.25)
+    _start(trial, machine)
+
+
+def _freeze(trial, machine: int) -> None:
+    trial.fleet.signal(machine, signal.SIGSTOP)
+    trial.journal.note("frozen", machine)
+
+
+@contextlib.contextmanager
+def _cut_off(trial):
+    trial.journal.note("cut", *MACHINES)
+    yield
+    trial.journal.note("restored", *MACHINES)
+
+
+def _standby(trial, leader: int) -> int:
+    return trial.random.choice([machine for machine in MACHINES if machine != leader])
+
+
+def _elect(trial, machine: int) -> None:
+    label = trial.fleet.label(machine)
+
+    def leads() -> bool:
+        return trial.fleet.ask("transfer", label).startswith(f"{label} ")
+
+    trial.wait(f"machine {machine} is elected", leads)
 
 
 def sigkill(trial) -> None:
@@ -22,7 +52,7 @@ def sigterm(trial) -> None:
 
 def sigstop(trial) -> None:
     machine = trial.aim()
-    trial.fleet.signal(machine, signal.SIGSTOP)
+    _freeze(trial, machine)
     # A paused process may hold a lock of its application's database, so it is not left for good.
     mark, until = trial.journal.mark(), time.monotonic() + 10
     trial.wait("a takeover", lambda: trial.has_worked(mark) or time.monotonic() > until)
@@ -37,21 +67,28 @@ def rolling_deploy(trial) -> None:
 
 def dropped_connections(trial) -> None:
     trial.aim()
-    trial.store.drop_connections()
+    with _cut_off(trial):
+        trial.store.drop_connections()
 
 
 def refused_writes(trial) -> None:
     trial.aim()
-    trial.store.refuse_writes(True)
-    time.sleep(trial.random.uniform(0.3, 3))
-    trial.store.refuse_writes(False)
+    with _cut_off(trial):
+        trial.store.refuse_writes(True)
+        time.sleep(trial.random.uniform(0.3, 3))
+        trial.store.refuse_writes(False)
+
+
+def _restart_store(trial) -> None:
+    with _cut_off(trial):
+        trial.store.stop()
+        time.sleep(trial.random.uniform(0, 2))
+        trial.store.server.restart()
 
 
 def store_restart(trial) -> None:
     trial.aim()
-    trial.store.stop()
-    time.sleep(trial.random.uniform(0, 2))
-    trial.store.server.restart()
+    _restart_store(trial)
 
 
 def script_flush(trial) -> None:
@@ -76,10 +113,73 @@ def throwing_job(trial) -> None:
     (trial.folder / "throw").unlink()
 
 
+def jobless_leader(trial) -> None:
+    """The candidate stays until the work goes on in spite of it."""
+    _start(trial, BYSTANDER)
+    trial.aim()
+    _elect(trial, BYSTANDER)
+    trial.work_goes_on("a candidate without the jobs was elected")
+    trial.fleet.end(BYSTANDER, signal.SIGTERM, trial.limit_s)
+
+
+def late_schedule(trial) -> None:
+    """A new instance is elected, and makes its schedule before or after a standby steps in."""
+    machine = _standby(trial, trial.aim())
+    (trial.folder / f"late-{machine}").touch()
+    _replace(trial, machine, signal.SIGTERM)
+    _elect(trial, machine)
+    time.sleep(trial.random.uniform(1, 4))
+    (trial.folder / f"late-{machine}").unlink()
+
+
+def handover(trial) -> None:
+    """Long runs outlast the `drainLimit` of their recipes, and so their leadership."""
+    _elect(trial, _standby(trial, trial.aim()))
+
+
+def stays_frozen(trial) -> None:
+    machine = trial.aim()
+    _freeze(trial, machine)
+    trial.fleet.abandon(machine)
+    _start(trial, machine)
+
+
+def two_at_once(trial) -> None:
+    """The leader is killed or frozen, and with it a standby or the store goes."""
+    leader, is_frozen = trial.aim(), trial.random.random() < 0.5
+    if is_frozen:
+        _freeze(trial, leader)
+    else:
+        trial.fleet.end(leader, signal.SIGKILL, trial.limit_s)
+    standby = trial.random.choice([None, _standby(trial, leader)])
+    if standby is None:
+        _restart_store(trial)
+    else:
+        trial.fleet.end(standby, signal.SIGKILL, trial.limit_s)
+        trial.fleet.start(standby)
+    if not is_frozen:
+        trial.fleet.start(leader)
+    trial.work_goes_on("two faults")
+    trial.fleet.signal(leader, signal.SIGCONT)
+    trial.wait("all machines join", trial.fleet.has_joined, every_s=0.25)
+
+
+def distant_store(trial) -> None:
+    """The store is 50 ms away in each direction, and meanwhile the leader is replaced."""
+    trial.relay.delay_s = 0.05
+    trial.work_goes_on("the store has moved")
+    trial.random.choice([sigkill, sigterm])(trial)
+    trial.work_goes_on("a failover with a distant store")
+    trial.relay.delay_s = 0
+
+
 FAULTS = [sigkill, sigterm, sigstop, rolling_deploy, dropped_connections, refused_writes]
 FAULTS += [store_restart, script_flush, skewed_clocks, throwing_job]
+# These leave a standby that has asked for every tick, so they may cost none that no runner had.
+LOSSLESS = [jobless_leader, late_schedule, handover, stays_frozen, two_at_once, distant_store]
 
 
-def possible_on(store) -> list:
+def possible_on(recipe, store) -> list:
     """PostgreSQL keeps its prepared statements in the connections, which are dropped."""
-    return [each for each in FAULTS if each is not script_flush or hasattr(store, "flush_scripts")]
+    faults = [*FAULTS, *recipe.lossless]
+    return [each for each in faults if each is not script_flush or hasattr(store, "flush_scripts")]

@@ -4,11 +4,13 @@ import contextlib
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 
 from pages import ROOT
 
 MACHINES = range(3)
+BYSTANDER = 3  # a fourth machine, which is a candidate and has no jobs
 
 
 def _clock(offset_s: float) -> dict[str, str]:
@@ -30,15 +32,24 @@ class Fleet:
     def __init__(self, program, site, folder: pathlib.Path) -> None:
         self._program, self._site, self._folder = program, site, folder
         self._running: dict[int, subprocess.Popen[bytes]] = {}
-        self.offsets_s = [0.0 for _ in MACHINES]
+        self._abandoned: list[subprocess.Popen[bytes]] = []
+        self.election = program.election
+        self.offsets_s = [0.0 for _ in (*MACHINES, BYSTANDER)]
+        self.widest_skew_ms = 0
 
     def start(self, machine: int) -> None:
         environment = {**os.environ, **_clock(self.offsets_s[machine]), "TZ": "UTC"}
         environment |= {"MACHINE": str(machine), "JOBS": " ".join(self._site.jobs)}
+        environment["BROKER"] = self._site.broker
+        skew_ms = round((max(self.offsets_s) - min(self.offsets_s)) * 1000)
+        self.widest_skew_ms = max(self.widest_skew_ms, skew_ms)
+        command = self._program.command
+        if machine == BYSTANDER:
+            command = ["node", "bystander.mjs", self.election, self._site.url]
         with (self._folder / f"log-{machine}").open("ab") as log:
             self._running[machine] = subprocess.Popen(
                 # It ends with the harness, however that ends.
-                ["setpriv", "--pdeathsig=KILL", *self._program.command],
+                ["setpriv", "--pdeathsig=KILL", *command],
                 cwd=self._folder,
                 env={**environment, "PYTHONUNBUFFERED": "1", "NO_COLOR": "1"},
                 stdin=subprocess.DEVNULL,
@@ -56,6 +67,19 @@ class Fleet:
         self._running[machine].wait(limit_s)
         del self._running[machine]
 
+    def abandon(self, machine: int) -> None:
+        """Its process stays as it is until the trial ends."""
+        self._abandoned.append(self._running.pop(machine))
+
+    def ask(self, *words: str, election: str | None = None) -> str:
+        """What the `interrex` command prints."""
+        where = ["--name", election or self.election, "--url", self._site.url]
+        command = [ROOT / "build/interrex", *words, *where]
+        return subprocess.run(command, capture_output=True, text=True).stdout
+
+    def label(self, machine: int) -> str:
+        return f"{socket.gethostname()}:{self._running[machine].pid}"
+
     def check(self) -> None:
         for machine, process in self._running.items():
             assert process.poll() is None, f"machine {machine} ended by itself: {process.poll()}"
@@ -63,9 +87,8 @@ class Fleet:
     def has_joined(self) -> bool:
         if self._program.election is None:
             return all((self._folder / f"joined-{p.pid}").exists() for p in self._running.values())
-        command = [ROOT / "build/interrex", "members", "--name", self._program.election]
-        said = subprocess.run([*command, "--url", self._site.url], capture_output=True, text=True)
-        return all(f":{process.pid}\t" in said.stdout for process in self._running.values())
+        said = self.ask("members")
+        return all(f":{process.pid}\t" in said for process in self._running.values())
 
     def logs(self) -> str:
         return "\n".join(log.read_text(errors="replace") for log in self._folder.glob("log-*"))
@@ -73,3 +96,6 @@ class Fleet:
     def close(self) -> None:
         for machine in list(self._running):
             self.end(machine, signal.SIGKILL, 60)
+        for process in self._abandoned:
+            os.killpg(process.pid, signal.SIGKILL)
+            process.wait()

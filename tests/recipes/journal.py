@@ -1,25 +1,43 @@
-"""The file to which the jobs of all machines append: `start|end|threw JOB TICK MACHINE`."""
+"""The file to which the jobs of all machines append: `WHAT JOB TICK MACHINE [MS]`.
+
+A run notes `start`, then `end` or `threw`. For each of its steps, a long run notes `wrote` or
+`rejected`, and then `aborted` or `unaware`. The time is by the machine's clock. The harness notes
+`frozen`, and `cut` until `restored`. The order of the lines is the order of events.
+"""
 
 import pathlib
+from typing import NamedTuple
+
+
+class Line(NamedTuple):
+    what: str
+    job: str
+    tick: int
+    machine: int
+    ms: int = 0
 
 
 class Journal:
     def __init__(self, path: pathlib.Path) -> None:
         path.touch()
         self._path, self._read = path, 0
-        self._lines: list[tuple[str, str, int, int]] = []
+        self._lines: list[Line] = []
 
-    def since(self, mark: int) -> list[tuple[str, str, int, int]]:
+    def note(self, what: str, *machines: int) -> None:
+        with self._path.open("a") as file:
+            file.writelines(f"{what} - 0 {machine}\n" for machine in machines)
+
+    def since(self, mark: int) -> list[Line]:
         with self._path.open("rb") as file:
             file.seek(self._read)
             whole, newline, _ = file.read().rpartition(b"\n")
         self._read += len(whole + newline)
-        for what, job, tick, machine in map(str.split, whole.decode().splitlines()):
-            self._lines.append((what, job, int(tick), int(machine)))
+        for what, job, *numbers in map(str.split, whole.decode().splitlines()):
+            self._lines.append(Line(what, job, *map(int, numbers)))
         return self._lines[mark:]
 
     def mark(self) -> int:
         return len(self.since(0))
 
     def ticks(self, *kinds: str) -> list[tuple[str, int]]:
-        return [(job, tick) for what, job, tick, _ in self.since(0) if what in kinds]
+        return [(line.job, line.tick) for line in self.since(0) if line.what in kinds]

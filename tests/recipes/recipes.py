@@ -1,7 +1,8 @@
 """Every scheduling recipe of the docs, made ready to run.
 
 A recipe keeps the page's text but for the URL, the period and the job's body, and its job is
-repeated under several names. A variant adds the options that its page describes in prose.
+repeated under several names. A variant adds the options that its page describes in prose. Where
+runs outlast their period, a short `drainLimit` makes them outlast a handover too.
 """
 
 import dataclasses
@@ -11,15 +12,19 @@ import shlex
 import subprocess
 import sys
 import textwrap
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 import counts
+from faults import LOSSLESS, distant_store, late_schedule, stays_frozen, two_at_once
 from pages import ROOT
 from printed import Printed
+
+from interrex import fence
 
 PROBES = pathlib.Path(__file__).parent / "probes"
 LOCAL = "redis://localhost"
 NODE_PROBE = "import * as probe from './probe.mjs';"
+NODE_DRAIN = "name: 'billing', drainLimit: 300"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -45,6 +50,8 @@ class Recipe:
     retry: bool = False
     jobs: int = 10
     skew_s: float = 2.5
+    skips: bool = False  # the ticks that fall due during a run
+    lossless: Sequence[Callable[..., None]] = ()  # further faults, which may cost it no tick
 
 
 def _node(text: str) -> Program:
@@ -55,10 +62,13 @@ def _python(file: str, page: Printed, election: str) -> Program:
     return Program({file: page.probed("import probe")}, [sys.executable, file], election)
 
 
-def once_node(site: Site, retry: bool = False, naive: bool = False) -> Program:
+def once_node(site: Site, retry: bool = False, naive: bool = False, overlap: str = "") -> Program:
     page = Printed("jobs.md", "Running a job", "js").swap(LOCAL, site.url)
     page.swap(page.part("console.log('report for'", ";"), "await probe.work(job, tick);")
     page.swap("'report'", "job").swap("hour + 3_600_000", "hour + 1000" + ", retry: true" * retry)
+    if overlap:
+        page.swap("probe.work", "probe.long").swap("+ 1000", f"+ 1000, overlap: '{overlap}'")
+        page.swap("name: 'billing'", NODE_DRAIN)
     call = page.part("const ran = ", "elsewhere');\n")
     if naive:
         page.swap(call, "if (election.isLeader()) await probe.work(job, hour);\n")
@@ -67,13 +77,19 @@ def once_node(site: Site, retry: bool = False, naive: bool = False) -> Program:
     return _node(page.probed(NODE_PROBE))
 
 
-def once_python(site: Site, retry: bool = False) -> Program:
+def once_python(site: Site, retry: bool = False, overlap: str = "") -> Program:
     page = Printed("jobs.md", "Running a job", "python").swap(LOCAL, site.url)
     page.swap('print("invoices for", run.tick)', "probe.work(job, run.tick)")
     page.swap('"invoices"', "job").swap("hour + 3_600_000", "hour + 1000" + ", retry=True" * retry)
     call = page.part("    ran = ", 'elsewhere")\n')
     page.swap(call, textwrap.indent(call, "    "))
     page.swap(page.part("hour = ", "\n"), "@probe.every_second\n    def _(job, hour):\n")
+    if overlap:
+        page.swap("job, run.tick", "job, run.tick, probe.steps")
+        page.swap("+ 1000", f'+ 1000, overlap="{overlap}"').swap(
+            '"billing"', '"billing", drain_limit=0.3'
+        )
+        page.swap("@probe.every_second", "@lambda call: probe.every_second(call, in_threads=True)")
     return _python("main.py", page, "billing")
 
 
@@ -83,7 +99,7 @@ def _nest(files: dict[str, str]) -> Program:
     return Program(files, ["node", "main.js"], "billing", ["node", "transpile.mjs"])
 
 
-def leader_cron(site: Site, option: str | None = None) -> Program:
+def leader_cron(site: Site, option: str | None = None, is_long: bool = False) -> Program:
     page = Printed("cron.md", "NestJS", "ts", "reports.ts")
     plain = page.part("  @LeaderCron('*/5 * * * *')", "  }\n")
     nightly = page.part("  @LeaderCron('0 3 * * *'", "  }\n")
@@ -91,11 +107,15 @@ def leader_cron(site: Site, option: str | None = None) -> Program:
     page.swap(plain if option else nightly, "").swap(period, "* * * * * *")
     page.swap(page.part("console.log(", ";"), f"await probe.work('{name}', probe.askedTick());")
     if option:
-        page.swap("catchUp: true", f"{option}: true")
+        page.swap("catchUp: true", option)
+    if is_long:
+        page.swap("probe.work", "probe.long")
     page.repeat(page.part("  @LeaderCron(", "  }\n"), name, site.jobs)
     module = Printed("nestjs.md", "NestJS", "ts", "app.module.ts")
     module.swap("Billing", "Reports", 2).swap("./billing.js", "./reports.js")
     module.swap("process.env.REDIS_URL ?? ''", repr(site.url))
+    if is_long:
+        module.swap("name: 'billing'", NODE_DRAIN)
     return _nest({"reports.ts": page.probed(NODE_PROBE), "app.module.ts": module.text})
 
 
@@ -111,10 +131,14 @@ def producer(site: Site) -> Program:
     return _nest({"invoices.ts": page.probed(NODE_PROBE), "app.module.ts": module.text})
 
 
-def node_cron(site: Site) -> Program:
+def node_cron(site: Site, is_long: bool = False) -> Program:
     page = Printed("cron.md", "node-cron", "js").swap(LOCAL, site.url)
     body = "({ date }) => probe.work('invoices', date.getTime())"
     page.swap("() => console.log('sending invoices')", body)
+    page.swap("await election.start();", "await election.start();\nawait probe.prepare();")
+    if is_long:
+        page.swap("probe.work", "probe.long").swap("name: 'billing'", NODE_DRAIN)
+        page.swap("distributed: true,", "noOverlap: true, distributed: true,")
     page.repeat(page.part("cron.schedule('* * * * * *'", "\n});\n"), "invoices", site.jobs)
     return _node(page.probed(NODE_PROBE))
 
@@ -138,9 +162,14 @@ def celery(site: Site, django: bool = False) -> Program:
     return Program({"shop.py": page.probed("import probe")}, command, "shop-beat", prepare)
 
 
-def apscheduler(site: Site, shared: bool = False) -> Program:
+def apscheduler(site: Site, shared: bool = False, is_long: bool = False) -> Program:
     page = Printed("python-frameworks.md", "APScheduler", "python").swap(LOCAL, site.url)
     page.swap('lambda: print("in one process alone")', 'probe.job("JOB")')
+    page.swap("    defaults = ", "    probe.prepare()\n    defaults = ")
+    if is_long:  # max_instances is 1 by default
+        page.swap('"JOB")', '"JOB", probe.steps)').swap(
+            'Election("jobs"', 'Election("jobs", drain_limit=0.3'
+        )
     add = page.part("    scheduler.add_job(", "seconds=1)\n")
     if not shared:
         return _python("jobs.py", page.repeat(add, "JOB", site.jobs), "jobs")
@@ -172,12 +201,14 @@ def dramatiq(site: Site) -> Program:
     return _python("schedule.py", page, "schedule")
 
 
-def crontab(site: Site, retry: bool = False) -> Program:
+def crontab(site: Site, option: str = "") -> Program:
     page = Printed("command.md", "In a crontab", "text").swap("redis://db", site.url)
     page.swap("0 3 * * *  interrex", str(ROOT / "build/interrex"))
-    page.swap("--tick minute", "--tick TICK" + (" --retry" if retry else ""))
-    page.swap("./nightly.sh", "./job.sh nightly").repeat(page.text, "nightly", site.jobs)
-    return Program({"crontab": page.text}, [sys.executable, "crond.py"], None)
+    page.swap("--tick minute", f"--tick TICK {option}")
+    script = "./long.sh" if "--overlap" in option else "./job.sh"
+    page.swap("./nightly.sh", f"{script} nightly").repeat(page.text, "nightly", site.jobs)
+    write = fence.redis.before("return redis.call('RPUSH', KEYS[1], ARGV[1])")
+    return Program({"crontab": page.text, "write.lua": write}, [sys.executable, "crond.py"], None)
 
 
 def install(program: Program, folder: pathlib.Path) -> None:
@@ -194,23 +225,59 @@ def install(program: Program, folder: pathlib.Path) -> None:
 _with = functools.partial
 # The page asks of a crontab's machines that their clocks agree within half a period.
 _CRONTAB = {"jobs": 6, "skew_s": 0.2}
+# Every instance of these asks for every tick. A decorator's schedule cannot be late.
+_ASKS = {"lossless": LOSSLESS}
+_NEST = {"lossless": [fault for fault in LOSSLESS if fault is not late_schedule]}
+_SKIPS = {"count": counts.long_runs, "skips": True}
+_WAITS = {"count": counts.long_runs}
 RECIPES = [
-    Recipe("runOnce, Node.js", once_node),
-    Recipe("runOnce, Node.js, retry", _with(once_node, retry=True), retry=True),
-    Recipe("run_once, Python", once_python),
-    Recipe("run_once, Python, retry", _with(once_python, retry=True), retry=True),
-    Recipe("@LeaderCron", leader_cron),
-    Recipe("@LeaderCron, catchUp", _with(leader_cron, option="catchUp")),
-    Recipe("@LeaderCron, retry", _with(leader_cron, option="retry"), retry=True),
-    Recipe("node-cron", node_cron),
+    Recipe("runOnce, Node.js", once_node, **_ASKS),
+    Recipe("runOnce, Node.js, retry", _with(once_node, retry=True), retry=True, **_ASKS),
+    Recipe("run_once, Python", once_python, **_ASKS),
+    Recipe("run_once, Python, retry", _with(once_python, retry=True), retry=True, **_ASKS),
+    Recipe("@LeaderCron", leader_cron, **_NEST),
+    Recipe("@LeaderCron, catchUp", _with(leader_cron, option="catchUp: true"), **_NEST),
+    Recipe("@LeaderCron, retry", _with(leader_cron, option="retry: true"), retry=True, **_NEST),
+    Recipe("node-cron", node_cron, **_ASKS),
     Recipe("Celery beat", celery, counts.celery),
     Recipe("django-celery-beat", _with(celery, django=True), counts.celery),
-    Recipe("APScheduler, memory", apscheduler),
-    Recipe("APScheduler, shared store", _with(apscheduler, shared=True)),
+    Recipe("APScheduler, memory", apscheduler, skips=True, **_ASKS),
+    Recipe("APScheduler, shared store", _with(apscheduler, shared=True), skips=True),
     Recipe("RQ", rq, counts.rq),
-    Recipe("Dramatiq", dramatiq, counts.dramatiq),
+    Recipe("Dramatiq", dramatiq, counts.dramatiq, skips=True),
     Recipe("run --tick", crontab, **_CRONTAB),
-    Recipe("run --tick --retry", _with(crontab, retry=True), retry=True, **_CRONTAB),
+    Recipe("run --tick --retry", _with(crontab, option="--retry"), retry=True, **_CRONTAB),
     Recipe("@WhileLeader, fenced queue", producer, counts.producer, jobs=1),
 ]
+_long_cron = _with(leader_cron, is_long=True)
+LONG_RECIPES = [
+    Recipe("long runOnce, skip", _with(once_node, overlap="skip"), **_SKIPS, **_ASKS),
+    Recipe("long runOnce, wait", _with(once_node, overlap="wait"), **_WAITS, **_ASKS),
+    Recipe("long run_once, skip", _with(once_python, overlap="skip"), **_SKIPS, **_ASKS),
+    Recipe("long run_once, wait", _with(once_python, overlap="wait"), **_WAITS, **_ASKS),
+    Recipe(
+        "long @LeaderCron, skip", _with(_long_cron, option="overlap: 'skip'"), **_SKIPS, **_NEST
+    ),
+    Recipe(
+        "long @LeaderCron, wait", _with(_long_cron, option="overlap: 'wait'"), **_WAITS, **_NEST
+    ),
+    Recipe(
+        "long @LeaderCron, waitForCompletion",
+        _with(_long_cron, option="waitForCompletion: true"),
+        **_SKIPS,
+        **_NEST,
+    ),
+    Recipe("long node-cron, noOverlap", _with(node_cron, is_long=True), **_SKIPS, **_ASKS),
+    Recipe(
+        "long APScheduler, max_instances=1", _with(apscheduler, is_long=True), **_SKIPS, **_ASKS
+    ),
+    Recipe(
+        "long run --tick --overlap skip",
+        _with(crontab, option="--overlap skip"),
+        **_SKIPS,
+        **{**_CRONTAB, "jobs": 2},
+        lossless=[stays_frozen, two_at_once, distant_store],
+    ),
+]
 NAIVE = Recipe("naive isLeader()", _with(once_node, naive=True))
+OVERLAPPING = Recipe("overlap: 'allow'", _with(once_node, overlap="allow"), counts.long_runs)

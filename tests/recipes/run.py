@@ -20,15 +20,24 @@ import traceback
 TESTS = pathlib.Path(__file__).absolute().parents[1]
 sys.path += [str(TESTS / "python"), str(TESTS / "support")]
 
-from faults import FAULTS, possible_on, sigstop  # noqa: E402
-from recipes import NAIVE, RECIPES, Site  # noqa: E402
+from faults import FAULTS, handover, jobless_leader, possible_on, sigstop  # noqa: E402
+from recipes import LONG_RECIPES, NAIVE, OVERLAPPING, RECIPES, Site  # noqa: E402
 from stores import STORES, RedisStore  # noqa: E402
 from trial import Trial  # noqa: E402
 
 FOLDER = TESTS.parent / "build/recipes"
 TICKS = 505  # on each of the two stores
-SHARE, SHARE_FAULTS = 7, 3
+SHARE, SHARE_FAULTS = 5, 3
 SIDE_BY_SIDE = 12
+COLUMNS = {
+    "doubled": "doubled",
+    "lost, reported": "reported",
+    "lost, unreported": "unreported",
+    "unfinished": "unfinished",
+    "skipped": "skipped",
+    "overlaps": "overlaps",
+    "overlaps, frozen or cut off": "excused",
+}
 
 
 def trial_of(recipe, store, faults, seed, **options) -> Trial:
@@ -38,23 +47,28 @@ def trial_of(recipe, store, faults, seed, **options) -> Trial:
 
 def in_full(seed: int) -> list[Trial]:
     return [
-        trial_of(recipe, store, possible_on(store), seed, ticks=TICKS)
-        for recipe in RECIPES
+        trial_of(recipe, store, possible_on(recipe, store), seed, ticks=TICKS)
+        for recipe in RECIPES + LONG_RECIPES
         for store in STORES
     ]
 
 
 def share(seed: int) -> list[Trial]:
-    """The faults are dealt out like cards, so that every one is in the share."""
+    """The faults are dealt out like cards, so that every common one is in the share.
+
+    One recipe with long runs is added. It gets the two faults that can make runs overlap.
+    """
     dice, deck, trials = random.Random(seed), [], []
     for number, recipe in enumerate(dice.sample(RECIPES, SHARE)):
         store = STORES[number % 2]
         deck += dice.sample(FAULTS, len(FAULTS))
-        hand = [fault for fault in deck if fault in possible_on(store)][:SHARE_FAULTS]
+        hand = [fault for fault in deck if fault in possible_on(recipe, store)][:SHARE_FAULTS]
         for fault in hand:
             deck.remove(fault)
         trials.append(trial_of(recipe, store, hand, seed))
-    return trials
+    recipe = dice.choice([each for each in LONG_RECIPES if jobless_leader in each.lossless])
+    faults = [handover, sigstop, jobless_leader]
+    return [*trials, trial_of(recipe, dice.choice(STORES), faults, seed)]
 
 
 def problems_of(trial: Trial, cancelled: threading.Event) -> list[str]:
@@ -67,17 +81,25 @@ def problems_of(trial: Trial, cancelled: threading.Event) -> list[str]:
         return traceback.format_exc(-2).splitlines()
     if trial.recipe is NAIVE:
         return [] if trial.verdict.unreported else ["its lost ticks were not noticed"]
+    if trial.recipe is OVERLAPPING:
+        is_caught = trial.verdict.overlaps and trial.verdict.stale
+        return [] if is_caught else ["its overlaps and their writes were not noticed"]
     least = max(trial.ticks, 1)
     few = [f"only {trial.verdict.ticks} ticks"] if trial.verdict.ticks < least else []
     return trial.verdict.violations(trial.recipe.retry) + few
 
 
 def print_table(trials: list[Trial]) -> None:
-    print("| recipe | ticks | faults | doubled | lost, reported | lost, unreported | unfinished |")
-    print("| --- |" + " ---: |" * 6)
+    print(f"| recipe | ticks | faults | {' | '.join(COLUMNS)} | rejected writes |")
+    print("| --- |" + " ---: |" * (len(COLUMNS) + 3))
     for name in dict.fromkeys(trial.recipe.name for trial in trials):
         rows = [
-            (v.ticks, trial.applied, *map(len, (v.doubled, v.reported, v.unreported, v.unfinished)))
+            (
+                v.ticks,
+                trial.applied,
+                *(len(getattr(v, each)) for each in COLUMNS.values()),
+                v.rejected,
+            )
             for trial in trials
             if trial.recipe.name == name and (v := trial.verdict)
         ]
@@ -90,10 +112,13 @@ def main() -> int:
     parser.add_argument("-k", default="", metavar="REGEX", help="only the trials that match")
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
-    for recipe in RECIPES:  # a page that no longer matches fails outside of the share, too
+    # A page that no longer matches fails outside of the share, too.
+    for recipe in RECIPES + LONG_RECIPES:
         for url in ("redis://store", "postgres://store"):
             recipe.make(Site(url, "redis://broker", ["job00"]))
-    trials = (in_full if os.environ.get("INTERREX_TESTS") == "all" else share)(options.seed)
+    is_all = os.environ.get("INTERREX_TESTS") == "all"
+    trials = (in_full if is_all else share)(options.seed)
+    trials.append(trial_of(OVERLAPPING, RedisStore, [handover], options.seed, patience_s=0))
     trials.append(trial_of(NAIVE, RedisStore, [sigstop], options.seed, patience_s=0))
     trials = [trial for trial in trials if re.search(options.k, str(trial))]
     assert trials, f"no trial matches {options.k!r}"
@@ -107,7 +132,7 @@ def main() -> int:
         for done in concurrent.futures.as_completed(running):
             trial, problems = running[done], done.result()
             failed += bool(problems)
-            caught = " is caught" if trial.recipe is NAIVE else ""
+            caught = " is caught" if trial.recipe in (NAIVE, OVERLAPPING) else ""
             print(f"{'not ok' if problems else 'ok'} - {trial}{caught}", flush=True)
             for line in problems and [*problems, f"see {trial.folder}"]:
                 print(f"#   {line}", flush=True)

@@ -11,10 +11,12 @@ import threading
 import time
 
 import counts
+from faults import LOSSLESS, distant_store
 from fleet import MACHINES, Fleet
 from journal import Journal
 from private_servers import RedisServer
 from recipes import Recipe, Site, install
+from relay import Relay
 from verdict import PERIOD_MS, Verdict
 
 
@@ -29,6 +31,7 @@ class Trial:
     patience_s: float = 75  # for late reports: a tick times out after a grace period of 60 s
     limit_s: float = 150
     applied: int = 0
+    lossless: list[range] = dataclasses.field(default_factory=list)  # ticks that have to run
     verdict: Verdict = dataclasses.field(default_factory=Verdict)
 
     def __str__(self) -> str:
@@ -44,7 +47,12 @@ class Trial:
             broker = RedisServer(self.folder / "broker")
             stack.callback(broker.end)
             jobs = [f"job{number:02}" for number in range(self.recipe.jobs)]
-            self.site = Site(self.store.server.url, broker.url, jobs)
+            url = self.store.server.url
+            if distant_store in self.faults:
+                self.relay = Relay(self.store.server.port)
+                stack.callback(self.relay.end)
+                url = url.replace(f":{self.store.server.port}", f":{self.relay.port}")
+            self.site = Site(url, broker.url, jobs)
             self.journal = Journal(self.folder / "journal")
             program = self.recipe.make(self.site)
             install(program, self.folder)
@@ -53,7 +61,7 @@ class Trial:
             for machine in MACHINES:
                 self.fleet.start(machine)
             self.wait("all machines join", self.fleet.has_joined, every_s=0.25)
-            self._work_goes_on("the start")
+            self.work_goes_on("the start")
             self.first_ms = self._next_tick_ms()
             self._disturb()
             self._settle()
@@ -63,19 +71,24 @@ class Trial:
 
     def _disturb(self) -> None:
         waiting = []
-        while self.applied < len(self.faults) or len(set(self.journal.ticks("end"))) < self._goal():
+        while self.applied < len(self.faults) or self._judged() < self.ticks:
             waiting = waiting or self.random.sample(self.faults, len(self.faults))
             fault = waiting.pop()
             with (self.folder / "faults").open("a") as file:
                 file.write(f"{time.time():.3f} {fault.__name__} {self.fleet.offsets_s}\n")
+            first_ms = self._next_tick_ms()
             fault(self)
             self.applied += 1
-            self._work_goes_on(fault.__name__)
+            self.work_goes_on(fault.__name__)
+            if fault in LOSSLESS:
+                self.lossless.append(range(first_ms, min(dict(self.journal.ticks("end")).values())))
 
-    def _goal(self) -> int:
+    def _judged(self) -> int:
         """The runs from before the first fault are not judged."""
-        early = sum(tick < self.first_ms for _, tick in self.journal.ticks("end"))
-        return self.ticks and self.ticks + (0 if self.recipe.count is counts.producer else early)
+        if self.recipe.count is counts.long_runs:
+            return (self._next_tick_ms() - self.first_ms) // PERIOD_MS * self.recipe.jobs
+        is_all = self.recipe.count is counts.producer
+        return sum(is_all or tick >= self.first_ms for _, tick in set(self.journal.ticks("end")))
 
     def _settle(self) -> None:
         self.last_ms = self._next_tick_ms()
@@ -93,15 +106,15 @@ class Trial:
         passed = {job for job, tick in self.journal.ticks("end") if tick > self.last_ms}
         return passed == set(self.site.jobs)
 
-    def _work_goes_on(self, after: str) -> None:
+    def work_goes_on(self, after: str) -> None:
         mark = self.journal.mark()
         self.wait(f"work goes on after {after}", lambda: self.has_worked(mark))
 
     def has_worked(self, mark: int) -> bool:
         """Whether every job has started and finished a run since then."""
         lines = self.journal.since(mark)
-        started = {line[1:] for line in lines if line[0] == "start"}
-        ended = {line[1] for line in lines if line[0] == "end" and line[1:] in started}
+        started = {line[1:4] for line in lines if line.what == "start"}
+        ended = {line.job for line in lines if line.what == "end" and line[1:4] in started}
         return ended == set(self.site.jobs)
 
     def aim(self) -> int:
@@ -109,7 +122,7 @@ class Trial:
         mark = self.journal.mark()
 
         def starts() -> list[int]:
-            return [machine for what, _, _, machine in self.journal.since(mark) if what == "start"]
+            return [line.machine for line in self.journal.since(mark) if line.what == "start"]
 
         self.wait("a run begins", starts, every_s=0.02)
         time.sleep(self.random.choice([0, self.random.random()]))

@@ -7,7 +7,7 @@ import collections
 import dataclasses
 import itertools
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from datetime import datetime
 
 PERIOD_MS = 1000
@@ -27,9 +27,10 @@ class Report:
     last: int
     attempt: int = 0  # that was interrupted; 0: none is named
     overlapping: bool = False  # the runs in this range were interrupted
+    is_skip: bool = False  # the first tick that was skipped during a run
 
     def covers(self, tick: Tick) -> bool:
-        return self.job == tick[0] and self.first <= tick[1] <= self.last
+        return not self.is_skip and self.job == tick[0] and self.first <= tick[1] <= self.last
 
 
 @dataclasses.dataclass
@@ -39,10 +40,19 @@ class Verdict:
     reported: list[Tick] = dataclasses.field(default_factory=list)
     unreported: list[Tick] = dataclasses.field(default_factory=list)
     unfinished: list[Tick] = dataclasses.field(default_factory=list)
+    skipped: list[Tick] = dataclasses.field(default_factory=list)  # on purpose
+    dropped: list[Tick] = dataclasses.field(default_factory=list)  # by a fault that may cost none
+    overlaps: list[Tick] = dataclasses.field(default_factory=list)  # the earlier run of each
+    excused: list[Tick] = dataclasses.field(default_factory=list)  # overlaps: frozen or cut off
+    unaware: list[Tick] = dataclasses.field(default_factory=list)  # excused, and not told
+    stale: list[Tick] = dataclasses.field(default_factory=list)  # written after a later run's write
+    rejected: int = 0  # writes of overlapping runs
 
     def violations(self, retry: bool) -> list[str]:
         found = {"doubled": self.doubled, "lost unreported": self.unreported}
         found["unfinished"] = self.unfinished if retry else []
+        found |= {"not run": self.dropped, "overlapping": self.overlaps}
+        found |= {"not aborted": self.unaware, "not fenced": self.stale}
         return [f"{len(ticks)} {what}: {ticks[:6]}" for what, ticks in found.items() if ticks]
 
 
@@ -58,7 +68,8 @@ def reports_in(log: str) -> set[Report]:
             last = _ms(until[2]) - (until[1] == "before")
         cut = _INTERRUPTED.match(what)
         overlapping = until is not None and what.startswith("interrupted")
-        reports.add(Report(job, first, last, int(cut[1]) if cut else 0, overlapping))
+        is_skip = what.startswith("skipped")
+        reports.add(Report(job, first, last, int(cut[1]) if cut else 0, overlapping, is_skip))
     return reports
 
 
@@ -86,6 +97,44 @@ def judge(
         else:
             verdict.unreported.append(tick)
     return verdict
+
+
+def judge_skips(
+    verdict: Verdict,
+    starts: list[Tick],
+    reports: set[Report],
+    ledger: dict[str, tuple[int, int]],
+    was_running: Callable[[Tick], bool],
+) -> None:
+    """Takes the ticks that were skipped on purpose out of the unreported ones.
+
+    Each needs a run in progress, and either a warning since the job's previous start or a ledger
+    that has counted all of the job's skips. `ledger` has each job's last skipped tick and count.
+    """
+    for job in {job for job, _ in verdict.unreported}:
+        started = {tick for name, tick in starts if name == job}
+        warned = {each.first for each in reports if each.is_skip and each.job == job}
+        last, count = ledger.get(job, (0, 0))
+        gaps = set(range(min(started, default=last), last + 1, PERIOD_MS)) - started
+        gaps = {tick for tick in gaps if not any(each.covers((job, tick)) for each in reports)}
+        for tick in [tick for name, tick in verdict.unreported if name == job]:
+            before = max((each for each in started if each <= tick), default=tick)
+            is_warned = any(before < each <= tick for each in warned)
+            is_counted = tick in gaps and len(gaps) <= count
+            if (is_warned or is_counted) and was_running((job, tick)):
+                verdict.unreported.remove((job, tick))
+                verdict.skipped.append((job, tick))
+
+
+def judge_losses(verdict: Verdict, spans: list[range], reports: set[Report]) -> None:
+    """Within the spans a report is no excuse, unless a runner had the tick and was interrupted."""
+    interrupted = [each for each in reports if each.attempt or each.overlapping]
+    verdict.dropped = [
+        tick
+        for tick in verdict.reported
+        if any(tick[1] in span for span in spans)
+        if not any(each.covers(tick) for each in interrupted)
+    ]
 
 
 def judge_intervals(jobs: list[str], first: int, last: int, sent: list[Tick], log: str) -> Verdict:

@@ -2,9 +2,11 @@
 
 The page's schedule is far slower than any failover. To keep that true, a line's next tick waits
 until the previous one is over on every machine. A tick is started once: a machine that is killed
-does not ask for it again.
+does not ask for it again. A line with --overlap does not wait, unless three of its processes are
+alive on this machine: an outage would otherwise flood the host.
 """
 
+import itertools
 import os
 import pathlib
 import signal
@@ -26,10 +28,14 @@ def write(name, tick):
     os.replace(f"new-{os.getpid()}", name)
 
 
+def is_running(run):
+    return run is not None and run.poll() is None
+
+
 lines = dict(enumerate(pathlib.Path("crontab").read_text().splitlines()))
 before = int(pathlib.Path("crontab").stat().st_mtime)
 ticks = {number: read(f"started-{MACHINE}-{number}", before) for number in lines}
-running, started, stopping = {}, set(), []
+running, earlier, started, stopping = {}, {}, set(), []
 signal.signal(signal.SIGTERM, lambda *_: stopping.append(True))
 for number, tick in ticks.items():
     write(f"over-{MACHINE}-{number}", tick)
@@ -39,6 +45,10 @@ while not stopping:
             del running[number]
             write(f"over-{MACHINE}-{number}", ticks[number])
         is_over = all(read(f"over-{machine}-{number}") >= ticks[number] for machine in range(3))
+        if "--overlap" in line:
+            runs = (*earlier.get(number, ()), running.pop(number, None))
+            earlier[number] = [run for run in runs if is_running(run)]
+            is_over = len(earlier[number]) < 3
         if is_over and ticks[number] + 1 <= time.time() and not stopping:
             ticks[number] += 1
             write(f"started-{MACHINE}-{number}", ticks[number])
@@ -47,5 +57,5 @@ while not stopping:
             if len(started) == len(lines):
                 pathlib.Path(f"joined-{os.getpid()}").touch()
     time.sleep(0.05)
-for run in running.values():
+for run in itertools.chain(running.values(), *earlier.values()):
     run.wait()

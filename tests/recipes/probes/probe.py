@@ -4,6 +4,7 @@ A task that is sent to a broker carries its job and its tick, and is counted the
 """
 
 import contextlib
+import functools
 import os
 import signal
 import sys
@@ -11,10 +12,12 @@ import threading
 import time
 
 _JOURNAL = os.open("journal", os.O_WRONLY | os.O_APPEND)
+_MACHINE = os.environ["MACHINE"]
+_WRITE = "return redis.call('RPUSH', KEYS[1], ARGV[1])"
 
 
 def _note(what, job, tick):
-    os.write(_JOURNAL, f"{what} {job} {tick} {os.environ['MACHINE']}\n".encode())
+    os.write(_JOURNAL, f"{what} {job} {tick} {_MACHINE} {int(time.time() * 1000)}\n".encode())
 
 
 def work(job, tick, send=None, error=RuntimeError):
@@ -28,20 +31,56 @@ def work(job, tick, send=None, error=RuntimeError):
     return sent
 
 
-def every_second(call):
+@functools.cache
+def _resource():
+    from redis import Redis
+
+    return Redis.from_url(os.environ["BROKER"])
+
+
+def steps(job, tick):
+    """Every fifth run outlasts two periods. It goes on after a loss, and leaves it to the fence."""
+    from interrex import current, fence
+
+    leadership = current().leadership
+    for _ in range(1 if (tick // 1000 + int(job[3:])) % 5 else 11):
+        try:
+            keys = [f"{{{job}}}:writes"]
+            fence.redis.run(_resource(), job, leadership.token, _WRITE, keys=keys, args=[tick])
+            _note("wrote", job, tick)
+        except fence.FencedError:
+            _note("rejected", job, tick)
+        time.sleep(0.2)
+        _note("unaware" if leadership.check() else "aborted", job, tick)
+
+
+def prepare():
+    """Stands for what a program does between joining the election and making its schedule."""
+    while os.path.exists(f"late-{_MACHINE}"):
+        time.sleep(0.05)
+
+
+def every_second(call, in_threads=False):
     """The loop around a program that the page shows for one tick. Ends at SIGTERM."""
+
+    def ask(job, tick):
+        try:
+            call(job, tick * 1000)
+        except Exception as error:
+            sys.stderr.write(f"{error}\n")
 
     def loop(job, tick):
         while not stopping:
             if time.time() < tick:
                 time.sleep(max(min(tick - time.time(), 0.2), 0))
                 continue
-            try:
-                call(job, tick * 1000)
-            except Exception as error:
-                sys.stderr.write(f"{error}\n")
+            if in_threads:
+                threading.Thread(target=ask, args=(job, tick), daemon=True).start()
+            else:
+                ask(job, tick)
             tick += 1
 
+    prepare()
     stopping = []
     signal.signal(signal.SIGTERM, lambda *_: stopping.append(True))
     first = int(time.time()) + 1

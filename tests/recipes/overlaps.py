@@ -1,0 +1,86 @@
+"""From the journal to the runs of each job: which of them overlapped, and which explain a skip.
+
+An overlap is a run that shows a sign of life after a later run of its job has started.
+"""
+
+import dataclasses
+import itertools
+
+from journal import Line
+from verdict import Tick, Verdict
+
+# A run is over for the product a little after its last line: when it has returned, or without an
+# end when its process is found dead.
+ENDING_MS, DYING_MS = 400, 2000
+
+
+@dataclasses.dataclass
+class Run:
+    job: str
+    tick: int
+    machine: int
+    is_excused: bool  # it was frozen or cut off before any later run started
+    last_ms: int = 0
+    has_ended: bool = False
+    is_succeeded: bool = False
+    beside: list[str] = dataclasses.field(default_factory=list)  # its lines since then
+
+
+def runs_in(lines: list[Line]) -> list[Run]:
+    """In the order of their starts."""
+    runs: dict[tuple[str, int, int], Run] = {}
+    latest: dict[str, Run] = {}
+    is_cut = False
+    for what, job, tick, machine, ms in lines:
+        if what in ("frozen", "cut"):
+            is_cut = is_cut or what == "cut"
+            for run in latest.values():
+                run.is_excused = run.is_excused or run.machine == machine
+        elif what == "restored":
+            is_cut = False
+        elif what == "start":
+            if job in latest:
+                latest[job].is_succeeded = True
+            latest[job] = runs[job, tick, machine] = Run(job, tick, machine, is_cut, ms)
+        elif run := runs.get((job, tick, machine)):
+            run.last_ms, run.has_ended = ms, what in ("end", "threw")
+            run.beside += [what] if run.is_succeeded else []
+    return list(runs.values())
+
+
+def judge_overlaps(verdict: Verdict, runs: list[Run], writes: list[Tick]) -> None:
+    """`writes` are those that the fence let through, in the resource's order."""
+    for run in runs:
+        if not run.beside:
+            continue
+        (verdict.excused if run.is_excused else verdict.overlaps).append((run.job, run.tick))
+        # A thawed process may finish one step before it hears of anything.
+        if run.is_excused and run.beside.count("unaware") > 1:
+            verdict.unaware.append((run.job, run.tick))
+        verdict.rejected += run.beside.count("rejected")
+    place = {(run.job, run.tick): number for number, run in enumerate(runs)}
+    newest: dict[str, int] = {}
+    for job, tick in writes:
+        newest[job] = max(newest.get(job, 0), place[job, tick])
+        if place[job, tick] < newest[job]:
+            verdict.stale.append((job, tick))
+
+
+def was_running(runs: list[Run], due: Tick, skew_ms: int) -> bool:
+    """Whether a run of an earlier tick lasted until this one was due.
+
+    Another machine's clock can have decided only where the next run is on another machine.
+    """
+    job, tick = due
+    own = [run for run in runs if run.job == job]
+    earlier = list(itertools.takewhile(lambda run: run.tick < tick, own))
+    if not earlier:
+        return False
+    machine = own[min(len(earlier), len(own) - 1)].machine
+    return any(
+        run.last_ms
+        + (ENDING_MS if run.has_ended else DYING_MS)
+        + skew_ms * (run.machine != machine)
+        >= tick
+        for run in earlier
+    )

@@ -1,0 +1,7 @@
+// A candidate that has no jobs, such as an API beside the workers.
+import { Election } from 'interrex';
+
+const [name, url] = process.argv.slice(2);
+const election = new Election({ name, url });
+process.once('SIGTERM', () => election.stop());
+await election.start();

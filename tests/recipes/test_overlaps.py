@@ -1,0 +1,96 @@
+"""Overlaps and skips in made-up journals: each fault is noticed, and only its cause excuses it."""
+
+import pytest
+from journal import Line
+from overlaps import judge_overlaps, runs_in, was_running
+from test_verdict import DUE, A, B, C, T, cut, line, verdict
+from verdict import Verdict, judge_losses, judge_skips, reports_in
+
+SKIPPED = "skipped, because the job is still running; so are further ticks until that run ends"
+
+
+def lines(text):
+    """`start:a` is a line of tick A on machine 0, `start:b` one of tick B on machine 1."""
+    words = (word.split(":") for word in text.split())
+    return [Line(what, *DUE["ab".index(run)], "ab".index(run)) for what, run in words]
+
+
+def judged(text, writes=()):
+    found = Verdict()
+    judge_overlaps(found, runs_in(lines(text)), writes)
+    return found
+
+
+def test_runs_in_turn_are_clean_and_so_is_one_that_dies():
+    assert judged("start:a end:a start:b end:b", [A, B]) == Verdict()
+    assert judged("start:a wrote:a start:b end:b", [A, B]) == Verdict()
+
+
+@pytest.mark.parametrize(
+    ("before", "is_excused"),
+    [
+        ("start:a start:b", False),
+        ("start:a frozen:a start:b", True),
+        ("start:a frozen:b start:b", False),
+        ("frozen:a start:a start:b", False),
+        ("start:a start:b frozen:a", False),
+        ("start:a cut:a restored:a start:b", True),
+        ("cut:a start:a restored:a start:b", True),
+        ("cut:a restored:a start:a start:b", False),
+    ],
+)
+def test_an_overlap_needs_a_runner_that_was_frozen_or_cut_off_first(before, is_excused):
+    found = judged(f"{before} end:a")
+    assert (found.excused, found.overlaps) == (([A], []) if is_excused else ([], [A]))
+    assert bool(found.violations(retry=False)) != is_excused
+
+
+def test_an_excused_runner_is_aborted_and_fenced():
+    thawed = "start:a frozen:a start:b wrote:b unaware:a rejected:a"
+    assert judged(f"{thawed} aborted:a", [A, B]) == Verdict(excused=[A], rejected=1)
+    assert judged(f"{thawed} unaware:a").violations(retry=False) == [f"1 not aborted: {[A]}"]
+    assert judged(thawed, [B, A]).violations(retry=False) == [f"1 not fenced: {[A]}"]
+
+
+def test_a_skip_is_explained_by_a_run_that_lasted_until_its_tick():
+    def ran(end_ms, successor=0, skew_ms=0):
+        journal = [Line("start", *A, 0, T), Line("end", *A, 0, T + end_ms)]
+        return was_running(runs_in([*journal, Line("start", *C, successor)]), B, skew_ms)
+
+    assert ran(1200)
+    assert not ran(200)
+    assert not ran(200, skew_ms=2000)
+    assert ran(200, successor=1, skew_ms=2000)
+
+
+@pytest.mark.parametrize(
+    ("log", "ledger", "is_running", "skipped"),
+    [
+        (line(1, SKIPPED), {}, True, [B, C]),
+        (line(1, SKIPPED), {}, False, []),
+        (line(2, SKIPPED), {}, True, [C]),
+        (line(0, SKIPPED), {}, True, []),
+        (line(1, SKIPPED, job="job01"), {}, True, []),
+        ("", {"job00": (C[1], 2)}, True, [B, C]),
+        ("", {"job00": (C[1], 2)}, False, []),
+        ("", {"job00": (B[1], 1)}, True, [B]),
+        ("", {"job00": (C[1], 1)}, True, []),
+    ],
+)
+def test_a_skip_needs_a_run_and_a_warning_or_the_ledger(log, ledger, is_running, skipped):
+    found = verdict([A], [A], log)
+    judge_skips(found, [A], reports_in(log), ledger, lambda _: is_running)
+    assert (found.skipped, found.reported) == (skipped, [])
+    assert found.unreported == [tick for tick in (B, C) if tick not in skipped]
+
+
+def test_a_lossless_fault_may_cost_only_an_interrupted_tick():
+    def dropped(log, first):
+        found = verdict([A, C], [A, C], log)
+        judge_losses(found, [range(first[1], C[1] + 1)], reports_in(log))
+        return found.violations(retry=False)
+
+    missed = line(1, "missed: a later tick was started first")
+    assert dropped(missed, A) == [f"1 not run: {[B]}"]
+    assert dropped(missed, C) == []
+    assert dropped(cut(1), A) == []

@@ -69,8 +69,8 @@ def _anchored_time(job: Any, record: JobRecord, time: datetime) -> datetime | No
         return None
     start, length = trigger.start_date.astimezone(UTC), trigger.interval
     is_first = start <= job.next_run_time <= start + timedelta(seconds=trigger.jitter or 0)
+    last = (record.tick if trigger.jitter else record.started_at) or record.since
     # A start in whole seconds, or beyond one interval from now, is the application's choice.
-    last = record.started_at or record.since
     if not (is_first and start.microsecond and start <= time + length and last):
         return None
     due = datetime.fromtimestamp((record.next or last) / 1000, UTC)

@@ -6,6 +6,7 @@ The core decides who holds a lock. How one waits is in `_lock_calls`.
 from __future__ import annotations
 
 import math
+import weakref
 from collections.abc import Callable
 
 from interrex._errors import ConfigError, InterrexError, LeadershipLost, LockTaken
@@ -37,7 +38,7 @@ class Lock:
         self.tickets: list[tuple[int, int]] = []  # empty, or those of the open request
         self.ended: Pending | None = None
         self.on_ended: Callable[[], None] | None = None
-        self._life = life
+        self._life: Life = weakref.proxy(life)  # which keeps this: a cycle would delay its close
         self._stops = life.stops
 
     def remaining(self) -> float:
@@ -54,6 +55,8 @@ class Lock:
         self._life.locks.discard(self)
         if self.on_ended is not None:
             self.on_ended()
+        if self.ended is not None:
+            self.ended.wake = None  # it refers to this
 
 
 class Hold(Work):

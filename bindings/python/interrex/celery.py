@@ -96,6 +96,8 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
     def close(self) -> None:
         """Hand over, and leave. Beat's signal handler calls this, and then beat itself."""
         self._step_down()
+        for claim in self._standby.hand_over().values():
+            claim.call.end()
         self._election.stop()
 
     def _follow(self) -> None:

@@ -1,6 +1,7 @@
 """APScheduler 3 with a gate: of all members' schedulers, one runs the jobs."""
 
 import asyncio
+import itertools
 import signal
 import time
 
@@ -159,3 +160,51 @@ def test_a_scheduler_without_a_started_election_warns_once(name, store, shared_r
         eventually(lambda: {what for what, _ in RUNS} == {"one", "two"})
         scheduler.shutdown()
     assert caplog.text.count("both the election and the scheduler in post_worker_init") == 1
+
+
+SKEWED = """
+    import datetime, logging, sys
+    from apscheduler.schedulers import background, base
+    from interrex import Election, current
+    from interrex.apscheduler import gate
+
+    class Ahead(datetime.datetime):
+        @classmethod
+        def now(cls, zone=None):
+            return datetime.datetime.now(zone) + datetime.timedelta(seconds=float(sys.argv[3]))
+
+    base.datetime = Ahead
+    logging.getLogger("interrex").addHandler(logging.StreamHandler(sys.stdout))
+    defaults = {"misfire_grace_time": 60, "coalesce": False}
+    with Election(sys.argv[1], url=sys.argv[2], heartbeat=0.05, timeout=5) as election:
+        scheduler = gate(background.BackgroundScheduler(job_defaults=defaults), election)
+        every = {"seconds": 0.25, "start_date": "2020-01-01", "max_instances": 100}
+        scheduler.add_job(lambda: print(f"{current().tick}\\n", end=""), "interval", **every)
+        scheduler.start()
+        print("started")
+        sys.stdin.readline()
+    scheduler.shutdown()
+"""
+
+
+@pytest.mark.parametrize("waits", [True, False], ids=["standby", "newcomer"])
+def test_a_successor_whose_clock_is_ahead_loses_no_tick_silently(
+    programs, name, shared_redis, waits
+):
+    first = programs(SKEWED, name, shared_redis.url, "0")
+    assert first.line() == "started"
+    said = [first.line()]
+    second = programs(SKEWED, name, shared_redis.url, "1" if waits else "30")
+    assert second.line() == "started"
+    caught_up = (time.time() + 1.25) * 1000
+    while waits and int(said[-1]) < caught_up:
+        said.append(first.line())
+    first.tell("end")
+    said += [*first.finish().splitlines(), *(second.line() for _ in range(6))]
+    second.tell("end")
+    said += second.finish().splitlines()
+    ticks = sorted(int(line) for line in said if line.isdigit())
+    steps = [later - tick for tick, later in itertools.pairwise(ticks)]
+    assert min(steps) == 250
+    gaps = sum(step > 250 for step in steps)
+    assert gaps == sum("was missed" in line for line in said) == (0 if waits else 1)

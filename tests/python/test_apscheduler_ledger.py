@@ -16,7 +16,8 @@ from apscheduler.schedulers.background import BackgroundScheduler
 from apscheduler.triggers.cron import CronTrigger
 from conftest import LASTING, LIMIT, RedisServer, eventually
 
-from interrex import Election, _aps_ticks, aio, apscheduler
+from interrex import Election, _aps_schedule, _aps_ticks, aio, apscheduler, current
+from interrex._once import Mode, Once
 from interrex.apscheduler import gate
 from interrex.testing import TestElection
 
@@ -26,6 +27,7 @@ EVERY_STEP = {"trigger": "interval", "seconds": STEP.total_seconds(), "start_dat
 EACH_TIME = {"misfire_grace_time": int(LIMIT), "coalesce": False, "max_instances": 1000}
 stores = pytest.mark.parametrize("shared", [False, True], ids=["memory", "shared"])
 GATES = {}
+BRIEF = {"heartbeat": 0.05, "timeout": 0.5}
 
 
 def nothing(*_):
@@ -188,14 +190,18 @@ def test_a_standby_that_is_early_in_the_interval_does_not_misfire(member, name):
 
 
 @stores
-def test_max_instances_skips_run_times(member, shared):
-    one = leading(member(shared, max_instances=1, coalesce=True))
+@pytest.mark.parametrize(("most", "coalesce"), [(1, True), (1, False), (2, False)])
+def test_max_instances_skips_run_times(member, shared, most, coalesce, caplog):
+    one = leading(member(shared, max_instances=most, coalesce=coalesce))
     GATES[key := uuid.uuid4().hex] = threading.Event()
     one.scheduler.add_job(wait_for, args=[key], id="report", **EVERY_STEP)
     eventually(lambda: len(one.heard(events.EVENT_JOB_MAX_INSTANCES)) >= 2)
-    assert len(one.heard(events.EVENT_JOB_SUBMITTED)) == 1
+    assert len(one.heard(events.EVENT_JOB_SUBMITTED)) == most
+    record = one.records()["apscheduler:report"]
+    assert (record.outcome, record.skips >= 2) == ("running", True)
     GATES[key].set()
-    one.runs(2)
+    one.runs(most + 1)
+    assert coalesce or "was missed" not in caplog.text  # a busy machine makes it coalesce
     skipped = one.heard(events.EVENT_JOB_MAX_INSTANCES)
     assert not {event.scheduled_run_times[0] for event in skipped} & set(one.times())
 
@@ -384,3 +390,149 @@ def test_a_test_election_decides_whether_jobs_run(member):
     deposed = soon()
     let_pass(2)
     assert one.times()[-1] < deposed
+
+
+def own_tick():
+    return current().tick, current().attempt, current().leadership.check()
+
+
+async def own_tick_awaited():
+    return own_tick()
+
+
+@pytest.mark.parametrize("kind", [Election, aio.Election], ids=["threads", "aio"])
+@pytest.mark.parametrize("work", [own_tick, own_tick_awaited])
+def test_a_job_knows_its_tick(member, kind, work):
+    one = leading(member(scheduler=AsyncIOScheduler, kind=kind))
+    one.scheduler.add_job(work, "date", run_date=START, misfire_grace_time=None)
+    eventually(one.times)
+    assert one.heard(events.EVENT_JOB_EXECUTED)[0].retval == (_aps_ticks.to_ms(START), 1, True)
+
+
+@stores
+def test_a_job_is_listed_before_its_first_run_until_it_is_paused(member, shared):
+    def listed():
+        return [(each.tick, each.next) for each in one.records().values()]
+
+    one, due = leading(member(shared)), START.replace(year=2120)
+    job = one.scheduler.add_job(nothing, "cron", year=2120, id="report")
+    for change in (job.pause, one.scheduler.pause, job.remove):
+        eventually(lambda: listed() == [(None, _aps_ticks.to_ms(due))])
+        change()
+        eventually(lambda: listed() == [(None, None)])
+        one.scheduler.resume()
+        if change != job.remove:
+            job.resume()
+
+
+@stores
+@pytest.mark.parametrize("trigger", [EVERY_STEP, {}], ids=["interval", "once"])
+def test_a_leader_without_a_scheduler_hands_over(member, name, shared, trigger):
+    with Election(name, url="memory:", **BRIEF) as api:
+        eventually(api.is_leader)
+        one = member(shared, election=Election(name, url="memory:", **BRIEF))
+        one.scheduler.add_job(nothing, id="report", **trigger)
+        eventually(one.times)
+        if trigger:
+            one.runs(20)
+            assert is_unbroken(one.times())
+
+
+@pytest.mark.parametrize("change", ["remove_all_jobs", "pause", "shutdown"])
+def test_a_leader_that_gives_up_a_job_hands_over(name, member, change, monkeypatch):
+    monkeypatch.setattr(_aps_schedule, "_EXIT_WITHIN_S", 0.0)
+    first = leading(member(election=Election(name, url="memory:", **BRIEF)))
+    second = member(election=Election(name, url="memory:", **BRIEF))
+    for one in (first, second):
+        one.scheduler.add_job(nothing, id="report", **EVERY_STEP)
+    first.runs()
+    getattr(first.scheduler, change)()
+    second.runs(2)
+    assert is_unbroken(first.times() + second.times())
+    if change == "shutdown":
+        first.scheduler.start()  # for the fixture
+
+
+def test_different_jobs_are_a_conflict(member, name):
+    first = leading(member(election=Election(name, url="memory:", **BRIEF)))
+    second, term = member(election=Election(name, url="memory:", **BRIEF)), first.election.term
+    first.scheduler.add_job(nothing, "cron", year=2120, id="import")
+    job = second.scheduler.add_job(nothing, id="export", **EVERY_STEP)
+    eventually(lambda: first.election.job_conflict and second.election.job_conflict)
+    job.remove()
+    eventually(lambda: not first.election.job_conflict and not second.election.job_conflict)
+    assert (first.election.term, second.times()) == (term, [])
+
+
+def test_a_standby_deletes_no_job_that_it_cannot_restore(member, name, shared_redis):
+    with Election(name, url="memory:", **LASTING) as api:
+        eventually(api.is_leader)
+        one = member(shared=True)
+        shared_redis.call("HSET", f"{name}.jobs", "newer", "unreadable")
+        shared_redis.call("ZADD", f"{name}.times", "1", "newer")
+        one.scheduler.add_job(nothing, id="report", next_run_time=START)
+        eventually(lambda: one.election._conversation.requests)
+        let_pass(3)
+        assert shared_redis.call("HEXISTS", f"{name}.jobs", "newer") == ":1"
+
+
+@stores
+def test_a_successor_skips_while_the_former_leader_runs_the_job(member, name, shared, caplog):
+    brief_drain = Election(name, url="memory:", drain_limit=0.05, **LASTING)
+    first = leading(member(shared, election=brief_drain, max_instances=1))
+    second = member(shared, max_instances=1)
+    GATES[key := uuid.uuid4().hex] = threading.Event()
+    for one in [first] if shared else [second, first]:
+        one.scheduler.add_job(wait_for, args=[key], id="report", **EVERY_STEP)
+    eventually(lambda: first.heard(events.EVENT_JOB_SUBMITTED))
+    first.election.resign()
+    eventually(lambda: len(second.heard(events.EVENT_JOB_MAX_INSTANCES)) >= 2)
+    assert second.heard(events.EVENT_JOB_SUBMITTED) == []
+    GATES[key].set()
+    second.runs(2)
+    assert "no leader was there" not in caplog.text
+
+
+@pytest.mark.parametrize("jitter", [None, 1])
+def test_an_interval_counts_from_the_ledger_and_not_from_each_start(member, name, jitter):
+    """A process that started 59 minutes 59 seconds ago has gone, without a run."""
+    hour, first = timedelta(hours=1), Election(name, url="memory:", **LASTING)
+    first.start()
+    eventually(first.is_leader)
+    due, schedule = _aps_ticks.to_ms(soon(10)), "interval[1:00:00]"
+    announced = {"mode": Mode.ANNOUNCE, "next": 0 if jitter else due, "schedule": schedule}
+    Once("apscheduler:report", due - 3_600_000, **announced).send(first._life)
+    eventually(first.jobs)
+    second = member()
+    second.scheduler.add_job(nothing, "interval", hours=1, jitter=jitter, id="report")
+    first.stop()
+    eventually(second.times)
+    assert [_aps_ticks.to_ms(time) for time in second.times()] == [due]
+    third, ran = member(), second.times()[0]
+    job = third.scheduler.add_job(nothing, "interval", hours=1, jitter=jitter, id="report")
+    eventually(lambda: job.next_run_time == ran + hour)
+    assert third.times() == []
+
+
+def test_an_interval_with_a_start_of_its_own_keeps_it(member):
+    one, start = leading(member()), soon(1000).replace(microsecond=0)
+    one.scheduler.add_job(nothing, "interval", hours=1, id="report", next_run_time=soon(500))
+    eventually(one.records)
+    other = member()
+    job = other.scheduler.add_job(nothing, "interval", hours=1, id="report", start_date=start)
+    other.records()
+    let_pass(3)
+    assert job.next_run_time == start
+
+
+def test_a_scheduler_that_is_gated_twice_runs_each_time_once(member, name):
+    def gated(**options):
+        return gate(BackgroundScheduler(**options), election)
+
+    election = Election(name, url="memory:", **LASTING)
+    one = leading(member(scheduler=gated, election=election))
+    one.scheduler.add_job(nothing, id="report", **EVERY_STEP)
+    one.runs(4)
+    assert is_unbroken(one.times())
+    with pytest.raises(ValueError, match="already gated"):
+        gate(gated(), Election(name, url="memory:"))

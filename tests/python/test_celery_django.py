@@ -11,6 +11,8 @@ from django.core.management import call_command
 from django.test import override_settings
 from django.utils import timezone
 
+from interrex import Election
+
 HOUR = timedelta(hours=1)
 CLOCKS = {
     "aware": {"USE_TZ": True, "TIME_ZONE": "Europe/Berlin"},
@@ -172,3 +174,14 @@ def test_a_row_from_the_future_counts_from_when_it_was_first_seen(beats, models)
     settle(beat)
     assert beat.schedule["interval"] is not entry
     assert beat.schedule["interval"].last_run_at == entry.last_run_at
+
+
+def test_a_leader_that_is_no_beat_hands_over(beats, models, name, caplog):
+    add(models, "interval")
+    with Election(name, url="memory:", heartbeat=0.05, timeout=0.5) as api:
+        eventually(api.is_leader)
+        beat = beats.lead(interrex_timeout=0.5)
+        tick_until(beat, lambda: beats.sent)
+    eventually(lambda: records(beat).keys() == {"interval"})
+    assert beats.tasks() == ["interval"]
+    assert "interrupted" not in caplog.text

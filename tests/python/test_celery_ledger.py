@@ -11,7 +11,7 @@ from celery.schedules import crontab
 from conftest import eventually
 from kombu.exceptions import OperationalError
 
-from interrex import Election, _beat_ledger, _beat_signals
+from interrex import Election, _beat_ledger, _beat_signals, celery
 
 HOUR = timedelta(hours=1)
 
@@ -177,3 +177,67 @@ def test_a_key_prefix_needs_a_name(beats, caplog):
     beats.make(**prefix)
     assert "global_keyprefix 'staging:' does not apply" in caplog.text
     assert "interrex_name" in caplog.text
+
+
+BRIEF = {"interrex_heartbeat": 0.05, "interrex_timeout": 0.5}
+
+
+@pytest.fixture
+def quick_looks(monkeypatch):
+    monkeypatch.setattr(celery, "_LOOK_UP_S", 0.05)
+
+
+@pytest.mark.parametrize("has_run", [False, True])
+def test_a_leader_that_is_no_beat_hands_over(beats, name, quick_looks, caplog, has_run):
+    settings = {
+        "beat_schedule": overdue("a", "b", last_run_at=datetime.now(UTC) - 9 * HOUR),
+        **BRIEF,
+    }
+    if has_run:
+        settle(first := beats.lead(-1.5 * HOUR, **settings))
+        first.close()
+        beats.sent.clear()
+    with Election(name, url="memory:", heartbeat=0.05, timeout=0.5) as api:
+        eventually(api.is_leader)
+        settle(beat := beats.lead(**settings))
+    eventually(lambda: [record.outcome for record in records(beat).values()] == ["done"] * 2)
+    settle(hand_over(beats, beat, **settings))
+    assert sorted(beats.tasks()) == ["task-0", "task-1"]
+    assert "interrupted" not in caplog.text
+
+
+@pytest.mark.parametrize("keeps_old", [True, False])
+def test_a_beat_with_a_new_entry_takes_over_or_reports_the_conflict(beats, quick_looks, keeps_old):
+    common = {"result_expires": 3600, **BRIEF}  # which adds an entry of Celery's own
+    settle(first := beats.lead(beat_schedule=overdue("old"), **common))
+    schedule = overdue("old", "new")
+    if not keeps_old:
+        del schedule["old"]
+    second = beats.make(beat_schedule=schedule, **common)
+
+    def both_until(look):
+        eventually(lambda: look() or first.tick() or second.tick())
+
+    if keeps_old:
+        both_until(lambda: len(beats.sent) > 1)
+        settle(second)
+        assert beats.sent == [(first, "task-0"), (second, "task-1")]
+    else:
+        both_until(lambda: first._election.job_conflict and second._election.job_conflict)
+        assert 'lacks "new"' in first._election.job_conflict
+        assert 'lacks "old"' in second._election.job_conflict
+        assert beats.sent == [(first, "task-0")]
+
+
+def test_a_standby_records_nothing_that_the_leading_beat_has(beats, quick_looks):
+    schedule = overdue("report")
+    first = beats.lead(beat_schedule=schedule)
+    first._led._ensure_connected = lambda: 1 / 0
+    first.tick()
+    eventually(lambda: records(first))
+    second = beats.make(beat_schedule=schedule)
+    for _ in range(3):
+        second.tick()
+    first.close()
+    tick_until(second, lambda: second._led)
+    assert records(second)["report"].tick is None

@@ -17,7 +17,7 @@ from conftest import LASTING, LIMIT, Election, eventually, free_port
 from fastapi import Depends, FastAPI
 from prometheus_client import CollectorRegistry
 
-from interrex import aio
+from interrex import aio, current
 from interrex.fastapi import leader_only, lifespan
 from interrex.metrics import Collector
 
@@ -233,3 +233,13 @@ async def test_an_observer_with_a_job_says_so_once_and_serves(caplog, name):
         while "cannot run the job" not in caplog.text:
             await asyncio.sleep(0.01)
     assert caplog.text.count("cannot run the job") == 1
+
+
+async def test_a_route_of_the_leader_knows_its_leadership(name):
+    async with aio.Election(name, url="memory:", **LASTING) as election:
+        term, app = (await election.wait_leader(LIMIT)).term, FastAPI()
+        app.get("/", dependencies=[Depends(leader_only(election))])(
+            lambda: current().leadership.term
+        )
+        async with httpx.AsyncClient(transport=httpx.ASGITransport(app)) as client:
+            assert (await client.get("http://app/")).json() == term

@@ -1,10 +1,12 @@
 """The programs of the pages and of examples/, run as they stand there, to their end.
 
 Whatever their language, they are started as they are, on a Redis server or in a directory. One that
-lasts gets, once it leads, the signal that a supervisor or a terminal sends. Either way the process
-has to end by itself, with the leadership given up: the record tells that from a leader that died.
+lasts gets, once it has had its effect (effects.py), the signal that a supervisor or a terminal
+sends. Either way the process has to end by itself, with the leadership given up: the record tells
+that from a leader that died.
 """
 
+import collections
 import json
 import pathlib
 import re
@@ -15,7 +17,9 @@ import textwrap
 
 import pytest
 from conftest import RedisServer, without_slow_steps
+from effects import EFFECTS, effect_of, row_of
 from pages import BLOCKS, LANGUAGES, ROOT, Block, compile_c, fragments, programs, run_to_its_end
+from redis import Redis
 
 SUFFIXES = {"js": "mjs", "python": "py", "c": "c"}
 EXAMPLES = sorted([*ROOT.glob("examples/node/*"), *ROOT.glob("examples/python/*.py")])
@@ -39,6 +43,8 @@ class Program:
         self, program: Block | pathlib.Path, server: RedisServer, directory: pathlib.Path
     ) -> None:
         self.server = server
+        self.effect = effect_of(program)
+        self.was_signalled = False
         self.directory = directory / "elections"
         if isinstance(program, Block):
             text = program.text.replace("redis://localhost", server.url)
@@ -79,8 +85,20 @@ class Program:
         length = self.server.call("HGET", f"interrex:{{{self.name}}}", "session")
         return None if length in (None, "$-1") else "" if length == "$0" else length
 
+    def _term(self) -> int:
+        record = self.directory / f"interrex/{self.name}/record"
+        if record.exists():
+            found = re.search(r"^term (\d+)$", record.read_text("utf-8"), re.MULTILINE)
+            return int(found[1]) if found else 0
+        with Redis(port=self.server.port, decode_responses=True) as client:
+            return int(client.hget(f"interrex:{{{self.name}}}", "term") or 0)
+
     def held(self) -> bool:
         return bool(self._session())
+
+    def has_had_effect(self) -> bool:
+        output = (self.directory.parent / "output").read_text("utf-8")
+        return self.effect.is_there(output, self.server.port, self._term())
 
     def vacated(self) -> bool:
         """Somebody led, and said that it does no more."""
@@ -89,8 +107,13 @@ class Program:
     def run(self, sent: signal.Signals | None) -> tuple[int, str, str]:
         environment = {"PYTHONUNBUFFERED": "1", "INTERREX_DIR": str(self.directory)}
         environment["INTERREX_URL"] = self.server.url  # what the examples ask for
+
+        def is_ready() -> bool:
+            self.was_signalled = self.held() and self.has_had_effect()
+            return self.was_signalled
+
         code, output, errors = run_to_its_end(
-            self.command, environment, self.directory.parent, sent, self.held
+            self.command, environment, self.directory.parent, sent, is_ready
         )
         return code, output, without_slow_steps(errors)
 
@@ -111,10 +134,10 @@ def test_a_program_that_lasts_ends_at_a_signal_and_gives_its_leadership_up(
 ) -> None:
     run = Program(program, shared_redis, tmp_path)
     code, output, errors = run.run(sent)
+    assert run.was_signalled, f"it ended before it had its effect; it said {output}{errors}"
     # Python's own end on Ctrl-C is the exception, after every `with` was left.
     interrupted = sent == signal.SIGINT and errors.rstrip().endswith("KeyboardInterrupt")
     assert (code, errors) == (0, "") or (interrupted and code == -sent), (code, errors)
-    assert output, "it said nothing"
     assert run.vacated(), f"it left its leadership behind; it said {output}"
 
 
@@ -125,8 +148,13 @@ def test_a_program_that_names_no_signal_ends_by_itself(
     run = Program(program, shared_redis, tmp_path)
     code, output, errors = run.run(None)
     assert (code, errors) == (0, ""), (output, errors)
-    assert output, "it said nothing"
+    assert run.has_had_effect(), output
     assert run.vacated(), f"it left its leadership behind; it said {output}"
+
+
+def test_every_program_has_an_effect_and_every_effect_a_program() -> None:
+    expected = {row: len(effects) for row, effects in EFFECTS.items()}
+    assert collections.Counter(map(row_of, PROGRAMS)) == expected
 
 
 def test_every_block_is_in_a_language_that_is_looked_at() -> None:

@@ -1,15 +1,22 @@
 """The projects that pages show for the frameworks of Python, made as the page says, and run so.
 
 The files of a section stand in one folder, and each line of its shell blocks is a command. It ends
-by itself, or it leads and ends by the signal of a supervisor; either way its leadership is given
-up.
+by itself, or it leads and ends by the signal of a supervisor; either way it has had its effect, and
+its leadership is given up.
 """
 
+import contextlib
+import http.client
+import json
 import os
 import pathlib
 import shlex
+import signal
+import sqlite3
 import subprocess
 import sys
+from collections.abc import Callable
+from typing import NamedTuple
 
 import pytest
 from conftest import LIMIT, RedisServer, eventually, free_port
@@ -18,29 +25,61 @@ from redis import Redis
 
 PROJECTS = projects()
 COMMANDS = [(name, line) for name, (_, lines) in PROJECTS.items() for line in lines]
-# What a program does once it is past its start, where its library may swallow the signal: it says
-# something, Redis has a key, or a connection rests after a command. Celery's beat is not that
-# delicate.
-SIGNS = {"uvicorn": "collecting", "jobs.py": "in one process", "schedule.py": "dramatiq:default"}
-SIGNS |= {"cron.py": "exec", "gunicorn": "in one worker"}
+# No test waits for a minute.
+SOONER = {'"schedule": 60.0': '"schedule": 0.5', '"* * * * *"': '"* * * * * *"'}
+
+
+class Running(NamedTuple):
+    folder: pathlib.Path
+    client: Redis
+    port: int  # of its web server
+
+    def said(self, words: str) -> bool:
+        return words in (self.folder / "log").read_text()
+
+    def answer(self, method: str, path: str) -> object:
+        """The JSON of a successful response, else None."""
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as connection:
+            connection.request(method, path)
+            response = connection.getresponse()
+            return json.load(response) if response.status == 200 else None
+
+    def is_migrated(self) -> bool:
+        with contextlib.closing(sqlite3.connect(self.folder / "db.sqlite3")) as database:
+            return database.execute("SELECT count(*) FROM auth_permission").fetchone()[0] > 0
+
+
+# What each section's project has to get done, by a word of its command.
+EFFECTS: dict[str, Callable[[Running], object]] = {
+    "celery": lambda it: b"shop.report" in (it.client.lindex("celery", 0) or b""),
+    "uvicorn": lambda it: (
+        it.said("collecting")
+        and it.said("Application startup complete")
+        and it.answer("GET", "/health") == {"job_conflict": None}
+        and it.answer("POST", "/invoices")
+        == {"term": int(it.client.hget("interrex:{web}", "term"))}
+    ),
+    "manage.py": Running.is_migrated,
+    "jobs.py": lambda it: it.said("in one process alone"),
+    "gunicorn": lambda it: it.said("in one worker alone"),
+    "cron.py": lambda it: it.client.llen("rq:queue:default"),
+    "schedule.py": lambda it: it.client.llen("dramatiq:default"),
+}
 
 
 def make(files: dict[str, str], server: RedisServer, folder: pathlib.Path) -> None:
     if "settings.py" in files:
         made = [sys.executable, "-m", "django", "startproject", "shop", str(folder)]
         subprocess.run(made, check=True)
-        (folder / "shop/settings.py").rename(folder / "settings.py")
+        settings = (folder / "shop/settings.py").rename(folder / "settings.py")
+        settings.write_text(settings.read_text().replace(".parent.parent", ".parent"))
         manage = folder / "manage.py"
         manage.write_text(manage.read_text().replace("shop.settings", "settings"))
     for name, text in files.items():
+        for old, new in {"redis://localhost": server.url, **SOONER}.items():
+            text = text.replace(old, new)
         with (folder / name).open("a") as file:
-            file.write(text.replace("redis://localhost", server.url))
-
-
-def works(server: RedisServer, said: str, sign: str) -> bool:
-    with Redis(port=server.port) as client:
-        rests = any(of["cmd"] == sign and of["idle"] != "0" for of in client.client_list())
-        return rests or sign in said or any(client.scan_iter(f"{sign}*"))
+            file.write(text)
 
 
 def leaders(server: RedisServer) -> list[bytes]:
@@ -52,6 +91,8 @@ def leaders(server: RedisServer) -> list[bytes]:
 
 @pytest.mark.parametrize(("name", "line"), COMMANDS, ids=[line for _, line in COMMANDS])
 def test_a_project_of_a_page(name, line, shared_redis, tmp_path):
+    effect = next((effect for word, effect in EFFECTS.items() if word in line.split()), None)
+    assert effect, f"{name}: add its effect to EFFECTS"
     shared_redis.call("FLUSHALL")
     make(PROJECTS[name][0], shared_redis, tmp_path)
     command, *arguments = shlex.split(line)
@@ -65,16 +106,20 @@ def test_a_project_of_a_page(name, line, shared_redis, tmp_path):
         env={**os.environ, "PYTHONUNBUFFERED": "1", "HOME": str(tmp_path), **servers},
         stdout=log.open("w"),
         stderr=subprocess.STDOUT,
+        start_new_session=True,
     )
+    running = Running(tmp_path, Redis(port=shared_redis.port), port)
     try:
         eventually(lambda: any(leaders(shared_redis)) or process.poll() is not None)
         if "manage.py" not in line:  # that ends by itself
-            sign = next((sign for word, sign in SIGNS.items() if word in line), "")
-            eventually(lambda: works(shared_redis, log.read_text(), sign))
+            eventually(lambda: effect(running))
             process.terminate()
         assert process.wait(LIMIT) == 0, log.read_text()
+        assert "manage.py" not in line or effect(running)
     finally:
-        process.kill()
+        with contextlib.suppress(ProcessLookupError):  # with its workers
+            os.killpg(process.pid, signal.SIGKILL)
+        running.client.close()
     assert "Traceback" not in log.read_text(), log.read_text()
     # A scheduler's job ledger has a record of its own, which is given up as well.
     with Redis(port=shared_redis.port) as client:

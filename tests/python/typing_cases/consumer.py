@@ -137,3 +137,15 @@ async def ticks(blocking: Election, awaited: aio.Election) -> None:
     assert_type((await awaited.jobs())[0].duration, float | None)
     blocking.reset_job("report")
     await awaited.reset_job("count")
+    assert_type(blocking.run_once("report", 2, report, overlap="skip"), interrex.Ran[str] | None)
+    assert_type(awaited.job_conflict, str | None)
+
+
+async def locks(blocking: Election, awaited: aio.Election) -> None:
+    with blocking.lock("export") as lock:
+        assert_type(lock, Leadership)
+    async with awaited.lock("export", timeout=None) as awaited_lock:
+        assert_type(awaited_lock, aio.Leadership)
+    if work := interrex.current():
+        assert_type(work.leadership.token, Token)
+        assert_type(work.tick, int | None)

@@ -1,5 +1,7 @@
 /** The module on a real PostgreSQL: boot before the server, a shutdown that hands over, a table of one's own. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Injectable } from '@nestjs/common';
 import {
   getElectionToken,
@@ -10,10 +12,11 @@ import {
   OnElected,
 } from '@interrex/nestjs';
 import { getDataSourceToken, TypeOrmModule } from '@nestjs/typeorm';
-import { type Defeat, schema } from 'interrex';
+import { current, type Defeat, schema } from 'interrex';
 import { FencedError, print, refusal, sql } from 'interrex/fence';
 import type { TestElection } from 'interrex/testing';
 import type { DataSource } from 'typeorm';
+import { ScriptTarget, transpile } from 'typescript';
 import {
   boot,
   bootWith,
@@ -85,7 +88,37 @@ describe('with PostgreSQL', () => {
     await booted.get(LeaderElectionService).whenLeader();
   });
 
-  // As docs/nestjs.md has it.
+  it("the manual's fenced transaction writes, but not after a later leader", async () => {
+    await server.say('CREATE DATABASE manual');
+    const page = readFileSync(join(__dirname, '../../docs/nestjs.md'), 'utf8');
+    const source = /^class Invoices [^`]+/m.exec(page)![0];
+    const code = transpile(source, { target: ScriptTarget.ES2022, experimentalDecorators: true });
+    const define = new Function('LeaderOnly', 'current', 'print', `${code}; return Invoices`);
+    const Invoices = define(LeaderOnly, current, print) as new () => { send(): Promise<void> };
+    const app = await boot({
+      imports: [
+        LeaderElectionTestingModule.forRoot({ leads: true }),
+        TypeOrmModule.forRoot({ type: 'postgres', url: server.url.replace(/postgres$/, 'manual') }),
+      ],
+      providers: [Invoices],
+    });
+    const database = app.get<DataSource>(getDataSourceToken());
+    await database.query(`${sql.postgres}; CREATE TABLE invoices (number integer)`);
+    const election = app.get<TestElection>(getElectionToken());
+    const invoices = app.get(Invoices);
+    // The first call is held up until a later leader has written.
+    const transaction = async (work: () => Promise<void>) => {
+      Object.assign(invoices, { database });
+      await election.depose();
+      await election.elect();
+      await invoices.send();
+      await database.transaction(work);
+    };
+    Object.assign(invoices, { database: { transaction } });
+    await assert.rejects(invoices.send(), (error) => refusal(error) instanceof FencedError);
+    assert.deepEqual(await database.query('SELECT number FROM invoices'), [{ number: 1 }]);
+  });
+
   it('a transaction of TypeORM is over before a later leader writes, or leaves nothing', async () => {
     await server.say(`${sql.postgres}; CREATE TABLE invoices (number integer)`);
     const app = await boot({

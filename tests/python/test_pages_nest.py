@@ -2,7 +2,7 @@
 
 An application of a page is the TypeScript of one of its sections. Each has to compile, on every
 Nest, with the tsconfig.json that @nestjs/schematics puts into a new project; one that has a main.ts
-is run, and has to end on a signal.
+is run, and has to end on a signal. Each has to do its work too: tests/nest-apps/effects.mjs.
 """
 
 import json
@@ -77,9 +77,12 @@ class Nest:
         ]
         return subprocess.run([*command, *options], capture_output=True, text=True).stdout
 
+    def compiled(self, name: str) -> pathlib.Path:
+        (folder,) = (self.folder / ".test/dist").glob(f"**/{slug(name)}")
+        return folder
+
     def program(self, name: str, file: str = "main.js") -> list[str]:
-        (main,) = (self.folder / ".test/dist").glob(f"**/{slug(name)}/{file}")
-        return ["node", str(main)]
+        return ["node", str(self.compiled(name) / file)]
 
 
 def slug(name: str) -> str:
@@ -143,6 +146,27 @@ def test_an_application_ends_at_a_signal_and_gives_its_leadership_up(
     assert code in (0, -sent), output
     assert session() == "$0", output
     assert "no longer the leader: stopped" in output
+
+
+@pytest.mark.parametrize("name", [name for name in APPLICATIONS if name not in dict(TESTS)])
+def test_an_application_does_its_work(
+    nest: Nest, name: str, shared_redis: RedisServer, tmp_path: pathlib.Path
+) -> None:
+    shared_redis.call("FLUSHALL")
+    for file in nest.compiled(name).glob("*.js"):
+        text = file.read_text("utf-8")
+        file.write_text(text.replace("'redis://localhost'", "process.env.REDIS_URL"), "utf-8")
+    # There it finds this Nest.
+    effects = shutil.copy(ROOT / "tests/nest-apps/effects.mjs", nest.folder / ".test")
+    done = subprocess.run(
+        ["node", effects, name, nest.compiled(name)],
+        cwd=tmp_path,
+        env={**os.environ, "REDIS_URL": shared_redis.url},
+        capture_output=True,
+        text=True,
+        timeout=90,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize(("name", "file"), TESTS)

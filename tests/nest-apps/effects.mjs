@@ -1,0 +1,170 @@
+// Boots one compiled Nest application of the pages, and checks that its work gets done: effects.mjs NAME FOLDER.
+// An application that has no entry here fails, so that a new example gets one.
+import 'reflect-metadata';
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { getQueueToken } from '@nestjs/bullmq';
+import { Module } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
+import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
+import { getPartitionsToken, LeaderElectionModule, LeaderElectionService } from '@interrex/nestjs';
+import { Election } from 'interrex';
+
+const [name, folder] = process.argv.slice(2);
+const EACH_SECOND = '* * * * * *';
+const LIMIT_MS = 60_000; // for a machine under load; nothing is measured
+const place = { name: 'billing', url: process.env.REDIS_URL };
+
+const printed = [];
+console.log = (...words) => printed.push(words.join(' '));
+const errors = [];
+const logger = { log() {}, warn() {}, error: (error) => errors.push(error) };
+
+async function until(check) {
+  const signal = AbortSignal.timeout(LIMIT_MS);
+  while (!(await check())) {
+    assert.ok(!signal.aborted, `never true: ${check}\n${[...printed, ...errors].join('\n')}`);
+    await sleep(10);
+  }
+}
+
+function load(file = readdirSync(folder).find((name) => name.endsWith('.js'))) {
+  return import(pathToFileURL(`${folder}/${file}`));
+}
+
+let app;
+let service;
+
+async function boot(module) {
+  app = await NestFactory.create(module, { logger, abortOnError: false });
+  await app.listen(0, '127.0.0.1');
+  service = app.get(LeaderElectionService);
+  await service.whenLeader();
+}
+
+/** For an example that shows only a part of an application. */
+function bootWith({ imports = [], providers = [] }) {
+  class Root {}
+  const roots = [ScheduleModule.forRoot(), LeaderElectionModule.forRoot(place)];
+  Module({ imports: [...roots, ...imports], providers })(Root);
+  return boot(Root);
+}
+
+/** Makes every cron job due each second, and waits until each has finished a tick. */
+async function runJobs() {
+  const timers = [...app.get(SchedulerRegistry).getCronJobs().values()];
+  for (const timer of timers) timer.setTime(new timer.cronTime.constructor(EACH_SECOND));
+  const isDone = ({ outcome }) => outcome === 'done';
+  await until(async () => (await service.jobs()).filter(isDone).length === timers.length);
+}
+
+async function addsJobs() {
+  await boot((await load('app.module.js')).AppModule);
+  const queue = app.get(getQueueToken('invoices'));
+  await until(async () => (await queue.getWaitingCount()) >= 2);
+  assert.equal((await queue.getWaiting())[0].name, 'invoice');
+}
+
+const get = async (path, headers) => fetch(`${await app.getUrl()}/${path}`, { headers });
+
+const EFFECTS = {
+  'README.md: NestJS: one producer for a queue': addsJobs,
+  'docs/bull.md: In NestJS': addsJobs,
+
+  async 'docs/nestjs.md: NestJS'() {
+    const { Billing } = await load('billing.js');
+    const due = ['a', 'b', 'c'];
+    Billing.prototype.due = async () => due.splice(0);
+    await boot((await load('app.module.js')).AppModule);
+    await runJobs();
+    assert.deepEqual(printed, [
+      `leading, term ${service.term}`,
+      'charging a',
+      'charging b',
+      'charging c',
+    ]);
+
+    // A run that loses its leadership charges no further account.
+    const charged = [];
+    Billing.prototype.charge = async (account) => {
+      charged.push(account);
+      await service.election.stop();
+    };
+    due.push('d', 'e');
+    await until(() => errors.length > 0);
+    assert.deepEqual([charged, errors.pop().code], [['d'], 'NOT_LEADER']);
+  },
+
+  async 'docs/nestjs.md: Configuring the module'() {
+    await boot((await load()).AppModule);
+    const observer = new Election({ ...place, candidate: false });
+    await observer.start();
+    await until(() => observer.leader?.id === service.id);
+    await observer.stop();
+  },
+
+  async 'docs/nestjs.md: Partitions'() {
+    await bootWith({ imports: [(await load()).ImportsModule] });
+    const group = app.get(getPartitionsToken('imports'));
+    await until(() => group.owned().length === 64);
+    await until(() => group.partitions.every((partition) => group.election(partition).value >= 2));
+  },
+
+  async 'docs/nestjs.md: Health checks'() {
+    await bootWith({ imports: [(await load()).HealthModule] });
+    const { status, role } = (await (await get('health')).json()).info.election;
+    assert.deepEqual([status, role], ['up', 'leader']);
+  },
+
+  async 'docs/status.md: NestJS'() {
+    await boot((await load()).AppModule);
+    assert.match(await (await get('ops/leader')).text(), /<html/);
+    let state = '';
+    const { body } = await get('ops/leader', { accept: 'text/event-stream' });
+    for await (const text of body.pipeThrough(new TextDecoderStream())) {
+      if ((state += text).includes('"billing"')) break;
+    }
+    assert.match(state, /"name":"billing"/);
+  },
+
+  async 'docs/cron.md: NestJS'() {
+    await bootWith({ providers: [(await load()).Reports] });
+    await runJobs();
+    const jobs = new Set(printed.map((line) => line.split(' ', 2)[1]));
+    assert.deepEqual([...jobs].sort(), ['five', 'night']);
+  },
+
+  async 'docs/cron.md: A long job'() {
+    writeFileSync('orders.csv', '1,ada\n');
+    await bootWith({ providers: [(await load()).Export] });
+    await runJobs();
+    const [first] = readdirSync('.').sort();
+    assert.match(first, /^orders-\d+000\.csv$/);
+    assert.equal(readFileSync(first, 'utf8'), '1,ada\n');
+  },
+
+  async 'docs/cron.md: Schedules made at run time'() {
+    const { Digests, DigestsModule } = await load();
+    await bootWith({ imports: [DigestsModule] });
+    const scheduled = async () =>
+      (await service.jobs()).filter(({ next }) => next).map(({ job }) => job);
+    await until(async () => String(await scheduled()) === 'digest:ada');
+    Digests.prototype.rows = async () => new Map([['digest:bob', EACH_SECOND]]);
+    await app.get(Digests).load();
+    await until(() => printed.includes('sending digest:bob'));
+    await until(async () => String(await scheduled()) === 'digest:bob');
+  },
+
+  async 'nestjs-module/README.md: @interrex/nestjs'() {
+    await boot((await load()).AppModule);
+    await runJobs();
+    assert.equal((await service.jobs())[0].job, 'Billing.invoices');
+  },
+};
+
+assert.ok(name in EFFECTS, `add what "${name}" must do to tests/nest-apps/effects.mjs`);
+await EFFECTS[name]();
+assert.deepEqual(errors, []);
+await app.close();

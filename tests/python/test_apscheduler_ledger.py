@@ -534,5 +534,12 @@ def test_a_scheduler_that_is_gated_twice_runs_each_time_once(member, name):
     one.scheduler.add_job(nothing, id="report", **EVERY_STEP)
     one.runs(4)
     assert is_unbroken(one.times())
-    with pytest.raises(ValueError, match="already gated"):
-        gate(gated(), Election(name, url="memory:"))
+
+
+def test_a_scheduler_that_two_elections_gate_runs_while_both_lead(member, name):
+    with Election(f"{name}-other", url="memory:", **LASTING) as other:
+        eventually(other.is_leader)
+        one = leading(member(scheduler=lambda **given: gate(BackgroundScheduler(**given), other)))
+        one.scheduler.add_job(nothing, id="report", **EVERY_STEP)
+        one.runs(4)
+        assert is_unbroken(one.times())

@@ -12,7 +12,7 @@ import math
 import re
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
-from typing import Literal, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple, TypeVar
 
 from interrex._errors import ConfigError, InterrexError
 from interrex._life import Life
@@ -64,9 +64,7 @@ class Outcome(enum.IntEnum):
     INTERRUPTED = 4
 
 
-class JobRecord(NamedTuple):
-    """A job's last run. Ticks and points in time are Unix milliseconds; ``duration`` is seconds."""
-
+class _JobFields(NamedTuple):
     job: str
     tick: int | None
     outcome: Literal["none", "running", "done", "failed", "interrupted"]
@@ -77,6 +75,14 @@ class JobRecord(NamedTuple):
     since: int | None
     next: int | None
     schedule: str | None
+
+
+class JobRecord(_JobFields):
+    """A job's last run. Ticks and points in time are Unix milliseconds; ``duration`` is seconds.
+
+    The two attributes about skips are not part of the tuple, which programs may unpack.
+    """
+
     skipped_tick: int | None = None
     """The last tick that was skipped because the job was still running."""
     skips: int = 0
@@ -84,15 +90,17 @@ class JobRecord(NamedTuple):
 
 def records(life: Life) -> list[JobRecord]:
     """Return the ledger as last received."""
-    return [
-        JobRecord(
-            **{key: row[key] for key in JobRecord._fields if key in row},
-            started_at=row["startedAt"],
-            skipped_tick=row["skippedTick"],
-            duration=None if row["durationMs"] is None else row["durationMs"] / 1000,
-        )
-        for row in json.loads(life.handle.jobs())
-    ]
+    return [_record_of(row) for row in json.loads(life.handle.jobs())]
+
+
+def _record_of(row: dict[str, Any]) -> JobRecord:
+    record = JobRecord(
+        **{key: row[key] for key in JobRecord._fields if key in row},
+        started_at=row["startedAt"],
+        duration=None if row["durationMs"] is None else row["durationMs"] / 1000,
+    )
+    record.skipped_tick, record.skips = row["skippedTick"], row["skips"]
+    return record
 
 
 def fit(text: str) -> str:

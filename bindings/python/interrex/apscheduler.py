@@ -72,17 +72,10 @@ def gate(scheduler: Scheduler, election: BaseElection) -> Scheduler:
     TypeError
         The scheduler runs jobs in separate processes, which cannot check leadership. Its
         ``add_executor`` and ``configure`` refuse a process pool in the same way from now on.
-    ValueError
-        The scheduler is gated by another election.
     """
     made: Any = scheduler
-    if known := getattr(made, "_interrex_election", None):
-        if known is election:
-            return scheduler
-        raise ValueError(
-            f"the scheduler is already gated by the election {known.name!r}, and would run jobs "
-            "only while both lead: gate it once, or use one scheduler for each election"
-        )
+    if getattr(made, "_interrex_election", None) is election:
+        return scheduler
     if made.running:
         raise RuntimeError(
             "gate a scheduler before it is started: its jobs are already running on every instance"

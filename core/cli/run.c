@@ -161,7 +161,7 @@ static void look_for_life(cli_runner *r, int64_t now_ns)
     } else if (now_ns >= r->look_ns) {
         const int every_ms = cli_is_unhurried(r->arguments) ? LOOK_UNHURRIED_MS : LOOK_MS;
         r->look_ns = now_ns + every_ms * MILLISECOND_NS;
-        irx__state_look(r->election);
+        irx__state_look_again(r->election);
     }
 }
 

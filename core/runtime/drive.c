@@ -32,6 +32,7 @@ static void submit(irx_election *e, const irx_op *op, int64_t now_ns)
     e->last_op.departures = e->departures;
     e->last_op.beat_only = op->beat_only;
     e->last_op.sent_ns = now_ns;
+    atomic_store(&e->is_asking, true);
     e->seat.front_suffices = irx__roster_takes_front(e);
     irx__count(&e->counters.operations);
     if (op->kind == IRX_OP_JOIN) {
@@ -183,6 +184,7 @@ static void measure(irx_election *e, const irx_result *result)
     if (result->id != e->last_op.id) {
         return;
     }
+    atomic_store(&e->is_asking, false);
     int64_t took_ns = irx__clock_boot_ns() - e->last_op.sent_ns;
     atomic_store_explicit(&e->counters.last_round_trip_ns, took_ns, memory_order_relaxed);
     atomic_fetch_add_explicit(&e->counters.round_trips_ns, (uint64_t)took_ns, memory_order_relaxed);

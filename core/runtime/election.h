@@ -77,6 +77,7 @@ struct irx_election {
     _Atomic(struct irx__grouping *) grouping; /* null: it is no group of partitions */
     _Atomic bool sees_life;  /* a holder other than this member has renewed, released or claimed */
     _Atomic bool wants_list; /* the application has needed the whole member table */
+    _Atomic bool is_asking;  /* the last operation has no result yet */
     _Atomic bool look_asked; /* the record is to be read now */
 
     /* fixed since open */

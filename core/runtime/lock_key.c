@@ -224,7 +224,7 @@ static void look_for_life(irx__lock_key *key, int64_t now_ns)
     if (now_ns >= key->look_at_ns) {
         key->look_at_ns = now_ns + key->election->options.heartbeat_ns / LOOKS_PER_HEARTBEAT;
         if (!irx_id_none(key->election->holder)) {
-            irx__state_look(key->election);
+            irx__state_look_again(key->election);
         }
     }
     wake_by(key->locks, key->look_at_ns);

@@ -186,6 +186,13 @@ void irx__state_look(irx_election *election)
     irx__loop_poke(election->loop, election);
 }
 
+void irx__state_look_again(irx_election *election)
+{
+    if (!atomic_load(&election->is_asking)) {
+        irx__state_look(election);
+    }
+}
+
 bool irx__state_sees_life(const irx_election *election)
 {
     return atomic_load(&election->sees_life);

@@ -21,6 +21,9 @@ void irx__state_ask_once(irx_election *election);
 
 /* Has the record read now, instead of at the next poll. */
 void irx__state_look(irx_election *election);
+/* The same for a caller that keeps asking, unless an answer is under way. A read goes before a claim, so
+ * asking more often than the store answers would keep the member from ever claiming. */
+void irx__state_look_again(irx_election *election);
 /* Has another holder of the record renewed or released it, or taken it over, since it was first read? */
 bool irx__state_sees_life(const irx_election *election);
 /* On the loop thread: likewise, or where the kernel holds the record, does its holder have a row? */

@@ -2,6 +2,7 @@
 #include "cmocka_all.h"
 #include "handles.h"
 #include "postgres_server.h"
+#include "proxy.h"
 #include "redis_server.h"
 
 #include <signal.h>
@@ -159,6 +160,27 @@ static void and_one_that_is_frozen_for_good(void **state)
     irx_election_close(e);
 }
 
+/* The round trip is longer than the interval at which a waiter looks for the holder's renewals. */
+static void and_does_so_through_a_distant_store(void **state)
+{
+    (void)state;
+    char url[64];
+    proxy *distance = proxy_start(redis_server_port(redis));
+    snprintf(url, sizeof url, "redis://127.0.0.1:%d", proxy_port(distance));
+    irx_election *e = open_election(url, "billing", "candidate", "false", NULL);
+    assert_int_equal(irx_election_start(e), 0);
+    expect_event(e, IRX_STARTED);
+    end(holder("distant", "1500"));
+    proxy_delay(distance, 60);
+    const irx_lock lock = ask(e, "distant", 0);
+    assert_true(answer(e, lock) > 0);
+    proxy_delay(distance, 0);
+    release(e, lock);
+    irx_election_close(e);
+    proxy_stop(distance);
+    redis_server_say(redis, "FLUSHALL");
+}
+
 static void a_holder_that_is_cut_off_hears_of_its_loss(void **state)
 {
     (void)state;
@@ -286,6 +308,7 @@ int main(int count, char **arguments)
         cmocka_unit_test(a_key_has_one_holder_and_each_a_higher_term),
         cmocka_unit_test(a_caller_that_does_not_wait_replaces_a_dead_holder),
         cmocka_unit_test(and_one_that_is_frozen_for_good),
+        cmocka_unit_test(and_does_so_through_a_distant_store),
         cmocka_unit_test(a_holder_that_is_cut_off_hears_of_its_loss),
         cmocka_unit_test(a_stop_fails_the_waiters_and_a_close_releases),
         cmocka_unit_test(keys_of_any_shape_stay_apart),

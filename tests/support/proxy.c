@@ -21,6 +21,7 @@ struct proxy {
     int port;
     atomic_int to_port;
     atomic_bool silent;
+    atomic_int delay_ms;
     atomic_uint connections;
     atomic_uint pieces;
     struct {
@@ -84,6 +85,7 @@ static bool forward(proxy *p, int from, int to, bool of_client)
     }
     if (of_client) {
         atomic_fetch_add(&p->pieces, 1);
+        poll(NULL, 0, atomic_load(&p->delay_ms));
     }
     if (atomic_load(&p->silent) || to < 0) {
         return true;
@@ -183,6 +185,11 @@ void proxy_redirect(proxy *p, int to_port)
 void proxy_silence(proxy *p, bool silent)
 {
     atomic_store(&p->silent, silent);
+}
+
+void proxy_delay(proxy *p, int ms)
+{
+    atomic_store(&p->delay_ms, ms);
 }
 
 unsigned proxy_connections(const proxy *p)

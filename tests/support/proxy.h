@@ -15,6 +15,8 @@ void proxy_redirect(proxy *proxy, int to_port);
 /* Connections made while silent are accepted and not forwarded. What was thrown away stays lost, so
  * connections of before are of no use after; new ones are. */
 void proxy_silence(proxy *proxy, bool silent);
+/* Each piece that a client sends holds up the proxy for that long. */
+void proxy_delay(proxy *proxy, int ms);
 unsigned proxy_connections(const proxy *proxy); /* accepted so far */
 unsigned proxy_pieces(const proxy *proxy); /* pieces that clients sent, as they arrived, so far */
 void proxy_stop(proxy *proxy);

@@ -26,12 +26,13 @@ void irx__job_takeover_facts(irx_election *e, irx__tick_facts *facts)
                            !atomic_load(&e->snapshot.stalled) &&
                            irx__session_is_marked(e->leader.session);
     facts->leader_lives = facts->asks_once && irx__state_holder_lives(e);
-    for (size_t i = 0; facts->leads && !facts->has_elder && i < e->roster.count; i++) {
+    const bool matters = facts->leads || facts->may_take_over;
+    for (size_t i = 0; matters && !facts->has_elder && i < e->roster.count; i++) {
         const irx_member *row = &e->roster.members[i];
         if (irx_id_equal(row->session, e->session)) {
             break;
         }
-        facts->has_elder = row->candidate;
+        facts->has_elder = row->candidate && !irx_id_equal(row->session, e->leader.session);
     }
 }
 

@@ -93,7 +93,7 @@ bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call)
         !leaves_gap(&call->once, &job->record, facts->wall_ms) || IRX__LEFT_OUT(TICK_HOLD_BACK)) {
         return false;
     }
-    /* The standby asks for the leadership by `leaves_ms` at the latest. */
+    /* The oldest standby asks for the leadership by `leaves_ms` at the latest. */
     const int64_t asked_ms = call->leaves_ms + facts->patience_ms / 4;
     const int64_t latest_ms = call->deadline_ms - call->once.grace_ms / 2;
     const int64_t until_ms = asked_ms < latest_ms ? asked_ms : latest_ms;
@@ -119,8 +119,10 @@ void irx__scheduled_wait(irx__ticks *ticks, const irx__call *call)
     if (!facts->may_take_over || call->once.mode != IRX_ONCE_RUN || !leader_lacks(ticks, job)) {
         return;
     }
-    if (facts->now_ms < call->leaves_ms) {
-        irx__ticks_wake_by(ticks, call->leaves_ms);
+    /* The oldest standby goes first. A younger one might hold its ticks back for it in turn. */
+    const int64_t asks_ms = call->leaves_ms + (facts->has_elder ? facts->patience_ms / 8 : 0);
+    if (facts->now_ms < asks_ms) {
+        irx__ticks_wake_by(ticks, asks_ms);
         return;
     }
     ticks->has_stranded = true;

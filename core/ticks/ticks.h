@@ -59,7 +59,7 @@ typedef struct irx__tick_facts {
     int64_t patience_ms;   /* how long a call waits for a silent leader */
     bool leader_lives;     /* another member leads, and was seen to renew */
     bool may_take_over; /* this member could lead instead, and that leader records what it runs */
-    bool has_elder;     /* this member leads, and another candidate joined before it */
+    bool has_elder;     /* a candidate that does not lead joined before this member */
     bool asks_once;     /* this member leaves after one tick, as the command does */
     bool is_stopping;
     bool is_closing; /* runs in progress will never be ended */

@@ -72,7 +72,7 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     return this.election.whenCaughtUp(options);
   }
 
-  /** Everyone who takes part, with what each says of itself. */
+  /** Everyone who takes part, with what each says of itself. On Redis, the first call can block for a third of `timeout`. */
   members(): ReturnType<Election<Meta>['members']> {
     return this.election.members();
   }

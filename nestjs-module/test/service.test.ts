@@ -74,6 +74,7 @@ describe('LeaderElectionService', () => {
       lead: [(it) => it.lead(() => 'ran'), 'ran'],
       tryLead: [(it) => it.tryLead(() => 'ran'), null],
       runOnce: [(it) => it.runOnce('job', 1, () => 'ran'), { value: 'ran' }],
+      withLock: [(it) => it.withLock('key', () => 'ran'), { value: 'ran' }],
       jobs: [(it) => it.jobs(), []],
       resetJob: [(it) => it.resetJob('job'), undefined],
       resign: [(it) => it.resign(), NOT_LEADER],

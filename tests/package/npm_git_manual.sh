@@ -25,6 +25,7 @@ cd "$work/nest" || exit 1
 mapfile -t nest < <(node -p 'const { devDependencies: pins } = require(process.argv[1]);
     ["@nestjs/common", "@nestjs/core"].map((name) => name + "@" + pins[name]).join("\n")' "$root/nestjs-module/package.json")
 claim 'a Nest application' npm install "${nest[@]}"
+# shellcheck disable=SC2016 # the inner shell expands them
 claim 'npm ci and npm pack in a clone' env REPOSITORY="file://$work/repository" bash -ec '
     git clone "$REPOSITORY" ../interrex
     (cd ../interrex && npm ci && npm pack . ./nestjs-module --pack-destination "$OLDPWD")

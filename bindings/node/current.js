@@ -96,8 +96,18 @@ function heldLocks(owner, key) {
 // For @interrex/nestjs, which starts some work itself. It returns what `fn` returns.
 Object.defineProperty(current, Symbol.for('interrex.enter'), {
   /** @param {CurrentWork} work @param {() => unknown} fn */
-  value: (work, fn) =>
-    store.run({ work, outer: openFrames(), isOpen: false, mayKnowOfLoss: false }, fn),
+  value(work, fn) {
+    const { leadership } = work;
+    const frame = { work, outer: openFrames(), leadership, isOpen: true, mayKnowOfLoss: false };
+    const close = () => void (frame.isOpen = false);
+    let result;
+    try {
+      return (result = store.run(frame, fn));
+    } finally {
+      if (result instanceof Promise) result.then(close, close);
+      else close();
+    }
+  },
 });
 
 module.exports = { current, frameOf, heldLocks, noteAwareness, reserveFrame, runIn };

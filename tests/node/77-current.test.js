@@ -62,3 +62,17 @@ it('another copy of the package sees the same work', async (t) => {
   const other = copy().current;
   assert.deepEqual(await election.runOnce('job', 7, () => other().tick), { value: 7 });
 });
+
+it('work that the NestJS module starts goes on in leader work that it calls, until it ends', async (t) => {
+  const election = await leader(t);
+  const leadership = await election.whenLeader();
+  const enter = current[Symbol.for('interrex.enter')];
+  const tick = async () => (await election.tryLead(deep)).value.tick;
+  let later;
+  const running = enter({ leadership, signal: leadership.signal, tick: 7 }, async () => {
+    await sleep(1);
+    later = running.then(tick);
+    return tick();
+  });
+  assert.deepEqual([await running, await later], [7, undefined]);
+});

@@ -73,6 +73,19 @@ static void a_lock_that_never_comes_is_named_in_the_timeout(void **state)
                 !f.lock_cookie);
 }
 
+/* A new request would begin the wait for a silent holder anew, and ticks may expire faster than that. */
+static void the_request_for_the_lock_outlasts_the_tick_that_made_it(void **state)
+{
+    (void)state;
+    f.lock = IRX__LOCK_PENDING;
+    const request *first = ASK_AS(SKIP, .tick = 1, .grace_ms = 500);
+    const request *second = ASK_AS(SKIP, .tick = 2, .grace_ms = 1000);
+    pass_time(500);
+    assert_true(!first->is_open && f.lock_cookie && f.lock_requests == 1);
+    set_lock(IRX__LOCK_HELD);
+    assert_true(has_started(second, 1) && f.lock_requests == 1);
+}
+
 static void a_refused_lock_fails_skip_and_wait(void **state)
 {
     (void)state;
@@ -311,6 +324,7 @@ int run_overlap_cases(void)
         CASE(a_run_does_not_start_if_its_lock_lapsed_during_the_write),
         CASE(a_lock_that_could_not_be_requested_is_requested_again),
         CASE(a_lock_that_never_comes_is_named_in_the_timeout),
+        CASE(the_request_for_the_lock_outlasts_the_tick_that_made_it),
         CASE(a_refused_lock_fails_skip_and_wait),
         CASE(other_policies_warn_once_and_ask_again_after_ten_minutes),
         CASE(ticks_during_a_run_are_recorded_as_skipped_with_one_warning_per_run),

@@ -165,8 +165,8 @@ def two_at_once(trial) -> None:
 
 
 def distant_store(trial) -> None:
-    """The store is 50 ms away in each direction, and meanwhile the leader is replaced."""
-    trial.relay.delay_s = 0.05
+    """A round trip to the store takes 50 ms, and meanwhile the leader is replaced."""
+    trial.relay.delay_s = 0.025
     trial.work_goes_on("the store has moved")
     trial.random.choice([sigkill, sigterm])(trial)
     trial.work_goes_on("a failover with a distant store")

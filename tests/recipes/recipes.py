@@ -228,8 +228,8 @@ _CRONTAB = {"jobs": 6, "skew_s": 0.2}
 # Every instance of these asks for every tick. A decorator's schedule cannot be late.
 _ASKS = {"lossless": LOSSLESS}
 _NEST = {"lossless": [fault for fault in LOSSLESS if fault is not late_schedule]}
-_SKIPS = {"count": counts.long_runs, "skips": True}
-_WAITS = {"count": counts.long_runs}
+_WAITS = {"count": counts.long_runs, "jobs": 5}
+_SKIPS = {**_WAITS, "skips": True}
 RECIPES = [
     Recipe("runOnce, Node.js", once_node, **_ASKS),
     Recipe("runOnce, Node.js, retry", _with(once_node, retry=True), retry=True, **_ASKS),
@@ -274,10 +274,9 @@ LONG_RECIPES = [
     Recipe(
         "long run --tick --overlap skip",
         _with(crontab, option="--overlap skip"),
-        **_SKIPS,
-        **{**_CRONTAB, "jobs": 2},
+        **_SKIPS | _CRONTAB | {"jobs": 2},
         lossless=[stays_frozen, two_at_once, distant_store],
     ),
 ]
 NAIVE = Recipe("naive isLeader()", _with(once_node, naive=True))
-OVERLAPPING = Recipe("overlap: 'allow'", _with(once_node, overlap="allow"), counts.long_runs)
+OVERLAPPING = Recipe("overlap: 'allow'", _with(once_node, overlap="allow"), **_WAITS)

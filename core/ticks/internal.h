@@ -42,8 +42,9 @@ typedef struct irx__call {
     int64_t duration_ms;
     irx_job_outcome outcome;
     int64_t deadline_ms;
-    uint64_t leader_term; /* under which it was last judged */
-    int64_t leaves_ms;    /* when it stops waiting for that leader to open the ledger */
+    uint64_t leader_term;    /* under which it was last judged */
+    uint64_t held_back_term; /* the leadership in which it waited for an older candidate; 0: none */
+    int64_t leaves_ms;       /* when it stops waiting for that leader to open the ledger */
     char schedule[];
 } irx__call;
 

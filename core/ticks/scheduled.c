@@ -93,6 +93,11 @@ bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call)
         !leaves_gap(&call->once, &job->record, facts->wall_ms) || IRX__LEFT_OUT(TICK_HOLD_BACK)) {
         return false;
     }
+    /* The older candidate has had its chance. It may be frozen, or lack the job. */
+    if (call->held_back_term > 0 && call->held_back_term != facts->token.term) {
+        return false;
+    }
+    call->held_back_term = facts->token.term;
     /* The oldest standby asks for the leadership by `leaves_ms` at the latest. */
     const int64_t asked_ms = call->leaves_ms + facts->patience_ms / 4;
     const int64_t latest_ms = call->deadline_ms - call->once.grace_ms / 2;

@@ -258,6 +258,20 @@ static void a_first_tick_leaves_an_older_candidate_time_for_earlier_ones(void **
     assert_int_equal(hold_back_ms(page, (irx_once){.tick = NOW, .next = NOW + 1000}), 0);
 }
 
+/* The older candidate may be frozen, or lack the job. The others would then hold back in turn. */
+static void a_tick_is_held_back_in_one_leadership_only(void **state)
+{
+    (void)state;
+    set_page("{'a':{'dueMs':1799999999000,'outcome':'done','tick':1,'term':4}}");
+    f.facts.has_elder = true;
+    const request *r = ASK(.tick = NOW, .next = NOW + 1000);
+    pass_time(PATIENCE_MS);
+    assert_true(r->is_open);
+    follow(TERM + 1);
+    lead(TERM + 2);
+    assert_true(has_started(r, 1));
+}
+
 static void without_a_next_tick_the_gap_is_measured_by_the_last_interval(void **state)
 {
     (void)state;
@@ -331,6 +345,7 @@ int run_takeover_cases(void)
         CASE(a_job_without_a_schedule_is_expected_again_for_ten_minutes),
         CASE(a_leader_s_job_counts_while_it_is_expected_again),
         CASE(a_first_tick_leaves_an_older_candidate_time_for_earlier_ones),
+        CASE(a_tick_is_held_back_in_one_leadership_only),
         CASE(without_a_next_tick_the_gap_is_measured_by_the_last_interval),
         CASE(an_announcement_does_not_give_up_a_tick_that_a_standby_may_have),
         CASE(a_job_without_a_record_is_forgotten_with_the_leader_that_lacked_it),

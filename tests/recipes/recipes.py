@@ -51,6 +51,7 @@ class Recipe:
     jobs: int = 10
     skew_s: float = 2.5
     skips: bool = False  # the ticks that fall due during a run
+    drops: bool = False  # by its page, the ticks that fall due while an earlier one waits
     lossless: Sequence[Callable[..., None]] = ()  # further faults, which may cost it no tick
 
 
@@ -267,7 +268,9 @@ LONG_RECIPES = [
         **_SKIPS,
         **_NEST,
     ),
-    Recipe("long node-cron, noOverlap", _with(node_cron, is_long=True), **_SKIPS, **_ASKS),
+    Recipe(
+        "long node-cron, noOverlap", _with(node_cron, is_long=True), drops=True, **_SKIPS, **_ASKS
+    ),
     Recipe(
         "long APScheduler, max_instances=1", _with(apscheduler, is_long=True), **_SKIPS, **_ASKS
     ),

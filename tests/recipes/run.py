@@ -66,7 +66,9 @@ def share(seed: int) -> list[Trial]:
         for fault in hand:
             deck.remove(fault)
         trials.append(trial_of(recipe, store, hand, seed))
-    recipe = dice.choice([each for each in LONG_RECIPES if jobless_leader in each.lossless])
+    recipe = dice.choice(
+        [each for each in LONG_RECIPES if jobless_leader in each.lossless and not each.drops]
+    )
     faults = [handover, sigstop, jobless_leader]
     return [*trials, trial_of(recipe, dice.choice(STORES), faults, seed)]
 

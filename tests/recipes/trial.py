@@ -80,7 +80,7 @@ class Trial:
             fault(self)
             self.applied += 1
             self.work_goes_on(fault.__name__)
-            if fault in LOSSLESS:
+            if fault in LOSSLESS and not self.recipe.drops:
                 self.lossless.append(range(first_ms, min(dict(self.journal.ticks("end")).values())))
 
     def _judged(self) -> int:

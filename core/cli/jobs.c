@@ -81,9 +81,15 @@ static void print_row(void *argument, const char *job, const irx__tick_record *r
         snprintf(next, sizeof next, "%s%s", irx__tick_text(record->next, due),
                  irx__job_overdue_ms(record) > IRX_GRACE_DEFAULT_MS ? " (overdue)" : "");
     }
-    print_cells(argument,
-                (const char *const[]){job, tick, irx_job_outcome_text(record->outcome), took, next,
-                                      record->runner[0] ? record->runner : "-"});
+    char runner[IRX__RUNNER_MAX + 48];
+    const int length =
+        snprintf(runner, sizeof runner, "%s", record->runner[0] ? record->runner : "-");
+    if (record->skips > 0 && ((const table *)argument)->width > 0) { /* a pipe keeps its columns */
+        snprintf(runner + length, sizeof runner - (size_t)length, "  (%" PRId64 " skipped)",
+                 record->skips);
+    }
+    print_cells(argument, (const char *const[]){job, tick, irx_job_outcome_text(record->outcome),
+                                                took, next, runner});
 }
 
 static int list(const cli_arguments *arguments, irx_election *election, table *t)
@@ -116,7 +122,11 @@ int cli_jobs(cli_arguments *arguments)
     exit_status = ask(election, IRX_ONCE_READ, NULL);
     irx__jobs_each(election, measure, &t);
     if (exit_status == CLI_DONE && !t.wanted) {
+        irx_error conflict;
         exit_status = list(arguments, election, &t);
+        if (irx_election_job_conflict(election, &conflict)) {
+            cli_say_error(&conflict);
+        }
     } else if (exit_status == CLI_DONE && t.count == 0) {
         cli_say("no job is named \"%s\"; interrex jobs lists them", t.wanted);
         exit_status = CLI_NOT_SO;

@@ -96,8 +96,9 @@ void irx__job_takeover_advance(irx_election *e, irx__job_takeover *takeover, irx
 {
     seek_leadership(e, takeover, facts, needs);
     irx_error conflict = needs->conflict;
-    if (facts->holds && pages->count > 0) {
-        read_reports(&pages->elections[0]->seat, facts->token.term, &conflict);
+    /* A hidden observer, such as `interrex jobs`, is there to monitor. */
+    if ((facts->holds || e->options.hidden) && pages->count > 0) {
+        read_reports(&pages->elections[0]->seat, facts->leader_term, &conflict);
     }
     /* The first text stays, so that a conflict is one error however the lists of names change. */
     if (conflict.code == takeover->conflict.code &&

@@ -1,10 +1,15 @@
 """A crontab's line on several hosts: `run --tick`, `run -n`, and what `jobs` shows of them."""
 
+import contextlib
 import json
 import signal
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from private_servers import LIMIT, eventually
+
+from interrex import Election
 
 from .command import Place, interrex, pid_in
 
@@ -178,3 +183,21 @@ def test_a_killed_run_does_not_make_the_next_tick_skip(anywhere, tmp_path):
 def test_a_bad_overlap_is_refused(place, words, message):
     refused = place.ask("run", *words, "true")
     assert (refused.returncode, message in refused.stderr) == (64, True)
+
+
+def test_jobs_names_a_conflict(place, redis):
+    def member(label):
+        return Election("x", url=redis.url, label=label)
+
+    with member("mailer") as leader, ThreadPoolExecutor() as pool, contextlib.ExitStack() as stack:
+        eventually(leader.is_leader)
+        finished = threading.Event()
+        stack.callback(finished.set)
+        pool.submit(leader.run_once, "mail", 1, lambda run: finished.wait())
+        eventually(lambda: [job["outcome"] for job in jobs(place)] == ["running"])
+        standby = stack.enter_context(member("exporter"))
+        pool.submit(standby.run_once, "export", 1, print)
+        eventually(lambda: leader.job_conflict)
+        listed = place.ask("jobs")
+    assert (listed.returncode, listed.stdout.split("\t")[0]) == (0, "mail")
+    assert 'the leader lacks "export", which cannot run' in listed.stderr

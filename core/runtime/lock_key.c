@@ -11,6 +11,10 @@
 /* How long past its deadline a request waits for a verdict. A silent holder takes up to three. */
 enum { VERDICT_TIMEOUTS = 4, LOOKS_PER_HEARTBEAT = 8 };
 
+/* Keys share their owner's connection. Thousands of first claims at once would delay every answer beyond
+ * the timeout, the owner's renewals too, and would all be sent again after each reconnect. */
+enum { OPENING_MAX = 32 };
+
 static void wake_by(irx__locks *locks, int64_t at_ns)
 {
     locks->wake_ns = at_ns < locks->wake_ns ? at_ns : locks->wake_ns;
@@ -72,12 +76,49 @@ static void compete(irx__lock_key *key)
     e->holder = (irx_id){0};
     atomic_store(&e->sees_life, false);
     key->competes = true;
+    key->locks->opening_count += key->opens_until_ns == 0;
+    key->opens_until_ns = irx__clock_boot_ns() + e->options.timeout_ns;
     key->look_at_ns = irx__clock_boot_ns() + e->options.heartbeat_ns / LOOKS_PER_HEARTBEAT;
     irx_election_start(e);
 }
 
+static void compete_in_turn(irx__lock_key *key)
+{
+    irx__locks *locks = key->locks;
+    if (key->is_queued) {
+        return;
+    }
+    if (locks->opening_count < OPENING_MAX) {
+        compete(key);
+        return;
+    }
+    key->is_queued = true;
+    key->next_queued = NULL;
+    *(locks->first_queued ? &locks->last_queued->next_queued : &locks->first_queued) = key;
+    locks->last_queued = key;
+}
+
+bool irx__lock_key_admit(irx__locks *locks)
+{
+    irx__lock_key *key = locks->first_queued;
+    if (!key || locks->opening_count >= OPENING_MAX) {
+        return false;
+    }
+    locks->first_queued = key->next_queued;
+    key->is_queued = false;
+    irx__lock_key_mark(key);
+    return true;
+}
+
+static void end_opening(irx__lock_key *key)
+{
+    key->locks->opening_count -= key->opens_until_ns != 0;
+    key->opens_until_ns = 0;
+}
+
 static void withdraw(irx__lock_key *key)
 {
+    end_opening(key);
     if (key->competes) {
         key->competes = false;
         irx_election_stop(key->election);
@@ -178,6 +219,10 @@ static void advance_waiting(irx__lock *lock, const irx_token *token, int64_t now
     const bool is_late = now_ns >= lock->deadline_ns;
     const int64_t verdict_ns = VERDICT_TIMEOUTS * owner->options.timeout_ns;
     irx_error error;
+    /* The wait for a turn is not the store's silence. */
+    if (is_late && key->is_queued && now_ns - owner->hub->answered_ns < owner->options.timeout_ns) {
+        lock->deadline_ns = now_ns;
+    }
     if (key->locks->was_stopping) {
         irx__error_set(&error, IRX_ESTOPPED, "the election was stopped");
         end_request(lock, &error);
@@ -240,10 +285,14 @@ void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
         settle(key->locks, &key->released, NULL);
     }
     if (key->requests.first && irx__election_is_at_rest(e) && !key->refusal.code && !is_closing) {
-        compete(key);
+        compete_in_turn(key);
     }
     irx_token token;
     const bool holds = key->competes && irx__holds(key->election, &token);
+    if (key->competes &&
+        (holds || !irx_id_none(key->election->holder) || now_ns >= key->opens_until_ns)) {
+        end_opening(key);
+    }
     for (irx__lock *lock = key->requests.first, *next; lock; lock = next) {
         next = lock->next;
         if (lock->ticket == 0) {
@@ -257,7 +306,7 @@ void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
         return;
     }
     withdraw(key);
-    if (!key->requests.first && irx__election_is_at_rest(key->election)) {
+    if (!key->requests.first && !key->is_queued && irx__election_is_at_rest(key->election)) {
         irx__lock_key_retire(key);
     }
 }

@@ -41,6 +41,9 @@ struct irx__lock_key {
     bool is_for_application;   /* and not for jobs alone, which are few */
     irx_error refusal;         /* why the lock cannot be had at all; code 0: none */
     int64_t look_at_ns;
+    int64_t opens_until_ns; /* it counts among the opening keys until then; 0: it does not */
+    irx__lock_key *next_queued;
+    bool is_queued; /* it waits for its turn to open */
     char name[IRX_NAME_MAX + 1];
 };
 
@@ -60,6 +63,9 @@ struct irx__locks {
     bool was_stopping;
     bool is_closed;
     bool has_warned; /* that released locks cannot be deleted */
+    size_t opening_count;
+    irx__lock_key *first_queued;
+    irx__lock_key *last_queued;
     int64_t wake_ns;
     ev_timer timer;
 };
@@ -78,5 +84,7 @@ void irx__lock_key_retire(irx__lock_key *key);
 
 /* lock_key.c, on the loop thread: does what is due for one key, which it may retire. */
 void irx__lock_key_advance(irx__lock_key *key, bool is_closing);
+/* Marks the key whose turn it is to open. False if there is none. */
+bool irx__lock_key_admit(irx__locks *locks);
 
 #endif

@@ -86,7 +86,7 @@ void irx__locks_advance(irx_election *e)
         locks->was_stopping = is_stopping;
         mark_all(locks);
     }
-    while (locks->due) {
+    while (locks->due || irx__lock_key_admit(locks)) {
         irx__lock_key *key = locks->due;
         locks->due = key->next_due;
         key->is_due = false;

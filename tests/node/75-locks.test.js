@@ -4,6 +4,7 @@
 const assert = require('node:assert/strict');
 const { once } = require('node:events');
 const fs = require('node:fs');
+const net = require('node:net');
 const os = require('node:os');
 const path = require('node:path');
 const { describe, it } = require('node:test');
@@ -318,4 +319,41 @@ onMedium('local', (place) => {
       message: /^local: does not support locks/,
     });
   });
+});
+
+it('many keys at once reach the store in turns, and are all held together', async (t) => {
+  const KEYS = 200;
+  const server = await startRedis();
+  const port = Number(new URL(server.url).port);
+  let withheld = null;
+  let resume;
+  let resumed = Promise.resolve();
+  const proxy = net.createServer((client) => {
+    const store = net.connect(port, '127.0.0.1').on('error', () => client.destroy());
+    store.pipe(client).on('close', () => store.destroy());
+    client.on('error', () => store.destroy());
+    client.on('data', async (bytes) => {
+      withheld?.push(bytes);
+      await resumed;
+      store.write(bytes);
+    });
+  });
+  await once(proxy.listen(0, '127.0.0.1').unref(), 'listening');
+  const url = `redis://127.0.0.1:${proxy.address().port}`;
+  const election = await started(t, { name: freshName(), url, ...PATIENT });
+  t.after(() => (proxy.close(), server.stop()));
+  await election.whenLeader();
+
+  withheld = [];
+  resumed = new Promise((resolve) => (resume = resolve));
+  let held = 0;
+  const work = () => (held++, until(() => held === KEYS, 'all are held').then(() => 'done'));
+  const results = Array.from({ length: KEYS }, (_, key) => election.withLock(`k${key}`, work));
+  const asked = () => new Set(String(Buffer.concat(withheld)).match(/\.lock\.k\d+\}/g)).size;
+  await until(() => asked() > 0, 'a key is asked for');
+  await sleep(200);
+  const askedAtOnce = asked();
+  resume();
+  assert.deepEqual(await Promise.all(results), Array(KEYS).fill({ value: 'done' }));
+  assert.ok(askedAtOnce <= 32, `${askedAtOnce} keys were asked for at once`);
 });

@@ -44,7 +44,7 @@ def ask(*words, **environment):
 
 @pytest.mark.timeout(900)
 def test_npx_starts_the_command(tmp_path):
-    """Windows's own npm installs, since the links that it makes there differ from those on Linux."""
+    """Windows's own npm installs, since its links differ from those on Linux."""
     tools = ROOT / ".toolchain/windows/programs/node_modules/npm/bin"
     (tmp_path / "package.json").write_text("{}")
 
@@ -59,7 +59,8 @@ def test_npx_starts_the_command(tmp_path):
     status, output = run("npm", "install", *(name for name in archives if "nestjs" not in name))
     assert status == 0, output
     status, output = run("npx", "--no", "interrex", "status", "--name", NAME, "--url", "memory:")
-    assert "no leader" in output and NAME in output, output
+    assert "no leader" in output, output
+    assert NAME in output, output
 
 
 @contextlib.contextmanager

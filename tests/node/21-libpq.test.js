@@ -11,6 +11,9 @@ const { run } = require('./support/child.js');
 const { freshName, leading, open } = require('./support/elections.js');
 const { trouble, withServer } = require('./support/postgres.js');
 
+// A published addon contains libpq, and so knows its version before any election.
+const IS_BUNDLED = Boolean(require('interrex').versions.libpq);
+
 describe('TLS inside Node, which has an OpenSSL of its own', () => {
   const place = withServer({ secure: true });
 
@@ -58,11 +61,18 @@ describe('TLS inside Node, which has an OpenSSL of its own', () => {
     );
     const { code, errors } = await child.ended();
     assert.equal(code, 0, errors);
-    const bindings = fs
+    const all = fs
       .readdirSync(directory)
       .flatMap((file) => fs.readFileSync(path.join(directory, file), 'utf8').split('\n'))
-      .map((line) => /file (\S+) \[\d+\] to (\S+) .*symbol `(.+?)'/.exec(line) ?? [])
-      .filter(([, from]) => /lib(pq|ssl|crypto)\.[^/]+$/.test(from));
+      .map((line) => /file (\S+) \[\d+\] to (\S+) .*symbol `(.+?)'/.exec(line) ?? []);
+    const bindings = all.filter(([, from]) => /lib(pq|ssl|crypto)\.[^/]+$/.test(from));
+    if (IS_BUNDLED) {
+      const imports = all.filter(([, from]) => from?.endsWith('.node')).map((found) => found[3]);
+      assert.ok(imports.length > 0, 'the loader tells what it binds');
+      const foreign = imports.filter((symbol) => /^(SSL_|EVP_|OPENSSL_|PQ)/.test(symbol));
+      assert.deepEqual([foreign, bindings], [[], []]);
+      return;
+    }
     const of = (name) => bindings.filter(([, , , symbol]) => symbol === name).map(([, , to]) => to);
     assert.ok(of('SSL_new').length > 0, 'the loader tells what it binds');
     for (const to of of('SSL_new')) assert.match(to, /libssl/);
@@ -139,15 +149,16 @@ it('a machine without libpq has every other medium, and is told which package it
      try {
        const refused = new Election({ name: 'x', url: 'postgres://localhost/x' });
        refused.on('error', () => {});
-       refused.start().catch(tell);
+       if (settings.isBundled) console.log('postgres libpq', require('interrex').versions.libpq);
+       else refused.start().catch(tell);
      } catch (error) {
        tell(error);
      }`,
-    { directory },
+    { directory, isBundled: IS_BUNDLED },
     [],
     { LD_LIBRARY_PATH: directory },
   );
-  assert.match(await child.line('postgres'), /^UNSUPPORTED .*libpq5/);
+  assert.match(await child.line('postgres'), IS_BUNDLED ? /^libpq \d+/ : /^UNSUPPORTED .*libpq5/);
   await child.line('local leads');
   assert.equal((await child.ended()).code, 0);
 });

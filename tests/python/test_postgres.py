@@ -268,14 +268,16 @@ def test_the_interpreter_ends_under_tls(programs, secure_postgres, name, end):
 
 
 def test_a_machine_without_libpq(tmp_path):
-    """Every other medium is there, and the error names the package."""
+    """Every other medium is there, and the error names the package. A wheel needs none."""
     (tmp_path / "libpq.so.5").touch()  # the loader looks here first, and no further
     code = f"""
-from interrex import Election, InterrexError
+from interrex import Election, InterrexError, versions
+is_bundled = bool(versions.get("libpq"))
 with Election("x", url="local://{tmp_path}/local") as election, election.lead(timeout=20):
     pass
 try:
-    Election("x", url="postgres://localhost/x").start()
+    election = Election("x", url="postgres://localhost/x")
+    print("BUNDLED") if is_bundled else election.start()
 except InterrexError as error:
     print(error.code, error)
 """
@@ -286,4 +288,4 @@ except InterrexError as error:
         text=True,
         check=True,
     )
-    assert re.match(r"UNSUPPORTED .*libpq5", done.stdout), done.stdout
+    assert re.match(r"UNSUPPORTED .*libpq5|BUNDLED$", done.stdout), done.stdout

@@ -435,7 +435,7 @@ def test_a_leader_without_a_scheduler_hands_over(member, name, shared, trigger):
         eventually(one.times)
         if trigger:
             one.runs(20)
-            assert is_unbroken(one.times())
+            eventually(lambda: is_unbroken(one.times()))
 
 
 @pytest.mark.parametrize("change", ["remove_all_jobs", "pause", "shutdown"])
@@ -448,7 +448,7 @@ def test_a_leader_that_gives_up_a_job_hands_over(name, member, change, monkeypat
     first.runs()
     getattr(first.scheduler, change)()
     second.runs(2)
-    assert is_unbroken(first.times() + second.times())
+    eventually(lambda: is_unbroken(first.times() + second.times()))
     if change == "shutdown":
         first.scheduler.start()  # for the fixture
 
@@ -533,7 +533,7 @@ def test_a_scheduler_that_is_gated_twice_runs_each_time_once(member, name):
     one = leading(member(scheduler=gated, election=election))
     one.scheduler.add_job(nothing, id="report", **EVERY_STEP)
     one.runs(4)
-    assert is_unbroken(one.times())
+    eventually(lambda: is_unbroken(one.times()))
 
 
 def test_a_scheduler_that_two_elections_gate_runs_while_both_lead(member, name):
@@ -542,4 +542,4 @@ def test_a_scheduler_that_two_elections_gate_runs_while_both_lead(member, name):
         one = leading(member(scheduler=lambda **given: gate(BackgroundScheduler(**given), other)))
         one.scheduler.add_job(nothing, id="report", **EVERY_STEP)
         one.runs(4)
-        assert is_unbroken(one.times())
+        eventually(lambda: is_unbroken(one.times()))

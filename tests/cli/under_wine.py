@@ -59,8 +59,7 @@ def test_npx_starts_the_command(tmp_path):
     status, output = run("npm", "install", *(name for name in archives if "nestjs" not in name))
     assert status == 0, output
     status, output = run("npx", "--no", "interrex", "status", "--name", NAME, "--url", "memory:")
-    assert "no leader" in output, output
-    assert NAME in output, output
+    assert output == "no leader, 0 members\n"
 
 
 @contextlib.contextmanager

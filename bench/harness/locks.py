@@ -55,7 +55,7 @@ def run(quick: bool, results: Results) -> None:
         left = int(server.say("DBSIZE").lstrip(":")) - stored
     results.round(section="locks", kills=kills, left=left, **ms, **resident)
     ours, theirs = (percentile(ms[name], 0.5) for name in ("ours", "theirs"))
-    rows = [
+    rows: list[list[object]] = [
         ["Take and release a free lock, median ms", text(ours)],
         ["The same with redis-semaphore", text(theirs)],
         ["Ratio", text(ours / theirs)],

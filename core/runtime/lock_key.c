@@ -71,7 +71,10 @@ static void compete(irx__lock_key *key)
         e->options.ephemeral = e->class->forgets;
         irx__election_recast(e, true, false);
         irx__engine_make_lock(e->engine, e->options.ephemeral);
-        irx__events_on_ready(&e->events, wake, key);
+        /* Without its lock, under which `wake` takes the mutex that is held here. No other thread
+         * knows this election yet. */
+        e->events.ready = wake;
+        e->events.ready_argument = key;
     }
     e->holder = (irx_id){0};
     atomic_store(&e->sees_life, false);

@@ -355,6 +355,10 @@ IRX_API int irx_election_ask_to_yield(irx_election *election, irx_id successor, 
  * still have been written, and irx_election_value then shows it. */
 IRX_API int irx_election_publish(irx_election *election, const void *value, size_t length,
                                  uint64_t *ticket);
+/* The same on behalf of one leadership: IRX_ENOTLEADER once `term` has ended, even if this member
+ * leads again. Term 0 stands for the present one. */
+IRX_API int irx_election_publish_as(irx_election *election, uint64_t term, const void *value,
+                                    size_t length, uint64_t *ticket);
 
 typedef struct irx_value {
     irx_version version; /* {0, 0}: nothing was published yet */
@@ -611,6 +615,11 @@ IRX_API irx_election *irx_partitions_election(const irx_partitions *group, size_
  * IRX_DEFEATED mark the start and end of owning a partition. The group's own leadership means nothing. */
 IRX_API int irx_partitions_next_event(irx_partitions *group, size_t *partition, irx_event **event,
                                       int timeout_ms);
+
+/* Says whether this member can do a partition's work; at first it can. A partition that it cannot do
+ * is offered to the other members, and stays if none of them can. With IRX_GROUP: whether it has any
+ * handler. Without one it gets partitions only if no other member has. `election` is the group's. */
+IRX_API void irx_election_note_working(irx_election *election, size_t partition, bool is_working);
 
 /* The next three are for bindings, which run the partitions' elections themselves. */
 

@@ -319,3 +319,18 @@ void irx_election_note_owned(irx_election *e, size_t partition, bool is_owned)
         pthread_mutex_unlock(&e->lock);
     }
 }
+
+void irx_election_note_working(irx_election *e, size_t partition, bool is_working)
+{
+    irx__grouping *g = irx__enter(e) ? NULL : atomic_load(&e->grouping);
+    if (!g) {
+        return;
+    }
+    pthread_mutex_lock(&e->lock);
+    if (partition == IRX_GROUP) {
+        g->lacks_handler = !is_working;
+    } else if (partition < g->list.count) {
+        irx__set_put(&g->failing, partition, !is_working);
+    }
+    pthread_mutex_unlock(&e->lock);
+}

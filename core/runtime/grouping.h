@@ -23,6 +23,8 @@ typedef struct irx__grouping {
     irx__set share;
     bool is_share_stale; /* the application may have seen another one */
     irx__set leads;
+    irx__set failing;
+    bool lacks_handler;
     size_t unowned;
 
     /* the loop thread's own */

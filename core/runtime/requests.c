@@ -81,13 +81,20 @@ static int amend(const irx_election *e, irx__request *request)
     return irx__preference_fits(next.preference, next.meta_length) ? 0 : IRX_ETOOLARGE;
 }
 
+static int bind_to_leadership(const irx_election *e, irx__request *request)
+{
+    const uint64_t term = request->token.term;
+    const bool holds = irx__holds(e, &request->token);
+    return holds && (term == 0 || term == request->token.term) ? 0 : IRX_ENOTLEADER;
+}
+
 static int check(irx_election *e, irx__request *request, irx_id member)
 {
     switch (request->kind) {
     case IRX__REQUEST_META: return amend(e, request);
     case IRX__REQUEST_REFRESH: return e->wanted ? 0 : IRX_ESTOPPED;
     case IRX__REQUEST_SEND: return address(e, request, member);
-    case IRX__REQUEST_PUBLISH: return irx__holds(e, &request->token) ? 0 : IRX_ENOTLEADER;
+    case IRX__REQUEST_PUBLISH: return bind_to_leadership(e, request);
     }
     return 0;
 }
@@ -248,6 +255,12 @@ int irx_election_ask_to_yield(irx_election *e, irx_id successor, uint64_t *ticke
 
 int irx_election_publish(irx_election *e, const void *value, size_t length, uint64_t *ticket)
 {
+    return irx_election_publish_as(e, 0, value, length, ticket);
+}
+
+int irx_election_publish_as(irx_election *e, uint64_t term, const void *value, size_t length,
+                            uint64_t *ticket)
+{
     int failed = irx__enter(e);
     if (failed) {
         return failed;
@@ -261,5 +274,9 @@ int irx_election_publish(irx_election *e, const void *value, size_t length, uint
     if (!irx__holds(e, NULL)) { /* a member that does not lead needs no copy */
         return IRX_ENOTLEADER;
     }
-    return ask(e, new_request(IRX__REQUEST_PUBLISH, value, length, ticket), (irx_id){0, 0}, ticket);
+    irx__request *request = new_request(IRX__REQUEST_PUBLISH, value, length, ticket);
+    if (request) {
+        request->token.term = term;
+    }
+    return ask(e, request, (irx_id){0, 0}, ticket);
 }

@@ -108,11 +108,11 @@ int irx_election_once_complete(irx_election *e, uint64_t ticket)
 bool irx_election_job_conflict(irx_election *e, irx_error *error)
 {
     irx_error conflict = {0};
-    const irx__jobs *jobs = e && !atomic_load(&e->forked) ? atomic_load(&e->jobs) : NULL;
+    irx__jobs *jobs = e && !atomic_load(&e->forked) ? atomic_load(&e->jobs) : NULL;
     if (jobs) {
-        pthread_mutex_lock(&e->lock);
+        pthread_mutex_lock(&jobs->lock);
         conflict = jobs->takeover.conflict;
-        pthread_mutex_unlock(&e->lock);
+        pthread_mutex_unlock(&jobs->lock);
     }
     if (error) {
         *error = conflict;

@@ -36,7 +36,7 @@ void irx__job_takeover_facts(irx_election *e, irx__tick_facts *facts)
     }
 }
 
-static void seek_leadership(irx_election *e, irx__job_takeover *takeover,
+void irx__job_takeover_seek(irx_election *e, irx__job_takeover *takeover,
                             const irx__tick_facts *facts, irx__tick_needs *needs)
 {
     if (e->preempts_for_job != needs->seeks_leadership) {
@@ -91,10 +91,10 @@ static void read_reports(const irx_seat *seat, uint64_t term, irx_error *conflic
     }
 }
 
-void irx__job_takeover_advance(irx_election *e, irx__job_takeover *takeover, irx__pages *pages,
-                               const irx__tick_facts *facts, irx__tick_needs *needs)
+void irx__job_takeover_note_conflict(irx_election *e, irx__job_takeover *takeover,
+                                     irx__pages *pages, const irx__tick_facts *facts,
+                                     const irx__tick_needs *needs)
 {
-    seek_leadership(e, takeover, facts, needs);
     irx_error conflict = needs->conflict;
     /* A hidden observer, such as `interrex jobs`, is there to monitor. */
     if ((facts->holds || e->options.hidden) && pages->count > 0) {
@@ -106,9 +106,7 @@ void irx__job_takeover_advance(irx_election *e, irx__job_takeover *takeover, irx
         return;
     }
     takeover->conflict_term = facts->leader_term;
-    pthread_mutex_lock(&e->lock);
     takeover->conflict = conflict;
-    pthread_mutex_unlock(&e->lock);
     free(pages->report);
     pages->report = needs->conflict.code ? print_report(facts->leader_term, &conflict) : NULL;
     if (conflict.code) {

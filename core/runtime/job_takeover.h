@@ -9,14 +9,17 @@ typedef struct irx__job_takeover {
     uint64_t asked_term; /* of the leader that was last asked */
     int64_t ask_at_ms;
     uint64_t conflict_term; /* of the leader under which `conflict` was found */
-    irx_error conflict;     /* under the election's lock; code 0: none */
+    irx_error conflict;     /* under the ledger's lock; code 0: none */
 } irx__job_takeover;
 
 /* Fills in the facts that depend on the member table and on this member's standing. */
 void irx__job_takeover_facts(irx_election *election, irx__tick_facts *facts);
-/* May lower needs->wake_ms, and sets what the first page's row reports. */
-void irx__job_takeover_advance(irx_election *election, irx__job_takeover *takeover,
-                               irx__pages *pages, const irx__tick_facts *facts,
-                               irx__tick_needs *needs);
+/* May lower needs->wake_ms. */
+void irx__job_takeover_seek(irx_election *election, irx__job_takeover *takeover,
+                            const irx__tick_facts *facts, irx__tick_needs *needs);
+/* Under the ledger's lock. Also sets what the first page's row reports. */
+void irx__job_takeover_note_conflict(irx_election *election, irx__job_takeover *takeover,
+                                     irx__pages *pages, const irx__tick_facts *facts,
+                                     const irx__tick_needs *needs);
 
 #endif

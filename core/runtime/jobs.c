@@ -270,9 +270,11 @@ void irx__jobs_advance(irx_election *e)
     }
     const irx__tick_facts facts = facts_of(jobs);
     irx__tick_needs needs = irx__ticks_advance(jobs->ticks, &facts);
+    /* Still under the lock: a caller that was just answered may ask for the conflict next. */
+    irx__job_takeover_note_conflict(e, &jobs->takeover, &jobs->pages, &facts, &needs);
     pthread_mutex_unlock(&jobs->lock);
 
-    irx__job_takeover_advance(e, &jobs->takeover, &jobs->pages, &facts, &needs);
+    irx__job_takeover_seek(e, &jobs->takeover, &facts, &needs);
     const bool is_steered =
         irx__pages_steer(e, &jobs->pages, needs.pages, role_for(&facts, &needs));
     set_work(jobs,

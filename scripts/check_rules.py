@@ -159,7 +159,7 @@ RULES = [
             *STAND_INS,
             "bindings/python/interrex/_absent.py",
             "bindings/node/partitions/reports.js",  # when a repeated error is news again
-            "bindings/node/partitions/runner.js",  # when a handler's backoff starts over
+            "bindings/node/partitions/once.js",  # when a remembered call's grace ends
             "nestjs-module/src/compat/fxdigital/service.ts",  # answers with dates, as the old one
             "nestjs-module/src/cron-job.ts",  # ticks go by the clock of the package cron
             "nestjs-module/src/schedule.ts",
@@ -217,7 +217,6 @@ RULES = [
         where=NODE + PYTHON,
         besides=(
             *STAND_INS,
-            "bindings/node/partitions/runner.js",  # restarts a handler that throws
             "bindings/node/partitions/group.js",  # restarts a partition whose election was refused
             "bindings/*/status.js",  # they tell at a pace
             "bindings/*/*/status.py",

@@ -328,6 +328,7 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::Divide>("divide"),
                         InstanceMethod<&Handle::Share>("share"),
                         InstanceMethod<&Handle::NoteOwned>("noteOwned"),
+                        InstanceMethod<&Handle::NoteWorking>("noteWorking"),
                         InstanceMethod<&Handle::Free>("close"),
                         InstanceMethod<&Handle::NextEvent>("nextEvent")});
 }

@@ -3,6 +3,7 @@
 // the core and the core's bytes into values; who may send, and who leads, is the core's to say.
 
 const { argumentError } = require('./arguments.js');
+const { noteAwareness, progressOfCaller } = require('./current.js');
 const { InterrexError } = require('./error.js');
 const { encode, encodeMeta, decode } = require('./json.js');
 
@@ -92,11 +93,23 @@ class Conversation {
     return valueOf(this.#handle.value());
   }
 
-  publish(value) {
+  /** The value belongs to `leadership`, or without one to whichever this member has now. */
+  publish(value, leadership) {
+    const progress = progressOfCaller();
     return this.#requests.begin(
       () => encode('value', value),
-      (bytes) => this.#handle.publish(bytes),
-      ({ version }) => ({ version }),
+      (bytes) => {
+        const term = leadership?.term ?? 0;
+        if (!leadership || leadership.check()) return this.#handle.publish(bytes, term);
+        noteAwareness();
+        const message = `cannot publish: this work's leadership of term ${term} is over`;
+        throw new InterrexError(message, 'NOT_LEADER');
+      },
+      ({ version }) => {
+        progress();
+        leadership?.progress();
+        return { version };
+      },
     );
   }
 

@@ -12,13 +12,16 @@ const { AsyncLocalStorage } = require('node:async_hooks');
  * @property {boolean} isOpen - its function has not settled; timers that it set keep the frame after that
  * @property {boolean} mayKnowOfLoss - its function may have returned early because the leadership ended
  * @property {Leadership} [leadership]
+ * @property {(() => void) | undefined} [onProgress] - tells the supervisor of its function
  * @property {{ owner: object, key: string, isOfJob: boolean } | undefined} [lock]
  */
 
+/** On an election and on each of its leaderships: the same string. A partition's does not change when it is reopened. */
+const SOURCE = Symbol.for('interrex.source');
 const STORE = Symbol.for('interrex.current');
 if (!(STORE in globalThis))
   Object.defineProperty(globalThis, STORE, { value: new AsyncLocalStorage(), configurable: true });
-/** @type {AsyncLocalStorage<Frame>} */
+/** @type {AsyncLocalStorage<Frame | undefined>} */
 const store = Reflect.get(globalThis, STORE);
 
 function current() {
@@ -36,6 +39,34 @@ function noteAwareness() {
   if (store.getStore()) for (const frame of openFrames()) frame.mayKnowOfLoss = true;
 }
 
+/** Returns a function that counts as progress of the caller's work, wherever it is called. */
+function progressOfCaller() {
+  const frames = openFrames();
+  return () => frames.forEach((frame) => frame.onProgress?.());
+}
+
+/**
+ * The leadership to which the caller's write to an election belongs: `given`, or else that of the innermost work of that
+ * election. Undefined outside such work.
+ *
+ * @param {string | undefined} source @param {Leadership} [given]
+ */
+function writerOf(source, given) {
+  if (source === undefined) return given;
+  const around = openFrames().flatMap(({ leadership }) =>
+    leadership && Reflect.get(leadership, SOURCE) === source ? [leadership] : [],
+  );
+  const writer = given ?? around.at(0);
+  // A call that its supervisor has aborted must not write through tryLead(), which still has the same term.
+  return around.find(({ term, signal }) => term === writer?.term && signal.aborted) ?? writer;
+}
+
+/** Calls `fn` as no part of the caller's work. @param {() => void} fn */
+function outsideWork(fn) {
+  if (store.getStore()) store.run(undefined, fn);
+  else fn();
+}
+
 /**
  * @param {Leadership} leadership
  * @param {Omit<CurrentWork, 'leadership' | 'signal'>} [details]
@@ -49,7 +80,7 @@ function frameOf(leadership, details, lock) {
     return leadership;
   };
   // A leader-only function that a job calls is still part of that job.
-  const isContinued = details === undefined && outer[0]?.leadership === leadership;
+  const isContinued = details === undefined && outer[0]?.leadership?.token === leadership.token;
   const work = isContinued
     ? outer[0].work
     : {
@@ -63,6 +94,11 @@ function frameOf(leadership, details, lock) {
       };
   const frame = { work, outer, leadership, lock, isOpen: true, mayKnowOfLoss: false };
   return frame;
+}
+
+/** @param {Leadership} leadership @param {() => void} onProgress @param {Parameters<typeof frameOf>[1]} details */
+function supervisedFrame(leadership, onProgress, details = {}) {
+  return Object.assign(frameOf(leadership, details), { onProgress });
 }
 
 /** @template T @param {Frame} frame @param {() => T} fn @returns {Promise<Awaited<T>>} */
@@ -110,4 +146,16 @@ Object.defineProperty(current, Symbol.for('interrex.enter'), {
   },
 });
 
-module.exports = { current, frameOf, heldLocks, noteAwareness, reserveFrame, runIn };
+module.exports = {
+  SOURCE,
+  current,
+  frameOf,
+  heldLocks,
+  noteAwareness,
+  outsideWork,
+  progressOfCaller,
+  reserveFrame,
+  runIn,
+  supervisedFrame,
+  writerOf,
+};

@@ -3,6 +3,7 @@
 // It decides nothing about leadership: every answer is the core's at the moment of asking, every event the core's in
 // the core's order. Events may be stale by the time they run here; the getters never are.
 
+const { randomUUID } = require('node:crypto');
 const { EventEmitter } = require('node:events');
 const { inspect } = require('node:util');
 const native = require('./native.js');
@@ -16,7 +17,7 @@ const { logIn } = require('./credentials.js');
 const { Carrier } = require('./carrier.js');
 const { CaughtUp } = require('./caught-up.js');
 const { Conversation } = require('./conversation.js');
-const { noteAwareness } = require('./current.js');
+const { SOURCE, noteAwareness, outsideWork, writerOf } = require('./current.js');
 const { Locks } = require('./locks.js');
 const { Jobs } = require('./once.js');
 const { Requests } = require('./requests.js');
@@ -26,6 +27,7 @@ const { show } = require('./show.js');
 const { Life, stopped } = require('./life.js');
 const { Standing } = require('./standing.js');
 const { Waiters } = require('./waiters.js');
+const { WORK, Work } = require('./work.js');
 
 const OBSERVER =
   'this member was opened with candidate: false or hidden: true and never leads: remove that option, or listen for ' +
@@ -52,14 +54,12 @@ class Election extends EventEmitter {
   #requests = new Requests();
   #jobs;
   #locks;
-  #work = { begin: () => this.#leaderships.beginWork(), end: () => this.#handle.workEnd() };
-  [Symbol.for('interrex.workFailed')] = () => this.#handle.workFailed(); // for @interrex/nestjs
   [Symbol.for('interrex.refresh')] = () => this.#conversation.refreshMembers(); // for compat
 
   /**
    * @param {any} options
    * @param {any} Handle - for test doubles and groups
-   * @param {{ shaped: any, pulse: Pulse }} [within] - what a group's elections share
+   * @param {{ shaped: any, pulse: Pulse, source?: string }} [within] - what a group's elections share
    */
   constructor(options, Handle = native.Handle, within) {
     super();
@@ -67,9 +67,12 @@ class Election extends EventEmitter {
     const { url, pairs, meta, stallLimitMs, name, mayLead } = shaped;
     this.#handle = openHandle(Handle, options, url, pairs);
     this.#events = new Events(() => this.#handle.nextEvent());
-    this.#leaderships = new Leaderships(this.#handle, this.#events);
+    const source = (this[SOURCE] = within?.source ?? randomUUID());
+    const publish = (value, as) => this.#conversation.publish(value, writerOf(source, as));
+    this.#leaderships = new Leaderships(this.#handle, this.#events, { source, publish });
+    this[WORK] = new Work(this.#handle, this.#leaderships, shaped.drainLimitMs);
     this.#isLeader = this.#handle.isLeader;
-    this.#handle.onReady = () => this.#drain();
+    this.#handle.onReady = () => outsideWork(() => this.#drain());
     this.#pulse = within?.pulse ?? new Pulse(stallLimitMs);
     this.#name = name;
     this.#mayLead = mayLead;
@@ -151,11 +154,11 @@ class Election extends EventEmitter {
   }
 
   lead(fn, options = {}) {
-    return lead(this, this.#work, fn, options);
+    return lead(this, this[WORK], fn, options);
   }
 
   tryLead(fn) {
-    return tryLead(this.#work, fn);
+    return tryLead(this[WORK], fn);
   }
 
   runOnce(job, tick, fn, options = {}) {
@@ -286,7 +289,7 @@ class Election extends EventEmitter {
   }
 
   publish(value) {
-    return this.#conversation.publish(value);
+    return this.#conversation.publish(value, writerOf(this[SOURCE]));
   }
 
   // ---- the application's own network -----------------------------------------------------------

@@ -81,6 +81,16 @@ void Handle::NoteOwned(const Napi::CallbackInfo &info)
     }
 }
 
+// noteWorking(index | null, isWorking): null stands for the whole group.
+void Handle::NoteWorking(const Napi::CallbackInfo &info)
+{
+    if (election_ != nullptr) {
+        const size_t index =
+            info[0].IsNull() ? IRX_GROUP : info[0].As<Napi::Number>().Uint32Value();
+        irx_election_note_working(election_, index, info[1].ToBoolean());
+    }
+}
+
 // close(): frees a stopped election without waiting for the garbage collector.
 void Handle::Free(const Napi::CallbackInfo & /*info*/)
 {

@@ -132,6 +132,7 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value Divide(const Napi::CallbackInfo &info);
     Napi::Value Share(const Napi::CallbackInfo &info);
     void NoteOwned(const Napi::CallbackInfo &info);
+    void NoteWorking(const Napi::CallbackInfo &info);
     void Free(const Napi::CallbackInfo &info);
     Napi::Value NextEvent(const Napi::CallbackInfo &info);
 

@@ -2,10 +2,12 @@
 import { EventEmitter } from 'node:events';
 import type { ElectionOptions, SchemaOptions } from './option-types.js';
 import type { InterrexError } from './error-types.js';
+import type { LeadOptions } from './lead-types.js';
 import type { JobRecord, JobRun, RunOnceOptions, WithLockOptions } from './job-types.js';
 
 export { InterrexError, type ErrorCode } from './error-types.js';
 export { current, type CurrentWork, type Overlap, type WithLockOptions } from './job-types.js';
+export type { LeadOptions, RunOptions } from './lead-types.js';
 export type { JobOutcome, JobRecord, JobRun, RunOnceOptions } from './job-types.js';
 export {
   Partitions,
@@ -150,6 +152,13 @@ export interface Leadership {
   remaining(): number;
   /** True before the deadline, even while draining, with at least `needMs` left. */
   check(needMs?: number): boolean;
+  /**
+   * As {@link Election.publish}, but it rejects with `NOT_LEADER` once this leadership has ended, even if the member
+   * leads again. A lock has no value, and rejects with `UNSUPPORTED`.
+   */
+  publish(value: unknown): Promise<{ readonly version: Version }>;
+  /** Reports that the work is advancing, for `progressTimeout`. A confirmed publish and a fenced add do so too. */
+  progress(): void;
   /** A snapshot for logs; in JSON, `remaining` is null if there is no deadline. */
   toJSON(): {
     term: number;
@@ -175,13 +184,6 @@ export interface ElectionEvents<Meta = Json, Value = Json, Message = Json> {
 
 export interface WhenLeaderOptions {
   signal?: AbortSignal | undefined;
-}
-
-export interface LeadOptions<Text = never> {
-  /** Cancels the call: leadership is given up (unless `keep`), and lead() rejects once the function has settled. */
-  signal?: AbortSignal | undefined;
-  /** Keep leadership when the function settles. Default false: resign. */
-  keep?: boolean | Text | undefined;
 }
 
 /**
@@ -237,7 +239,7 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    */
   whenLeader(options?: WhenLeaderOptions): Promise<Leadership>;
   /**
-   * Runs `fn` when elected. On loss it aborts `leadership.signal`, awaits `fn`, and runs it again when re-elected; an
+   * Runs `fn` when elected. After a loss, or a preemption that `fn` stops for, it runs `fn` again when re-elected; an
    * unexpected error of the interrupted run is emitted as a `warning`. When `fn` settles, it resigns (unless `keep`) and
    * settles the same way. `stop()` while waiting rejects with the code `STOPPED`. It is a TypeError for `fn` to return
    * a generator, an async iterable, a stream or an observable, whose work would outlast the leadership.
@@ -325,6 +327,7 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   /**
    * Publishes a value, up to 64 KiB of JSON, which every member receives and the next leader inherits. Resolves once
    * the backend has stored it. Rejects with `NOT_LEADER`; after any other code, the value may have been written.
+   * Inside this election's leader work, it uses that work's leadership, as {@link Leadership.publish} does.
    */
   publish(value: Value): Promise<{ readonly version: Version }>;
 

@@ -9,6 +9,11 @@ const { InterrexError } = require('./error.js');
 const CODES = ['NOT_LEADER', 'FENCED', 'STOPPED'];
 const CAUSES_MAX = 5;
 
+/** @param {Leadership} leadership */
+function isEnding(leadership) {
+  return leadership.draining.aborted || !leadership.check();
+}
+
 /**
  * Whether the error, or one of its causes, only says that this leadership is ending, or that the caller's signal aborted.
  *
@@ -17,9 +22,10 @@ const CAUSES_MAX = 5;
  * @param {AbortSignal} [signal]
  */
 function isInterruption(error, leadership, signal) {
-  if (leadership.check() && !leadership.draining.aborted && !signal?.aborted) return false;
+  if (!isEnding(leadership) && !signal?.aborted) return false;
+  const reasons = [signal?.reason, leadership.draining.reason, leadership.signal.reason];
   for (let at = error, depth = 0; at && depth < CAUSES_MAX; at = at.cause, depth++)
-    if (at === signal?.reason || at.name === 'AbortError' || CODES.includes(at.code)) return true;
+    if (reasons.includes(at) || at.name === 'AbortError' || CODES.includes(at.code)) return true;
   return false;
 }
 
@@ -43,4 +49,4 @@ function lateFailure(caller, error, leadership, signal) {
   return failure(`the function of ${caller} was interrupted and then failed`, error, 'NOT_LEADER');
 }
 
-module.exports = { failure, isInterruption, lateFailure };
+module.exports = { failure, isEnding, isInterruption, lateFailure };

@@ -5,11 +5,13 @@
 
 const { types } = require('node:util');
 const { argumentError, checkWaiting } = require('./arguments.js');
-const { frameOf, noteAwareness, runIn } = require('./current.js');
+const { frameOf, noteAwareness, runIn, supervisedFrame } = require('./current.js');
 const { InterrexError, tell } = require('./error.js');
-const { lateFailure } = require('./interruption.js');
+const { failure, isInterruption, lateFailure } = require('./interruption.js');
 const { isUnstarted } = require('./life.js');
 const { asSwitch } = require('./settings.js');
+const { abortedOr, onAbort } = require('./signals.js');
+const { readProgressTimeout } = require('./supervisor.js');
 const { shown } = require('./values.js');
 
 function checkFunction(fn, caller) {
@@ -43,7 +45,6 @@ async function settle(fn, argument, frame = frameOf(argument)) {
   );
 }
 
-/** `begin` begins a piece of leader work: its leadership, or null; `end` ends one. */
 function lead(election, work, fn, options) {
   checkFunction(fn, 'lead');
   checkWaiting(options, 'lead');
@@ -54,7 +55,10 @@ function lead(election, work, fn, options) {
       `keep is ${shown(keep)}: it must be true or false`,
       'ERR_INVALID_ARG_VALUE',
     );
-  const result = run(election, work, fn, signal, keep);
+  const progressTimeout = readProgressTimeout(options.progressTimeout);
+  const result = progressTimeout
+    ? runSupervised(election, work, fn, { signal, keep, progressTimeout })
+    : run(election, work, (leadership) => outcomeOf(fn, leadership), { signal, keep });
   const promise = new Promise((resolve, reject) => {
     result.then(resolve, (error) => {
       // stop() is how a lead() without end ends: no unhandled rejection where nobody looks.
@@ -66,7 +70,18 @@ function lead(election, work, fn, options) {
   return promise;
 }
 
-async function run(election, work, fn, signal, keep) {
+// How one call ended: `hasFailed`, the value or error as `result`, and whether the function could know of a drain.
+async function outcomeOf(fn, leadership, onProgress) {
+  const frame = onProgress ? supervisedFrame(leadership, onProgress) : frameOf(leadership);
+  try {
+    return { result: await settle(fn, leadership, frame), isAware: frame.mayKnowOfLoss };
+  } catch (error) {
+    return { result: error, hasFailed: true, isAware: isInterruption(error, leadership) };
+  }
+}
+
+// `call` resolves with an outcome, or with null if there is none under that leadership.
+async function run(election, work, call, { signal, keep }) {
   for (;;) {
     await election.whenLeader({ signal });
     if (signal?.aborted) throw signal.reason; // on the way here, where it told nobody
@@ -77,31 +92,58 @@ async function run(election, work, fn, signal, keep) {
       if (!keep) resigning = resign(election, leadership);
     };
     signal?.addEventListener('abort', abort, { once: true });
-    let settled;
-    let lost;
-    let warning = null; // in case the caller does not get the error
-    try {
-      const value = await settle(fn, leadership);
-      settled = () => value;
-    } catch (error) {
-      warning = lateFailure('lead()', error, leadership, signal);
-      settled = () => {
-        throw error;
-      };
-    } finally {
-      signal?.removeEventListener('abort', abort);
-      lost = !leadership.check(); // before the work ends: draining is over then
-      work.end();
-    }
+    const outcome = await call(leadership);
+    signal?.removeEventListener('abort', abort);
+    // Before the work ends: draining is over then. A function that stops for a preemption has not finished.
+    const isCutShort =
+      outcome?.isAware && !election.isLeader() && !work.wasEndedByCaller(leadership);
+    const lost = !leadership.check() || isCutShort;
+    const warning = outcome?.hasFailed && lateFailure('lead()', outcome.result, leadership, signal);
+    work.end();
     if (warning && (lost || signal?.aborted))
       queueMicrotask(() => tell(election, 'warning', warning));
     if (signal?.aborted) {
       await resigning;
       throw signal.reason;
     }
-    if (lost) continue; // what it gave or threw after that is void
+    if (outcome === null) await new Promise((resolve) => onAbort(leadership.signal, resolve));
+    if (outcome === null || lost) continue; // what it gave or threw after that is void
     if (!keep) await resign(election, leadership);
-    return settled();
+    if (outcome.hasFailed) throw outcome.result;
+    return outcome.result;
+  }
+}
+
+// The supervisor restarts only calls that it has aborted. Any other call's result or error is that of lead().
+async function runSupervised(election, work, fn, options) {
+  const { signal, progressTimeout } = options;
+  let outcome = null;
+  const supervisor = work.supervisor(
+    { progressTimeout },
+    {
+      name: 'the function of lead()',
+      async call(leadership, onProgress) {
+        if (signal?.aborted) return;
+        const ended = await outcomeOf(fn, leadership, onProgress);
+        if (!leadership.signal.aborted) outcome = ended;
+        else if (ended.hasFailed && ended.result !== signal?.reason) throw ended.result;
+      },
+      report({ kind, error }) {
+        const story = 'the function of lead() was interrupted and then failed';
+        tell(election, 'warning', kind === 'error' ? failure(story, error, 'NOT_LEADER') : error);
+      },
+    },
+  );
+  // A call that outlives its leadership is not awaited here: the next leadership gives up if it has still not returned.
+  const call = async (leadership) => {
+    outcome = null;
+    await abortedOr(leadership.signal, supervisor.supervise(leadership));
+    return outcome;
+  };
+  try {
+    return await run(election, work, call, options);
+  } finally {
+    await supervisor.finished();
   }
 }
 

@@ -4,17 +4,39 @@
 
 const { inspect } = require('node:util');
 const { checkNeed } = require('./arguments.js');
+const { SOURCE, noteAwareness, progressOfCaller } = require('./current.js');
 const { InterrexError } = require('./error.js');
 const { show } = require('./show.js');
+const { onAbort } = require('./signals.js');
+
+/** What a leadership writes to: `source` identifies its election. A lock has none. */
+const NO_ELECTION = {
+  publish() {
+    const message = "a lock has no published value: call the election's publish()";
+    return Promise.reject(new InterrexError(message, 'UNSUPPORTED'));
+  },
+};
+
+let targetOf;
 
 class Leadership {
   #handle;
+  #target;
 
-  constructor(handle, token, signal, draining) {
+  static {
+    targetOf = (leadership) => leadership.#target;
+  }
+
+  constructor(handle, token, signal, draining, target) {
     this.#handle = handle;
+    this.#target = target;
     this.token = Object.freeze(token);
     this.signal = signal;
     this.draining = draining;
+    // lead() needs to know whether its function could have stopped early because of a drain.
+    const get = () => (noteAwareness(), draining);
+    Object.defineProperty(this, 'draining', { get });
+    Object.defineProperty(this, SOURCE, { value: target.source });
     Object.freeze(this);
   }
 
@@ -34,6 +56,15 @@ class Leadership {
     return token !== null && sameToken(token, this.token) ? remainingMs : 0;
   }
 
+  publish(value) {
+    return this.#target.publish(value, this);
+  }
+
+  progress() {
+    this.#target.onProgress?.();
+    progressOfCaller()();
+  }
+
   /** What it is now, for logs. */
   toJSON() {
     const { term, token } = this;
@@ -51,10 +82,10 @@ function sameToken(a, b) {
 }
 
 /** A leadership with the means to end it, for the election alone. Both `drain` and `end` may be called again. */
-function grant(handle, token, subject = `the leadership of term ${token.term}`) {
+function grant(handle, token, subject, target = NO_ELECTION) {
   const over = new AbortController();
   const draining = new AbortController();
-  const leadership = new Leadership(handle, token, over.signal, draining.signal);
+  const leadership = new Leadership(handle, token, over.signal, draining.signal, target);
   const why = (verb, reason) => {
     const error = new InterrexError(`${subject} ${verb}: ${reason}`, 'NOT_LEADER');
     error.reason = reason;
@@ -71,4 +102,28 @@ function grant(handle, token, subject = `the leadership of term ${token.term}`) 
   };
 }
 
-module.exports = { grant, sameToken };
+/** The leadership of one supervised call. It ends with `whole`, or earlier by `abort`, which leaves `whole` as it is. */
+function narrow(whole, onProgress) {
+  const over = new AbortController();
+  const draining = new AbortController();
+  const { token } = whole;
+  const lease = {
+    check: (needMs) => !over.signal.aborted && whole.check(needMs),
+    status: () => ({ token, remainingMs: over.signal.aborted ? 0 : whole.remaining() }),
+  };
+  const target = { ...targetOf(whole), onProgress };
+  const cancels = [
+    onAbort(whole.draining, () => draining.abort(whole.draining.reason)),
+    onAbort(whole.signal, () => over.abort(whole.signal.reason)),
+  ];
+  return {
+    leadership: new Leadership(lease, token, over.signal, draining.signal, target),
+    abort(reason) {
+      for (const cancel of cancels) cancel();
+      draining.abort(reason);
+      over.abort(reason);
+    },
+  };
+}
+
+module.exports = { grant, narrow, sameToken };

@@ -10,8 +10,12 @@ class Leaderships {
   #current = null; // the one last announced, until its end was announced
   #coming = null; // one that work began under already, its elected event still on its way
   #givenUpBy = null; // the reason of the last resign(), transfer() or stop()
+  #endedByCaller = new WeakSet();
+  #target;
 
-  constructor(handle, events) {
+  /** `target` is what its leaderships write to. */
+  constructor(handle, events, target) {
+    this.#target = target;
     this.#handle = handle;
     this.#events = events;
   }
@@ -32,9 +36,17 @@ class Leaderships {
   }
 
   /** The caller has just given leadership up: `draining` aborts at once, or when the leadership is announced. */
-  givenUp(reason) {
+  givenUp(reason, isByApplication = true) {
     this.#givenUpBy = reason;
-    for (const it of [this.#current, this.#coming]) if (it?.leadership.check()) it.drain(reason);
+    for (const it of [this.#current, this.#coming]) {
+      if (!it?.leadership.check()) continue;
+      if (isByApplication) this.#endedByCaller.add(it.leadership);
+      it.drain(reason);
+    }
+  }
+
+  wasEndedByCaller(leadership) {
+    return this.#endedByCaller.has(leadership);
   }
 
   /** The core has announced one, and `leads` now or no more: nobody gets more than there is now. */
@@ -58,7 +70,8 @@ class Leaderships {
 
   #grantOf(token) {
     if (this.#current?.is(token)) return this.#current;
-    if (!this.#coming?.is(token)) this.#coming = grant(this.#handle, token);
+    const subject = `the leadership of term ${token.term}`;
+    if (!this.#coming?.is(token)) this.#coming = grant(this.#handle, token, subject, this.#target);
     return this.#coming;
   }
 

@@ -157,14 +157,15 @@ Napi::Value Handle::Send(const Napi::CallbackInfo &info)
     return Ticket(info.Env(), code, ticket);
 }
 
-// publish(bytes)
+// publish(bytes, term): term 0 stands for the present leadership.
 Napi::Value Handle::Publish(const Napi::CallbackInfo &info)
 {
     uint64_t ticket = 0;
     Data data = info[0].As<Data>();
+    const auto term = static_cast<uint64_t>(info[1].ToNumber().Int64Value());
     int code = election_ == nullptr
                    ? IRX_ESTOPPED
-                   : irx_election_publish(election_, data.Data(), data.Length(), &ticket);
+                   : irx_election_publish_as(election_, term, data.Data(), data.Length(), &ticket);
     return Ticket(info.Env(), code, ticket);
 }
 

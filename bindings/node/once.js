@@ -143,4 +143,4 @@ class Jobs {
   }
 }
 
-module.exports = { Jobs, SCHEDULER, INTERRUPTED };
+module.exports = { Jobs, SCHEDULER, INTERRUPTED, readOptions };

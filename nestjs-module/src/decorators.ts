@@ -73,7 +73,7 @@ export function WhileLeader(
 
 /**
  * Runs the method once for each partition that this instance owns, with the partition and its `Leadership`. It is
- * supervised like a {@link WhileLeader} method, except that failures never move the partition.
+ * supervised like a {@link WhileLeader} method, but after three failures in a row the partition is offered to others.
  *
  * @param name - the group's name, as in `forPartitions`
  */

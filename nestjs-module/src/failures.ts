@@ -1,8 +1,10 @@
 /**
- * Records the leader work of one election that has failed, for the metrics and the health check.
- * It only reports: restarting and resigning are up to `supervisor.ts`.
+ * Records the leader work of one election or partition that has failed, for the log and the health check.
+ * It only reports: restarting and resigning are up to the supervisor of `interrex`.
  */
-import type { Election, Leadership } from 'interrex';
+import type { Logger } from '@nestjs/common';
+import type { Leadership } from 'interrex';
+import type { Problem } from './work.js';
 
 /** A method that has failed during the current leadership and has not recovered. */
 export interface WorkFailure {
@@ -14,27 +16,29 @@ export interface WorkFailure {
   readonly error: string;
 }
 
-const WORK_FAILED = Symbol.for('interrex.workFailed');
 const MESSAGE_MAX = 200;
 
 export class Failures {
   /** Keyed by object, because classes in different modules may have the same name. */
   private readonly failing = new Map<object, WorkFailure>();
 
-  constructor(private readonly election: Election) {
-    election.on('defeated', () => this.failing.clear());
-  }
+  constructor(private readonly logger: Logger) {}
 
   get current(): WorkFailure[] {
     return [...this.failing.values()];
   }
 
-  record(source: { readonly where: string }, leadership: Leadership, error: unknown): void {
-    (this.election as { [WORK_FAILED]?: () => void })[WORK_FAILED]?.();
+  /** Logs and records what a supervisor reports. */
+  report(source: object, where: string, problem: Problem): void {
+    this.record(source, where, problem.leadership, problem.error);
+    this.logger.error(`${where} failed${outcomeOf(problem)}: ${describe(problem.error)}`);
+  }
+
+  record(source: object, where: string, leadership: Leadership, error: unknown): void {
     if (!leadership.check()) return; // a late failure says nothing about the next leadership
     const message = error instanceof Error ? String(error.message) : describe(error);
     this.failing.set(source, {
-      handler: source.where,
+      handler: where,
       count: (this.failing.get(source)?.count ?? 0) + 1,
       error: message.split('\n', 1)[0]!.slice(0, MESSAGE_MAX),
     });
@@ -43,17 +47,20 @@ export class Failures {
   clear(source: object): void {
     this.failing.delete(source);
   }
+
+  clearAll(): void {
+    this.failing.clear();
+  }
 }
 
-export function isEnding(leadership: Leadership): boolean {
-  return leadership.draining.aborted || !leadership.check();
-}
-
-/** Whether the error only says that the leadership has ended, as an aborted wait or a fenced write does. */
-export function isInterruption(leadership: Leadership, error: unknown): boolean {
-  const { name, code } = (error ?? {}) as { name?: unknown; code?: unknown };
-  const interrupted = name === 'AbortError' || code === 'NOT_LEADER' || code === 'FENCED';
-  return interrupted && isEnding(leadership);
+function outcomeOf({ failure, leadership }: Problem): string {
+  if (failure === undefined)
+    return leadership.draining.aborted || !leadership.check() ? ' as the leadership ended' : '';
+  const { attempt, delay, next } = failure;
+  if (next === 'resign')
+    return ` (attempt ${attempt}), resigning so that another instance can take over`;
+  const why = next === 'stay' ? ' because no other instance can lead' : '';
+  return ` (attempt ${attempt}), restarting in ${delay} ms${why}`;
 }
 
 /** Anything can be thrown, including objects that `String` rejects. */

@@ -1,13 +1,12 @@
 /**
- * One group of partitions in an application: keeps its `@WhileOwner` methods running in each owned
- * partition. The `Supervisor` of `@WhileLeader` does that, one per method and partition.
+ * One group of partitions in an application: has its `@WhileOwner` methods supervised in each owned
+ * partition, and keeps their failures.
  */
 import type { Logger } from '@nestjs/common';
 import type { Leadership, Partitions } from 'interrex';
-import { enter } from './current.js';
 import { Failures, type WorkFailure } from './failures.js';
 import type { Supervision } from './supervision.js';
-import { Supervisor } from './supervisor.js';
+import { supervisePartitions } from './work.js';
 
 export type Partition = number | string;
 
@@ -18,57 +17,32 @@ export interface OwnerMethod {
   readonly options: Supervision;
 }
 
-/** It outlasts an assignment, so that a run never overlaps the previous one. */
-interface Work {
-  readonly failures: Failures;
-  readonly supervisors: Map<OwnerMethod, Supervisor>;
-}
-
 export class Group {
-  private readonly methods: OwnerMethod[] = [];
-  private readonly leaderships = new Map<Partition, Leadership>();
-  private readonly work = new Map<Partition, Work>();
+  private readonly failing = new Map<Partition, Failures>();
 
   constructor(
     readonly partitions: Partitions<Partition>,
     private readonly logger: Logger,
   ) {
-    partitions.on('assigned', ({ partition, leadership }) => {
-      this.leaderships.set(partition, leadership);
-      for (const method of this.methods) this.run(method, partition, leadership);
-    });
-    partitions.on('revoked', ({ partition }) => this.leaderships.delete(partition));
+    partitions.on('revoked', ({ partition }) => this.failing.delete(partition));
   }
 
   get failures(): WorkFailure[] {
-    return [...this.work.values()].flatMap(({ failures }) => failures.current);
+    return [...this.failing.values()].flatMap(({ current }) => current);
   }
 
   /** A method that comes late, with a lazily loaded module, starts at once in the owned partitions. */
   supervise(method: OwnerMethod): void {
-    this.methods.push(method);
-    for (const [partition, leadership] of this.leaderships) this.run(method, partition, leadership);
-  }
-
-  private run(method: OwnerMethod, partition: Partition, leadership: Leadership): void {
-    const election = this.partitions.election(partition);
-    const work = this.work.get(partition) ?? {
-      failures: new Failures(election),
-      supervisors: new Map<OwnerMethod, Supervisor>(),
-    };
-    const supervisor =
-      work.supervisors.get(method) ??
-      new Supervisor(
-        `${method.where} (partition ${partition})`,
-        (now) => enter(now, { partition }, () => method.call(partition, now)),
-        method.options,
-        election,
-        work.failures,
-        this.logger,
-        () => true, // only its owner takes part in a partition's election
-      );
-    this.work.set(partition, work);
-    work.supervisors.set(method, supervisor);
-    supervisor.supervise(leadership).catch((error: unknown) => this.logger.error(error));
+    const name = (partition: Partition) => `${method.where} (partition ${partition})`;
+    supervisePartitions(this.partitions, method.options, {
+      name,
+      call: method.call,
+      report: (partition, problem) => {
+        const failures = this.failing.get(partition) ?? new Failures(this.logger);
+        this.failing.set(partition, failures);
+        failures.report(method, name(partition), problem);
+      },
+      recovered: (partition) => this.failing.get(partition)?.clear(method),
+    });
   }
 }

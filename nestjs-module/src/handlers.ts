@@ -6,9 +6,9 @@
 import type { Logger } from '@nestjs/common';
 import type { Election, Leadership } from 'interrex';
 import { enter } from './current.js';
-import { describe, Failures, isInterruption } from './failures.js';
+import { describe, Failures } from './failures.js';
 import type { Supervision } from './supervision.js';
-import { Supervisor } from './supervisor.js';
+import { policyOf, workOf } from './work.js';
 
 /** Those of an election that have one argument, but for its troubles, which are logged. */
 export const EVENTS = [
@@ -38,18 +38,18 @@ export class Handlers {
   private leadership: Leadership | null = null;
   readonly failures: Failures;
   /** Whether no other member could lead. */
-  isAlone = (): boolean => {
-    const { id } = this.election;
-    return !this.election.members().some((member) => member.candidate && member.id !== id);
-  };
+  isAlone = (): boolean => workOf(this.election).isAlone();
 
   constructor(
     private readonly election: Election,
     private readonly logger: Logger,
   ) {
-    this.failures = new Failures(election);
+    this.failures = new Failures(logger);
     election.on('elected', (leadership) => (this.leadership = leadership));
-    election.on('defeated', () => (this.leadership = null));
+    election.on('defeated', () => {
+      this.leadership = null;
+      this.failures.clearAll();
+    });
   }
 
   /** A handler that comes while this instance leads, with a lazily loaded module, is called at once. */
@@ -63,9 +63,16 @@ export class Handlers {
   }
 
   /** Keeps a method running in every leadership, beginning with the current one. */
-  supervise({ where, call }: Handler, options: Supervision): void {
-    const { election, failures, logger, isAlone } = this;
-    const supervisor = new Supervisor(where, call, options, election, failures, logger, isAlone);
+  supervise(handler: Handler, options: Supervision): void {
+    const { where, call } = handler;
+    const work = workOf(this.election);
+    const supervisor = work.supervisor(policyOf(options), {
+      name: where,
+      call: work.callOf(call),
+      report: (problem) => this.failures.report(handler, where, problem),
+      recovered: () => this.failures.clear(handler),
+      isAlone: () => this.isAlone(),
+    });
     this.add('elected', { where, call: (it) => supervisor.supervise(it as Leadership) });
   }
 
@@ -83,8 +90,12 @@ export class Handlers {
         ? enter(argument as Leadership, {}, () => call(argument))
         : call(argument));
     } catch (error) {
-      const failed = isLeaderWork && !isInterruption(argument as Leadership, error);
-      if (failed) this.failures.record(handler, argument as Leadership, error);
+      const work = workOf(this.election);
+      const failed = isLeaderWork && !work.isInterruption(error, argument as Leadership);
+      if (failed) {
+        work.failed();
+        this.failures.record(handler, where, argument as Leadership, error);
+      }
       this.logger.error(`${where}: ${describe(error)}${failed ? `\n${NOT_RESTARTED}` : ''}`);
     }
   }

@@ -4,7 +4,7 @@
  * end another.
  */
 import type { Logger } from '@nestjs/common';
-import type { Election, Partitions } from 'interrex';
+import type { Assignment, Election, Partitions } from 'interrex';
 import type { Partition } from './group.js';
 
 export function logElection(election: Election, name: string, logger: Logger): void {
@@ -27,7 +27,9 @@ export function logElection(election: Election, name: string, logger: Logger): v
 
 /** A rebalance may move hundreds of partitions, so each is only a line of debug. */
 export function logGroup(group: Partitions<Partition>, name: string, logger: Logger): void {
-  group.on('assigned', ({ partition }) => logger.debug(`${name}: owns partition ${partition}`));
+  const log = ({ partition }: Assignment) => logger.debug(`${name}: owns partition ${partition}`);
+  // Any other listener tells the group that this instance can work on its partitions.
+  group.on('assigned', Object.assign(log, { [Symbol.for('interrex.onlyLogs')]: true }));
   group.on('revoked', ({ partition, reason }) =>
     logger.debug(`${name}: no longer owns partition ${partition} (${reason})`),
   );

@@ -15,6 +15,11 @@ export interface WhileLeaderOptions {
   resignAfter?: number | string | undefined;
   /** A run that lasts this long resets the failure count and the delay. Default 60,000. */
   resetAfter?: number | string | undefined;
+  /**
+   * A run without progress for this long is aborted and restarted; if it does not return, the instance gives the work up.
+   * `leadership.progress()`, a publish and a fenced add count as progress. Default: no limit.
+   */
+  progressTimeout?: number | string | undefined;
 }
 
 /** How a `@WhileOwner` method is supervised. */
@@ -26,6 +31,7 @@ export interface Supervision {
   readonly maxRestartDelay: number;
   readonly resignAfter: number;
   readonly resetAfter: number;
+  readonly progressTimeout: number | undefined;
 }
 
 /** Node.js fires a longer timer at once. */
@@ -61,6 +67,7 @@ export function supervisionOf(options: WhileLeaderOptions, where: string): Super
     maxRestartDelay: time('maxRestartDelay', Math.max(10_000, restartDelay), restartDelay),
     resignAfter,
     resetAfter: time('resetAfter', 60_000),
+    progressTimeout: options.progressTimeout === undefined ? undefined : time('progressTimeout', 0),
   };
   const unknown = Object.keys(options).find((name) => !Object.hasOwn(supervision, name));
   if (unknown === undefined) return supervision;
@@ -76,7 +83,7 @@ export function ownerSupervisionOf(
   options: WhileOwnerOptions,
   where: string,
 ): Supervision {
-  const known = ['restartDelay', 'maxRestartDelay', 'resetAfter'];
+  const known = ['restartDelay', 'maxRestartDelay', 'resetAfter', 'progressTimeout'];
   if (typeof name !== 'string' || typeof options !== 'object' || options === null) {
     throw new InterrexError(
       `${where}: it takes the name of a group, and optionally { ${known.join(', ')} }`,

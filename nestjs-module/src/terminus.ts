@@ -68,7 +68,8 @@ export class LeaderHealthIndicator {
     const group = registryIn(this.module)?.findGroup(name);
     if (group !== undefined) {
       const { connected } = group.partitions;
-      const facts = { connected, owned: group.partitions.owned().length };
+      // A call of owned() would tell the group that this instance works on its partitions.
+      const facts = { connected, owned: group.partitions.toJSON().owned.length };
       return { facts, failures: group.failures, jobConflict: null, isCaughtUp: () => connected };
     }
     const election = electionIn(this.module, 'LeaderHealthIndicator', name);

@@ -163,6 +163,42 @@ describe('@WhileLeader', () => {
     ends[1]!();
   });
 
+  it('restarts a run that makes no progress, and resigns if one does not return', async () => {
+    const outcomes: unknown[] = [];
+    const { logger, election } = await testing(
+      worker({ ...QUICK, progressTimeout: 200 }, async (leadership) => {
+        if (outcomes.length > 0) return new Promise(() => outcomes.push('restarted'));
+        await once(leadership.draining, 'abort');
+        await leadership.publish('late').catch(({ code }) => outcomes.push(code));
+      }),
+    );
+    await until('it resigns', () => election.metrics().defeatedBy.resigned === 1);
+    assert.deepEqual([outcomes, logger.lines.length], [['NOT_LEADER', 'restarted'], 2]);
+    assert.match(logger.lines[0]!, /Worker.work failed \(attempt 1\).*no progress for 200 ms/);
+  });
+
+  it('refuses the publish of a run from an earlier leadership, as of an @OnElected handler', async () => {
+    const [outcomes, resumes] = [[] as unknown[], [] as (() => void)[]];
+    const late = async () => {
+      if (resumes.length === 2) return;
+      await new Promise<void>((resume) => resumes.push(resume));
+      outcomes.push(await election.publish('late').catch(({ code }) => code));
+    };
+    class Handler {
+      @OnElected()
+      elected() {
+        return late();
+      }
+    }
+    const { election } = await testing(worker({}, late), Handler);
+    await until('both run', () => resumes.length === 2);
+    await election.depose();
+    await election.elect();
+    for (const resume of resumes) resume();
+    await until('both have tried', () => outcomes.length === 2);
+    assert.deepEqual([outcomes, election.value], [['NOT_LEADER', 'NOT_LEADER'], null]);
+  });
+
   it('works in a lazy module, for the root election and one of forFeature', async () => {
     const other = uniqueName();
     const runs = { root: 0, other: 0 };
@@ -189,6 +225,7 @@ describe('@WhileLeader', () => {
       [{ restartDelay: 0 }, /restartDelay is 0/],
       [{ restartDelay: 50, maxRestartDelay: 10 }, /maxRestartDelay is 10, but must be from 50/],
       [{ resetAfter: NaN }, /resetAfter is NaN/],
+      [{ progressTimeout: 0 }, /progressTimeout is 0/],
       [{ resignAfter: 1.5 }, /resignAfter is 1.5/],
       [{ retries: 3 }, /@WhileLeader on Worker.work: unknown option retries/],
     ];

@@ -92,8 +92,9 @@ describe('a group', { concurrency: true }, () => {
     await group.stop();
     await group.running;
     assert.deepEqual(calls, [3, 1, 1]);
-    const problems = group.problems.map(({ partition, cause }) => `${partition} ${cause}`);
-    assert.deepEqual(problems, ['0 RangeError: boom', '0 RangeError: boom']);
+    const problems = group.problems.map((it) => `${it.partition} ${it.cause ?? it.code}`).sort();
+    assert.deepEqual(problems, ['0 RangeError: boom', '0 RangeError: boom', '1 STATE']);
+    assert.match(group.problems.find((it) => !it.cause).message, /returned while .* still owned/);
   });
 
   it('takes a partition from a handler that ignores its drain, and never overlaps it', async (t) => {
@@ -133,7 +134,7 @@ describe('a group', { concurrency: true }, () => {
       const aside = group.setEligible(false);
       assert.deepEqual(group.owned(), []);
       await aside;
-      assert.equal(await election.runOnce('job', 9, assert.fail), null);
+      assert.equal(await election.runOnce('job', tick, assert.fail), null);
     }
     assert.deepEqual(
       events,

@@ -1,6 +1,7 @@
 /// <reference types="node" />
 import { EventEmitter } from 'node:events';
 import type { Election, ErrorCode, Json, Leadership, LossReason, Member } from '../index.js';
+import type { RunOptions } from '../lead-types.js';
 import type { ElectionOptions } from '../option-types.js';
 
 type Without<Options, Key extends PropertyKey> = Options extends unknown
@@ -85,17 +86,22 @@ export class Partitions<Partition extends number | string = number, Value = Json
   /**
    * Calls `handler` as leader work for each partition that this member owns, and again at each new assignment. It must
    * return when `leadership.draining` aborts; a handover waits for that, up to `drainLimit`. If it throws, `error` is
-   * emitted and it is called again after a delay that doubles from 100 ms to 30 s.
+   * emitted and it is called again after a delay that doubles from 100 ms to 30 s. After three failures in a row, the
+   * partition is offered to other members.
    *
-   * Resolves after `stop()`, once every handler has returned. Rejects with the code `STOPPED` if the group is not
-   * started, or with the error that ended the group.
+   * Resolves after `stop()`, once every handler has returned or was given up. Rejects with the code `STOPPED` if the
+   * group is not started, or with the error that ended the group.
    */
-  run(handler: (partition: Partition, leadership: Leadership) => unknown): Promise<void>;
+  run(
+    handler: (partition: Partition, leadership: Leadership) => unknown,
+    options?: RunOptions,
+  ): Promise<void>;
 
   /**
    * A partition's election, for `fencedQueue`, `publish` and `value`; always the same object. It takes part only while
    * the partition is assigned here. At other times `value` may be outdated, `whenLeader()` and `lead()` wait, and
-   * `runOnce()` resolves with null. Its `start()`, `stop()` and `setEligible()` reject with the code `STATE`.
+   * `runOnce()` resolves with null. Such a call is repeated if the partition is assigned here within its `grace`, and an
+   * error of that run is the group's `error`. Its `start()`, `stop()` and `setEligible()` reject with the code `STATE`.
    */
   election(partition: Partition): Election<Json, Value>;
 

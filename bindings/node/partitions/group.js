@@ -1,6 +1,7 @@
 'use strict';
 // The Partitions class. The core decides which partitions belong here; this starts and stops their elections to match.
 
+const { randomUUID } = require('node:crypto');
 const { EventEmitter } = require('node:events');
 const { inspect } = require('node:util');
 const native = require('../native.js');
@@ -15,16 +16,21 @@ const { asNumber, asText } = require('../settings.js');
 const { show } = require('../show.js');
 const { shown } = require('../values.js');
 const { deferred } = require('../waiters.js');
+const { Ability } = require('./ability.js');
 const { List } = require('./list.js');
+const { Backlog } = require('./once.js');
 const { Reports } = require('./reports.js');
-const { Runner } = require('./runner.js');
+const { Runners } = require('./runners.js');
 const { Slot } = require('./slot.js');
 
 /** @import { Defeat, Leadership, Member } from '../index.js' */
 /** @import { Deferred } from '../life.js' */
-/** @typedef {{ joined: Promise<void>, ended: Deferred, runners: Set<Runner> }} Session */
+/** @import { Policy } from '../supervisor-types.js' */
+/** @import { Handler, Runner } from './runner.js' */
+/** @typedef {{ joined: Promise<void>, ended: Deferred }} Session */
 
 const STATE = Symbol.for('interrex.state');
+const SUPERVISE = Symbol.for('interrex.supervise');
 const RETRY_MS = 1000;
 
 /** @param {unknown} option */
@@ -47,6 +53,10 @@ class Partitions extends EventEmitter {
   #shaped;
   #pulse;
   #PartitionHandle;
+  #ability;
+  #backlog;
+  #source = randomUUID();
+  #runners;
   /** @type {Map<number, Slot>} By index: those that run here, and those that the application listens to. */
   #slots = new Map();
   /** @type {Map<number, WeakRef<Slot>>} Those that were handed out; most handlers keep no reference. */
@@ -98,6 +108,12 @@ class Partitions extends EventEmitter {
     this.#options = { credentials: options.credentials };
     this.#PartitionHandle = PartitionHandle;
     this.#reports = new Reports(this, this.#shaped.name);
+    this.#ability = new Ability(this, this.#handle, this.#reports, shaped.mayLead);
+    this.#backlog = new Backlog(this.#reports);
+    this.#runners = new Runners({
+      ...{ list, slots: this.#slots, ability: this.#ability, reports: this.#reports },
+      drainLimit: shaped.drainLimitMs,
+    });
     this.#election.on('connected', (connected) => this.emit('connected', connected));
     this.#election.on('warning', (warning) => this.#reports.ofGroup('warning', warning));
     this.#election.on('error', (error) => {
@@ -114,11 +130,13 @@ class Partitions extends EventEmitter {
       if (this.#session !== session) throw stopped('the group was stopped before it joined');
       this.#lastError = null;
       begins(this);
+      this.#ability.starting();
       await this.#election.start();
+      if (this.#session === session) this.#ability.started();
     };
     const ended = /** @type {Deferred} */ (deferred());
     /** @type {Session} */
-    const session = { joined: Promise.resolve(), ended, runners: new Set() };
+    const session = { joined: Promise.resolve(), ended };
     this.#session = session;
     session.joined = (this.#stopping?.then(begin) ?? begin()).catch((error) => {
       if (this.#session === session) void this.#end(error);
@@ -139,6 +157,9 @@ class Partitions extends EventEmitter {
     this.#session = null;
     clearTimeout(this.#retry);
     this.#retry = undefined;
+    this.#ability.stopped();
+    this.#runners.stopped();
+    this.#backlog.clear();
     const left = this.#election.stop();
     this.#follow();
     for (const slot of this.#slots.values()) slot.groupStopped();
@@ -187,12 +208,18 @@ class Partitions extends EventEmitter {
   }
 
   owned() {
+    this.#ability.used();
+    return this.#owned();
+  }
+
+  #owned() {
     const indexes = [...this.#slots.keys()].filter((index) => this.#leads(index));
     return indexes.sort((a, b) => a - b).map((index) => this.#list.at(index));
   }
 
   /** @param {unknown} partition */
   owns(partition) {
+    this.#ability.used();
     return this.#leads(this.#list.indexOf(partition));
   }
 
@@ -208,25 +235,29 @@ class Partitions extends EventEmitter {
 
   /** @param {unknown} partition */
   election(partition) {
+    this.#ability.used();
     const index = this.#list.indexOf(partition);
     const slot = this.#slotAt(index);
     if (this.#lent.get(index)?.deref() !== slot) this.#lent.set(index, new WeakRef(slot));
     return slot.election;
   }
 
-  /** @param {(partition: any, leadership: Leadership) => unknown} handler */
-  run(handler) {
+  /** @param {(partition: any, leadership: Leadership) => unknown} handler @param {any} options */
+  run(handler, options = {}) {
     checkFunction(handler, 'run');
-    return this.#run(new Runner(handler, this.#reports));
+    return this.#run(this.#runners.prepare(handler, options));
   }
 
-  /** @param {Runner} runner */
-  async #run(runner) {
+  /** For @interrex/nestjs: as run(), across starts. @param {Partial<Policy>} policy @param {Handler} handler */
+  [SUPERVISE](policy, handler) {
+    this.#runners.add(policy, handler, true);
+  }
+
+  /** @param {() => Runner} add */
+  async #run(add) {
     const session = this.#session;
     if (session === null) throw stopped('the group is stopped: start() it first');
-    session.runners.add(runner);
-    for (const [index, slot] of this.#slots)
-      if (slot.leadership) runner.assigned(this.#list.at(index), slot, slot.leadership);
+    const runner = add();
     try {
       await session.ended.promise;
     } finally {
@@ -260,7 +291,7 @@ class Partitions extends EventEmitter {
   toJSON() {
     const { connected, id } = this;
     const partitions = this.#list.count;
-    return { name: this.#shaped.name, connected, id, partitions, owned: this.owned() };
+    return { name: this.#shaped.name, connected, id, partitions, owned: this.#owned() };
   }
 
   /** @param {Parameters<typeof show>} how */
@@ -330,14 +361,17 @@ class Partitions extends EventEmitter {
     const name = `${this.#shaped.name}/${partition}`;
     const pairs = [...this.#shaped.pairs, 'name', name];
     if (pairs.includes('start_timeout_ms')) pairs.push('start_timeout_ms', '0');
+    const source = `${this.#source}/${index}`;
     const slot = new Slot({
       election: this.#election,
       options: this.#options,
       Handle: this.#PartitionHandle,
-      within: { shaped: { ...this.#shaped, name, pairs }, pulse: this.#pulse },
+      within: { shaped: { ...this.#shaped, name, pairs }, pulse: this.#pulse, source },
       isRunning: () => this.#session !== null,
       onFailure: () => this.#retryLater(),
       keep: (observed) => this.#slots.set(index, observed),
+      remember: (...call) => this.#shaped.mayLead && this.#backlog.remember(partition, ...call),
+      replay: (wanted) => this.#backlog.replay(partition, wanted),
     });
     slot.election
       .on('warning', (warning) => this.#reports.ofPartition('warning', warning, partition))
@@ -345,8 +379,7 @@ class Partitions extends EventEmitter {
       .on('elected', (/** @type {Leadership} */ leadership) => {
         slot.leadership = leadership;
         this.#handle.noteOwned(index, true);
-        for (const runner of this.#session?.runners ?? [])
-          runner.assigned(partition, slot, leadership);
+        this.#runners.assigned(partition, leadership);
         this.emit('assigned', { partition, leadership });
       })
       .on('defeated', (/** @type {Defeat} */ { term, reason }) => {

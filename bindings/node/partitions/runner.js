@@ -1,103 +1,112 @@
 'use strict';
-// One call of run(): calls the handler for each assignment, and restarts it with backoff if it throws.
+// One handler of a group: has it supervised in each partition that is assigned here. A partition is never given up by
+// resigning, because it would be assigned here again. It is declared not working, and the core offers it to others.
 
-const { setTimeout: sleep } = require('node:timers/promises');
-const { frameOf } = require('../current.js');
+const { supervisedFrame } = require('../current.js');
 const { InterrexError } = require('../error.js');
-const { failure, isInterruption } = require('../interruption.js');
+const { failure, isEnding } = require('../interruption.js');
 const { settle } = require('../lead.js');
+const { Supervisor } = require('../supervisor.js');
 
 /** @import { Leadership } from '../index.js' */
+/** @import { Policy, Problem, Task } from '../supervisor-types.js' */
+/** @import { Work } from '../work.js' */
 /** @import { Partition } from './list.js' */
 /** @import { Reports } from './reports.js' */
-/** @import { Slot } from './slot.js' */
-
-const FIRST_DELAY_MS = 100;
-const LONGEST_DELAY_MS = 30_000;
-const PATIENCE_MS = 1000;
+/**
+ * @typedef {object} Handler
+ * @property {(partition: Partition) => string} name
+ * @property {(partition: any, leadership: Leadership) => unknown} call
+ * @property {(partition: Partition, problem: Problem) => void} report
+ * @property {(partition: Partition) => void} [recovered]
+ * @property {(partition: Partition) => void} [returnedEarly] - while the partition is still owned
+ */
+/**
+ * @typedef {object} Group
+ * @property {(partition: Partition) => Work | undefined} workOf
+ * @property {(partition: Partition, isWorking: boolean) => void} noteWorking
+ */
 
 class Runner {
+  #policy;
   #handler;
-  #reports;
-  /** @type {Map<Partition, Promise<void>>} The last run of each partition, until it is over. */
-  #runs = new Map();
+  #group;
+  /** @type {Map<Partition, Supervisor>} Each outlasts an assignment, so that a call never overlaps the previous one. */
+  #supervisors = new Map();
 
-  /** @param {(partition: any, leadership: Leadership) => unknown} handler @param {Reports} reports */
-  constructor(handler, reports) {
+  /** @param {Policy} policy @param {Handler} handler @param {Group} group */
+  constructor(policy, handler, group) {
+    this.#policy = policy;
     this.#handler = handler;
-    this.#reports = reports;
+    this.#group = group;
   }
 
-  /** @param {Partition} partition @param {Slot} slot @param {Leadership} leadership */
-  assigned(partition, slot, leadership) {
-    const earlier = this.#runs.get(partition);
-    const run = (async () => {
-      await this.#outlast(earlier, partition, leadership);
-      await this.#supervise(partition, slot, leadership);
-    })().finally(() => {
-      if (this.#runs.get(partition) === run) this.#runs.delete(partition);
-    });
-    this.#runs.set(partition, run);
+  /** @param {Partition} partition @param {Leadership} leadership */
+  assigned(partition, leadership) {
+    const supervisor =
+      this.#supervisors.get(partition) ?? new Supervisor(this.#policy, this.#taskOf(partition));
+    this.#supervisors.set(partition, supervisor);
+    // After the assigned event, whose listeners may prepare what the handler needs.
+    queueMicrotask(() => void supervisor.supervise(leadership));
   }
 
-  /** Resolves when every handler has returned. */
+  /** Resolves when every handler has returned, or was given up. */
   async finished() {
-    await Promise.all(this.#runs.values());
+    await Promise.all([...this.#supervisors.values()].map((supervisor) => supervisor.finished()));
   }
 
-  /**
-   * Two calls for one partition never overlap in a process.
-   *
-   * @param {Promise<void> | undefined} earlier @param {Partition} partition @param {Leadership} leadership
-   */
-  async #outlast(earlier, partition, leadership) {
-    if (earlier === undefined) return;
-    const timer = setTimeout(() => {
-      if (leadership.draining.aborted) return;
-      const message =
-        `partition ${partition} is idle: its handler from an earlier assignment has not returned. ` +
-        'A handler must return when leadership.draining aborts';
-      const warning = new InterrexError(message, 'TIMEOUT');
-      this.#reports.tell('warning', Object.assign(warning, { partition }));
-    }, PATIENCE_MS).unref();
-    await earlier;
-    clearTimeout(timer);
-  }
-
-  /** @param {Partition} partition @param {Slot} slot @param {Leadership} leadership */
-  async #supervise(partition, slot, leadership) {
-    const { draining } = leadership;
-    for (
-      let delay = FIRST_DELAY_MS;
-      !draining.aborted;
-      delay = Math.min(delay * 2, LONGEST_DELAY_MS)
-    ) {
-      const began = performance.now();
-      const outcome = await slot.election.tryLead(async (/** @type {Leadership} */ current) => {
-        if (current !== leadership) return 'done'; // a later leadership has a run of its own
-        try {
-          const frame = frameOf(leadership, { partition });
-          await settle(() => this.#handler(partition, leadership), leadership, frame);
-        } catch (error) {
-          if (isInterruption(error, leadership)) return 'done';
-          if (leadership.check()) slot.handle.workFailed(); // later the handle may be closed
-          this.#report(error, partition);
-          return leadership.check() ? 'failed' : 'done';
-        }
-        return 'done';
-      });
-      if (outcome?.value !== 'failed') return;
-      if (performance.now() - began > LONGEST_DELAY_MS) delay = FIRST_DELAY_MS;
-      await sleep(delay, undefined, { signal: draining, ref: false }).catch(() => {});
-    }
-  }
-
-  /** @param {any} cause @param {Partition} partition */
-  #report(cause, partition) {
-    const error = failure(`the handler of partition ${partition} failed`, cause);
-    // A listener that throws must not end the supervision.
-    queueMicrotask(() => this.#reports.tell('error', Object.assign(error, { partition })));
+  /** @param {Partition} partition @returns {Task} */
+  #taskOf(partition) {
+    const [handler, group] = [this.#handler, this.#group];
+    return {
+      name: handler.name(partition),
+      hold: (leadership) => group.workOf(partition)?.hold(leadership) ?? null,
+      call: async (leadership, onProgress) => {
+        const frame = supervisedFrame(leadership, onProgress, { partition });
+        await settle(() => handler.call(partition, leadership), leadership, frame);
+        if (!isEnding(leadership)) handler.returnedEarly?.(partition);
+      },
+      report: (problem) => {
+        group.workOf(partition)?.failed();
+        handler.report(partition, problem);
+      },
+      recovered: () => handler.recovered?.(partition),
+      isAlone: () => true,
+      giveUp() {},
+      noteWorking: (isWorking) => group.noteWorking(partition, isWorking),
+    };
   }
 }
 
-module.exports = { Runner };
+/** The handler of run(), which reports by the group's events. @param {Handler['call']} call @param {Reports} reports @returns {Handler} */
+function handlerOf(call, reports) {
+  const name = (/** @type {Partition} */ partition) => `the handler of partition ${partition}`;
+  let hasWarned = false;
+  /** @param {'error' | 'warning'} kind @param {Partition} partition @param {unknown} error */
+  const tell = (kind, partition, error) =>
+    reports.tell(kind, Object.assign(/** @type {Error} */ (error), { partition }));
+  return {
+    name,
+    call,
+    report(partition, { kind, error }) {
+      if (kind === 'error') tell('error', partition, failure(`${name(partition)} failed`, error));
+      else if (kind === 'timeout') tell('error', partition, error);
+      else {
+        const message =
+          `partition ${partition} is idle: its handler from an earlier assignment has not returned. ` +
+          'A handler must return when leadership.draining aborts';
+        tell('warning', partition, new InterrexError(message, 'TIMEOUT'));
+      }
+    },
+    returnedEarly(partition) {
+      if (hasWarned) return;
+      hasWarned = true;
+      const message =
+        `${name(partition)} has returned while the partition is still owned, and is not called again until the next ` +
+        'assignment. Wait for leadership.draining before returning, or throw to be restarted';
+      queueMicrotask(() => tell('warning', partition, new InterrexError(message, 'STATE')));
+    },
+  };
+}
+
+module.exports = { Runner, handlerOf };

@@ -18,6 +18,8 @@ const { Waiters } = require('../waiters.js');
  * @property {() => boolean} isRunning
  * @property {() => void} onFailure - the election may have ended although it is wanted
  * @property {(slot: Slot) => void} keep
+ * @property {(...call: Parameters<Election['runOnce']>) => void} remember - a call that found the partition elsewhere
+ * @property {(slot: Slot) => Promise<void> | undefined} replay - repeats those calls
  */
 
 /** @param {unknown} error */
@@ -70,12 +72,14 @@ class PartitionElection extends Election {
 
   /** @override @param {Parameters<Election['runOnce']>} call */
   async runOnce(...call) {
+    const earlierTicks = this.#slot.replay();
+    if (earlierTicks) await earlierTicks;
     try {
       return await super.runOnce(...call);
     } catch (error) {
-      const isElsewhere = isStopped(error) && !this.isLeader() && this.#slot.isGroupRunning();
-      if (isElsewhere) return null; // the tick is left to the partition's owner
-      throw error;
+      if (!this.#slot.isElsewhere(error)) throw error;
+      this.#slot.remember(...call);
+      return null; // the tick is left to the partition's owner, which this member may become
     }
   }
 }
@@ -85,6 +89,7 @@ class Slot {
   handle;
   election;
   isGroupRunning;
+  remember;
   /** The application has listened to the election or waited for it, perhaps without keeping a reference. */
   isObserved = false;
   isWanted = false;
@@ -96,6 +101,7 @@ class Slot {
   #joining = null;
   #onFailure;
   #keep;
+  #replay;
   #waiters = new Waiters();
 
   /** @param {Group} group */
@@ -104,6 +110,8 @@ class Slot {
     this.isGroupRunning = group.isRunning;
     this.#onFailure = group.onFailure;
     this.#keep = group.keep;
+    this.remember = group.remember;
+    this.#replay = group.replay;
     /** @param {unknown[]} core */
     function open(...core) {
       slot.handle = new group.Handle(...core);
@@ -120,7 +128,10 @@ class Slot {
     const joining = Election.prototype.start.call(this.election);
     if (joining === this.#joining) return;
     this.#joining = joining;
-    joining.catch(() => this.#failed());
+    joining.then(
+      () => this.replay(),
+      () => this.#failed(),
+    );
     this.#waiters.resolve();
   }
 
@@ -132,6 +143,20 @@ class Slot {
     });
     this.leaving = leaving;
     return leaving;
+  }
+
+  replay() {
+    return this.isWanted ? this.#replay(this) : undefined;
+  }
+
+  /** As on a plain election: it rejects if the partition is elsewhere. @param {Parameters<Election['runOnce']>} call */
+  runOnce(...call) {
+    return Election.prototype.runOnce.apply(this.election, call);
+  }
+
+  /** Whether a call failed only because the partition is not assigned here. @param {unknown} error */
+  isElsewhere(error) {
+    return isStopped(error) && !this.election.isLeader() && this.isGroupRunning();
   }
 
   observe() {

@@ -33,7 +33,8 @@ export function claim(queue: object): Promise<void>;
 
 /**
  * Calls `work`, and ties its adds, including those in calls that it awaits, to this leadership. Once that has ended
- * they are rejected with `NOT_LEADER`, even if this member is elected again.
+ * they are rejected with `NOT_LEADER`, even if this member is elected again. Leader work of the queue's election does
+ * this by itself.
  */
 export function during<Result>(leadership: Leadership, work: () => Result): Result;
 

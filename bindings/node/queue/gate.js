@@ -4,6 +4,7 @@
 
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { argumentError } = require('../arguments.js');
+const { SOURCE, noteAwareness, progressOfCaller, writerOf } = require('../current.js');
 const { InterrexError, configError, tell } = require('../error.js');
 const fences = require('../fence/redis.js');
 const { print } = require('../fence/token.js');
@@ -79,10 +80,17 @@ class Gate {
     return `${home}:${encodeURIComponent(this.name)}`;
   }
 
+  /** The leadership that during() was given, or that of the caller's handler. */
+  #writer() {
+    return writerOf(this.#election[SOURCE], leaderships.getStore());
+  }
+
   /** `leadership` is the one that the add has to belong to, if any. */
-  #token(leadership = leaderships.getStore()) {
+  #token(leadership = this.#writer()) {
     const { token } = this.#election;
-    if (token !== null && (!leadership || sameToken(token, leadership.token))) return token;
+    const isCurrent = () => sameToken(token, leadership.token) && !leadership.signal?.aborted;
+    if (token !== null && (!leadership || isCurrent())) return token;
+    noteAwareness();
     const story = leadership
       ? `its leadership of term ${leadership.term} is over, or belongs to another election`
       : 'it is not the leader';
@@ -108,16 +116,21 @@ class Gate {
     for (const [name, signed] of Object.entries(methods)) {
       const add = queue[name];
       const value = async (...args) => {
-        const send = (token, given) =>
-          this.#run(token, (sign) => add.apply(self, signed(sign, given)));
+        const writer = this.#writer();
+        const send = async (token, given) => {
+          const added = await this.#run(token, (sign) => add.apply(self, signed(sign, given)));
+          progressOfCaller()();
+          writer?.progress?.();
+          return added;
+        };
         if (name === 'addBulk') {
           let token; // all chunks belong to the leadership of the first
           return this.#bulks.add(args[0], (part) => {
-            token = this.#token(token && { token, term: token.term });
+            token = this.#token(writer ?? (token && { token, term: token.term }));
             return send(token, [part, ...args.slice(1)]);
           });
         }
-        const token = this.#token();
+        const token = this.#token(writer);
         const kept = schedules?.(name, args);
         if (!kept) return send(token, args);
         signed((...job) => this.#signed(null, ...job), args); // bad input is refused before anything is sent

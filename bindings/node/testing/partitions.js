@@ -27,6 +27,11 @@ class DictatedHandle extends Handle {
     super.noteOwned?.(...note);
   }
 
+  /** @param {unknown[]} note */
+  noteWorking(...note) {
+    super.noteWorking?.(...note);
+  }
+
   share() {
     return [...this.assigned];
   }
@@ -86,6 +91,7 @@ class TestPartitions extends Partitions {
     this.#list = new List(partitions);
     this.#handle = opened[0];
     this.#handles = opened;
+    this.owned(); // counts as a use, so that a test without a handler gets no warning
   }
 
   /** @param {Partition} partition */

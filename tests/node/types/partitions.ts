@@ -13,6 +13,9 @@ numbered.owns('eu');
 
 const named = new Partitions({ name: 'regions', partitions: ['eu', 'us'] });
 named.run((partition, leadership) => [partition satisfies 'eu' | 'us', leadership.draining]);
+named.run((_, leadership) => leadership.publish({ offset: 1 }).then(() => leadership.progress()), {
+  progressTimeout: 30_000,
+});
 // @ts-expect-error: there is no such partition
 named.election('asia');
 

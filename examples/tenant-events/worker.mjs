@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Queue } from 'bullmq';
 import { Partitions } from 'interrex';
-import { during, fencedQueue } from 'interrex/bullmq';
+import { fencedQueue } from 'interrex/bullmq';
 import { Redis } from 'ioredis';
 
 const PARTITIONS = 12;
@@ -44,8 +44,8 @@ async function feed(partition, leadership) {
       continue;
     }
     // Add first: after a crash between these steps, the next owner repeats the batch under the same ids.
-    await during(leadership, () => queues[partition].addBulk(jobs));
-    if (leadership.check()) await election.publish(Object.fromEntries(checkpoint));
+    await queues[partition].addBulk(jobs);
+    await leadership.publish(Object.fromEntries(checkpoint));
   }
 }
 

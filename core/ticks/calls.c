@@ -194,11 +194,6 @@ static void expire(irx__ticks *ticks, irx__job *job)
         if (call->is_written || call->state == IRX__CALL_RUNNING) {
             continue;
         }
-        /* A scheduler may ask for one tick at a time, so nothing else need wake a leader before the
-         * grace period ends. Looking again bounds the cost of a missed notification. */
-        if (waits && facts->leads && call->wants_lock && facts->patience_ms > 1) {
-            irx__ticks_wake_by(ticks, facts->now_ms + facts->patience_ms / 2);
-        }
         if (facts->is_stopping && (waits || !facts->holds)) {
             fail(ticks, call, IRX_ESTOPPED, "the election was stopped");
         } else if (call->is_watching) {

@@ -13,14 +13,17 @@ MACHINES = range(3)
 BYSTANDER = 3  # a fourth machine, which is a candidate and has no jobs
 
 
-def _clock(offset_s: float) -> dict[str, str]:
+def shifted_clock(offset_s: float, folder: pathlib.Path) -> dict[str, str]:
     """Shifts the wall clock alone: leases go by the monotonic one."""
     if not offset_s:
         return {}
     found = sorted(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))
     assert found, "libfaketime is missing: run scripts/bootstrap.sh libfaketime"
+    source, timerfd = pathlib.Path(__file__).with_name("timerfd.c"), folder / "timerfd.so"
+    if not timerfd.exists():
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", timerfd, source], check=True)
     return {
-        "LD_PRELOAD": str(found[0]),
+        "LD_PRELOAD": f"{timerfd} {found[0]}",
         "FAKETIME": f"{offset_s:+.3f}",
         "FAKETIME_DONT_FAKE_MONOTONIC": "1",
         "FAKETIME_FORCE_MONOTONIC_FIX": "0",
@@ -38,7 +41,8 @@ class Fleet:
         self.widest_skew_ms = 0
 
     def start(self, machine: int) -> None:
-        environment = {**os.environ, **_clock(self.offsets_s[machine]), "TZ": "UTC"}
+        clock = shifted_clock(self.offsets_s[machine], self._folder)
+        environment = {**os.environ, **clock, "TZ": "UTC"}
         environment |= {"MACHINE": str(machine), "JOBS": " ".join(self._site.jobs)}
         environment["BROKER"] = self._site.broker
         skew_ms = round((max(self.offsets_s) - min(self.offsets_s)) * 1000)

@@ -367,12 +367,18 @@ def test_a_backend_without_a_ledger(member, name, shared, tmp_path_factory, requ
     for server in servers:
         request.addfinalizer(server.end)
     url = "redis+quorum://" + ",".join(f"127.0.0.1:{server.port}" for server in servers)
-    first = member(shared, election=Election(name, url=url))
+    first = member(shared, election=Election(name, url=url, timeout=5))
     eventually(first.election.is_leader)
-    second = member(shared, election=Election(name, url=url))
+    second = member(shared, election=Election(name, url=url, timeout=5))
     for one in [first] if shared else [first, second]:
         one.scheduler.add_job(nothing, id="report", **EVERY_STEP)
     first.runs(2)
+    if not shared:
+        # Whoever leads when it comes to a run time runs it, so the standby must have passed them all.
+        first.scheduler.remove_job("report")
+        for _ in range(2):  # a look moves the job on before it decides about the run
+            end = soon(1)
+            eventually(lambda end=end: second.scheduler.get_job("report").next_run_time > end)
     first.election.stop()
     second.runs(2)
     second.election.stop()

@@ -13,27 +13,48 @@ TIMING = {"heartbeat": 0.5, "timeout": 4}
 COUNT, PADDING = 1000, "x" * 5000
 
 
-@contextlib.asynccontextmanager
-async def far_away(store, piece=1 << 16):
-    """The URL of a store that is 5 ms away, and takes a piece of so many bytes in that time."""
+@pytest.fixture
+def far_away(elsewhere):
+    """Gives the URL of a store that is 5 ms away, and takes a piece of so many bytes in that time.
 
-    async def carry(reader, writer, delay):
+    The relay has its own loop. The test's loop stands still while it raises a thousand refusals, and
+    the requests under way would time out meanwhile.
+    """
+    servers = []
+
+    async def carry(reader, writer, delay, piece):
         with contextlib.closing(writer), contextlib.suppress(ConnectionError):
             while data := await reader.read(piece):
                 writer.write(await asyncio.sleep(delay, data))
 
-    async def relay(from_client, to_client):
-        from_store, to_store = await asyncio.open_connection("127.0.0.1", store.port)
-        await asyncio.gather(carry(from_client, to_store, 0.005), carry(from_store, to_client, 0))
+    async def close():
+        for server in servers:
+            server.close()
+        relays = asyncio.all_tasks() - {asyncio.current_task()}
+        for task in relays:
+            task.cancel()
+        await asyncio.gather(*relays, return_exceptions=True)
 
-    with contextlib.closing(await asyncio.start_server(relay, "127.0.0.1", 0)) as server:
-        yield store.url.replace(f":{store.port}", f":{server.sockets[0].getsockname()[1]}")
+    def url_of(store, piece=1 << 16):
+        async def relay(from_client, to_client):
+            with contextlib.closing(to_client), contextlib.suppress(asyncio.CancelledError):
+                from_store, to_store = await asyncio.open_connection("127.0.0.1", store.port)
+                with contextlib.closing(to_store):
+                    await asyncio.gather(
+                        carry(from_client, to_store, 0.005, piece),
+                        carry(from_store, to_client, 0, piece),
+                    )
+
+        servers.append(elsewhere(asyncio.start_server(relay, "127.0.0.1", 0)))
+        return store.url.replace(f":{store.port}", f":{servers[-1].sockets[0].getsockname()[1]}")
+
+    yield url_of
+    elsewhere(close())
 
 
 @pytest.fixture(params=["postgres", "etcd"])
-async def far_url(request):
-    async with far_away(request.getfixturevalue(f"shared_{request.param}")) as url:
-        yield url
+def far_url(request, far_away):
+    return far_away(request.getfixturevalue(f"shared_{request.param}"))
 
 
 def publishes(election, count):
@@ -110,10 +131,10 @@ async def test_a_follower_that_stops_hands_all_over(far_url, name):
     ("backend", "count", "size"), [("postgres", 600, 1), ("etcd", 400, 1), ("redis", 120, 60_000)]
 )
 async def test_a_follower_that_stops_amid_a_burst_disturbs_nobody(
-    request, name, backend, count, size
+    request, far_away, name, backend, count, size
 ):
+    url = far_away(request.getfixturevalue(f"shared_{backend}"), 1 << 14)
     async with (
-        far_away(request.getfixturevalue(f"shared_{backend}"), 1 << 14) as url,
         aio.Election(name, url=url, **TIMING) as leader,
         leader.lead(LIMIT),
         aio.Election(name, url=url, drain_limit=60, **TIMING) as follower,
@@ -159,8 +180,6 @@ async def test_a_store_that_hangs_does_not_hold_up_a_standby_that_stops(own_etcd
 
 
 async def test_the_drain_limit_ends_their_turns(far_url, name):
-    # The relay shares this loop, and stands still while the refusals are raised: no write that is
-    # under way may time out meanwhile.
     async with aio.Election(name, url=far_url, drain_limit=0.05, timeout=60) as election:
         await asyncio.to_thread(eventually, election.is_leader)
         burst = publishes(election, COUNT)

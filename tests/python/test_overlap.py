@@ -110,13 +110,16 @@ def test_a_standby_takes_over_for_a_job_that_the_leader_lacks(url, name):
 
 
 def test_different_jobs_are_a_conflict_and_leadership_stays(url, name, pool, caplog):
-    with Election(name, url=url, **BRIEF) as first:
+    with Election(name, url=url) as first:
         eventually(first.is_leader)
         term, ended = first.term, threading.Event()
         running = pool.submit(first.run_once, "import", 1, lambda _: ended.wait(LIMIT))
-        with Election(name, url=url, **BRIEF) as second:
+        eventually(first.jobs)
+        with Election(name, url=url) as second:
+            pool.submit(second.run_once, "export", 1, pytest.fail)
+            eventually(lambda: second.job_conflict)
             with pytest.raises(ElectionTimeout):
-                second.run_once("export", 1, pytest.fail, grace=2)
+                second.run_once("export", 2, pytest.fail, grace=0.1)
             for one in (first, second):
                 eventually(lambda one=one: one.job_conflict)
                 assert '"export"' in one.job_conflict

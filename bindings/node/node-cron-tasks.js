@@ -8,7 +8,7 @@ const { InterrexError, tell } = require('./error.js');
 const { SCHEDULER } = require('./once.js');
 const { shown } = require('./values.js');
 
-/** @import { Election } from './index.js' */
+/** @import { Election, JobRecord } from './index.js' */
 
 // The registry has no events.
 const LOOK_EVERY_MS = 1000;
@@ -30,12 +30,29 @@ async function loadBuilds() {
 /** @param {any} task */
 const isStarted = (task) => ['idle', 'running'].includes(task.getStatus());
 
+/** As the task's timer would. execute() alone takes the present time, and asks no coordinator. @param {any} runner @param {Date} date */
+function runAt(runner, date) {
+  const dated = Object.create(runner);
+  for (const hook of ['beforeRun', 'onMatch', 'onFinished', 'onError']) {
+    dated[hook] = (/** @type {Date} */ _, /** @type {any[]} */ ...rest) => {
+      rest.at(-1).reason = 'scheduled'; // the execution
+      return runner[hook](date, ...rest);
+    };
+  }
+  runner.runCoordinated(date, () => dated.execute()).catch(() => {}); // node-cron logs what fails
+}
+
 /** One started task. */
 class Task {
   #task;
   #withdrawn = new AbortController();
   /** The session and leadership in which it was last announced. */
   announcedIn = '';
+  /** @type {Promise<void> | undefined} Until the ticks before its first are asked for. A later one would cover them. */
+  joining;
+  #firstTick = Infinity;
+  /** @type {Set<number>} */
+  #earlierTicks = new Set();
 
   /** @param {any} task */
   constructor(task) {
@@ -63,6 +80,30 @@ class Task {
       signal: this.#withdrawn.signal,
       [SCHEDULER]: { mode, overlap, schedule: this.schedule, trustLeader: true },
     };
+  }
+
+  /** False for a late timer whose tick was asked for already. @param {number} tick */
+  admit(tick) {
+    this.#firstTick = Math.min(this.#firstTick, tick);
+    return !this.#earlierTicks.has(tick);
+  }
+
+  /**
+   * If this clock is ahead of the leader's, no timer here fires for the leader's next ticks. It may stop before them.
+   *
+   * @param {JobRecord | undefined} record
+   */
+  askForEarlierTicks(record) {
+    this.joining = undefined;
+    const { runner, timeMatcher } = this.#task;
+    const canRun = runner?.runCoordinated && runner.execute && !runner.maxExecutions;
+    if (!canRun || !this.isStarted || !record?.next || record.schedule !== this.schedule) return;
+    const end = Math.min(this.#firstTick, Date.now());
+    let date = timeMatcher.getNextMatch(new Date(Math.max(record.next, end - GRACE_MS) - 1));
+    for (; date.getTime() < end; date = timeMatcher.getNextMatch(date)) {
+      runAt(runner, date);
+      this.#earlierTicks.add(date.getTime());
+    }
   }
 
   withdraw() {
@@ -106,11 +147,15 @@ class Tasks {
   #shared = new Set();
   /** @type {NodeJS.Timeout | undefined} */
   #timer;
+  /** Another member has led since the last look that found this one leading. */
+  #hasFollowed = false;
 
   /** @param {Election} election */
   constructor(election) {
     this.#election = election;
     election.on('role', () => this.#follow());
+    election.on('leader', () => this.#noteLeader());
+    this.#noteLeader();
     void loadBuilds().then(() => this.#follow());
   }
 
@@ -118,6 +163,11 @@ class Tasks {
   find(name) {
     if (!this.#byName.get(name)?.isStarted) this.#look();
     return this.#byName.get(name);
+  }
+
+  #noteLeader() {
+    const { leader, id } = this.#election;
+    this.#hasFollowed ||= leader !== null && leader.id !== id;
   }
 
   #follow() {
@@ -137,14 +187,23 @@ class Tasks {
       this.#send(name, 0, { [SCHEDULER]: { mode: 'withdraw' } });
     }
     const standing = `${this.#election.id} ${this.#election.token?.term}`;
+    /** @type {Promise<JobRecord[]> | undefined} */
+    let records;
     for (const [name, found] of started) {
       if (found === null) continue;
       const task = this.#byName.get(name) ?? new Task(found);
+      if (this.#hasFollowed && !this.#byName.has(name)) {
+        records ??= this.#election.jobs().catch(() => []); // a tick reports the same trouble
+        task.joining = records.then((all) =>
+          task.askForEarlierTicks(all.find(({ job }) => job === name)),
+        );
+      }
       this.#byName.set(name, task);
       if (task.announcedIn === standing) continue;
       task.announcedIn = standing;
       this.#send(name, Math.max(0, Date.now() - GRACE_MS), task.options(Date.now(), 'announce'));
     }
+    if (this.#election.isLeader()) this.#hasFollowed = false;
   }
 
   /** The started tasks by name; null where several have one name. */

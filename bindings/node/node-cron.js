@@ -29,11 +29,13 @@ function slotOf(election, key) {
   const [, name, time] = /^(.+):(\d{4}-\d\d-\d\dT[\d:.]+Z)$/s.exec(key) ?? [];
   if (name === undefined) return null;
   const tick = Date.parse(time);
+  const task = tasksOf.get(election).find(name);
+  if (task?.admit(tick) === false) return { isAsked: true };
   const last = asked.get(election).get(name);
   const count = last?.tick === tick ? last.count + 1 : 1;
   asked.get(election).set(name, { tick, count });
   if (count > 1) return { job: `${name} #${count}`, tick };
-  return { job: name, tick, task: tasksOf.get(election).find(name) };
+  return { job: name, tick, task };
 }
 
 // By leadership's signal: what ends its runs. A listener for each would make Node.js warn of a leak from the eleventh on.
@@ -75,6 +77,8 @@ function runCoordinator(election) {
     });
   const coordinate = async (slot, work) => {
     if (slot === null) return election.tryLead(work);
+    if (slot.isAsked) return;
+    if (slot.task?.joining) await slot.task.joining;
     const options = slot.task?.options(slot.tick) ?? AS_SCHEDULER;
     try {
       await election.runOnce(slot.job, slot.tick, (run) => work(run.leadership), options);

@@ -101,6 +101,25 @@ describe('a task of node-cron', { concurrency: true }, () => {
     );
   });
 
+  it('runs the ticks that a leader with a slower clock had not reached', async (t) => {
+    const same = place();
+    const slow = await leading(t, same);
+    const last = Math.floor(Date.now() / 1000) * 1000 - 4000;
+    const scheduler = { [Symbol.for('interrex.scheduler')]: { schedule: EVERY_SECOND } };
+    await slow.runOnce('invoices', last, () => {}, { next: last + 1000, ...scheduler });
+    const successor = await started(t, same);
+    const seen = [];
+    const work = ({ date }) => seen.push([date - last, current().tick - last]);
+    schedule(t, successor, EVERY_SECOND, work);
+    await slow.stop();
+    await until(() => seen.length >= 6, 'it has caught up');
+    assert.deepEqual(
+      seen.slice(0, 6),
+      [1000, 2000, 3000, 4000, 5000, 6000].map((offset) => [offset, offset]),
+    );
+    assert.deepEqual(warningsOf(successor, 'MISSED'), []);
+  });
+
   it('that is scheduled twice is reported once', async (t) => {
     const election = await leading(t, place());
     let runs = 0;

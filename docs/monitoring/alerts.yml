@@ -79,6 +79,20 @@ groups:
           summary: The candidates of {{ $labels.name }} schedule different jobs
           description: A job cannot run. The status page and the JOB_CONFLICT error name it.
 
+      # A skipped tick is neither missed nor overdue. Raise the hour above the duration of your longest run.
+      - alert: JobStuck
+        expr: |
+          (
+            max by (name, job_name) (interrex_job_skipped_ticks)
+              unless max by (name, job_name) (interrex_job_skipped_ticks)
+                <= max by (name, job_name) (interrex_job_skipped_ticks offset 1h)
+          )
+            and time() - max by (name, job_name) (interrex_job_last_start_timestamp_seconds) > 3600
+        labels: { severity: critical }
+        annotations:
+          summary: The job {{ $labels.job_name }} of {{ $labels.name }} only skips its ticks
+          description: Its last run began over an hour ago and may hang. interrex jobs names the instance.
+
       - alert: JobFailed
         expr: max by (name, job_name) (interrex_job_last_outcome and on (name, instance) interrex_is_leader == 1) == 3
         labels: { severity: warning }

@@ -170,6 +170,39 @@ tests:
               summary: The candidates of billing schedule different jobs
               description: A job cannot run. The status page and the JOB_CONFLICT error name it.
 
+  # "hung" skips for good, and "daily" for the first time at 90m. "slow" skips but keeps starting. "once" skipped long ago.
+  - interval: 1m
+    input_series:
+      - series: interrex_job_skipped_ticks{name="billing", job_name="hung", instance="a"}
+        values: 1+1x120
+      - series: interrex_job_last_start_timestamp_seconds{name="billing", job_name="hung", instance="a"}
+        values: 0x120
+      - series: interrex_job_skipped_ticks{name="billing", job_name="daily", instance="a"}
+        values: _x90 1x30
+      - series: interrex_job_last_start_timestamp_seconds{name="billing", job_name="daily", instance="a"}
+        values: 0x120
+      - series: interrex_job_skipped_ticks{name="billing", job_name="slow", instance="a"}
+        values: 1+1x120
+      - series: interrex_job_last_start_timestamp_seconds{name="billing", job_name="slow", instance="a"}
+        values: 0+60x120
+      - series: interrex_job_skipped_ticks{name="billing", job_name="once", instance="a"}
+        values: 1x120
+      - series: interrex_job_last_start_timestamp_seconds{name="billing", job_name="once", instance="a"}
+        values: 0x120
+    alert_rule_test:
+      - { eval_time: 59m, alertname: JobStuck }
+      - eval_time: 100m
+        alertname: JobStuck
+        exp_alerts:
+          - exp_labels: { name: billing, job_name: hung, severity: critical }
+            exp_annotations:
+              summary: The job hung of billing only skips its ticks
+              description: Its last run began over an hour ago and may hang. interrex jobs names the instance.
+          - exp_labels: { name: billing, job_name: daily, severity: critical }
+            exp_annotations:
+              summary: The job daily of billing only skips its ticks
+              description: Its last run began over an hour ago and may hang. interrex jobs names the instance.
+
   # "imports" rebalances for 30 s, and loses three partitions for good at 5m. Only b, which is cut off, doubts "mail".
   - interval: 15s
     input_series:

@@ -8,7 +8,10 @@
 #include "base/json.h"
 #include "base/utf8.h"
 #include "base/written.h"
+#include "engine/member.h"
+#include "engine/preference.h"
 #include "engine/session.h"
+#include "medium/seat.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 #include "runtime/state.h"
@@ -36,11 +39,47 @@ void irx__job_takeover_facts(irx_election *e, irx__tick_facts *facts)
     }
 }
 
+/* Would this member hand its leadership back to one that lacks a job? A candidate of yet higher priority
+ * gets its turn. */
+static bool would_hand_back(const irx_election *e, irx_id lacking)
+{
+    const irx__roster *roster = &e->roster;
+    const irx_member *found = irx__roster_find(e, lacking);
+    if (!found || !found->candidate) {
+        return false;
+    }
+    const irx__preference own = e->standing.preference;
+    const irx__preference other = irx__preference_of(found, roster->table->metas);
+    for (size_t i = 0; i < roster->count; i++) {
+        const irx_member *row = &roster->members[i];
+        const irx__preference third = irx__preference_of(row, roster->table->metas);
+        if (row->candidate && !irx_id_equal(row->session, e->session) &&
+            third.priority > other.priority && (third.preempts || own.preempts)) {
+            return false;
+        }
+    }
+    return other.priority > own.priority && (other.preempts || own.preempts);
+}
+
+static void wake_by(irx__tick_needs *needs, int64_t at_ms)
+{
+    needs->wake_ms = at_ms < needs->wake_ms ? at_ms : needs->wake_ms;
+}
+
 void irx__job_takeover_seek(irx_election *e, irx__job_takeover *takeover,
                             const irx__tick_facts *facts, irx__tick_needs *needs)
 {
-    if (e->preempts_for_job != needs->seeks_leadership) {
-        e->preempts_for_job = needs->seeks_leadership;
+    if (needs->seeks_leadership) {
+        takeover->lacking = e->leader.session;
+    } else if (facts->leader_term == takeover->asked_term) {
+        takeover->lacking = (irx_id){0};
+    }
+    const bool keeps = facts->leads && would_hand_back(e, takeover->lacking);
+    if (facts->leads && irx__roster_find(e, takeover->lacking)) {
+        wake_by(needs, facts->now_ms + facts->patience_ms / 2); /* new rows wake no ledger */
+    }
+    if (e->preempts_for_job != (needs->seeks_leadership || keeps)) {
+        e->preempts_for_job = needs->seeks_leadership || keeps;
         irx__standing_apply(e);
     }
     if (!needs->seeks_leadership) {
@@ -55,7 +94,33 @@ void irx__job_takeover_seek(irx_election *e, irx__job_takeover *takeover,
         takeover->ask_at_ms = facts->now_ms + facts->patience_ms / 4;
         (void)irx__ask_to_yield_quietly(e, facts->leader_term, e->session);
     }
-    needs->wake_ms = takeover->ask_at_ms < needs->wake_ms ? takeover->ask_at_ms : needs->wake_ms;
+    wake_by(needs, takeover->ask_at_ms);
+}
+
+static bool is_highest(const irx__roster *roster, const irx_member *row)
+{
+    const irx__preference preference = irx__preference_of(row, roster->table->metas);
+    return preference.priority == IRX_PRIORITY_MAX && preference.preempts;
+}
+
+/* Behind a pooler no message arrives, and a row without presence preempts nobody: it may be a dead
+ * member's. Only a live member changes its row, so the change itself is the request. */
+void irx__job_takeover_heed(irx_election *e, const irx__roster *last)
+{
+    const irx__roster *roster = &e->roster;
+    if (!e->options.has_presence || roster->omitted > 0 || !irx__holds(e, NULL)) {
+        return;
+    }
+    for (size_t i = 0; i < roster->count; i++) {
+        const irx_member *row = &roster->members[i];
+        if (!irx_id_none(row->process) || !is_highest(roster, row)) {
+            continue;
+        }
+        const irx_member *before = irx__member_find(last->members, last->count, row->session);
+        if (before && !is_highest(last, before) && irx_election_transfer(e, row->session) == 0) {
+            return;
+        }
+    }
 }
 
 /* {"term":…,"conflict":"…"}; null without memory. */

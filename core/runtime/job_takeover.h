@@ -5,9 +5,12 @@
 
 #include "runtime/pages.h"
 
+struct irx__roster;
+
 typedef struct irx__job_takeover {
     uint64_t asked_term; /* of the leader that was last asked */
     int64_t ask_at_ms;
+    irx_id lacking;         /* that leader, unless it turned out to have the job; none: nobody */
     uint64_t conflict_term; /* of the leader under which `conflict` was found */
     irx_error conflict;     /* under the ledger's lock; code 0: none */
 } irx__job_takeover;
@@ -17,6 +20,8 @@ void irx__job_takeover_facts(irx_election *election, irx__tick_facts *facts);
 /* May lower needs->wake_ms. */
 void irx__job_takeover_seek(irx_election *election, irx__job_takeover *takeover,
                             const irx__tick_facts *facts, irx__tick_needs *needs);
+/* For every member, also one without a ledger, when its roster has replaced `last`. */
+void irx__job_takeover_heed(irx_election *election, const struct irx__roster *last);
 /* Under the ledger's lock. Also sets what the first page's row reports. */
 void irx__job_takeover_note_conflict(irx_election *election, irx__job_takeover *takeover,
                                      irx__pages *pages, const irx__tick_facts *facts,

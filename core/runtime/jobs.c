@@ -247,6 +247,15 @@ static void set_work(irx__jobs *jobs, bool works)
     jobs->works = works;
 }
 
+/* A run watches its leadership alone, and fences its writes with that token. */
+static void end_leadership(irx_election *e, const irx__tick_facts *facts)
+{
+    if (irx_election_resign(e) == 0) {
+        irx__recorder_add(&e->recorder, facts->wall_ms * 1000000,
+                          "a running job has lost its lock: resigning");
+    }
+}
+
 static void wake_at(irx__jobs *jobs, int64_t at_ms, int64_t now_ms)
 {
     struct ev_loop *loop = jobs->owner->loop->ev;
@@ -274,6 +283,9 @@ void irx__jobs_advance(irx_election *e)
     irx__job_takeover_note_conflict(e, &jobs->takeover, &jobs->pages, &facts, &needs);
     pthread_mutex_unlock(&jobs->lock);
 
+    if (needs.has_lost_lock) {
+        end_leadership(e, &facts);
+    }
     irx__job_takeover_seek(e, &jobs->takeover, &facts, &needs);
     const bool is_steered =
         irx__pages_steer(e, &jobs->pages, needs.pages, role_for(&facts, &needs));

@@ -9,6 +9,7 @@
 #include "os/thread.h"
 #include "runtime/election.h"
 #include "runtime/grouping.h"
+#include "runtime/job_takeover.h"
 #include "runtime/state.h"
 
 #include <stdlib.h>
@@ -70,6 +71,7 @@ bool irx__roster_look(irx_election *e)
         pthread_cond_broadcast(&e->quiet_changed);
     }
     pthread_mutex_unlock(&e->lock);
+    irx__job_takeover_heed(e, &old);
     irx__shared_table_drop(old.table);
     free(old.heard_ns);
     return true;

@@ -43,6 +43,7 @@ typedef struct irx__call {
     irx_job_outcome outcome;
     int64_t deadline_ms;
     uint64_t leader_term;    /* under which it was last judged */
+    uint64_t lacking_term;   /* of the leader that lacked its job while it waited; 0: none */
     uint64_t held_back_term; /* the leadership in which it waited for an older candidate; 0: none */
     int64_t leaves_ms;       /* when it stops waiting for that leader to open the ledger */
     char schedule[];
@@ -113,6 +114,7 @@ struct irx__ticks {
     bool declares;                 /* any job with a schedule */
     int64_t schedules_since_ms;    /* by the wall clock */
     bool has_stranded;
+    uint64_t lost_lock_term; /* of the last leadership in which a run lost its lock; 0: none */
     uint64_t missed;
     irx__tick_facts facts; /* of the last advance */
 };
@@ -216,7 +218,7 @@ irx__verdict irx__overlap_judge(irx__ticks *ticks, irx__call *call, irx_error *w
 bool irx__overlap_has_lapsed(irx__ticks *ticks, const irx__call *call);
 /* Does the record show that the leader keeps this call's tick for after a run? */
 bool irx__overlap_is_queued(const irx__call *call, const irx__tick_facts *facts);
-/* Gives the job's lock back unless a call needs it. */
+/* Notes whether a run has lost the job's lock, and gives it back unless a call needs it. */
 void irx__overlap_release(irx__ticks *ticks, irx__job *job);
 
 /* scheduled.c */
@@ -230,7 +232,7 @@ void irx__scheduled_mark(irx__ticks *ticks, irx__job *job);
 /* Must a call that could be recorded leave a standby time to take over, for earlier ticks that it has? */
 bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call);
 /* A standby's call waits for the leader. */
-void irx__scheduled_wait(irx__ticks *ticks, const irx__call *call);
+void irx__scheduled_wait(irx__ticks *ticks, irx__call *call);
 /* Sets `seeks_leadership` and `conflict`. */
 void irx__scheduled_decide(irx__ticks *ticks, irx__tick_needs *needs);
 

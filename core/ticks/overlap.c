@@ -161,6 +161,16 @@ bool irx__overlap_is_queued(const irx__call *call, const irx__tick_facts *facts)
            (runs || is_blocked) && IRX__RULE(TICK_QUEUED);
 }
 
+static void note_loss(irx__ticks *ticks, const irx__job *job)
+{
+    for (const irx__call *call = job->calls.first; job->lock && call; call = call->next) {
+        if (call->state == IRX__CALL_RUNNING && call->token.term == ticks->facts.token.term &&
+            irx__overlap_has_lapsed(ticks, call)) {
+            ticks->lost_lock_term = call->token.term;
+        }
+    }
+}
+
 void irx__overlap_release(irx__ticks *ticks, irx__job *job)
 {
     const irx__tick_facts *facts = &ticks->facts;
@@ -174,6 +184,7 @@ void irx__overlap_release(irx__ticks *ticks, irx__job *job)
         const bool will_want = is_exclusive(call) && facts->now_ms >= ticks->lock_refused_until_ms;
         is_needed = call->wants_lock ? runs || may_start : will_want && may_start;
     }
+    note_loss(ticks, job);
     if (job->lock && !is_needed) {
         ticks->port.unlock(ticks->port.owner, job->lock);
         job->lock = NULL;

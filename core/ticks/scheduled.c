@@ -117,13 +117,34 @@ static bool leader_lacks(const irx__ticks *ticks, const irx__job *job)
            (!job->record.is_brief && !irx__scheduled_by(&job->record, ticks->facts.leader_term));
 }
 
-void irx__scheduled_wait(irx__ticks *ticks, const irx__call *call)
+/* The leader has added the job since, with a schedule that begins after this tick. */
+static bool is_left_behind(const irx__ticks *ticks, const irx__call *call)
+{
+    const irx__tick_record *record = &call->job->record;
+    return call->state == IRX__CALL_WAITING && call->lacking_term > 0 &&
+           call->lacking_term == ticks->facts.leader_term && call->once.tick > record->tick &&
+           call->once.tick + call->once.window < record->next &&
+           irx__tick_same_schedule(&call->once, record);
+}
+
+static bool has_tick_left_behind(const irx__ticks *ticks, const irx__job *job)
+{
+    const irx__call *call = job->calls.first;
+    while (call && !is_left_behind(ticks, call)) {
+        call = call->next;
+    }
+    return call;
+}
+
+void irx__scheduled_wait(irx__ticks *ticks, irx__call *call)
 {
     const irx__tick_facts *facts = &ticks->facts;
     irx__job *job = call->job;
-    if (!facts->may_take_over || call->once.mode != IRX_ONCE_RUN || !leader_lacks(ticks, job)) {
+    if (!facts->may_take_over || call->once.mode != IRX_ONCE_RUN ||
+        !(leader_lacks(ticks, job) || is_left_behind(ticks, call))) {
         return;
     }
+    call->lacking_term = facts->leader_term;
     /* The oldest standby goes first. A younger one might hold its ticks back for it in turn. */
     const int64_t asks_ms = call->leaves_ms + (facts->has_elder ? facts->patience_ms / 8 : 0);
     if (facts->now_ms < asks_ms) {
@@ -200,11 +221,14 @@ static void survey_jobs(irx__ticks *ticks, const irx__job_list *jobs, survey *fo
         if (job->stranded_term == 0) {
             continue;
         }
-        if (facts->may_take_over && job->stranded_term == facts->leader_term && job->is_scheduled &&
-            facts->now_ms < job->stranded_until_ms && leader_lacks(ticks, job)) {
+        const bool counts = facts->may_take_over && job->stranded_term == facts->leader_term &&
+                            job->is_scheduled && facts->now_ms < job->stranded_until_ms;
+        if (counts && leader_lacks(ticks, job)) {
             add_name(&found->stranded, job->name);
             found->is_waiting = found->is_waiting || has_waiting_tick(job);
             irx__ticks_wake_by(ticks, job->stranded_until_ms);
+        } else if (counts && has_tick_left_behind(ticks, job)) {
+            found->is_waiting = true; /* but it is no conflict: the job's later ticks run */
         } else {
             job->stranded_term = 0;
             irx__job_tidy(ticks, job);
@@ -225,7 +249,7 @@ void irx__scheduled_decide(irx__ticks *ticks, irx__tick_needs *needs)
         survey_jobs(ticks, &ticks->pages[i].jobs, &found);
     }
     survey_jobs(ticks, &ticks->unplaced, &found);
-    ticks->has_stranded = found.stranded.count > 0;
+    ticks->has_stranded = found.stranded.count > 0 || found.is_waiting;
     needs->seeks_leadership =
         found.is_waiting && found.lacking.count == 0 && IRX__RULE(TICK_TAKE_OVER);
     if (found.stranded.count > 0 && found.lacking.count > 0) {

@@ -135,6 +135,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
         .pages = ticks->page_count,
         .is_busy = ticks->busy > 0,
         .resets = ticks->resets > 0,
+        .has_lost_lock = facts->holds && ticks->lost_lock_term == facts->token.term,
     };
     irx__scheduled_decide(ticks, &needs);
     needs.wake_ms = ticks->deadline_ms;

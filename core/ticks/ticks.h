@@ -134,6 +134,7 @@ typedef struct irx__tick_needs {
     size_t pages;          /* how many to watch or own */
     bool is_busy;          /* a graceful end of the leadership has to wait */
     bool resets;           /* pages are to be owned even without leadership */
+    bool has_lost_lock;    /* of a run of this leadership, whose end alone can tell that run */
     bool seeks_leadership; /* the leader lacks a job that is due here */
     irx_error conflict;    /* it does, and has one that this member lacks; code 0: no */
 } irx__tick_needs;

@@ -265,6 +265,16 @@ def test_doctor_checks_pooler_session(
     assert [one["state"] for one in found if one["check"] == "pooler"] == declared
 
 
+@pytest.mark.parametrize(("mode", "lifetime"), [("transaction", 3600)])
+def test_a_standby_takes_over_for_its_job_through_a_pooler(pooler: str) -> None:
+    with Election("x", url=pooler) as api:
+        eventually(api.is_leader)
+        with Election("x", url=pooler) as worker:
+            ran = worker.run_once("export", 1, lambda run: run.leadership.check())
+            assert ran is not None
+            assert ran.value
+
+
 def test_doctor_names_the_ca_when_a_certificate_is_refused(
     server: PostgresServer, tmp_path: pathlib.Path
 ) -> None:

@@ -3,9 +3,12 @@
 #include "cmocka_all.h"
 #include "handles.h"
 #include "redis_server.h"
+#include "runtime/state.h"
 
 #include <stdio.h>
 #include <string.h>
+
+enum { PREEMPTED_BY_MS = 5500 }; /* a preferred member has to be stable for three timeouts */
 
 static redis_server *redis;
 static const char *url;
@@ -82,6 +85,15 @@ static void expect_text(irx_election *e, irx_event_kind kind, int code, const ch
     irx_event_free(event);
 }
 
+static bool history_has(irx_election *e, const char *part)
+{
+    char *history;
+    assert_int_equal(irx_election_history(e, &history), 0);
+    const bool is_there = strstr(history, part);
+    irx_text_free(history);
+    return is_there;
+}
+
 static void a_standby_takes_over_from_a_leader_without_jobs(void **state)
 {
     (void)state;
@@ -90,9 +102,27 @@ static void a_standby_takes_over_from_a_leader_without_jobs(void **state)
     irx_election *idle = join("idle"), *worker = join("worker");
     assert_int_equal(answer(worker, ask(worker, "export", 1, IRX_OVERLAP_ALLOW)), 1);
     assert_true(irx_election_is_leader(worker));
+    /* It was asked to yield. Preemption would have taken three more timeouts. */
+    assert_true(history_has(api, "(transferred)"));
+    assert_false(history_has(api, "a candidate of higher priority"));
     irx_election_close(api);
     irx_election_close(idle);
     irx_election_close(worker);
+}
+
+static int32_t priority_of(irx_election *observer, irx_election *member)
+{
+    irx_status status;
+    irx_election_status(member, &status);
+    return irx__state_priority(observer, status.session);
+}
+
+static irx_election *join_preferred(const char *priority)
+{
+    irx_election *e = open_election(url, name, "priority", priority, "preempt", "true", NULL);
+    assert_int_equal(irx_election_start(e), 0);
+    expect_event(e, IRX_STARTED);
+    return e;
 }
 
 static void different_jobs_are_one_error_on_each_side_until_they_agree(void **state)
@@ -163,6 +193,48 @@ static void a_run_that_outlives_its_leadership_keeps_the_successor_out(void **st
 
 /* ---- Redis alone ----------------------------------------------------------------------------- */
 
+static void a_preferred_member_without_the_job_does_not_get_the_leadership_back(void **state)
+{
+    (void)state;
+    irx_election *api = join_preferred("1");
+    await_leading(api);
+    irx_election *worker = join("worker");
+    const uint64_t first = ask(worker, "export", 1, IRX_OVERLAP_ALLOW);
+    assert_int_equal(answer(worker, first), 1);
+    assert_int_equal(irx_election_once_end(worker, first, IRX_JOB_DONE), 0);
+    irx_event *event;
+    while (irx_election_next_event(worker, &event, PREEMPTED_BY_MS) == 0) {
+        assert_int_not_equal(event->kind, IRX_DRAINING);
+        irx_event_free(event);
+    }
+    assert_int_equal(answer(worker, ask(worker, "export", 2, IRX_OVERLAP_ALLOW)), 1);
+    assert_int_equal(priority_of(worker, worker), IRX_PRIORITY_MAX);
+
+    irx_election *better = join_preferred("2");
+    const int64_t until_ms = now_ms() + PATIENCE_MS;
+    while (priority_of(worker, worker) != 0 && now_ms() < until_ms) {
+        sleep_ms(5);
+    }
+    assert_int_equal(priority_of(worker, worker), 0);
+    irx_election_close(api);
+    irx_election_close(better);
+    irx_election_close(worker);
+}
+
+static void a_run_that_loses_its_lock_loses_its_leadership(void **state)
+{
+    (void)state;
+    irx_election *e = join("leader");
+    const uint64_t ticket = ask(e, "export", 1, IRX_OVERLAP_SKIP);
+    assert_int_equal(answer(e, ticket), 1);
+    redis_server_say(redis, "DEL interrex:{%s.lock.export}", name);
+    expect_event(e, IRX_DEFEATED);
+    assert_true(history_has(e, "a running job has lost its lock"));
+    assert_int_equal(irx_election_once_end(e, ticket, IRX_JOB_DONE), IRX_ENOTLEADER);
+    assert_int_equal(answer(e, ask(e, "export", 2, IRX_OVERLAP_WAIT)), 1);
+    irx_election_close(e);
+}
+
 static void a_lock_by_hand_excludes_the_job_of_that_name(void **state)
 {
     (void)state;
@@ -231,6 +303,8 @@ int main(void)
         TEST(a_run_that_outlives_its_leadership_keeps_the_successor_out),
     };
     const struct CMUnitTest on_redis[] = {
+        TEST(a_preferred_member_without_the_job_does_not_get_the_leadership_back),
+        TEST(a_run_that_loses_its_lock_loses_its_leadership),
         TEST(a_lock_by_hand_excludes_the_job_of_that_name),
         TEST(without_the_permission_a_preference_warns_once_and_a_demand_fails),
         TEST(a_need_that_no_lease_can_meet_warns_once),

@@ -230,6 +230,19 @@ static void keys_of_any_shape_stay_apart(void **state)
     expect_no_lock_stored();
 }
 
+/* A lock's record is new every time, and the takeover delay is longer than the test. */
+static void a_free_key_is_taken_at_once_under_safe_takeover(void **state)
+{
+    (void)state;
+    irx_election *e = open_election(redis_server_url(redis), "billing", "candidate", "false",
+                                    "takeover", "safe", "timeout_ms", "60000", NULL);
+    assert_int_equal(irx_election_start(e), 0);
+    const irx_lock lock = ask(e, "free", 0);
+    assert_true(answer(e, lock) > 0);
+    release(e, lock);
+    irx_election_close(e);
+}
+
 static void bad_requests_are_refused_by_name(void **state)
 {
     (void)state;
@@ -312,6 +325,7 @@ int main(int count, char **arguments)
         cmocka_unit_test(a_holder_that_is_cut_off_hears_of_its_loss),
         cmocka_unit_test(a_stop_fails_the_waiters_and_a_close_releases),
         cmocka_unit_test(keys_of_any_shape_stay_apart),
+        cmocka_unit_test(a_free_key_is_taken_at_once_under_safe_takeover),
         cmocka_unit_test(bad_requests_are_refused_by_name),
         cmocka_unit_test(a_store_that_forbids_the_key_refuses_at_once),
         cmocka_unit_test(a_store_that_forbids_deleting_is_reported),

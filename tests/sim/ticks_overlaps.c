@@ -31,6 +31,20 @@ static void a_run_keeps_its_lock_after_its_leadership(void **state)
     assert_null(f.lock_cookie);
 }
 
+static void a_run_that_loses_its_lock_ends_only_its_own_leadership(void **state)
+{
+    (void)state;
+    ASK(.job = "b", .tick = 1);
+    ASK_AS(SKIP, .tick = 1);
+    assert_false(f.needs.has_lost_lock);
+    set_lock(IRX__LOCK_PENDING);
+    set_lock(IRX__LOCK_HELD);
+    assert_true(f.needs.has_lost_lock);
+    lead(TERM + 1);
+    set_lock(IRX__LOCK_BUSY);
+    assert_false(f.needs.has_lost_lock);
+}
+
 static void a_standby_gives_up_its_request_for_the_lock(void **state)
 {
     (void)state;
@@ -320,6 +334,7 @@ int run_overlap_cases(void)
         CASE(a_run_without_a_policy_takes_no_lock),
         CASE(a_run_starts_under_the_lock_and_frees_it_at_its_end),
         CASE(a_run_keeps_its_lock_after_its_leadership),
+        CASE(a_run_that_loses_its_lock_ends_only_its_own_leadership),
         CASE(a_standby_gives_up_its_request_for_the_lock),
         CASE(a_run_does_not_start_if_its_lock_lapsed_during_the_write),
         CASE(a_lock_that_could_not_be_requested_is_requested_again),

@@ -61,6 +61,42 @@ static void a_leader_that_has_the_job_is_not_asked(void **state)
     assert_false(f.needs.seeks_leadership);
 }
 
+/* On a standby whose tick 10 has waited for `waited_ms` when the leader of term 9 stores this page. */
+static bool still_takes_over(int64_t waited_ms, const char *page)
+{
+    replace_member();
+    follow(9);
+    set_page("{}");
+    ASK(.tick = 10, .next = 20, .schedule = "r");
+    pass_time(waited_ms);
+    set_page(page);
+    pass_time(PATIENCE_MS - waited_ms);
+    assert_int_equal(f.needs.conflict.code, 0);
+    return f.needs.seeks_leadership;
+}
+
+static void a_leader_that_adds_the_job_after_a_waiting_tick_is_still_asked(void **state)
+{
+    (void)state;
+    const char *later = "{'a':{'rule':'r','dueMs':20,'outcome':'none','by':9}}";
+    assert_false(still_takes_over(1, "{'a':{'rule':'r','dueMs':10,'outcome':'none','by':9}}"));
+    assert_false(still_takes_over(1, "{'a':{'rule':'s','dueMs':20,'outcome':'none','by':9}}"));
+    assert_false(still_takes_over(1, "{'a':{'rule':'r','dueMs':20,'outcome':'none','by':9},"
+                                     "'b':{'rule':'r','outcome':'none','by':9}}"));
+    assert_true(still_takes_over(1, later));
+    assert_true(still_takes_over(PATIENCE_MS, later));
+    const request *waiting = &f.requests[f.request_count - 1];
+    lead(10);
+    assert_true(has_started(waiting, 1) && f.reports == 0);
+
+    replace_member();
+    follow(9);
+    set_page(later);
+    ASK(.tick = 10, .next = 20, .schedule = "r"); /* this leader was never seen to lack the job */
+    pass_time(PATIENCE_MS);
+    assert_false(f.needs.seeks_leadership);
+}
+
 static void a_standby_stops_asking_when_its_tick_has_timed_out(void **state)
 {
     (void)state;
@@ -331,6 +367,7 @@ int run_takeover_cases(void)
         CASE(a_younger_standby_lets_the_oldest_ask_first),
         CASE(a_member_that_cannot_lead_does_not_ask),
         CASE(a_leader_that_has_the_job_is_not_asked),
+        CASE(a_leader_that_adds_the_job_after_a_waiting_tick_is_still_asked),
         CASE(a_standby_stops_asking_when_its_tick_has_timed_out),
         CASE(a_new_leader_marks_the_jobs_that_it_has),
         CASE(a_leader_marks_no_job_that_it_lacks),

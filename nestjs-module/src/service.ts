@@ -11,6 +11,7 @@ import type {
   JobRun,
   Json,
   Leadership,
+  LeadOptions,
   WithLockOptions,
   Metrics,
   RunOnceOptions,
@@ -110,7 +111,7 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
   /** Runs `fn` whenever this instance is elected, until it settles; resigns then, unless `keep`. */
   lead<T>(
     fn: (leadership: Leadership) => T | PromiseLike<T>,
-    options?: { signal?: AbortSignal; keep?: boolean | string },
+    options?: LeadOptions<string>,
   ): Promise<T> {
     return this.election.lead(fn, options);
   }

@@ -22,12 +22,13 @@ from private_servers import (  # noqa: F401 - tests import them from here
     free_port,
 )
 
-from interrex import Election, InterrexError, aio
+from interrex import Election, InterrexError, _supervisor, aio
 
 POSTGRES_MESSAGE_MAX = 5901  # bytes: what is left of a NOTIFY's 8000
 
 # For leaderships that last until somebody ends them: no pause of a busy machine is as long.
 LASTING = {"heartbeat": 0.05, "timeout": 5}
+STALL = 10.0  # a progress_timeout that passes only by `Clock.let_pass`
 
 
 def without_slow_steps(errors: str) -> str:
@@ -113,6 +114,23 @@ def refused(code, call, *words):
 def lose_soon(election):
     """Resigns from outside of the work, which is then over its drain limit."""
     asyncio.get_running_loop().call_later(0.05, election._handle.resign)
+
+
+class Clock:
+    """The supervisors' time, which stands still; their timers look at it often."""
+
+    now = 0.0
+
+    def let_pass(self, seconds=STALL):
+        self.now += seconds
+
+
+@pytest.fixture
+def clock(monkeypatch):
+    made = Clock()
+    monkeypatch.setattr(_supervisor, "now", lambda: made.now)
+    monkeypatch.setattr(_supervisor, "_LONGEST_TIMER_S", 0.01)
+    return made
 
 
 class Loop:

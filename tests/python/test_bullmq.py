@@ -9,7 +9,7 @@ import time
 
 import pytest
 from bullmq import FlowProducer, Job, Queue, Worker
-from conftest import LIMIT, eventually
+from conftest import LIMIT, STALL, eventually
 from pages import ROOT
 
 from interrex import ConfigError, Election, NotLeaderError, aio, fence
@@ -141,6 +141,46 @@ async def test_during_ties_adds_to_one_leadership(leader, queue_of):
     assert await queue.add("job", {})
     with pytest.raises(TypeError, match="takes a leadership"), during(leader):
         pass
+
+
+async def test_a_handler_adds_only_under_its_own_leadership(losing, queue_of):
+    queue = queue_of(losing)
+
+    @losing.leader_only()
+    def handler(loop):  # in a thread, which a loss cannot cancel
+        def wait(work):
+            return asyncio.run_coroutine_threadsafe(work, loop).result(LIMIT)
+
+        wait(queue.add("job", {}))
+        token = losing.token
+        wait(losing.resign())
+        eventually(lambda: losing.is_leader() and losing.token != token)
+        wait(queue.add("job", {}))
+
+    await losing.wait_leader(LIMIT)
+    with pytest.raises(NotLeaderError, match=r"term \d+ is over"):
+        await asyncio.to_thread(handler, asyncio.get_running_loop())
+    assert await count_of(queue) == 1
+    assert await queue.add("job", {})
+
+
+async def test_an_add_is_progress_and_stalled_work_adds_nothing(leader, queue_of, clock):
+    queue, calls = queue_of(leader), []
+
+    async def produce(leadership):
+        calls.append(leadership)
+        if len(calls) > 1:
+            return await count_of(queue)
+        for way in ("add", "bulk", "scheduler", "add"):
+            clock.let_pass(STALL * 0.6)
+            await WAYS[way](queue)
+        clock.let_pass()
+        try:
+            await asyncio.Event().wait()
+        finally:
+            await queue.add("job", {})
+
+    assert await leader.run(produce, progress_timeout=STALL) == 6
 
 
 async def test_it_goes_through_faults_as_the_plain_queue_does(leader, queue_of, own_redis):

@@ -13,11 +13,11 @@ import urllib.request
 
 import httpx
 import pytest
-from conftest import LASTING, LIMIT, Election, eventually, free_port
+from conftest import LASTING, LIMIT, STALL, Election, eventually, free_port
 from fastapi import Depends, FastAPI
 from prometheus_client import CollectorRegistry
 
-from interrex import aio, current
+from interrex import ConfigError, aio, current
 from interrex.fastapi import leader_only, lifespan
 from interrex.metrics import Collector
 
@@ -224,6 +224,26 @@ async def test_a_job_that_awaits_a_cancelled_task_is_restarted_after_a_delay(nam
         assert registry.get_sample_value("interrex_work_failures_total", {"name": name}) == 2
     assert starts[1] - starts[0] >= 0.24
     assert starts[2] - starts[1] >= 0.49
+
+
+async def test_a_job_that_stalls_is_restarted_in_the_same_leadership(caplog, name, clock):
+    election = aio.Election(name, url="memory:", **LASTING)
+    terms, done = [], asyncio.Event()
+
+    async def job(leadership):
+        terms.append(leadership.term)
+        if len(terms) == 1:
+            clock.let_pass()
+            await asyncio.Event().wait()
+        done.set()
+
+    with pytest.raises(ConfigError, match="progress_timeout"):
+        lifespan(election, job, progress_timeout=0)
+    application = FastAPI(lifespan=lifespan(election, job, progress_timeout=STALL))
+    async with application.router.lifespan_context(application):
+        await asyncio.wait_for(done.wait(), LIMIT)
+    assert terms == [terms[0]] * 2
+    assert caplog.text.count("the leader's job made no progress for 10 s") == 1
 
 
 async def test_an_observer_with_a_job_says_so_once_and_serves(caplog, name):

@@ -6,6 +6,7 @@ import gc
 import json
 import logging
 import os
+import queue
 import signal
 import threading
 import zlib
@@ -205,15 +206,16 @@ def test_a_handler_may_stop_its_group(name):
 
 def test_an_election_outlasts_its_assignments(name):
     with Partitions(name, url="memory:", partitions=1, **QUICK) as group:
-        election = group.election(0)
+        election, late = group.election(0), queue.Queue()
         for tick in (1, 2):
             group.set_eligible(False)
             assert not group.owns(0)
             eventually(lambda: election.role == "stopped")
-            assert election.run_once("job", tick, print) is None
+            assert election.run_once("kept", tick, lambda run: late.put(run.tick)) is None
             threading.Timer(0.05, group.set_eligible, (True,)).start()
             with election.lead(LIMIT):
                 assert election.run_once("job", tick, lambda run: run.tick).value == tick
+                assert late.get(timeout=LIMIT) == tick
             assert group.election(0) is election
     refused("STOPPED", election.lead(LIMIT).__enter__)
 

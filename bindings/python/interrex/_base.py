@@ -338,6 +338,8 @@ class BaseElection(HostCalls):
     def publish(self, value: Json, timeout: float | None = None) -> Any:
         """Publish a value, which every member receives and the next leader inherits.
 
+        Inside leader work it belongs to that work's leadership, as with `Leadership.publish`.
+
         Parameters
         ----------
         value : Json

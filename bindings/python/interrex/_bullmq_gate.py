@@ -16,9 +16,11 @@ from typing import Any
 from urllib.parse import quote
 
 from interrex import fence
+from interrex._author import Author
 from interrex._base import BaseElection
 from interrex._bullmq_bulk import Bulks
 from interrex._errors import ConfigError, FencedError, NotLeaderError
+from interrex._leadership import BaseLeadership
 from interrex._types import Token
 
 Add = Callable[..., Awaitable[Any]]
@@ -33,7 +35,9 @@ class _Call:
     register: str | None = None  # one for all its jobs, so that a flow is refused as a whole
 
 
-LEADERSHIP: ContextVar[Token | None] = ContextVar("interrex.bullmq.leadership", default=None)
+LEADERSHIP: ContextVar[BaseLeadership[Any] | None] = ContextVar(
+    "interrex.bullmq.leadership", default=None
+)
 _CALL: ContextVar[_Call | None] = ContextVar("interrex.bullmq.call", default=None)
 
 _HASH_TAG = re.compile(r"[^{}]*\{[^{}]+\}")
@@ -70,18 +74,22 @@ class Gate:
         return f"{tagged[0] if tagged else self._prefix}:{_encoded(self.election.name)}"
 
     def token(self, expected: Token | None = None) -> Token:
-        """Return this member's token, which has to be the expected one, or that of `during`."""
+        """Return this member's token, which has to be the expected one, or the author's."""
         self.before_add()
-        token, expected = self.election.token, expected or LEADERSHIP.get()
-        if token is not None and expected in (None, token):
+        author = self._author()
+        token, expected, why = self.election.token, expected or author.token, author.abort
+        if token is not None and expected in (None, token) and why is None:
             return token
-        why = "it is not the leader"
-        if expected:
+        if expected and why is None:
             why = f"its leadership of term {expected.term} is over, or belongs to another election"
+        why = why or "it is not the leader"
         raise NotLeaderError(
             f'this member of the election "{self.election.name}" cannot add jobs: {why}',
             "NOT_LEADER",
         )
+
+    def _author(self) -> Author:
+        return Author(self.election._life, LEADERSHIP.get())
 
     def turn(self, schedule: str) -> asyncio.Lock:
         """Return the lock that keeps overlapping calls for one schedule in their order."""
@@ -146,6 +154,8 @@ class Gate:
             raise ConfigError(
                 "this queue adds jobs in an unsupported way: a job was added unfenced", "CONFIG"
             )
+        if added:
+            self._author().note_progress()
         return added
 
     async def bulk(self, add: Add, entries: Iterable[Mapping[str, Any]]) -> Any:

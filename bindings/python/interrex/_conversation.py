@@ -83,9 +83,9 @@ class Conversation:
         data = _json.encode("message", value)
         return Request(f"{self._name}: the message", lambda: self._handle.send(to, data))
 
-    def publish(self, value: Json) -> Request:
+    def publish(self, value: Json, term: int) -> Request:
         data = _json.encode("value", value)
-        return Request(f"{self._name}: the value", lambda: self._handle.publish(data))
+        return Request(f"{self._name}: the value", lambda: self._handle.publish(data, term))
 
     def value(self) -> Json:
         published = self._handle.value()

@@ -11,14 +11,16 @@ from types import TracebackType
 from typing import Any, Self, TypeVar
 
 from interrex import _options
+from interrex._author import Author
 from interrex._base import BaseElection
 from interrex._caught_up import ThreadCaughtUp
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
-from interrex._lead import Draining, Lead, Leadership, begin
+from interrex._lead import Draining, Lead, Leadership, begin, publish
 from interrex._lock_calls import ThreadLocks
 from interrex._once_calls import ThreadJobs
 from interrex._preference import ThreadPreference
 from interrex._queue import EventQueue
+from interrex._supervise import run_with_timeout
 from interrex._threads import Threads
 from interrex._types import Audience, Event, Json, Token, Version
 from interrex._work import Work, chain
@@ -215,12 +217,21 @@ class Election(ThreadJobs, ThreadLocks, ThreadCaughtUp, ThreadPreference, BaseEl
         self._refuse_to_lead()
         return Lead(self._wait, timeout)
 
-    def run(self, fn: Callable[[Leadership], R]) -> R | None:
+    def run(
+        self, fn: Callable[[Leadership], R], *, progress_timeout: float | None = None
+    ) -> R | None:
         """Call ``fn(leadership)`` each time this member is elected.
 
         When ``fn`` returns while it still leads (and is not draining), resigns and returns its
         result; when it returns after that, waits for the next time. Its exceptions propagate,
         except those that report the actual end of its leadership.
+
+        Parameters
+        ----------
+        progress_timeout : float, optional
+            Seconds without `Leadership.progress`, a publish or a fenced add after which the
+            ``draining`` of that call becomes true, its writes are refused, and it is reported.
+            It is called again once it has returned. If it does not return, the member resigns.
 
         Returns
         -------
@@ -233,6 +244,8 @@ class Election(ThreadJobs, ThreadLocks, ThreadCaughtUp, ThreadPreference, BaseEl
             At once: this member only observes (``candidate=False``).
         """
         self._refuse_to_lead()
+        if progress_timeout is not None:
+            return run_with_timeout(self._wait, fn, progress_timeout)
         while (piece := begin(self._wait, None)) is not None:
             try:
                 result = fn(piece.leadership)
@@ -275,7 +288,7 @@ class Election(ThreadJobs, ThreadLocks, ThreadCaughtUp, ThreadPreference, BaseEl
         self._wait.request(self._conversation.send(to, value), timeout)
 
     def publish(self, value: Json, timeout: float | None = None) -> Version:
-        return self._wait.request(self._conversation.publish(value), timeout)
+        return publish(self._wait, Author(self._life), value, timeout)
 
     def _begin_to_wait(self, stall_limit: float) -> None:
         if self._login is not None and stall_limit > 0.0:

@@ -14,13 +14,14 @@ import threading
 import weakref
 from collections import deque
 from collections.abc import Callable, Iterable
-from typing import Generic, TypeVar
+from typing import Generic, Literal, TypeVar
 
 from interrex._base import BaseElection
 from interrex._conversation import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._queue import EventQueue, EventQueues
+from interrex._replay import Replays
 from interrex._requests import Request
 from interrex._types import Event, Partition
 
@@ -29,6 +30,7 @@ E = TypeVar("E", bound=BaseElection)
 TICK_S = 1.0  # the longest pause between steps
 _OWN = -1  # in place of an index: the group's own election
 _REPEAT_AFTER_S = 30.0
+_UNHANDLED_WARNING_S = 5.0
 _REPORTS_KEPT = 256
 _OF_A_PARTITION = {"stopped", "elected", "defeated", "warning", "error"}
 _OF_THE_GROUP = {"started", "stopped", "members", "connected", "warning", "error"}
@@ -46,7 +48,12 @@ class Group(Generic[E]):
         self.is_active = False  # from a start until every election has stopped
         self.lives = 0  # the number of starts
         self.share: Callable[[], Iterable[int]] = functools.partial(_share_of, own)
+        self.replays = Replays(self)
         self._make = make
+        self._is_handled = False  # the application has a way to learn what it owns
+        self._warn_unhandled_at = math.inf
+        self._owned: set[int] = set()  # as the core was told
+        self._not_working: dict[int, set[object]] = {}  # by index, the work that says so
         self._lent: dict[int, weakref.ref[E]] = {}
         self._news: deque[tuple[int, Event]] = deque()
         self._retry_at: dict[int, float] = {}
@@ -71,6 +78,7 @@ class Group(Generic[E]):
         return None if reference is None else reference()
 
     def open_queue(self) -> EventQueue:
+        self.note_handled()
         with self.lock:
             return self.queues.open()
 
@@ -91,6 +99,11 @@ class Group(Generic[E]):
             self._retry_at.clear()
             self.queues.forget()
             try:
+                self.own._handle.note_working(_OWN, False)
+                if self._is_handled:  # read last: `note_handled` takes no lock
+                    self.own._handle.note_working(_OWN, True)
+                if self.lives == 1 and not self.own._observes:
+                    self._warn_unhandled_at = now() + _UNHANDLED_WARNING_S
                 self.own._wait.start_now()
             except BaseException:
                 self.is_active = False
@@ -119,10 +132,35 @@ class Group(Generic[E]):
 
         return request._replace(ask=ask)
 
-    def report(self, index: int, error: InterrexError) -> None:
-        """Emit an error that does not come from the core."""
-        self._news.append((_OWN, Event("error", error=error, partition=self.partitions[index])))
+    def report(self, kind: Literal["error", "warning"], error: InterrexError, index: int) -> None:
+        """Emit an event that does not come from the core."""
+        partition = None if index == _OWN else self.partitions[index]
+        self._news.append((_OWN, Event(kind, error=error, partition=partition)))
         self.ring()
+
+    def warn(self, text: str, code: str, index: int = _OWN) -> None:
+        warning = InterrexError(f"{self.own.name}: {text}", code)
+        LOGGER.warning("%s", warning)
+        self.report("warning", warning, index)
+
+    def note_handled(self) -> None:
+        """Note that the application looks at what it owns, so that it gets its share."""
+        if not self._is_handled:
+            self._is_handled = True
+            if self.is_active:
+                with contextlib.suppress(InterrexError):  # closed, or the child of a fork
+                    self.own._handle.note_working(_OWN, True)
+
+    def note_working(self, index: int, work: object, is_working: bool) -> None:
+        """Note the state of one `run`'s work on a partition, which works if all of them do."""
+        with self.lock:
+            failing = self._not_working.setdefault(index, set())
+            (failing.discard if is_working else failing.add)(work)
+            # The core has to see the failure at the revocation, to remember it afterwards.
+            election = self.elections.get(index)
+            is_leaving = index in self._owned and not (election and election._handle.leads())
+            if not (is_working and is_leaving):
+                self.own._handle.note_working(index, not failing)
 
     def close(self) -> None:
         for election in self.all():
@@ -139,11 +177,14 @@ class Group(Generic[E]):
         self.own._life.status()  # raises once the group is closed
         logged: list[Event] = []
         with self.lock:
-            was_active, has_news = self.is_active, bool(self._news)
+            was_active, has_news = self.is_active, False
             while self._news:
+                has_news = True
                 self._tell(*self._news.popleft(), logged)
             if has_news or self._retry_at or not self.is_running():
-                self._follow()
+                self._follow()  # its call of share() tells the core that the application responds
+            self.replays.advance()
+            self._warn_if_unhandled()
             if was_active and not self._news and self._is_at_rest():
                 self.is_active = False
                 self.queues.put(Event("stopped"), 0)
@@ -155,6 +196,15 @@ class Group(Generic[E]):
             for election in self.all():
                 election._wait.wake()
 
+    def _warn_if_unhandled(self) -> None:
+        if not self._is_handled and self.is_running() and now() >= self._warn_unhandled_at:
+            self._warn_unhandled_at = math.inf
+            self.warn(
+                "nothing handles this member's partitions, so it gets some only if no other member "
+                "can take them: call run(), events() or owns(), or pass candidate=False",
+                "CONFIG",
+            )
+
     def _is_at_rest(self) -> bool:
         return all(election._life.phase == "stopped" for election in self.all())
 
@@ -165,7 +215,7 @@ class Group(Generic[E]):
             election = self._make(f"{self.own.name}/{self.partitions[index]}")
             while election._handle.take(0, deque()):
                 pass  # warnings about the options, which the group's election gives too
-            election._handle.join_group(self.own._handle)
+            election._handle.join_group(self.own._life.handle)
             self._adopt(index, election)
             self.elections[index] = election
         return self.elections[index]
@@ -185,7 +235,8 @@ class Group(Generic[E]):
             life.unlogged = frozenset({"elected", "defeated"})  # its leadership means nothing
         else:
             life.unlogged = frozenset({"warning", "error"})
-            life.partition = self.partitions[index]
+            life.partition, life.index = self.partitions[index], index
+            life.replays = lambda: None if (group := known()) is None else group.replays
             life.group_election = weakref.ref(self.own)
             life.may_restart = lambda: (group := known()) is not None and group.is_running()
 
@@ -219,6 +270,9 @@ class Group(Generic[E]):
         if event.kind in ("elected", "defeated"):
             is_owned = event.kind == "elected"
             self.own._handle.note_owned(index, is_owned)
+            (self._owned.add if is_owned else self._owned.discard)(index)
+            if not is_owned:
+                self.own._handle.note_working(index, not self._not_working.get(index))
             told = Event(
                 "assigned" if is_owned else "revoked",
                 token=event.token,

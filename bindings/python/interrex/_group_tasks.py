@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import weakref
 from collections.abc import Awaitable, Callable, Sequence
 from types import TracebackType
@@ -11,13 +12,13 @@ from typing import TYPE_CHECKING, Any, Self
 
 from interrex import _process
 from interrex._background import log_unless_closed, until_closed
-from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
+from interrex._errors import InterrexError
 from interrex._group import TICK_S, Group
-from interrex._lead_aio import Body, Leadership
-from interrex._partitions import Backoff, BasePartitions, Calls, wanted_login
-from interrex._types import Token
+from interrex._lead_aio import Leadership
+from interrex._partitions import BasePartitions, Calls, wanted_login
+from interrex._supervise_aio import TaskHost, supervise
+from interrex._supervisor import Supervisor
 from interrex._watching import watch
-from interrex._work import Work
 
 if TYPE_CHECKING:
     from interrex.aio import Election
@@ -128,20 +129,21 @@ class TaskPartitions(BasePartitions["Election"]):
         if not eligible:
             await self._until_ended(self._drained())
 
-    async def run(self, fn: Handler) -> None:
+    async def run(self, fn: Handler, *, progress_timeout: float | None = None) -> None:
         """Await ``fn(partition, leadership)`` in a task at each assignment, until the group stops.
 
-        As `interrex.Partitions.run`, but a handler is cancelled when its leadership ends, and all
-        are cancelled with this call.
+        As `interrex.Partitions.run`, but a handler is cancelled when its leadership ends or its
+        ``progress_timeout`` passes, and all are cancelled with this call.
         """
         self._check_run(fn)
         self._bind()
-        group, calls = self._group, Calls(self._group)
+        group, calls = self._group, Calls(self._group, progress_timeout)
+        tasks: set[asyncio.Task[None]] = set()
 
-        async def handle(index: int, election: Election, token: Token) -> None:
+        async def handle(index: int, supervisor: Supervisor, host: TaskHost[object]) -> None:
             try:
-                with until_closed(f"{election.name}: calling the handler"):
-                    await _supervise(group, index, election, token, fn)
+                with until_closed(f"{host.scope.what}: calling it"):
+                    await supervise(supervisor, host)
             finally:
                 calls.end(index)
 
@@ -149,17 +151,19 @@ class TaskPartitions(BasePartitions["Election"]):
             while group.is_active:
                 await self._wait.until(calls.is_due)
                 for index, election, token in calls.take():
-                    name = f"interrex-{election.name}"
-                    calls.running[index] = asyncio.create_task(
-                        handle(index, election, token), name=name
-                    )
+                    work = functools.partial(fn, group.partitions[index])
+                    host = TaskHost(election._wait, calls.scope(index, election), work, token)
+                    handling = handle(index, calls.begin(index, host), host)
+                    task = asyncio.create_task(handling, name=f"interrex-{election.name}")
+                    tasks.add(task)
+                    task.add_done_callback(tasks.discard)
         except BaseException:
-            for task in calls.running.values():
+            for task in tasks:
                 task.cancel()
             raise
         finally:
-            if calls.running:
-                await asyncio.wait(calls.running.values())
+            if tasks:
+                await asyncio.wait(tasks)
         self._raise_failure()
 
     def _bind(self) -> None:
@@ -171,34 +175,3 @@ class TaskPartitions(BasePartitions["Election"]):
     async def _until_ended(self, look: Callable[[], bool]) -> None:
         if not self._is_inside_work():
             await self._wait.until(look)
-
-
-async def _supervise(
-    group: Group[Election], index: int, election: Election, token: Token, fn: Handler
-) -> None:
-    """Await the handler until it returns or this leadership drains."""
-    wait, backoff = election._wait, Backoff(group, index, election)
-    while True:
-        work = Work(election._life)
-        if work.begin() != token:
-            work.end()
-            return
-        body = Body(wait, token, work)
-        draining = body.leadership.draining
-        try:
-            await fn(group.partitions[index], body.leadership)
-        except BaseException as error:
-            with contextlib.suppress(LeadershipLost):
-                await body.leave(error, resign=False)
-            task = asyncio.current_task()
-            if isinstance(error, KeyboardInterrupt | SystemExit) or (task and task.cancelling()):
-                raise
-            is_loss = isinstance(error, LeadershipLost | NotLeaderError | asyncio.CancelledError)
-            if is_loss and draining:
-                return
-            if await wait.until(draining.is_set, backoff.after(error)):
-                return
-        else:
-            with contextlib.suppress(LeadershipLost):
-                await body.leave(None, resign=False)
-            return

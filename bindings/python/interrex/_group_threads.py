@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 import selectors
 import threading
@@ -12,12 +13,11 @@ from typing import Any, Self
 from interrex import _options
 from interrex._background import until_closed
 from interrex._election import Election, Events
-from interrex._errors import LeadershipLost, NotLeaderError
 from interrex._group import TICK_S, Group
 from interrex._lead import Leadership
-from interrex._partitions import Backoff, BasePartitions, Calls, refuse_own_life, wanted_login
-from interrex._types import Partition, Token
-from interrex._work import Work
+from interrex._partitions import BasePartitions, Calls, refuse_own_life, wanted_login
+from interrex._supervise import ThreadHost, supervise
+from interrex._supervisor import Supervisor
 
 Handler = Callable[[Any, Leadership], object]
 
@@ -157,13 +157,19 @@ class Partitions(BasePartitions[Election]):
         self._wait.life.refuse_fork()
         return Events(self._wait, self._wait.amidst(self._group.open_queue), timeout)
 
-    def run(self, fn: Handler) -> None:
+    def run(self, fn: Handler, *, progress_timeout: float | None = None) -> None:
         """Call ``fn(partition, leadership)`` in a thread at each assignment, until the group stops.
 
         Each call is leader work, and should return once ``leadership.draining`` is true. If it
         returns earlier, the partition stays owned. If it raises, the error is reported and it is
         called again after a pause that grows from 0.1 to 30 s. Calls for one partition never
-        overlap in this process.
+        overlap in this process. A partition that keeps failing is offered to other members.
+
+        Parameters
+        ----------
+        progress_timeout : float, optional
+            Seconds without `Leadership.progress`, a publish or a fenced add after which a call is
+            aborted as in `Election.run`. If it does not return, its partition is offered too.
 
         Raises
         ------
@@ -175,20 +181,21 @@ class Partitions(BasePartitions[Election]):
         self._check_run(fn)
         if inspect.iscoroutinefunction(fn):
             raise TypeError("run() cannot await a coroutine function: use interrex.aio.Partitions")
-        group, calls = self._group, Calls(self._group)
+        group, calls = self._group, Calls(self._group, progress_timeout)
 
-        def handle(index: int, election: Election, token: Token) -> None:
+        def handle(index: int, supervisor: Supervisor, host: ThreadHost[object]) -> None:
             try:
-                with until_closed(f"{election.name}: calling the handler"):
-                    _supervise(group, index, election, token, fn)
+                with until_closed(f"{host.scope.what}: calling it"):
+                    supervise(supervisor, host)
             finally:
                 calls.end(index)
 
         while group.is_active:
             self._wait.until(calls.is_due)
             for index, election, token in calls.take():
-                calls.running[index] = token
-                _spawn(f"interrex-{election.name}", handle, index, election, token)
+                work = functools.partial(fn, group.partitions[index])
+                host = ThreadHost(election._wait, calls.scope(index, election), work, token)
+                _spawn(f"interrex-{election.name}", handle, index, calls.begin(index, host), host)
         self._raise_failure()
 
     def _start(self) -> None:
@@ -204,27 +211,3 @@ class Partitions(BasePartitions[Election]):
         is_amidst = any(election._wait.is_amidst() for election in self._group.all())
         if not is_amidst and not self._is_inside_work():
             self._wait.until(look)
-
-
-def _supervise(
-    group: Group[Election], index: int, election: Election, token: Token, fn: Handler
-) -> None:
-    """Call the handler until it returns or this leadership drains."""
-    partition: Partition = group.partitions[index]
-    leadership = Leadership(election._wait, token)
-    backoff = Backoff(group, index, election)
-    while True:
-        work = Work(election._life)
-        work.leadership = leadership
-        try:
-            if work.begin() == token:
-                fn(partition, leadership)
-            return
-        except BaseException as error:  # SystemExit would end this thread silently
-            if isinstance(error, LeadershipLost | NotLeaderError) and leadership.draining:
-                return
-            pause = backoff.after(error)
-        finally:
-            work.end()
-        if leadership.draining.wait(pause):
-            return

@@ -9,10 +9,11 @@ from __future__ import annotations
 import contextlib
 from types import TracebackType
 
+from interrex._author import Author
 from interrex._errors import LeadershipLost, NotLeaderError
 from interrex._leadership import BaseDraining, BaseLeadership
 from interrex._threads import Threads
-from interrex._types import Token
+from interrex._types import Json, Token, Version
 from interrex._work import Work, chain
 
 _REASON_WITHIN_S = 1.0  # the event that tells why follows the deadline at once
@@ -32,7 +33,20 @@ class Leadership(BaseLeadership[Threads]):
     @property
     def draining(self) -> Draining:
         """True once the leadership is being given up, or over: begin nothing new."""
-        return Draining(self._wait, self.token, self._lock)
+        return Draining(self._wait, self.token, self._lock, self)
+
+    def publish(self, value: Json, timeout: float | None = None) -> Version:
+        """Publish ``value`` for this leadership; ``timeout`` is as in `Election.publish`.
+
+        Raises NotLeaderError once this leadership has ended, even if the member leads again.
+        """
+        return publish(self._wait, self._author(), value, timeout)
+
+
+def publish(wait: Threads, author: Author, value: Json, timeout: float | None) -> Version:
+    version = wait.request(author.publish(value), timeout)
+    author.note_progress()
+    return version
 
 
 class Piece:

@@ -11,11 +11,12 @@ import asyncio
 import contextlib
 from types import TracebackType
 
+from interrex._author import Author
 from interrex._errors import LeadershipLost, NotLeaderError
 from interrex._leadership import BaseDraining, BaseLeadership
 from interrex._lock import Lock
 from interrex._tasks import Tasks
-from interrex._types import Token
+from interrex._types import Json, Token, Version
 from interrex._work import Work, chain
 
 _REASON_WITHIN_S = 1.0  # the event that tells why follows the deadline at once
@@ -35,7 +36,20 @@ class Leadership(BaseLeadership[Tasks]):
     @property
     def draining(self) -> Draining:
         """True once the leadership is being given up, or over: begin nothing new."""
-        return Draining(self._wait, self.token, self._lock)
+        return Draining(self._wait, self.token, self._lock, self)
+
+    async def publish(self, value: Json, timeout: float | None = None) -> Version:
+        """Publish ``value`` for this leadership; ``timeout`` is as in `Election.publish`.
+
+        Raises NotLeaderError once this leadership has ended, even if the member leads again.
+        """
+        return await publish(self._wait, self._author(), value, timeout)
+
+
+async def publish(wait: Tasks, author: Author, value: Json, timeout: float | None) -> Version:
+    version = await wait.request(author.publish(value), timeout)
+    author.note_progress()
+    return version
 
 
 class Body:
@@ -51,7 +65,7 @@ class Body:
             raise RuntimeError("leader work must run inside a task")
         self._task = task
         self._cancels_before = task.cancelling()
-        self._cancelled = False
+        self._causes: set[str] = set()  # of its cancellations, one each
         self._left = False
         wait.bodies.add(self)
         work.enter()
@@ -60,19 +74,28 @@ class Body:
 
     def leadership_over(self, token: Token) -> None:
         if token == self.leadership.token:
-            self._cancel_soon()
+            self.cancel_soon()
 
-    def _cancel_soon(self) -> None:
+    def cancel_soon(self, cause: str | None = None) -> None:
         # From the loop, never from the task itself: a running task would keep the cancellation
         # for its next await, which may be long after this body.
         if not self._task.get_loop().is_closed():
-            self._task.get_loop().call_soon(self._cancel)
+            self._task.get_loop().call_soon(self._cancel, cause)
 
-    def _cancel(self) -> None:
-        if not self._left and not self._cancelled:
-            self._cancelled = True
+    def _cancel(self, cause: str | None) -> None:
+        cause = cause or f"leadership of term {self.leadership._token.term} is over"
+        if not self._left and cause not in self._causes:
+            self._causes.add(cause)
             self._work.note_end_seen()  # it may catch the cancellation
-            self._task.cancel(f"leadership of term {self.leadership.term} is over")
+            self._task.cancel(cause)
+
+    def detach(self) -> bool:
+        """Withdraw its cancellations for good; return whether they were the task's only ones."""
+        self._left = True
+        self._wait.bodies.discard(self)
+        for _ in self._causes:
+            self._task.uncancel()
+        return bool(self._causes) and self._task.cancelling() <= self._cancels_before
 
     def end_if_abandoned(self) -> None:
         """End the work of a task that never runs again; a block of one that is done lasts on."""
@@ -82,15 +105,9 @@ class Body:
     async def leave(self, error: BaseException | None, *, resign: bool = True) -> None:
         """End the work, resign if asked to, and raise LeadershipLost if that is what happened."""
         wait, token = self._wait, self.leadership.token
-        self._left = True
-        wait.bodies.discard(self)
+        ours = self.detach() and isinstance(error, asyncio.CancelledError)
         lost = not self.leadership.check()
         self._work.end()
-        ours = (
-            self._cancelled
-            and self._task.uncancel() <= self._cancels_before
-            and isinstance(error, asyncio.CancelledError)
-        )
         if lost and not self._work.is_complete:
             loss = await self._loss(patient=error is None)
             if ours or error is None:

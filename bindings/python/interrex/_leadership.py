@@ -7,11 +7,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
+from interrex._author import Author
+from interrex._errors import InterrexError
 from interrex._process import Waiting
 from interrex._types import Token
+from interrex._work import running_here
 
 if TYPE_CHECKING:
     from interrex._lock import Lock
+    from interrex._supervisor import Run
 
 W = TypeVar("W", bound=Waiting)
 
@@ -19,10 +23,13 @@ W = TypeVar("W", bound=Waiting)
 class BaseDraining(Generic[W]):
     """Whether a leadership is draining: a truth value that can be waited for."""
 
-    def __init__(self, wait: W, token: Token, lock: Lock | None = None) -> None:
+    def __init__(
+        self, wait: W, token: Token, lock: Lock | None = None, of: BaseLeadership[W] | None = None
+    ) -> None:
         self._wait = wait
         self._token = token
         self._lock = lock
+        self._of = of
 
     def __bool__(self) -> bool:
         return self.is_set()
@@ -34,13 +41,15 @@ class BaseDraining(Generic[W]):
         """Whether the leadership is draining, or over."""
         if self._lock is not None:
             return self._lock.is_draining()
-        return self._wait.life.handle.leads() != self._token
+        is_aborted = self._of is not None and self._of._is_aborted()
+        return is_aborted or self._wait.life.handle.leads() != self._token
 
 
 class BaseLeadership(Generic[W]):
     """One leadership of one member, from `elected` to `defeated`; or of the key of a lock."""
 
     _was_consulted = False  # so work that returns may have done so because it saw the end
+    _run: Run | None = None  # the supervised call that it was given to
 
     def __init__(self, wait: W, token: Token, lock: Lock | None = None) -> None:
         self._wait = wait
@@ -90,13 +99,38 @@ class BaseLeadership(Generic[W]):
         status = self._wait.life.status()
         return status.remaining if status.token == self._token else 0.0
 
+    def progress(self) -> None:
+        """Note that the work is advancing, for ``progress_timeout``; any thread may.
+
+        A confirmed publish and a fenced add count too. Outside supervised work it does nothing.
+        """
+        # A lock or a job inside a handler has a leadership of its own.
+        given = [self] if self._run else [work.leadership for work in running_here()]
+        for leadership in given:
+            if leadership is not None and leadership._run is not None:
+                leadership._run.note_progress()
+
+    def _author(self) -> Author:
+        """Return it as the author of a publish."""
+        life = self._wait.life
+        if self._lock is not None:
+            text = f"{life.name}: the lock {self._lock.key!r} has no published value"
+            raise InterrexError(f"{text}: call the election's publish()", "STATE")
+        self._was_consulted = True
+        return Author(life, self)
+
+    def _is_aborted(self) -> bool:
+        return self._run is not None and self._run.is_aborted
+
     def _lasts(self, need: float) -> bool:
         # Also for a lock: the core refuses a bad need, and warns of one that no lease can meet.
         token = self._wait.life.handle.check(need)
         if self._lock is None:
-            return token == self._token
+            return token == self._token and not self._is_aborted()
         remaining = self._lock.remaining()
         return remaining > 0.0 and remaining >= need
 
     def _is_same(self, other: BaseLeadership[Any]) -> bool:
+        if self._run is not None:
+            return self is other
         return (self._wait, self._token, self._lock) == (other._wait, other._token, other._lock)

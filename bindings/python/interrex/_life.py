@@ -23,6 +23,7 @@ from interrex._types import Event, Leader, Partition, RawEvent, RawToken, Reason
 
 if TYPE_CHECKING:
     from interrex._lock import Lock
+    from interrex._replay import Replays
 
 _DEFEATS_KEPT = 64
 DRAIN_LIMIT_S = 5.0  # the core's default
@@ -50,6 +51,8 @@ class Life:
         self.drain_limit = DRAIN_LIMIT_S
         # Set by a group of partitions for its elections.
         self.partition: Partition | None = None
+        self.index = 0  # of the partition
+        self.replays: Callable[[], Replays | None] = lambda: None  # a weak reference
         self.group_election: Callable[[], object] = lambda: None  # a weak reference
         self.follow: Callable[[Event], None] | None = None  # gets every event; it must not wait
         self.is_served: Callable[[], bool] = bool  # the group takes the events, not who waits
@@ -185,6 +188,12 @@ class Life:
 
     def status(self) -> Status:
         return Status._make(self.handle.status())
+
+    def is_same_election(self, other: Life) -> bool:
+        """Whether both are one member's. A partition may get a new life at each assignment."""
+        group = self.group_election()
+        is_same_group = group is not None and group is other.group_election()
+        return self is other or (is_same_group and self.index == other.index)
 
     def is_forked(self) -> bool:
         return self._pid != os.getpid()

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from types import TracebackType
-
 from interrex._errors import LeadershipLost
 from interrex._lead_aio import Body, Leadership
 from interrex._lock import Hold, check_arguments
@@ -17,7 +15,7 @@ class _LockBody(Body):
     def __init__(self, wait: Tasks, token: Token, hold: Hold) -> None:
         self._hold = hold
         super().__init__(wait, token, hold, hold.lock)
-        hold.lock.on_ended = self._cancel_soon
+        hold.lock.on_ended = self.cancel_soon
 
     def leadership_over(self, token: Token) -> None:
         """Do nothing: a lock's token says nothing about the member's leadership."""
@@ -55,12 +53,7 @@ class Locking:
             hold.end()
             raise
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         await self._bodies.pop().release(error)
 
 

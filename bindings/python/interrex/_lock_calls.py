@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from types import TracebackType
-
 from interrex._lead import Leadership
 from interrex._lock import Hold, check_arguments
 from interrex._threads import Threads
@@ -32,12 +30,7 @@ class Locking:
             hold.end()
             raise
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> None:
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         hold, leadership = self._held.pop()
         try:
             is_lost = not leadership.check()

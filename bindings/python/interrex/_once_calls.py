@@ -2,14 +2,22 @@
 
 from __future__ import annotations
 
+import contextlib
+import contextvars
 import inspect
-from collections.abc import Awaitable, Callable
+import threading
+from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 
+from interrex._errors import InterrexError
 from interrex._lead import Leadership
 from interrex._life import Life
 from interrex._once import Call, JobRecord, Mode, Once, Overlap, records
+from interrex._process import Waiting
+from interrex._replay import Asked
+from interrex._requests import Pending
+from interrex._supervisor import is_interruption
 from interrex._threads import Threads
 from interrex._types import Token
 from interrex._work import Work, running_here
@@ -69,6 +77,30 @@ class _Jobs:
         for work in running_here():
             work.note_end_seen()
 
+    def _ask(self, wait: Waiting, call: Call) -> Pending:
+        replays = self._life.replays()
+        return replays.ask(self._life.index, self, call) if replays else wait.ask(call.request)
+
+    def _start_earlier(self) -> None:
+        """Start the kept calls before this one, so that ticks start oldest first."""
+        if replays := self._life.replays():
+            replays.start_earlier(self._life.index)
+
+    def _keep(self, once: Once, fn: Callable[..., Any]) -> None:
+        if replays := self._life.replays():
+            replays.keep(self._life.index, once, fn)
+
+    @contextlib.contextmanager
+    def _reporting(self, asked: Asked) -> Iterator[None]:
+        """Report a repeated call's error as the group's. The ledger reports an interruption."""
+        try:
+            yield
+        except Exception as error:
+            is_stopped = isinstance(error, InterrexError) and error.code == "STOPPED"
+            is_cut_short = asked.call.was_interrupted and (is_stopped or is_interruption(error))
+            if not is_cut_short and (replays := self._life.replays()):
+                replays.failed(self._life.index, asked.kept.once, error)
+
 
 class ThreadJobs(_Jobs):
     """The job ledger's calls of `interrex.Election`."""
@@ -89,7 +121,8 @@ class ThreadJobs(_Jobs):
         """Run one tick of a job once among all members, each of which makes the same call.
 
         The leader records the tick and calls ``fn`` as leader work. A standby waits until the tick
-        is recorded, and runs it if it is elected first.
+        is recorded, and runs it if it is elected first. For a partition that is elsewhere the call
+        returns at once; the tick runs in the background if the partition comes within ``grace``.
 
         Parameters
         ----------
@@ -124,18 +157,7 @@ class ThreadJobs(_Jobs):
         _check_function(fn)
         if inspect.iscoroutinefunction(fn):
             raise TypeError(_NO_LOOP)
-        while True:
-            call = Call(self._wait.life, once)
-            try:
-                ran = self._attempt(call, fn)
-            except Exception as error:
-                if call.is_for_another_owner(error):
-                    return None
-                if not (retry and call.was_interrupted and call.has_started):
-                    raise
-            else:
-                if not (retry and call.was_interrupted):
-                    return ran
+        return self._run_once(once, fn)
 
     def jobs(self) -> list[JobRecord]:
         """Return the last run of every job in the ledger."""
@@ -147,10 +169,43 @@ class ThreadJobs(_Jobs):
         once = Once(job, mode=Mode.RESET, grace=_LEDGER_GRACE_S)
         self._wait.request(Call(self._wait.life, once).request, None)
 
-    def _attempt(self, call: Call, fn: Callable[[JobRun[Leadership]], R]) -> Ran[R] | None:
+    def _run_once(
+        self, once: Once, fn: Callable[[JobRun[Leadership]], R], asked: Asked | None = None
+    ) -> Ran[R] | None:
+        while True:
+            call, pending = (asked.call, asked.pending) if asked else (Call(self._life, once), None)
+            asked = None
+            try:
+                ran = self._attempt(call, fn, pending)
+            except Exception as error:
+                if call.is_for_another_owner(error):
+                    self._keep(once, fn)
+                    return None
+                if not (once.retry and call.was_interrupted and call.has_started):
+                    raise
+            else:
+                if not (once.retry and call.was_interrupted):
+                    return ran
+
+    def _replay(self, asked: Asked) -> None:
+        """Run a kept call that the ledger has granted, in a thread."""
+
+        def run() -> None:
+            with self._reporting(asked):
+                self._run_once(asked.kept.once, asked.kept.fn, asked)
+
+        name, context = f"interrex-job-{self._life.name}", contextvars.copy_context()
+        threading.Thread(target=context.run, args=(run,), name=name, daemon=True).start()
+
+    def _attempt(
+        self, call: Call, fn: Callable[[JobRun[Leadership]], R], asked: Pending | None
+    ) -> Ran[R] | None:
         try:
-            pending = self._wait.ask(call.request)
+            self._wait.amidst(bool)  # refuses a signal handler before it takes the group's lock
+            pending = asked or self._ask(self._wait, call)
             self._wait.until(lambda: pending.settled)
+            if asked is None:
+                self._start_earlier()
             granted = call.granted(pending)
             if granted is None:
                 return None
@@ -191,18 +246,7 @@ class TaskJobs(_Jobs):
         """
         once = Once(job, tick, grace, retry, next=next, overlap=Overlap.named(overlap))
         _check_function(fn)
-        while True:
-            call = Call(self._wait.life, once)
-            try:
-                ran = await self._attempt(call, fn)
-            except Exception as error:
-                if call.is_for_another_owner(error):
-                    return None
-                if not (retry and call.was_interrupted and call.has_started):
-                    raise
-            else:
-                if not (retry and call.was_interrupted):
-                    return ran
+        return await self._run_once(once, fn)
 
     async def jobs(self) -> list[JobRecord]:
         """Return the last run of every job in the ledger."""
@@ -214,15 +258,51 @@ class TaskJobs(_Jobs):
         once = Once(job, mode=Mode.RESET, grace=_LEDGER_GRACE_S)
         await self._wait.request(Call(self._wait.life, once).request, None)
 
+    async def _run_once(
+        self,
+        once: Once,
+        fn: Callable[[JobRun[_lead_aio.Leadership]], Awaitable[R]],
+        asked: Asked | None = None,
+    ) -> Ran[R] | None:
+        while True:
+            call, pending = (asked.call, asked.pending) if asked else (Call(self._life, once), None)
+            asked = None
+            try:
+                ran = await self._attempt(call, fn, pending)
+            except Exception as error:
+                if call.is_for_another_owner(error):
+                    self._keep(once, fn)
+                    return None
+                if not (once.retry and call.was_interrupted and call.has_started):
+                    raise
+            else:
+                if not (once.retry and call.was_interrupted):
+                    return ran
+
+    def _replay(self, asked: Asked) -> None:
+        """Run a kept call that the ledger has granted, in a task."""
+
+        async def run() -> None:
+            with self._reporting(asked):
+                await self._run_once(asked.kept.once, asked.kept.fn, asked)
+
+        self._wait.spawn(run(), f"interrex-job-{self._life.name}")
+
     async def _attempt(
-        self, call: Call, fn: Callable[[JobRun[_lead_aio.Leadership]], Awaitable[R]]
+        self,
+        call: Call,
+        fn: Callable[[JobRun[_lead_aio.Leadership]], Awaitable[R]],
+        asked: Pending | None,
     ) -> Ran[R] | None:
         from interrex._lead_aio import Leadership
 
         try:
             self._wait.bind()
-            pending = self._wait.ask(call.request)
+            pending = asked or self._ask(self._wait, call)
             await self._wait.until(lambda: pending.settled)
+            if asked is None:
+                self._start_earlier()
+                await self._wait.let_spawned_begin()
             granted = call.granted(pending)
             if granted is None:
                 return None

@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 import functools
 import re
+import threading
 import weakref
 import zlib
 from collections.abc import Callable, Iterator, Sequence
@@ -12,18 +13,17 @@ from typing import Any, ClassVar, Generic, TypeVar
 
 from interrex import _options
 from interrex._base import BaseElection
-from interrex._conversation import LOGGER
 from interrex._credentials import Login
 from interrex._errors import ConfigError, InterrexError
 from interrex._group import Group
-from interrex._interrex import now
+from interrex._supervised import PartitionScope
+from interrex._supervisor import Host, Policy, Supervisor
 from interrex._types import Member, Partition, Token
 from interrex._work import Work
 
 T = TypeVar("T")
 E = TypeVar("E", bound=BaseElection)
 
-_FIRST_PAUSE_S, _LONGEST_PAUSE_S = 0.1, 30.0
 _INT_MAX = 2**31 - 1
 
 
@@ -54,48 +54,37 @@ def refuse_own_life(election: BaseElection) -> InterrexError:
     return InterrexError(f"{election.name}: a partition starts and stops with its group", "STATE")
 
 
-class Backoff:
-    """Reports the failures of one partition's handler, and says how long to pause after each."""
-
-    def __init__(self, group: Group[Any], index: int, election: BaseElection) -> None:
-        self._group, self._index, self._election = group, index, election
-        self._pause = _FIRST_PAUSE_S
-        self._resumed_at = now()
-
-    def after(self, cause: BaseException) -> float:
-        self._election._life.status()  # raises if it is closed, which is not the handler's fault
-        if now() - self._resumed_at > _LONGEST_PAUSE_S:
-            self._pause = _FIRST_PAUSE_S
-        pause, self._pause = self._pause, min(self._pause * 2, _LONGEST_PAUSE_S)
-        self._resumed_at = now() + pause
-        error = InterrexError(f"{self._election.name}: the handler raised {cause!r}", "STATE")
-        error.__cause__ = cause
-        self._election._handle.work_failed()
-        LOGGER.error("%s; restarting it in %g s", error, pause, exc_info=cause)
-        self._group.report(self._index, error)
-        return pause
-
-
 class Calls:
     """The assignments for which one `run` has called its handler."""
 
-    def __init__(self, group: Group[Any]) -> None:
-        self.running: dict[int, Any] = {}  # by index; under asyncio, the task
+    def __init__(self, group: Group[Any], progress_timeout: float | None) -> None:
+        drain_limit = group.own._life.drain_limit
+        self._policy = Policy(progress_timeout=progress_timeout, drain_limit=drain_limit)
         self._group = group
+        self._running: dict[int, Supervisor] = {}  # by index
         self._called: dict[int, Token] = {}
-        self._delayed: dict[int, Token] = {}
+        self._has_warned = threading.Lock()  # taken by the first handler that returns early
+        group.note_handled()
 
     def is_due(self) -> bool:
         return not self._group.is_active or any(self._due())
 
     def take(self) -> list[tuple[int, Any, Token]]:
         """Return the index, election and token of each call to make now."""
-        due = list(self._due())
+        due = [(index, self._group.lend(index), token) for index, _, token in self._due()]
         self._called.update((index, token) for index, _, token in due)
         return due
 
+    def scope(self, index: int, election: BaseElection) -> PartitionScope:
+        warn = functools.partial(self._warn_of_return, index)
+        return PartitionScope(election, self._group, index, warn)
+
+    def begin(self, index: int, host: Host) -> Supervisor:
+        supervisor = self._running[index] = Supervisor(self._policy, host)
+        return supervisor
+
     def end(self, index: int) -> None:
-        del self.running[index]
+        del self._running[index]
         self._group.ring()
 
     def _due(self) -> Iterator[tuple[int, Any, Token]]:
@@ -103,12 +92,21 @@ class Calls:
             token = election._handle.leads()
             if token is None or token == self._called.get(index):
                 continue
-            if index not in self.running:
+            previous = self._running.get(index)
+            if previous is None:
                 yield index, election, Token(*token)
-            elif self._delayed.get(index) != token:
-                self._delayed[index] = token
-                text = "%s: idle until the handler of its previous assignment returns"
-                LOGGER.warning(text, election.name)
+            elif not previous.is_hung:
+                previous.check()
+
+    def _warn_of_return(self, index: int) -> None:
+        if self._has_warned.acquire(blocking=False):
+            self._group.warn(
+                f"the handler of partition {self._group.partitions[index]!r} has returned, and is "
+                "not called again while this member owns it: to keep working, return only once "
+                "leadership.draining is true",
+                "STATE",
+                index,
+            )
 
 
 class BasePartitions(Generic[E]):
@@ -144,7 +142,7 @@ class BasePartitions(Generic[E]):
             return f"<{kind}>"
         own = self._group.own
         state = "forked" if own._life.is_forked() else own._life.phase
-        owns = f"{len(self.owned())} of {len(self.partitions)}"
+        owns = f"{len(self._owned())} of {len(self.partitions)}"
         return f"<{kind} {self.name!r} at {own._where} {state}, owns {owns}>"
 
     @property
@@ -169,6 +167,10 @@ class BasePartitions(Generic[E]):
 
     def owned(self) -> list[Partition]:
         """Return the partitions that this member leads now, in the order of `partitions`."""
+        self._group.note_handled()
+        return self._owned()
+
+    def _owned(self) -> list[Partition]:
         found = sorted(self._group.elections.copy().items())
         return [self.partitions[index] for index, one in found if one._handle.leads()]
 
@@ -180,6 +182,7 @@ class BasePartitions(Generic[E]):
         ValueError
             The group has no such partition.
         """
+        self._group.note_handled()
         election = self._group.elections.get(self._index(partition))
         return election is not None and election._handle.leads() is not None
 
@@ -209,6 +212,7 @@ class BasePartitions(Generic[E]):
             The group has no such partition.
         """
         self._group.own._life.refuse_fork()
+        self._group.note_handled()
         return self._lend(self._index(partition))
 
     def members(self) -> list[Member]:

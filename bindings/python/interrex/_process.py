@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from interrex._life import Life
 from interrex._requests import Pending, Request
-from interrex._types import Token
+from interrex._types import Event, Token
 from interrex._weak import those_alive
 
 if TYPE_CHECKING:
@@ -42,6 +42,9 @@ class Waiting(Protocol):
 
     def wake(self) -> None:
         """Make everyone who waits look again."""
+
+    def emit(self, event: Event) -> None:
+        """Hand the iterators an event that does not come from the core."""
 
     def bind(self) -> None:
         """Refuse to wait where the election can't be waited for."""

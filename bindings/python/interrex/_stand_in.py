@@ -278,11 +278,11 @@ class StandIn(Grouped):
             self._counts["messages_sent"] += 1
             return self._done()
 
-    def publish(self, value: bytes) -> int:
+    def publish(self, value: bytes, as_term: int = 0) -> int:
         _check_size("value", value)
         with self._lock:
-            if self._draining is None:
-                self._need_to_lead()
+            if self._token is None or as_term not in (0, self._token[0]):
+                raise error_for("NOT_LEADER", "this member is not the leader")
             term, index = self._value[0] if self._value else (0, 0)
             self._value = (self._place.term, index + 1 if term == self._place.term else 1), value
             self._tell("value", rest=self._value)

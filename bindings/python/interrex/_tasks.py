@@ -19,8 +19,8 @@ import contextlib
 import threading
 import weakref
 from collections import deque
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Protocol, TypeVar
+from collections.abc import Callable, Coroutine
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 import interrex
 from interrex import _process
@@ -85,6 +85,7 @@ class Tasks:
         self._watched: Callable[[], object] | None = None  # ends the watch, if there is one
         self._reader: Callable[[], Reader | None] = lambda: None
         self._pulse_timer: asyncio.TimerHandle | None = None
+        self._spawned: set[asyncio.Task[None]] = set()
         self._waiters: set[asyncio.Future[None]] = set()
 
     async def until(self, look: Callable[[], T], timeout: float | None = None) -> T:
@@ -271,6 +272,20 @@ class Tasks:
         if self.life.transport is not None:
             self.life.transport.send_all()
         self._detach_if_idle()
+        self.wake()
+
+    def spawn(self, work: Coroutine[Any, Any, None], name: str) -> None:
+        """Run it in a task that nobody awaits."""
+        task = self._running_loop().create_task(work, name=name)
+        self._spawned.add(task)  # a loop keeps its tasks only weakly
+        task.add_done_callback(self._spawned.discard)
+
+    async def let_spawned_begin(self) -> None:
+        if self._spawned:
+            await asyncio.sleep(0)
+
+    def emit(self, event: Event) -> None:
+        self.life.queues.put(event, 0)
         self.wake()
 
     def wake(self) -> None:

@@ -113,6 +113,11 @@ class Threads:
             self._sequence += 1
             self._wake_sleepers()
 
+    def emit(self, event: Event) -> None:
+        with self.lock:
+            self.life.queues.put(event, 0)
+            self.wake()
+
     def ask_to_stop(self) -> None:
         with self.lock:
             self.life.ask_to_stop()
@@ -215,7 +220,8 @@ class Threads:
         if left != 0.0 and _gevent.has_greenlets():
             _gevent.wait_readable(handle.event_fd(), _look_up_after(left))
             left = 0.0
-        return handle.take(-1 if left is None else math.ceil(left * 1000), self._taken)
+        # `wake` cannot reach a thread inside the C module, so that one looks up as sleepers do.
+        return handle.take(math.ceil(_look_up_after(left) * 1000), self._taken)
 
     def _share(self, told: list[Event | Foreign | None]) -> None:
         """Apply what was taken, and wake everybody; interrupted, leave the rest to the next one."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import weakref
 from collections.abc import Iterator
 from contextvars import ContextVar
@@ -9,6 +10,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from interrex._errors import LeadershipLost
+from interrex._interrex import Handle
 from interrex._life import Life
 from interrex._types import Partition, RawToken
 
@@ -84,6 +86,10 @@ class Work:
             self._life.handle.work_end(self._begun)
             self.leave()
 
+    def release(self) -> None:
+        """Let no drain wait for it any more. Its code is still inside of it, until `end`."""
+        release(self._life.handle, self._begun)
+
     def note_end_seen(self) -> None:
         """Note that it was told of the end other than by its leadership, and may return early."""
         if self.leadership is not None:
@@ -112,6 +118,13 @@ class Work:
         """Whether other code holds a lock, which `stop` can wait for."""
         keys = Work.keys_here(life)
         return any(lock.key not in keys for lock in life.locks.copy())
+
+
+def release(handle: Handle, begun: list[Any]) -> None:
+    """End what the core counts, and leave a placeholder in ``begun``."""
+    with contextlib.suppress(IndexError):  # it has ended
+        counted, begun[0] = begun[0], None
+        handle.work_end([counted])
 
 
 def running_here() -> Iterator[Work]:

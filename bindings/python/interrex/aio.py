@@ -11,16 +11,18 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from types import TracebackType
 from typing import Any, ClassVar, Self, TypeVar
 
+from interrex._author import Author
 from interrex._base import BaseElection
 from interrex._caught_up import TaskCaughtUp
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._group_tasks import TaskPartitions
-from interrex._lead_aio import Body, Draining, Lead, Leadership, begin
+from interrex._lead_aio import Body, Draining, Lead, Leadership, begin, publish
 from interrex._lock_aio import TaskLocks
 from interrex._once_calls import TaskJobs
 from interrex._partitions import refuse_own_life
 from interrex._preference import TaskPreference
 from interrex._queue import EventQueue
+from interrex._supervise_aio import run_with_timeout
 from interrex._tasks import Tasks
 from interrex._types import Audience, Event, Json, Token, Version
 from interrex._work import Work
@@ -137,12 +139,21 @@ class Election(TaskJobs, TaskLocks, TaskCaughtUp, TaskPreference, BaseElection):
         self._refuse_to_lead()
         return Lead(self._wait, timeout)
 
-    async def run(self, fn: Callable[[Leadership], Awaitable[R]]) -> R | None:
+    async def run(
+        self, fn: Callable[[Leadership], Awaitable[R]], *, progress_timeout: float | None = None
+    ) -> R | None:
         """Await ``fn(leadership)`` each time this member is elected; cancelled on each loss.
 
         When ``fn`` returns while it still leads (and is not draining), resigns and returns its
         result; when it is cut off, or returns after that, waits for the next time. Its exceptions
         propagate, except those that report the actual end of its leadership.
+
+        Parameters
+        ----------
+        progress_timeout : float, optional
+            Seconds without `Leadership.progress`, a publish or a fenced add after which that
+            call is cancelled, its writes are refused, and it is reported.
+            It is called again once it has returned. If it does not return, the member resigns.
 
         Returns
         -------
@@ -155,6 +166,8 @@ class Election(TaskJobs, TaskLocks, TaskCaughtUp, TaskPreference, BaseElection):
             At once: this member only observes (``candidate=False``).
         """
         self._refuse_to_lead()
+        if progress_timeout is not None:
+            return await run_with_timeout(self._wait, fn, progress_timeout)
         while (body := await begin(self._wait, None)) is not None:
             leadership = body.leadership
             try:
@@ -227,7 +240,7 @@ class Election(TaskJobs, TaskLocks, TaskCaughtUp, TaskPreference, BaseElection):
         await self._wait.request(self._conversation.send(to, value), timeout)
 
     async def publish(self, value: Json, timeout: float | None = None) -> Version:
-        return await self._wait.request(self._conversation.publish(value), timeout)
+        return await publish(self._wait, Author(self._life), value, timeout)
 
     def _begin_to_wait(self, stall_limit: float) -> None:
         self._wait = Tasks(self._life, stall_limit, self._login)

@@ -216,11 +216,13 @@ def resource_of(queue: object) -> str:
 def during(leadership: BaseLeadership[Any]) -> Iterator[None]:
     """Tie the adds of a ``with`` block, and of tasks that it starts, to one leadership.
 
-    They raise NotLeaderError once it is over, even if this member leads again.
+    They raise NotLeaderError once it is over, even if this member leads again. Leader work needs
+    no such block, because its adds already belong to its leadership.
     """
     if not isinstance(leadership, BaseLeadership):
         raise TypeError(f"during() takes a leadership, not {leadership!r:.60}")
-    before = LEADERSHIP.set(leadership.token)
+    leadership._was_consulted = True
+    before = LEADERSHIP.set(leadership)
     try:
         yield
     finally:

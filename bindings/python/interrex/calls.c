@@ -343,7 +343,7 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     _(when_caught_up, irx__py_when_caught_up, METH_NOARGS)                                         \
     _(set_meta, irx__py_set_meta, METH_O)                                                          \
     _(send, irx__py_send, METH_VARARGS)                                                            \
-    _(publish, irx__py_publish, METH_O)                                                            \
+    _(publish, irx__py_publish, METH_VARARGS)                                                      \
     _(receive, irx__py_receive, METH_VARARGS)                                                      \
     _(add_voter, irx__py_add_voter, METH_VARARGS)                                                  \
     _(remove_voter, irx__py_remove_voter, METH_VARARGS)                                            \
@@ -361,6 +361,7 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     _(set_eligible, irx__py_set_eligible, METH_O)                                                  \
     _(divide, irx__py_divide, METH_VARARGS)                                                        \
     _(share, irx__py_share, METH_NOARGS)                                                           \
+    _(note_working, irx__py_note_working, METH_VARARGS)                                            \
     _(note_owned, irx__py_note_owned, METH_VARARGS)                                                \
     _(has_events, irx__py_has_events, METH_NOARGS)                                                 \
     _(bell_fd, irx__py_bell_fd, METH_NOARGS)                                                       \

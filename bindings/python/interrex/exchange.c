@@ -139,17 +139,20 @@ PyObject *irx__py_send(PyObject *object, PyObject *args)
     return ticket_or(code, ticket, story ? story : send_text(code, audience));
 }
 
-PyObject *irx__py_publish(PyObject *object, PyObject *value)
+/* (value, the term of the leadership that publishes it; by default the present one) */
+PyObject *irx__py_publish(PyObject *object, PyObject *args)
 {
-    irx_election *election = irx__py_opened(object);
-    char *data;
+    const char *data;
     Py_ssize_t length;
-    if (!election || PyBytes_AsStringAndSize(value, &data, &length) != 0) {
+    unsigned long long term = 0;
+    const bool is_parsed = PyArg_ParseTuple(args, "y#|K:publish", &data, &length, &term);
+    irx_election *election = is_parsed ? irx__py_opened(object) : NULL;
+    if (!election) {
         return NULL;
     }
     uint64_t ticket = 0;
     char text[IRX_ERROR_TEXT_MAX];
-    int code = irx_election_publish(election, data, (size_t)length, &ticket);
+    int code = irx_election_publish_as(election, term, data, (size_t)length, &ticket);
     return ticket_or(code, ticket,
                      size_text(code, "a value", (size_t)length, IRX_VALUE_MAX, text, sizeof text));
 }

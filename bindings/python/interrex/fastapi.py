@@ -16,6 +16,9 @@ from typing import Any, TypeVar
 from interrex._conversation import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
+from interrex._supervise_aio import TaskHost, supervise
+from interrex._supervised import Scope, election_policy
+from interrex._supervisor import Policy, Supervisor
 from interrex._types import Token
 from interrex._work import Work
 from interrex.aio import Election, Leadership
@@ -32,14 +35,17 @@ Lifespan = Callable[[App], contextlib.AbstractAsyncContextManager[Any]]
 Job = Callable[[Leadership], Awaitable[object]]
 
 _RETRY_AFTER_S = 1
-# The delay before a failed job runs again doubles between these. A long run resets it.
-_FIRST_DELAY_S = 0.25
-_LONGEST_DELAY_S = 10.0
-_RESET_AFTER_S = 60.0
+_POLICY = Policy(
+    restart_delay=0.25, max_restart_delay=10.0, reset_after=60.0, resign_after=1, resigns_alone=True
+)
 
 
 def lifespan(
-    election: Election, job: Job | None = None, *, within: Lifespan[App] | None = None
+    election: Election,
+    job: Job | None = None,
+    *,
+    within: Lifespan[App] | None = None,
+    progress_timeout: float | None = None,
 ) -> Lifespan[App]:
     """Return a lifespan in which the application takes part in an election.
 
@@ -56,15 +62,19 @@ def lifespan(
         If it is elected again, the job runs after a delay that grows from 0.25 s to 10 s.
     within : lifespan, optional
         The application's own lifespan. It wraps this one, so the job can use what it sets up.
+    progress_timeout : float, optional
+        Seconds without progress after which the job is cancelled and restarted, as in
+        `interrex.aio.Election.run`.
     """
     _refuse_others("lifespan", election)
+    policy = election_policy(election._life, _POLICY, progress_timeout)
 
     @contextlib.asynccontextmanager
     async def around(app: App) -> AsyncIterator[Any]:
         async with within(app) if within else contextlib.nullcontext() as state:
             starting = asyncio.create_task(_start(election))
             closing = asyncio.Event()
-            working = asyncio.create_task(_work(election, job, starting, closing))
+            working = asyncio.create_task(_work(election, job, policy, starting, closing))
             try:
                 yield state
             finally:
@@ -133,49 +143,44 @@ async def _start(election: Election) -> None:
             )
 
 
+class _JobScope(Scope):
+    def log_failure(self, error: InterrexError, delay: float | None) -> None:
+        if error.__cause__ is None:
+            super().log_failure(error, delay)
+        else:
+            text = "%s failed; the next leader will retry"
+            LOGGER.error(text, self.what, exc_info=error.__cause__)
+
+
 async def _work(
-    election: Election, job: Job | None, starting: asyncio.Task[None], closing: asyncio.Event
+    election: Election,
+    job: Job | None,
+    policy: Policy,
+    starting: asyncio.Task[None],
+    closing: asyncio.Event,
 ) -> None:
     """Do the job once in each leadership, until the election is stopped."""
-    task = asyncio.current_task()
-    assert task is not None
-    delay = 0.0
-    began: float | None = None
+    if job is None:
+        return
 
-    async def once(leadership: Leadership) -> None:
-        nonlocal began
-        assert job is not None
-        began = now()
+    async def call(leadership: Leadership) -> None:
         doing = job(leadership)
         if inspect.isawaitable(doing):
             await doing
         else:
-            LOGGER.error(
-                "%s: the leader's job can't be awaited: write it as async def", election.name
-            )
-        await leadership.draining.wait()
+            LOGGER.error("%s can't be awaited: write it as async def", host.scope.what)
 
+    host = TaskHost(election._wait, _JobScope(election._wait, "the leader's job"), call)
+    supervisor = Supervisor(policy, host)
     await asyncio.wait([starting])
-    ended = job is None
-    while not ended:
-        began = None
-        try:
-            await election.run(once)
-            ended = True
-        except (Exception, asyncio.CancelledError) as error:
-            # A job that awaits a cancelled task raises CancelledError too. If that ended this
-            # task, the worker would be elected again and lead without its job.
-            if isinstance(error, asyncio.CancelledError) and task.cancelling():
-                raise
-            if began is None:  # the election refused, as it does for an observer
-                LOGGER.error("%s: this worker cannot run the job: %s", election.name, error)
-                return
-            election._handle.work_failed()
-            LOGGER.exception(
-                "%s: the leader's job failed; the next leader will retry", election.name
-            )
+    try:
+        election._refuse_to_lead()
+        while await host.elected():
+            if await supervise(supervisor, host):
+                await host.pause(None)
             # A lone worker is elected again at once, and would otherwise fail in a tight loop.
-            delay = 2 * delay if now() - began < _RESET_AFTER_S else 0.0
-            delay = min(max(delay, _FIRST_DELAY_S), _LONGEST_DELAY_S)
-            with contextlib.suppress(TimeoutError):
-                ended = await asyncio.wait_for(closing.wait(), delay)
+            if (delay := supervisor.resume_at - now()) > 0:
+                with contextlib.suppress(TimeoutError):
+                    await asyncio.wait_for(closing.wait(), delay)
+    except Exception as error:  # the election refused, as it does for an observer
+        LOGGER.error("%s: this worker cannot run the job: %s", election.name, error)

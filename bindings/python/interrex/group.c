@@ -101,6 +101,20 @@ PyObject *irx__py_note_owned(PyObject *object, PyObject *args)
     return Py_NewRef(Py_None);
 }
 
+/* (a partition's index, or -1 for the whole group; whether this member can do its work) */
+PyObject *irx__py_note_working(PyObject *object, PyObject *args)
+{
+    Py_ssize_t index;
+    int is_working;
+    irx_election *election =
+        PyArg_ParseTuple(args, "np", &index, &is_working) ? irx__py_opened(object) : NULL;
+    if (!election) {
+        return NULL;
+    }
+    irx_election_note_working(election, index < 0 ? IRX_GROUP : (size_t)index, is_working);
+    return Py_NewRef(Py_None);
+}
+
 PyObject *irx__py_has_events(PyObject *object, PyObject *unused)
 {
     (void)unused;

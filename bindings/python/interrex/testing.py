@@ -29,6 +29,7 @@ from interrex._life import Life
 from interrex._once import Outcome
 from interrex._partitions import BasePartitions
 from interrex._types import Event, Json, Partition, RawEvent, RawToken, Token
+from interrex._work import release
 
 __all__ = ["AioTestElection", "AioTestPartitions", "Loss", "TestElection", "TestPartitions"]
 
@@ -87,7 +88,7 @@ class _Handle:
 
     def forget_work(self) -> None:
         while self._begun:
-            self._handle.work_end(self._begun.pop())
+            release(self._handle, self._begun.pop())
         while self.ticks:
             self._handle.once_end(self.ticks.pop(), Outcome.INTERRUPTED)
 

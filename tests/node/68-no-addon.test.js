@@ -95,3 +95,20 @@ it('the constants that stand in for the core are the same', () => {
     for (const isName of [false, true])
       assert.equal(absent.trim(text, isName), native.trim(text, isName));
 });
+
+it('a test election binds a publish to its leadership, and restarts stalled work', async (t) => {
+  const program = `
+    import { once } from 'node:events';
+    import { TestElection } from 'interrex/testing';
+    const election = new TestElection().on('warning', ({ code }) => console.log(code));
+    const first = await election.elect();
+    await first.publish('first');
+    await election.depose();
+    await election.elect();
+    await first.publish('late').catch(({ code }) => console.log(code));
+    let calls = 0;
+    const work = ({ draining }) => (++calls > 1 ? election.value : once(draining, 'abort'));
+    console.log(await election.lead(work, { progressTimeout: 50 }));
+    await election.stop();`;
+  assert.deepEqual(await inProject(t, 'bound.mjs', program), ['NOT_LEADER', 'TIMEOUT', 'first']);
+});

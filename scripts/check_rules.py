@@ -69,6 +69,7 @@ FLOORS = (
     "engine",
     "ledger",
     "ticks",
+    "liveness",
     "partitions",
     "medium",
     "runtime",

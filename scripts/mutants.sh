@@ -132,7 +132,7 @@ ulimit -c 0
 survivors=0 killed=0 by_simulator=0
 while IFS=$'\t' read -r rule text; do
     killers=
-    if [[ $rule == TICK_* || $rule == SHARE_* ]]; then # these have simulators of their own
+    if [[ $rule == TICK_* || $rule == SHARE_* || $rule == ALIVE_* ]]; then # these have simulators of their own
         [[ $rule == TICK_* ]] && own=ticks || own=partitions
         if out=$(CMOCKA_TEST_ABORT=1 INTERREX_SEEDS=150 INTERREX_MUTANT=$rule "build/mutants-sim/tests/test_sim_$own" 2>&1); then
             survivors=$((survivors + 1))

@@ -75,6 +75,10 @@ static void print_group(const view *v)
     printf("%zu partition%s, %zu member%s, %zu unowned", o->count, plural(o->count), v->count,
            plural(v->count), irx__set_size(&o->unowned, o->count));
     print_set(o, &o->unowned);
+    if (irx__set_size(&o->unworked, o->count) > 0) {
+        printf("%zu without work", irx__set_size(&o->unworked, o->count));
+        print_set(o, &o->unworked);
+    }
     for (size_t i = 0; i < o->owner_count; i++) {
         const irx__owner *owner = &o->owners[i];
         printf("%s\tweight %" PRIu32 "\t", owner->member->label, owner->card.weight);

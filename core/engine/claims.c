@@ -5,7 +5,6 @@
  * the store itself saw the holder's presence end, or, under `quorum`, when votes.c has counted a
  * majority. A claim names the record it expects, so of two claimants one is refused. */
 #include "engine/engine.h"
-#include "engine/sentry.h"
 
 /* A way to leadership that the record leaves open. */
 typedef struct opening {
@@ -153,23 +152,6 @@ static opening opening_now(const irx_engine *e)
     return way;
 }
 
-void irx__engine_make_sentry(irx_engine *e)
-{
-    e->is_sentry = true;
-}
-
-irx__verdict irx__engine_verdict(const irx_engine *e)
-{
-    if (!e->running || !e->joined || e->must_read || !e->channel[IRX_CHANNEL_COMMAND].up) {
-        return IRX__VERDICT_NONE;
-    }
-    if (!irx__held_by_other(e)) {
-        return IRX__VERDICT_VACANT;
-    }
-    const opening way = opening_now(e);
-    return way.open && e->received_ns >= way.base_ns ? IRX__VERDICT_ABANDONED : IRX__VERDICT_NONE;
-}
-
 /* True if this member's row is missing or out of date, and it is time to write it. */
 static bool row_is_due(irx_engine *e)
 {
@@ -212,9 +194,12 @@ void irx__leader_advance(irx_engine *e)
         irx__request_read(e); /* is the directory still ours? */
     } else if (row_is_due(e)) {
         join(e);
-    } else if ((e->now_ns >= e->strike_at_ns && !e->options.kernel) || e->preemption.needs_strike) {
+    } else if ((e->now_ns >= e->strike_at_ns && !e->options.kernel) || e->preemption.needs_strike ||
+               e->is_neighbour_gone) {
         e->strike_at_ns = e->now_ns + e->options.timeout_ns;
         irx__request_strike(e);
+    } else if (irx__request_eviction(e)) {
+        return;
     } else if (e->hinted) {
         irx__request_read(e);
     } else {
@@ -224,7 +209,7 @@ void irx__leader_advance(irx_engine *e)
 
 static bool try_to_claim(irx_engine *e)
 {
-    if (!irx__stands_by(e) || e->stalled || (e->is_sentry && !irx__held_by_other(e))) {
+    if (!irx__stands_by(e) || e->stalled) {
         return false;
     }
     if (e->knowledge == IRX__ABSENT) {
@@ -241,8 +226,6 @@ static bool try_to_claim(irx_engine *e)
     }
     if (e->received_ns < way.base_ns && IRX__RULE(FRESH_CLAIM)) {
         irx__request_read(e);
-    } else if (e->is_sentry) {
-        return false;
     } else {
         irx__trace(e, "claims: %s", way.why);
         irx__request_claim(e, way.kind, way.by_votes);
@@ -261,6 +244,10 @@ void irx__follower_advance(irx_engine *e)
     }
     if (row_is_due(e)) {
         join(e);
+    } else if (e->is_neighbour_gone) {
+        irx__request_strike(e);
+    } else if (irx__request_eviction(e)) {
+        return;
     } else if (e->must_read || e->knowledge == IRX__UNKNOWN ||
                (e->hinted && IRX__RULE(HINT_READS))) {
         irx__request_read(e);
@@ -279,7 +266,7 @@ void irx__follower_advance(irx_engine *e)
 /* The deputy watches the holder's presence. The member behind it asks a quarter as often, since
  * leader and deputy may die together. Where the kernel tells, a watch costs nothing and everybody
  * has one. */
-void irx__watch_advance(irx_engine *e)
+static irx_id holder_to_watch(const irx_engine *e)
 {
     bool kernel = e->options.kernel;
     bool takes_part = e->running && !e->stopping && irx__stands_by(e);
@@ -288,8 +275,22 @@ void irx__watch_advance(irx_engine *e)
     bool asks = e->channel[IRX_CHANNEL_COMMAND].up && (irx__same_epoch(e) || kernel);
     bool open = irx__held_by_other(e) && irx_id_none(e->gone);
     bool watch = takes_part && near && decides && asks && open;
-    irx_id process = watch ? e->record.process : (irx_id){0};
-    bool often = e->rank == 0 || kernel;
+    return watch ? e->record.process : (irx_id){0};
+}
+
+/* Under `safe` a lost presence costs a member nothing, so it must not cost it its partitions. */
+static irx_id neighbour_to_watch(const irx_engine *e)
+{
+    const bool decides = e->options.kernel || (e->options.takeover == IRX_TAKEOVER_FAST &&
+                                               e->channel[IRX_CHANNEL_PRESENCE].up);
+    const bool asks = e->running && !e->stopping && e->joined && e->channel[IRX_CHANNEL_COMMAND].up;
+    return decides && asks ? irx__neighbour(e) : (irx_id){0};
+}
+
+void irx__watch_advance(irx_engine *e)
+{
+    irx_id process = e->watches_neighbour ? neighbour_to_watch(e) : holder_to_watch(e);
+    bool often = e->rank == 0 || e->options.kernel || e->watches_neighbour;
     int64_t every_ns = irx_id_none(process) ? 0 : e->options.probe_ns * (often ? 1 : 4);
     if (irx_id_equal(process, e->watched) && every_ns == e->watch_every_ns) {
         return;

@@ -76,6 +76,7 @@ static void closed(irx_engine *e, irx_channel channel)
     if (channel == IRX_CHANNEL_COMMAND) {
         irx__request_lost(e);
         irx__trouble_cut(e);
+        e->eviction_count = 0;
     } else if (was_up) {
         e->channel[channel].settled = false; /* until the first attempt to reconnect has ended */
         presence_lost(e);

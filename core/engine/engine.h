@@ -85,6 +85,13 @@ irx__favourites irx__members_look(irx_engine *e);
 /* The row of this session in the step's member table, or null. */
 const irx_member *irx__members_find(const irx_engine *e, irx_id session);
 
+/* ---- eviction.c: other members' rows --------------------------------------------------------- */
+
+/* The next listed member that is to be evicted, or none. */
+irx_id irx__eviction_take(irx_engine *e);
+/* The process that a member of a group watches, or none. */
+irx_id irx__neighbour(const irx_engine *e);
+
 /* ---- record.c: sights of the record ---------------------------------------------------------- */
 
 /* Notes the store's epoch; true if it is another one than before. */
@@ -163,6 +170,8 @@ void irx__request_join(irx_engine *e);
 void irx__request_renew(irx_engine *e);
 void irx__request_release(irx_engine *e);
 void irx__request_leave(irx_engine *e);
+/* False if nobody is to be evicted. */
+bool irx__request_eviction(irx_engine *e);
 void irx__request_forget(irx_engine *e);
 /* The operation in flight will not be answered. It may have landed. */
 void irx__request_lost(irx_engine *e);

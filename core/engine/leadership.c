@@ -5,6 +5,7 @@
  * snapshot says no first, then the event follows, and then traffic. This file never decides to
  * claim; claims.c does. */
 #include "engine/engine.h"
+#include "engine/eviction.h"
 
 #include <string.h>
 
@@ -14,6 +15,18 @@ void irx__lead_sent(irx_engine *e, const irx_op *op)
         (irx__sent_beat){.beat = op->beat, .sent_ns = e->flight.sent_ns, .process = op->process};
     e->sent_next = (e->sent_next + 1) % IRX__SENT_BEATS;
     e->beat = op->beat;
+}
+
+/* A holder that was replaced for its silence may keep its presence for minutes, and would be first in
+ * line at every later failover. Where there is no presence, rows expire. */
+static void evict_predecessor(irx_engine *e, const irx_op *op)
+{
+    const bool was_silent = op->kind == IRX_OP_CLAIM && !irx_id_none(op->expected.session) &&
+                            irx_id_equal(op->incarnation, op->expected.incarnation) &&
+                            !e->overtakes;
+    if (was_silent && e->options.has_presence && IRX__RULE(ALIVE_NOT_DEPOSED)) {
+        irx__engine_evict(e, op->expected.session);
+    }
 }
 
 /* A confirmed claim is no leadership if its lease ran out on the way, if the presence that it was
@@ -27,6 +40,7 @@ void irx__lead_begin(irx_engine *e, const irx_record *record)
     int64_t sent_ns = IRX__RULE(TIME_FROM_SEND) ? e->flight.sent_ns : e->now_ns;
     int64_t valid_until_ns = e->options.kernel ? IRX_NEVER : irx__lease_end(e, sent_ns);
     assert(!irx__leads(e));
+    evict_predecessor(e, op);
     e->overtakes = false;
     if (e->stopping || e->stalled || (!e->options.candidate && IRX__RULE(INELIGIBLE_YIELDS))) {
         e->release.pending = true;

@@ -2,8 +2,8 @@
  * this member. That is its rank, by preference and then by the order of joining.
  *
  * The table belongs to the caller and comes with every input; the engine keeps only what the rules
- * need. It never judges whether a member is alive: the medium strikes the rows of those whose
- * presence ended. */
+ * need. It never judges whether a member is alive: the rows of the dead and the silent are
+ * removed. */
 #include "engine/engine.h"
 #include "engine/member.h"
 #include "engine/rank.h"
@@ -104,7 +104,7 @@ irx__favourites irx__members_look(irx_engine *e)
             e->successor_known = true;
         }
         const place other = place_of(member, e->metas);
-        if (e->is_sentry || !has_place(e, member) || !precedes(&other, &own)) {
+        if (!has_place(e, member) || !precedes(&other, &own)) {
             continue;
         }
         e->rank += !irx_id_equal(member->session, holder);

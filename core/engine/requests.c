@@ -119,6 +119,7 @@ void irx__request_claim(irx_engine *e, irx_op_kind kind, bool by_votes)
 void irx__request_strike(irx_engine *e)
 {
     begin(e, IRX_OP_STRIKE);
+    e->is_neighbour_gone = false;
     dispatch(e);
 }
 
@@ -166,6 +167,20 @@ void irx__request_leave(irx_engine *e)
     begin(e, IRX_OP_LEAVE);
     e->farewells++;
     dispatch(e);
+}
+
+bool irx__request_eviction(irx_engine *e)
+{
+    const irx_id session = irx__eviction_take(e);
+    if (irx_id_none(session)) {
+        return false;
+    }
+    char text[9];
+    irx__trace(e, "evicts %s", irx__short(session, text));
+    begin(e, IRX_OP_LEAVE)->session = session;
+    e->hinted = true; /* the result brings no table */
+    dispatch(e);
+    return true;
 }
 
 void irx__request_forget(irx_engine *e)

@@ -112,7 +112,7 @@ static void claimed(irx_engine *e, const irx_result *result)
  * it is given up, unless it is answering others. A stop does not wait for a second answer. */
 void irx__result_unknown(irx_engine *e, int code)
 {
-    bool last = irx__is_farewell(e->flight.kind);
+    bool last = irx__is_farewell(e);
     irx__request_lost(e);
     if (code == IRX_ETIMEOUT && !e->is_answering) {
         irx__trace(e, "%s not answered in time", NAMES[e->flight.op.kind]);
@@ -198,7 +198,7 @@ void irx__result_take(irx_engine *e, const irx_result *result)
         irx__set_role(e, IRX_ROLE_FOLLOWER);
     }
     /* A RELEASE that was under way before the stop did not remove the row. */
-    bool leaves = kind == IRX_OP_LEAVE || kind == IRX_OP_FORGET ||
+    bool leaves = (kind == IRX_OP_LEAVE && !irx__is_eviction(e)) || kind == IRX_OP_FORGET ||
                   (kind == IRX_OP_RELEASE && e->flight.op.leave);
     /* A refusal is often short, as that of a busy database. A record that is not released keeps
      * everybody waiting for a hold. */

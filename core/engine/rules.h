@@ -101,8 +101,22 @@
     X(SHARE_AWAITS, "it gives one up only when the next owner has claimed it")                     \
     X(SHARE_AGREED, "a newcomer with other partitions is not admitted")                            \
     X(SHARE_FROZEN, "nothing is reassigned just after a store's restart")                          \
-    X(SHARE_REPORTED, "a member whose partition is abandoned is reported as down")                 \
-    X(SHARE_RETURNS, "a member that was reported comes back with another life")                    \
+    X(SHARE_RECONNECTS, "nor before members with other partitions had time to reconnect")          \
+    X(SHARE_RETURNS, "a member that returns to another list at work stops")                        \
+    X(SHARE_RESPONDS, "a member gets partitions only while its application responds")              \
+    X(SHARE_NEEDS_HANDLER, "and only if it has a handler, unless no member has")                   \
+    X(SHARE_OFFERED, "a partition that keeps failing goes to another member")                      \
+    X(SHARE_REMEMBERED, "and does not return to one where it failed")                              \
+    X(SHARE_RETRIED, "until a growing interval has passed")                                        \
+    X(SHARE_WAITS, "with successor newest, a new member waits for the one that it replaces")       \
+    X(SHARE_COVERS_OLD, "the partitions of earlier releases' members have a standby")              \
+    X(SHARE_BEATS, "without presence, cards carry the signs of life")                              \
+    X(SHARE_WATCHES, "each member of a group watches the presence of the one before it")           \
+    X(ALIVE_BY_SIGNS, "a member without signs of life is evicted")                                 \
+    X(ALIVE_IF_OLD, "unless its release gives none")                                               \
+    X(ALIVE_UNLESS_HEARING, "and only by a member that hears its own signs")                       \
+    X(ALIVE_AFTER_OUTAGE, "silence counts anew after trouble with the store")                      \
+    X(ALIVE_NOT_DEPOSED, "a leader that was replaced for its silence is evicted")                  \
     X(TICK_COVERED, "a tick at or below the recorded one is not started")                          \
     X(TICK_LEADER, "only a leader records a run")                                                  \
     X(TICK_CONFIRMED, "a run starts only when its record is confirmed")                            \

@@ -7,16 +7,35 @@
 
 /* The last 32 bits of the id. Those of 504ac8a and earlier releases are random. */
 #define IRX__SESSION_MARK UINT32_C(0x10b51ed6)
+/* The second 32 bits, whose last byte is the revision. Those of 532043b and earlier are random. */
+#define IRX__REVISION_MARK UINT32_C(0x9e71d500)
+
+/* A revision does all that the earlier ones do. Add one whenever members must know what another can. */
+enum { IRX__REVISION_SIGNS = 1 /* gives signs of life */, IRX__REVISION = IRX__REVISION_SIGNS };
 
 static inline irx_id irx__session_marked(irx_id random)
 {
-    return (irx_id){random.hi, (random.lo & ~(uint64_t)UINT32_MAX) | IRX__SESSION_MARK};
+    const uint64_t kept = ~(uint64_t)UINT32_MAX;
+    return (irx_id){(random.hi & kept) | IRX__REVISION_MARK | IRX__REVISION,
+                    (random.lo & kept) | IRX__SESSION_MARK};
 }
 
 /* Is it of a release whose schedulers record every tick in the job ledger? */
 static inline bool irx__session_is_marked(irx_id session)
 {
     return (uint32_t)session.lo == IRX__SESSION_MARK;
+}
+
+static inline unsigned irx__session_revision(irx_id session)
+{
+    const bool has_one = irx__session_is_marked(session) &&
+                         ((uint32_t)session.hi & ~(uint32_t)UINT8_MAX) == IRX__REVISION_MARK;
+    return has_one ? (uint8_t)session.hi : 0;
+}
+
+static inline bool irx__session_gives_signs(irx_id session)
+{
+    return irx__session_revision(session) >= IRX__REVISION_SIGNS;
 }
 
 #endif

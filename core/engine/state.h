@@ -25,6 +25,7 @@ enum {
     IRX__ROUND_TRIPS = 8,
     IRX__SENT_BEATS = 16,
     IRX__FAREWELLS = 5,
+    IRX__EVICTIONS = 16,
     IRX__OP_NONE = -1,
     IRX__VOTERS = IRX_VOTERS_MAX - 1 /* but for the leader itself */
 };
@@ -153,6 +154,13 @@ struct irx_engine {
     irx__preemption preemption;
     bool has_new_standing; /* its preference or candidacy has changed since the start */
 
+    irx_id evictions[IRX__EVICTIONS]; /* sessions whose rows are to be removed */
+    size_t eviction_count;
+    bool watches_neighbour; /* see eviction.h */
+    bool is_neighbour_gone; /* a STRIKE is due */
+    irx_id neighbour_gone;  /* the process last reported gone, at `neighbour_gone_ns` */
+    int64_t neighbour_gone_ns;
+
     /* presence of the holder */
     irx_id watched;
     int64_t watch_every_ns; /* 0: no watch */
@@ -201,7 +209,6 @@ struct irx_engine {
     bool stalled;
     bool is_lock;      /* see register.h */
     bool overtakes;    /* see register.h */
-    bool is_sentry;    /* see sentry.h */
     bool is_answering; /* see postpone.h */
 
     /* what was told last */
@@ -239,7 +246,7 @@ static inline bool irx__leads(const irx_engine *e)
 /* Does it check on the leader, if its rank is low enough? */
 static inline bool irx__stands_by(const irx_engine *e)
 {
-    return (e->options.candidate || e->is_sentry) && e->joined;
+    return e->options.candidate && e->joined;
 }
 
 static inline bool irx__op_idle(const irx_engine *e)
@@ -247,10 +254,18 @@ static inline bool irx__op_idle(const irx_engine *e)
     return e->flight.kind == IRX__OP_NONE;
 }
 
-/* Operations of a stop, for which it waits. */
-static inline bool irx__is_farewell(int kind)
+/* Does the last operation remove another member's row? */
+static inline bool irx__is_eviction(const irx_engine *e)
 {
-    return kind == IRX_OP_LEAVE || kind == IRX_OP_RELEASE || kind == IRX_OP_FORGET;
+    return e->flight.op.kind == IRX_OP_LEAVE && !irx_id_equal(e->flight.op.session, e->session);
+}
+
+/* Is the operation in flight one of a stop, for which that waits? */
+static inline bool irx__is_farewell(const irx_engine *e)
+{
+    const int kind = e->flight.kind;
+    return (kind == IRX_OP_LEAVE && !irx__is_eviction(e)) || kind == IRX_OP_RELEASE ||
+           kind == IRX_OP_FORGET;
 }
 
 /* ---- what the record says -------------------------------------------------------------------- */

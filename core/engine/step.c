@@ -97,7 +97,7 @@ static void start(irx_engine *e)
         .overtakes = e->overtakes,
         .is_lock = e->is_lock,
         .has_glances = e->has_glances,
-        .is_sentry = e->is_sentry,
+        .watches_neighbour = e->watches_neighbour,
         .last_op_id = e->last_op_id, /* replies to an earlier life stay stale */
     };
     e->flight.kind = IRX__OP_NONE;
@@ -116,6 +116,11 @@ static void gone(irx_engine *e)
     irx__trace(e, "process %s is gone", irx__short(e->input->gone.process, text));
     e->watched = (irx_id){0}; /* a watch tells this once; the next question needs a new one */
     e->watch_every_ns = 0;
+    if (e->watches_neighbour) {
+        e->is_neighbour_gone = true;
+        e->neighbour_gone = e->input->gone.process;
+        e->neighbour_gone_ns = e->now_ns;
+    }
     bool named = irx_id_equal(e->input->gone.process, e->record.process);
     if (named || IRX__LEFT_OUT(GONE_MATCH)) {
         e->gone = e->record.process;
@@ -181,7 +186,7 @@ static bool urgent(const irx_engine *e)
         return true;
     }
     bool claiming = kind == IRX_OP_CLAIM || kind == IRX_OP_CLAIM_IF_GONE;
-    return e->stopping && !irx__leads(e) && !claiming && !irx__is_farewell(kind);
+    return e->stopping && !irx__leads(e) && !claiming && !irx__is_farewell(e);
 }
 
 static void stop_advance(irx_engine *e)

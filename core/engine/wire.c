@@ -9,6 +9,7 @@
  *     CALL, VOTE      incarnation, term, holder
  *     DATA            audience, flags, then the data to the end
  *     YIELD           incarnation, term, successor (a flag and, if set, an id)
+ *     SIGN            clock, timeout
  *
  * A message that is longer or shorter than that is malformed. A later version may put anything
  * after the version byte; such a message is counted and dropped. This file decides what a message
@@ -118,6 +119,10 @@ size_t irx_message_encode(const irx_message *message, void *bytes, size_t room)
         put_token(&w, message);
         put_name(&w, message->successor);
         break;
+    case IRX_MESSAGE_SIGN:
+        put_number(&w, message->beat);
+        put_number(&w, (uint64_t)message->hold_ns);
+        break;
     }
     return w.full ? 0 : room - w.left;
 }
@@ -191,6 +196,13 @@ static void take_beat(reader *r, irx_message *message)
     r->bad = r->bad || message->beat == 0;
 }
 
+static void take_hold(reader *r, irx_message *message)
+{
+    uint64_t hold_ns = take_number(r);
+    r->bad = r->bad || hold_ns == 0 || hold_ns > IRX__HOLD_LIMIT_NS;
+    message->hold_ns = (int64_t)hold_ns;
+}
+
 static void take_data(reader *r, irx_message *message)
 {
     uint8_t audience = take_byte(r);
@@ -219,7 +231,7 @@ static irx_decoded take_prefix(reader *r, irx_message_kind *kind)
     if (version == 0 || named == 0) {
         return IRX_DECODED_MALFORMED;
     }
-    if (named > IRX_MESSAGE_YIELD) {
+    if (named > IRX_MESSAGE_SIGN) {
         return IRX_DECODED_NEWER;
     }
     *kind = (irx_message_kind)named;
@@ -249,13 +261,14 @@ irx_decoded irx_message_decode(const void *bytes, size_t length, irx_message *me
     bool to_one = message->kind == IRX_MESSAGE_ACK || message->kind == IRX_MESSAGE_VOTE ||
                   message->kind == IRX_MESSAGE_YIELD;
     switch (message->kind) {
-    case IRX_MESSAGE_BEAT: {
+    case IRX_MESSAGE_BEAT:
         take_beat(&r, message);
-        uint64_t hold_ns = take_number(&r);
-        r.bad = r.bad || hold_ns == 0 || hold_ns > IRX__HOLD_LIMIT_NS;
-        message->hold_ns = (int64_t)hold_ns;
+        take_hold(&r, message);
         break;
-    }
+    case IRX_MESSAGE_SIGN:
+        message->beat = take_number(&r);
+        take_hold(&r, message);
+        break;
     case IRX_MESSAGE_ACK: take_beat(&r, message); break;
     case IRX_MESSAGE_CALL:
     case IRX_MESSAGE_VOTE:
@@ -268,7 +281,7 @@ irx_decoded irx_message_decode(const void *bytes, size_t length, irx_message *me
         message->successor = take_name(&r);
         break;
     }
-    if (message->kind != IRX_MESSAGE_DATA) {
+    if (message->kind != IRX_MESSAGE_DATA && message->kind != IRX_MESSAGE_SIGN) {
         r.bad = r.bad || to_one == irx_id_none(message->to);
     }
     return r.bad || r.left != 0 ? IRX_DECODED_MALFORMED : IRX_DECODED;

@@ -119,7 +119,7 @@ typedef enum irx_op_kind {
     IRX_OP_CREATE, /* a vacant, never-held record {incarnation} where there is none; else CONFLICT
                     */
     IRX_OP_JOIN,   /* writes the member row; join 0 asks for a new number; also a READ */
-    IRX_OP_LEAVE,  /* removes the member row */
+    IRX_OP_LEAVE,  /* removes the member row of `session`, which may be a silent member's */
     IRX_OP_CLAIM,  /* only if the record is exactly `expected`; else CONFLICT */
     IRX_OP_CLAIM_IF_GONE, /* as CLAIM, and only if the record says fast and presence_seen (kernel:
                              always) and the store itself sees that the holder's presence ended;
@@ -220,7 +220,8 @@ typedef enum irx_message_kind {
     IRX_MESSAGE_CALL,     /* quorum: who has not heard of `token`, held by `holder`, for a hold? */
     IRX_MESSAGE_VOTE,     /* quorum, to the caller: I have not, and never acknowledge it again */
     IRX_MESSAGE_DATA,     /* the application's */
-    IRX_MESSAGE_YIELD     /* to the leader: give `token` up, to `successor` if there is one */
+    IRX_MESSAGE_YIELD,    /* to the leader: give `token` up, to `successor` if there is one */
+    IRX_MESSAGE_SIGN      /* the sender's process is alive; the runtime's, never the engine's */
 } irx_message_kind;
 
 typedef struct irx_message {
@@ -231,8 +232,8 @@ typedef struct irx_message {
     irx_token token;       /* BEAT, ACK, CALL, VOTE, YIELD */
     irx_id holder;         /* CALL, VOTE */
     irx_id successor;      /* YIELD; none: whoever is next */
-    uint64_t beat;         /* BEAT, ACK */
-    int64_t hold_ns;       /* BEAT */
+    uint64_t beat;         /* BEAT, ACK; SIGN: the sender's clock */
+    int64_t hold_ns;       /* BEAT; SIGN: the sender's timeout */
     irx_audience audience; /* DATA */
     bool from_leader;      /* DATA: the sender led when it sent this */
     const void *data;      /* DATA; points into the bytes that were decoded */

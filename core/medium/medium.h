@@ -190,6 +190,9 @@ typedef struct irx_medium_class {
      * Null: it carries no messages. */
     void (*send)(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process, uint64_t ticket,
                  const void *bytes, size_t length);
+    /* Sends a sign of life in place of `send`. It may arrive more than once. May be null. */
+    void (*send_sign)(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
+                      uint64_t ticket, const void *bytes, size_t length);
     /* What the application received from another of its processes, which `carry` had sent there. Where
      * this is not null each election has a medium of its own: the application names an election with
      * what it carries. */

@@ -1,8 +1,8 @@
 /* {"partitions":6,"list":"<16 digits>","weight":1,"life":0,"claims":"38","leads":"18",
- *  "down":[["<16 digits>",0]],"names":["eu",…]}
+ *  "down":[["<16 digits>",0]],"declines":"08","busy":true,"names":["eu",…]}
  *
  * A set is in hexadecimal bytes, with partition 0 in the lowest bit of the first, and without trailing
- * zeros. */
+ * zeros. `declines` and the flags are left out if empty or false, and release 532043b ignores them. */
 #include "partitions/card.h"
 
 #include "base/digits.h"
@@ -41,6 +41,13 @@ static void add_set(page *to, const char *key, const irx__set *set)
     add(to, "\"");
 }
 
+static void add_flag(page *to, const char *key, bool is_set)
+{
+    if (is_set) {
+        add(to, ",\"%s\":true", key);
+    }
+}
+
 static bool needs_escape(char letter)
 {
     return letter == '"' || letter == '\\';
@@ -74,12 +81,15 @@ size_t irx__card_print(const irx__card *card, const irx__partition_list *list,
         card->count, card->digest, card->weight, card->life);
     add_set(&to, "claims", &card->claims);
     add_set(&to, "leads", &card->leads);
-    add(&to, ",\"down\":[");
-    for (size_t i = 0; i < card->down_count; i++) {
-        add(&to, "%s[\"%016" PRIx64 "\",%" PRIu32 "]", i == 0 ? "" : ",", card->down[i].session,
-            card->down[i].life);
+    add(&to, ",\"down\":[]");
+    if (irx__set_next(&card->declines, 0, card->count) < card->count) {
+        add_set(&to, "declines", &card->declines);
     }
-    add(&to, "]");
+    add_flag(&to, "pending", card->is_pending);
+    add_flag(&to, "busy", card->is_busy);
+    add_flag(&to, "idle", card->is_idle);
+    add_flag(&to, "settled", card->is_settled);
+    add_flag(&to, "waits", card->waits);
     if (list->names) {
         add_names(&to, list);
     }
@@ -146,10 +156,24 @@ bool irx__card_read(const char *text, size_t length, irx__card *card)
         read_number(yyjson_obj_get(root, "life"), UINT32_MAX, &card->life) &&
         read_set(yyjson_obj_get(root, "claims"), &card->claims) &&
         read_set(yyjson_obj_get(root, "leads"), &card->leads) &&
-        read_down(yyjson_obj_get(root, "down"), card);
+        read_down(yyjson_obj_get(root, "down"), card) &&
+        (!yyjson_obj_get(root, "declines") ||
+         read_set(yyjson_obj_get(root, "declines"), &card->declines));
+    card->is_pending = yyjson_is_true(yyjson_obj_get(root, "pending"));
+    card->is_busy = yyjson_is_true(yyjson_obj_get(root, "busy"));
+    card->is_idle = yyjson_is_true(yyjson_obj_get(root, "idle"));
+    card->is_settled = yyjson_is_true(yyjson_obj_get(root, "settled"));
+    card->waits = yyjson_is_true(yyjson_obj_get(root, "waits"));
     yyjson_doc_free(document);
     card->count = count;
     return is_card;
+}
+
+void irx__card_add_worked(const irx__card *card, irx__set *worked)
+{
+    for (size_t i = 0; i < sizeof worked->bytes && !card->is_idle; i++) {
+        worked->bytes[i] |= card->leads.bytes[i] & (uint8_t)~card->declines.bytes[i];
+    }
 }
 
 bool irx__card_reports(const irx__card *card, irx_id session, uint32_t life)

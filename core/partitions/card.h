@@ -7,7 +7,8 @@
 
 enum { IRX__DOWN_MAX = 48, IRX__CARD_MAX = IRX_META_MAX - 32 /* leaves room for a preference */ };
 
-/* A report that a member has stopped answering. It holds until that member begins another life. */
+/* A report, by a member of release 532043b, that another has stopped answering. It holds until that
+ * member raises its `life`. Reports are only read. */
 typedef struct irx__down {
     uint64_t session; /* its low half */
     uint32_t life;
@@ -20,6 +21,12 @@ typedef struct irx__card {
     uint32_t life;
     irx__set claims;
     irx__set leads;
+    irx__set declines; /* partitions whose work keeps failing here */
+    bool is_pending;   /* it has not been admitted */
+    bool is_busy;      /* its application does not respond */
+    bool is_idle;      /* its application has no handler */
+    bool is_settled;   /* it has been a member for longer than a step of a deploy */
+    bool waits;        /* for the partitions of the member that it replaces */
     size_t down_count;
     irx__down down[IRX__DOWN_MAX];
 } irx__card;
@@ -30,6 +37,8 @@ size_t irx__card_print(const irx__card *card, const irx__partition_list *list,
 /* False for anything that is no card. Unknown keys are ignored. */
 bool irx__card_read(const char *text, size_t length, irx__card *card);
 
+/* Adds the partitions that the member leads and does the work of. */
+void irx__card_add_worked(const irx__card *card, irx__set *worked);
 bool irx__card_reports(const irx__card *card, irx_id session, uint32_t life);
 
 #endif

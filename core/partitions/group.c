@@ -1,14 +1,15 @@
-/* Decides a member's share of the partitions, and when it reports another member as down.
+/* Decides a member's share of the partitions, and what its card says.
  *
- * A killed member keeps its row until the group's leader evicts it, and a frozen one for as long as it
- * has its presence. So each member keeps a sentry on one partition of the next member that has any,
- * and reports that member when the partition is abandoned. The others repeat the report, so that it
- * outlives its author. A member that finds itself reported begins another life. */
+ * Members of release 532043b give no signs of life and assign by other rules. They are left out of the
+ * assignment, so every partition has a member that is known to live, as its leader or as a standby. */
 #include "partitions/group.h"
 
 #include "engine/rules.h"
 
 #include <stdlib.h>
+
+/* In timeouts. */
+enum { DEPLOY_STEP = 20, CARD_SILENCE = 3 };
 
 void irx__group_free(irx__group *g)
 {
@@ -17,269 +18,248 @@ void irx__group_free(irx__group *g)
     memset(g, 0, sizeof *g);
 }
 
-void irx__group_begin(irx__group *g, const irx__partition_list *list, uint32_t weight)
+void irx__group_begin(irx__group *g, const irx__partition_list *list, uint32_t weight,
+                      bool prefers_newest)
 {
     irx__group_free(g);
-    g->card = (irx__card){.count = list->count, .digest = list->digest, .weight = weight};
-    g->watched = g->unowned = list->count;
+    g->card = (irx__card){.count = list->count,
+                          .digest = list->digest,
+                          .weight = weight,
+                          .is_pending = true,
+                          .is_busy = true};
+    g->unowned = list->count;
     g->weight = weight;
-    g->doubted_ns = g->card_at_ns = IRX_NEVER;
+    g->prefers_newest = prefers_newest;
+    g->card_at_ns = IRX_NEVER;
 }
 
-bool irx__group_take(irx__group *g, const irx_member *rows, size_t count, const char *metas)
+static void set_flag(irx__group *g, bool *flag, bool value)
 {
-    irx__peer *peers = calloc(count + 1, sizeof *peers);
-    irx__claimant *claimants = calloc(count + 1, sizeof *claimants);
-    if (!peers || !claimants) {
-        free(peers);
-        free(claimants);
-        return false;
-    }
-    for (size_t i = 0; i < count; i++) {
-        irx__peer *peer = &peers[i];
-        const char *meta = rows[i].meta_length > 0 ? metas + rows[i].meta_at : "";
-        peer->session = rows[i].session;
-        const bool has_card = irx__card_read(meta, rows[i].meta_length, &peer->card);
-        peer->agrees =
-            has_card && peer->card.count == g->card.count && peer->card.digest == g->card.digest;
-        peer->is_candidate = rows[i].candidate;
-        peer->is_rival = !peer->agrees && (has_card || peer->is_candidate);
-        if (!peer->agrees) {
-            peer->card = (irx__card){0};
-        }
-    }
-    free(g->peers);
-    free(g->claimants);
-    g->peers = peers;
-    g->claimants = claimants;
-    g->peer_count = count;
-    g->is_planned = false;
-    return true;
+    g->is_planned = g->is_planned && *flag == value;
+    *flag = value;
 }
 
-static irx__peer *find(const irx__group *g, irx_id session)
+static void wake_at(irx__group *g, int64_t at_ns)
 {
-    for (size_t i = 0; i < g->peer_count; i++) {
-        if (irx_id_equal(g->peers[i].session, session)) {
-            return &g->peers[i];
-        }
-    }
-    return NULL;
+    g->wake_ns = at_ns < g->wake_ns ? at_ns : g->wake_ns;
 }
 
-/* ---- joining --------------------------------------------------------------------------------- */
+/* ---- who is alive ---------------------------------------------------------------------------- */
 
-/* Rows with other partitions may be those of dead members, so the group's leader decides: this member
- * is in the wrong if that has other partitions and lives. If this member leads, it evicts the dead. A
- * rival that remains is frozen, since it would have led first, or else it is ineligible and alive. */
-static void admit(irx__group *g, const irx__group_facts *facts)
-{
-    bool has_rival = false, has_idle_rival = false;
-    for (size_t i = 0; i < g->peer_count; i++) {
-        has_rival = has_rival || g->peers[i].is_rival;
-        has_idle_rival = has_idle_rival || (g->peers[i].is_rival && !g->peers[i].is_candidate);
-    }
-    if (has_rival && irx_id_equal(facts->holder, facts->session)) {
-        g->rivalled_ns = g->rivalled_ns == 0 ? facts->now_ns : g->rivalled_ns;
-        const bool has_waited = facts->now_ns - g->rivalled_ns >= facts->timeout_ns / 2 * 3;
-        g->is_admitted = has_waited && !has_idle_rival;
-        g->is_mismatched = has_waited && has_idle_rival;
-        return;
-    }
-    const irx__peer *holder = find(g, facts->holder);
-    g->rivalled_ns = 0;
-    g->is_admitted = !has_rival || (holder && holder->agrees) || IRX__LEFT_OUT(SHARE_AGREED);
-    g->is_mismatched = !g->is_admitted && holder && facts->is_holder_alive;
-}
-
-/* After a store's restart the members come back one by one, and the first must not take everything.
- * After a pause of this member, an answer from before it would make any leader look silent. */
+/* After a store's restart the members come back one by one, and the first must not take everything. */
 static void note_disturbance(irx__group *g, const irx__group_facts *facts)
 {
     const irx__group_facts *last = &g->last;
     const bool is_disturbed = !facts->is_connected || !irx_id_equal(facts->epoch, last->epoch) ||
                               (!irx_id_none(last->process) && irx_id_none(facts->process));
     if (g->is_admitted && is_disturbed && IRX__RULE(SHARE_FROZEN)) {
-        g->frozen_until_ns = g->calm_until_ns = facts->now_ns + 2 * facts->timeout_ns;
+        g->frozen_until_ns = facts->now_ns + 2 * facts->timeout_ns;
     }
-    if (g->is_admitted && facts->now_ns - last->now_ns > facts->timeout_ns / 3 * 2 &&
-        facts->now_ns >= g->frozen_until_ns) {
-        g->calm_until_ns = facts->now_ns + facts->timeout_ns;
-    }
-    g->last = *facts;
 }
 
-/* ---- who is down ----------------------------------------------------------------------------- */
-
-static size_t count_reports(const irx__group *g, irx_id session, uint32_t life)
+static bool is_reported(const irx__group *g, irx_id session, uint32_t life)
 {
-    size_t reports = 0;
     for (size_t i = 0; i < g->peer_count; i++) {
-        reports += irx__card_reports(&g->peers[i].card, session, life);
+        if (irx__card_reports(&g->peers[i].card, session, life)) {
+            return true;
+        }
     }
-    return reports;
+    return false;
 }
 
-/* A card has room for only so many, so the reports that no other card has come first. */
-static void repeat_reports(irx__group *g, irx__peer *self)
+/* Behind a transaction pooler there is neither presence nor messages. While such a member is listed,
+ * all raise `life` once per timeout as their sign. Raising it also refutes an old member's report. */
+static void note_beats(irx__group *g, const irx__group_facts *facts)
 {
-    self->card = g->card;
-    while (count_reports(g, self->session, g->card.life) > 0 && IRX__RULE(SHARE_RETURNS)) {
-        g->card.life++;
+    bool beats = false;
+    for (size_t i = 0; i < g->peer_count; i++) {
+        beats |= g->peers[i].has_card && !g->peers[i].is_old && !g->peers[i].is_present;
     }
-    size_t down = 0;
+    beats = beats && g->peer_count > 1 && IRX__RULE(SHARE_BEATS);
+    if ((beats && facts->now_ns - g->beat_ns >= facts->timeout_ns) ||
+        is_reported(g, facts->session, g->card.life)) {
+        g->card.life++;
+        g->beat_ns = g->card_at_ns = facts->now_ns;
+    }
+    const bool can_tell = beats && facts->is_connected && facts->now_ns >= g->frozen_until_ns &&
+                          facts->now_ns - g->last.now_ns <= facts->timeout_ns;
     for (size_t i = 0; i < g->peer_count; i++) {
         irx__peer *peer = &g->peers[i];
-        peer->is_down = peer != self && count_reports(g, peer->session, peer->card.life) > 0;
-        down += peer->is_down;
-    }
-    g->card.down_count = 0;
-    for (int pass = 0; pass < 2; pass++) {
-        for (size_t i = 0; i < g->peer_count && g->card.down_count < IRX__DOWN_MAX; i++) {
-            const irx__peer *peer = &g->peers[i];
-            const bool is_first = down > IRX__DOWN_MAX &&
-                                  irx__card_reports(&self->card, peer->session, peer->card.life) &&
-                                  count_reports(g, peer->session, peer->card.life) == 1;
-            if (peer->is_down && is_first == (pass == 0)) {
-                g->card.down[g->card.down_count++] = (irx__down){peer->session.lo, peer->card.life};
-            }
-        }
-    }
-    self->card = g->card;
-}
-
-/* A member that has only just been assigned a partition may have to wait for a takeover delay. */
-static void judge(irx__group *g, const irx__group_facts *facts)
-{
-    if (g->watched == g->card.count || facts->verdict == IRX__VERDICT_NONE ||
-        facts->now_ns < g->calm_until_ns) {
-        g->doubted_ns = IRX_NEVER;
-        return;
-    }
-    g->doubted_ns = g->doubted_ns < facts->now_ns ? g->doubted_ns : facts->now_ns;
-    const bool is_sure = (facts->verdict == IRX__VERDICT_ABANDONED && g->suspect_leads) ||
-                         facts->now_ns - g->doubted_ns >= 2 * facts->timeout_ns;
-    if (is_sure && IRX__RULE(SHARE_REPORTED)) {
-        /* In a full list it replaces a report that others have too. */
-        g->card.down_count -= g->card.down_count == IRX__DOWN_MAX;
-        g->card.down[g->card.down_count++] = g->suspect;
-        g->card_at_ns = facts->now_ns;
-        g->is_planned = false;
+        peer->beat_ns = can_tell && peer->beat_ns != 0 ? peer->beat_ns : facts->now_ns;
+        peer->is_silent = peer->has_card && !peer->is_old &&
+                          facts->read_ns - peer->beat_ns > CARD_SILENCE * facts->timeout_ns;
     }
 }
 
-/* One of this owner's partitions, if possible one that it leads, and the watched one before others. */
-static size_t telling_partition(const irx__group *g, size_t owner)
+/* ---- the application ------------------------------------------------------------------------- */
+
+static void ask_application(irx__group *g, const irx__group_facts *facts)
 {
-    size_t best = g->card.count;
-    int best_score = 0;
-    for (size_t p = 0; p < g->card.count; p++) {
-        const int score = 1 + 2 * irx__set_has(&g->peers[owner].card.leads, p) + (p == g->watched);
-        if (g->owners[p] == owner && score > best_score) {
-            best = p;
-            best_score = score;
-        }
-    }
-    return best;
+    g->needs_response |= g->asked_ns == 0;
+    g->asked_ns = g->asked_ns == 0 ? facts->now_ns : g->asked_ns;
 }
 
-static void choose_watched(irx__group *g, size_t self)
+/* True if the application has just answered. A new member is asked only after a moment, because
+ * applications tend to load what they need right after their start. */
+static bool has_responded(irx__group *g, const irx__group_facts *facts)
 {
-    size_t next = (self + 1) % g->peer_count;
-    while (next != self && g->claimants[next].held == 0) {
-        next = (next + 1) % g->peer_count;
+    const int64_t ready_ns = g->admitted_ns + facts->timeout_ns / 10;
+    const bool has_answer =
+        (g->asked_ns != 0 && facts->responded_ns >= g->asked_ns) || IRX__LEFT_OUT(SHARE_RESPONDS);
+    if (has_answer) {
+        set_flag(g, &g->card.is_busy,
+                 g->card.is_busy && facts->responded_ns < ready_ns && IRX__RULE(SHARE_RESPONDS));
+        g->is_planned = g->is_planned && g->asked_ns == 0;
+        g->asked_ns = 0;
+    } else if (g->asked_ns != 0 && facts->now_ns - g->asked_ns >= facts->timeout_ns / 2) {
+        set_flag(g, &g->card.is_busy, true);
     }
-    const irx__peer *peer = &g->peers[next];
-    const size_t watched = next == self ? g->card.count : telling_partition(g, next);
-    if (watched != g->watched || peer->session.lo != g->suspect.session ||
-        peer->card.life != g->suspect.life) {
-        g->doubted_ns = IRX_NEVER;
+    if (g->card.is_busy && facts->now_ns >= ready_ns) {
+        ask_application(g, facts);
+    } else if (g->card.is_busy) {
+        wake_at(g, ready_ns);
     }
-    g->watched = watched;
-    g->suspect = (irx__down){peer->session.lo, peer->card.life};
-    g->suspect_leads = watched < g->card.count && irx__set_has(&peer->card.leads, watched);
+    return has_answer;
+}
+
+/* With successor: newest, a member that joins an established group is taken for part of a deploy. It
+ * waits for the partitions of the member that it replaces, which then move only once. */
+static void note_age(irx__group *g, const irx__group_facts *facts)
+{
+    const bool is_first_step = g->admitted_ns == 0;
+    g->admitted_ns = is_first_step ? facts->now_ns : g->admitted_ns;
+    for (size_t i = 0; is_first_step && g->prefers_newest && i < g->peer_count; i++) {
+        g->card.waits |= g->peers[i].card.is_settled && IRX__RULE(SHARE_WAITS);
+    }
+    if (g->prefers_newest && facts->now_ns - g->admitted_ns >= DEPLOY_STEP * facts->timeout_ns) {
+        set_flag(g, &g->card.is_settled, true);
+        set_flag(g, &g->card.waits, false);
+    }
 }
 
 /* ---- the share ------------------------------------------------------------------------------- */
 
-/* A partition is given up only once its next owner has claimed it, and so has shown that it lives. */
-static void take_share(irx__group *g, size_t self)
+static void list_claimants(irx__group *g)
 {
-    irx__set claimed = {0}, led = {0};
-    for (size_t i = 0; i < g->peer_count; i++) {
-        if (i != self && g->claimants[i].weight > 0) {
-            irx__set_add(&claimed, &g->peers[i].card.claims);
-        }
-        if (!g->peers[i].is_down) {
-            irx__set_add(&led, &g->peers[i].card.leads);
-        }
-    }
-    for (size_t p = 0; p < g->card.count; p++) {
-        const bool is_kept =
-            irx__set_has(&g->share, p) && !irx__set_has(&claimed, p) && IRX__RULE(SHARE_AWAITS);
-        irx__set_put(&g->card.claims, p, g->owners[p] == self);
-        irx__set_put(&g->share, p, g->owners[p] == self || is_kept);
-    }
-    g->unowned = g->card.count - irx__set_size(&led, g->card.count);
-}
-
-static void plan(irx__group *g, irx__peer *self)
-{
-    repeat_reports(g, self);
+    bool has_handler = false;
     for (size_t i = 0; i < g->peer_count; i++) {
         const irx__peer *peer = &g->peers[i];
-        g->claimants[i] = (irx__claimant){.weight = peer->is_down ? 0 : peer->card.weight,
+        const bool counts = (!peer->is_old || IRX__LEFT_OUT(SHARE_COVERS_OLD));
+        g->claimants[i] = (irx__claimant){.weight = counts ? peer->card.weight : 0,
                                           .claims = &peer->card.claims,
-                                          .leads = &peer->card.leads};
+                                          .leads = &peer->card.leads,
+                                          .declines = &peer->card.declines,
+                                          .is_busy = peer->card.is_busy,
+                                          .waits = peer->card.waits,
+                                          .join = peer->join};
+        has_handler |= g->claimants[i].weight > 0 && !peer->card.is_idle;
     }
+    for (size_t i = 0; has_handler && i < g->peer_count; i++) {
+        if (g->peers[i].card.is_idle && IRX__RULE(SHARE_NEEDS_HANDLER)) {
+            g->claimants[i].weight = 0;
+        }
+    }
+}
+
+/* A partition is given up only once its next owner has claimed it, and so has shown that it responds.
+ * False if this member was assigned one that it may not take yet. */
+static bool take_share(irx__group *g, size_t self, bool may_grow)
+{
+    irx__set claimed = {0};
+    for (size_t i = 0; i < g->peer_count; i++) {
+        const irx__card *card = &g->peers[i].card;
+        for (size_t at = 0; i != self && g->claimants[i].weight > 0 && at < sizeof claimed; at++) {
+            claimed.bytes[at] |= card->claims.bytes[at] & (uint8_t)~card->declines.bytes[at];
+        }
+    }
+    bool is_complete = true;
+    for (size_t p = 0; p < g->card.count; p++) {
+        const bool works = irx__worker(g->claimants, g->peer_count, g->owners[p], p) == self;
+        const bool has = irx__set_has(&g->share, p), declines = irx__set_has(&g->card.declines, p);
+        const bool is_kept =
+            has && !declines && !irx__set_has(&claimed, p) && IRX__RULE(SHARE_AWAITS);
+        const bool takes = works && (has || may_grow);
+        is_complete = is_complete && takes == works;
+        irx__set_put(&g->card.claims, p, g->owners[p] == self && takes == works);
+        irx__set_put(&g->share, p, takes || is_kept);
+    }
+    return is_complete;
+}
+
+static void count_uncovered(irx__group *g)
+{
+    irx__set led = {0}, worked = {0};
+    for (size_t i = 0; i < g->peer_count; i++) {
+        const irx__peer *peer = &g->peers[i];
+        if (!peer->is_old || !is_reported(g, peer->session, peer->card.life)) {
+            irx__set_add(&led, &peer->card.leads);
+            irx__card_add_worked(&peer->card, &worked);
+        }
+    }
+    const size_t owned = irx__set_size(&led, g->card.count);
+    g->unowned = g->card.count - owned;
+    g->unworked = owned - irx__set_size(&worked, g->card.count);
+}
+
+static void plan(irx__group *g, const irx__group_facts *facts, irx__peer *self, bool may_grow)
+{
+    self->card = g->card;
+    list_claimants(g);
     irx__assign(g->claimants, g->peer_count, g->owners, g->card.count);
-    take_share(g, (size_t)(self - g->peers));
-    choose_watched(g, (size_t)(self - g->peers));
+    if (!take_share(g, (size_t)(self - g->peers), may_grow || g->peer_count == 1)) {
+        ask_application(g, facts);
+    }
+    count_uncovered(g);
     g->is_planned = true;
+}
+
+static void note_self(irx__group *g, const irx__group_facts *facts)
+{
+    const uint32_t weight = facts->is_willing ? g->weight : 0;
+    if (weight != g->card.weight || g->card.is_pending == g->is_admitted) {
+        g->is_planned = false;
+        g->card_at_ns = facts->now_ns;
+    }
+    g->is_planned = g->is_planned && irx__set_equals(facts->leads, &g->card.leads);
+    g->card.weight = weight;
+    g->card.is_pending = !g->is_admitted;
+    g->card.leads = *facts->leads;
+    set_flag(g, &g->card.is_idle, facts->lacks_handler);
+    if (weight == 0 || !g->is_admitted) {
+        g->card.claims = g->share = (irx__set){0};
+    }
 }
 
 static void decide(irx__group *g, const irx__group_facts *facts)
 {
-    const uint32_t weight = facts->is_willing ? g->weight : 0;
-    if (weight != g->card.weight || !irx__set_equals(facts->leads, &g->card.leads)) {
-        g->is_planned = false;
+    note_disturbance(g, facts);
+    note_beats(g, facts);
+    irx__group_admit(g, facts);
+    note_self(g, facts);
+    if (!g->is_admitted) {
+        return;
     }
+    note_age(g, facts);
+    irx__group_note_failures(g, facts);
+    const bool may_grow = has_responded(g, facts);
     if (!g->is_planned && g->card_at_ns == IRX_NEVER) {
         g->card_at_ns = facts->now_ns + facts->timeout_ns / 10;
     }
-    g->card_at_ns = weight != g->card.weight ? facts->now_ns : g->card_at_ns;
-    g->card.weight = weight;
-    g->card.leads = *facts->leads;
-    if (weight == 0) {
-        g->card.claims = g->share = (irx__set){0};
-    }
-    note_disturbance(g, facts);
-    irx__peer *self = find(g, facts->session);
-    if (!self || facts->now_ns < g->frozen_until_ns) {
-        g->doubted_ns = IRX_NEVER;
-        return;
-    }
-    if (!g->is_admitted) {
-        admit(g, facts);
-    }
-    if (g->is_admitted && !g->is_planned) {
-        const size_t watched = g->watched;
-        plan(g, self);
-        if (g->watched != watched) {
-            return; /* the verdict is about another partition */
-        }
-    }
-    judge(g, facts);
-    if (g->is_admitted && !g->is_planned) {
-        plan(g, self);
+    irx__peer *self = irx__group_find(g, facts->session);
+    if (self && !g->is_planned && facts->now_ns >= g->frozen_until_ns) {
+        plan(g, facts, self, may_grow);
     }
 }
 
-/* Every member reads every card that is written, which would slow a takeover down. So only a report or
- * a new weight is written at once. */
+/* Every member reads every card that is written, which would slow a takeover down. So only an admission
+ * or a new weight is written at once. */
 void irx__group_advance(irx__group *g, const irx__group_facts *facts)
 {
+    g->needs_response = g->resigns = false;
+    g->wake_ns = IRX_NEVER;
     decide(g, facts);
+    g->last = *facts;
     g->is_card_due = facts->now_ns >= g->card_at_ns;
     g->card_at_ns = g->is_card_due ? IRX_NEVER : g->card_at_ns;
+    wake_at(g, g->card_at_ns);
 }

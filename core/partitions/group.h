@@ -1,47 +1,78 @@
 /* One member of a group, as a state machine without I/O. The group is an ordinary election, whose
  * member table holds everybody's card. From it this decides which partitions' elections the member
- * takes part in. Those elections alone decide who leads, so nothing here matters for safety. */
+ * takes part in. Those elections alone decide who leads, so nothing here matters for safety. Silent
+ * members leave the table (core/liveness), so whoever is in it counts as alive. */
 #ifndef IRX_PARTITIONS_GROUP_H
 #define IRX_PARTITIONS_GROUP_H
 
-#include "engine/sentry.h"
+#include "interrex_engine.h"
 #include "partitions/assign.h"
 #include "partitions/card.h"
 
 typedef struct irx__group_facts {
     int64_t now_ns;
     int64_t timeout_ns;
+    int64_t read_ns;      /* when the member table was last read */
+    int64_t responded_ns; /* when the application last fetched its share */
     irx_id session;
     irx_id process; /* this member's presence */
     irx_id epoch;
     irx_id holder;        /* of the group's election */
+    uint64_t term;        /* of that election, while this member leads it; else 0 */
     bool is_holder_alive; /* it has been seen to renew */
     bool is_connected;
-    bool is_willing;       /* a candidate, eligible and not stalled */
-    const irx__set *leads; /* the partitions that this member leads */
-    irx__verdict verdict;  /* of the sentry on `watched` */
+    bool was_cut_off; /* a connection has failed since the start */
+    bool is_willing;  /* a candidate, eligible and not stalled */
+    bool lacks_handler;
+    const irx__set *leads;   /* the partitions that this member leads */
+    const irx__set *failing; /* those whose work fails here */
 } irx__group_facts;
 
 typedef struct irx__peer {
     irx_id session;
+    uint64_t join;
+    bool has_card;
     bool agrees;   /* its card has the same partitions */
     bool is_rival; /* it has other partitions, or is a candidate without any */
     bool is_candidate;
-    bool is_down;
+    bool is_old; /* of release 532043b or earlier, which gives no signs of life */
+    bool is_present;
+    bool is_silent;  /* by its card, where signs cannot be sent */
+    int64_t beat_ns; /* when its card's `life` was last seen to change; 0: just now */
     irx__card card;
 } irx__peer;
 
+/* See admission.c. */
+typedef struct irx__admission {
+    int64_t rivalled_ns; /* since when a member with another list has been in the way; 0: none is */
+    int64_t not_before_ns;  /* members with another list may be reconnecting */
+    int64_t away_ns;        /* when this member was last out of touch; 0: it has looked since */
+    uint64_t resigned_term; /* which it gave up to see whether old members live */
+} irx__admission;
+
+/* See failures.c. */
+typedef struct irx__failures {
+    irx__set suspects; /* have failed here since `suspected_ns` */
+    int64_t suspected_ns;
+    int64_t retry_at_ns; /* when the declined ones are tried again */
+    unsigned retries;
+} irx__failures;
+
 typedef struct irx__group {
     /* Results. */
-    irx__card card;   /* to be this member's meta */
-    irx__set share;   /* the partitions whose elections it is to take part in */
-    size_t watched;   /* the partition that needs a sentry; the number of partitions: none */
-    size_t unowned;   /* partitions that no member is known to lead */
-    bool is_card_due; /* the step has found that it is time to write it */
-    bool is_admitted; /* no live member has other partitions */
+    irx__card card;      /* to be this member's meta */
+    irx__set share;      /* the partitions whose elections it is to take part in */
+    size_t unowned;      /* partitions that no member is known to lead */
+    size_t unworked;     /* partitions whose owner does not do their work */
+    int64_t wake_ns;     /* when to advance again at the latest */
+    bool is_card_due;    /* the step has found that it is time to write it */
+    bool needs_response; /* the step asks the application to fetch its share */
+    bool resigns;        /* the step gives up the leadership of the group's election */
+    bool is_admitted;    /* no live member has other partitions */
     bool is_mismatched;
 
     uint32_t weight;
+    bool prefers_newest;
     irx__peer *peers; /* in the order of joining */
     irx__claimant *claimants;
     size_t peer_count;
@@ -49,21 +80,30 @@ typedef struct irx__group {
     bool is_planned;                     /* `owners` and all that follows from them are current */
     int64_t card_at_ns;                  /* when a change of the card is to be written */
     irx__group_facts last;
-    int64_t rivalled_ns;     /* since when it has led the group beside a rival; 0: it does not */
+    int64_t admitted_ns;
     int64_t frozen_until_ns; /* the table may lack members that are alive */
-    int64_t calm_until_ns;   /* the sentry may be mistaken */
-    irx__down suspect;       /* the owner of `watched` */
-    bool suspect_leads;      /* by its own card */
-    int64_t doubted_ns;      /* since when the sentry has had a verdict */
+    int64_t asked_ns;        /* since when a response of the application is awaited; 0: none is */
+    int64_t beat_ns;         /* when `life` was last raised */
+    irx__admission admission;
+    irx__failures failures;
 } irx__group;
 
 /* For each start of the member. The group is zeroed or was begun before. */
-void irx__group_begin(irx__group *group, const irx__partition_list *list, uint32_t weight);
+void irx__group_begin(irx__group *group, const irx__partition_list *list, uint32_t weight,
+                      bool prefers_newest);
 void irx__group_free(irx__group *group);
 
 /* Takes a new member table. False without memory: the last one stays. */
 bool irx__group_take(irx__group *group, const irx_member *rows, size_t count, const char *metas);
 /* To be called when a fact changes, and at least once per heartbeat. */
 void irx__group_advance(irx__group *group, const irx__group_facts *facts);
+
+/* Does this session have a card, with any list? `group` is an irx__group. */
+bool irx__group_has_member(const void *group, irx_id session);
+
+/* The steps of irx__group_advance that have files of their own. */
+irx__peer *irx__group_find(const irx__group *group, irx_id session);
+void irx__group_admit(irx__group *group, const irx__group_facts *facts);
+void irx__group_note_failures(irx__group *group, const irx__group_facts *facts);
 
 #endif

@@ -259,6 +259,9 @@ void irx__drive_result(irx_election *e, const irx_result *result)
     }
     irx__value_tell(e);
     irx__locks_note_answer(e);
+    if (result->has_record) {
+        irx__signs_answered(e);
+    }
 }
 
 void irx__drive_trouble(irx_election *e, const irx_error *why)

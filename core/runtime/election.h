@@ -19,6 +19,7 @@
 #include "runtime/outbox.h"
 #include "runtime/recorder.h"
 #include "runtime/saved.h"
+#include "runtime/signs.h"
 #include "runtime/snapshot.h"
 
 /* Written by the loop thread, read by anyone; each by itself. */
@@ -89,8 +90,7 @@ struct irx_election {
     bool label_assumed;          /* none was given */
     const irx_medium_class *class;
     irx__loop *loop;
-    irx_election
-        *owner; /* whose ledger page, lock or sentry this is; null: it is the application's */
+    irx_election *owner; /* whose ledger page or lock this is; null: it is the application's */
     size_t page;
     struct irx__lock_key *lock_key; /* null: it is no lock */
 
@@ -131,6 +131,7 @@ struct irx_election {
     irx_election *next_touched;
     size_t in_flight;
     irx__flow flow;
+    irx__signs signs;
     bool active;                  /* between START and the STOPPED event */
     irx__event_slot *value_event; /* of the newest value, not told yet; null: none */
     bool started;                 /* between the STARTED and the STOPPED event */

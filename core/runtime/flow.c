@@ -115,7 +115,7 @@ void irx__flow_submit(irx_election *e, const irx_op *op)
         flow->op_id = 0;
         irx__loop_poke(e->loop, e);
     }
-    flow->op_leaves = op->kind == IRX_OP_LEAVE;
+    flow->op_leaves = op->kind == IRX_OP_LEAVE && irx_id_equal(op->session, e->session);
     flow->op_joins = irx__op_changes_rows(op->kind);
     flow->op_by_ns = flow->op_leaves ? IRX_NEVER : now_ns + e->options.timeout_ns;
     if (!overtakes && !irx__holds(e, NULL) && has_to_wait(e, now_ns)) {

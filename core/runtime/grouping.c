@@ -1,8 +1,9 @@
 /* Runs a group's state machine, and carries out what it decides. It runs from a timer of its own, since
- * a sentry cannot be replaced while a backend is reporting something. */
+ * it steps the engine, which must not happen within another step. */
 #include "runtime/grouping.h"
 
 #include "base/error.h"
+#include "engine/eviction.h"
 #include "os/clock.h"
 #include "os/memory.h"
 #include "runtime/drive.h"
@@ -13,8 +14,8 @@
 
 void irx__grouping_wake(irx_election *e)
 {
-    irx__grouping *g = atomic_load(&(e->owner ? e->owner : e)->grouping);
-    if (g && !g->is_closed && (!e->owner || e == g->sentry)) {
+    irx__grouping *g = atomic_load(&e->grouping);
+    if (g && !g->is_closed) {
         ev_feed_event(e->loop->ev, &g->timer, EV_TIMER);
     }
 }
@@ -31,74 +32,63 @@ static void write_card(irx__grouping *g)
     }
 }
 
-/* ---- the sentry ------------------------------------------------------------------------------ */
-
-static void drop_sentry(irx__grouping *g, bool is_forked)
-{
-    irx_election *sentry = g->sentry;
-    g->sentry = NULL;
-    if (sentry) {
-        irx__election_drop(sentry, is_forked);
-    }
-}
-
-/* One that cannot be opened is tried again at the next step. */
-static void post_sentry(irx__grouping *g, size_t watched)
-{
-    if (g->sentry && watched == g->watched) {
-        return;
-    }
-    drop_sentry(g, false);
-    g->watched = watched;
-    if (watched < g->list.count) {
-        char name[IRX_NAME_MAX + 1];
-        irx__partition_election(&g->list, g->election->settings.name, watched, name);
-        g->sentry = irx__election_beside(g->election, name, 0, NULL);
-    }
-    if (g->sentry) {
-        irx__election_recast(g->sentry, false, false);
-        irx__engine_make_sentry(g->sentry->engine);
-        irx_election_start(g->sentry);
-    }
-}
-
-/* The group hears of the same store itself, but the sentry may have a connection of its own. */
-static void listen_to_sentry(const irx__grouping *g)
-{
-    irx_event *event;
-    while (g->sentry && irx_election_next_event(g->sentry, &event, 0) == 0) {
-        if (event->kind == IRX_LOGIN) {
-            irx__drive_tell(g->election, event);
-        }
-        irx_event_free(event);
-    }
-}
-
 /* ---- the step -------------------------------------------------------------------------------- */
 
-static void decide(irx__grouping *g, const irx__set *leads)
+/* The loop thread runs a C group's elections itself, and needs no response. */
+static void decide(irx__grouping *g, irx__set *leads)
 {
     irx_election *e = g->election;
     if (g->has_new_rows) {
         g->has_new_rows =
             !irx__group_take(&g->group, e->seat.members, e->seat.member_count, e->seat.metas);
     }
-    const bool is_watching = g->sentry && g->watched == g->group.watched;
+    irx_token token;
+    pthread_mutex_lock(&e->lock);
+    if (g->look) {
+        g->look(g->runner, &g->leads);
+    }
+    *leads = g->leads;
+    const irx__set failing = g->failing;
     const irx__group_facts facts = {
         .now_ns = irx__clock_boot_ns(),
         .timeout_ns = e->options.timeout_ns,
+        .read_ns = e->roster.read_ns,
+        .responded_ns = g->follow ? IRX_NEVER : g->responded_ns,
         .session = e->session,
         .process = irx__own_process(e),
         .epoch = e->epoch,
         .holder = e->holder,
+        .term = irx__holds(e, &token) ? token.term : 0,
         .is_holder_alive = atomic_load(&e->sees_life) || e->options.kernel,
         .is_connected = atomic_load(&e->connected),
+        .was_cut_off = g->was_cut_off,
         .is_willing =
             e->options.candidate && e->standing.is_eligible && !atomic_load(&e->snapshot.stalled),
+        .lacks_handler = g->lacks_handler,
         .leads = leads,
-        .verdict = is_watching ? irx__engine_verdict(g->sentry->engine) : IRX__VERDICT_NONE,
+        .failing = &failing,
     };
+    pthread_mutex_unlock(&e->lock);
     irx__group_advance(&g->group, &facts);
+}
+
+/* Returns when the next step is due at the latest. */
+static int64_t carry_out(irx__grouping *g)
+{
+    irx_election *e = g->election;
+    if (g->group.is_card_due) {
+        write_card(g);
+    }
+    if (g->group.resigns) {
+        irx__drive_feed(e, &(irx_input){.kind = IRX_IN_RESIGN});
+    }
+    for (size_t i = 0; i < g->group.peer_count; i++) {
+        if (g->group.peers[i].is_silent) {
+            irx__engine_evict(e->engine, g->group.peers[i].session);
+        }
+    }
+    const int64_t signs_ns = irx__signs_in_group(e);
+    return signs_ns < g->group.wake_ns ? signs_ns : g->group.wake_ns;
 }
 
 static void refuse(irx__grouping *g)
@@ -117,12 +107,19 @@ static void tell_share(irx__grouping *g, const irx__set *share)
 {
     irx_election *e = g->election;
     pthread_mutex_lock(&e->lock);
+    const bool asks = g->group.needs_response;
     const bool is_new = g->is_share_stale || !irx__set_equals(share, &g->share);
+    g->is_asking = g->group.asked_ns != 0;
+    g->group.needs_response = false;
     g->is_share_stale = false;
     g->share = *share;
     g->unowned = g->group.unowned;
+    g->unworked = g->group.unworked;
     pthread_mutex_unlock(&e->lock);
-    if (is_new && e->active) {
+    if (asks && g->follow) {
+        irx__grouping_wake(e);
+    }
+    if ((is_new || (asks && !g->follow)) && e->active) {
         irx__drive_tell(e, &(irx_event){.kind = IRX_MEMBERS});
     }
     if (is_new && g->follow) {
@@ -151,6 +148,21 @@ static void return_memory(irx__grouping *g, const irx__set *leads)
     }
 }
 
+static void plan_step(irx__grouping *g, int64_t at_ns)
+{
+    const int64_t least_ns = 1000000, most_ns = g->election->options.heartbeat_ns;
+    const int64_t after_ns = at_ns - irx__clock_boot_ns();
+    g->timer.repeat = (double)(after_ns < least_ns  ? least_ns
+                               : after_ns < most_ns ? after_ns
+                                                    : most_ns) /
+                      1e9;
+    const bool is_woken = ev_is_pending(&g->timer);
+    ev_timer_again(g->election->loop->ev, &g->timer); /* which forgets that */
+    if (is_woken) {
+        irx__grouping_wake(g->election);
+    }
+}
+
 static void step(struct ev_loop *loop, ev_timer *timer, int events)
 {
     static const irx__set NOTHING = {{0}};
@@ -160,20 +172,13 @@ static void step(struct ev_loop *loop, ev_timer *timer, int events)
     pthread_mutex_lock(&e->lock);
     const bool takes_part = e->active && e->wanted && e->pending == 0 && g->has_joined;
     pthread_mutex_unlock(&e->lock);
+    g->was_cut_off |= e->hub->channels[IRX_CHANNEL_COMMAND].attempts > 0;
     irx__hub_begin(e->hub);
+    int64_t wake_ns = IRX_NEVER;
     if (takes_part) {
         irx__set leads;
-        pthread_mutex_lock(&e->lock);
-        if (g->look) {
-            g->look(g->runner, &g->leads);
-        }
-        leads = g->leads;
-        pthread_mutex_unlock(&e->lock);
-        listen_to_sentry(g);
         decide(g, &leads);
-        if (g->group.is_card_due) {
-            write_card(g);
-        }
+        wake_ns = carry_out(g);
         return_memory(g, &leads);
     }
     if (takes_part && g->group.is_mismatched) {
@@ -183,8 +188,9 @@ static void step(struct ev_loop *loop, ev_timer *timer, int events)
     }
     tell_share(g, takes_part ? &g->group.share : &NOTHING);
     irx__hub_end(e->hub);
-    post_sentry(g, takes_part ? g->group.watched : g->list.count);
-    if (!e->active) {
+    if (e->active) {
+        plan_step(g, wake_ns);
+    } else {
         ev_timer_stop(loop, timer);
     }
 }
@@ -195,14 +201,16 @@ void irx__grouping_start(irx_election *e)
     if (!g) {
         return;
     }
-    irx__group_begin(&g->group, &g->list, g->weight);
-    g->has_joined = false;
+    irx__group_begin(&g->group, &g->list, g->weight, g->prefers_newest);
+    irx__engine_watch_neighbour(e->engine);
+    /* Admission relies on older members leading first. */
+    e->standing.preference.is_newest_first = false;
+    g->has_joined = g->was_cut_off = false;
     g->has_new_rows = true;
     g->group.card.weight = e->options.candidate && e->standing.is_eligible ? g->weight : 0;
     atomic_store(&e->sees_life, false);
     write_card(g);
-    g->timer.repeat = (double)e->options.heartbeat_ns / 1e9;
-    ev_timer_again(e->loop->ev, &g->timer);
+    plan_step(g, IRX_NEVER);
 }
 
 void irx__grouping_close(irx_election *e, bool is_forked)
@@ -210,7 +218,6 @@ void irx__grouping_close(irx_election *e, bool is_forked)
     irx__grouping *g = atomic_load(&e->grouping);
     if (g) {
         g->is_closed = true;
-        drop_sentry(g, is_forked);
     }
     if (g && !is_forked) {
         ev_timer_stop(e->loop->ev, &g->timer);
@@ -270,6 +277,8 @@ int irx_election_divide(irx_election *e, const char *const *names, size_t count,
     const bool is_unused = e->outbox.lives == 0 && !atomic_load(&e->grouping);
     if (g && is_unused) {
         *g = (irx__grouping){.election = e, .list = list, .weight = weight, .unowned = count};
+        g->prefers_newest = irx__settings_preference(&e->settings).is_newest_first;
+        e->asked.preference.is_newest_first = false;
         ev_init(&g->timer, step);
         g->timer.data = g;
         atomic_store(&e->wants_list, true);
@@ -285,10 +294,16 @@ int irx_election_divide(irx_election *e, const char *const *names, size_t count,
     return irx__error_set(error, failed, "%s", irx_error_text(failed));
 }
 
+static void wake_loop(irx_election *e)
+{
+    atomic_store(&e->wake_asked, true);
+    irx__loop_poke(e->loop, e);
+}
+
 int irx_election_share(irx_election *e, bool *share)
 {
     const int failed = irx__enter(e);
-    const irx__grouping *g = failed ? NULL : atomic_load(&e->grouping);
+    irx__grouping *g = failed ? NULL : atomic_load(&e->grouping);
     if (!g) {
         return failed ? failed : IRX_ESTATE;
     }
@@ -296,7 +311,12 @@ int irx_election_share(irx_election *e, bool *share)
     for (size_t p = 0; p < g->list.count; p++) {
         share[p] = e->wanted && e->asked.is_eligible && irx__set_has(&g->share, p);
     }
+    g->responded_ns = irx__clock_boot_ns();
+    const bool is_awaited = g->is_asking;
     pthread_mutex_unlock(&e->lock);
+    if (is_awaited) {
+        wake_loop(e);
+    }
     return 0;
 }
 
@@ -327,10 +347,15 @@ void irx_election_note_working(irx_election *e, size_t partition, bool is_workin
         return;
     }
     pthread_mutex_lock(&e->lock);
+    const bool gains_handler =
+        partition == IRX_GROUP && g->lacks_handler && is_working && e->wanted;
     if (partition == IRX_GROUP) {
         g->lacks_handler = !is_working;
     } else if (partition < g->list.count) {
         irx__set_put(&g->failing, partition, !is_working);
     }
     pthread_mutex_unlock(&e->lock);
+    if (gains_handler) {
+        wake_loop(e);
+    }
 }

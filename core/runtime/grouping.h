@@ -1,5 +1,5 @@
 /* An election that is a group of partitions: the state machine of partitions/group.h, joined to the
- * election's member table, its sentry and the application. */
+ * election's member table and the application. */
 #ifndef IRX_GROUPING_H
 #define IRX_GROUPING_H
 
@@ -13,6 +13,7 @@ typedef struct irx__grouping {
     irx_election *election;
     irx__partition_list list;
     uint32_t weight;
+    bool prefers_newest;
     /* Null, or runs the partitions' elections on the loop thread: says which of them lead, and follows
      * a new share. */
     void (*look)(void *runner, irx__set *leads);
@@ -25,15 +26,17 @@ typedef struct irx__grouping {
     irx__set leads;
     irx__set failing;
     bool lacks_handler;
+    bool is_asking; /* the loop thread waits for the application to fetch the share */
+    int64_t responded_ns;
     size_t unowned;
+    size_t unworked;
 
     /* the loop thread's own */
     irx__group group;
     bool has_new_rows;
     bool has_joined; /* but IRX_STARTED waits until it is admitted */
     bool is_closed;
-    irx_election *sentry;
-    size_t watched;
+    bool was_cut_off;   /* a connection has failed since the start */
     size_t most_led;    /* since memory was last returned */
     int64_t high_ns;    /* when it last led nearly as many */
     int64_t trim_at_ns; /* 0: none is planned */
@@ -44,9 +47,9 @@ typedef struct irx__grouping {
 
 /* Before the engine's start: writes the first card. */
 void irx__grouping_start(irx_election *election);
-/* Something has happened to this election, which is a group or its sentry. */
+/* Something has happened to this election. */
 void irx__grouping_wake(irx_election *election);
-/* Ends the sentry and the timer; also in a forked child. */
+/* Ends the timer; also in a forked child. */
 void irx__grouping_close(irx_election *election, bool is_forked);
 /* From any thread: has the share announced again. irx_election_share hides it while the member is
  * ineligible, which may have ended before the loop thread heard of it. */

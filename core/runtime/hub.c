@@ -11,6 +11,7 @@
 #include "runtime/election.h"
 #include "runtime/inbox.h"
 #include "runtime/login.h"
+#include "runtime/signs.h"
 
 #undef NDEBUG
 #include <assert.h>
@@ -70,6 +71,9 @@ static void on_up(void *owner, irx_channel channel, uint64_t generation, irx_id 
     }
     irx__hub_begin(hub);
     at->state = IRX__HUB_UP;
+    if (at->attempts > 0) {
+        irx__liveness_disturb(&hub->liveness, irx__clock_boot_ns());
+    }
     if (channel != IRX_CHANNEL_COMMAND) { /* which has to answer an operation first */
         at->attempts = 0;
     }
@@ -172,7 +176,9 @@ static void on_gone(void *owner, irx_seat *seat, irx_id process)
 static void on_message(void *owner, irx_seat *seat, const void *bytes, size_t length)
 {
     irx__hub_begin(owner);
-    irx__inbox_take(owner, seat, bytes, length);
+    if (!irx__signs_take(owner, seat, bytes, length)) {
+        irx__inbox_take(owner, seat, bytes, length);
+    }
     irx__hub_end(owner);
 }
 

@@ -2,6 +2,7 @@
 #ifndef IRX_HUB_H
 #define IRX_HUB_H
 
+#include "liveness/liveness.h"
 #include "medium/medium.h"
 #include "runtime/loop.h"
 
@@ -49,6 +50,7 @@ typedef struct irx__hub {
     bool may_roll_back;     /* every claim takes its term from the store's clock */
     irx_medium *medium;
     irx__hub_channel channels[2];
+    irx__liveness liveness;
     irx_election *elections;
     size_t active;       /* elections that take part */
     size_t in_flight;    /* operations and sends with a ticket, of all its elections, unanswered */

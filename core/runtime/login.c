@@ -9,7 +9,6 @@
 #include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
-#include "runtime/grouping.h"
 
 #include <string.h>
 
@@ -228,7 +227,7 @@ static void answer_beside(irx_election *beside, void *argument)
     }
 }
 
-/* In a cluster the pages of the job ledger, locks and a sentry have connections of their own, and the same login. */
+/* In a cluster the pages of the job ledger and locks have connections of their own, and the same login. */
 static int answer_all(void *argument)
 {
     login_call *call = argument;
@@ -239,10 +238,6 @@ static int answer_all(void *argument)
     irx_election *page;
     for (size_t i = 0; (page = irx__jobs_page(call->election, i, false)); i++) {
         answer_beside(page, call);
-    }
-    const irx__grouping *grouping = atomic_load(&call->election->grouping);
-    if (grouping && grouping->sentry) {
-        answer_beside(grouping->sentry, call);
     }
     irx__locks_each(call->election, answer_beside, call);
     return 0;

@@ -87,7 +87,7 @@ int irx__ownership_read(irx__ownership *o, const irx_election *election,
         }
     }
     o->owner_count = found;
-    irx__set led = {0};
+    irx__set led = {0}, worked = {0};
     for (size_t i = 0; i < o->owner_count; i++) {
         irx__owner *owner = &o->owners[i];
         owner->is_down = is_reported(o, owner);
@@ -95,9 +95,11 @@ int irx__ownership_read(irx__ownership *o, const irx_election *election,
             owner->card.leads = (irx__set){0};
         }
         irx__set_add(&led, &owner->card.leads);
+        irx__card_add_worked(&owner->card, &worked);
     }
     for (size_t p = 0; p < o->count; p++) {
         irx__set_put(&o->unowned, p, !irx__set_has(&led, p));
+        irx__set_put(&o->unworked, p, irx__set_has(&led, p) && !irx__set_has(&worked, p));
     }
     if (o->owner_count > 0) {
         read_names(o, o->owners[0].member);
@@ -153,6 +155,7 @@ void irx__ownership_print(FILE *to, const irx__ownership *o, size_t owners_max)
     }
     fprintf(to, "{\"count\":%zu,\"named\":%s", o->count, o->names ? "true" : "false");
     print_set(to, o, "unowned", &o->unowned);
+    print_set(to, o, "withoutWork", &o->unworked);
     fputs(",\"members\":[", to);
     for (size_t i = 0; i < o->owner_count && i < owners_max; i++) {
         const irx__owner *owner = &o->owners[i];

@@ -17,6 +17,7 @@ typedef struct irx__owner {
 typedef struct irx__ownership {
     size_t count; /* of partitions; 0 in an ordinary election */
     irx__set unowned;
+    irx__set unworked;  /* owned, but the work fails or has no handler */
     irx__owner *owners; /* the members that have the group's list, in the order of joining */
     size_t owner_count;
     char (*names)[IRX_NAME_MAX + 1]; /* printable; null if the cards have none */

@@ -20,9 +20,10 @@ typedef struct facts {
     irx_status status;
     irx_metrics metrics;
     size_t members;
-    double partitions; /* these three are NAN unless it is a group */
+    double partitions; /* these four are NAN unless it is a group */
     double owned;
     double unowned;
+    double unworked;
     uint64_t work_failures; /* not in irx_metrics, which callers allocate and so cannot grow */
     irx__job_samples jobs;
     bool has_job_conflict;
@@ -70,6 +71,11 @@ static double partitions(const facts *f)
 static double owned(const facts *f)
 {
     return f->owned;
+}
+
+static double unworked(const facts *f)
+{
+    return f->unworked;
 }
 
 static double unowned(const facts *f)
@@ -143,6 +149,8 @@ static const row table[] = {
     GAUGE("interrex_partitions", partitions, "Partitions of the group"),
     GAUGE("interrex_partitions_owned", owned, "Partitions that this process leads"),
     GAUGE("interrex_partitions_unowned", unowned, "Partitions that no member is known to lead"),
+    GAUGE("interrex_partitions_without_work", unworked,
+          "Owned partitions whose work fails or has no handler"),
 };
 
 enum { METRIC_COUNT = sizeof table / sizeof table[0] };
@@ -241,6 +249,7 @@ static bool note(irx_election *e, facts *f)
     f->partitions = g ? (double)g->list.count : NAN;
     f->owned = g ? (double)irx__set_size(&g->leads, g->list.count) : NAN;
     f->unowned = g ? (double)g->unowned : NAN;
+    f->unworked = g ? (double)g->unworked : NAN;
     bool wanted = e->wanted;
     pthread_mutex_unlock(&e->lock);
     const bool is_told = wanted || f->status.role != IRX_ROLE_STOPPED;

@@ -44,6 +44,7 @@ static void free_hub(irx__hub *hub)
 {
     irx__access_drop(&hub->access);
     irx__login_close(hub);
+    irx__liveness_free(&hub->liveness);
     free(hub);
 }
 

@@ -108,3 +108,11 @@ groups:
         annotations:
           summary: '{{ $value }} partitions of {{ $labels.name }} have no owner'
           description: interrex status lists them. Check that a member is eligible and not stalled.
+
+      - alert: PartitionsWithoutWork
+        expr: max by (name) (interrex_partitions_without_work and on (name, instance) interrex_connected == 1) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} partitions of {{ $labels.name }} are owned but not worked on'
+          description: interrex status lists them and their owners, whose logs have the errors.

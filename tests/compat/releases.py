@@ -12,11 +12,13 @@ BUILDS = ROOT / "build/releases"
 
 # The first release had no command, fences or tick records, and fewer backends.
 FIRST = "f63d5f5"
+WITH_GROUPS = "532043b"
 COMMITS = {
     FIRST: "f63d5f5131d36bc549a2784df580741f8988f54f",
     "504ac8a": "504ac8aedca565cb498a302584015b1696fd4588",
+    WITH_GROUPS: "532043bed26b1fd9c42fcea35c8e7d21bd980092",
 }
-RELEASES = list(COMMITS)
+RELEASES = list(COMMITS)[:2]  # those with listings and fixtures
 
 
 def run(*command, **options):
@@ -85,7 +87,7 @@ def build_nest(release):
 
 
 if __name__ == "__main__":
-    for name in RELEASES:
+    for name in COMMITS:
         build(name)
     for name in RELEASES[1:]:
         build_nest(name)

@@ -80,6 +80,10 @@ static void the_longest_header_fits(void **state)
         if (kinds[i] == IRX_MESSAGE_DATA) {
             message.audience = IRX_TO_MEMBER;
             message.to = largest;
+        } else if (kinds[i] == IRX_MESSAGE_SIGN) {
+            message.to = largest;
+            message.beat = UINT64_MAX;
+            message.hold_ns = IRX__HOLD_LIMIT_NS;
         } else {
             message.token = (irx_token){IRX__TERM_LIMIT - 1, largest};
             message.to = irx_id_none(message.to) ? message.to : largest;

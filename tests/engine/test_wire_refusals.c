@@ -107,12 +107,17 @@ static void a_number_has_one_form(void **state)
 }
 
 /* Terms and holds have limits of their own, below the largest number. */
+static bool has_token(irx_message_kind kind)
+{
+    return kind != IRX_MESSAGE_DATA && kind != IRX_MESSAGE_SIGN;
+}
+
 static void a_value_that_can_not_be_is_malformed(void **state)
 {
     (void)state;
     for (int i = 0; i < KINDS; i++) {
         irx_message message = sample(kinds[i]);
-        if (kinds[i] == IRX_MESSAGE_DATA) {
+        if (!has_token(kinds[i])) {
             continue;
         }
         message.token.term = 0;
@@ -122,10 +127,11 @@ static void a_value_that_can_not_be_is_malformed(void **state)
         message.token.term = IRX__TERM_LIMIT - 1;
         assert_decoded(IRX_DECODED, encode(&message));
     }
-    irx_message message = sample(IRX_MESSAGE_BEAT);
+    irx_message message = sample(IRX_MESSAGE_BEAT), sign = sample(IRX_MESSAGE_SIGN);
     static const int64_t holds[] = {0, IRX__HOLD_LIMIT_NS + 1, INT64_MAX, -1, INT64_MIN};
     for (size_t i = 0; i < sizeof holds / sizeof holds[0]; i++) {
-        message.hold_ns = holds[i];
+        message.hold_ns = sign.hold_ns = holds[i];
+        assert_decoded(IRX_DECODED_MALFORMED, encode(&sign));
         assert_decoded(IRX_DECODED_MALFORMED, encode(&message));
     }
 }
@@ -137,7 +143,7 @@ static void an_id_that_has_to_be_there_is(void **state)
         irx_message message = sample(kinds[i]);
         message.from = (irx_id){0, 0};
         assert_decoded(IRX_DECODED_MALFORMED, encode(&message));
-        if (kinds[i] == IRX_MESSAGE_DATA) {
+        if (!has_token(kinds[i])) {
             continue;
         }
         message = sample(kinds[i]);
@@ -163,7 +169,8 @@ static void each_kind_is_for_one_or_for_everybody(void **state)
     for (int i = 0; i < KINDS; i++) {
         irx_message message = sample(kinds[i]);
         message.to = irx_id_none(message.to) ? (irx_id){3, 4} : (irx_id){0, 0};
-        assert_decoded(IRX_DECODED_MALFORMED, encode(&message));
+        const bool is_for_either = message.kind == IRX_MESSAGE_SIGN;
+        assert_decoded(is_for_either ? IRX_DECODED : IRX_DECODED_MALFORMED, encode(&message));
     }
     irx_message message = sample(IRX_MESSAGE_VOTE);
     size_t length = encode(&message);
@@ -195,7 +202,7 @@ static void what_a_later_library_says_is_newer(void **state)
         assert_decoded(IRX_DECODED_MALFORMED, length);
         bytes[AT_VERSION] = 1;
         assert_decoded(IRX_DECODED_MALFORMED, length);
-        for (unsigned kind = IRX_MESSAGE_YIELD + 1; kind < 256; kind++) {
+        for (unsigned kind = IRX_MESSAGE_SIGN + 1; kind < 256; kind++) {
             bytes[AT_KIND] = (uint8_t)kind;
             assert_decoded(IRX_DECODED_NEWER, length);
             assert_decoded(IRX_DECODED_NEWER, AT_KIND + 1);

@@ -88,6 +88,11 @@ static inline irx_message sample(irx_message_kind kind)
         message.length = 8;
         return message;
     }
+    if (kind == IRX_MESSAGE_SIGN) {
+        message.beat = 86400000000000;
+        message.hold_ns = 1500000000;
+        return message;
+    }
     message.token = (irx_token){300, {5, 6}};
     if (to_one) {
         message.to = (irx_id){3, 4};
@@ -106,7 +111,8 @@ static inline irx_message sample(irx_message_kind kind)
 }
 
 static const irx_message_kind kinds[] = {IRX_MESSAGE_BEAT, IRX_MESSAGE_ACK,  IRX_MESSAGE_CALL,
-                                         IRX_MESSAGE_VOTE, IRX_MESSAGE_DATA, IRX_MESSAGE_YIELD};
+                                         IRX_MESSAGE_VOTE, IRX_MESSAGE_DATA, IRX_MESSAGE_YIELD,
+                                         IRX_MESSAGE_SIGN};
 enum { KINDS = sizeof kinds / sizeof kinds[0] };
 
 #endif

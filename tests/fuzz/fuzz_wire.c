@@ -25,9 +25,14 @@ static void check_values(const irx_message *message, const uint8_t *bytes, size_
     bool to_member = data && message->audience == IRX_TO_MEMBER;
     bool to_one = message->kind == IRX_MESSAGE_ACK || message->kind == IRX_MESSAGE_VOTE || yields;
 
-    must(data || beats || asks || yields);
     must(yields || irx_id_none(message->successor));
     must(!irx_id_none(message->from));
+    if (message->kind == IRX_MESSAGE_SIGN) {
+        must(message->hold_ns > 0 && message->hold_ns <= IRX__HOLD_LIMIT_NS);
+        must(message->length == 0 && length <= IRX_MESSAGE_HEADER_MAX);
+        return;
+    }
+    must(data || beats || asks || yields);
     must(irx_id_none(message->to) == !(to_one || to_leader || to_member));
     must(data == irx_id_none(message->token.incarnation) && data == (message->token.term == 0));
     must(message->token.term < IRX__TERM_LIMIT);

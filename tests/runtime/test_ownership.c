@@ -53,12 +53,19 @@ static void an_observer_sees_ranges_reports_and_other_lists(void **state)
     await_state(observer, "\"partitions\":null}");
     set_meta(a, CARD(10, 1, "17", NONE_DOWN));
     set_meta(b, CARD(10, 1, "80ff", NONE_DOWN)); /* with bits beyond the tenth */
-    await_state(observer, "\"partitions\":{\"count\":10,\"named\":false,\"unownedCount\":3,"
-                          "\"unowned\":[\"3\",\"5-6\"],\"members\":[{");
+    await_state(
+        observer,
+        "\"partitions\":{\"count\":10,\"named\":false,\"unownedCount\":3,"
+        "\"unowned\":[\"3\",\"5-6\"],\"withoutWorkCount\":0,\"withoutWork\":[],\"members\":[{");
     await_state(observer, "\"label\":\"a\",\"weight\":2,\"down\":false,\"ownedCount\":4,"
                           "\"owned\":[\"0-2\",\"4\"]}");
     await_state(observer, "\"ownedCount\":3,\"owned\":[\"7-9\"]}]}");
     await_state(observer, "\"meta\":null}],\"history\"");
+
+    set_meta(b, CARD(10, 1, "80ff", "\"declines\":\"0001\""));
+    await_state(observer, "\"withoutWorkCount\":1,\"withoutWork\":[\"8\"]");
+    set_meta(b, CARD(10, 1, "80ff", "\"idle\":true"));
+    await_state(observer, "\"withoutWorkCount\":3,\"withoutWork\":[\"7-9\"]");
 
     irx_status status;
     char card[256];
@@ -103,7 +110,8 @@ static void a_member_knows_its_group_before_it_starts(void **state)
     (void)state;
     irx_election *e = open_election("memory:ownership", "unstarted", NULL);
     assert_int_equal(irx_election_divide(e, NULL, 4096, 1, NULL), 0);
-    await_state(e, "\"unownedCount\":4096,\"unowned\":[\"0-4095\"],\"members\":[]}");
+    await_state(e, "\"unownedCount\":4096,\"unowned\":[\"0-4095\"],\"withoutWorkCount\":0,"
+                   "\"withoutWork\":[],\"members\":[]}");
     irx_election_close(e);
 }
 

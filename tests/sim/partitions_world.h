@@ -1,20 +1,24 @@
-/* A simulated group: real engines for the group, its partitions and its sentries, the real state
- * machine of partitions/group.h, and one store with the ledger's rules. Included by its one test. */
+/* A simulated group: real engines for the group and its partitions, the real state machines of
+ * partitions/group.h and liveness/liveness.h, and one store with the ledger's rules. Without partitions
+ * it is a plain election. Included by its one test. */
 #ifndef PARTITIONS_WORLD_H
 #define PARTITIONS_WORLD_H
 
 #include "cmocka_all.h"
+#include "engine/eviction.h"
 #include "engine/glances.h"
-#include "engine/preference.h"
+#include "engine/session.h"
+#include "engine/state.h"
 #include "ledger/ledger.h"
 #include "ledger/table.h"
+#include "liveness/liveness.h"
 #include "partitions/group.h"
 
 #include <stdlib.h>
 
 #define MS INT64_C(1000000)
 
-enum { MEMBERS = 6, MOST = 12, GROUP = MOST, SENTRY, SEATS, TICK_MS = 5, TIMEOUT_MS = 1500 };
+enum { MEMBERS = 10, MOST = 12, GROUP = MOST, SEATS, TICK_MS = 5, TIMEOUT_MS = 1500, SIGNS = 256 };
 
 typedef struct seat {
     irx_engine *engine;
@@ -30,9 +34,19 @@ typedef struct seat {
 
 typedef struct member {
     bool lives, is_stopping, is_unwilling, is_connected, has_joined, sees_life, was_refused;
-    int64_t paused_until_ns, cut_until_ns;
-    uint64_t generation;
-    irx_id process, epoch, holder;
+    bool is_old;  /* of an earlier release: it gives no signs, and keeps a fixed share */
+    bool is_deaf; /* it receives no signs */
+    bool lacks_handler, was_cut_off, is_asked;
+    irx__set broken; /* partitions whose work fails here */
+    int64_t paused_until_ns, cut_until_ns, blocked_until_ns, responded_ns, read_ns, broadcast_ns;
+    irx__liveness liveness;
+    struct {
+        irx_message message;
+        int64_t at_ns;
+    } signs[SIGNS]; /* on their way to it */
+    size_t sign_count;
+    uint64_t generation, beat;
+    irx_id process, epoch, holder, holder_process;
     uint32_t weight;
     irx__partition_list list;
     irx__group group;
@@ -46,6 +60,11 @@ static struct world {
     int64_t now_ns;
     irx_takeover takeover;
     size_t count;
+    int64_t distance_ns;      /* one way to the store */
+    int64_t stalled_until_ns; /* the store answers nothing */
+    bool is_pooled;           /* there is neither presence nor signs */
+    bool prefers_newest;
+    unsigned evictions;
     irx_id epoch;
     irx__ledger ledgers[GROUP + 1];
     irx__table tables[GROUP + 1];
@@ -88,11 +107,12 @@ static void feed(member *m, seat *s, irx_input input)
     input.now_ns = input.wall_ns = input.pulse_ns = w.now_ns;
     input.members = s->table.rows;
     input.member_count = s->table.count;
+    irx__engine_note_metas(s->engine, s->table.metas);
     irx_engine_step(s->engine, &input, &outputs);
     for (const irx_output *o = outputs.list; o < outputs.list + outputs.count; o++) {
         if (o->kind == IRX_OUT_OP) {
             s->op = o->op;
-            s->op_at_ns = w.now_ns + (int64_t)draw((uint64_t)TICK_MS * 2) * MS + 1;
+            s->op_at_ns = w.now_ns + (int64_t)draw((uint64_t)TICK_MS * 2) * MS + w.distance_ns + 1;
         } else if (o->kind == IRX_OUT_SNAPSHOT) {
             s->snapshot = o->snapshot;
         } else if (o->kind == IRX_OUT_WATCH || o->kind == IRX_OUT_UNWATCH) {
@@ -108,8 +128,9 @@ static void feed(member *m, seat *s, irx_input input)
 static void tell_connection(member *m, seat *s)
 {
     for (int channel = 0; channel < 2 && s->runs; channel++) {
-        irx_input input = {.kind = m->is_connected ? IRX_IN_MEDIUM_UP : IRX_IN_MEDIUM_DOWN};
-        if (m->is_connected) {
+        const bool is_up = m->is_connected && !(w.is_pooled && channel == IRX_CHANNEL_PRESENCE);
+        irx_input input = {.kind = is_up ? IRX_IN_MEDIUM_UP : IRX_IN_MEDIUM_DOWN};
+        if (is_up) {
             input.up.channel = (irx_channel)channel;
             input.up.generation = m->generation;
             input.up.id = channel == IRX_CHANNEL_COMMAND ? w.epoch : m->process;
@@ -133,7 +154,6 @@ static void clear_seat(seat *s)
 
 static void start_seat(member *m, seat *s, size_t election)
 {
-    const bool is_sentry = s == &m->seats[SENTRY];
     const irx_engine_options options = {
         .protocol = IRX_PROTOCOL_LEASE,
         .takeover = w.takeover,
@@ -141,8 +161,7 @@ static void start_seat(member *m, seat *s, size_t election)
         .timeout_ns = TIMEOUT_MS * MS,
         .probe_ns = 25 * MS,
         .drift_ppm = 5000,
-        .candidate = !is_sentry,
-        .hidden = is_sentry,
+        .candidate = true,
         .has_presence = true,
     };
     const uint64_t seed[4] = {draw(UINT32_MAX), draw(UINT32_MAX), 3, 4};
@@ -151,10 +170,11 @@ static void start_seat(member *m, seat *s, size_t election)
                 .election = election,
                 .runs = true};
     irx__engine_enable_glances(s->engine);
-    if (is_sentry) {
-        irx__engine_make_sentry(s->engine);
+    if (election == GROUP && w.count > 0 && !m->is_old) {
+        irx__engine_watch_neighbour(s->engine);
     }
     feed(m, s, (irx_input){.kind = IRX_IN_START});
+    s->engine->session.hi &= m->is_old ? ~(uint64_t)UINT32_MAX : UINT64_MAX;
     if (m->is_connected) {
         tell_connection(m, s);
     }
@@ -193,12 +213,13 @@ static bool change_table(const member *m, seat *s, irx_id former, irx_outcome st
         return changed && op->push;
     }
     for (size_t i = table->count; op->kind == IRX_OP_STRIKE && i-- > 0;) {
-        changed |=
-            !is_present(table->rows[i].process) && irx__table_remove(table, table->rows[i].session);
+        changed |= !irx_id_none(table->rows[i].process) && !is_present(table->rows[i].process) &&
+                   irx__table_remove(table, table->rows[i].session);
     }
     if (op->kind == IRX_OP_CLAIM_IF_GONE && status == IRX_RESULT_OK) {
         irx__table_remove(table, former);
     }
+    w.evictions += op->kind == IRX_OP_LEAVE && s->election == GROUP && irx__is_eviction(s->engine);
     return changed ||
            ((op->kind == IRX_OP_LEAVE || op->leave) && irx__table_remove(table, op->session));
 }
@@ -227,10 +248,97 @@ static void serve(const member *m, seat *s)
         assert_int_equal(irx__table_put(&s->arriving, row, meta, NULL), 0);
     }
     s->op_at_ns = 0;
-    s->result_at_ns = w.now_ns + 1;
-    for (size_t i = 0; changed && i < (size_t)MEMBERS * SEATS; i++) {
+    s->result_at_ns = w.now_ns + w.distance_ns + 1;
+    for (size_t i = 0; changed && !w.is_pooled && i < (size_t)MEMBERS * SEATS; i++) {
         seat *other = &w.members[i / SEATS].seats[i % SEATS];
         other->is_hinted |= other != s && other->election == s->election;
+    }
+}
+
+/* ---- signs of life, as runtime/signs.c handles them ------------------------------------------ */
+
+static irx__liveness_view view_of(const member *m)
+{
+    const seat *s = &m->seats[GROUP];
+    return (irx__liveness_view){
+        .now_ns = w.now_ns,
+        .heartbeat_ns = 300 * MS,
+        .timeout_ns = TIMEOUT_MS * MS,
+        .session = irx_engine_session(s->engine),
+        .process = m->process,
+        .rows = s->table.rows,
+        .row_count = s->table.count,
+        .broadcasts = w.count > 0 ? irx__group_has_member : NULL,
+        .argument = &m->group,
+    };
+}
+
+/* To a process; none: to everybody. */
+static void send_sign(const irx__liveness_view *view, irx_id process)
+{
+    const int64_t at_ns = w.now_ns > w.stalled_until_ns ? w.now_ns : w.stalled_until_ns;
+    for (member *to = w.members; to < w.members + MEMBERS; to++) {
+        if (to->lives && to->is_connected && !to->is_deaf && to->sign_count < SIGNS &&
+            (irx_id_none(process) || irx_id_equal(process, to->process))) {
+            to->signs[to->sign_count].at_ns = at_ns + 2 * w.distance_ns;
+            to->signs[to->sign_count++].message =
+                (irx_message){.from = view->session,
+                              .presence = irx_presence_digest(view->process),
+                              .beat = (uint64_t)w.now_ns,
+                              .hold_ns = irx__liveness_timeout(view)};
+        }
+    }
+}
+
+static void hear_signs(member *m, irx_id session)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < m->sign_count; i++) {
+        const irx_message *sign = &m->signs[i].message;
+        if (m->signs[i].at_ns > w.now_ns) {
+            m->signs[kept++] = m->signs[i];
+        } else if (irx_id_equal(sign->from, session)) {
+            irx__liveness_hear_own(&m->liveness, sign, w.now_ns);
+        } else {
+            irx__liveness_hear(&m->liveness, sign, w.now_ns);
+        }
+    }
+    m->sign_count = kept;
+}
+
+static bool leads(const member *m, size_t election)
+{
+    return m->lives && w.now_ns < m->seats[election].snapshot.valid_until_ns;
+}
+
+static void exchange_signs(member *m)
+{
+    seat *s = &m->seats[GROUP];
+    if (m->is_old || irx_id_none(m->process) || !s->runs) {
+        return;
+    }
+    const irx__liveness_view view = view_of(m);
+    hear_signs(m, view.session);
+    if (w.count > 0 && w.now_ns - m->broadcast_ns >= irx__liveness_period(&view)) {
+        m->broadcast_ns = w.now_ns;
+        send_sign(&view, (irx_id){0, 0});
+    }
+    if (w.count == 0 && !leads(m, GROUP)) {
+        if (m->read_ns == w.now_ns && irx__session_gives_signs(m->holder) &&
+            irx__liveness_sign_is_due(&m->liveness, &view, m->holder_process)) {
+            send_sign(&view, m->holder_process);
+        }
+        return;
+    }
+    const irx__liveness_verdict verdict = irx__liveness_check(&m->liveness, &view);
+    if (verdict.needs_probe) {
+        send_sign(&view, m->process);
+    }
+    for (size_t i = 0; i < verdict.silent_count; i++) {
+        irx__engine_evict(s->engine, verdict.silent[i]);
+    }
+    if (verdict.silent_count > 0) {
+        feed(m, s, (irx_input){.kind = IRX_IN_WAKE});
     }
 }
 
@@ -245,8 +353,11 @@ static void receive(member *m, seat *s)
     if (s == &m->seats[GROUP]) {
         const irx_id holder = s->result.has_record ? s->result.record.session : (irx_id){0, 0};
         m->sees_life |= !irx_id_none(holder) && irx_id_equal(holder, m->holder) &&
-                        is_present(s->result.record.process);
+                        !irx_id_equal(holder, s->op.session) && s->result.record.beat != m->beat;
+        m->beat = s->result.record.beat;
         m->holder = holder;
+        m->holder_process = s->result.record.process;
+        m->read_ns = w.now_ns;
         m->epoch = s->result.epoch;
         assert_true(irx__group_take(&m->group, s->table.rows, s->table.count, s->table.metas));
     }
@@ -272,33 +383,39 @@ static void run_seat(member *m, seat *s)
     }
 }
 
-static bool leads(const member *m, size_t partition)
-{
-    return m->lives && w.now_ns < m->seats[partition].snapshot.valid_until_ns;
-}
-
 static void decide(member *m)
 {
-    seat *own = &m->seats[GROUP], *sentry = &m->seats[SENTRY];
-    irx__set led = {0};
+    seat *own = &m->seats[GROUP];
+    irx__set led = {0}, failing = {0};
     for (size_t p = 0; p < w.count; p++) {
         irx__set_put(&led, p, leads(m, p));
+        irx__set_put(&failing, p, leads(m, p) && irx__set_has(&m->broken, p));
+    }
+    if (m->is_asked && w.now_ns >= m->blocked_until_ns) {
+        m->is_asked = false;
+        m->responded_ns = w.now_ns;
     }
     const irx__group_facts facts = {
         .now_ns = w.now_ns,
         .timeout_ns = TIMEOUT_MS * MS,
+        .read_ns = m->read_ns,
+        .responded_ns = m->responded_ns,
         .session = irx_engine_session(own->engine),
-        .process = m->is_connected ? m->process : (irx_id){0, 0},
+        .process = m->process,
         .epoch = m->epoch,
         .holder = m->holder,
+        .term = leads(m, GROUP) ? own->snapshot.token.term : 0,
         .is_holder_alive = m->sees_life,
         .is_connected = m->is_connected,
+        .was_cut_off = m->was_cut_off,
         .is_willing = !m->is_unwilling,
+        .lacks_handler = m->lacks_handler,
         .leads = &led,
-        .verdict = sentry->runs ? irx__engine_verdict(sentry->engine) : IRX__VERDICT_NONE,
+        .failing = &failing,
     };
     char card[IRX__CARD_MAX];
     irx__group_advance(&m->group, &facts);
+    m->is_asked |= m->group.needs_response;
     const size_t length =
         m->group.is_card_due ? irx__card_print(&m->group.card, &m->list, card) : 0;
     if (length > 0 && (length != m->card_length || memcmp(card, m->card, length) != 0)) {
@@ -306,10 +423,13 @@ static void decide(member *m)
         m->card_length = length;
         feed(m, own, (irx_input){.kind = IRX_IN_META});
     }
-    if (m->group.watched == m->list.count) {
-        clear_seat(sentry);
-    } else if (!sentry->runs || sentry->election != m->group.watched) {
-        start_seat(m, sentry, m->group.watched);
+    if (m->group.resigns) {
+        feed(m, own, (irx_input){.kind = IRX_IN_RESIGN});
+    }
+    for (size_t i = 0; i < m->group.peer_count; i++) {
+        if (m->group.peers[i].is_silent) {
+            irx__engine_evict(own->engine, m->group.peers[i].session);
+        }
     }
     m->was_refused = m->group.is_mismatched;
     m->is_stopping = m->was_refused;
@@ -318,10 +438,15 @@ static void decide(member *m)
 static void run_member(member *m)
 {
     const bool is_connected = w.now_ns >= m->cut_until_ns;
+    m->was_cut_off |= !is_connected;
     if (is_connected != m->is_connected) {
         m->is_connected = is_connected;
         m->generation += is_connected;
-        m->process = is_connected ? fresh_id() : (irx_id){0, 0};
+        m->process = is_connected && !w.is_pooled ? fresh_id() : (irx_id){0, 0};
+        m->sign_count = 0;
+        if (m->was_cut_off) {
+            irx__liveness_disturb(&m->liveness, w.now_ns);
+        }
         for (seat *s = m->seats; s < m->seats + SEATS; s++) {
             s->op_at_ns = s->result_at_ns = 0;
             tell_connection(m, s);
@@ -339,9 +464,12 @@ static void run_member(member *m)
     }
     m->lives = runs;
     if (m->has_joined && !m->is_stopping) {
-        decide(m);
+        if (w.count > 0 && !m->is_old) {
+            decide(m);
+        }
+        exchange_signs(m);
     }
-    for (size_t p = 0; p < w.count && !m->is_stopping; p++) {
+    for (size_t p = 0; p < w.count && !m->is_stopping && w.now_ns >= m->blocked_until_ns; p++) {
         if (!irx__set_has(&m->group.share, p)) {
             stop_seat(m, &m->seats[p]);
         } else if (!m->seats[p].runs) {
@@ -370,7 +498,8 @@ static void run(int ms)
         w.now_ns += TICK_MS * MS;
         for (member *m = w.members; m < w.members + MEMBERS; m++) {
             for (seat *s = m->seats; m->lives && s < m->seats + SEATS; s++) {
-                if (s->op_at_ns != 0 && s->op_at_ns <= w.now_ns && w.now_ns >= m->cut_until_ns) {
+                if (s->op_at_ns != 0 && s->op_at_ns <= w.now_ns && w.now_ns >= m->cut_until_ns &&
+                    w.now_ns >= w.stalled_until_ns) {
                     serve(m, s);
                 }
             }
@@ -388,18 +517,45 @@ static void clear_member(member *m)
         clear_seat(s);
     }
     irx__group_free(&m->group);
+    irx__liveness_free(&m->liveness);
     memset(m, 0, sizeof *m);
 }
 
-static member *join_with(size_t index, uint32_t weight, size_t count)
+static member *prepare(size_t index, uint32_t weight, size_t count)
 {
     member *m = &w.members[index];
     clear_member(m);
     m->lives = true;
     m->weight = weight;
-    assert_int_equal(irx__partition_list_make(&m->list, "group", NULL, count, NULL), 0);
-    irx__group_begin(&m->group, &m->list, weight);
-    m->card_length = irx__card_print(&m->group.card, &m->list, m->card);
+    if (count > 0) {
+        assert_int_equal(irx__partition_list_make(&m->list, "group", NULL, count, NULL), 0);
+        irx__group_begin(&m->group, &m->list, weight, w.prefers_newest);
+        m->card_length = irx__card_print(&m->group.card, &m->list, m->card);
+    }
+    return m;
+}
+
+static member *join_with(size_t index, uint32_t weight, size_t count)
+{
+    member *m = prepare(index, weight, count);
+    start_seat(m, &m->seats[GROUP], GROUP);
+    return m;
+}
+
+/* It has the first `owned` partitions. */
+static member *join_as_old(size_t index, size_t count, size_t owned)
+{
+    member *m = prepare(index, 1, count);
+    m->is_old = true;
+    for (size_t p = 0; p < owned; p++) {
+        irx__set_put(&m->group.share, p, true);
+    }
+    const irx__card card = {.count = count,
+                            .digest = m->list.digest,
+                            .weight = 1,
+                            .claims = m->group.share,
+                            .leads = m->group.share};
+    m->card_length = count > 0 ? irx__card_print(&card, &m->list, m->card) : 0;
     start_seat(m, &m->seats[GROUP], GROUP);
     return m;
 }

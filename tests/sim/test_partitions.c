@@ -1,5 +1,5 @@
 /* Groups under faults: a partition has one owner within the backend's guarantee, only what must move
- * does, and the shares are balanced after healing. */
+ * does, and the shares are balanced after healing. Victims may stay frozen, and faults may stack. */
 #include "partitions_world.h"
 
 enum { SETTLE_MS = 8 * TIMEOUT_MS, HANDOVER_MS = 100 };
@@ -155,23 +155,360 @@ static void another_list_is_refused_until_its_members_are_dead(void **state)
     expect_balance();
 }
 
+/* ---- silent members -------------------------------------------------------------------------- */
+
+static void freeze(size_t first, size_t count)
+{
+    for (size_t i = first; i < first + count; i++) {
+        w.members[i].paused_until_ns = IRX_NEVER;
+    }
+}
+
+/* By a member that runs, and whose work does not fail. */
+static size_t count_worked(void)
+{
+    size_t worked = 0;
+    for (const member *m = w.members; m < w.members + MEMBERS; m++) {
+        for (size_t p = 0; p < w.count && w.now_ns >= m->paused_until_ns; p++) {
+            worked += leads(m, p) && !irx__set_has(&m->broken, p) && !m->lacks_handler;
+        }
+    }
+    return worked;
+}
+
+static member *leader_of(size_t election)
+{
+    for (member *m = w.members; m < w.members + MEMBERS; m++) {
+        if (leads(m, election)) {
+            return m;
+        }
+    }
+    return NULL;
+}
+
+static void members_that_are_lost_together_are_noticed_together(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds() / 2; seed++) {
+        const size_t lost = (size_t[]){1, 4, 8}[seed % 3];
+        gather(seed, MOST, MEMBERS);
+        w.distance_ns = seed % 2 == 0 ? 25 * MS : 0;
+        freeze(seed % 4 / 2, lost);
+        run(w.distance_ns > 0 ? 4700 : 3500);
+        assert_int_equal(count_worked(), MOST);
+        assert_int_equal(w.tables[GROUP].count, MEMBERS - lost);
+    }
+}
+
+static void a_silent_standby_leaves_the_list_and_returns(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds() / 2; seed++) {
+        gather(seed, 0, 7);
+        w.distance_ns = (int64_t)(seed % 3) * 25 * MS;
+        run(SETTLE_MS);
+        assert_int_equal(w.evictions, 0);
+        freeze(1, 5);
+        run(3 * TIMEOUT_MS);
+        assert_int_equal(w.tables[GROUP].count, 2);
+        w.members[1].paused_until_ns = 0;
+        run(TIMEOUT_MS);
+        assert_int_equal(w.tables[GROUP].count, 3);
+    }
+}
+
+static void leaders_that_stay_frozen_do_not_delay_the_next_failover(void **state)
+{
+    (void)state;
+    begin_world(1, 0, IRX_TAKEOVER_FAST);
+    for (size_t i = 0; i < 5; i++) {
+        join_as_old(i, 0, 0); /* which no lack of signs evicts */
+        run(100);
+    }
+    for (int frozen = 0; frozen < 3; frozen++) {
+        run(TIMEOUT_MS);
+        leader_of(GROUP)->paused_until_ns = IRX_NEVER;
+        run(TIMEOUT_MS + 2 * HANDOVER_MS);
+    }
+    leader_of(GROUP)->lives = false;
+    run(HANDOVER_MS);
+    assert_non_null(leader_of(GROUP));
+}
+
+static void members_of_earlier_releases_are_not_evicted(void **state)
+{
+    (void)state;
+    gather(1, 0, 1);
+    join_as_old(1, 0, 0);
+    run(SETTLE_MS);
+    assert_int_equal(w.evictions, 0);
+}
+
+static void a_leader_that_hears_nothing_evicts_nobody(void **state)
+{
+    (void)state;
+    gather(1, 0, 3);
+    leader_of(GROUP)->is_deaf = true;
+    run(SETTLE_MS);
+    assert_int_equal(w.evictions, 0);
+}
+
+/* The connections of all but the first member take longer to recover. */
+static void a_stalled_store_evicts_nobody(void **state)
+{
+    (void)state;
+    gather(1, MOST, 4);
+    w.stalled_until_ns = w.now_ns + 2 * TIMEOUT_MS * MS;
+    for (size_t i = 1; i < 4; i++) {
+        w.members[i].paused_until_ns = w.stalled_until_ns + TIMEOUT_MS / 2 * MS;
+    }
+    run(SETTLE_MS);
+    assert_int_equal(w.evictions, 0);
+    expect_balance();
+}
+
+static void a_frozen_joiner_does_not_leave_partitions_unowned(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds() / 2; seed++) {
+        gather(seed, MOST, 3);
+        join_with(3, 1, MOST);
+        run((int)seed * 40 % 400);
+        freeze(3, 1);
+        join_with(4, 1, MOST);
+        w.members[1].is_stopping = true;
+        run(3 * TIMEOUT_MS);
+        assert_int_equal(count_worked(), MOST);
+    }
+}
+
+static void behind_a_pooler_cards_show_who_lives(void **state)
+{
+    (void)state;
+    begin_world(1, MOST, IRX_TAKEOVER_SAFE);
+    w.is_pooled = true;
+    for (size_t i = 0; i < 4; i++) {
+        join_with(i, 1, MOST);
+    }
+    run(2 * SETTLE_MS);
+    assert_int_equal(w.evictions, 0);
+    freeze(0, 2);
+    run(SETTLE_MS);
+    assert_int_equal(count_worked(), MOST);
+}
+
+static void a_frozen_member_of_an_earlier_release_is_covered(void **state)
+{
+    (void)state;
+    begin_world(1, MOST, IRX_TAKEOVER_FAST);
+    join_as_old(0, MOST, MOST / 2);
+    run(TIMEOUT_MS);
+    join_with(1, 1, MOST);
+    run(SETTLE_MS);
+    freeze(0, 1);
+    run(2 * TIMEOUT_MS);
+    assert_int_equal(count_worked(), MOST);
+}
+
+/* ---- members that do no work ----------------------------------------------------------------- */
+
+static void a_blocked_joiner_takes_nothing_until_it_responds(void **state)
+{
+    (void)state;
+    gather(1, MOST, 3);
+    member *newcomer = join_with(3, 1, MOST);
+    run(50);
+    newcomer->blocked_until_ns = w.now_ns + SETTLE_MS * MS;
+    run(TIMEOUT_MS);
+    w.members[0].is_stopping = true;
+    run(TIMEOUT_MS);
+    assert_int_equal(count_worked(), MOST);
+    assert_int_equal(w.elected, MOST / 3);
+    run(SETTLE_MS);
+    expect_balance();
+}
+
+static void a_blocked_member_is_not_given_what_others_leave(void **state)
+{
+    (void)state;
+    gather(1, MOST, 3);
+    w.members[1].blocked_until_ns = IRX_NEVER;
+    w.members[0].lives = false;
+    run(TIMEOUT_MS);
+    assert_int_equal(count_worked(), MOST);
+    assert_int_equal(owned_by(&w.members[1]), MOST / 3);
+}
+
+static void a_member_without_a_handler_gets_partitions_only_if_all_lack_one(void **state)
+{
+    (void)state;
+    gather(1, MOST, 2);
+    w.members[0].lacks_handler = true;
+    run(TIMEOUT_MS);
+    assert_int_equal(count_worked(), MOST);
+    w.members[1].lacks_handler = true;
+    run(TIMEOUT_MS);
+    expect_balance();
+    assert_int_equal(w.members[0].group.unworked, MOST);
+}
+
+static void a_broken_member_loses_its_share_and_is_tried_again(void **state)
+{
+    (void)state;
+    gather(1, MOST, 3);
+    memset(&w.members[0].broken, 0xff, sizeof(irx__set));
+    run(TIMEOUT_MS);
+    assert_int_equal(w.elected, 0);
+    run(SETTLE_MS);
+    assert_int_equal(count_worked(), MOST);
+    assert_int_equal(w.elected, MOST / 3);
+    w.members[0].broken = (irx__set){{0}};
+    run(80 * TIMEOUT_MS);
+    expect_balance();
+}
+
+static void a_partition_that_fails_everywhere_visits_each_member_once(void **state)
+{
+    (void)state;
+    gather(1, MOST, 4);
+    for (size_t i = 0; i < 4; i++) {
+        irx__set_put(&w.members[i].broken, 5, true);
+    }
+    run(40 * TIMEOUT_MS);
+    assert_int_equal(w.elected, 3);
+    assert_int_equal(w.members[0].group.unworked, 1);
+    assert_int_equal(w.members[0].group.unowned, 0);
+    leader_of(5)->broken = (irx__set){{0}};
+    run(TIMEOUT_MS);
+    assert_int_equal(w.members[0].group.unworked, 0);
+}
+
+/* ---- deploys --------------------------------------------------------------------------------- */
+
+static void with_newest_a_deploy_moves_each_partition_once(void **state)
+{
+    (void)state;
+    begin_world(1, MOST, IRX_TAKEOVER_FAST);
+    w.prefers_newest = true;
+    for (size_t i = 0; i < 4; i++) {
+        join_with(i, 1, MOST);
+    }
+    run(TIMEOUT_MS);
+    expect_balance();
+    run(20 * TIMEOUT_MS);
+    count_anew();
+    for (size_t i = 0; i < 4; i++) {
+        join_with(4 + i, 1, MOST);
+        run(SETTLE_MS);
+        w.members[i * 3 % 4].is_stopping = true;
+        run(TIMEOUT_MS);
+    }
+    run(20 * TIMEOUT_MS);
+    expect_moves(MOST, HANDOVER_MS);
+    join_with(8, 1, MOST);
+    run(21 * TIMEOUT_MS);
+    expect_balance();
+}
+
+static void run_with_one_list(int ms)
+{
+    for (; ms > 0; ms -= TICK_MS) {
+        run(TICK_MS);
+        size_t count = 0;
+        for (const member *m = w.members; m < w.members + MEMBERS; m++) {
+            assert_true(owned_by(m) == 0 || count == 0 || count == m->list.count);
+            count = owned_by(m) > 0 ? m->list.count : count;
+        }
+    }
+}
+
+static void a_restart_of_the_store_does_not_admit_another_list(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds() / 2; seed++) {
+        gather(seed, MOST, 3);
+        member *other = join_with(3, 1, MOST / 2);
+        other->cut_until_ns = w.now_ns + (seed % 2 == 0 ? 2000 : 0) * MS;
+        for (size_t i = 0; i < 3; i++) {
+            w.members[i].cut_until_ns = other->cut_until_ns + (int64_t)draw(TIMEOUT_MS) * MS;
+            w.members[i].cut_until_ns += seed % 2 == 0 ? 0 : w.now_ns - other->cut_until_ns;
+        }
+        if (seed % 2 == 0) {
+            wipe_store();
+        }
+        run_with_one_list(SETTLE_MS);
+        assert_true(other->was_refused);
+        expect_balance();
+    }
+}
+
+static void a_member_that_returns_to_another_list_stops(void **state)
+{
+    (void)state;
+    gather(1, MOST, 1);
+    freeze(0, 1);
+    run(TIMEOUT_MS);
+    const member *other = join_with(1, 1, MOST / 2);
+    run(SETTLE_MS);
+    w.members[0].paused_until_ns = 0;
+    run(HANDOVER_MS);
+    run_with_one_list(SETTLE_MS);
+    assert_true(w.members[0].was_refused);
+    assert_int_equal(owned_by(other), MOST / 2);
+}
+
+static void of_two_lists_that_start_together_one_is_admitted(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds() / 2; seed++) {
+        begin_world(seed, MOST, IRX_TAKEOVER_FAST);
+        for (size_t i = 0; i < 4; i++) {
+            join_with(i, 1, MOST - i % 2);
+        }
+        run_with_one_list(SETTLE_MS);
+        assert_int_not_equal(w.members[0].was_refused, w.members[1].was_refused);
+        assert_in_range(count_worked(), MOST - 1, MOST);
+    }
+}
+
+static void an_old_member_with_another_list_is_in_the_way_only_while_it_lives(void **state)
+{
+    (void)state;
+    begin_world(1, MOST, IRX_TAKEOVER_FAST);
+    join_as_old(0, MOST / 2, MOST / 2);
+    run(TIMEOUT_MS);
+    const member *other = join_with(1, 1, MOST);
+    run_with_one_list(SETTLE_MS);
+    assert_true(other->was_refused);
+    join_as_old(2, MOST / 2, 0);
+    run(TIMEOUT_MS);
+    freeze(0, 3);
+    join_with(1, 1, MOST);
+    run(SETTLE_MS);
+    assert_int_equal(count_worked(), MOST);
+}
+
+/* ---- anything -------------------------------------------------------------------------------- */
+
 static void disturb(void)
 {
-    const size_t index = draw(MEMBERS);
+    const size_t index = draw(6);
     member *m = &w.members[index];
     const int64_t until_ns = w.now_ns + (int64_t)draw((uint64_t)TIMEOUT_MS * 4) * MS;
-    switch (m->lives ? draw(12) : 0) {
+    switch (m->lives ? draw(14) : 0) {
     case 0: join_with(index, 1 + (uint32_t)draw(3), w.count); break;
     case 1:
     case 2: m->lives = false; break;
     case 3:
     case 4: m->is_stopping = true; break;
-    case 5:
+    case 5: m->paused_until_ns = IRX_NEVER; break;
     case 6:
     case 7: m->paused_until_ns = until_ns; break;
     case 8:
     case 9: m->cut_until_ns = until_ns; break;
     case 10: m->is_unwilling = !m->is_unwilling; break;
+    case 11: m->blocked_until_ns = until_ns; break;
+    case 12: w.distance_ns = (int64_t)draw(50) * MS; break;
     default:
         wipe_store();
         w.overlap_until_ns = w.takeover == IRX_TAKEOVER_FAST ? w.now_ns + TIMEOUT_MS * MS : 0;
@@ -207,6 +544,25 @@ int main(void)
         cmocka_unit_test(a_frozen_member_loses_its_share_and_regains_one),
         cmocka_unit_test(members_that_come_back_one_by_one_keep_their_partitions),
         cmocka_unit_test(a_join_a_stop_and_a_kill_move_only_what_they_must),
+        cmocka_unit_test(members_that_are_lost_together_are_noticed_together),
+        cmocka_unit_test(a_silent_standby_leaves_the_list_and_returns),
+        cmocka_unit_test(leaders_that_stay_frozen_do_not_delay_the_next_failover),
+        cmocka_unit_test(members_of_earlier_releases_are_not_evicted),
+        cmocka_unit_test(a_leader_that_hears_nothing_evicts_nobody),
+        cmocka_unit_test(a_stalled_store_evicts_nobody),
+        cmocka_unit_test(a_frozen_joiner_does_not_leave_partitions_unowned),
+        cmocka_unit_test(behind_a_pooler_cards_show_who_lives),
+        cmocka_unit_test(a_frozen_member_of_an_earlier_release_is_covered),
+        cmocka_unit_test(a_blocked_joiner_takes_nothing_until_it_responds),
+        cmocka_unit_test(a_blocked_member_is_not_given_what_others_leave),
+        cmocka_unit_test(a_member_without_a_handler_gets_partitions_only_if_all_lack_one),
+        cmocka_unit_test(a_broken_member_loses_its_share_and_is_tried_again),
+        cmocka_unit_test(a_partition_that_fails_everywhere_visits_each_member_once),
+        cmocka_unit_test(with_newest_a_deploy_moves_each_partition_once),
+        cmocka_unit_test(a_restart_of_the_store_does_not_admit_another_list),
+        cmocka_unit_test(a_member_that_returns_to_another_list_stops),
+        cmocka_unit_test(of_two_lists_that_start_together_one_is_admitted),
+        cmocka_unit_test(an_old_member_with_another_list_is_in_the_way_only_while_it_lives),
         cmocka_unit_test(any_faults_end_in_balance),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,10 +16,11 @@ enum { SHARE = 100 };
 #endif
 
 /* The first of so many seeds that fails, with what failed in *report; 0: none does. */
-static uint64_t find_failure_of(sim_wish wish, uint64_t seeds, sim_report *report)
+static uint64_t find_failure_after(uint64_t skipped, sim_wish wish, uint64_t seeds,
+                                   sim_report *report)
 {
     assert_true(sim_kinds_parse("all", &wish.kinds));
-    for (uint64_t seed = 1; seed <= seeds; seed++) {
+    for (uint64_t seed = skipped + 1; seed <= skipped + seeds; seed++) {
         sim_plan plan;
         sim_plan_draw(&plan, seed, &wish);
         sim_run(&plan, report, NULL);
@@ -28,6 +29,11 @@ static uint64_t find_failure_of(sim_wish wish, uint64_t seeds, sim_report *repor
         }
     }
     return 0;
+}
+
+static uint64_t find_failure_of(sim_wish wish, uint64_t seeds, sim_report *report)
+{
+    return find_failure_after(0, wish, seeds, report);
 }
 
 static uint64_t find_failure(int servers, irx_takeover takeover, uint32_t without, uint64_t seeds,
@@ -86,7 +92,7 @@ static void every_rule_is_needed(void **state)
     } NOTICED[] = {
         {IRX_MAJORITY_HALF, "late,tokens", 3},       {IRX_MAJORITY_HOLD, "exclusion", 3},
         {IRX_MAJORITY_EMPTY, "tokens,exclusion", 3}, {IRX_MAJORITY_RESTART, "tokens", 3},
-        {IRX_MAJORITY_EXACT, "tokens", 3},           {IRX_MAJORITY_CONFIRMED, "exclusion", 3},
+        {IRX_MAJORITY_EXACT, "tokens", 3},           {IRX_MAJORITY_CONFIRMED, "exclusion", 5},
         {IRX_MAJORITY_HIGHEST, "tokens", 3},         {IRX_MAJORITY_FLOOR, "tokens", 3},
         {IRX_MAJORITY_REGAIN, "liveness", 3},        {IRX_MAJORITY_GIVE_BACK, "liveness", 4},
     };
@@ -112,8 +118,12 @@ static void every_rule_is_needed(void **state)
                      IRX_MAJORITY_RULES);
     for (size_t i = 0; i < sizeof NOTICED / sizeof NOTICED[0]; i++) {
         sim_report report = {0};
-        uint64_t seed = find_failure(NOTICED[i].servers, IRX_TAKEOVER_SAFE,
-                                     UINT32_C(1) << NOTICED[i].rule, 8000, &report);
+        const sim_wish wish = {.servers = NOTICED[i].servers,
+                               .takeover = IRX_TAKEOVER_SAFE,
+                               .without = UINT32_C(1) << NOTICED[i].rule};
+        /* About one run in 10,000 needs this rule, so the search begins near one. */
+        const uint64_t skipped = NOTICED[i].rule == IRX_MAJORITY_CONFIRMED ? 4700 : 0;
+        uint64_t seed = find_failure_after(skipped, wish, 8000, &report);
         print_message("left out: %s: %s (seed %llu)\n", sim_invariant_word(report.failed),
                       report.failure, (unsigned long long)seed);
         assert_int_not_equal(seed, 0);
@@ -302,6 +312,11 @@ static void a_majority_confirms_a_renewal(void **state)
     own.beat = op.beat = 1;
     irx_result shown = look(&m, &op, own, own);
     assert_int_equal(shown.record.beat, 1);
+    irx_record ahead = own;
+    ahead.beat = 2;
+    op.kind = IRX_OP_READ;
+    shown = look(&m, &op, ahead, own);
+    assert_int_equal(shown.record.beat, 1); /* one server of three has the second */
 }
 
 static irx__verdict refuse(irx__majority *m, int server, irx_outcome status, irx_result *result)

@@ -139,6 +139,8 @@ void irx__quorum_forget(irx_medium *medium);
 
 void irx__quorum_send(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
                       uint64_t ticket, const void *bytes, size_t length);
+void irx__quorum_send_sign(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
+                           uint64_t ticket, const void *bytes, size_t length);
 /* What each server's medium tells of them. */
 void irx__quorum_message(void *part, irx_seat *place, const void *bytes, size_t length);
 void irx__quorum_sent(void *part, irx_seat *place, uint64_t ticket, int code);

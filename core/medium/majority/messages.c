@@ -22,6 +22,19 @@ void irx__quorum_send(irx_medium *medium, irx_seat *seat, irx_id to, irx_id proc
     }
 }
 
+/* Sender and receiver may have only one store in common. */
+void irx__quorum_send_sign(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
+                           uint64_t ticket, const void *bytes, size_t length)
+{
+    irx__quorum_seat *mine = seat->data;
+    for (int i = 0; i < medium->count; i++) {
+        if (is_there(&medium->parts[i])) {
+            medium->kind->class->send(medium->parts[i].medium, &mine->places[i], to, process,
+                                      ticket, bytes, length);
+        }
+    }
+}
+
 void irx__quorum_message(void *owner, irx_seat *place, const void *bytes, size_t length)
 {
     irx_medium *medium = ((irx__part *)owner)->whole;

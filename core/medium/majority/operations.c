@@ -21,7 +21,8 @@ static void note_join(irx__quorum_seat *mine, const irx_op *op)
 {
     if (op->kind == IRX_OP_JOIN) {
         mine->join = *op;
-    } else if (op->kind == IRX_OP_LEAVE || op->leave) {
+    } else if ((op->kind == IRX_OP_LEAVE || op->leave) &&
+               irx_id_equal(op->session, mine->join.session)) {
         mine->join.id = 0;
     }
 }

@@ -90,13 +90,14 @@ static void hint(void *owner, irx_seat *place)
     irx__server_leave(medium);
 }
 
-/* Nobody sends any where they are not carried, but a stranger may write on our channels. */
-static void ignore_message(void *owner, irx_seat *place, const void *bytes, size_t length)
+/* Where no messages are carried, members send only signs of life. Anything else is a stranger's. */
+static void pass_sign(void *owner, irx_seat *place, const void *bytes, size_t length)
 {
-    (void)owner;
-    (void)place;
-    (void)bytes;
-    (void)length;
+    irx_message message;
+    if (irx_message_decode(bytes, length, &message) == IRX_DECODED &&
+        message.kind == IRX_MESSAGE_SIGN) {
+        irx__quorum_message(owner, place, bytes, length);
+    }
 }
 
 static void pass_warning(void *owner, const irx_error *what)
@@ -149,7 +150,7 @@ int irx__quorum_open(const irx_medium_config *config, const irx__majority_kind *
             .down = irx__quorum_down,
             .result = irx__quorum_answer,
             .hint = hint,
-            .message = kind->talks ? irx__quorum_message : ignore_message,
+            .message = kind->talks ? irx__quorum_message : pass_sign,
             .sent = irx__quorum_sent,
             .warning = pass_warning,
         };

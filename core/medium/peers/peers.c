@@ -304,6 +304,7 @@ const irx_medium_class irx__medium_peers = {
     .catch_up = irx__quorum_catch_up,
     .explain_silence = irx__quorum_explain_silence,
     .send = irx__quorum_send,
+    .send_sign = irx__quorum_send_sign,
     .watch = peers_watch,
     .unwatch = peers_unwatch,
     .close = peers_close,

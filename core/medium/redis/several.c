@@ -75,6 +75,7 @@ const irx_medium_class irx__medium_redis_quorum = {
     .attach = irx__quorum_attach,
     .detach = irx__quorum_detach,
     .submit = irx__quorum_submit,
+    .send_sign = irx__quorum_send_sign,
     .catch_up = irx__quorum_catch_up,
     .explain_silence = irx__quorum_explain_silence,
     .close = irx__quorum_close,

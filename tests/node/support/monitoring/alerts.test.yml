@@ -224,3 +224,20 @@ tests:
             exp_annotations:
               summary: 3 partitions of imports have no owner
               description: interrex status lists them. Check that a member is eligible and not stalled.
+
+  # One partition fails for 30 s until it has moved. From 5m on, two fail everywhere.
+  - interval: 15s
+    input_series:
+      - series: interrex_partitions_without_work{name="imports", instance="a"}
+        values: 0x3 1x1 0x13 2x20
+      - series: interrex_connected{name="imports", instance="a"}
+        values: 1x40
+    alert_rule_test:
+      - { eval_time: 4m, alertname: PartitionsWithoutWork }
+      - eval_time: 7m
+        alertname: PartitionsWithoutWork
+        exp_alerts:
+          - exp_labels: { name: imports, severity: critical }
+            exp_annotations:
+              summary: 2 partitions of imports are owned but not worked on
+              description: interrex status lists them and their owners, whose logs have the errors.

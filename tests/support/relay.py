@@ -1,4 +1,4 @@
-"""A TCP relay in front of a trial's store, which can put the store further away."""
+"""A TCP relay in front of a test's store, which can put the store further away."""
 
 import asyncio
 import contextlib

@@ -1,0 +1,204 @@
+/* Decides when a sign of life is due, and who is silent.
+ *
+ * Silence may also be the store's or this process's own. So it counts only once a sign that this
+ * process sent afterwards has come back, and it counts anew after any trouble with the store. */
+#include "liveness/liveness.h"
+
+#include "engine/rules.h"
+#include "engine/session.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { CONTACTS_MAX = 1 << 17, BROADCASTERS = 32 /* per heartbeat */ };
+
+#define PERIOD_MAX_NS (IRX_HEARTBEAT_MOST_MS * INT64_C(1000000))
+#define SWEEP_NS (60 * INT64_C(1000000000))
+
+static int64_t later(int64_t one_ns, int64_t other_ns)
+{
+    return one_ns > other_ns ? one_ns : other_ns;
+}
+
+/* ---- contacts -------------------------------------------------------------------------------- */
+
+void irx__liveness_free(irx__liveness *l)
+{
+    free(l->contacts);
+    *l = (irx__liveness){0};
+}
+
+static void sweep(irx__liveness *l, int64_t now_ns)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < l->count; i++) {
+        if (now_ns - l->contacts[i].used_ns < SWEEP_NS + 3 * l->contacts[i].timeout_ns) {
+            l->contacts[kept++] = l->contacts[i];
+        }
+    }
+    l->count = kept;
+    l->swept_ns = now_ns;
+}
+
+static bool make_room(irx__liveness *l)
+{
+    if (l->count < l->room) {
+        return true;
+    }
+    const size_t room = l->room > 0 ? 2 * l->room : 8;
+    irx__contact *more = room <= CONTACTS_MAX ? realloc(l->contacts, room * sizeof *more) : NULL;
+    if (more) {
+        l->contacts = more;
+        l->room = room;
+    }
+    return more;
+}
+
+/* Null without memory: that process then counts as alive. */
+static irx__contact *contact_of(irx__liveness *l, uint32_t key, int64_t now_ns)
+{
+    if (now_ns - l->swept_ns >= SWEEP_NS) {
+        sweep(l, now_ns);
+    }
+    size_t low = 0;
+    for (size_t high = l->count; low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        if (l->contacts[middle].key < key) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    if (low == l->count || l->contacts[low].key != key) {
+        if (!make_room(l)) {
+            return NULL;
+        }
+        memmove(l->contacts + low + 1, l->contacts + low, (l->count - low) * sizeof *l->contacts);
+        l->contacts[low] = (irx__contact){.key = key};
+        l->count++;
+    }
+    l->contacts[low].used_ns = now_ns;
+    return &l->contacts[low];
+}
+
+/* ---- sending --------------------------------------------------------------------------------- */
+
+/* A standby reads at least every 1.1 timeouts, so its signs are at most 1.6 apart. The key names both
+ * ends, because on local: every session has a presence of its own. */
+bool irx__liveness_sign_is_due(irx__liveness *l, const irx__liveness_view *view,
+                               irx_id leader_process)
+{
+    const uint32_t key = irx_presence_digest(leader_process) ^ irx_presence_digest(view->process);
+    irx__contact *contact = contact_of(l, key, view->now_ns);
+    if (contact && contact->sent_ns != 0 &&
+        view->now_ns - contact->sent_ns < view->timeout_ns / 2) {
+        return false;
+    }
+    if (contact) {
+        contact->sent_ns = view->now_ns;
+    }
+    return true;
+}
+
+/* Every member receives every broadcast, so a large group sends them less often. */
+int64_t irx__liveness_period(const irx__liveness_view *view)
+{
+    const int64_t period_ns = view->heartbeat_ns * (int64_t)(1 + view->row_count / BROADCASTERS);
+    return period_ns < PERIOD_MAX_NS ? period_ns : PERIOD_MAX_NS;
+}
+
+int64_t irx__liveness_timeout(const irx__liveness_view *view)
+{
+    return later(view->timeout_ns, view->broadcasts ? 3 * irx__liveness_period(view) : 0);
+}
+
+/* ---- receiving ------------------------------------------------------------------------------- */
+
+void irx__liveness_hear(irx__liveness *l, const irx_message *sign, int64_t now_ns)
+{
+    irx__contact *contact = contact_of(l, sign->presence, now_ns);
+    if (contact) {
+        contact->heard_ns = now_ns;
+        contact->timeout_ns = sign->hold_ns;
+    }
+}
+
+void irx__liveness_hear_own(irx__liveness *l, const irx_message *sign, int64_t now_ns)
+{
+    const int64_t sent_ns = sign->beat < (uint64_t)now_ns ? (int64_t)sign->beat : now_ns;
+    l->confirmed_ns = later(l->confirmed_ns, sent_ns);
+    if (now_ns - sent_ns > sign->hold_ns / 3) {
+        irx__liveness_disturb(l, now_ns);
+    }
+}
+
+void irx__liveness_disturb(irx__liveness *l, int64_t now_ns)
+{
+    if (IRX__RULE(ALIVE_AFTER_OUTAGE)) {
+        l->disturbed_ns = now_ns;
+    }
+}
+
+/* ---- checking -------------------------------------------------------------------------------- */
+
+static bool owes_signs(const irx__liveness_view *view, const irx_member *row)
+{
+    return (irx__session_gives_signs(row->session) || IRX__LEFT_OUT(ALIVE_IF_OLD)) &&
+           !irx_id_none(row->process) && !irx_id_equal(row->process, view->process) &&
+           (!view->broadcasts || view->broadcasts(view->argument, row->session));
+}
+
+/* After an outage the others may take a timeout to reconnect. */
+static int64_t silent_at(irx__liveness *l, const irx__liveness_view *view, const irx_member *row)
+{
+    irx__contact *contact = contact_of(l, irx_presence_digest(row->process), view->now_ns);
+    if (!contact) {
+        return IRX_NEVER;
+    }
+    if (view->now_ns - contact->checked_ns > view->timeout_ns) {
+        contact->heard_ns = view->now_ns;
+    }
+    contact->checked_ns = view->now_ns;
+    const int64_t timeout_ns = later(contact->timeout_ns, irx__liveness_timeout(view));
+    const int64_t limit_ns = view->broadcasts ? timeout_ns : timeout_ns / 4 * 9;
+    return later(contact->heard_ns, l->disturbed_ns == 0 ? 0 : l->disturbed_ns + timeout_ns) +
+           limit_ns;
+}
+
+/* In a group the oldest live member evicts. The others follow later, in case it cannot. */
+static int64_t delay_of(irx__liveness *l, const irx__liveness_view *view)
+{
+    int64_t elders = 0;
+    for (size_t i = 0; view->broadcasts && i < view->row_count && elders < 3; i++) {
+        const irx_member *row = &view->rows[i];
+        if (irx_id_equal(row->session, view->session)) {
+            break;
+        }
+        elders += owes_signs(view, row) && silent_at(l, view, row) > view->now_ns;
+    }
+    return elders * (view->timeout_ns / 10);
+}
+
+irx__liveness_verdict irx__liveness_check(irx__liveness *l, const irx__liveness_view *view)
+{
+    irx__liveness_verdict verdict = {.check_at_ns = IRX_NEVER};
+    const size_t room = sizeof verdict.silent / sizeof *verdict.silent;
+    const int64_t delay_ns = delay_of(l, view);
+    for (const irx_member *row = view->rows; row && row < view->rows + view->row_count; row++) {
+        const int64_t at_ns = owes_signs(view, row) ? silent_at(l, view, row) : IRX_NEVER;
+        if (at_ns == IRX_NEVER || IRX__LEFT_OUT(ALIVE_BY_SIGNS)) {
+            continue;
+        }
+        if (view->now_ns < at_ns + delay_ns) {
+            verdict.check_at_ns =
+                at_ns + delay_ns < verdict.check_at_ns ? at_ns + delay_ns : verdict.check_at_ns;
+        } else if (l->confirmed_ns < at_ns && IRX__RULE(ALIVE_UNLESS_HEARING)) {
+            verdict.needs_probe |=
+                l->probed_ns < at_ns || view->now_ns - l->probed_ns >= view->heartbeat_ns;
+        } else if (verdict.silent_count < room) {
+            verdict.silent[verdict.silent_count++] = row->session;
+        }
+    }
+    l->probed_ns = verdict.needs_probe ? view->now_ns : l->probed_ns;
+    return verdict;
+}

@@ -1,0 +1,151 @@
+"""Groups of real processes under faults that stay and stack, judged by the work that gets done."""
+
+import contextlib
+import os
+import pathlib
+import signal
+import socket
+import subprocess
+import time
+
+import pytest
+from importers import PACE, Importers
+from private_postgres import stepping_down
+from private_servers import eventually, free_port
+from relay import Relay
+
+ALL = os.environ.get("INTERREX_TESTS") == "all"
+
+
+@pytest.fixture
+def stack():
+    with contextlib.ExitStack() as stack:
+        yield stack
+
+
+def far_away(stack, server):
+    """The URL of the server, with a round trip of 50 ms."""
+    relay = Relay(server.port)
+    stack.callback(relay.end)
+    relay.delay_s = 0.025
+    return server.url.replace(f":{server.port}", f":{relay.port}")
+
+
+def pooled(stack, server):
+    port, settings = free_port(), pathlib.Path(server.directory, "pgbouncer.ini")
+    settings.write_text(
+        f"[databases]\n* = host={server.directory} port={server.port} user=postgres\n"
+        f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n"
+        "auth_type = any\npool_mode = transaction\n"
+    )
+    settings.chmod(0o644)
+    command = [*stepping_down(), "/usr/sbin/pgbouncer", "-q", settings]
+    stack.callback(stack.enter_context(subprocess.Popen(command)).kill)
+
+    def listens():
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", port)) == 0
+
+    eventually(listens)
+    return f"postgres://postgres@127.0.0.1:{port}/postgres"
+
+
+def direct(_stack, server):
+    return server.url
+
+
+PLACES = {"far Redis": ("redis", far_away)}
+if ALL:
+    PLACES |= {
+        "Redis": ("redis", direct),
+        "far PostgreSQL": ("postgres", far_away),
+        "pooler": ("postgres", pooled),
+        "etcd": ("etcd", direct),
+    }
+
+
+@pytest.fixture(params=PLACES)
+def group(request, stack, tmp_path):
+    store, reach = PLACES[request.param]
+    server = request.getfixturevalue(f"own_{store}")
+    with contextlib.ExitStack() as members:
+        yield Importers(members, tmp_path, reach(stack, server), 12)
+
+
+def test_members_that_stay_frozen_lose_their_partitions_and_get_a_share_on_return(group):
+    for label in "abcd":
+        group.add(label)
+    group.expect(a=3, b=3, c=3, d=3)
+    group.add("joiner", "freezes")
+    group.said("joiner", "started")
+    group.freeze("a", "b")
+    group.expect(c=6, d=6)
+    group.signal(signal.SIGKILL, "c")
+    group.expect(d=12)
+    group.signal(signal.SIGCONT, "a", "joiner")
+    group.expect(a=4, d=4, joiner=4)
+    group.assert_no_checkpoint_went_back()
+
+
+def test_a_joiner_gets_partitions_only_once_its_event_loop_runs(stack, tmp_path, own_redis):
+    group = Importers(stack, tmp_path, own_redis.url, 4)
+    lasting = {"timeout": 10}  # so that no pause of this machine ends a leadership
+    group.add("a", **lasting)
+    group.expect(a=4)
+    group.add("joiner", "blocks", **lasting)
+    started = group.said("joiner", "started")
+    group.until(lambda: len(group.workers(started["at"] + 2)) == 4)
+    assert len(group.lines("begin")) == 4
+    group.unblock("joiner")
+    group.expect(a=2, joiner=2)
+
+
+def test_on_a_directory_a_frozen_member_keeps_its_partitions_and_gets_no_more(stack, tmp_path):
+    group = Importers(stack, tmp_path, f"local://{tmp_path}/elections", 6)
+    for label in "abc":
+        group.add(label)
+    group.expect(a=2, b=2, c=2)
+    group.freeze("b")
+    group.signal(signal.SIGTERM, "c")
+    since = group.said("c", "ended")["at"]
+    group.until(lambda: list(group.workers(since).values()) == ["a"] * 4)
+    group.signal(signal.SIGCONT, "b")
+    group.expect(a=3, b=3)
+
+
+def test_another_list_that_joins_during_a_restart_never_works_beside_the_first(
+    stack, tmp_path, own_redis
+):
+    group = Importers(stack, tmp_path, own_redis.url, 4)
+    group.add("a")
+    group.add("b")
+    group.expect(a=2, b=2)
+    own_redis.kill()
+    group.add("other", partitions=["eu", "us"], successor="newest")
+    time.sleep(PACE["timeout"])
+    own_redis.restart()
+    refused = group.until(lambda: group.lines("refused"))[0]
+    assert refused["code"] == "MISMATCH"
+    # On a starved machine the first list may return too late, and is then the one that stops.
+    if refused["who"] == "other":
+        assert not group.lines("begin", "other")
+        group.expect(a=2, b=2)
+    else:
+        since = max(group.said(label, "ended")["at"] for label in "ab")
+        group.until(lambda: group.workers(since) == {"eu": "other", "us": "other"})
+
+
+def test_frozen_members_with_another_list_block_nobody_and_stop_on_return(
+    stack, tmp_path, own_redis
+):
+    group = Importers(stack, tmp_path, own_redis.url, 2)
+    group.add("before", partitions=["eu", "us", "asia"])
+    group.said("before", "work")
+    group.freeze("before")
+    group.add("after")
+    group.expect(after=2)
+    thawed = time.monotonic()
+    group.signal(signal.SIGCONT, "before")
+    assert group.said("before", "refused")["code"] == "MISMATCH"
+    assert not group.lines("begin", "before", since=thawed)
+    group.expect(after=2)

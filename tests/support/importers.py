@@ -1,0 +1,88 @@
+"""Processes of importer.py in one group, judged by the work that their journal shows."""
+
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import time
+
+PROGRAM = pathlib.Path(__file__).with_name("importer.py")
+PACE = {"heartbeat": 0.2, "timeout": 1}
+LIMIT = 60  # seconds: only a hang takes this long
+
+
+class Importers:
+    def __init__(self, stack, directory, url, partitions):
+        self.url, self.count = url, partitions
+        self._stack, self._directory = stack, directory
+        self._journal = directory / "journal"
+        self._journal.touch()
+        self._processes = {}
+
+    def add(self, label, quirk="", environment=None, **more):
+        options = {"label": label, "url": self.url, "partitions": self.count, **PACE, **more}
+        command = [sys.executable, PROGRAM, json.dumps(options), self._journal, quirk]
+        with (self._directory / f"{label}.log").open("w") as log:
+            process = subprocess.Popen(command, stdin=subprocess.PIPE, stderr=log, env=environment)
+        self._stack.enter_context(process)
+        self._stack.callback(process.kill)
+        self._processes[label] = process
+
+    def signal(self, number, *labels):
+        for label in labels:
+            os.kill(self._processes[label].pid, number)
+
+    def freeze(self, *labels):
+        self.signal(signal.SIGSTOP, *labels)
+
+    def unblock(self, label):
+        """Ends the quirk `blocks`."""
+        self._processes[label].stdin.write(b"x")
+        self._processes[label].stdin.flush()
+
+    def lines(self, kind, who=None, since=0):
+        *whole, _ = self._journal.read_text().split("\n")
+        return [
+            line
+            for line in map(json.loads, whole)
+            if line["kind"] == kind and who in (None, line["who"]) and line["at"] >= since
+        ]
+
+    def until(self, look):
+        deadline = time.monotonic() + LIMIT
+        while not (found := look()):
+            assert time.monotonic() < deadline, f"at work: {self.workers(deadline - LIMIT)}"
+            time.sleep(0.1)
+        return found
+
+    def said(self, who, kind):
+        return self.until(lambda: self.lines(kind, who))[-1]
+
+    def workers(self, since):
+        """Who last worked on each partition, of those that were worked on since then."""
+        return {line["partition"]: line["who"] for line in self.lines("work", since=since)}
+
+    def expect(self, **counts):
+        """Waits until every partition is at work, in these shares."""
+        since = time.monotonic()
+        wanted = sorted(label for label, count in counts.items() for _ in range(count))
+        assert len(wanted) == self.count
+        self.until(lambda: sorted(self.workers(since).values()) == wanted)
+
+    def expect_among(self, *labels):
+        """The same, in any shares."""
+        since = time.monotonic()
+        self.until(lambda: sum(who in labels for who in self.workers(since).values()) == self.count)
+
+    def assert_no_checkpoint_went_back(self):
+        """Each leadership begins at or after the last checkpoint that an earlier one confirmed."""
+        work = self.lines("work")
+        for begin in self.lines("begin"):
+            earlier = [
+                line["offset"]
+                for line in work
+                if line["partition"] == begin["partition"] and line["term"] < begin["term"]
+            ]
+            assert begin["offset"] >= max(earlier, default=0), begin

@@ -22,16 +22,17 @@ from harness.etcd import ETCDCTL
 from harness.failover import BENCH, CAP_S, COMMANDS, MEMBERS, place, strike
 from harness.member import Cluster, Member
 from harness.results import Results, percentile, text
-from harness.silent import RIVAL, SEMAPHORE
+from harness.silent import RIVAL, SEMAPHORE, lose
 
 Case = tuple[signal.Signals, str]
 FLOOR = (SIGKILL, "floor: the socket closes")
 POLLING = "Redis without links"
+AFTER_LOSSES = "Redis, after five leaders froze for good"
 LANES = 5  # elections of the rival that wait for their timeout at once
 
 
 def fill(cluster: Cluster) -> None:
-    while len(cluster.members) < MEMBERS:
+    while sum(not it.is_lost for it in cluster.members) < MEMBERS:
         cluster.add()
     cluster.until(lambda: all(it.started for it in cluster.members), CAP_S, "all to start")
     cluster.until(lambda: len(cluster.leaders()) == 1, CAP_S, "one leader")
@@ -88,6 +89,7 @@ def measure(rounds: int, log: pathlib.Path) -> dict[Case, list[float]]:
 
         starts: dict[Case, Callable[[], Member]] = {
             (SIGKILL, "Redis"): ours(redis, "kill"),
+            (SIGKILL, AFTER_LOSSES): ours(redis, "losses"),
             (SIGKILL, POLLING): ours(redis, "poll", LINKS="off"),
             (SIGKILL, "`local:`"): ours(local, "kill"),
             (SIGTERM, "Redis"): ours(redis, "term"),
@@ -101,6 +103,8 @@ def measure(rounds: int, log: pathlib.Path) -> dict[Case, list[float]]:
         for case, start in starts.items():
             cluster = stack.enter_context(Cluster(start))
             fill(cluster)
+            for _ in range(5 if case == (SIGKILL, AFTER_LOSSES) else 0):
+                lose(cluster)
             turns[case] = functools.partial(failover_ms, cluster, case[0])
         times: dict[Case, list[float]] = {case: [] for case in turns}
         for _ in range(rounds):

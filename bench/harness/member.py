@@ -61,6 +61,7 @@ class Member:
         self.trouble: list[str] = []
         self.over = False  # its stdout has ended
         self.doomed = False  # and that is our doing
+        self.is_lost = False  # frozen for good
 
     @property
     def pid(self) -> int:

@@ -2,7 +2,8 @@
 
 Processes start one at a time. The first owns every partition, which is the worst case for memory.
 A change has taken until the last handler that it caused has started, on the monotonic clock that
-all processes share. A newcomer's time runs from just before it creates its group.
+all processes share. A newcomer's time runs from just before it creates its group. Frozen members
+stay frozen.
 """
 
 from __future__ import annotations
@@ -27,15 +28,16 @@ class Size:
     processes: int
     idle_s: float
     kills: int = 0
-    freezes: int = 0
+    freezes: tuple[int, ...] = ()  # how many members are lost together, in each round
 
     def __str__(self) -> str:
         return f"{self.partitions:,} over {self.processes}"
 
 
 # The last two change one number at a time, which tells a sum from a product.
-SIZES = (Size(1024, 16, 8, 5, 2), Size(102, 2, 4, 3, 1), Size(102, 16, 4), Size(1024, 2, 4))
-QUICK = (Size(1024, 16, 4, 2, 1), Size(102, 2, 2, 1))
+SIZES: tuple[Size, ...] = (Size(1024, 16, 8, 5, (1, 4, 8) * 2), Size(102, 2, 4, 3, (1,)))
+SIZES += (Size(102, 16, 4), Size(1024, 2, 4))
+QUICK = (Size(1024, 16, 4, 2, (1, 8)), Size(102, 2, 2, 1))
 
 
 class Owner(Member):
@@ -122,30 +124,32 @@ class Group:
             ms = NEVER
         return Change(ms, sum(it.assignments for it in self.owners) - before, least)
 
-    def lose(self, victim: Owner, number: signal.Signals) -> Change:
-        victim.doomed = True
-        least, begun_ns = len(victim.leading), time.monotonic_ns()
-        victim.process.send_signal(number)
-        change = self._rebalance(lambda: begun_ns, least)
-        self.cluster.remove(victim)
-        return change
+    def lose(self, victims: list[Owner], number: signal.Signals) -> Change:
+        least, begun_ns = sum(len(it.leading) for it in victims), time.monotonic_ns()
+        for victim in victims:
+            victim.doomed = True
+            victim.process.send_signal(number)
+        return self._rebalance(lambda: begun_ns, least)
 
     def join(self) -> Change:
         self.cluster.add()
         newcomer = self.owners[-1]
         return self._rebalance(
-            lambda: newcomer.starting_ns, self.size.partitions // self.size.processes
+            lambda: newcomer.starting_ns, self.size.partitions // len(self.owners)
         )
 
     def changes(self) -> dict[str, list[Change]]:
-        """Victims alternate between the oldest member, which leads the group, and a middle one."""
-        found: dict[str, list[Change]] = {"kill": [], "freeze": [], "join": []}
-        for number, kind in enumerate(["kill"] * self.size.kills + ["freeze"] * self.size.freezes):
-            victim = self.owners[number % 2 * self.size.processes // 2]
-            sent = signal.SIGKILL if kind == "kill" else signal.SIGSTOP
-            found[kind].append(self.lose(victim, sent))
-            found["join"].append(self.join())
-        return {kind: rounds for kind, rounds in found.items() if rounds}
+        """Victims alternate between the oldest members, one of which leads, and middle ones."""
+        found: dict[str, list[Change]] = {}
+        faults = [(signal.SIGKILL, 1)] * self.size.kills
+        faults += [(signal.SIGSTOP, count) for count in self.size.freezes]
+        joins = []
+        for number, (sent, count) in enumerate(faults):
+            first = number % 2 * self.size.processes // 2
+            kind = "kill" if sent == signal.SIGKILL else f"freeze {count}"
+            found.setdefault(kind, []).append(self.lose(self.owners[first : first + count], sent))
+            joins += [self.join() for _ in range(count)]
+        return {**found, "join": joins} if joins else found
 
 
 def single_election_mb() -> float:

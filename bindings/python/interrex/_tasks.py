@@ -86,6 +86,7 @@ class Tasks:
         self._reader: Callable[[], Reader | None] = lambda: None
         self._pulse_timer: asyncio.TimerHandle | None = None
         self._spawned: set[asyncio.Task[None]] = set()
+        self._last_begun: asyncio.Future[None] | None = None  # of the latest of those
         self._waiters: set[asyncio.Future[None]] = set()
 
     async def until(self, look: Callable[[], T], timeout: float | None = None) -> T:
@@ -279,10 +280,14 @@ class Tasks:
         task = self._running_loop().create_task(work, name=name)
         self._spawned.add(task)  # a loop keeps its tasks only weakly
         task.add_done_callback(self._spawned.discard)
+        begun = self._last_begun = task.get_loop().create_future()
+        task.get_loop().call_soon(begun.set_result, None)  # queued behind the task's first step
 
     async def let_spawned_begin(self) -> None:
-        if self._spawned:
-            await asyncio.sleep(0)
+        """Wait until the tasks that were spawned on this loop have begun."""
+        begun = self._last_begun
+        if begun is not None and begun.get_loop() is asyncio.get_running_loop():
+            await asyncio.shield(begun)
 
     def emit(self, event: Event) -> None:
         self.life.queues.put(event, 0)

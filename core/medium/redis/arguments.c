@@ -122,6 +122,15 @@ static void add_beat(irx__redis_arguments *to, const irx_op *op)
     add_bytes(to, to->beat, length);
 }
 
+/* A presence that was not seen yet has to be looked for, and a quorum's beat to be pushed. */
+static bool changes_beat_alone(const irx_op *op, const irx_record *copy)
+{
+    return op->beat > copy->beat && copy->presence_seen &&
+           irx_id_equal(op->process, copy->process) && op->hold_ns == copy->hold_ns &&
+           irx_id_equal(op->epoch, copy->epoch) && op->protocol != IRX_PROTOCOL_QUORUM &&
+           copy->protocol != IRX_PROTOCOL_QUORUM;
+}
+
 static void add_renew(irx__redis_arguments *to, const irx_op *op, const irx_record *copy)
 {
     add_id(to, op->incarnation);
@@ -132,6 +141,11 @@ static void add_renew(irx__redis_arguments *to, const irx_op *op, const irx_reco
     add_id(to, op->process);
     if (copy) {
         add_version(to, copy->value);
+    } else {
+        add_text(to, "");
+    }
+    if (copy && changes_beat_alone(op, copy)) {
+        add_number(to, copy->beat);
     } else {
         add_text(to, "");
     }
@@ -156,6 +170,22 @@ static void add_reader(irx__redis_arguments *to, const irx_medium *medium, const
     } else {
         add_id(to, mine->table->seats > 1 ? medium->reader : (irx_id){0, 0});
     }
+}
+
+/* Spares a STRIKE the scan of a small table, as the census does for a large one. */
+static void add_processes(irx__redis_arguments *to, const irx_seat *seat)
+{
+    const irx__shared_table *rows = ((const irx__redis_seat *)seat->data)->table->rows;
+    const bool is_small = rows && rows->omitted == 0 && rows->count <= IRX_REDIS_PROCESSES_MAX;
+    size_t length = 0;
+    for (size_t i = 0; is_small && i < rows->count; i++) {
+        if (!irx_id_none(rows->rows[i].process)) {
+            irx_id_print(rows->rows[i].process, to->processes + length);
+            length += 32;
+            to->processes[length++] = ' ';
+        }
+    }
+    add_bytes(to, to->processes, length);
 }
 
 static void add_join(irx__redis_arguments *to, const irx_medium *medium, const irx_seat *seat,
@@ -184,6 +214,9 @@ static void add_operation(irx__redis_arguments *to, const irx_medium *medium, co
         add_text(to, irx__redis_table_version(seat));
         add_version(to, seat->value_version);
         add_reader(to, medium, seat, op);
+        if (op->kind == IRX_OP_STRIKE) {
+            add_processes(to, seat);
+        }
         break;
     case IRX_OP_CREATE:
         add_id(to, irx__random_id());
@@ -245,6 +278,44 @@ void irx__redis_arguments_of(irx__redis_arguments *to, const irx_medium *medium,
     add_keys(to, medium, mine);
     add_text(to, medium->space);
     add_id(to, op->epoch);
+    to->own_at = to->count;
     add_operation(to, medium, seat, op, copy);
     add_text(to, medium->traits);
+}
+
+/* ---- batches --------------------------------------------------------------------------------- */
+
+/* Places in a call, as add_keys writes it. */
+enum { KEY_COUNT = 2, RECORD_KEY, MEMBERS_KEY, STORE_KEY, LOG_KEY };
+
+static void join_range(irx__redis_joined *to, const irx__redis_arguments *call, int from, int end)
+{
+    for (int at = from; at < end; at++) {
+        to->list[to->count] = call->list[at];
+        to->lengths[to->count++] = call->lengths[at];
+    }
+}
+
+void irx__redis_join_arguments(irx__redis_joined *to, const irx__redis_arguments *calls,
+                               size_t count, irx_op_kind kind)
+{
+    const bool needs_members = kind != IRX_OP_RENEW;
+    const int keys_end = calls->own_at - 2, last = calls->count - 1;
+    to->count = 0;
+    join_range(to, calls, 0, keys_end);
+    for (size_t i = 1; i < count; i++) {
+        join_range(to, &calls[i], RECORD_KEY, needs_members ? STORE_KEY : MEMBERS_KEY);
+        join_range(to, &calls[i], LOG_KEY, LOG_KEY + needs_members);
+    }
+    to->list[KEY_COUNT] = to->key_count;
+    to->lengths[KEY_COUNT] =
+        (size_t)snprintf(to->key_count, sizeof to->key_count, "%d", to->count - RECORD_KEY);
+    join_range(to, calls, keys_end, last);
+    for (size_t i = 1; i < count; i++) {
+        assert(calls[i].count == calls->count);
+        join_range(to, &calls[i], calls->own_at, last);
+    }
+    to->list[to->count] = to->traits;
+    to->lengths[to->count++] = (size_t)snprintf(to->traits, sizeof to->traits, "%s BATCH %zu %d",
+                                                calls->list[last], count, needs_members ? 3 : 1);
 }

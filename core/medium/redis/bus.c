@@ -85,6 +85,7 @@ void irx__redis_send_message(irx_medium *medium, irx_seat *seat, irx_id to, irx_
         irx__stream_fail(&connection->stream, &error);
         return;
     }
+    irx__redis_keep_order(medium, seat);
     request->base.reply = taken;
     request->seat = seat;
     request->ticket = ticket;

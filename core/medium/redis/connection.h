@@ -19,6 +19,9 @@ struct irx__redis_request {
     int64_t deadline_ns;
     bool paired; /* a second command follows, sent without a request: one reply tells of both */
     const redisReply *second; /* during `reply`: what that one was answered, else null */
+    /* So many requests, from this one on, share its command, and each gets an element of the reply.
+     * An error that is the whole reply goes to all. 0: it has the command to itself. */
+    size_t sharers;
     /* ---- the connection's own */
     redisReply *first; /* until the second's is here */
     bool expired;
@@ -59,7 +62,10 @@ void irx__redis_connection_init(irx__redis_connection *connection, struct ev_loo
 void irx__redis_send(irx__redis_connection *connection, irx__redis_request *request, int argc,
                      const char *const *argv, const size_t *lengths);
 
-/* The same for words alone, the last of which is null. */
+/* Queues a request that shares the command of an earlier one (`sharers`), and takes it. */
+void irx__redis_await(irx__redis_connection *connection, irx__redis_request *request);
+
+/* As irx__redis_send for words alone, the last of which is null. */
 void irx__redis_say(irx__redis_connection *connection, irx__redis_request *request,
                     const char *const words[]);
 

@@ -22,6 +22,15 @@ enum {
 /* One for each kind of operation, in its order, and the watch's. */
 enum { IRX_REDIS_GONE = IRX_OP_KINDS, IRX_REDIS_SCRIPTS };
 
+/* Redis serves nobody else during a script: this many take it about a millisecond. */
+enum { IRX_REDIS_BATCH_MAX = 100 };
+
+/* Operations of one kind that wait for the end of the loop's present round. */
+typedef struct irx__redis_batch {
+    struct irx__redis_op *requests[IRX_REDIS_BATCH_MAX];
+    size_t count;
+} irx__redis_batch;
+
 typedef struct irx__sentinels irx__sentinels;
 typedef struct irx__cluster irx__cluster;
 
@@ -63,6 +72,9 @@ struct irx_medium {
     bool loading[IRX_REDIS_SCRIPTS]; /* a SCRIPT LOAD is under way */
     IRX__QUEUE(irx__redis_table) tables;
     irx_id reader; /* under which the server notes what it last sent of a table */
+    irx__redis_batch renewals;
+    irx__redis_batch strikes;
+    ev_timer gathered; /* fed, never started: sends both */
     ev_timer watch;
     bool probing;      /* a question is under way */
     bool watches_more; /* than the last question asked about */
@@ -123,6 +135,14 @@ void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op);
 bool irx__redis_delays_join(const irx_medium *medium, const irx_seat *seat);
 /* Requests under way are not to tell this seat anything. */
 void irx__redis_forget_seat(irx_medium *medium, const irx_seat *seat);
+
+/* ---- request.c: what leaves together --------------------------------------------------------- */
+
+void irx__redis_batches_init(irx_medium *medium);
+/* Before anything else is sent for this seat: sends what its election has in a batch. */
+void irx__redis_keep_order(irx_medium *medium, const irx_seat *seat);
+/* The connection is gone: what has not left is dropped, untold. */
+void irx__redis_drop_batches(irx_medium *medium);
 
 /* ---- tables.c: the copies of member tables ----------------------------------------------------- */
 

@@ -1,96 +1,28 @@
-/* Turns the engine's operations into calls of the scripts, and their answers into results. Decides
+/* Takes the engine's operations, and turns the scripts' answers into results. Decides
  * only what an answer says: FAILED where surely nothing was applied, UNKNOWN where it may have
  * been. It never sends an operation twice, except where the server says that it had no script to
- * run or refuses the log's key, or where a poll finds more than a beat. */
+ * run or refuses a key, or where a poll finds more than a beat. */
 #include "base/error.h"
-#include "medium/redis/arguments.h"
 #include "medium/redis/error.h"
 #include "medium/redis/poll.h"
+#include "medium/redis/request.h"
 #include "medium/redis/target.h"
 #include "medium/redis/value.h"
 #include "medium/seat.h"
-#include "os/clock.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-typedef struct op_request {
-    irx__redis_request base;
-    irx_seat *seat; /* null: detached */
-    irx_op op;
-    bool reloaded;
-    bool dropped_log;  /* repeated without it, after NOPERM */
-    bool refused;      /* too much of the application's waits already */
-    bool is_poll;      /* sent without a script, see poll.h */
-    bool may_be_brief; /* the answer may leave out what the seat has */
-} op_request;
-
-/* ---- questions ------------------------------------------------------------------------------- */
-
-/* READ, STRIKE: all that the seat has is as its record says, the bytes of the value too. */
-static bool may_be_brief(const irx_seat *seat, const irx_op *op)
-{
-    const irx__redis_seat *mine = seat->data;
-    const irx_record *record = &mine->last.record;
-    switch (op->kind) {
-    case IRX_OP_READ:
-    case IRX_OP_STRIKE:
-        return mine->known && !irx__version_is_newer(record->value, seat->value_version);
-    case IRX_OP_RENEW:
-        return mine->known && irx_id_equal(record->incarnation, op->incarnation) &&
-               record->term == op->term && irx_id_equal(record->session, op->session);
-    default: return false;
-    }
-}
-
-/* Behind the operation, on the same connection: the answer counts the replicas that have all that the
- * server held then, since the script has written something in any case. Half of the time is left for it
- * to arrive. */
-static void ask_replicas(irx_medium *medium, unsigned replicas, int64_t deadline_ns)
-{
-    char count[12], limit_ms[24];
-    int64_t left_ms = (deadline_ns - irx__clock_boot_ns()) / 2 / 1000000;
-    snprintf(count, sizeof count, "%u", replicas);
-    snprintf(limit_ms, sizeof limit_ms, "%lld",
-             left_ms > 0 ? (long long)left_ms : 1); /* 0: for ever */
-    irx__redis_say(irx__redis_command(medium), NULL,
-                   (const char *const[]){"WAIT", count, limit_ms, NULL});
-}
-
-static void send_operation(irx_medium *medium, op_request *request)
-{
-    const irx__redis_seat *mine = request->seat->data;
-    unsigned replicas = irx__redis_target_of(medium->server.config.url)->replicas;
-    int64_t deadline_ns = request->op.deadline_ns; /* the request is given away */
-    irx__redis_arguments to;
-    request->may_be_brief = may_be_brief(request->seat, &request->op);
-    request->is_poll =
-        request->is_poll && request->may_be_brief && (replicas == 0 || request->op.beat_only);
-    if (request->is_poll) {
-        irx__redis_send_poll(irx__redis_command(medium), &request->base, mine->key,
-                             request->op.beat_only);
-        return;
-    }
-    request->base.paired = replicas > 0;
-    irx__redis_arguments_of(&to, medium, request->seat, &request->op,
-                            request->may_be_brief ? &mine->last.record : NULL);
-    irx__redis_send(irx__redis_command(medium), &request->base, to.count, to.list, to.lengths);
-    if (replicas > 0) {
-        ask_replicas(medium, replicas, deadline_ns);
-    }
-}
-
 /* ---- results --------------------------------------------------------------------------------- */
 
-static void tell_failure(const irx_medium *medium, const op_request *request, irx_outcome outcome,
-                         const irx_error *why)
+static void tell_failure(const irx_medium *medium, const irx__redis_op *request,
+                         irx_outcome outcome, const irx_error *why)
 {
     irx__tell_failure(medium, request->seat, &request->op, outcome, why);
 }
 
 /* Where no answer says whether it was applied. */
-static irx_outcome unclear(const op_request *request)
+static irx_outcome unclear(const irx__redis_op *request)
 {
     return request->op.kind == IRX_OP_READ ? IRX_RESULT_FAILED : IRX_RESULT_UNKNOWN;
 }
@@ -98,7 +30,7 @@ static irx_outcome unclear(const op_request *request)
 static void expire(void *owner, irx__redis_request *base)
 {
     irx_medium *medium = owner;
-    op_request *request = (op_request *)base;
+    irx__redis_op *request = (irx__redis_op *)base;
     irx_error why;
 
     if (request->seat) {
@@ -123,7 +55,7 @@ static void renew(irx_record *record, const irx_op *op, bool presence_seen)
     }
 }
 
-static void tell_copy(const irx_medium *medium, const op_request *request)
+static void tell_copy(const irx_medium *medium, const irx__redis_op *request)
 {
     irx__redis_seat *mine = request->seat->data;
     mine->last.status = IRX_RESULT_OK;
@@ -134,7 +66,8 @@ static void tell_copy(const irx_medium *medium, const op_request *request)
 
 /* The record that the answer leaves out is the one that was told last: the store has compared it
  * with its own, and answers come in the order of the questions. */
-static void tell_brief(const irx_medium *medium, const op_request *request, const redisReply *reply)
+static void tell_brief(const irx_medium *medium, const irx__redis_op *request,
+                       const redisReply *reply)
 {
     const irx_op *op = &request->op;
     irx__redis_seat *mine = request->seat->data;
@@ -160,7 +93,7 @@ static void tell_brief(const irx_medium *medium, const op_request *request, cons
 }
 
 /* True if the request was sent again: the script deals with everything but a beat, errors too. */
-static bool take_poll(irx_medium *medium, op_request *request, const redisReply *reply)
+static bool take_poll(irx_medium *medium, irx__redis_op *request, const redisReply *reply)
 {
     irx__redis_seat *mine = request->seat->data;
     const redisReply *version = request->op.beat_only ? NULL : request->base.second;
@@ -174,11 +107,11 @@ static bool take_poll(irx_medium *medium, op_request *request, const redisReply 
         return false;
     }
     request->is_poll = false;
-    send_operation(medium, request);
+    irx__redis_send_op(medium, request);
     return true;
 }
 
-static void tell_whole(irx_medium *medium, const op_request *request, const redisReply *reply)
+static void tell_whole(irx_medium *medium, const irx__redis_op *request, const redisReply *reply)
 {
     const irx_op *op = &request->op;
     irx_seat *seat = request->seat;
@@ -232,7 +165,7 @@ static bool is_replicated(irx_medium *medium, const redisReply *count, irx_error
 
 /* An ACL that names keys one by one may lack the log's. If the operation is refused without that key
  * too, the log was not the cause. */
-static bool gives_up_log(op_request *request, const redisReply *reply)
+static bool gives_up_log(irx__redis_op *request, const redisReply *reply)
 {
     irx__redis_seat *mine = request->seat->data;
     if (!irx__redis_is_noperm(reply)) {
@@ -246,7 +179,7 @@ static bool gives_up_log(op_request *request, const redisReply *reply)
 static bool answered(void *owner, irx__redis_request *base, const redisReply *reply)
 {
     irx_medium *medium = owner;
-    op_request *request = (op_request *)base;
+    irx__redis_op *request = (irx__redis_op *)base;
 
     if (!request->seat || base->expired) {
         return false;
@@ -279,11 +212,12 @@ static bool answered(void *owner, irx__redis_request *base, const redisReply *re
     if (irx__redis_is_noscript(reply) && !request->reloaded) {
         request->reloaded = true;
         irx__redis_load(medium, request->op.kind);
-        send_operation(medium, request);
+        irx__redis_send_op(medium, request);
         return true;
     }
-    if (gives_up_log(request, reply)) {
-        send_operation(medium, request);
+    /* The key that a batch was refused for may be another election's. */
+    if ((request->is_batched && irx__redis_is_noperm(reply)) || gives_up_log(request, reply)) {
+        irx__redis_send_op(medium, request);
         return true;
     }
     bool refused = irx__redis_judge(medium, reply, &why) != IRX_REDIS_UNCLEAR;
@@ -295,7 +229,7 @@ void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
 {
     irx__redis_connection *connection = irx__redis_command(medium);
     const irx__redis_seat *mine = seat->data;
-    op_request *request;
+    irx__redis_op *request;
 
     if (connection->stream.state != IRX_STREAM_READY) {
         return; /* its end is told, or about to be */
@@ -315,10 +249,13 @@ void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     request->is_poll = op->kind == IRX_OP_READ && (op->beat_only || op->routine) &&
                        (op->beat_only || irx_id_equal(mine->last.record.epoch, op->epoch));
     request->refused = op->kind == IRX_OP_PUBLISH && !irx__redis_has_room(connection, op->length);
+    irx__redis_keep_order(medium, seat);
     if (request->refused) {
         irx__redis_say_nothing(medium, &request->base); /* told in its turn */
+    } else if (op->kind == IRX_OP_RENEW || op->kind == IRX_OP_STRIKE) {
+        irx__redis_gather(medium, request);
     } else {
-        send_operation(medium, request);
+        irx__redis_send_op(medium, request);
     }
 }
 
@@ -331,7 +268,7 @@ bool irx__redis_delays_join(const irx_medium *medium, const irx_seat *seat)
     unsigned joins = 0;
     for (const irx__redis_request *base = medium->connections[IRX_CHANNEL_COMMAND].requests.first;
          base && table->seats > JOINS_MAX && joins < JOINS_MAX; base = base->next) {
-        const op_request *request = (const op_request *)base;
+        const irx__redis_op *request = (const irx__redis_op *)base;
         joins += base->reply == answered && irx__op_changes_rows(request->op.kind) &&
                  request->seat && ((const irx__redis_seat *)request->seat->data)->table == table;
     }
@@ -340,9 +277,10 @@ bool irx__redis_delays_join(const irx_medium *medium, const irx_seat *seat)
 
 void irx__redis_forget_seat(irx_medium *medium, const irx_seat *seat)
 {
+    irx__redis_keep_order(medium, seat);
     for (irx__redis_request *base = irx__redis_command(medium)->requests.first; base;
          base = base->next) {
-        op_request *request = (op_request *)base;
+        irx__redis_op *request = (irx__redis_op *)base;
         if (base->reply == answered && request->seat == seat) {
             request->seat = NULL;
         }

@@ -1,6 +1,6 @@
 /* The pipeline over an open stream: queues commands, hands each reply to the request it answers, in
  * order, and tells a request that its deadline passed. Decides how much may be queued, awaited or
- * sent by the server; it must never know a command or look into a reply. hiredis parses;
+ * sent by the server; it must never know a command or what a reply means. hiredis parses;
  * its asynchronous layer is not used, since that ends the process by an assertion when a server says
  * something unexpected, and one late reply kills the whole context. Any callback may close the
  * connection: nothing here may use it afterwards without comparing `serial`. */
@@ -87,7 +87,7 @@ void irx__redis_expire_requests(irx__stream *stream)
     irx__stream_await(stream, earliest_ns);
 }
 
-static void await_reply(irx__redis_connection *connection, irx__redis_request *request)
+void irx__redis_await(irx__redis_connection *connection, irx__redis_request *request)
 {
     IRX__QUEUE_APPEND(&connection->requests, request);
     connection->awaited++;
@@ -130,7 +130,7 @@ void irx__redis_send(irx__redis_connection *connection, irx__redis_request *requ
     irx_error error;
 
     if (request) {
-        await_reply(connection, request);
+        irx__redis_await(connection, request);
     }
     if (connection->awaited > AWAITED_MAX || irx__bytes_left(&stream->output) > UNSENT_MAX) {
         irx__error_set(&error, IRX_EUNREACHABLE,
@@ -173,6 +173,34 @@ void irx__redis_drop_requests(irx__redis_connection *connection)
 
 /* ---- replies --------------------------------------------------------------------------------- */
 
+static void tell_first(irx__redis_connection *connection, const redisReply *reply,
+                       const redisReply *second)
+{
+    irx__redis_request *request = connection->requests.first;
+    IRX__QUEUE_REMOVE(&connection->requests, request);
+    connection->awaited--;
+    request->second = second;
+    request->sharers = 0;
+    if (!request->reply(connection->owner, request, reply)) {
+        free(request);
+    }
+}
+
+static void tell_sharers(irx__redis_connection *connection, size_t count, const redisReply *reply,
+                         const redisReply *second)
+{
+    const uint64_t serial = connection->stream.serial;
+    const bool is_list = reply->type == REDIS_REPLY_ARRAY && reply->elements == count;
+    if (!is_list && reply->type != REDIS_REPLY_ERROR) {
+        irx__stream_fail_with(&connection->stream, IRX_EPROTOCOL,
+                              "the reply to a batch does not have one answer for each request");
+        return;
+    }
+    for (size_t i = 0; i < count && connection->stream.serial == serial; i++) {
+        tell_first(connection, is_list ? reply->element[i] : reply, second);
+    }
+}
+
 /* Takes the reply. */
 static void answer(irx__redis_connection *connection, irx__redis_request *request,
                    redisReply *reply)
@@ -182,12 +210,11 @@ static void answer(irx__redis_connection *connection, irx__redis_request *reques
         request->first = reply;
         return;
     }
-    IRX__QUEUE_REMOVE(&connection->requests, request);
-    connection->awaited--;
     request->first = NULL;
-    request->second = first ? reply : NULL;
-    if (!request->reply(connection->owner, request, first ? first : reply)) {
-        free(request);
+    if (request->sharers > 0) {
+        tell_sharers(connection, request->sharers, first ? first : reply, first ? reply : NULL);
+    } else {
+        tell_first(connection, first ? first : reply, first ? reply : NULL);
     }
     freeReplyObject(first);
     freeReplyObject(reply);

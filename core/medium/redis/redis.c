@@ -100,6 +100,7 @@ static void forget(irx_medium *medium, irx_channel channel)
 {
     if (channel == IRX_CHANNEL_COMMAND) {
         medium->probing = false;
+        irx__redis_drop_batches(medium);
         irx__redis_new_reader(medium);
         for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
             irx__redis_seat *mine = seat->data;
@@ -314,6 +315,7 @@ static int redis_open(const irx_medium_config *config, irx_medium **to, irx_erro
                                    medium->tls);
         medium->connections[channel].stream.dial.family = irx__redis_target_of(config->url)->family;
     }
+    irx__redis_batches_init(medium);
     irx__redis_watch_init(medium);
     *to = medium;
     return 0;

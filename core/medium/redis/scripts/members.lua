@@ -1,9 +1,9 @@
 -- Included after record.lua by the operations that read or change the member table. Decides whether a sender gets
 -- the whole table, its front (front.lua) or only the rows that changed.
 --
--- A large table has a log in KEYS[4]. The log is only a cache: every access may fail, and without it the whole table
+-- A large table has a log in log_key. The log is only a cache: every access may fail, and without it the whole table
 -- is sent. Release 504ac8a changes '#version' without logging, which breaks the chain and has the same effect.
--- A sender whose ACL forbids that key repeats KEYS[1] in its place.
+-- A sender whose ACL forbids that key repeats record_key in its place.
 --
 --   head         "<table's version> <page number>", then the newest entries
 --   page:<n>     earlier entries, in a ring
@@ -17,7 +17,6 @@ local LARGE = 16 -- rows
 local PAGES = 32
 local PAGE_BYTES = 1600 -- 32 changes of one row each
 local CHANGES_BYTES = 65536 -- also keeps the sessions within what unpack can pass
-local table_version = nil
 
 local function members_version()
     table_version = table_version or call('HGET', members_key, '#version') or '0'
@@ -34,7 +33,7 @@ local function member_count()
 end
 
 local function log_call(command, ...)
-    return KEYS[4] ~= record_key and redis.pcall(command, KEYS[4], ...)
+    return log_key ~= record_key and redis.pcall(command, log_key, ...)
 end
 
 local function log_field(name)

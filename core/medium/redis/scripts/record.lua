@@ -20,8 +20,10 @@ local FIELDS = {
     'takeover', 'presence_seen', 'epoch', 'successor', 'value_term', 'value_index', 'list',
     'voters',
 }
-local record_key = KEYS[1]
-local members_key = KEYS[2]
+-- Of the election at hand; batch.lua moves them on.
+local record_key, members_key, log_key = KEYS[1], KEYS[2], KEYS[4]
+local table_version = nil
+local replicas_key = KEYS[5]
 local namespace = ARGV[1]
 local store_key = namespace .. ':store'
 local database, lacking = string.match(table.remove(ARGV), '^(%d*)(.*)$')
@@ -50,8 +52,8 @@ end
 
 local function run(body)
     local done, result = pcall(function()
-        if KEYS[5] then
-            call('HSET', KEYS[5], 'asked', 1)
+        if replicas_key then
+            call('HSET', replicas_key, 'asked', 1)
         end
         return body()
     end)

@@ -2,15 +2,29 @@
 -- sender knows the rest, since it wrote it. Where it may not know it (an epoch of before, a list or a published
 -- value whose writing had no answer), the record comes back.
 -- ARGV: 3 incarnation, 4 term, 5 session, 6 beat, 7 hold, 8 process, 9 version of the published value that it
--- knows; under protocol quorum also: 10 the encoded BEAT, which all members get, 11 the list in force and, only
--- where that list is to be written, 12 its voters.
+-- knows, 10 the beat of its copy if the renewal changes nothing else in that copy, or ""; under protocol quorum also:
+-- 11 the encoded BEAT, which all members get, 12 the list in force and, only where that list is to be written, 13 its
+-- voters.
 --#include record.lua
 --#include identity.lua
+--#include batch.lua
 
-return run(function()
-    local epoch = present_epoch()
+-- Each field costs the server time. Those left out here change only together with the beat or the session.
+local function is_as_copied()
+    local held = call('HMGET', record_key, 'format', 'incarnation', 'term', 'session', 'beat', 'epoch', 'list',
+        'value_term', 'value_index')
+    return held[5] == ARGV[10] and held[1] == '1' and held[2] == ARGV[3] and held[3] == ARGV[4] and
+        held[4] == ARGV[5] and held[6] == ARGV[2] and held[7] and held[8] and held[9] and
+        held[8] .. '/' .. held[9] == ARGV[9]
+end
+
+return run_each(function(epoch)
     if epoch ~= ARGV[2] then
         return answer('EPOCH', epoch, 0)
+    end
+    if ARGV[10] ~= '' and is_as_copied() then
+        call('HSET', record_key, 'beat', ARGV[6])
+        return 1
     end
     local held = call('HMGET', record_key, 'format', 'incarnation', 'term', 'session', 'beat', 'epoch',
         'protocol', 'list', 'value_term', 'value_index', 'process', 'presence_seen', 'hold')
@@ -28,18 +42,18 @@ return run(function()
     local was_seen = held[11] == ARGV[8] and held[12] == '1'
     local seen = (was_seen or is_present(ARGV[8])) and 1 or 0
     local changes = {'beat', ARGV[6]}
-    if not was_seen or held[13] ~= ARGV[7] or ARGV[12] then
+    if not was_seen or held[13] ~= ARGV[7] or ARGV[13] then
         changes = {'beat', ARGV[6], 'hold', ARGV[7], 'process', ARGV[8], 'presence_seen', seen}
     end
-    if quorum and ARGV[12] then
-        list = ARGV[11]
-        changes[9], changes[10], changes[11], changes[12] = 'list', list, 'voters', ARGV[12]
+    if quorum and ARGV[13] then
+        list = ARGV[12]
+        changes[9], changes[10], changes[11], changes[12] = 'list', list, 'voters', ARGV[13]
     end
     call('HSET', record_key, unpack(changes))
-    if quorum and ARGV[10] then
-        broadcast(record_key .. ':changed', database, ARGV[10])
+    if quorum and ARGV[11] then
+        broadcast(record_key .. ':changed', database, ARGV[11])
     end
     local known = held[6] == epoch and held[9] .. '/' .. held[10] == ARGV[9] and
-        (not quorum or list == ARGV[11])
+        (not quorum or list == ARGV[12])
     return known and seen or answer('OK', epoch, 0)
 end)

@@ -1,12 +1,13 @@
 -- STRIKE: removes the rows of members whose presence ended. Members without a process have none to end.
 -- Where there is none to remove it is answered as a READ is.
 -- ARGV: 3 key and 4 beat of the sender's copy (see copy.lua), 5 its members version, 6 version of its value,
--- 7 its id as a reader (see members.lua).
+-- 7 its id as a reader (see members.lua), 8 the processes in that version of a small table, or "".
 --#include record.lua
 --#include identity.lua
 --#include members.lua
 --#include census.lua
 --#include copy.lua
+--#include batch.lua
 
 -- Lua passes a few thousand arguments at most. What is over is struck the next time.
 local CHUNK = 1000
@@ -28,13 +29,19 @@ local function absent(processes)
     return found
 end
 
+-- By the text that lists them. Elections of a batch mostly have the same processes.
+local all_present = {}
+
 local function all_are_known_present()
-    local _, listed = last_census()
-    local processes = {}
-    for process in string.gmatch(listed or '', '%S+') do
-        processes[#processes + 1] = process
+    local listed = ARGV[8] ~= '' and ARGV[5] == members_version() and ARGV[8] or select(2, last_census())
+    if listed and all_present[listed] == nil then
+        local processes = {}
+        for process in string.gmatch(listed, '%S+') do
+            processes[#processes + 1] = process
+        end
+        all_present[listed] = #absent(processes) == 0
     end
-    return listed and #absent(processes) == 0
+    return listed and all_present[listed]
 end
 
 local function gone_sessions()
@@ -53,8 +60,7 @@ local function gone_sessions()
     return gone
 end
 
-return run(function()
-    local epoch = present_epoch()
+return run_each(function(epoch)
     if epoch ~= ARGV[2] then
         return answer_with_members('EPOCH', epoch, 0, ARGV[5], ARGV[6], ARGV[7])
     end

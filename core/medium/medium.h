@@ -37,6 +37,9 @@ typedef struct irx_seat {
     /* Of a large table, the medium may bring only this member's row and enough earlier candidates
      * to show that it is not among the first standbys. The runtime's. */
     bool front_suffices;
+    /* Where the class `has_queue`, the operation that is being submitted may wait for its turn
+     * while others are answered: its deadline then moves, by this much at most. The runtime's. */
+    int64_t patience_ns;
     /* What a JOIN writes as this member's meta. The runtime's. */
     const void *meta;
     size_t meta_length;
@@ -137,6 +140,7 @@ typedef struct irx_medium_class {
     bool leases_presence;         /* a presence runs out with time, so it has to know the timeout */
     bool has_value;               /* it keeps a published value */
     bool writes_messages;         /* each is a write, which the operations behind it wait for */
+    bool has_queue;               /* operations wait for their turn in it: see patience_ns */
     bool kernel;                  /* the kernel excludes a second leader */
     bool forgets;                 /* option ephemeral: FORGET removes what is kept */
     bool has_quorum;              /* protocol quorum may be asked for: the store pushes BEATs */

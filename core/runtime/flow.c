@@ -2,7 +2,8 @@
  * the connection. The backend gets only a window of the application's requests, and an operation that
  * cannot overtake them waits here, where its time limit does not run while the backend answers. This
  * file must never reorder requests, nor delay an operation of a leader. A JOIN or a LEAVE waits here in
- * the same way while the backend has enough of them. */
+ * the same way while the backend has enough of them. Where operations of all elections queue in the
+ * backend, their time limits do not run for a while either. */
 #include "runtime/flow.h"
 
 #include "engine/postpone.h"
@@ -13,6 +14,9 @@
 /* A write weighs as much as the largest message, and other messages weigh their bytes. A full burst
  * of those up to SMALL fits the window, so they need no tracking. */
 enum { WRITE = IRX_MESSAGE_MAX, WINDOW = 8 * WRITE, SMALL = WINDOW / IRX_REQUESTS_MAX };
+
+/* How long a PUBLISH may wait behind others. Renewals alone can keep a slow backend busy for ever. */
+enum { PUBLISH_TIMEOUTS = 3 };
 
 static size_t weight_of(const irx_election *e, const irx__request *request)
 {
@@ -106,6 +110,29 @@ static bool has_to_wait(irx_election *e, int64_t now_ns)
            (weight_in_flight(e) > WRITE || (e->flow.op_leaves && irx__flow_has_backlog(e)));
 }
 
+/* A leader does not renew while another operation is open, and a claim's lease runs from its sending. */
+static int64_t patience_ns(const irx_election *e, const irx_op *op)
+{
+    if (!e->hub->class->has_queue || op->kind == IRX_OP_RENEW) {
+        return 0;
+    }
+    return e->options.timeout_ns / (irx__holds(e, NULL) ? 6 : 2);
+}
+
+static void send_op(irx_election *e, const irx_op *op)
+{
+    e->seat.patience_ns = patience_ns(e, op);
+    e->flow.queued_until_ns =
+        e->seat.patience_ns > 0 ? irx__clock_boot_ns() + e->seat.patience_ns : 0;
+    irx__hub_submit(e->hub, e, op);
+}
+
+void irx__flow_publish(irx_election *e, const irx_op *op)
+{
+    e->seat.patience_ns = PUBLISH_TIMEOUTS * e->options.timeout_ns;
+    irx__hub_submit(e->hub, e, op);
+}
+
 void irx__flow_submit(irx_election *e, const irx_op *op)
 {
     irx__flow *flow = &e->flow;
@@ -121,7 +148,7 @@ void irx__flow_submit(irx_election *e, const irx_op *op)
     if (!overtakes && !irx__holds(e, NULL) && has_to_wait(e, now_ns)) {
         flow->op_id = op->id;
     } else {
-        irx__hub_submit(e->hub, e, op);
+        send_op(e, op);
     }
 }
 
@@ -137,6 +164,10 @@ void irx__flow_advance(irx_election *e)
 {
     irx__engine_note_answering(e->engine, is_answering(e));
     if (e->flow.op_id == 0) {
+        if (e->flow.queued_until_ns != 0) {
+            irx__engine_postpone(e->engine, e->last_op.id,
+                                 earlier(e->hub->answered_ns, e->flow.queued_until_ns));
+        }
         return;
     }
     const int64_t now_ns = irx__clock_boot_ns();
@@ -149,7 +180,7 @@ void irx__flow_advance(irx_election *e)
     e->flow.op_id = 0;
     irx__loop_poke(e->loop, e);
     if (op) {
-        irx__hub_submit(e->hub, e, op);
+        send_op(e, op);
     }
 }
 

@@ -8,12 +8,13 @@
 enum { IRX__CLOSE_LIMIT_MS = 50, IRX__RELEASE_LIMIT_MS = 1000 };
 
 typedef struct irx__flow {
-    uint64_t op_id;      /* of the operation that waits for its turn; 0: none */
-    bool op_leaves;      /* it is a LEAVE, which also waits for requests that have not been sent */
-    bool op_joins;       /* it changes the member table: see delays_join */
-    int64_t op_by_ns;    /* when it is sent at the latest */
-    int64_t requests_ns; /* until when the requests of an ending session get turns */
-    int64_t end_ns;      /* until when its operations wait for them */
+    uint64_t op_id;   /* of the operation that waits for its turn; 0: none */
+    bool op_leaves;   /* it is a LEAVE, which also waits for requests that have not been sent */
+    bool op_joins;    /* it changes the member table: see delays_join */
+    int64_t op_by_ns; /* when it is sent at the latest */
+    int64_t queued_until_ns; /* until when the one that was sent last may wait in the backend */
+    int64_t requests_ns;     /* until when the requests of an ending session get turns */
+    int64_t end_ns;          /* until when its operations wait for them */
 } irx__flow;
 
 /* All on the loop thread. */
@@ -31,6 +32,8 @@ bool irx__flow_has_backlog(irx_election *election);
 
 /* Sends an operation of the engine, now or in its turn. */
 void irx__flow_submit(irx_election *election, const irx_op *op);
+/* Sends a PUBLISH, which the backend may let wait for its turn. */
+void irx__flow_publish(irx_election *election, const irx_op *op);
 /* Before each step: sends the operation that waits if its turn has come, and tells the engine whether
  * the backend is answering. */
 void irx__flow_advance(irx_election *election);

@@ -217,7 +217,7 @@ static void take_publish(irx_election *e, irx__request *request)
     };
     IRX__QUEUE_APPEND(&e->outbox.open, request);
     atomic_fetch_add_explicit(&e->counters.operations, 1, memory_order_relaxed);
-    irx__hub_submit(e->hub, e, &op);
+    irx__flow_publish(e, &op);
 }
 
 static int code_of(const irx_result *result)

@@ -93,6 +93,7 @@ struct irx_medium {
     bool waited;         /* the last statement may have waited for a row */
     int64_t no_wait_until_ns; /* somebody keeps rows: renewals do not wait for them before that */
     uint64_t answers;         /* of the connection for commands, ever: it moves on */
+    int64_t told_ns;          /* when a seat last heard that the server had done what it asked */
     unsigned planned;         /* how far plan.c is */
     ev_timer soon;            /* fed, never started: runs once the loop's present round is over */
     ev_timer deadline;        /* of the task that expires first */

@@ -1,6 +1,6 @@
 /* Operations and messages as statements on the connection for commands: one is under way at a time,
  * the others wait in line. Decides when the next one leaves and when an answer is late; it must
- * never send an operation twice, but for a renewal of many that found its row locked and so did
+ * never send an operation twice, but for one of many that found its row locked and so did
  * nothing: that one is asked again by itself, and waits for the row. What the answers say is
  * result.c's. */
 #include "base/base64.h"
@@ -76,6 +76,9 @@ static unsigned statement_for(const irx_medium *medium)
     if (medium->asked_crowd && kind == IRX_OP_JOIN) {
         return IRX_PG_JOIN_MANY;
     }
+    if (kind == IRX_OP_PUBLISH && medium->asked_count > 1) {
+        return IRX_PG_PUBLISH_MANY;
+    }
     const bool waits = kind == IRX_OP_RENEW && medium->asked_count == 1 && irx__pg_may_wait(medium);
     return waits ? IRX_PG_RENEW_ONE : (unsigned)kind;
 }
@@ -130,17 +133,31 @@ static bool is_outpaced(const irx_medium *medium, const irx__pg_task *task)
     return task->since != medium->answers;
 }
 
+/* Its time limit counts from `from_ns`, as far as the seat's patience goes. */
+static int64_t postponed_ns(const irx__pg_task *task, int64_t from_ns)
+{
+    const int64_t at_ns = from_ns + task->limit_ns;
+    if (at_ns <= task->op.deadline_ns) {
+        return task->op.deadline_ns;
+    }
+    return at_ns < task->latest_ns ? at_ns : task->latest_ns;
+}
+
 /* When something that waits is told of. Outpaced it comes long before the engine, which would give
  * up a connection that works with all that waits for it: what does leave has more time than a
- * statement waits for a lock. An operation is given a heartbeat at least. */
+ * statement waits for a lock. An operation is given a heartbeat at least. The runtime postpones the
+ * engine's deadline in the same way, and no engine waits for a PUBLISH. */
 static int64_t waits_until_ns(const irx_medium *medium, const irx__pg_task *task)
 {
     if (task->is_send || !task->seat) {
         return IRX_NEVER;
     }
-    return is_outpaced(medium, task)
-               ? task->op.deadline_ns - medium->server.config.heartbeat_ns * 3 / 4
-               : task->op.deadline_ns + IRX__GRACE_NS;
+    if (!is_outpaced(medium, task)) {
+        return task->op.deadline_ns + IRX__GRACE_NS;
+    }
+    const int64_t deadline_ns =
+        task->op.kind == IRX_OP_PUBLISH ? task->latest_ns : postponed_ns(task, medium->told_ns);
+    return deadline_ns - medium->server.config.heartbeat_ns * 3 / 4;
 }
 
 static int64_t asked_until_ns(const irx__pg_task *task)
@@ -170,6 +187,17 @@ static void arm_deadline(irx_medium *medium)
     }
 }
 
+/* What leaves has its whole time limit for the answer. */
+static void start_limits(irx_medium *medium)
+{
+    const int64_t now_ns = irx__clock_boot_ns();
+    for (size_t i = 0; i < medium->asked_count; i++) {
+        irx__pg_task *task = medium->asked[i];
+        task->op.deadline_ns =
+            postponed_ns(task, task->op.kind == IRX_OP_PUBLISH ? now_ns : medium->told_ns);
+    }
+}
+
 void irx__pg_pump(irx_medium *medium)
 {
     irx__pg_connection *connection = irx__pg_command(medium);
@@ -185,6 +213,7 @@ void irx__pg_pump(irx_medium *medium)
         } else if (first->is_send) {
             ask_send(medium, first);
         } else {
+            start_limits(medium);
             ask_operations(medium);
         }
     }
@@ -280,6 +309,8 @@ void irx__pg_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     if (task) {
         task->op = *op;
         task->since = medium->answers;
+        task->limit_ns = op->deadline_ns - irx__clock_boot_ns();
+        task->latest_ns = op->deadline_ns + seat->patience_ns;
         irx__pg_append_task(medium, task);
         irx__pg_later(medium);
     }

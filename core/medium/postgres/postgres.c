@@ -229,6 +229,7 @@ const irx_medium_class irx__medium_postgres = {
     .needs_glances = true,
     .has_value = true,
     .writes_messages = true,
+    .has_queue = true,
     .forgets = true,
     .kernel = false,
     .has_quorum = false,

@@ -125,6 +125,13 @@ static void put_row_element(writer *to, size_t index, const irx__pg_question *qu
     free(row);
 }
 
+static void put_value_element(writer *to, size_t index, const irx_op *op)
+{
+    put(to, index == 0 ? "{\"" : ",\"");
+    irx__pg_text_put_hex(&to->text, op->data, op->length);
+    put(to, "\"");
+}
+
 typedef enum element {
     NAME,
     CHANNEL,
@@ -138,7 +145,8 @@ typedef enum element {
     HOLD,
     PROCESS,
     JOIN,
-    ROW
+    ROW,
+    VALUE
 } element;
 
 static void put_element_of(writer *to, size_t index, const irx__pg_question *question,
@@ -151,6 +159,7 @@ static void put_element_of(writer *to, size_t index, const irx__pg_question *que
     case CHANNEL: put_element(to, index, question->channel); return;
     case MEMBERS_VERSION: put_element(to, index, version_of(question)); return;
     case ROW: put_row_element(to, index, question); return;
+    case VALUE: put_value_element(to, index, question->op); return;
     case INCARNATION: irx__id_text(question->op->incarnation, text); break;
     case SESSION: irx__id_text(question->op->session, text); break;
     case PROCESS: irx__id_text(question->op->process, text); break;
@@ -296,6 +305,8 @@ int irx__pg_values_of(irx__pg_values *values, const irx__pg_question *questions,
     static const element read[] = {NAME, MEMBERS_VERSION, VALUE_TERM, VALUE_INDEX};
     static const element strike[] = {NAME, MEMBERS_VERSION, VALUE_TERM, VALUE_INDEX, CHANNEL};
     static const element renew[] = {NAME, INCARNATION, TERM, SESSION, BEAT, HOLD, PROCESS};
+    static const element publish[] = {NAME,    CHANNEL, INCARNATION, TERM,
+                                      SESSION, VALUE,   VALUE_TERM,  VALUE_INDEX};
     const irx_op_kind kind = questions->op->kind;
     writer to = {0};
 
@@ -307,6 +318,8 @@ int irx__pg_values_of(irx__pg_values *values, const irx__pg_question *questions,
         add_arrays(&to, questions, count, strike, sizeof strike / sizeof strike[0]);
     } else if (kind == IRX_OP_RENEW) {
         add_arrays(&to, questions, count, renew, sizeof renew / sizeof renew[0]);
+    } else if (kind == IRX_OP_PUBLISH && count > 1) {
+        add_arrays(&to, questions, count, publish, sizeof publish / sizeof publish[0]);
     } else if (count > 1 || kind == IRX_OP_LEAVE) {
         assert(kind == IRX_OP_JOIN || kind == IRX_OP_LEAVE);
         add_crowd(&to, questions, count, max_members);

@@ -23,6 +23,7 @@ void irx__pg_tell_sent(irx_medium *medium, const irx__pg_task *task, int code)
     const irx_sink *sink = &medium->server.config.sink;
     if (task->ticket != 0) {
         sink->sent(sink->owner, task->seat, task->ticket, code);
+        medium->told_ns = irx__clock_boot_ns();
     }
 }
 
@@ -45,7 +46,11 @@ static int tell_answer(irx_medium *medium, const irx__pg_task *task, irx__answer
                               "table %.120s: the members of \"%.128s\" cannot be read",
                               medium->texts.ledger, seat->name);
     }
-    return irx__answer_tell(medium, seat, &task->op, answer, why);
+    code = irx__answer_tell(medium, seat, &task->op, answer, why);
+    if (code == 0) {
+        medium->told_ns = irx__clock_boot_ns();
+    }
+    return code;
 }
 
 /* ---- answers --------------------------------------------------------------------------------- */
@@ -191,8 +196,8 @@ static size_t company_next(const irx_medium *medium, const irx__pg_outcome *outc
  * wait for their rows, each by itself. */
 static bool goes_again(const irx_medium *medium, irx__pg_task *task, size_t company)
 {
-    bool again =
-        company > 0 || (task->busy && (task->op.kind == IRX_OP_JOIN || irx__pg_may_wait(medium)));
+    const bool always_waits = task->op.kind == IRX_OP_JOIN || task->op.kind == IRX_OP_PUBLISH;
+    bool again = company > 0 || (task->busy && (always_waits || irx__pg_may_wait(medium)));
     if (again) {
         task->alone = task->alone || task->busy || !irx__pg_takes_many(task->op.kind);
         task->company = company;

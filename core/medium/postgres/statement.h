@@ -14,6 +14,7 @@ enum {
     IRX_PG_GONE,                   /* which of these processes are gone */
     IRX_PG_NAMES,                  /* of all elections */
     IRX_PG_JOIN_MANY,              /* JOIN of several members of one election */
+    IRX_PG_PUBLISH_MANY,           /* PUBLISH for several elections */
     IRX_PG_STATEMENTS
 };
 

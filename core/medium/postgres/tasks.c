@@ -1,7 +1,7 @@
 /* The line of operations and messages before the connection for commands, which carries one
- * statement at a time. Decides what goes first, and what goes together: READs, RENEWs, or STRIKEs,
- * of different seats that came while the last statement was under way leave in one, so that a
- * thousand elections cost few round trips. It must never let anything of a seat overtake something
+ * statement at a time. Decides what goes first, and what goes together: READs, RENEWs, STRIKEs, or
+ * PUBLISHes, of different seats that came while the last statement was under way leave in one, so that
+ * a thousand elections cost few round trips. It must never let anything of a seat overtake something
  * else of it, except that what keeps a lease alive passes the seat's publishes and messages. */
 #include "medium/postgres/tasks.h"
 
@@ -11,10 +11,13 @@
 #include <string.h>
 
 /* Most operations may bring a value and a member table each; how many go together is in
- * medium->readings_max, and renewals would wait behind the others' answer. Others than READ and
- * STRIKE are a statement each, and go together as one transaction: a commit on disk for each would
+ * medium->readings_max, and renewals would wait behind the others' answer. Kinds that have no
+ * statement for many go together as one transaction: a commit on disk for each would
  * take a thousand elections longer than an operation may last. */
 enum { RENEWALS_MAX = 1000, TOGETHER_MAX = 50 };
+
+/* Bytes of the values in one statement, which renewals have to wait for. */
+enum { VALUES_MAX = 256 << 10 };
 
 /* From so many seats at one election, their JOINs or LEAVEs share a statement, because each statement
  * rewrites the whole member table. Fewer save more by sharing a commit with other elections. */
@@ -60,7 +63,8 @@ static bool has_room(irx_medium *medium)
 
 bool irx__pg_takes_many(irx_op_kind kind)
 {
-    return kind == IRX_OP_READ || kind == IRX_OP_RENEW || kind == IRX_OP_STRIKE;
+    return kind == IRX_OP_READ || kind == IRX_OP_RENEW || kind == IRX_OP_STRIKE ||
+           kind == IRX_OP_PUBLISH;
 }
 
 /* How many operations of its kind may leave in one transaction. */
@@ -73,7 +77,7 @@ static size_t most_of_kind(const irx_medium *medium, irx_op_kind kind)
     if (irx__pg_takes_many(kind)) {
         return medium->readings_max;
     }
-    if (kind == IRX_OP_PUBLISH || !irx__pg_is_prepared(connection, (unsigned)kind)) {
+    if (!irx__pg_is_prepared(connection, (unsigned)kind)) {
         return 1;
     }
     return medium->readings_max < TOGETHER_MAX ? medium->readings_max : TOGETHER_MAX;
@@ -123,6 +127,7 @@ static bool is_applications(const irx__pg_task *task)
 static void gather_others(irx_medium *medium, const irx__pg_task *first, size_t most,
                           bool overtakes)
 {
+    size_t bytes = first->op.length;
     irx__pg_seat_of(first->seat)->waits = true;
     for (irx__pg_task *task = medium->waiting.first, *next; task && medium->asked_count < most;
          task = next) {
@@ -132,9 +137,11 @@ static void gather_others(irx_medium *medium, const irx__pg_task *first, size_t 
             continue;
         }
         irx__pg_seat *mine = irx__pg_seat_of(task->seat);
-        bool taken = !mine->waits && goes_with(task, first);
+        bool taken =
+            !mine->waits && goes_with(task, first) && bytes + task->op.length <= VALUES_MAX;
         mine->waits = mine->waits || !overtakes || !is_applications(task);
         if (taken) {
+            bytes += task->op.length;
             medium->asked[medium->asked_count++] = take_out(medium, task);
         }
     }
@@ -148,7 +155,7 @@ static bool is_renewal(const irx__pg_task *task)
 
 static bool never_waits(const irx__pg_task *task)
 {
-    return !task->is_send && !task->alone && irx__pg_takes_many(task->op.kind);
+    return !is_applications(task) && !task->alone && irx__pg_takes_many(task->op.kind);
 }
 
 /* The first of this kind before which only publishes and messages of its seat wait, or null. */

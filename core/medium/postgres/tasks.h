@@ -12,9 +12,11 @@ struct irx__pg_task {
     bool is_send;
     /* an operation */
     irx_op op;
-    uint64_t since; /* medium->answers when it joined the line */
-    bool busy;      /* its row was locked: until all rows of that answer have been taken */
-    bool alone;     /* its row was locked, or one was that it went with: it is asked by itself */
+    uint64_t since;    /* medium->answers when it joined the line */
+    int64_t limit_ns;  /* the time that it had for its answer then */
+    int64_t latest_ns; /* waiting for its turn moves its deadline no further than this */
+    bool busy;         /* its row was locked: until all rows of that answer have been taken */
+    bool alone;        /* its row was locked, or one was that it went with: it is asked by itself */
     /* At most so many tasks like it leave with it, since one of them was refused; 0: any number. */
     size_t company;
     bool expired; /* its deadline passed while it was under way, and that was told */

@@ -18,6 +18,7 @@ PACKAGES = (
     "safe-redis-leader",
 )
 RELEASE = ("bench/build-release",)
+ADDON = ("bench/build-addon", "532043b")
 VALGRIND = ("scripts/bootstrap.sh", "valgrind")
 
 
@@ -44,6 +45,8 @@ HEADLINE = (
     (Section("elections", "harness.load:thousand", 180),),
     (Section("release-cost", "harness.release_cost:run", 240, (RELEASE,)),),
     (Section("partitions", "harness.partitions:run", 300),),
+    (Section("partitions-cost", "harness.partitions_cost:run", 300, (ADDON,)),),
+    (Section("checkpoints", "harness.checkpoints:run", 120),),
     (Section("crowd", "harness.crowd:run", 240),),
     (Section("postgres-fleet", "harness.postgres_fleet:run", 180),),
     (Section("etcd-fleet", "harness.etcd_fleet:run", 180),),

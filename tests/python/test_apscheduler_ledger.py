@@ -374,7 +374,7 @@ def test_a_backend_without_a_ledger(member, name, shared, tmp_path_factory, requ
         one.scheduler.add_job(nothing, id="report", **EVERY_STEP)
     first.runs(2)
     if not shared:
-        # Whoever leads when it comes to a run time runs it, so the standby must have passed them all.
+        # Whoever leads at a run time runs it, so the standby must have passed them all.
         first.scheduler.remove_job("report")
         for _ in range(2):  # a look moves the job on before it decides about the run
             end = soon(1)

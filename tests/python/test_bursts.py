@@ -17,8 +17,8 @@ COUNT, PADDING = 1000, "x" * 5000
 def far_away(elsewhere):
     """Gives the URL of a store that is 5 ms away, and takes a piece of so many bytes in that time.
 
-    The relay has its own loop. The test's loop stands still while it raises a thousand refusals, and
-    the requests under way would time out meanwhile.
+    The relay has its own loop. The test's loop stands still while it raises a thousand refusals,
+    and the requests under way would time out meanwhile.
     """
     servers = []
 

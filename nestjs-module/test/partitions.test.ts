@@ -121,6 +121,27 @@ describe('a group of partitions', () => {
     assert.deepEqual(failures, [{ handler, count: failures[0].count, error: 'bad event' }]);
   });
 
+  it('leaves the partitions to the instance that can work on them', async () => {
+    let calls = 0;
+    @Injectable()
+    class Broken {
+      @WhileOwner('imports', { restartDelay: 1, maxRestartDelay: 50 })
+      consume() {
+        return Promise.reject(new Error(`call ${++calls}`));
+      }
+    }
+    // A failing partition is offered to others after two timeouts.
+    const root = { name: 'root', namespace: uniqueName(), heartbeat: 100, timeout: 1500 };
+    const imports = () => [LeaderElectionModule.forPartitions({ name: 'imports', partitions: 4 })];
+    await bootWith(root, { imports: imports(), providers: [Broken] });
+    await until('it fails', () => calls > 0);
+    const idle = await bootWith(root, { imports: imports(), providers: [LeaderHealthIndicator] });
+    await idle.get(LeaderHealthIndicator).check('it', { election: 'imports' });
+    const healthy = await bootWith(root, { imports: imports(), providers: [Importer] });
+    const importer = healthy.get(Importer);
+    await until('the healthy instance runs all', () => importer.running.size === 4);
+  });
+
   it('starts the method of a lazy module in the partitions that are owned already', async () => {
     @Module({ providers: [Importer] })
     class Late {}

@@ -84,7 +84,7 @@ describe('lead() under preemption', { concurrency: true }, () => {
     'polls isLeader()': (election) => until(() => !election.isLeader(), 'it drains'),
   };
   const preempted = async (t, work, options) => {
-    const at = place({ timeout: 600 });
+    const at = place();
     const fallback = await leading(t, at);
     const led = fallback.lead((leadership) => work(fallback, leadership), options);
     const preferred = await started(t, { ...at, priority: 10, preempt: true });

@@ -149,3 +149,25 @@ def test_frozen_members_with_another_list_block_nobody_and_stop_on_return(
     assert group.said("before", "refused")["code"] == "MISMATCH"
     assert not group.lines("begin", "before", since=thawed)
     group.expect(after=2)
+
+
+if ALL:
+
+    def test_with_newest_a_deploy_moves_each_partition_once(stack, tmp_path, own_redis):
+        group = Importers(stack, tmp_path, own_redis.url, 12)
+        members = list("abc")
+        for label in members:
+            group.add(label, successor="newest")
+        group.expect(**dict.fromkeys(members, 4))
+        time.sleep(21 * PACE["timeout"])  # until then, joiners are taken for the group's start
+        since = time.monotonic()
+        for label in "abc":
+            group.add(f"{label}2", successor="newest")
+            group.said(f"{label}2", "started")
+            time.sleep(PACE["timeout"])
+            group.signal(signal.SIGTERM, label)
+            members[members.index(label)] = f"{label}2"
+            group.expect(**dict.fromkeys(members, 4))
+        assert sorted(line["partition"] for line in group.lines("begin", since=since)) == [
+            *range(12)
+        ]

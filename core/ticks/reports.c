@@ -77,6 +77,23 @@ void irx__report_before_write(irx__ticks *ticks, const irx__call *call,
     }
 }
 
+/* The record names only the last skipped tick. The process of the command that wrote it knew of no
+ * earlier one, so it has neither counted nor reported this tick. */
+static void report_covered_by_skip(irx__ticks *ticks, const irx__call *call,
+                                   const irx__tick_record *record)
+{
+    const int64_t tick = call->once.tick;
+    if (tick > record->tick) {
+        irx_error error;
+        describe(&error, IRX_ESKIPPED, call->job->name, tick,
+                 "was skipped, together with a later tick, because the job was still running");
+        ticks->port.report(ticks->port.owner, &error);
+    } else if (irx__steps_pass_over(record, tick)) {
+        report(ticks, call->job, tick,
+               "was not run: it was skipped, or a later tick was started first");
+    }
+}
+
 /* Where the schedule is known, the leader has reported the gap already, unless it had no record to
  * measure it from. */
 void irx__report_overtaken(irx__ticks *ticks, const irx__call *call, const irx__tick_record *record)
@@ -87,6 +104,8 @@ void irx__report_overtaken(irx__ticks *ticks, const irx__call *call, const irx__
         once->tick > record->skipped && irx__steps_pass_over(record, once->tick) &&
         IRX__RULE(TICK_OVERTAKEN)) {
         report(ticks, call->job, once->tick, "was missed: a later tick was started first");
+    } else if (ticks->facts.asks_once && once->window == 0 && once->tick < record->skipped) {
+        report_covered_by_skip(ticks, call, record);
     }
 }
 

@@ -165,6 +165,26 @@ def test_a_tick_that_is_due_during_a_run_is_skipped_or_waits(anywhere, tmp_path)
     assert (tmp_path / "ran").read_text() == "1\n1 ended\n3\n"
 
 
+def test_a_tick_that_a_later_skip_covers_is_reported_by_its_own_process(place, tmp_path):
+    def line(tick, script):
+        return [*QUICK, "--tick", str(tick), "--overlap", "skip", "sh", "-c", script]
+
+    def said(tick):
+        asked = place.ask("run", *line(tick, "echo ran"))
+        assert (asked.returncode, asked.stdout) == (0, "")
+        return asked.stderr
+
+    assert place.ask("run", *line(1, "true")).returncode == 0
+    with place.running(*line(3, "touch began; until [ -e go ]; do sleep 0.01; done")) as run:
+        eventually((tmp_path / "began").exists)
+        assert said(5) == ""
+        assert "tick 4 was skipped, together with a later tick" in said(4)
+        assert "tick 2 was not run: it was skipped, or a later tick was started first" in said(2)
+        assert [said(tick) for tick in (1, 3, 5)] == [""] * 3
+        (tmp_path / "go").touch()
+        assert run.wait(LIMIT) == 0
+
+
 def test_a_killed_run_does_not_make_the_next_tick_skip(anywhere, tmp_path):
     with anywhere.running(*QUICK, "--tick", "1", "--overlap", "skip", "sh", "-c", FOREVER) as host:
         pid_in(tmp_path / "pid")

@@ -75,6 +75,7 @@ def test_a_skip_is_explained_by_a_run_that_lasted_until_its_tick():
         ("", {"job00": (C[1], 2)}, False, []),
         ("", {"job00": (B[1], 1)}, True, [B]),
         ("", {"job00": (C[1], 1)}, True, []),
+        (line(2, SKIPPED), {"job00": (C[1], 1)}, True, [B, C]),
     ],
 )
 def test_a_skip_needs_a_run_and_a_warning_or_the_ledger(log, ledger, is_running, skipped):

@@ -109,13 +109,14 @@ def judge_skips(
     """Takes the ticks that were skipped on purpose out of the unreported ones.
 
     Each needs a run in progress, and either a warning since the job's previous start or a ledger
-    that has counted all of the job's skips. `ledger` has each job's last skipped tick and count.
+    that has counted all skips that no warning names. `ledger` has each job's last skipped tick and
+    count.
     """
     for job in {job for job, _ in verdict.unreported}:
         started = {tick for name, tick in starts if name == job}
         warned = {each.first for each in reports if each.is_skip and each.job == job}
         last, count = ledger.get(job, (0, 0))
-        gaps = set(range(min(started, default=last), last + 1, PERIOD_MS)) - started
+        gaps = set(range(min(started, default=last), last + 1, PERIOD_MS)) - started - warned
         gaps = {tick for tick in gaps if not any(each.covers((job, tick)) for each in reports)}
         for tick in [tick for name, tick in verdict.unreported if name == job]:
             before = max((each for each in started if each <= tick), default=tick)

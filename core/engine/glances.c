@@ -21,8 +21,8 @@ void irx__engine_enable_glances(irx_engine *e)
 /* Under `quorum` the store pushes every renewal. */
 static bool is_concerned(const irx_engine *e)
 {
-    return e->has_glances && !irx__quorum(e) && irx__stands_by(e) && e->rank == 0 &&
-           irx__held_by_other(e) && IRX__RULE(GLANCES);
+    return e->has_glances && !e->watches_neighbour && !irx__quorum(e) && irx__stands_by(e) &&
+           e->rank == 0 && irx__held_by_other(e) && IRX__RULE(GLANCES);
 }
 
 /* No slot of a whole heartbeat showed a renewal. More reads would only burden a store that may be

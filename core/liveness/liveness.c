@@ -127,8 +127,10 @@ void irx__liveness_hear_own(irx__liveness *l, const irx_message *sign, int64_t n
 {
     const int64_t sent_ns = sign->beat < (uint64_t)now_ns ? (int64_t)sign->beat : now_ns;
     l->confirmed_ns = later(l->confirmed_ns, sent_ns);
-    if (now_ns - sent_ns > sign->hold_ns / 3) {
+    if (now_ns - sent_ns > sign->hold_ns) {
         irx__liveness_disturb(l, now_ns);
+    } else if (now_ns - sent_ns > sign->hold_ns / 3) {
+        l->late_ns = now_ns;
     }
 }
 
@@ -148,7 +150,8 @@ static bool owes_signs(const irx__liveness_view *view, const irx_member *row)
            (!view->broadcasts || view->broadcasts(view->argument, row->session));
 }
 
-/* After an outage the others may take a timeout to reconnect. */
+/* After an outage the others may take a timeout to reconnect. A slow store earns them one timeout more,
+ * and no fresh start, because it may be slow for ever. */
 static int64_t silent_at(irx__liveness *l, const irx__liveness_view *view, const irx_member *row)
 {
     irx__contact *contact = contact_of(l, irx_presence_digest(row->process), view->now_ns);
@@ -161,7 +164,9 @@ static int64_t silent_at(irx__liveness *l, const irx__liveness_view *view, const
     contact->checked_ns = view->now_ns;
     const int64_t timeout_ns = later(contact->timeout_ns, irx__liveness_timeout(view));
     const int64_t limit_ns = view->broadcasts ? timeout_ns : timeout_ns / 4 * 9;
-    return later(contact->heard_ns, l->disturbed_ns == 0 ? 0 : l->disturbed_ns + timeout_ns) +
+    const bool is_slow = l->late_ns != 0 && l->late_ns > contact->heard_ns - timeout_ns;
+    return later(contact->heard_ns + (is_slow ? timeout_ns : 0),
+                 l->disturbed_ns == 0 ? 0 : l->disturbed_ns + timeout_ns) +
            limit_ns;
 }
 

@@ -23,6 +23,7 @@ typedef struct irx__liveness {
     size_t room;
     int64_t swept_ns;
     int64_t disturbed_ns; /* when this process last had trouble with the store; 0: never */
+    int64_t late_ns;      /* when a sign of its own last came back late; 0: never */
     int64_t probed_ns;    /* when it last sent a sign to itself */
     int64_t confirmed_ns; /* when the newest of those that came back was sent */
 } irx__liveness;

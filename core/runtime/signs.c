@@ -99,7 +99,8 @@ void irx__signs_answered(irx_election *e)
             e->signs.checked_ns = view.now_ns;
             check(e, &view);
         }
-    } else if (irx__session_gives_signs(e->holder) && !irx_id_none(e->holder_process) &&
+    } else if (!atomic_load(&e->grouping) && /* whose members broadcast theirs */
+               irx__session_gives_signs(e->holder) && !irx_id_none(e->holder_process) &&
                !irx_id_equal(e->holder_process, view.process) &&
                irx__liveness_sign_is_due(&e->hub->liveness, &view, e->holder_process)) {
         send_sign(e, &view, e->holder, e->holder_process);
@@ -111,6 +112,10 @@ int64_t irx__signs_in_group(irx_election *e)
     irx__liveness_view view = view_of(e);
     view.broadcasts = irx__group_has_member;
     view.argument = &atomic_load(&e->grouping)->group;
+    if (e->class->has_queue && view.heartbeat_ns < view.timeout_ns / 3) {
+        view.heartbeat_ns =
+            view.timeout_ns / 3; /* each sign takes a round trip from other requests */
+    }
     if (!takes_part(e, &view) || view.row_count < 2) {
         return IRX_NEVER;
     }

@@ -69,7 +69,10 @@ def group(request, stack, tmp_path):
     store, reach = PLACES[request.param]
     server = request.getfixturevalue(f"own_{store}")
     with contextlib.ExitStack() as members:
-        yield Importers(members, tmp_path, reach(stack, server), 12)
+        group = Importers(members, tmp_path, reach(stack, server), 12)
+        if request.param == "far PostgreSQL":
+            group.pace = {}  # the defaults: a shorter heartbeat would fill its one connection
+        yield group
 
 
 def test_members_that_stay_frozen_lose_their_partitions_and_get_a_share_on_return(group):

@@ -15,14 +15,15 @@ LIMIT = 60  # seconds: only a hang takes this long
 
 class Importers:
     def __init__(self, stack, directory, url, partitions):
-        self.url, self.count = url, partitions
+        self.url, self.count, self.pace = url, partitions, PACE
         self._stack, self._directory = stack, directory
         self._journal = directory / "journal"
         self._journal.touch()
         self._processes = {}
 
     def add(self, label, quirk="", environment=None, **more):
-        options = {"label": label, "url": self.url, "partitions": self.count, **PACE, **more}
+        options = {"label": label, "url": self.url, "partitions": self.count}
+        options |= self.pace | more
         command = [sys.executable, PROGRAM, json.dumps(options), self._journal, quirk]
         with (self._directory / f"{label}.log").open("w") as log:
             process = subprocess.Popen(command, stdin=subprocess.PIPE, stderr=log, env=environment)

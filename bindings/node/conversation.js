@@ -102,7 +102,7 @@ class Conversation {
         const term = leadership?.term ?? 0;
         if (!leadership || leadership.check()) return this.#handle.publish(bytes, term);
         noteAwareness();
-        const message = `cannot publish: this work's leadership of term ${term} is over`;
+        const message = `cannot publish: this work was aborted, or its leadership of term ${term} is over`;
         throw new InterrexError(message, 'NOT_LEADER');
       },
       ({ version }) => {

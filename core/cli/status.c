@@ -88,6 +88,11 @@ static void print_group(const view *v)
             printf("owns %zu", irx__set_size(&owner->card.leads, o->count));
             print_set(o, &owner->card.leads);
         }
+        if (irx__set_size(&owner->card.declines, o->count) > 0) {
+            printf("%s\tfailed at %zu", owner->member->label,
+                   irx__set_size(&owner->card.declines, o->count));
+            print_set(o, &owner->card.declines);
+        }
     }
     if (irx_id_none(v->status.leader.session)) {
         puts("no eligible member was seen alive: this is the last stored state");

@@ -352,6 +352,9 @@ void irx_election_note_working(irx_election *e, size_t partition, bool is_workin
     if (partition == IRX_GROUP) {
         g->lacks_handler = !is_working;
     } else if (partition < g->list.count) {
+        /* The partition's own counter disappears when it moves, mostly before the next scrape. */
+        const bool begins_to_fail = !is_working && !irx__set_has(&g->failing, partition);
+        atomic_fetch_add_explicit(&e->counters.work_failures, begins_to_fail, memory_order_relaxed);
         irx__set_put(&g->failing, partition, !is_working);
     }
     pthread_mutex_unlock(&e->lock);

@@ -166,6 +166,9 @@ void irx__ownership_print(FILE *to, const irx__ownership *o, size_t owners_max)
         fprintf(to, ",\"weight\":%" PRIu32 ",\"down\":%s", owner->card.weight,
                 owner->is_down ? "true" : "false");
         print_set(to, o, "owned", &owner->card.leads);
+        if (irx__set_size(&owner->card.declines, o->count) > 0) {
+            print_set(to, o, "failed", &owner->card.declines);
+        }
         fputc('}', to);
     }
     fputs("]}", to);

@@ -64,6 +64,7 @@ static void an_observer_sees_ranges_reports_and_other_lists(void **state)
 
     set_meta(b, CARD(10, 1, "80ff", "\"declines\":\"0001\""));
     await_state(observer, "\"withoutWorkCount\":1,\"withoutWork\":[\"8\"]");
+    await_state(observer, "\"failedCount\":1,\"failed\":[\"8\"]}");
     set_meta(b, CARD(10, 1, "80ff", "\"idle\":true"));
     await_state(observer, "\"withoutWorkCount\":3,\"withoutWork\":[\"7-9\"]");
 

@@ -51,7 +51,7 @@ class Recipe:
     jobs: int = 10
     skew_s: float = 2.5
     skips: bool = False  # the ticks that fall due during a run
-    drops: bool = False  # by its page, it can lose ticks while several wait for a leader
+    drops: bool = False  # by its page, the ticks that fall due while an earlier one waits
     lossless: Sequence[Callable[..., None]] = ()  # further faults, which may cost it no tick
 
 
@@ -279,7 +279,6 @@ LONG_RECIPES = [
         _with(crontab, option="--overlap skip"),
         **_SKIPS | _CRONTAB | {"jobs": 2},
         lossless=[stays_frozen, two_at_once, distant_store],
-        drops=True,  # each tick waits in a process of its own, and any of them may be elected
     ),
 ]
 NAIVE = Recipe("naive isLeader()", _with(once_node, naive=True))

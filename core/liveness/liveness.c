@@ -123,6 +123,14 @@ void irx__liveness_hear(irx__liveness *l, const irx_message *sign, int64_t now_n
     }
 }
 
+void irx__liveness_allow(irx__liveness *l, irx_id process, int64_t timeout_ns, int64_t now_ns)
+{
+    irx__contact *contact = contact_of(l, irx_presence_digest(process), now_ns);
+    if (contact) {
+        contact->timeout_ns = later(contact->timeout_ns, timeout_ns);
+    }
+}
+
 void irx__liveness_hear_own(irx__liveness *l, const irx_message *sign, int64_t now_ns)
 {
     const int64_t sent_ns = sign->beat < (uint64_t)now_ns ? (int64_t)sign->beat : now_ns;

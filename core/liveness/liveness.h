@@ -61,6 +61,9 @@ int64_t irx__liveness_timeout(const irx__liveness_view *view);
 
 /* A sign has come from another process. */
 void irx__liveness_hear(irx__liveness *liveness, const irx_message *sign, int64_t now_ns);
+/* That process has a longer timeout than this one, and may not have been heard yet. */
+void irx__liveness_allow(irx__liveness *liveness, irx_id process, int64_t timeout_ns,
+                         int64_t now_ns);
 /* A sign has come back to its sender. */
 void irx__liveness_hear_own(irx__liveness *liveness, const irx_message *sign, int64_t now_ns);
 /* A connection was lost, or is back. */

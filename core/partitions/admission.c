@@ -12,9 +12,11 @@ enum { RECONNECT = 2, EVICTION = 3, EVICTION_BY_CARD = 5 };
 typedef struct rivals {
     size_t count;
     size_t at_work;     /* of those that give signs of life */
+    size_t pending;     /* the others of those */
     size_t ahead;       /* of those: at work, or waiting since before all members of this list */
     size_t old;         /* candidates of earlier releases, which are never evicted for silence */
     size_t old_standby; /* such members that cannot lead, and so cannot show that they live */
+    int64_t timeout_ns; /* the longest that one has */
     bool lack_presence;
     bool include_holder; /* an old one, or one that is ahead */
 } rivals;
@@ -35,7 +37,10 @@ static rivals count_rivals(const irx__group *g, irx_id holder)
         const bool is_ahead = !peer->is_old && (!peer->card.is_pending || !has_precedence);
         found.count++;
         found.at_work += !peer->is_old && !peer->card.is_pending;
+        found.pending += !peer->is_old && peer->card.is_pending;
         found.ahead += is_ahead;
+        const int64_t timeout_ns = peer->card.timeout_ms * INT64_C(1000000);
+        found.timeout_ns = timeout_ns > found.timeout_ns ? timeout_ns : found.timeout_ns;
         found.old += peer->is_old && peer->is_candidate;
         found.old_standby += peer->is_old && !peer->is_candidate;
         found.include_holder |= irx_id_equal(peer->session, holder) && (peer->is_old || is_ahead);
@@ -43,7 +48,8 @@ static rivals count_rivals(const irx__group *g, irx_id holder)
     return found;
 }
 
-/* Another list may have started while this member was frozen or cut off. */
+/* Another list may have started while this member was frozen or cut off. A rival that looks pending may
+ * have admitted itself a moment before this member's row was back. */
 static void check_return(irx__group *g, const irx__group_facts *facts, const rivals *found,
                          bool is_listed)
 {
@@ -57,7 +63,7 @@ static void check_return(irx__group *g, const irx__group_facts *facts, const riv
     if ((found->at_work > 0 || found->include_holder) && IRX__RULE(SHARE_RETURNS)) {
         g->is_admitted = false;
         *a = (irx__admission){0};
-    } else if (facts->read_ns > a->away_ns) {
+    } else if (facts->read_ns > a->away_ns && found->pending == 0) {
         a->away_ns = 0;
     }
 }
@@ -87,7 +93,9 @@ static void wait_for_rivals(irx__group *g, const irx__group_facts *facts, const 
         a->not_before_ns = facts->now_ns + RECONNECT * facts->timeout_ns;
     }
     const int64_t limit = found->lack_presence ? EVICTION_BY_CARD : EVICTION;
-    const bool has_waited = facts->read_ns - a->rivalled_ns >= limit * facts->timeout_ns;
+    const int64_t timeout_ns =
+        found->timeout_ns > facts->timeout_ns ? found->timeout_ns : facts->timeout_ns;
+    const bool has_waited = facts->read_ns - a->rivalled_ns >= limit * timeout_ns;
     g->is_mismatched = (found->include_holder && facts->is_holder_alive) ||
                        (has_waited && found->ahead + found->old_standby > 0);
     g->is_admitted = found->count == found->old && are_frozen(g, facts) && !g->is_mismatched;

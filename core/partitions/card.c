@@ -1,8 +1,8 @@
 /* {"partitions":6,"list":"<16 digits>","weight":1,"life":0,"claims":"38","leads":"18",
- *  "down":[["<16 digits>",0]],"declines":"08","busy":true,"names":["eu",…]}
+ *  "down":[["<16 digits>",0]],"declines":"08","timeout":1500,"busy":true,"names":["eu",…]}
  *
  * A set is in hexadecimal bytes, with partition 0 in the lowest bit of the first, and without trailing
- * zeros. `declines` and the flags are left out if empty or false, and release 532043b ignores them. */
+ * zeros. `declines` and the flags are left out if empty or false. Release 532043b ignores them and `timeout`. */
 #include "partitions/card.h"
 
 #include "base/digits.h"
@@ -85,6 +85,9 @@ size_t irx__card_print(const irx__card *card, const irx__partition_list *list,
     if (irx__set_next(&card->declines, 0, card->count) < card->count) {
         add_set(&to, "declines", &card->declines);
     }
+    if (card->timeout_ms > 0) {
+        add(&to, ",\"timeout\":%" PRIu32, card->timeout_ms);
+    }
     add_flag(&to, "pending", card->is_pending);
     add_flag(&to, "busy", card->is_busy);
     add_flag(&to, "idle", card->is_idle);
@@ -159,6 +162,9 @@ bool irx__card_read(const char *text, size_t length, irx__card *card)
         read_down(yyjson_obj_get(root, "down"), card) &&
         (!yyjson_obj_get(root, "declines") ||
          read_set(yyjson_obj_get(root, "declines"), &card->declines));
+    if (!read_number(yyjson_obj_get(root, "timeout"), UINT32_MAX, &card->timeout_ms)) {
+        card->timeout_ms = 0;
+    }
     card->is_pending = yyjson_is_true(yyjson_obj_get(root, "pending"));
     card->is_busy = yyjson_is_true(yyjson_obj_get(root, "busy"));
     card->is_idle = yyjson_is_true(yyjson_obj_get(root, "idle"));

@@ -19,6 +19,7 @@ typedef struct irx__card {
     uint64_t digest;
     uint32_t weight;
     uint32_t life;
+    uint32_t timeout_ms; /* 0: unknown */
     irx__set claims;
     irx__set leads;
     irx__set declines; /* partitions whose work keeps failing here */

@@ -7,6 +7,9 @@
 /* In timeouts. A short outage of something that all members use should move nothing. */
 enum { PATIENCE = 2, FIRST_RETRY = 80, DOUBLINGS_MAX = 5 };
 
+/* A supervisor counts a handler as working once it has lasted 5 s, even if it then fails again. */
+#define PATIENCE_MAX_NS (3 * INT64_C(1000000000))
+
 static int64_t retry_interval(const irx__failures *f, int64_t timeout_ns)
 {
     return (FIRST_RETRY * timeout_ns) << (f->retries < DOUBLINGS_MAX ? f->retries : DOUBLINGS_MAX);
@@ -19,7 +22,9 @@ void irx__group_note_failures(irx__group *g, const irx__group_facts *facts)
     irx__set declines = g->card.declines;
     const bool had_none = irx__set_equals(&declines, &NONE);
     const bool is_retry = !had_none && facts->now_ns >= f->retry_at_ns && IRX__RULE(SHARE_RETRIED);
-    const bool is_round_over = facts->now_ns - f->suspected_ns >= PATIENCE * facts->timeout_ns;
+    const int64_t waited_ns = facts->now_ns - f->suspected_ns;
+    const bool is_round_over =
+        waited_ns >= PATIENCE * facts->timeout_ns || waited_ns >= PATIENCE_MAX_NS;
     bool has_suspects = false;
     for (size_t i = 0; i < sizeof declines.bytes; i++) {
         const unsigned failing = facts->failing->bytes[i];

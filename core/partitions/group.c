@@ -86,8 +86,10 @@ static void note_beats(irx__group *g, const irx__group_facts *facts)
     for (size_t i = 0; i < g->peer_count; i++) {
         irx__peer *peer = &g->peers[i];
         peer->beat_ns = can_tell && peer->beat_ns != 0 ? peer->beat_ns : facts->now_ns;
+        const int64_t its_ns = peer->card.timeout_ms * INT64_C(1000000);
+        const int64_t timeout_ns = its_ns > facts->timeout_ns ? its_ns : facts->timeout_ns;
         peer->is_silent = peer->has_card && !peer->is_old &&
-                          facts->read_ns - peer->beat_ns > CARD_SILENCE * facts->timeout_ns;
+                          facts->read_ns - peer->beat_ns > CARD_SILENCE * timeout_ns;
     }
 }
 

@@ -34,7 +34,9 @@ static void read_peer(const irx__group *g, const irx_member *row, const char *me
     peer->is_old = !irx__session_gives_signs(row->session);
     peer->is_present = !irx_id_none(row->process);
     if (!peer->agrees) {
-        peer->card = (irx__card){.life = peer->card.life, .is_pending = peer->card.is_pending};
+        peer->card = (irx__card){.life = peer->card.life,
+                                 .timeout_ms = peer->card.timeout_ms,
+                                 .is_pending = peer->card.is_pending};
     }
     const irx__peer *before = irx__group_find(g, row->session);
     peer->beat_ns = before && before->card.life == peer->card.life ? before->beat_ns : 0;

@@ -207,6 +207,7 @@ void irx__grouping_start(irx_election *e)
     e->standing.preference.is_newest_first = false;
     g->has_joined = g->was_cut_off = false;
     g->has_new_rows = true;
+    g->group.card.timeout_ms = (uint32_t)(e->options.timeout_ns / 1000000);
     g->group.card.weight = e->options.candidate && e->standing.is_eligible ? g->weight : 0;
     atomic_store(&e->sees_life, false);
     write_card(g);

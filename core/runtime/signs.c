@@ -2,7 +2,6 @@
  * messages of the application, so no counter or event shows them. */
 #include "runtime/signs.h"
 
-#include "base/utf8.h"
 #include "engine/eviction.h"
 #include "engine/member.h"
 #include "engine/session.h"
@@ -10,8 +9,6 @@
 #include "runtime/drive.h"
 #include "runtime/election.h"
 #include "runtime/grouping.h"
-
-#include <stdio.h>
 
 static irx__liveness_view view_of(const irx_election *e)
 {
@@ -49,16 +46,6 @@ static void send_sign(irx_election *e, const irx__liveness_view *view, irx_id to
                                                                  process, 0, bytes, length);
 }
 
-static void evict(irx_election *e, irx_id session)
-{
-    const irx_member *row = irx__member_find(e->seat.members, e->seat.member_count, session);
-    char line[IRX_TRACE_MAX];
-    snprintf(line, sizeof line, "no sign of life from %.128s", row->label);
-    irx__make_printable(line);
-    irx__recorder_add(&e->recorder, irx__clock_wall_ns(), line);
-    irx__engine_evict(e->engine, session);
-}
-
 static bool is_next_round_due(const irx_election *e, const irx__liveness_view *view,
                               int64_t last_ns)
 {
@@ -80,7 +67,7 @@ static int64_t check(irx_election *e, const irx__liveness_view *view)
         e->signs.rows_after = is_full ? view->row_count - verdict.silent_count : 0;
         e->signs.evicted_ns = view->now_ns;
         for (size_t i = 0; i < verdict.silent_count; i++) {
-            evict(e, verdict.silent[i]);
+            irx__engine_evict(e->engine, verdict.silent[i]);
         }
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
     }
@@ -111,13 +98,24 @@ int64_t irx__signs_in_group(irx_election *e)
 {
     irx__liveness_view view = view_of(e);
     view.broadcasts = irx__group_has_member;
-    view.argument = &atomic_load(&e->grouping)->group;
+    const irx__group *group = &atomic_load(&e->grouping)->group;
+    view.argument = group;
     if (e->class->has_queue && view.heartbeat_ns < view.timeout_ns / 3) {
         view.heartbeat_ns =
             view.timeout_ns / 3; /* each sign takes a round trip from other requests */
     }
     if (!takes_part(e, &view) || view.row_count < 2) {
         return IRX_NEVER;
+    }
+    for (size_t i = 0; i < group->peer_count; i++) {
+        const int64_t timeout_ns = group->peers[i].card.timeout_ms * INT64_C(1000000);
+        const irx_member *row =
+            timeout_ns > view.timeout_ns
+                ? irx__member_find(view.rows, view.row_count, group->peers[i].session)
+                : NULL;
+        if (row) {
+            irx__liveness_allow(&e->hub->liveness, row->process, timeout_ns, view.now_ns);
+        }
     }
     const int64_t period_ns = irx__liveness_period(&view);
     if (view.now_ns - e->signs.broadcast_ns >= period_ns) {

@@ -136,6 +136,7 @@ describe('the status page', () => {
     await one.start();
     await until(() => one.owned().length === 3, 'the first member owns all');
     await two.start();
+    await until(() => two.owned().length === 1, 'the second member owns its share');
     const server = createServer(statusPage(await started(t, { ...place, hidden: true })));
     await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
     t.after(() => server.close().closeAllConnections());

@@ -174,3 +174,18 @@ if ALL:
         assert sorted(line["partition"] for line in group.lines("begin", since=since)) == [
             *range(12)
         ]
+
+
+def test_a_paused_member_with_another_list_is_waited_for_by_its_own_timeout(
+    stack, tmp_path, own_redis
+):
+    group = Importers(stack, tmp_path, own_redis.url, 2)
+    group.add("patient", timeout=30)
+    group.expect(patient=2)
+    group.freeze("patient")
+    group.add("other", partitions=4)
+    time.sleep(5 * PACE["timeout"])
+    group.signal(signal.SIGCONT, "patient")
+    assert group.said("other", "refused")["code"] == "MISMATCH"
+    assert not group.lines("begin", "other")
+    group.expect(patient=2)

@@ -61,7 +61,8 @@ def test_status_says_who_owns_which_partitions(place, redis):
     options = {"url": redis.url, "partitions": ["eu", "us", "asia"], **LASTING}
     with Partitions("x", label="one", weight=2, **options) as one:
         eventually(lambda: len(one.owned()) == 3)
-        with Partitions("x", label="two", **options):
+        with Partitions("x", label="two", **options) as two:
+            eventually(lambda: two.owned())
             shared = [
                 "3 partitions, 2 members, 0 unowned",
                 "one\tweight 2\towns 2: eu, us",

@@ -258,7 +258,7 @@ static void a_stalled_store_evicts_nobody(void **state)
 {
     (void)state;
     gather(1, MOST, 4);
-    w.stalled_until_ns = w.now_ns + 2 * TIMEOUT_MS * MS;
+    w.stalled_until_ns = w.now_ns + TIMEOUT_MS * MS * 2;
     for (size_t i = 1; i < 4; i++) {
         w.members[i].paused_until_ns = w.stalled_until_ns + TIMEOUT_MS / 2 * MS;
     }
@@ -326,6 +326,20 @@ static void a_blocked_joiner_takes_nothing_until_it_responds(void **state)
     assert_int_equal(w.elected, MOST / 3);
     run(SETTLE_MS);
     expect_balance();
+}
+
+static void nothing_is_given_up_for_a_member_that_cannot_claim_it(void **state)
+{
+    (void)state;
+    gather(1, MOST, 2);
+    w.members[1].is_unwilling = true;
+    run(SETTLE_MS);
+    count_anew();
+    w.members[1].blocked_until_ns = IRX_NEVER;
+    w.members[1].is_unwilling = false;
+    run(SETTLE_MS);
+    assert_int_equal(w.elected, 0);
+    assert_int_equal(owned_by(&w.members[0]), MOST);
 }
 
 static void a_blocked_member_is_not_given_what_others_leave(void **state)
@@ -554,6 +568,7 @@ int main(void)
         cmocka_unit_test(behind_a_pooler_cards_show_who_lives),
         cmocka_unit_test(a_frozen_member_of_an_earlier_release_is_covered),
         cmocka_unit_test(a_blocked_joiner_takes_nothing_until_it_responds),
+        cmocka_unit_test(nothing_is_given_up_for_a_member_that_cannot_claim_it),
         cmocka_unit_test(a_blocked_member_is_not_given_what_others_leave),
         cmocka_unit_test(a_member_without_a_handler_gets_partitions_only_if_all_lack_one),
         cmocka_unit_test(a_broken_member_loses_its_share_and_is_tried_again),

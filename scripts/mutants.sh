@@ -17,7 +17,7 @@ LEASE_DRIFT             exclusion           lease  safe network           50000 
 HOLD_DRIFT              exclusion           lease  safe network           50000 0
 LARGEST_HOLD            exclusion           lease  safe network           5000  0
 HOLD_FROM_RECEIPT       exclusion           lease  safe all,-drift        5000  0
-FRESH_CLAIM             liveness            lease  fast none              5000  0
+FRESH_CLAIM             liveness,bounds     lease  fast none              5000  0
 EXPECTED_BEAT           exclusion           lease  safe slow,pause        50000 2
 UNUSED_BEAT             exclusion           lease  safe network           5000  0
 NEVER_HELD_WAIT         exclusion           lease  safe store             5000  0

@@ -11,7 +11,6 @@ import type {
   JobRun,
   Json,
   Leadership,
-  LeadOptions,
   WithLockOptions,
   Metrics,
   RunOnceOptions,
@@ -111,7 +110,7 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
   /** Runs `fn` whenever this instance is elected, until it settles; resigns then, unless `keep`. */
   lead<T>(
     fn: (leadership: Leadership) => T | PromiseLike<T>,
-    options?: LeadOptions<string>,
+    options?: { signal?: AbortSignal; keep?: boolean | string; progressTimeout?: number | string },
   ): Promise<T> {
     return this.election.lead(fn, options);
   }

@@ -45,7 +45,7 @@ async function feed(partition, leadership) {
     }
     // Add first: after a crash between these steps, the next owner repeats the batch under the same ids.
     await queues[partition].addBulk(jobs);
-    await leadership.publish(Object.fromEntries(checkpoint));
+    await election.publish(Object.fromEntries(checkpoint));
   }
 }
 

@@ -2,7 +2,8 @@
 # The Node addon and the Python extension have build files of their own. All three compile every C
 # file in core/, and share the lists core/third_party.txt (hiredis, libev and so on) and core/flags.txt.
 cmake_minimum_required(VERSION 3.22)
-project(interrex VERSION 0.1.0 DESCRIPTION "Leader election" LANGUAGES C)
+# After a change of the version, run scripts/copy_version.py.
+project(interrex VERSION 0.4.0 DESCRIPTION "Leader election" LANGUAGES C)
 
 # At home are those who work on it; not an application that contains it, nor who has the published sources.
 set(at_home OFF)
@@ -142,7 +143,8 @@ file(RELATIVE_PATH pc_prefix "/prefix/${CMAKE_INSTALL_LIBDIR}/pkgconfig" "/prefi
 configure_file(cmake/interrex.pc.in interrex.pc @ONLY)
 configure_package_config_file(cmake/interrex-config.cmake.in interrex-config.cmake
                               INSTALL_DESTINATION "${package_dir}")
-write_basic_package_version_file(interrex-config-version.cmake COMPATIBILITY SameMinorVersion)
+# Programs written against a release keep working, and that includes their find_package(interrex 0.1).
+write_basic_package_version_file(interrex-config-version.cmake COMPATIBILITY AnyNewerVersion)
 
 install(TARGETS interrex_static interrex_shared EXPORT interrex-targets)
 install(EXPORT interrex-targets NAMESPACE interrex:: DESTINATION "${package_dir}")

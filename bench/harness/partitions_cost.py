@@ -54,7 +54,7 @@ def run(quick: bool, results: Results) -> None:
         size = Size(PARTITIONS, processes, 5 if quick else 15)
         now, then = measure(size, [BENCH, RELEASE_BENCH])
         results.round(section="partitions-cost", size=str(size), now=now, then=then)
-        rows.append([f"{size}, `{RELEASE}`", *map(text, then), text(1)])
+        rows.append([f"{size}, version 0.3", *map(text, then), text(1)])
         rows.append([str(size), *map(text, now), text(now[0] / then[0])])
     columns = ["Partitions over processes", "Server CPU", "Commands/s", "Ratio of the CPU"]
     results.table(f"{PARTITIONS:,} idle partitions on Redis", columns, rows)

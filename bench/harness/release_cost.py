@@ -15,7 +15,7 @@ from harness.load import place
 from harness.member import Cluster, Member, cpu_seconds
 from harness.results import Results, text
 
-RELEASE = "504ac8a"
+RELEASE = "version 0.2"
 PROGRAM = BENCH.parent / "build/bench-release/build/bench/member"
 ELECTIONS = 1000
 START_S = 60
@@ -58,7 +58,7 @@ def run(quick: bool, results: Results) -> None:
             ]
             now, then = (each.result() for each in runs)
         results.round(section="release-cost", backend=backend, now=now, then=then)
-        rows.append([f"{shown}, `{RELEASE}`", *map(text, then), text(1)])
+        rows.append([f"{shown}, {RELEASE}", *map(text, then), text(1)])
         rows.append([shown, *map(text, now), text(sum(now) / sum(then))])
     columns = ["CPU, % of a core", "Server", "Leader", "Standby", "Ratio of the sum"]
     results.table(f"{ELECTIONS:,} idle elections", columns, rows)

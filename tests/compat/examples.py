@@ -4,7 +4,7 @@ import json
 import shutil
 
 from .processes import PROGRAMS
-from .releases import RELEASES, ROOT, extract, run
+from .releases import COMMITS, RELEASES, ROOT, extract, run
 
 
 def lay_out(directory):
@@ -12,6 +12,19 @@ def lay_out(directory):
     for release in RELEASES:
         extract(release, directory / release, "examples")
     return directory
+
+
+def versions(examples):
+    """Each example with the releases that added or changed it. The same file need not run twice."""
+    found = {}
+    for release in RELEASES:
+        for line in run(
+            "git", "-C", ROOT, "ls-tree", "-r", COMMITS[release], "examples"
+        ).splitlines():
+            _, _, content, path = line.split()
+            if (example := path.removeprefix("examples/")) in examples:
+                found.setdefault((example, content), (release, example))
+    return list(found.values())
 
 
 def compile_demos(directory):

@@ -136,11 +136,13 @@ def python_members(owner, path):
 
 def python_class(kind, path):
     yield from python_members(kind, path)
-    for base in map(str, kind.bases):
-        if base == "NamedTuple":  # callers unpack these, so even a new field breaks them
-            fields = (name for name, member in kind.members.items() if member.is_attribute)
+    for ancestor in (kind, *kind.mro()):
+        # Callers unpack these, so even a new field breaks them. A subclass adds none.
+        if "NamedTuple" in map(str, ancestor.bases):
+            fields = (name for name, member in ancestor.members.items() if member.is_attribute)
             yield f"{path} unpacks to ({', '.join(fields)})"
-        elif base.endswith(("Error", "Exception")):
+    for base in map(str, kind.bases):
+        if base.endswith(("Error", "Exception")):
             yield f"{path} is caught as {base}"
 
 
@@ -194,7 +196,7 @@ def routes(stack, port):
 
     until(lambda: get("/readyz").status != 503)
     # The answer to an unknown path names the routes.
-    for path in re.findall(r"/\w*", get("/unknown").read().decode()):
+    for path in re.findall(r"/[\w-]*", get("/unknown").read().decode()):
         response = get(path)
         kind = response.headers.get_content_type()
         yield f"GET {path}: {response.status} {kind}"

@@ -18,7 +18,7 @@ COMMITS = {
     "504ac8a": "504ac8aedca565cb498a302584015b1696fd4588",
     WITH_GROUPS: "532043bed26b1fd9c42fcea35c8e7d21bd980092",
 }
-RELEASES = list(COMMITS)[:2]  # those with listings and fixtures
+RELEASES = list(COMMITS)
 
 
 def run(*command, **options):

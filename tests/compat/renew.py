@@ -7,9 +7,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from . import listings
+from . import listings, stored_jobs_and_groups
 from .processes import PROGRAMS, Member, ask, leader_of, until
-from .releases import COMMITS, FIRST, HERE, environment, run
+from .releases import COMMITS, FIRST, HERE, RELEASES, WITH_GROUPS, environment, run
 from .stores import STORES, Postgres, Redis, RedisMajority, backends
 
 VALUE = {"plan": ["α", 'a "quoted"\nline', None, True, 1.5], "cursor": 2**53 - 1}
@@ -126,6 +126,8 @@ def main(tree):
         write(HERE / f"api/{release}/{area}.txt", "\n".join(sorted(lines)))
 
     writers = {backend: (election, STORES[backend]) for backend in backends(release)}
+    if RELEASES.index(release) >= RELEASES.index(WITH_GROUPS):
+        writers |= stored_jobs_and_groups.WRITERS
     for name, (writer, kind) in (writers | ({} if release == FIRST else INTEGRATIONS)).items():
         file = HERE / f"stored/{release}/{name}.json"
         if file.exists():  # identifiers are random, so a rewrite would only add noise

@@ -1,19 +1,22 @@
 """The releases' examples, taken from the history, compile and run unchanged on this checkout."""
 
+import json
+import re
 import sys
 
 import pytest
 from private_servers import free_port
 
-from .examples import compile_demos, lay_out
+from .examples import compile_demos, lay_out, versions
 from .processes import LIMIT, Program, until
-from .releases import FIRST, RELEASES, ROOT, compile_c, environment, run
+from .releases import HERE, ROOT, compile_c, environment, run
 from .stores import Redis
 
 # Each example, and something that it prints when it works.
 ENDING = {
     "c/leader.c": "member 2 leads term",
     "c/messages.c": "do chapter 7",
+    "c/once.c": "the report of this minute",
     "node/lead.mjs": "the sum is 55",
     "python/aio_lead.py": "done as",
     "python/events.py": "elected",
@@ -29,6 +32,8 @@ NETWORKED = [
     "udp/leader.mjs",
     "udp/leader.py",
 ]
+TENANTS = ["tenant-events/worker.mjs", "tenant-events/worker.py"]
+MANIFEST = "statefulset/peers.yaml"
 
 
 @pytest.fixture(scope="module")
@@ -43,30 +48,26 @@ def command(old, release, example):
     return [sys.executable, "-W", "error", file] if file.suffix == ".py" else ["node", file]
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_every_example_is_covered(old, release):
-    files = (old / release).glob("examples/*/*")
+def test_every_example_is_covered(old):
+    files = old.glob("???????/examples/*/*")
     found = {f"{f.parent.name}/{f.name}" for f in files if f.parent.name != "bull-producer"}
-    assert found == {*ENDING, *LASTING, *([] if release == FIRST else NETWORKED)}
+    assert found == {*ENDING, *LASTING, *NETWORKED, *TENANTS, MANIFEST}
 
 
-@pytest.mark.parametrize("release", RELEASES)
-@pytest.mark.parametrize("example", ENDING)
+@pytest.mark.parametrize(("release", "example"), versions(ENDING))
 def test_an_example_that_ends(old, release, example, tmp_path):
     variables = environment(ROOT, INTERREX_URL=f"local://{tmp_path}")
     assert ENDING[example] in run(*command(old, release, example), env=variables, timeout=LIMIT)
 
 
-@pytest.mark.parametrize("release", RELEASES)
-@pytest.mark.parametrize("example", LASTING)
+@pytest.mark.parametrize(("release", "example"), versions(LASTING))
 def test_an_example_that_runs_until_a_signal(old, release, example, stack, tmp_path):
     program = Program(stack, command(old, release, example), INTERREX_URL=f"local://{tmp_path}")
     program.expect(LASTING[example])
     assert program.stop() == 0
 
 
-@pytest.mark.parametrize("release", RELEASES[1:])
-@pytest.mark.parametrize("example", NETWORKED)
+@pytest.mark.parametrize(("release", "example"), versions(NETWORKED))
 def test_an_example_with_its_own_network(old, release, example, stack, tmp_path):
     """With two voters, neither leads unless packets travel both ways."""
     words, ports = command(old, release, example), set()
@@ -75,6 +76,29 @@ def test_an_example_with_its_own_network(old, release, example, stack, tmp_path)
     voters = [Program(stack, [*words, port, ",".join(ports), tmp_path]) for port in ports]
     until(lambda: any("leads, term" in voter.output for voter in voters))
     assert [voter.stop() for voter in voters] == [0, 0]
+
+
+@pytest.mark.parametrize(("release", "example"), versions(TENANTS))
+def test_a_group_turns_an_event_into_a_job(old, release, example, stack, tmp_path):
+    store = Redis(stack, tmp_path)
+    store.client.sadd("tenants", "acme")
+    event = store.client.xadd("events:acme", {"body": "hello"})
+    program = Program(stack, command(old, release, example), REDIS_URL=store.url)
+    data = until(lambda: store.client.hget(f"bull:events:acme-{event}", "data"))
+    assert json.loads(data) == {"tenant": "acme", "id": event, "body": "hello"}
+    assert program.stop() == 0
+
+
+@pytest.mark.parametrize(("release", "example"), versions([MANIFEST]))
+def test_a_manifest_uses_only_listed_flags_and_routes(old, release, example):
+    """It needs a cluster to run. test_api.py checks that the listing is still true."""
+    text = (old / release / "examples" / example).read_text()
+    listing = (HERE / f"api/{release}/command.txt").read_text()
+    flags, routes = re.findall(r" (--[a-z-]+),", text), re.findall(r"path: (/[\w-]+)", text)
+    assert flags
+    assert routes
+    assert [flag for flag in flags if not re.search(rf"run {flag}\s", listing)] == []
+    assert [route for route in routes if f"GET {route}: " not in listing] == []
 
 
 def test_the_nest_demos_turn_an_event_into_a_job(stack, tmp_path):

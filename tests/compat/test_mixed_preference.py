@@ -1,11 +1,11 @@
-"""A member of 504ac8a in an election with priorities: it counts as priority 0, and ignores them."""
+"""Old members in an election with priorities. One of 504ac8a counts as 0, and ignores them."""
 
 import time
 
 import pytest
 
 from .processes import Member
-from .releases import BUILDS, RELEASES, ROOT
+from .releases import BUILDS, RELEASES, ROOT, WITH_GROUPS
 from .stores import Etcd, Kubernetes, Local, Postgres, Redis
 
 OLD = BUILDS / RELEASES[1]
@@ -39,3 +39,12 @@ def test_an_old_member_reads_the_same_meta_and_is_not_preempted(stack, tmp_path,
     high.call("set_priority", -1)
     high.call("set_eligible", True)
     assert old.until(lambda state: state["token"])["token"] > token
+
+
+@pytest.mark.parametrize("trees", [(BUILDS / WITH_GROUPS, ROOT), (ROOT, BUILDS / WITH_GROUPS)])
+def test_a_later_release_preempts_and_is_preempted(stack, tmp_path, trees):
+    store = Redis(stack, tmp_path)
+    low = Member(store, trees[0], "low", **PACE)
+    token = low.until(lambda state: state["token"])["token"]
+    high = Member(store, trees[1], "high", priority=5, preempt=True, **PACE)
+    assert high.until(lambda state: state["token"])["token"] > token

@@ -88,6 +88,9 @@ in_background(election.start)
 
 for line in sys.stdin:
     method, *arguments = json.loads(line)
-    if method != "state":
+    if method == "priorities":  # as the status page of 532043b and later gets them
+        rows = json.loads(election._handle.state())["members"]
+        heard["priorities"] = {row["label"]: row.get("priority", 0) for row in rows}
+    elif method != "state":
         getattr(election, method)(*arguments)
     print(json.dumps(state()))

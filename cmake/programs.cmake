@@ -42,6 +42,8 @@ if(support_sources)
   target_compile_options(${test_support} PUBLIC ${unoptimised})
   add_dependencies(${test_support} interrex_core)
   target_link_libraries(${test_support} PUBLIC interrex_inner interrex_flags PkgConfig::cmocka)
+  # No test calls it, so the linker would leave it in the archive.
+  target_link_options(${test_support} INTERFACE "LINKER:--undefined=select_cases")
 endif()
 
 # The simulator: a library for its tests, and the command interrex-sim.

@@ -374,23 +374,25 @@ def streams(root: pathlib.Path) -> Iterator[str]:
 
 
 def long_files(root: pathlib.Path) -> Iterator[str]:
-    """A source has one topic, and so few lines."""
+    """A long source may have two jobs. This only warns, so that length never decides a split."""
     for name in sorted(files(root)):
         if pathlib.PurePath(name).suffix not in C_LIKE | {".py", ".pyi"} or ANY_LENGTH.search(name):
             continue
         count = len((root / name).read_bytes().splitlines())
         if count > LINES_MAX:
             yield (
-                f"{name}:{LINES_MAX + 1}: short files: it has {count} lines, and may have "
-                f"{LINES_MAX}\n    Move one of its topics to a file of its own beside it."
+                f"{name}:{LINES_MAX + 1}: warning: long file: it has {count} lines\n"
+                "    If it has two jobs, move one to a file of its own beside it."
             )
 
 
 def main(root: pathlib.Path) -> int:
-    checks = (violations, engine_order, paths_told, files_named, streams, long_files)
+    checks = (violations, engine_order, paths_told, files_named, streams)
     found = [violation for check in checks for violation in check(root)]
     rules = len(RULES) + len(checks) - 1
     print(*found, sep="\n") if found else print(f"{rules} rules, no violation")
+    for warning in long_files(root):
+        print(warning)
     return 1 if found else 0
 
 

@@ -28,19 +28,21 @@ printf '1. `core/engine/timing.c` `irx__hold`, `irx__next`\n' >"$work/tree/core/
 refused 'paths to walk: a function that is not there' 'there is no irx__next in core/engine/timing.c' \
     scripts/check_rules.py "$work/tree"
 rm -rf "$work/tree"
+warnings() { # warnings COUNT [WORDS]: the check passes, with so many warnings
+    scripts/check_rules.py "$work/tree" >"$work/warnings" && [ "$(grep -c "${2:-warning}" "$work/warnings")" = "$1" ]
+}
 for file in tests/node/long.test.js tests/support/long.c nestjs-module/test/long.ts core/include/long.h; do
     mkdir -p "$work/tree/$(dirname "$file")"
     seq -f '// %g' 401 >"$work/tree/$file"
-    claim "harmless: $file of 401 lines" scripts/check_rules.py "$work/tree"
+    claim "harmless: $file of 401 lines" warnings 0
 done
 for file in bindings/node/testing.js core/base/long.h; do
     rm -rf "$work/tree"
     mkdir -p "$work/tree/$(dirname "$file")"
     seq -f '// %g' 400 >"$work/tree/$file"
-    claim "harmless: $file of 400 lines" scripts/check_rules.py "$work/tree"
+    claim "harmless: $file of 400 lines" warnings 0
     echo '// 401' >>"$work/tree/$file"
-    refused "short files: $file of 401 lines" "$file:401: short files: it has 401 lines" \
-        scripts/check_rules.py "$work/tree"
+    claim "a warning: $file of 401 lines" warnings 1 "$file:401: warning: long file: it has 401 lines"
 done
 planted 'floors: include' core/include/interrex.h '#include "base/url.h"'
 planted 'floors: os' core/os/job.c '#include "base/error.h"'

@@ -303,7 +303,10 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    */
   setEligible(eligible: boolean): Promise<void>;
 
-  /** The members as last received, in the order in which they joined. */
+  /**
+   * The members as last received, in the order in which they joined. In a large election on Redis, the first call can
+   * block for a third of `timeout`.
+   */
   members(): Member<Meta>[];
   /** This member's metadata. */
   readonly meta: Meta | null;

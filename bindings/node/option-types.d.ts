@@ -78,7 +78,7 @@ export interface CommonOptions<Meta, Text = never> {
    * the backend has presence.
    */
   takeover?: 'fast' | 'safe' | undefined;
-  /** How often the first standby checks the leader's presence, in milliseconds (Redis). Default 25. */
+  /** How often the first standby checks the leader's presence, in milliseconds (Redis, PostgreSQL). Default 25. */
   probe?: number | Text | undefined;
   /**
    * How members detect that the leader's process has ended (Redis). `host`: at once on the same machine, through a

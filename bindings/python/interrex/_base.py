@@ -177,7 +177,10 @@ class BaseElection(HostCalls):
         return self._conversation.value()
 
     def members(self) -> list[Member]:
-        """Return the member table as last received, in the order of joining."""
+        """Return the member table as last received, in the order of joining.
+
+        In a large election on Redis, the first call can block for a third of ``timeout``.
+        """
         return self._conversation.members()
 
     def metrics(self) -> Metrics:

@@ -76,7 +76,7 @@ class Election(ThreadJobs, ThreadLocks, ThreadCaughtUp, ThreadPreference, BaseEl
         ``"fast"`` replaces a dead leader as soon as the backend sees that it is gone; the default
         where the backend supports that.
     probe : float, default 0.025
-        Seconds between the first standby's checks of the leader's presence (Redis).
+        Seconds between the first standby's checks of the leader's presence (Redis, PostgreSQL).
     links : {"host", "tcp", "off"}, default "host"
         How members detect that the leader's process has ended (Redis). ``"host"``: at once on the
         same machine; ``"tcp"``: on other machines too; ``"off"``: only through the backend.

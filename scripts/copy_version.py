@@ -23,6 +23,7 @@ COPIES = {
     "package-lock.json": [NPM_PACKAGE, NEST_PEER],
     "README.md": [ARCHIVE],
     "docs/install.md": [ARCHIVE],
+    "docs/quick-start.md": [ARCHIVE],
 }
 
 

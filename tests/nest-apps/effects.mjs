@@ -67,11 +67,53 @@ async function addsJobs() {
   assert.equal((await queue.getWaiting())[0].name, 'invoice');
 }
 
+/** Three instances of the tutorial's application. The last is `app`. */
+async function bootThree() {
+  const { AppModule } = await load();
+  const all = [];
+  while (all.length < 3) {
+    app = await NestFactory.createApplicationContext(AppModule, { logger, abortOnError: false });
+    all.push(app);
+  }
+  return all;
+}
+
+const closeAll = (all) => Promise.all(all.map((one) => one.close()));
+
 const get = async (path, headers) => fetch(`${await app.getUrl()}/${path}`, { headers });
 
 const EFFECTS = {
   'README.md: NestJS: one producer for a queue': addsJobs,
   'docs/bull.md: In NestJS': addsJobs,
+
+  async 'docs/nest-tutorial.md: 1. See the job run three times'() {
+    const all = await bootThree();
+    await until(() => printed.filter((line) => line === printed.at(-1)).length >= 3);
+    await closeAll(all.slice(0, 2));
+  },
+
+  async 'docs/nest-tutorial.md: 2. Run each tick once'() {
+    const all = await bootThree();
+    await until(() => printed.length >= 1);
+    let leader;
+    await until(() => (leader = all.find((one) => one.get(LeaderElectionService).isLeader())));
+    await leader.close();
+    const before = printed.length;
+    await until(() => printed.length >= before + 2);
+    assert.deepEqual(printed, [...new Set(printed)]);
+    const others = all.filter((one) => one !== leader);
+    app = others.pop();
+    await closeAll(others);
+  },
+
+  async 'docs/nest-tutorial.md: 3. Keep slow runs apart'() {
+    const all = await bootThree();
+    await until(() => printed.length >= 3);
+    // Step 4: a shutdown waits for the run.
+    app = { close() {} };
+    await closeAll(all);
+    assert.match(`${printed.join('\n')}\n`, /^(sending invoices for .*\nsent\n){2,}$/);
+  },
 
   async 'docs/nestjs.md: NestJS'() {
     const { Billing } = await load('billing.js');

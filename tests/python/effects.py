@@ -90,6 +90,7 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/partitions.md js": [IMPORTED],
     "docs/peers.md js": [ONE_LEADS],
     "docs/python.md python": [STEP, STEP, IMPORTED],
+    "docs/quick-start.md js": [Effect(r"^process \d+ leads, term (?P<term>\d+)$")],
     "docs/redis.md js": [LEADS],
     "docs/status.md js": [Effect(r"^status page on port (\d+)$", serves_page)],
     "docs/testing.md js": [Effect(r"pass 1$")],

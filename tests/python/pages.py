@@ -100,7 +100,21 @@ def applications() -> dict[str, dict[str, str]]:
         name = block.file or f"line-{block.line}.ts"
         assert name not in files, f"{block}: the section has {name} already"
         files[name] = block.text
-    return dict(found)
+    return {**found, **tutorial_steps()}
+
+
+def tutorial_steps() -> dict[str, dict[str, str]]:
+    """The tutorial's module after each of its diffs, whose hunks are separated by `@@`."""
+    first, *later = blocks_of("docs/nest-tutorial.md")
+    text, steps = first.text, {}
+    for block in (block for block in later if block.language == "diff"):
+        for hunk in block.text.split("@@\n"):
+            lines = hunk.splitlines(keepends=True)
+            old, new = ("".join(it[1:] for it in lines if it[0] != other) for other in "+-")
+            assert text.count(old) == 1, f"{block}: this hunk does not apply:\n{hunk}"
+            text = text.replace(old, new)
+        steps[f"{block.page}: {block.section}"] = {"app.module.ts": text}
+    return steps
 
 
 def projects() -> dict[str, tuple[dict[str, str], list[str]]]:

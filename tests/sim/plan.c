@@ -79,7 +79,7 @@ static void draw_fault(const sim_plan *plan, uint64_t *random, sim_kind kind, si
     case SIM_FAILOVER: fault->by = duration(random, 8 * timeout_ms); break;
     case SIM_CLOCKBACK: fault->by = duration(random, 3600000); break;
     case SIM_FREEZE:
-        /* A pause of half a time-out or less goes unnoticed, and may; see docs/algorithm.md. */
+        /* A pause of half a time-out or less goes unnoticed, and may; see core/INTERNALS.md. */
         fault->for_ms = timeout_ms / 2 + 1 + duration(random, 4 * timeout_ms);
         break;
     case SIM_CLONE:

@@ -5,7 +5,7 @@
  * has brought the value to a majority of it and sealed it there: these stores refuse the lists before
  * it, which so drop out of use.
  *
- * Pure, like majority.h. docs/algorithm.md explains it. */
+ * Pure, like majority.h. core/INTERNALS.md explains it. */
 #ifndef IRX_MAJORITY_CHANGES_H
 #define IRX_MAJORITY_CHANGES_H
 

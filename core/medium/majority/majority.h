@@ -6,7 +6,7 @@
  * A leadership is a majority of them. The engine sees one store, and does not know.
  *
  * This is the pure part of redis+quorum: it reads no clock, keeps no timer and opens no connection, so
- * that the simulator can run it. docs/algorithm.md explains it. */
+ * that the simulator can run it. core/INTERNALS.md explains it. */
 #ifndef IRX_MAJORITY_MAJORITY_H
 #define IRX_MAJORITY_MAJORITY_H
 

@@ -1,6 +1,6 @@
 /* Lists of voters, and what a store does about a member whose list is out of date.
  *
- * Pure, like majority.h. changes.h is the member's side; docs/algorithm.md explains both. */
+ * Pure, like majority.h. changes.h is the member's side; core/INTERNALS.md explains both. */
 #ifndef IRX_MAJORITY_VOTERS_H
 #define IRX_MAJORITY_VOTERS_H
 

@@ -1,5 +1,5 @@
 /* Several independent stores as one: redis+quorum://a,b,c and peers://a,b,c. This file holds the object
- * and its seats, each of which has a place at every store. docs/algorithm.md explains why it is safe. */
+ * and its seats, each of which has a place at every store. core/INTERNALS.md explains why it is safe. */
 #include "base/error.h"
 #include "medium/majority/internal.h"
 #include "medium/seat.h"

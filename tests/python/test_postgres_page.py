@@ -1,4 +1,4 @@
-"""The SQL of docs/postgres.md, run as it stands there, on a server on which an election is held."""
+"""The SQL of docs/postgres.md and core/INTERNALS.md, run as printed, beside a running election."""
 
 import pathlib
 import re
@@ -7,11 +7,13 @@ from conftest import PostgresServer, eventually
 
 from interrex import Election
 
-PAGE = pathlib.Path(__file__).parents[2] / "docs/postgres.md"
+ROOT = pathlib.Path(__file__).parents[2]
+PAGES = [ROOT / "docs/postgres.md", ROOT / "core/INTERNALS.md"]
 
 
 def blocks() -> list[str]:
-    return re.findall(r"^```sql\n(.*?)^```$", PAGE.read_text(encoding="utf-8"), re.M | re.S)
+    text = "".join(page.read_text(encoding="utf-8") for page in PAGES)
+    return re.findall(r"^```sql\n(.*?)^```$", text, re.M | re.S)
 
 
 def block(word: str) -> str:

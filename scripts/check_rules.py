@@ -70,6 +70,7 @@ FLOORS = (
     "ledger",
     "ticks",
     "liveness",
+    "calls",
     "partitions",
     "medium",
     "runtime",

@@ -73,7 +73,7 @@ void Handle::Linger(const Napi::CallbackInfo &info)
 
 void Handle::Awaited(const Napi::CallbackInfo &info)
 {
-    awaited_ = info[0].ToBoolean();
+    awaited_ += info[0].ToBoolean() ? 1 : -1;
     KeepLoop(info.Env());
 }
 
@@ -323,6 +323,10 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::Unlock>("unlock"),
                         InstanceMethod<&Handle::Linger>("linger"),
                         InstanceMethod<&Handle::Awaited>("awaited"),
+                        InstanceMethod<&Handle::Ask>("ask"),
+                        InstanceMethod<&Handle::Cancel>("cancel"),
+                        InstanceMethod<&Handle::SetHandled>("handle"),
+                        InstanceMethod<&Handle::Reply>("answer"),
                         InstanceMethod<&Handle::SetPriority>("setPriority"),
                         InstanceMethod<&Handle::SetEligible>("setEligible"),
                         InstanceMethod<&Handle::Divide>("divide"),

@@ -204,6 +204,21 @@ inline Napi::Object Event(Napi::Env env, const Napi::FunctionReference &make_err
         object.Set("error", event.error.code == IRX_OK ? env.Null()
                                                        : ErrorValue(env, make_error, event.error));
         break;
+    case IRX_CALL:
+        object.Set("ticket", Number(event.ticket));
+        object.Set("name", Napi::String::New(env, event.to));
+        object.Set("key", Napi::String::New(env, irx_event_key(&event)));
+        object.Set("from", Id(env, event.from));
+        object.Set("token", Token(env, event.token));
+        object.Set("data", Bytes(env, event.data, event.length));
+        break;
+    case IRX_ABORTED:
+    case IRX_ANSWERED:
+        object.Set("ticket", Number(event.ticket));
+        object.Set("data", Bytes(env, event.data, event.length));
+        object.Set("error", event.error.code == IRX_OK ? env.Null()
+                                                       : ErrorValue(env, make_error, event.error));
+        break;
     case IRX_STARTED:
     case IRX_MEMBERS:
     case IRX_LOGIN:

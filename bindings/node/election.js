@@ -8,9 +8,11 @@ const { EventEmitter } = require('node:events');
 const { inspect } = require('node:util');
 const native = require('./native.js');
 const { argumentError, checkNeed, checkWaiting } = require('./arguments.js');
+const { Caller } = require('./ask.js');
 const { configError, tell } = require('./error.js');
 const { shape, openHandle } = require('./options.js');
 const { Events } = require('./events.js');
+const { Handlers } = require('./handlers.js');
 const { Leaderships } = require('./leaderships.js');
 const { lead, tryLead } = require('./lead.js');
 const { logIn } = require('./credentials.js');
@@ -54,6 +56,8 @@ class Election extends EventEmitter {
   #requests = new Requests();
   #jobs;
   #locks;
+  #caller;
+  #handlers;
   [Symbol.for('interrex.refresh')] = () => this.#conversation.refreshMembers(); // for compat
 
   /**
@@ -79,6 +83,11 @@ class Election extends EventEmitter {
     this.#conversation = new Conversation(this.#handle, meta, this.#requests);
     this.#jobs = new Jobs(this.#handle, this.#requests, this.#leaderships, this);
     this.#locks = new Locks(this.#handle, shaped.drainLimitMs);
+    this.#caller = new Caller(this.#handle);
+    this.#handlers = new Handlers(this.#handle, {
+      begin: ({ token }) => ({ leadership: this.#leaderships.of(token) }),
+      warn: (warning) => tell(this, 'warning', warning),
+    });
     this.#caughtUp = new CaughtUp(this.#handle, this.#requests);
     this.#carrier = new Carrier(this.#handle, options.transport);
     this.#credentials = options.credentials;
@@ -284,6 +293,14 @@ class Election extends EventEmitter {
     return this.#conversation.send(to, value);
   }
 
+  ask(name, payload, options = {}) {
+    return this.#caller.ask(name, payload, options);
+  }
+
+  handle(name, handler) {
+    return this.#handlers.add(name, handler);
+  }
+
   get value() {
     return this.#conversation.value;
   }
@@ -356,6 +373,12 @@ class Election extends EventEmitter {
         return void this.#carrier.persist(event);
       case 'settled':
         return this.#locks.settle(event) || this.#requests.settle(event);
+      case 'call':
+        return void this.#handlers.run(event);
+      case 'aborted':
+        return this.#handlers.abort(event);
+      case 'answered':
+        return this.#caller.answered(event);
       case 'warning':
         return tell(this, 'warning', event.error);
       case 'error':

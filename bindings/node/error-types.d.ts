@@ -25,6 +25,10 @@ export type ErrorCode =
   | 'MISSED'
   | 'SKIPPED'
   | 'JOB_CONFLICT'
+  | 'NO_HANDLER'
+  | 'HANDLER_FAILED'
+  | 'OUTCOME_UNKNOWN'
+  | 'CANCELLED'
   | 'FENCED';
 
 export class InterrexError extends Error {

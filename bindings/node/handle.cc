@@ -189,7 +189,7 @@ void Handle::KeepLoop(Napi::Env env)
     if (channel_ == nullptr) {
         return;
     }
-    if (running_ && ((keep_alive_ && !lingers_) || stopping_ || awaited_)) {
+    if (running_ && ((keep_alive_ && !lingers_) || stopping_ || awaited_ > 0)) {
         napi_ref_threadsafe_function(env, channel_);
     } else {
         napi_unref_threadsafe_function(env, channel_);

@@ -127,6 +127,10 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value Lock(const Napi::CallbackInfo &info);
     Napi::Value LockRemaining(const Napi::CallbackInfo &info);
     void Unlock(const Napi::CallbackInfo &info);
+    Napi::Value Ask(const Napi::CallbackInfo &info);
+    void Cancel(const Napi::CallbackInfo &info);
+    Napi::Value SetHandled(const Napi::CallbackInfo &info);
+    void Reply(const Napi::CallbackInfo &info);
     Napi::Value SetPriority(const Napi::CallbackInfo &info);
     Napi::Value SetEligible(const Napi::CallbackInfo &info);
     Napi::Value Divide(const Napi::CallbackInfo &info);
@@ -143,7 +147,7 @@ class Handle : public Napi::ObjectWrap<Handle>
     bool running_ = false;   // from start until JavaScript has taken the stopped event
     bool stopping_ = false;  // from stop until then: the loop must not end under who awaits it
     bool lingers_ = false;   // stopped, but the events of a held lock are still to come
-    bool awaited_ = false;   // JavaScript waits for a lock or for its release
+    int awaited_ = 0;        // reasons why JavaScript waits: a lock, its release, or an answer
     bool keep_alive_ = true; // whether a running election keeps the event loop alive
 };
 

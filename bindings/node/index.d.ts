@@ -1,10 +1,12 @@
 /// <reference types="node" />
 import { EventEmitter } from 'node:events';
 import type { ElectionOptions, SchemaOptions } from './option-types.js';
+import type { AskOptions, CallHandler } from './call-types.js';
 import type { InterrexError } from './error-types.js';
 import type { LeadOptions } from './lead-types.js';
 import type { JobRecord, JobRun, RunOnceOptions, WithLockOptions } from './job-types.js';
 
+export type { AskOptions, CallContext, CallHandler } from './call-types.js';
 export { InterrexError, type ErrorCode } from './error-types.js';
 export { current, type CurrentWork, type Overlap, type WithLockOptions } from './job-types.js';
 export type { LeadOptions, RunOptions } from './lead-types.js';
@@ -324,6 +326,16 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    * `TOO_LARGE`.
    */
   send(to: Audience, value: Message): Promise<void>;
+
+  /**
+   * Runs the handler of this name on the leader, at most once, and resolves with its answer. It waits through a
+   * failover. Rejects with `HANDLER_FAILED`, whose `cause` is the handler's error; with `OUTCOME_UNKNOWN` or `TIMEOUT`
+   * if it may have run; or with `NO_HANDLER`, `UNSUPPORTED`, `TOO_LARGE`, `FULL` or `STOPPED`.
+   */
+  ask<Answer = unknown>(name: string, payload?: unknown, options?: AskOptions): Promise<Answer>;
+
+  /** Answers `ask()` while this member leads. Call it on every candidate, before `start()`. Returns a function that removes it. */
+  handle<Payload = any>(name: string, handler: CallHandler<Payload>): () => void;
 
   /** The newest published value that this member has received; null if there is none. */
   readonly value: Value | null;

@@ -89,6 +89,12 @@ class TestElection extends Election {
     });
   }
 
+  /** The rival stands for another instance of the same program, so it answers while it leads. */
+  handle(name, handler) {
+    const removers = [super.handle(name, handler), this.#rival.handle(name, handler)];
+    return () => removers.forEach((remove) => remove());
+  }
+
   ref() {
     this.#isHeld = true;
     return super.ref();

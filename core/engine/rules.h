@@ -117,6 +117,20 @@
     X(ALIVE_UNLESS_HEARING, "and only by a member that hears its own signs")                       \
     X(ALIVE_AFTER_OUTAGE, "silence counts anew after trouble with the store")                      \
     X(ALIVE_NOT_DEPOSED, "a leader that was replaced for its silence is evicted")                  \
+    X(CALL_ONCE, "a call whose leader is lost is not sent again")                                  \
+    X(CALL_ORPHANED, "but ends promptly, with an unknown outcome")                                 \
+    X(CALL_PROBE, "a caller asks what became of a request without a reply")                        \
+    X(CALL_KEEP_REPLY, "the callee keeps replies for that")                                        \
+    X(CALL_BAR, "never starts a request that it has reported as not started")                      \
+    X(CALL_FORGOTTEN, "and never reports that of one which it has forgotten")                      \
+    X(CALL_UNSEEN, "a call that the application has not taken is refused when the term ends")      \
+    X(CALL_CLOSE, "a leader tells at its end which requests it accepted")                          \
+    X(CALL_CLOSE_PARTIAL, "which says nothing to a caller that it had no room for")                \
+    X(CALL_AVOID_CLOSED, "no request is sent to a term that was closed")                           \
+    X(CALL_UNDELIVERED, "a request that the store could not deliver is sent again")                \
+    X(CALL_EPOCH, "a request from another epoch of the store is refused")                          \
+    X(CALL_CANCEL, "a caller that gives up aborts the handler")                                    \
+    X(CALL_DEADLINE, "and so does its timeout, without any message")                               \
     X(TICK_COVERED, "a tick at or below the recorded one is not started")                          \
     X(TICK_LEADER, "only a leader records a run")                                                  \
     X(TICK_CONFIRMED, "a run starts only when its record is confirmed")                            \

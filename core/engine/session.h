@@ -11,7 +11,11 @@
 #define IRX__REVISION_MARK UINT32_C(0x9e71d500)
 
 /* A revision does all that the earlier ones do. Add one whenever members must know what another can. */
-enum { IRX__REVISION_SIGNS = 1 /* gives signs of life */, IRX__REVISION = IRX__REVISION_SIGNS };
+enum {
+    IRX__REVISION_SIGNS = 1, /* gives signs of life */
+    IRX__REVISION_CALLS,     /* replies to calls */
+    IRX__REVISION = IRX__REVISION_CALLS
+};
 
 static inline irx_id irx__session_marked(irx_id random)
 {
@@ -36,6 +40,11 @@ static inline unsigned irx__session_revision(irx_id session)
 static inline bool irx__session_gives_signs(irx_id session)
 {
     return irx__session_revision(session) >= IRX__REVISION_SIGNS;
+}
+
+static inline bool irx__session_takes_calls(irx_id session)
+{
+    return irx__session_revision(session) >= IRX__REVISION_CALLS;
 }
 
 #endif

@@ -10,6 +10,7 @@
  *     DATA            audience, flags, then the data to the end
  *     YIELD           incarnation, term, successor (a flag and, if set, an id)
  *     SIGN            clock, timeout
+ *     FRAME           process (a flag and, if set, an id), then the frame to the end
  *
  * A message that is longer or shorter than that is malformed. A later version may put anything
  * after the version byte; such a message is counted and dropped. This file decides what a message
@@ -78,8 +79,6 @@ static void put_token(writer *w, const irx_message *message)
 
 static void put_data(writer *w, const irx_message *message)
 {
-    put_byte(w, (uint8_t)message->audience);
-    put_byte(w, message->from_leader ? 1 : 0);
     if (message->length > IRX_MESSAGE_MAX || message->length > w->left) {
         w->full = true;
     } else if (message->length > 0) {
@@ -114,7 +113,15 @@ size_t irx_message_encode(const irx_message *message, void *bytes, size_t room)
         put_token(&w, message);
         put_id(&w, message->holder);
         break;
-    case IRX_MESSAGE_DATA: put_data(&w, message); break;
+    case IRX_MESSAGE_DATA:
+        put_byte(&w, (uint8_t)message->audience);
+        put_byte(&w, message->from_leader ? 1 : 0);
+        put_data(&w, message);
+        break;
+    case IRX_MESSAGE_FRAME:
+        put_name(&w, message->holder);
+        put_data(&w, message);
+        break;
     case IRX_MESSAGE_YIELD:
         put_token(&w, message);
         put_name(&w, message->successor);
@@ -203,18 +210,24 @@ static void take_hold(reader *r, irx_message *message)
     message->hold_ns = (int64_t)hold_ns;
 }
 
+static void take_rest(reader *r, irx_message *message)
+{
+    r->bad = r->bad || r->left > IRX_MESSAGE_MAX;
+    message->data = r->at;
+    message->length = r->left;
+    r->left = 0;
+}
+
 static void take_data(reader *r, irx_message *message)
 {
     uint8_t audience = take_byte(r);
     uint8_t flags = take_byte(r);
     bool to_one = audience == IRX_TO_MEMBER || audience == IRX_TO_LEADER;
     r->bad = r->bad || audience < IRX_TO_MEMBER || audience > IRX_TO_ALL || flags > 1 ||
-             r->left > IRX_MESSAGE_MAX || to_one == irx_id_none(message->to);
+             to_one == irx_id_none(message->to);
     message->audience = (irx_audience)audience;
     message->from_leader = flags == 1;
-    message->data = r->at;
-    message->length = r->left;
-    r->left = 0;
+    take_rest(r, message);
 }
 
 static irx_decoded take_prefix(reader *r, irx_message_kind *kind)
@@ -231,7 +244,7 @@ static irx_decoded take_prefix(reader *r, irx_message_kind *kind)
     if (version == 0 || named == 0) {
         return IRX_DECODED_MALFORMED;
     }
-    if (named > IRX_MESSAGE_SIGN) {
+    if (named > IRX_MESSAGE_FRAME) {
         return IRX_DECODED_NEWER;
     }
     *kind = (irx_message_kind)named;
@@ -276,12 +289,16 @@ irx_decoded irx_message_decode(const void *bytes, size_t length, irx_message *me
         message->holder = take_id(&r);
         break;
     case IRX_MESSAGE_DATA: take_data(&r, message); break;
+    case IRX_MESSAGE_FRAME:
+        message->holder = take_name(&r);
+        take_rest(&r, message);
+        break;
     case IRX_MESSAGE_YIELD:
         take_token(&r, message);
         message->successor = take_name(&r);
         break;
     }
-    if (message->kind != IRX_MESSAGE_DATA && message->kind != IRX_MESSAGE_SIGN) {
+    if (message->kind != IRX_MESSAGE_DATA && message->kind < IRX_MESSAGE_SIGN) {
         r.bad = r.bad || to_one == irx_id_none(message->to);
     }
     return r.bad || r.left != 0 ? IRX_DECODED_MALFORMED : IRX_DECODED;

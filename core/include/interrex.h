@@ -371,6 +371,63 @@ typedef struct irx_value {
 IRX_API int irx_election_value(irx_election *election, irx_value **value);
 IRX_API void irx_value_free(irx_value *value);
 
+/* ---- calls --------------------------------------------------------------------------------------
+ *
+ * Any member asks, and a handler runs on the leader, at most once. Bytes are opaque here and copied; the
+ * other languages use JSON, and no bytes for no value. docs/calls.md has the guarantees. Every function
+ * returns at once, may be called from any thread, and explains a failure in *error (may be null). */
+
+enum {
+    IRX_CALL_NAME_MAX = 2048, /* bytes of a call's name */
+    IRX_CALLS_MAX = 1024,     /* open calls that one member has made, and that one leader runs */
+    IRX_CALL_DEFAULT_MS = 30000
+};
+
+/* Only `name` is required; leave the rest zero. */
+typedef struct irx_call {
+    const char *name; /* printable UTF-8; names that begin with "interrex:" are the library's */
+    const void *data;
+    size_t length;
+    int64_t timeout_ms; /* up to INT32_MAX; 0: IRX_CALL_DEFAULT_MS */
+    const char *key;    /* in a group of partitions, and only there: the call goes to its owner */
+} irx_call;
+
+/* The most bytes of an answer, and of a call's name, key and data together. */
+IRX_API size_t irx_election_call_max(const irx_election *election);
+
+/* Makes a call. One IRX_ANSWERED event with *ticket follows, with the answer or one of these errors:
+ *
+ *   - the handler did not start: IRX_ENOHANDLER, IRX_EFULL, IRX_EUNSUPPORTED (the leader runs an earlier
+ *     release), IRX_EUNREACHABLE, IRX_EAUTH, IRX_ESTOPPED;
+ *   - it has run: IRX_EHANDLER (with its data), IRX_ETOOLARGE (its answer);
+ *   - it may have run: IRX_EUNKNOWN, IRX_ETIMEOUT, IRX_ECANCELLED.
+ *
+ * A stop waits for open calls, up to drain_limit_ms. IRX_ECONFIG, IRX_EUNSUPPORTED (the backend carries no
+ * messages), IRX_ETOOLARGE, IRX_ESTOPPED, IRX_EFULL, IRX_ENOMEM. */
+IRX_API int irx_election_ask(irx_election *election, const irx_call *call, uint64_t *ticket,
+                             irx_error *error);
+/* Ends a call with IRX_ECANCELLED, and aborts its handler. IRX_ESTATE: it has ended already. */
+IRX_API int irx_election_cancel(irx_election *election, uint64_t ticket);
+
+/* Accepts calls of this name whenever this member leads; register before the start. Each arrives as an
+ * IRX_CALL event and is leader work until irx_election_answer, even after an IRX_ABORTED event with its
+ * ticket. IRX_ECONFIG; IRX_ESTATE: the name has a handler; IRX_ENOMEM. */
+IRX_API int irx_election_handle(irx_election *election, const char *name, irx_error *error);
+/* Calls that were accepted still arrive. IRX_ESTATE: the name has no handler. */
+IRX_API int irx_election_unhandle(irx_election *election, const char *name);
+
+typedef enum irx_call_outcome {
+    IRX_CALL_DONE, /* the data are the answer */
+    IRX_CALL_FAILED, /* they describe the error, as JSON: {"name": …, "message": …, "details": {…}} */
+    IRX_CALL_DECLINED,   /* nothing was done, so the caller may send it again */
+    IRX_CALL_INTERRUPTED /* the work was cut short: the caller gets IRX_EUNKNOWN */
+} irx_call_outcome;
+
+/* Ends the call of an IRX_CALL event, once. IRX_ETOOLARGE: it has ended, but the caller gets an error in
+ * place of the data. IRX_ESTATE: no such call is open; IRX_ECONFIG. */
+IRX_API int irx_election_answer(irx_election *election, uint64_t ticket, irx_call_outcome outcome,
+                                const void *data, size_t length);
+
 /* ---- once per tick ------------------------------------------------------------------------------
  *
  * Every member asks for the same tick of a job. The leader records it in the job ledger and runs it;
@@ -552,7 +609,7 @@ typedef struct irx_event {
     uint32_t attempt; /* of a tick that is to be run here, from 1 on */
     uint64_t ticket;
     irx_version version;
-    const char *to; /* as the URL names that process; belongs to the event, as `data` does */
+    const char *to; /* a process as the URL names it, or a call's name; belongs to the event */
     const void *data;
     size_t length;
 } irx_event;
@@ -562,10 +619,13 @@ typedef struct irx_event {
  * unread queue never stalls an election: only the newest leader, role, members, connected, warning,
  * error and value events are kept. Transitions are never dropped, except that an unread pair of
  * elected and defeated is dropped whole, counted, with one warning. Up to 1024 messages or 8 MiB
- * are queued; beyond that the oldest are dropped, counted, with one warning. IRX_SETTLED events are
- * kept until read. */
+ * are queued; beyond that the oldest are dropped, counted, with one warning. IRX_SETTLED events and
+ * those of calls are kept until read. */
 IRX_API int irx_election_next_event(irx_election *election, irx_event **event, int timeout_ms);
 IRX_API void irx_event_free(irx_event *event);
+
+/* The key of an IRX_CALL event in a group; otherwise "". It belongs to the event. */
+IRX_API const char *irx_event_key(const irx_event *event);
 
 /* A descriptor that is readable while events are queued; owned by the election. Never read from it:
  * take the events instead. */

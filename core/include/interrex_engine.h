@@ -221,7 +221,8 @@ typedef enum irx_message_kind {
     IRX_MESSAGE_VOTE,     /* quorum, to the caller: I have not, and never acknowledge it again */
     IRX_MESSAGE_DATA,     /* the application's */
     IRX_MESSAGE_YIELD,    /* to the leader: give `token` up, to `successor` if there is one */
-    IRX_MESSAGE_SIGN      /* the sender's process is alive; the runtime's, never the engine's */
+    IRX_MESSAGE_SIGN,     /* the sender's process is alive; the runtime's, never the engine's */
+    IRX_MESSAGE_FRAME     /* a part of a call to the leader; likewise */
 } irx_message_kind;
 
 typedef struct irx_message {
@@ -230,13 +231,13 @@ typedef struct irx_message {
     uint32_t presence;     /* irx_presence_digest of the sender's process; 0: none vouches for it */
     irx_id to;             /* session; none: everybody but the sender */
     irx_token token;       /* BEAT, ACK, CALL, VOTE, YIELD */
-    irx_id holder;         /* CALL, VOTE */
+    irx_id holder;         /* CALL, VOTE; FRAME: the sender's process, or none */
     irx_id successor;      /* YIELD; none: whoever is next */
     uint64_t beat;         /* BEAT, ACK; SIGN: the sender's clock */
     int64_t hold_ns;       /* BEAT; SIGN: the sender's timeout */
     irx_audience audience; /* DATA */
     bool from_leader;      /* DATA: the sender led when it sent this */
-    const void *data;      /* DATA; points into the bytes that were decoded */
+    const void *data;      /* DATA, FRAME; points into the bytes that were decoded */
     size_t length;
 } irx_message;
 

@@ -134,7 +134,10 @@ typedef enum irx_audience {
     X(VALUE, "value")         /* version, data, length: a newer published value */                 \
     X(SETTLED, "settled") /* ticket, error (code 0: it is done), version, or token and attempt */  \
     X(PACKET, "packet")   /* to, data, length: deliver it to irx_election_receive */               \
-    X(PERSIST, "persist") /* data, length: save it, then call irx_election_persisted */
+    X(PERSIST, "persist") /* data, length: save it, then call irx_election_persisted */            \
+    X(CALL, "call") /* ticket, to (its name), from, token, data, length: irx_election_answer it */ \
+    X(ABORTED, "aborted")   /* ticket, error: that call should end early */                        \
+    X(ANSWERED, "answered") /* ticket, error, from, data, length: the outcome of irx_election_ask */
 
 /* What an option takes. */
 #define IRX_OPTION_KIND_MAP(X)                                                                     \
@@ -181,7 +184,11 @@ typedef enum irx_audience {
     X(ETLS, -20, "TLS", "cannot establish a trusted TLS connection to the backend")                \
     X(EMISSED, -21, "MISSED", "a job's tick was not run, or did not finish")                       \
     X(ECONFLICT, -22, "JOB_CONFLICT", "the candidates of this election schedule different jobs")   \
-    X(ESKIPPED, -23, "SKIPPED", "a job's tick was skipped, because the job was still running")
+    X(ESKIPPED, -23, "SKIPPED", "a job's tick was skipped, because the job was still running")     \
+    X(ENOHANDLER, -24, "NO_HANDLER", "the leader has no handler for this call")                    \
+    X(EHANDLER, -25, "HANDLER_FAILED", "the handler of a call failed")                             \
+    X(EUNKNOWN, -26, "OUTCOME_UNKNOWN", "the call may or may not have run")                        \
+    X(ECANCELLED, -27, "CANCELLED", "the call was cancelled")
 
 /* How the last run of a job ended. */
 #define IRX_JOB_OUTCOME_MAP(X)                                                                     \

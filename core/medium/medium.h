@@ -194,6 +194,9 @@ typedef struct irx_medium_class {
      * Null: it carries no messages. */
     void (*send)(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process, uint64_t ticket,
                  const void *bytes, size_t length);
+    /* What others give `send` as `process` to reach any session here, even one without a row. Null: the
+     * id of the presence channel. */
+    irx_id (*reply_address)(const irx_medium *medium);
     /* Sends a sign of life in place of `send`. It may arrive more than once. May be null. */
     void (*send_sign)(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
                       uint64_t ticket, const void *bytes, size_t length);

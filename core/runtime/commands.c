@@ -2,6 +2,7 @@
  * the stop before it has ended. It decides only that order; the engine decides what a stop or a
  * resignation does. */
 #include "os/clock.h"
+#include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 #include "runtime/grouping.h"
@@ -11,7 +12,8 @@ typedef enum command {
     CLOSE,
     RESIGN, /* or TRANSFER, by `successor` */
     START,
-    STOP
+    STOP,
+    STOP_ASKED /* but not taken, since it may have to wait for calls */
 } command;
 
 bool irx__drive_mark(irx_election *e)
@@ -33,7 +35,7 @@ irx_election *irx__drive_unmark(irx_election *e)
 
 /* Takes the next command. A leadership that was given up stays withheld from is_leader until the
  * engine has heard all commands. */
-static command take(irx_election *e, irx_id *successor)
+static command take(irx_election *e, irx_id *successor, bool may_stop)
 {
     command next = NOTHING;
     pthread_mutex_lock(&e->lock);
@@ -47,7 +49,11 @@ static command take(irx_election *e, irx_id *successor)
         bool same = e->snapshot.last.token.term == e->give_up_term; /* written by this thread */
         next = same && e->active ? RESIGN : NOTHING;
     }
-    if (next == NOTHING && !e->closing && e->pending > 0 && !(e->active && !e->wanted_told)) {
+    const bool has_change =
+        next == NOTHING && !e->closing && e->pending > 0 && !(e->active && !e->wanted_told);
+    if (has_change && e->wanted_told && !may_stop) {
+        next = STOP_ASKED;
+    } else if (has_change) {
         e->pending--;
         e->wanted_told = !e->wanted_told;
         next = e->wanted_told ? START : STOP;
@@ -57,6 +63,15 @@ static command take(irx_election *e, irx_id *successor)
     }
     pthread_mutex_unlock(&e->lock);
     return next;
+}
+
+static command next_command(irx_election *e, irx_id *successor)
+{
+    const command next = take(e, successor, false);
+    if (next != STOP_ASKED) {
+        return next;
+    }
+    return irx__calls_delay_stop(e) ? NOTHING : take(e, successor, true);
 }
 
 static void settle(irx_election *e)
@@ -88,6 +103,10 @@ static void say_resign(irx_election *e, irx_id successor)
 static void say_start(irx_election *e)
 {
     irx__hub *hub = e->hub;
+    if (e->stands_down) {
+        e->stands_down = false;
+        irx__standing_apply(e);
+    }
     irx__grouping_start(e);
     e->active = true;
     hub->active++;
@@ -134,8 +153,9 @@ void irx__drive_commands(irx_election *e)
     command next;
     irx__hub_begin(e->hub);
     irx__packets_take(e);
+    irx__calls_advance(e);
     irx__outbox_take(e);
-    while ((next = take(e, &successor)) != NOTHING) {
+    while ((next = next_command(e, &successor)) != NOTHING) {
         if (next == CLOSE || next == STOP) { /* what was asked for just before it */
             irx__outbox_take(e);
         }
@@ -144,10 +164,12 @@ void irx__drive_commands(irx_election *e)
         case RESIGN: say_resign(e, successor); break;
         case START: say_start(e); break;
         case STOP: say_stop(e); break;
+        case STOP_ASKED:
         case NOTHING: break;
         }
         irx__outbox_take(e);
     }
+    irx__outbox_take(e); /* a stop that waits may have sent frames */
     irx__flow_advance(e);
     settle(e);
     irx__locks_advance(e);

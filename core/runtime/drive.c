@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "os/clock.h"
+#include "runtime/calls.h"
 #include "runtime/election.h"
 #include "runtime/grouping.h"
 #include "runtime/inbox.h"
@@ -174,6 +175,7 @@ void irx__drive_up(irx_election *e, irx_channel channel)
     input.up.generation = at->generation;
     input.up.id = at->id;
     irx__drive_feed(e, &input);
+    irx__calls_wake(e);
 }
 
 static void measure(irx_election *e, const irx_result *result)
@@ -235,6 +237,7 @@ void irx__drive_result(irx_election *e, const irx_result *result)
     bool changed = irx__roster_look(e);
     if (rows) {
         irx__roster_read(e);
+        irx__calls_wake(e);
     }
     irx__value_confirm(e, result);
     irx__value_look(e);

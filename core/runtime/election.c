@@ -11,6 +11,7 @@
 #include "os/clock.h"
 #include "os/environment.h"
 #include "os/thread.h"
+#include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/fork.h"
 #include "runtime/grouping.h"
@@ -116,6 +117,7 @@ irx_election *irx__election_allocate(void)
 /* In a child, locks and waiters belong to threads that were left in the parent. */
 void irx__election_release(irx_election *e, bool is_forked)
 {
+    irx__calls_free(e, is_forked);
     if (is_forked) {
         irx__jobs_close(e, true);
         irx__locks_close(e, true);
@@ -153,6 +155,7 @@ void irx__election_detach(irx_election *e)
     irx__jobs_close(e, false);
     irx__locks_close(e, false);
     irx__grouping_close(e, false);
+    irx__calls_close(e);
     irx__heap_remove(&e->loop->deadlines, &e->due);
     irx__hub_leave(e);
     irx__loop_empty_inbox(e->loop);
@@ -270,6 +273,7 @@ static void forget_parent(irx_election *e)
     make_locks(e);
     irx__events_begin_anew(&e->events);
     irx__outbox_begin_anew(&e->outbox);
+    irx__calls_begin_anew(e);
     irx__recorder_free_forked(&e->recorder);
     irx__recorder_init(&e->recorder);
     e->hub = NULL;

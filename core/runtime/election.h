@@ -72,8 +72,9 @@ struct irx_election {
     irx__events events;
     irx__recorder recorder;
     irx__counters counters;
-    _Atomic(irx__jobs *) jobs;     /* null: nobody has asked for a tick */
-    _Atomic(irx__locks *) locks;   /* null: nobody has asked for a lock */
+    _Atomic(irx__jobs *) jobs;          /* null: nobody has asked for a tick */
+    _Atomic(irx__locks *) locks;        /* null: nobody has asked for a lock */
+    _Atomic(struct irx__calls *) calls; /* null: no call was made, handled or received */
     _Atomic int64_t unmet_need_ms; /* the first `need_ms` that no lease can meet; -1: reported */
     _Atomic(struct irx__grouping *) grouping; /* null: it is no group of partitions */
     _Atomic bool sees_life;  /* a holder other than this member has renewed, released or claimed */
@@ -147,6 +148,7 @@ struct irx_election {
     irx__held_back held_back; /* messages that wait for newer rows */
     char meta[IRX_META_MAX];  /* what the seat's points to */
     irx__standing standing;
+    bool stands_down;      /* no candidate, while its stop waits for calls */
     bool preempts_for_job; /* in place of the standing's preference */
     irx__saved *saved;     /* null: the application saves nothing */
     bool drops_jobs;       /* its pages are being closed */
@@ -204,6 +206,8 @@ void irx__metrics_read(irx_election *election, irx_metrics *metrics);
 
 /* leading.c: the application lives. */
 void irx__pulse(irx_election *election, int64_t now_ns);
+/* As irx_election_work_end, but no pulse. */
+void irx__work_end(irx_election *election);
 /* On the loop thread: warns once of a `need_ms` that no lease can meet. */
 void irx__warn_of_need(irx_election *election);
 /* Does the leadership hold, draining included? No pulse; *token (may be null) only if so. */

@@ -30,11 +30,11 @@ typedef struct irx__events {
     irx__event_slot *unused;
     size_t fresh;
     IRX__QUEUE(irx__event_slot);
-    size_t count_of[IRX_PERSIST + 1];
-    size_t bytes_of[IRX_PERSIST + 1]; /* of data */
-    uint64_t dropped;                 /* since the queue was made */
-    uint64_t unreported;              /* of these: not told yet */
-    bool overflowing;                 /* one warning until the queue is empty again */
+    size_t count_of[IRX_ANSWERED + 1];
+    size_t bytes_of[IRX_ANSWERED + 1]; /* of data */
+    uint64_t dropped;                  /* since the queue was made */
+    uint64_t unreported;               /* of these: not told yet */
+    bool overflowing;                  /* one warning until the queue is empty again */
     int waiters;
     bool closing;
     irx__wakeup wakeup; /* closed until somebody asks for its descriptor */

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "medium/seat.h"
 #include "os/clock.h"
+#include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 #include "runtime/inbox.h"
@@ -34,6 +35,7 @@ static void tell_down(irx__hub *hub, irx_channel channel, uint64_t generation, c
         atomic_fetch_add_explicit(&e->counters.reconnects, 1, memory_order_relaxed);
         irx__drive_trouble(e, why);
         irx__drive_feed(e, &input);
+        irx__calls_wake(e);
     }
 }
 
@@ -98,6 +100,7 @@ static void on_down(void *owner, irx_channel channel, uint64_t generation, const
     }
     irx__hub_begin(hub);
     at->attempts++;
+    at->down_code = why->code;
     irx__login_judge(hub, channel, why);
     set_closed(hub, channel);
     irx_error explained;

@@ -15,6 +15,7 @@ typedef struct irx__hub_channel {
     uint64_t generation; /* of the newest connect */
     uint32_t attempts;   /* failures in a row */
     irx_id id;           /* of the up */
+    int down_code;       /* of the last failure */
     unsigned login;      /* the count of the one that the newest connect began with */
     bool lost;           /* closed at an election's request; the others are yet to hear */
     uint64_t lost_generation;

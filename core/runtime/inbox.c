@@ -5,6 +5,7 @@
 #include "runtime/inbox.h"
 
 #include "engine/member.h"
+#include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
@@ -106,7 +107,9 @@ static void deliver(irx_election *e, const void *bytes, size_t length)
     if (!is_for(e, &message)) {
         return;
     }
-    if (names_newcomer(e, &message)) {
+    if (message.kind == IRX_MESSAGE_FRAME) {
+        irx__calls_receive(e, &message);
+    } else if (names_newcomer(e, &message)) {
         doubt(e, message.from, bytes, length);
     } else if (message.kind != IRX_MESSAGE_DATA) {
         hand_to_engine(e, &message);

@@ -158,9 +158,13 @@ int irx_election_work_begin(irx_election *e, irx_token *token)
 
 void irx_election_work_end(irx_election *e)
 {
-    if (irx__enter(e)) {
-        return;
+    if (irx__enter(e) == 0) {
+        irx__work_end(e);
     }
+}
+
+void irx__work_end(irx_election *e)
+{
     uint32_t work = atomic_load(&e->work);
     while (work > 0 && !atomic_compare_exchange_weak(&e->work, &work, work - 1)) {
         continue; /* an end without a beginning counts for nothing */

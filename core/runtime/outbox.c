@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "os/clock.h"
+#include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
@@ -67,6 +68,10 @@ static void settle(irx_election *e, irx__request *request, int code, const char 
     irx__event_slot *told = request->told;
     request->told = NULL;
     request->settled = true;
+    if (request->is_frame) {
+        irx__calls_sent(e, request->call_id, request->length, code);
+        return;
+    }
     if (told) {
         told->event.ticket = request->number;
         if (code) {
@@ -166,12 +171,36 @@ static void take_send(irx_election *e, irx__request *request)
         message.token = (irx_token){request->token.term, e->held};
         message.successor = request->successor;
     }
-    const bool is_awaited = request->told || irx__flow_tracks(e, request);
-    int failed = irx__send_message(e, &message, is_awaited ? request->number : 0);
+    if (request->is_frame) {
+        message.kind = IRX_MESSAGE_FRAME;
+        message.holder =
+            e->class->reply_address ? e->class->reply_address(e->hub->medium) : irx__own_process(e);
+    }
+    /* A close waits for a broadcast frame, unless its store may be lost without an outcome. */
+    const bool is_awaited = request->told || irx__flow_tracks(e, request) ||
+                            request->call_id != 0 ||
+                            (request->is_frame && !e->class->catch_up && irx_id_none(request->to));
+    const uint64_t ticket = is_awaited ? request->number : 0;
+    int failed = request->is_frame ? irx__send_message_to(e, &message, request->process, ticket)
+                                   : irx__send_message(e, &message, ticket);
     if (failed || !is_awaited) {
         finish(e, request, failed, NULL);
     } else {
         IRX__QUEUE_APPEND(&e->outbox.open, request);
+    }
+}
+
+void irx__outbox_add_frame(irx_election *e, irx__request *frame, bool overtakes)
+{
+    pthread_mutex_lock(&e->lock);
+    frame->life = e->outbox.life;
+    frame->number = ++e->outbox.last_number;
+    if (!overtakes) {
+        IRX__QUEUE_APPEND(&e->outbox.asked, frame);
+    }
+    pthread_mutex_unlock(&e->lock);
+    if (overtakes) {
+        take_send(e, frame);
     }
 }
 

@@ -37,6 +37,9 @@ typedef struct irx__request {
     irx_id to;             /* SEND: session; none: everybody */
     bool yield;            /* SEND: the leader is to give its leadership up, */
     irx_id successor;      /* to this session; none: to whoever is next */
+    bool is_frame;         /* SEND: of a call; it does not count as under way */
+    irx_id process;        /* of a frame: the presence of `to` */
+    uint64_t call_id;      /* of a frame that is a request; else 0 */
     irx_token token;     /* PUBLISH: of the leadership it was asked under; SEND, yield: its term */
     uint64_t after_op;   /* REFRESH: the last operation sent before; its rows may be stale */
     irx__change changes; /* META: which part of the standing, */
@@ -74,6 +77,8 @@ typedef struct irx__outbox {
 /* Carries out the requests that came since, in the order of asking. A request that belongs to a
  * start of which the engine has not heard yet waits, and so does one that flow.c blocks. */
 void irx__outbox_take(irx_election *election);
+/* Takes over a frame of a call. One that `overtakes` is sent at once, others by irx__outbox_take. */
+void irx__outbox_add_frame(irx_election *election, irx__request *frame, bool overtakes);
 /* Does any request of this start wait? */
 bool irx__outbox_has_asked(irx_election *election);
 
@@ -101,6 +106,11 @@ irx_id irx__own_process(const irx_election *election);
 /* The presence that this member's row names: under exclusion by the kernel each session has its
  * own. */
 irx_id irx__own_presence(const irx_election *election);
+/* The presence of a session, or none. */
+irx_id irx__process_of(const irx_election *election, irx_id session);
+/* As the next, for a receiver whose presence is known. */
+int irx__send_message_to(irx_election *election, const irx_message *message, irx_id process,
+                         uint64_t ticket);
 /* Encodes a message and hands it to the medium; 0, or why it can not leave. */
 int irx__send_message(irx_election *election, const irx_message *message, uint64_t ticket);
 

@@ -36,6 +36,15 @@ static bool find_process(const irx_election *e, irx_id session, irx_id *process)
     return row || irx_id_equal(e->holder, session);
 }
 
+irx_id irx__process_of(const irx_election *e, irx_id session)
+{
+    irx_id process;
+    if (e->class->kernel) {
+        return session;
+    }
+    return find_process(e, session, &process) ? process : (irx_id){0, 0};
+}
+
 static bool is_up(const irx_election *e)
 {
     return e->hub->channels[IRX_CHANNEL_COMMAND].state == IRX__HUB_UP;
@@ -43,16 +52,22 @@ static bool is_up(const irx_election *e)
 
 int irx__send_message(irx_election *e, const irx_message *message, uint64_t ticket)
 {
+    irx_id process = {0, 0};
+    const bool is_unknown = !irx_id_none(message->to) && !find_process(e, message->to, &process);
+    return is_unknown && e->class->send && is_up(e)
+               ? IRX_ENOMEMBER
+               : irx__send_message_to(e, message, process, ticket);
+}
+
+int irx__send_message_to(irx_election *e, const irx_message *message, irx_id process,
+                         uint64_t ticket)
+{
     irx__hub *hub = e->hub;
     if (!hub->class->send) {
         return IRX_EUNSUPPORTED;
     }
     if (!is_up(e)) {
         return IRX_EUNREACHABLE;
-    }
-    irx_id process = {0, 0};
-    if (!irx_id_none(message->to) && !find_process(e, message->to, &process)) {
-        return IRX_ENOMEMBER;
     }
     unsigned char *bytes = e->loop->message;
     size_t length = irx_message_encode(message, bytes, sizeof e->loop->message);

@@ -24,7 +24,8 @@ void irx__standing_apply(irx_election *e)
             ? highest
             : standing->preference;
     e->seat.meta_length = irx__preference_append(preference, e->meta, standing->meta_length);
-    irx__engine_prefer(e->engine, preference, e->options.candidate && standing->is_eligible);
+    irx__engine_prefer(e->engine, preference,
+                       e->options.candidate && standing->is_eligible && !e->stands_down);
     if (e->active) {
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_META});
     }

@@ -1,5 +1,6 @@
 /* How an application takes its events: by waiting, by a descriptor, or by a poke. Decides nothing;
  * the queue is in events.c. */
+#include "runtime/calls.h"
 #include "runtime/election.h"
 
 #include <stdlib.h>
@@ -8,7 +9,14 @@ int irx_election_next_event(irx_election *e, irx_event **event, int timeout_ms)
 {
     *event = NULL;
     int failed = irx__enter(e);
-    return failed ? failed : irx__events_take(&e->events, event, timeout_ms);
+    while (!failed && !*event) {
+        failed = irx__events_take(&e->events, event, timeout_ms);
+        if (!failed && (*event)->kind == IRX_CALL && !irx__calls_claim(e, (*event)->ticket)) {
+            irx_event_free(*event);
+            *event = NULL;
+        }
+    }
+    return failed;
 }
 
 void irx_event_free(irx_event *event)

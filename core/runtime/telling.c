@@ -1,6 +1,7 @@
 /* Turns the engine's events into the application's, and keeps what they say for later queries. */
 #include "base/error.h"
 #include "base/utf8.h"
+#include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 #include "runtime/grouping.h"
@@ -71,6 +72,7 @@ static void stopped(irx_election *e)
     e->hub->active--;
     e->start_deadline_ns = IRX_NEVER;
     irx__outbox_stopped(e);
+    irx__calls_advance(e);
     irx__caught_up_look(e);
     irx__jobs_flush(e);
     irx__hub_touch(e);          /* a close may be waiting for this */
@@ -84,6 +86,7 @@ void irx__drive_started(irx_election *e)
     if (atomic_load(&e->jobs)) {
         irx__loop_poke(e->loop, e);
     }
+    irx__calls_wake(e);
     irx__drive_tell(e, &(irx_event){.kind = IRX_STARTED});
 }
 
@@ -115,6 +118,7 @@ void irx__drive_event(irx_election *e, const irx_output *output)
         event.reason = output->event.reason;
         event.leader = printable(output->event.leader);
         event.has_leader = !irx_id_none(event.leader.session);
+        irx__calls_defeated(e, event.token.term);
         irx__count(&e->counters.defeated);
         irx__count(&e->counters.defeated_by[output->event.reason]);
         break;
@@ -135,5 +139,6 @@ void irx__drive_event(irx_election *e, const irx_output *output)
     if (atomic_load(&e->jobs)) {
         irx__loop_poke(e->loop, e);
     }
+    irx__calls_wake(e);
     irx__drive_tell(e, &event);
 }

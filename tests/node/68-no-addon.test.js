@@ -70,7 +70,7 @@ it('a test election gives and tells the same as with the addon', async (t) => {
   assert.deepEqual(await inProject(t, 'transcript.js', fs.readFileSync(program)), real);
 });
 
-it('a test assigns partitions and withdraws eligibility, with and without the addon', async (t) => {
+it('a test assigns partitions, withdraws eligibility and makes calls, with and without the addon', async (t) => {
   const program = path.join(__dirname, 'support', 'doubles-transcript.js');
   const keys = ['123456789', 'zürich', '7'].map((key) => ['eu', 'us', 'asia'][crc32(key) % 3]);
   const expected = [
@@ -79,6 +79,13 @@ it('a test assigns partitions and withdraws eligibility, with and without the ad
     ...['revoked eu stopped', 'ERR_INVALID_ARG_VALUE ERR_INVALID_ARG_VALUE'],
     ...['revoked us stopped', 'owned 0 STATE'],
     ...['leads false', 'defeated resigned', 'STATE', 'leads true', 'defeated stopped'],
+    ...[
+      'standby 2,false',
+      'leader 4,true',
+      'HANDLER_FAILED NO_HANDLER',
+      'OUTCOME_UNKNOWN true',
+      'STOPPED',
+    ],
   ];
   assert.deepEqual(await output(t, program), expected);
   assert.deepEqual(await inProject(t, 'doubles.js', fs.readFileSync(program)), expected);

@@ -7,6 +7,7 @@ const os = require('node:os');
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
 const { MessageChannel } = require('node:worker_threads');
 const { InterrexError } = require('../error.js');
+const { Calls } = require('./calls.js');
 const { Ticks } = require('./ticks.js');
 
 /** @import { Token } from '../index.js' */
@@ -73,6 +74,17 @@ class StandIn {
   /** @type {MessageChannel | null} Wakes the event loop and keeps it alive. Fake timers leave it alone. */
   #channel = null;
 
+  #calls = new Calls({
+    id: () => (this.#role === 'stopped' || this.#isStopping ? null : this.#id),
+    leader: () => {
+      const { leader } = this.#place;
+      if (!leader || !leader.#token || leader.#draining) return null;
+      return { calls: leader.#calls, token: { ...leader.#token } };
+    },
+    tell: (event) => this.#tell(event),
+    onEnd: () => this.#endIfDrained(),
+  });
+
   onReady = () => {};
   isLeader = () => this.#role === 'leader';
 
@@ -110,6 +122,7 @@ class StandIn {
     this.#isStopping = true;
     this.#keepLoop();
     this.#ticks.stop();
+    this.#calls.advance();
     if (this.#role === 'leader') this.#drain('stopped');
     else if (!this.#draining) this.#leave();
   }
@@ -189,6 +202,7 @@ class StandIn {
     for (const member of place.members) member.#seeLeader();
     this.#become('leader');
     this.#ticks.advance(this.#token);
+    for (const member of place.members) member.#calls.advance();
   }
 
   /** @param {string} reason */
@@ -205,7 +219,7 @@ class StandIn {
     const draining = this.#draining;
     if (!draining) return;
     Promise.resolve().then(() => {
-      const isBusy = this.#work > 0 || this.#ticks.isBusy;
+      const isBusy = this.#work > 0 || this.#ticks.isBusy || this.#calls.isBusy;
       if (draining === this.#draining && !isBusy) this.#end(draining.reason);
     });
   }
@@ -344,6 +358,24 @@ class StandIn {
     this.#endIfDrained();
     return isInterrupted;
   }
+
+  /** @param {Parameters<Calls['ask']>} call */
+  ask(...call) {
+    return this.#calls.ask(...call);
+  }
+
+  /** @param {Parameters<Calls['answer']>} answer */
+  answer(...answer) {
+    this.#calls.answer(...answer);
+  }
+
+  /** @param {Parameters<Calls['handle']>} handler */
+  handle(...handler) {
+    this.#calls.handle(...handler);
+  }
+
+  cancel = (/** @type {number} */ ticket) => this.#calls.cancel(ticket);
+  awaited() {} // a call's timer keeps the event loop alive
 
   receive() {
     throw new InterrexError('only host: accepts packets and voters', 'UNSUPPORTED');

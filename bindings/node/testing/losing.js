@@ -4,6 +4,8 @@
 
 const native = require('../native.js');
 const { argumentError } = require('../arguments.js');
+const { NOTHING } = require('../call-data.js');
+const handlers = require('../handlers.js');
 const { INTERRUPTED } = require('../once.js');
 
 // A test may stand still for long, in a debugger above all. The heartbeat is short because setMeta() waits for one.
@@ -28,6 +30,7 @@ class LosingHandle extends Handle {
   /** @type {string | null} The reason that the test gave, until the end has been reported. */
   #loss = null;
   #ticks = new Set(); // tickets of the ticks that run
+  #calls = new Set(); // likewise, of calls
   #running = 0; // pieces of leader work
   #forgotten = 0; // those that a loss did not wait for, and that have not ended yet
 
@@ -37,6 +40,13 @@ class LosingHandle extends Handle {
     this.#loss = reason;
     for (; this.#running > 0; this.#running--, this.#forgotten++) super.workEnd();
     for (const ticket of this.#ticks) this.onceEnd(ticket, INTERRUPTED);
+    for (const ticket of this.#calls) this.answer(ticket, handlers.INTERRUPTED, NOTHING);
+  }
+
+  /** @param {number} ticket @param {number} outcome @param {Buffer} bytes */
+  answer(ticket, outcome, bytes) {
+    this.#calls.delete(ticket);
+    super.answer(ticket, outcome, bytes);
   }
 
   /** @param {number} ticket @param {number} outcome @param {boolean} [isComplete] */
@@ -69,6 +79,7 @@ class LosingHandle extends Handle {
   nextEvent() {
     const event = super.nextEvent();
     if (event?.attempt > 0) this.#ticks.add(event.ticket);
+    if (event?.kind === 'call') this.#calls.add(event.ticket);
     if (event === null || this.#loss === null) return event;
     // A loss knows no draining, which is told first, as an event of its own and as a role.
     if (event.kind === 'draining' || event.previous === 'leader') return this.nextEvent();

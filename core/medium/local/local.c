@@ -120,6 +120,11 @@ static void local_disconnect(irx_medium *medium, irx_channel which)
     }
 }
 
+static irx_id reply_address(const irx_medium *medium)
+{
+    return medium->line;
+}
+
 static int local_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
 {
     irx__local_seat *made = calloc(1, sizeof *made);
@@ -240,6 +245,7 @@ const irx_medium_class irx__medium_local = {
     .watch = local_watch,
     .unwatch = local_unwatch,
     .send = irx__turn_send,
+    .reply_address = reply_address,
     .close = local_close,
     .forked = local_forked,
 };

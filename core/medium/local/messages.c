@@ -46,7 +46,9 @@ void irx__local_take_frame(irx_medium *medium, const irx__frame *frame)
 /* To a session of this process. */
 static int send_here(irx_medium *medium, const irx__call *call, const char *election)
 {
-    if (!has_presence(medium) || !irx__local_is_ours(medium, election, call->process)) {
+    const bool is_here = irx_id_equal(call->process, medium->line) ||
+                         irx__local_is_ours(medium, election, call->process);
+    if (!has_presence(medium) || !is_here) {
         return IRX_ENOMEMBER;
     }
     irx__turn_wake(medium);
@@ -59,7 +61,9 @@ static int send_to_one(irx_medium *medium, const irx__call *call, const char *el
     /* Presence is a session's here. */
     irx_id line;
     int code = irx__local_presence_line(&medium->root, election, call->process, &line);
-    if (code != 0) {
+    if (code == 1 && !irx_id_equal(call->process, call->to)) {
+        line = call->process; /* a reply address */
+    } else if (code != 0) {
         return code == 1 ? IRX_ENOMEMBER : code;
     }
     if (irx_id_equal(line, medium->line)) {

@@ -56,4 +56,24 @@ async function eligibility() {
   await election.stop();
 }
 
-partitions().then(eligibility);
+async function calls() {
+  const election = new TestElection();
+  election.handle('double', (n) => [2 * n, election.isLeader()]);
+  election.handle('fail', () => Promise.reject(new Error('no')));
+  const begun = new Promise((resolve) =>
+    election.handle('hang', (_, call) => (resolve(call), new Promise(() => {}))),
+  );
+  await election.start();
+  say('standby', await election.ask('double', 1));
+  await election.elect();
+  say('leader', await election.ask('double', 2));
+  say(await codeOf(election.ask('fail')), await codeOf(election.ask('other')));
+  const hanging = codeOf(election.ask('hang'));
+  const { signal } = await begun;
+  await election.depose();
+  say(await hanging, signal.aborted);
+  await election.stop();
+  say(await codeOf(election.ask('double', 3)));
+}
+
+partitions().then(eligibility).then(calls);

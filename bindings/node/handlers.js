@@ -1,0 +1,107 @@
+'use strict';
+// handle(): runs the calls that the core has accepted. The core counts each as leader work until it is answered here.
+
+const { checkName, withTypedErrors } = require('./arguments.js');
+const { NOTHING, decodeValue, encodeFailure, encodeValue } = require('./call-data.js');
+const { frameOf } = require('./current.js');
+const { failure, isInterruption } = require('./interruption.js');
+const { checkFunction, settle } = require('./lead.js');
+const { onAbort } = require('./signals.js');
+const { shown } = require('./values.js');
+
+/** @import { Leadership, Token } from './index.js' */
+/**
+ * @typedef {{ ticket: number, name: string, key: string, from: string, token: Token, data: Buffer }} Call
+ * @typedef {(payload: any, context: any) => unknown} Handler
+ * @typedef {object} Handle
+ * @property {(name: string, isHandled: boolean) => void} handle
+ * @property {(ticket: number, outcome: number, bytes: Buffer) => void} answer
+ * @property {() => number} messageMax
+ * @typedef {object} Work - what a call runs under
+ * @property {Leadership} leadership
+ * @property {object} [details] - for its context and current()
+ * @property {() => void} [end]
+ * @typedef {object} Member
+ * @property {(call: Call, signal: AbortSignal) => Work | null | Promise<Work | null>} begin - null: not here
+ * @property {(warning: Error) => void} warn
+ */
+
+// irx_call_outcome
+const [DONE, FAILED, DECLINED, INTERRUPTED] = [0, 1, 2, 3];
+const FRAME_HEADER = 32;
+
+class Handlers {
+  #handle;
+  #member;
+  /** @type {Map<string, { handler: Handler }>} */
+  #handlers = new Map();
+  /** @type {Map<number, AbortController>} */
+  #running = new Map();
+
+  /** @param {Handle} handle @param {Member} member */
+  constructor(handle, member) {
+    this.#handle = handle;
+    this.#member = member;
+  }
+
+  /** @param {string} name @param {Handler} handler */
+  add(name, handler) {
+    checkName("the call's name", name);
+    checkFunction(handler, 'handle');
+    withTypedErrors(() => this.#handle.handle(name, true));
+    const entry = { handler };
+    this.#handlers.set(name, entry);
+    return () => {
+      if (this.#handlers.get(name) !== entry) return;
+      this.#handlers.delete(name);
+      this.#handle.handle(name, false);
+    };
+  }
+
+  /** @param {{ ticket: number, error: Error }} event */
+  abort({ ticket, error }) {
+    this.#running.get(ticket)?.abort(error);
+  }
+
+  /** @param {Call} call */
+  async run(call) {
+    const controller = new AbortController();
+    const handler = this.#handlers.get(call.name)?.handler;
+    this.#running.set(call.ticket, controller);
+    const begun = handler ? this.#member.begin(call, controller.signal) : null;
+    const work = begun instanceof Promise ? await begun : begun;
+    const starts = handler && work?.leadership.check() && !controller.signal.aborted;
+    const [outcome, bytes] =
+      work && starts ? await this.#call(handler, call, work, controller) : [DECLINED, NOTHING];
+    this.#running.delete(call.ticket);
+    this.#handle.answer(call.ticket, outcome, bytes);
+    work?.end?.();
+  }
+
+  /**
+   * @param {Handler} handler @param {Call} call @param {Work} work @param {AbortController} controller
+   * @returns {Promise<[number, Buffer]>}
+   */
+  async #call(handler, { ticket, name, from, data }, { leadership, details }, controller) {
+    const { signal } = controller;
+    const forget = onAbort(leadership.signal, () => {
+      controller.abort(leadership.signal.reason);
+      this.#handle.answer(ticket, INTERRUPTED, NOTHING);
+    });
+    try {
+      const payload = decodeValue('the payload', data);
+      const frame = frameOf(leadership, { ...details, signal });
+      const context = { ...details, leadership, from, signal };
+      const answer = await settle(() => handler(payload, context), leadership, frame);
+      return [DONE, encodeValue('answer', answer)];
+    } catch (error) {
+      if (signal.aborted && !isInterruption(error, leadership, signal))
+        this.#member.warn(failure(`the call ${shown(name)} was aborted and then failed`, error));
+      return [FAILED, encodeFailure(error, this.#handle.messageMax() - FRAME_HEADER)];
+    } finally {
+      forget();
+    }
+  }
+}
+
+module.exports = { Handlers, INTERRUPTED };

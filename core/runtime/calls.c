@@ -1,0 +1,270 @@
+/* Steps an election's caller and callee on the loop thread, and decides how long a stop waits for them. */
+#include "runtime/calls.h"
+
+#include "os/clock.h"
+#include "runtime/drive.h"
+#include "runtime/election.h"
+
+#include <stdlib.h>
+
+static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    irx__calls *calls = timer->data;
+    (void)loop;
+    (void)events;
+    calls->wake_ns = IRX_NEVER;
+    irx__calls_wake(calls->election);
+}
+
+irx__calls *irx__calls_of(irx_election *e)
+{
+    irx__calls *calls = atomic_load(&e->calls);
+    if (calls) {
+        return calls;
+    }
+    pthread_mutex_lock(&e->lock);
+    calls = atomic_load(&e->calls);
+    if (!calls && (calls = calloc(1, sizeof *calls))) {
+        calls->election = e;
+        calls->port = irx__calls_port(calls);
+        calls->caller.port = calls->callee.port = &calls->port;
+        calls->wake_ns = IRX_NEVER;
+        ev_init(&calls->timer, on_timer);
+        calls->timer.data = calls;
+        pthread_mutex_init(&calls->mutex, NULL);
+        atomic_store(&e->calls, calls);
+    }
+    pthread_mutex_unlock(&e->lock);
+    return calls;
+}
+
+void irx__calls_wake(irx_election *e)
+{
+    const irx__calls *calls = atomic_load(&e->calls);
+    if (calls && !calls->is_closed) {
+        irx__loop_poke(e->loop, e);
+    }
+}
+
+/* ---- a step ---------------------------------------------------------------------------------- */
+
+/* A leader reads the member table rarely, so only a reading from after the stop counts. */
+static bool may_have_successor(const irx_election *e, int64_t stopped_ns)
+{
+    for (size_t i = 0; i < e->seat.member_count; i++) {
+        const irx_member *row = &e->seat.members[i];
+        if (row->candidate && !irx_id_equal(row->session, e->session)) {
+            return true;
+        }
+    }
+    return e->roster.omitted > 0 || e->roster.read_ns < stopped_ns;
+}
+
+static irx__call_facts facts_of(const irx__calls *calls)
+{
+    const irx_election *e = calls->election;
+    const irx__hub_channel *command = &e->hub->channels[IRX_CHANNEL_COMMAND];
+    const irx__hub_channel *presence = &e->hub->channels[IRX_CHANNEL_PRESENCE];
+    const bool is_up = command->state == IRX__HUB_UP &&
+                       (presence->state == IRX__HUB_UP || !e->class->has_presence);
+    irx_token token;
+    return (irx__call_facts){
+        .now_ns = irx__clock_boot_ns(),
+        .heartbeat_ns = e->options.heartbeat_ns,
+        .timeout_ns = e->options.timeout_ns,
+        .session = e->session,
+        .epoch = irx_presence_digest(e->epoch),
+        .connection = is_up && e->started ? command->generation + presence->generation : 0,
+        .life = e->outbox.life,
+        .term = irx__holds(e, &token) ? token.term : 0,
+        .frame_max = irx_election_message_max(e),
+        .is_active = e->active,
+        .is_last = calls->stop_until_ns != 0 &&
+                   !may_have_successor(e, calls->stop_until_ns - e->options.drain_limit_ns),
+        .is_pooled = presence->state != IRX__HUB_UP && presence->down_code == IRX_EUNSUPPORTED,
+        .is_group = atomic_load(&e->grouping),
+    };
+}
+
+static bool deliver(irx__calls *calls, const irx__call_facts *facts, irx__call_address from,
+                    const void *bytes, size_t length)
+{
+    irx__call_frame frame;
+    if (!irx__frame_decode(bytes, length, &frame)) {
+        return false;
+    }
+    if (frame.kind == IRX__FRAME_REPLY || frame.kind == IRX__FRAME_CLOSE) {
+        irx__caller_receive(&calls->caller, facts, from.session, &frame);
+    } else {
+        irx__callee_receive(&calls->callee, facts, from, &frame);
+    }
+    return true;
+}
+
+static void deliver_local(irx__calls *calls, const irx__call_facts *facts)
+{
+    for (irx__local_frame *frame = calls->local.first, *next; frame; frame = next) {
+        deliver(calls, facts, (irx__call_address){.session = facts->session}, frame->bytes,
+                frame->length);
+        next = frame->next;
+        free(frame);
+    }
+    calls->local.first = calls->local.last = NULL;
+}
+
+/* A timer that is set for an earlier time stays, since most calls end long before they are due. */
+static void wake_at(irx__calls *calls, int64_t at_ns, int64_t now_ns)
+{
+    if (at_ns < calls->wake_ns) {
+        struct ev_loop *loop = calls->election->loop->ev;
+        calls->wake_ns = at_ns;
+        ev_timer_stop(loop, &calls->timer);
+        ev_timer_set(&calls->timer, (double)(at_ns - now_ns) / 1e9 + 0.001, 0.);
+        ev_timer_start(loop, &calls->timer);
+    }
+}
+
+/* Under the mutex. The callee comes first, so that an answer that is ready beats a stop or a timeout. */
+static void step(irx__calls *calls, const irx__call_facts *facts)
+{
+    do {
+        deliver_local(calls, facts);
+        wake_at(calls, irx__callee_advance(&calls->callee, facts), facts->now_ns);
+        deliver_local(calls, facts);
+        wake_at(calls, irx__caller_advance(&calls->caller, facts), facts->now_ns);
+    } while (calls->local.first);
+    if (calls->stop_until_ns > facts->now_ns) {
+        wake_at(calls, calls->stop_until_ns, facts->now_ns);
+    }
+}
+
+/* Null if there is nothing to step. */
+static irx__calls *lock(irx_election *e, irx__call_facts *facts)
+{
+    irx__calls *calls = atomic_load(&e->calls);
+    if (!calls || calls->is_closed) {
+        return NULL;
+    }
+    pthread_mutex_lock(&calls->mutex);
+    *facts = facts_of(calls);
+    return calls;
+}
+
+void irx__calls_advance(irx_election *e)
+{
+    irx__call_facts facts;
+    irx__calls *calls = lock(e, &facts);
+    if (calls) {
+        step(calls, &facts);
+        pthread_mutex_unlock(&calls->mutex);
+    }
+}
+
+void irx__calls_receive(irx_election *e, const irx_message *message)
+{
+    irx__call_facts facts;
+    irx__calls *calls = irx__calls_of(e) ? lock(e, &facts) : NULL;
+    if (!calls) {
+        return;
+    }
+    const irx__call_address from = {message->from, message->holder};
+    const bool is_frame = deliver(calls, &facts, from, message->data, message->length);
+    irx__count(is_frame ? &e->counters.messages_received : &e->counters.messages_dropped);
+    step(calls, &facts);
+    pthread_mutex_unlock(&calls->mutex);
+    if (calls->stop_until_ns != 0 || irx__outbox_has_asked(e)) {
+        irx__calls_wake(e);
+    }
+}
+
+void irx__calls_sent(irx_election *e, uint64_t id, size_t length, int code)
+{
+    atomic_load(&e->calls)->unsent_bytes -= length;
+    irx__call_facts facts;
+    irx__calls *calls = id != 0 && code != 0 ? lock(e, &facts) : NULL;
+    if (calls) {
+        irx__caller_unsent(&calls->caller, &facts, id, code);
+        pthread_mutex_unlock(&calls->mutex);
+        irx__calls_wake(e);
+    }
+}
+
+void irx__calls_defeated(irx_election *e, uint64_t term)
+{
+    irx__call_facts facts;
+    irx__calls *calls = lock(e, &facts);
+    if (!calls) {
+        return;
+    }
+    step(calls, &facts);
+    if (!facts.is_group && (calls->name_count > 0 || calls->callee.last_ticket > 0)) {
+        irx__callee_close(&calls->callee, &facts, term);
+    }
+    pthread_mutex_unlock(&calls->mutex);
+}
+
+/* ---- the end --------------------------------------------------------------------------------- */
+
+/* The member stands down meanwhile, since its calls may be waiting for a successor. */
+bool irx__calls_delay_stop(irx_election *e)
+{
+    irx__call_facts facts;
+    irx__calls *calls = lock(e, &facts);
+    if (!calls) {
+        return false;
+    }
+    if (calls->stop_until_ns == 0) {
+        calls->stop_until_ns = facts.now_ns + e->options.drain_limit_ns;
+        facts = facts_of(calls);
+    }
+    step(calls, &facts);
+    const bool waits = facts.connection != 0 && facts.now_ns < calls->stop_until_ns &&
+                       irx__caller_is_waiting(&calls->caller, &facts);
+    calls->stop_until_ns = waits ? calls->stop_until_ns : 0;
+    pthread_mutex_unlock(&calls->mutex);
+    if (waits && !e->stands_down) {
+        e->stands_down = true;
+        irx__standing_apply(e);
+        irx__drive_feed(e, &(irx_input){.kind = IRX_IN_HINT});
+    }
+    return waits;
+}
+
+void irx__calls_close(irx_election *e)
+{
+    irx__calls *calls = atomic_load(&e->calls);
+    if (calls) {
+        calls->is_closed = true;
+        ev_timer_stop(e->loop->ev, &calls->timer);
+    }
+}
+
+void irx__calls_begin_anew(irx_election *e)
+{
+    irx__calls *calls = atomic_load(&e->calls);
+    if (calls) {
+        pthread_mutex_init(&calls->mutex, NULL);
+    }
+}
+
+void irx__calls_free(irx_election *e, bool is_forked)
+{
+    irx__calls *calls = atomic_load(&e->calls);
+    if (!calls || (is_forked && pthread_mutex_trylock(&calls->mutex) != 0)) {
+        return; /* a thread that the fork left behind was in the middle of a change */
+    }
+    if (is_forked) {
+        pthread_mutex_unlock(&calls->mutex);
+    }
+    for (irx__outgoing *call = calls->caller.first; call; call = call->next) {
+        free(call->cookie);
+    }
+    irx__caller_free(&calls->caller);
+    irx__callee_free(&calls->callee);
+    for (size_t i = 0; i < calls->name_count; i++) {
+        free(calls->names[i]);
+    }
+    free((void *)calls->names);
+    pthread_mutex_destroy(&calls->mutex);
+    free(calls);
+}

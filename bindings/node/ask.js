@@ -7,11 +7,11 @@ const { asNumber } = require('./settings.js');
 const { onAbort } = require('./signals.js');
 const { shown } = require('./values.js');
 
-/** @import { AskOptions, InterrexError } from './index.js' */
+/** @import { AskOptions, InterrexError, Leadership } from './index.js' */
 /**
  * @typedef {{ ticket: number, data: Buffer, error: InterrexError | null }} Answered
  * @typedef {object} Handle
- * @property {(name: string, bytes: Buffer, timeoutMs: number, key?: string) => number} ask
+ * @property {(name: string, bytes: Buffer, timeoutMs: number, key: string | undefined, withinTerm: number) => number} ask
  * @property {(ticket: number) => void} cancel
  * @property {(isAwaited: boolean) => void} awaited
  */
@@ -37,15 +37,17 @@ class Caller {
     this.#handle = handle;
   }
 
-  /** @param {string} name @param {unknown} payload @param {AskOptions} options @param {string} [key] */
-  async ask(name, payload, options, key) {
+  /** @param {string} name @param {unknown} payload @param {AskOptions} options @param {{ key?: string, within?: Leadership }} where */
+  async ask(name, payload, options, { key, within }) {
     checkName("the call's name", name);
     checkOptions(options, 'ask', OPTIONS);
     const { signal } = options;
     const timeout = readTimeout(options.timeout);
     const bytes = encodeValue('payload', payload);
     if (signal?.aborted) throw signal.reason;
-    const ticket = withTypedErrors(() => this.#handle.ask(name, bytes, timeout, key));
+    const ticket = withTypedErrors(() =>
+      this.#handle.ask(name, bytes, timeout, key, within?.term ?? 0),
+    );
     // The event loop must not end under a caller, even after unref().
     if (this.#open.size === 0) this.#handle.awaited(true);
     /** @type {Promise<Answered | null>} */

@@ -6,12 +6,12 @@
 namespace interrex
 {
 
-static uint64_t TicketOf(const Napi::Value &value)
+static uint64_t Unsigned(const Napi::Value &value)
 {
     return static_cast<uint64_t>(value.ToNumber().Int64Value());
 }
 
-// ask(name, bytes, timeoutMs, key | undefined): a ticket.
+// ask(name, bytes, timeoutMs, key | undefined, withinTerm): a ticket.
 Napi::Value Handle::Ask(const Napi::CallbackInfo &info)
 {
     if (election_ == nullptr) {
@@ -26,6 +26,7 @@ Napi::Value Handle::Ask(const Napi::CallbackInfo &info)
     call.length = bytes.ByteLength();
     call.timeout_ms = info[2].ToNumber().Int64Value();
     call.key = info[3].IsString() ? key.c_str() : nullptr;
+    call.within_term = Unsigned(info[4]);
     uint64_t ticket = 0;
     irx_error error{};
     if (irx_election_ask(election_, &call, &ticket, &error) != IRX_OK) {
@@ -37,7 +38,7 @@ Napi::Value Handle::Ask(const Napi::CallbackInfo &info)
 // A call that has ended already needs nothing.
 void Handle::Cancel(const Napi::CallbackInfo &info)
 {
-    (void)irx_election_cancel(election_, TicketOf(info[0]));
+    (void)irx_election_cancel(election_, Unsigned(info[0]));
 }
 
 // handle(name, isHandled)
@@ -58,7 +59,7 @@ void Handle::Reply(const Napi::CallbackInfo &info)
 {
     const auto outcome = static_cast<irx_call_outcome>(info[1].ToNumber().Int32Value());
     const auto bytes = info[2].As<Napi::Uint8Array>();
-    (void)irx_election_answer(election_, TicketOf(info[0]), outcome, bytes.Data(),
+    (void)irx_election_answer(election_, Unsigned(info[0]), outcome, bytes.Data(),
                               bytes.ByteLength());
 }
 

@@ -24,14 +24,15 @@ function decodeValue(what, bytes) {
   }
 }
 
-/** Only scalars, since the objects on an error often hold credentials. @param {any} error */
-function detailsOf(error) {
+/** Only scalars, since the objects on an error often hold credentials. @param {any} error @param {string[]} [types] - only these */
+function detailsOf(error, types) {
   const scalars = Object.entries(error).filter(
     ([key, value]) =>
       ['string', 'number', 'boolean'].includes(typeof value) &&
       !['name', 'message', 'stack'].includes(key),
   );
-  return { ...Object.fromEntries(scalars), ...error[DETAILS] };
+  const all = [...scalars, ...Object.entries(error[DETAILS] ?? {})];
+  return Object.fromEntries(all.filter(([, value]) => types?.includes(typeof value) ?? true));
 }
 
 /** Leaves out what does not fit. @param {any} error - anything can be thrown @param {number} limit */
@@ -43,7 +44,7 @@ function encodeFailure(error, limit) {
   const versions = [
     () => ({ name, message, stack: error.stack, details: detailsOf(error) }),
     () => ({ ...short, details: detailsOf(error) }),
-    () => ({ ...short, details: { status: error.status } }),
+    () => ({ ...short, details: detailsOf(error, ['number', 'boolean']) }),
   ];
   for (const version of isError ? versions : []) {
     try {

@@ -294,7 +294,7 @@ class Election extends EventEmitter {
   }
 
   ask(name, payload, options = {}) {
-    return this.#caller.ask(name, payload, options);
+    return this.#caller.ask(name, payload, options, { within: writerOf(this[SOURCE]) });
   }
 
   handle(name, handler) {

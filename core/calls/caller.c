@@ -216,7 +216,8 @@ static void send_request(irx__caller *c, const irx__call_facts *facts, irx__outg
 /* Returns when the call is next due, as the next two functions do. */
 static int64_t advance_waiting(irx__caller *c, const irx__call_facts *facts, irx__outgoing *call)
 {
-    if (facts->is_pooled || facts->is_last) {
+    call->request.is_nested = call->within_term != 0 && call->within_term == facts->term;
+    if (facts->is_pooled || (facts->is_last && !call->request.is_nested)) {
         return give_up(c, facts, call, facts->is_last ? IRX_ESTOPPED : IRX_EUNSUPPORTED);
     }
     const irx__call_target target = c->port->locate(c->port->owner, &call->request);
@@ -225,7 +226,8 @@ static int64_t advance_waiting(irx__caller *c, const irx__call_facts *facts, irx
     }
     call->target = target;
     const bool can_send = facts->connection != 0 || is_local(call, facts);
-    if (irx_id_none(target.address.session) || !can_send || is_closed(c, facts, target)) {
+    if (irx_id_none(target.address.session) || !can_send ||
+        (is_closed(c, facts, target) && !call->request.is_nested)) {
         call->undelivered_ns = 0;
         return least(call->deadline_ns, facts->now_ns + facts->timeout_ns);
     }
@@ -233,7 +235,7 @@ static int64_t advance_waiting(irx__caller *c, const irx__call_facts *facts, irx
         return give_up(c, facts, call, IRX_EUNSUPPORTED);
     }
     if (call->undelivered_ns != 0 &&
-        facts->now_ns - call->undelivered_ns >= UNDELIVERED_TIMEOUTS * facts->timeout_ns) {
+        facts->renewed_ns - call->undelivered_ns >= UNDELIVERED_TIMEOUTS * facts->timeout_ns) {
         return give_up(c, facts, call, IRX_EUNREACHABLE);
     }
     if (facts->now_ns >= call->due_ns) {

@@ -25,6 +25,7 @@ typedef struct irx__call_facts {
     uint32_t epoch;
     uint64_t connection; /* changes with each reconnect; 0: it cannot both send and receive */
     uint64_t life;       /* the start in force, counted from 1 */
+    int64_t renewed_ns;  /* when the leader was last seen to renew */
     uint64_t term;       /* of this member's leadership, draining included; else 0 */
     size_t frame_max;
     bool is_active;
@@ -39,6 +40,7 @@ typedef struct irx__outgoing {
     struct irx__outgoing *previous;
     uint64_t ticket;
     uint64_t life;
+    uint64_t within_term; /* as in irx_call */
     void *cookie;
     irx__call_frame request; /* its id is 0 while no request is under way */
     irx__call_target target;

@@ -1,7 +1,8 @@
 /* Frames as bytes. Numbers are unsigned, most significant byte first, with their sizes in brackets.
  *
  *     kind (1), then
- *     REQUEST   id (8), term (8), epoch (4), timeout (4), name length (2), key length (2), name, key, data
+ *     REQUEST   id (8), term (8), epoch (4), timeout (4), flags (1), name length (2), key length (2),
+ *               name, key, data
  *     REPLY     id (8), reply (1), data
  *     CANCEL    id (8)
  *     PROBE     ids (8 each)
@@ -15,7 +16,7 @@
 #include <string.h>
 
 static const size_t HEADER_SIZES[] = {
-    [IRX__FRAME_REQUEST] = 29, [IRX__FRAME_REPLY] = 10, [IRX__FRAME_CANCEL] = 9,
+    [IRX__FRAME_REQUEST] = 30, [IRX__FRAME_REPLY] = 10, [IRX__FRAME_CANCEL] = 9,
     [IRX__FRAME_PROBE] = 1,    [IRX__FRAME_CLOSE] = 10,
 };
 
@@ -56,6 +57,7 @@ void irx__frame_encode(const irx__call_frame *f, void *bytes)
     case IRX__FRAME_REQUEST:
         at = put(put(at, f->id, 8), f->term, 8);
         at = put(put(at, f->epoch, 4), f->timeout_ms, 4);
+        at = put(at, f->is_nested, 1);
         at = put(put(at, f->name_length, 2), f->key_length, 2);
         at = put_bytes(put_bytes(at, f->name, f->name_length), f->key, f->key_length);
         break;
@@ -74,6 +76,7 @@ static bool take_request(const uint8_t *at, irx__call_frame *f)
     f->term = take(&at, 8);
     f->epoch = (uint32_t)take(&at, 4);
     f->timeout_ms = (uint32_t)take(&at, 4);
+    f->is_nested = take(&at, 1) & 1; /* other flags are for later releases */
     f->name_length = (size_t)take(&at, 2);
     f->key_length = (size_t)take(&at, 2);
     if (f->name_length + f->key_length > f->length) {

@@ -57,8 +57,9 @@ typedef enum cli_verb_bit {
     CLI_PURGE = 512,
     CLI_JOBS = 1024,
     CLI_LIST = 2048,
+    CLI_ASK = 4096,
     CLI_LOOKS = CLI_STATUS | CLI_MEMBERS | CLI_WATCH | CLI_JOBS | CLI_LIST,
-    CLI_EVERY = 4095,
+    CLI_EVERY = 8191,
     CLI_PRINTS = 1 << 15 /* man and completion, which know no election */
 } cli_verb_bit;
 
@@ -171,6 +172,7 @@ int cli_watch(cli_arguments *arguments);
 int cli_resign(cli_arguments *arguments);
 int cli_transfer(cli_arguments *arguments);
 int cli_send(cli_arguments *arguments);
+int cli_ask(cli_arguments *arguments);
 int cli_value(cli_arguments *arguments);
 int cli_purge(cli_arguments *arguments);
 int cli_doctor(cli_arguments *arguments);

@@ -19,6 +19,8 @@ const cli_verb cli_verbs[] = {
     {"transfer", CLI_TRANSFER, "MEMBER", "transfer leadership to a member, by label or id", 1, 1,
      cli_transfer},
     {"send", CLI_SEND, "TEXT", "send a message to members", 1, 1, cli_send},
+    {"ask", CLI_ASK, "CALL [JSON]", "run a handler on the leader, and print its answer", 1, 2,
+     cli_ask},
     {"value", CLI_VALUE, "", "print the published value", 0, 0, cli_value},
     {"purge", CLI_PURGE, "NAME...", "delete elections that have no members, by name or pattern", 0,
      INT32_MAX, cli_purge},

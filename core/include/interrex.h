@@ -390,6 +390,9 @@ typedef struct irx_call {
     size_t length;
     int64_t timeout_ms; /* up to INT32_MAX; 0: IRX_CALL_DEFAULT_MS */
     const char *key;    /* in a group of partitions, and only there: the call goes to its owner */
+    /* If the caller is leader work, its term. The call then runs here during a drain too, which would
+     * otherwise wait for the caller while the call waits for a successor. */
+    uint64_t within_term;
 } irx_call;
 
 /* The most bytes of an answer, and of a call's name, key and data together. */

@@ -212,12 +212,15 @@ static int check(const irx_election *e, const irx_call *call, const irx__call_fr
 }
 
 /* Under the mutex. An answer that was not read yet counts as open, since it waits in memory too. */
-static int add(irx__calls *calls, const irx__call_frame *request, int64_t timeout_ms,
+static int add(irx__calls *calls, const irx_call *asked, const irx__call_frame *request,
                uint64_t *ticket, irx_error *error)
 {
     irx_election *e = calls->election;
+    const int64_t timeout_ms = asked->timeout_ms ? asked->timeout_ms : IRX_CALL_DEFAULT_MS;
+    irx_token token;
+    const bool is_nested = irx__holds(e, &token) && token.term == asked->within_term;
     pthread_mutex_lock(&e->lock);
-    const uint64_t life = e->wanted ? e->outbox.lives : 0;
+    const uint64_t life = is_nested ? e->outbox.life : e->wanted ? e->outbox.lives : 0;
     pthread_mutex_unlock(&e->lock);
     if (life == 0) {
         return irx__error_set(error, IRX_ESTOPPED, "cannot make a call: this member is stopped");
@@ -235,6 +238,7 @@ static int add(irx__calls *calls, const irx__call_frame *request, int64_t timeou
         return refuse(error, IRX_ENOMEM);
     }
     call->life = life;
+    call->within_term = asked->within_term;
     call->cookie = slot;
     if (ticket) {
         *ticket = call->ticket;
@@ -261,8 +265,7 @@ int irx_election_ask(irx_election *e, const irx_call *call, uint64_t *ticket, ir
         return failed;
     }
     pthread_mutex_lock(&calls->mutex);
-    failed = add(calls, &request, call->timeout_ms ? call->timeout_ms : IRX_CALL_DEFAULT_MS, ticket,
-                 error);
+    failed = add(calls, call, &request, ticket, error);
     pthread_mutex_unlock(&calls->mutex);
     if (!failed) {
         irx__loop_poke(e->loop, e);

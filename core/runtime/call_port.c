@@ -120,7 +120,8 @@ static irx__reply start(void *owner, const irx__incoming *call, const irx__call_
     if (!irx__holds(e, &token) || token.term != request->term) {
         return IRX__REPLY_REFUSED;
     }
-    if (irx__clock_boot_ns() >= view.leader_until_ns) {
+    const bool is_nested = request->is_nested && irx_id_equal(call->from.session, e->session);
+    if (irx__clock_boot_ns() >= view.leader_until_ns && !is_nested) {
         return view.role == IRX_ROLE_DRAINING ? IRX__REPLY_CLOSED : IRX__REPLY_REFUSED;
     }
     if (!irx__calls_has_handler(calls, request->name, request->name_length)) {

@@ -76,6 +76,7 @@ static irx__call_facts facts_of(const irx__calls *calls)
         .epoch = irx_presence_digest(e->epoch),
         .connection = is_up && e->started ? command->generation + presence->generation : 0,
         .life = e->outbox.life,
+        .renewed_ns = e->roster.holder_news_ns,
         .term = irx__holds(e, &token) ? token.term : 0,
         .frame_max = irx_election_message_max(e),
         .is_active = e->active,

@@ -6,6 +6,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import {
+  type AskOptions,
   type Audience,
   Election,
   type ElectionOptions,
@@ -17,6 +18,7 @@ import {
   type RunOnceOptions,
   type WhenLeaderOptions,
 } from 'interrex';
+import { LateCaller } from './late-caller.js';
 
 const PATIENCE_MS = 10_000;
 
@@ -28,6 +30,8 @@ export class Beginning {
   /** The bootstrap hooks have all run. */
   isNear = false;
   isOver = false;
+  /** The application is shutting down. */
+  isAbandoned = false;
 
   constructor(private readonly logger: Logger) {
     this.end = new Promise((resolve) => (this.finish = resolve));
@@ -60,13 +64,14 @@ export class Beginning {
   private warn(): void {
     this.logger.warn(
       `A call has waited ${PATIENCE_MS / 1000} s for leadership, but the application is not up yet: elections start ` +
-        'after bootstrap. A bootstrap hook must not await whenLeader(), whenCaughtUp(), lead() or withLock(); forRoot must not be loaded lazily.',
+        'after bootstrap. A bootstrap hook must not await whenLeader(), whenCaughtUp(), lead(), withLock() or a call to the leader; forRoot must not be loaded lazily.',
     );
   }
 }
 
 export class ApplicationElection extends Election {
   readonly #beginning: Beginning;
+  readonly #lateCaller: LateCaller;
   /** Resolves when the first start has connected or met an error; undefined from then on. */
   #firstAttempt: Promise<void> | undefined;
   #endAttempt = () => {};
@@ -74,6 +79,7 @@ export class ApplicationElection extends Election {
   constructor(options: ElectionOptions<Json, string>, beginning: Beginning) {
     super(options);
     this.#beginning = beginning;
+    this.#lateCaller = new LateCaller(options);
     this.#firstAttempt = new Promise((resolve) => {
       this.#endAttempt = () => {
         this.#firstAttempt = undefined;
@@ -109,6 +115,17 @@ export class ApplicationElection extends Election {
       throw error;
     });
     return result;
+  }
+
+  override async ask<Answer>(
+    name: string,
+    payload?: unknown,
+    options: AskOptions = {},
+  ): Promise<Answer> {
+    if (!this.#beginning.isOver) await this.#beginning.wait(options?.signal);
+    const ask = (election: Election) =>
+      Election.prototype.ask.call(election, name, payload, options) as Promise<Answer>;
+    return this.#beginning.isAbandoned ? this.#lateCaller.retry(ask(this), ask) : ask(this);
   }
 
   override async jobs(): Promise<JobRecord[]> {

@@ -17,6 +17,8 @@ export const ON_JOB_FOUND = Symbol.for('interrex:on-job-found');
 export const ON_LEADER_MESSAGE = Symbol.for('interrex:on-leader-message');
 /** On a method: the options of {@link LeaderOnly}. */
 export const LEADER_ONLY = Symbol.for('interrex:leader-only');
+/** On a prototype: its {@link RunOnLeader} methods, those of its base classes included. */
+export const REMOTE_METHODS = Symbol.for('interrex:remote-methods');
 /** On a method: the options of {@link WhileLeader}, with their defaults. */
 export const WHILE_LEADER = Symbol.for('interrex:while-leader');
 /** On a method: the group and the options of {@link WhileOwner}. */

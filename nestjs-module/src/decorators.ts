@@ -141,21 +141,35 @@ export function leaderOnly(
   lead?: Lead,
 ): AsyncMethodDecorator {
   return (target, key, descriptor) => {
-    const method = methodOf(decorator, target, key, descriptor);
-    refuseGenerator(decorator, key, method);
-    askForModule(target);
-    const wrapper = function (this: object, ...args: unknown[]): unknown {
-      return callAsLeader(this, method, args, options, lead);
-    };
-    Object.defineProperty(wrapper, 'name', { value: method.name, configurable: true });
-    Object.defineProperty(wrapper, 'length', { value: method.length, configurable: true });
-    // What the decorators below have left on the function must be found on what replaces it.
-    for (const metadataKey of Reflect.getOwnMetadataKeys(method)) {
-      Reflect.defineMetadata(metadataKey, Reflect.getOwnMetadata(metadataKey, method), wrapper);
-    }
-    Reflect.defineMetadata(LEADER_ONLY, options, wrapper);
-    descriptor!.value = wrapper as never;
+    const method: Method = replaceMethod(decorator, target, key, descriptor, (instance, args) =>
+      callAsLeader(instance, method, args, options, lead),
+    );
+    Reflect.defineMetadata(LEADER_ONLY, options, descriptor!.value!);
   };
+}
+
+/** Puts `call` in the place of a method, and returns that method. */
+export function replaceMethod(
+  decorator: string,
+  target: object,
+  key: string | symbol,
+  descriptor: PropertyDescriptor | undefined,
+  call: (instance: object, args: unknown[]) => unknown,
+): Method {
+  const method = methodOf(decorator, target, key, descriptor);
+  refuseGenerator(decorator, key, method);
+  askForModule(target);
+  const wrapper = function (this: object, ...args: unknown[]): unknown {
+    return call(this, args);
+  };
+  Object.defineProperty(wrapper, 'name', { value: method.name, configurable: true });
+  Object.defineProperty(wrapper, 'length', { value: method.length, configurable: true });
+  // What the decorators below have left on the function must be found on what replaces it.
+  for (const metadataKey of Reflect.getOwnMetadataKeys(method)) {
+    Reflect.defineMetadata(metadataKey, Reflect.getOwnMetadata(metadataKey, method), wrapper);
+  }
+  descriptor!.value = wrapper;
+  return method;
 }
 
 /**

@@ -21,6 +21,7 @@ import {
 import { findEventBus, tellEventBus } from './events.js';
 import { introduce, type Method } from './leader-only.js';
 import { ElectionRegistry } from './registry.js';
+import { refuseRemoteMethods, serveRemoteMethods } from './remote.js';
 import { Shared } from './shared.js';
 import type { Supervision } from './supervision.js';
 
@@ -115,6 +116,7 @@ export class LeaderElectionExplorer implements OnModuleInit {
   }
 
   private tie(instance: object, wrapper: InstanceWrapper): void {
+    serveRemoteMethods(instance, this.registry);
     for (const found of this.decorated(Object.getPrototypeOf(instance) as object | null)) {
       const { decorator, event, method, name, key, options } = found;
       const where = `@${decorator} on ${wrapper.name}.${key}`;
@@ -143,6 +145,7 @@ export class LeaderElectionExplorer implements OnModuleInit {
 
   private lookAtScoped(wrapper: InstanceWrapper): void {
     const metatype = wrapper.metatype as { prototype?: object } | null;
+    refuseRemoteMethods(metatype?.prototype);
     for (const { decorator, event, name, key } of this.decorated(metatype?.prototype ?? null)) {
       const where = `@${decorator} on ${wrapper.name}.${key}`;
       if (event === 'assigned') this.registry.namedGroup(name!, where);

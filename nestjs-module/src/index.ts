@@ -24,6 +24,7 @@ export type {
   LeaderPartitionsAsyncOptions,
   LeaderPartitionsOptions,
 } from './options.js';
+export { RunOnLeader, type RunOnLeaderOptions } from './remote.js';
 export { LeaderElectionService } from './service.js';
 export { LeaderStatusModule, type LeaderStatusOptions } from './status.js';
 export type { WhileLeaderOptions, WhileOwnerOptions } from './supervision.js';

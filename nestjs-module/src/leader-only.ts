@@ -101,22 +101,34 @@ function nameOf(instance: object | null | undefined): string {
 }
 
 export function electionOf(instance: object, where: string, name: string | undefined): Election {
-  const registry = registryOf(instance, where);
+  return exploredRegistryOf(instance, where).named(name, `${where} is @LeaderOnly and`);
+}
+
+export function exploredRegistryOf(
+  instance: object,
+  where: string,
+  decorator = '@LeaderOnly',
+): ElectionRegistry {
+  const registry = registryOf(instance, where, decorator);
   if (!registry.explored) {
     throw new InterrexError(
-      `${where} is @LeaderOnly, and its application has not been initialized: ` +
+      `${where} is ${decorator}, and its application has not been initialized: ` +
         `await init() after compile() or create(), and then call it. ${IN_TESTS} needs no init().`,
       'STATE',
     );
   }
-  return registry.named(name, `${where} is @LeaderOnly and`);
+  return registry;
 }
 
-export function registryOf(instance: object | null | undefined, where: string): ElectionRegistry {
+export function registryOf(
+  instance: object | null | undefined,
+  where: string,
+  decorator = '@LeaderOnly',
+): ElectionRegistry {
   const module = moduleOf(instance);
   const registry = registryIn(module);
   if (registry !== undefined) return registry;
-  const what = `${where} is @LeaderOnly, and `;
+  const what = `${where} is ${decorator}, and `;
   if (instance === null || instance === undefined) {
     throw new InterrexError(`${what}was called without its instance: bind it`, 'STATE');
   }

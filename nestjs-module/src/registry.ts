@@ -183,6 +183,7 @@ export class ElectionRegistry {
 
   /** The boot will never be over: a wait for a leadership ends with that. */
   abandon(): void {
+    this.beginning.isAbandoned = true;
     this.beginning.over();
   }
 

@@ -5,7 +5,9 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type {
+  AskOptions,
   Audience,
+  CallHandler,
   Election,
   JobRecord,
   JobRun,
@@ -90,6 +92,16 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
   /** Sends a value to other members, at most once; `@OnLeaderMessage()` receives it. */
   send(to: Audience, value: Message): Promise<void> {
     return this.election.send(to, value);
+  }
+
+  /** Runs the handler of this name on the leader, at most once. `@RunOnLeader()` does that for a method. */
+  ask<Answer = unknown>(name: string, payload?: unknown, options?: AskOptions): Promise<Answer> {
+    return this.election.ask(name, payload, options);
+  }
+
+  /** Answers `ask()` while this instance leads. Returns a function that removes the handler. */
+  handle<Payload = unknown>(name: string, handler: CallHandler<Payload>): () => void {
+    return this.election.handle(name, handler);
   }
 
   /** The newest published value that arrived here; null if there is none. */

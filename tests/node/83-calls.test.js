@@ -247,6 +247,17 @@ onMedium('memory', (place) => {
     assert.ok((await standby.whenLeader()).check());
   });
 
+  it('a call from leader work runs here during a drain, which waits for that work', async (t) => {
+    const [leader] = await members(t, { url: place.url }, { who: (_, __, member) => member });
+    const { value } = await leader.tryLead(async ({ draining }) => {
+      void leader.stop();
+      await aborted(draining);
+      await until(() => leader.history().join().includes('gives up'), 'the core drains');
+      return leader.ask('who');
+    });
+    assert.equal(value, 0);
+  });
+
   it('a name has one handler, which can be removed', async (t) => {
     const [leader] = await members(t, { url: place.url }, {}, 1);
     const remove = leader.handle('a', () => 1);

@@ -1,0 +1,122 @@
+/* `interrex ask`: makes one call, and tells by its exit status whether the handler may have run. */
+#include "base/json.h"
+#include "cli/cli.h"
+#include "os/clock.h"
+#include "os/signals.h"
+#include "os/terminal.h"
+
+#include <errno.h>
+#include <string.h>
+#include <yyjson/yyjson.h>
+
+enum { DEPTH_MAX = 1000 /* as in Node.js and Python */ };
+
+static int status_of(int code)
+{
+    switch (code) {
+    case IRX_EHANDLER:
+    case IRX_ETOOLARGE: return CLI_NOT_SO;
+    case IRX_EUNKNOWN:
+    case IRX_ETIMEOUT:
+    case IRX_ECANCELLED: return CLI_LOST;
+    default: return CLI_UNAVAILABLE;
+    }
+}
+
+static void say_failure(const irx_event *answer)
+{
+    yyjson_doc *document = yyjson_read(answer->data, answer->length, 0);
+    const char *message = yyjson_get_str(yyjson_obj_get(yyjson_doc_get_root(document), "message"));
+    if (answer->error.code == IRX_EHANDLER && message) {
+        cli_say("%s: %s", answer->error.text, message);
+    } else {
+        cli_say_error(&answer->error);
+    }
+    yyjson_doc_free(document);
+}
+
+static int print_answer(const irx_event *answer)
+{
+    if (answer->error.code != 0) {
+        say_failure(answer);
+        return status_of(answer->error.code);
+    }
+    if (answer->length == 0) {
+        return CLI_DONE;
+    }
+    if (irx__terminal_is_present()) {
+        cli_print_foreign(answer->data, answer->length, true);
+    } else {
+        fwrite(answer->data, 1, answer->length, stdout);
+    }
+    fputc('\n', stdout);
+    return CLI_DONE;
+}
+
+/* A signal cancels the call, which aborts its handler. */
+static irx_event *await_answer(irx_election *election, uint64_t ticket)
+{
+    for (;;) {
+        irx_event *event;
+        while (irx_election_next_event(election, &event, 0) == 0) {
+            if (event->kind == IRX_ANSWERED) {
+                return event;
+            }
+            irx_event_free(event);
+        }
+        irx__signals_fd ready[] = {{.fd = irx_election_event_fd(election)}, {.fd = -1}};
+        irx__signals_wait(ready, irx__clock_boot_ns() + INT64_C(1000000000));
+        for (irx__signal one; irx__signals_next(&one);) {
+            if (one.meaning == IRX__SIGNAL_STOP || one.meaning == IRX__SIGNAL_HANGUP) {
+                irx_election_cancel(election, ticket);
+            }
+        }
+    }
+}
+
+static int ask(irx_election *election, const irx_call *call)
+{
+    uint64_t ticket;
+    irx_error error;
+    if (!irx__signals_catch()) {
+        cli_say("cannot catch signals: %s", strerror(errno));
+        return CLI_INTERNAL;
+    }
+    if (irx_election_ask(election, call, &ticket, &error) != 0) {
+        cli_say_error(&error);
+        return error.code == IRX_ECONFIG || error.code == IRX_ETOOLARGE ? CLI_USAGE
+                                                                        : CLI_UNAVAILABLE;
+    }
+    irx_event *answer = await_answer(election, ticket);
+    const int status = print_answer(answer);
+    irx_event_free(answer);
+    return status;
+}
+
+int cli_ask(cli_arguments *arguments)
+{
+    const char *payload = arguments->rest_count > 1 ? arguments->rest[1] : "";
+    const char *wait = arguments->given[CLI_WAIT];
+    const int64_t wait_ms = wait ? cli_time(wait) : IRX_CALL_DEFAULT_MS;
+    if (arguments->rest_count > 1 && !irx__json_valid_within(payload, strlen(payload), DEPTH_MAX)) {
+        cli_say("the payload is not valid JSON, or is nested more than %d levels deep; a string "
+                "needs its own quotes, as in '\"text\"'",
+                DEPTH_MAX);
+        return CLI_USAGE;
+    }
+    if (wait_ms == 0) {
+        cli_say("--wait is 0: a call needs time for its answer");
+        return CLI_USAGE;
+    }
+    int status;
+    irx_election *election = cli_look(arguments, &status);
+    if (election) {
+        status =
+            ask(election, &(irx_call){.name = arguments->rest[0],
+                                      .data = payload,
+                                      .length = strlen(payload),
+                                      .timeout_ms = wait_ms < INT32_MAX ? wait_ms : INT32_MAX});
+        irx_election_close(election);
+    }
+    return status;
+}

@@ -248,6 +248,11 @@ Napi::Value Handle::History(const Napi::CallbackInfo &info)
     return Text(info.Env(), irx_election_history);
 }
 
+Napi::Value Handle::Successions(const Napi::CallbackInfo &info)
+{
+    return Text(info.Env(), irx_election_successions);
+}
+
 Napi::Value Handle::State(const Napi::CallbackInfo &info)
 {
     return Text(info.Env(), irx_election_state);
@@ -298,6 +303,7 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::Status>("status"),
                         InstanceMethod<&Handle::Members>("members"),
                         InstanceMethod<&Handle::History>("history"),
+                        InstanceMethod<&Handle::Successions>("successions"),
                         InstanceMethod<&Handle::State>("state"),
                         InstanceMethod<&Handle::MetricsNow>("metrics"),
                         InstanceMethod<&Handle::RefreshMembers>("refreshMembers"),

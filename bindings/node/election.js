@@ -26,14 +26,10 @@ const { Requests } = require('./requests.js');
 const { Pulse } = require('./pulse.js');
 const { releaseAtExit, begins, over } = require('./process.js');
 const { show } = require('./show.js');
-const { Life, stopped } = require('./life.js');
+const { Life, OBSERVER, stopped } = require('./life.js');
 const { Standing } = require('./standing.js');
 const { Waiters } = require('./waiters.js');
 const { WORK, Work } = require('./work.js');
-
-const OBSERVER =
-  'this member was opened with candidate: false or hidden: true and never leads: remove that option, or listen for ' +
-  'the leader event to learn who leads';
 
 const IS_STARTED = Symbol('interrex.isStarted');
 
@@ -262,6 +258,10 @@ class Election extends EventEmitter {
 
   history() {
     return this.#handle.history().split('\n').filter(Boolean);
+  }
+
+  successions() {
+    return JSON.parse(this.#handle.successions() || '[]');
   }
 
   /** For the status page, which may come from another copy of this package: a line of JSON. */

@@ -110,6 +110,7 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value Status(const Napi::CallbackInfo &info);
     Napi::Value Members(const Napi::CallbackInfo &info);
     Napi::Value History(const Napi::CallbackInfo &info);
+    Napi::Value Successions(const Napi::CallbackInfo &info);
     Napi::Value State(const Napi::CallbackInfo &info);
     Napi::Value MetricsNow(const Napi::CallbackInfo &info);
     Napi::Value RefreshMembers(const Napi::CallbackInfo &info);

@@ -5,8 +5,10 @@ import type { AskOptions, CallHandler } from './call-types.js';
 import type { InterrexError } from './error-types.js';
 import type { LeadOptions } from './lead-types.js';
 import type { JobRecord, JobRun, RunOnceOptions, WithLockOptions } from './job-types.js';
+import type { Succession } from './succession-types.js';
 
 export type { AskOptions, CallContext, CallHandler } from './call-types.js';
+export type { Succession, SuccessionReason } from './succession-types.js';
 export { InterrexError, type ErrorCode } from './error-types.js';
 export { current, type CurrentWork, type Overlap, type WithLockOptions } from './job-types.js';
 export type { LeadOptions, RunOptions } from './lead-types.js';
@@ -361,6 +363,8 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   metrics(): Metrics;
   /** The recent state transitions, one per line, oldest first. */
   history(): string[];
+  /** The last 20 changes of leader that this member knows of, oldest first. */
+  successions(): Succession[];
 
   /** A snapshot for logs, which `console.log` also shows. It contains no part of the URL. */
   toJSON(): {

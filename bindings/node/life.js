@@ -133,4 +133,8 @@ class Life {
   }
 }
 
-module.exports = { Life, isUnstarted, stopped };
+const OBSERVER =
+  'this member was opened with candidate: false or hidden: true and never leads: remove that option, or listen for ' +
+  'the leader event to learn who leads';
+
+module.exports = { Life, OBSERVER, isUnstarted, stopped };

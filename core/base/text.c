@@ -36,6 +36,17 @@ const char *irx_guarantee_text(irx_guarantee guarantee)
     return "unknown";
 }
 
+const char *irx_succession_reason_text(irx_succession_reason reason)
+{
+    switch (reason) {
+#define X(name, text)                                                                              \
+    case IRX_SUCCESSION_##name: return text;
+        IRX_SUCCESSION_MAP(X)
+#undef X
+    }
+    return "unknown";
+}
+
 const char *irx_job_outcome_text(irx_job_outcome outcome)
 {
     switch (outcome) {

@@ -123,7 +123,7 @@ static bool was_forgotten(irx_election *election)
     if (irx_election_history(election, &history) != 0) {
         return false;
     }
-    bool forgotten = strstr(history, "the store forgot the election");
+    bool forgotten = strstr(history, "the store forgot the election\n");
     irx_text_free(history);
     return forgotten;
 }

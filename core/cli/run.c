@@ -29,6 +29,14 @@ static void tell(cli_runner *r, const char *what, const char *whom)
     irx__service_notify("STATUS=%s%s", whom, what);
 }
 
+static void tell_elected(cli_runner *r, uint64_t term)
+{
+    irx_succession began;
+    const bool has_predecessor = irx_election_succession(r->election, term, &began) == 0 &&
+                                 began.reason != IRX_SUCCESSION_FIRST;
+    tell(r, has_predecessor ? began.text : "", has_predecessor ? "leading: it " : "leading");
+}
+
 static void leader_known(cli_runner *r, const irx_leader *leader)
 {
     irx_status status;
@@ -63,7 +71,7 @@ static void take_event(cli_runner *r, const irx_event *event)
         r->leads = true;
         r->led_by_other = false;
         r->give_up_ns = r->look_ns = r->unreachable_ns = IRX_NEVER;
-        tell(r, "leading", "");
+        tell_elected(r, event->token.term);
         if (r->tick.is_used && r->tick.once.tick == 0 && !r->arguments->given[CLI_TICK]) {
             cli_run_ask(r);
         }

@@ -1,10 +1,15 @@
 /* `interrex status`: who leads an election, or who owns which partitions of a group. It never joins. */
 #include "cli/cli.h"
+#include "os/clock.h"
 #include "os/libc.h"
 #include "runtime/ownership.h"
 #include "runtime/state.h"
+#include "runtime/succession.h"
 
 #include <inttypes.h>
+#include <time.h>
+
+enum { LOOK_MS = 10, LABEL_LIMIT_MS = 1500 };
 
 typedef struct view {
     irx_election *election;
@@ -12,6 +17,7 @@ typedef struct view {
     irx_member_info *members;
     size_t count;
     irx__ownership ownership;
+    irx_succession succession; /* term 0: unknown */
 } view;
 
 static const char *plural(size_t count)
@@ -19,13 +25,17 @@ static const char *plural(size_t count)
     return count == 1 ? "" : "s";
 }
 
-/* The keys after `guarantee` appear only where they apply, so an ordinary election's are unchanged. */
+/* The keys after `guarantee` appear only where they apply. */
 static void print_json(const view *v)
 {
     fputs("{\"leader\":", stdout);
     irx__state_leader(stdout, &v->status.leader);
     printf(",\"memberCount\":%zu,\"guarantee\":\"%s\"", v->count,
            irx_guarantee_text(v->status.guarantee));
+    if (v->succession.leader.term != 0) {
+        fputs(",\"succession\":", stdout);
+        irx__succession_print(stdout, &v->succession);
+    }
     size_t listed = 0;
     for (size_t i = 0; i < v->count; i++) {
         const int32_t priority = irx__state_priority(v->election, v->members[i].session);
@@ -42,6 +52,15 @@ static void print_json(const view *v)
     puts("}");
 }
 
+static void print_succession(const irx_succession *succession)
+{
+    char since[32];
+    const time_t since_s = (time_t)(succession->since_ms / 1000);
+    struct tm local;
+    strftime(since, sizeof since, "%FT%T%z", localtime_r(&since_s, &local));
+    printf("since %s, when it %s\n", since, succession->text);
+}
+
 static void print_election(const view *v)
 {
     const irx_leader *leader = &v->status.leader;
@@ -50,6 +69,9 @@ static void print_election(const view *v)
     } else {
         printf("%s leads, term %" PRIu64 ", %zu member%s\n", leader->label, leader->term, v->count,
                plural(v->count));
+    }
+    if (v->succession.leader.term != 0) {
+        print_succession(&v->succession);
     }
     for (size_t i = 0; i < v->count; i++) {
         const int32_t priority = irx__state_priority(v->election, v->members[i].session);
@@ -99,6 +121,20 @@ static void print_group(const view *v)
     }
 }
 
+/* The predecessor's label may have to come from the leader. Without it, its id is shown. */
+static void read_succession(view *v)
+{
+    const int64_t until_ns = irx__clock_boot_ns() + INT64_C(1000000) * LABEL_LIMIT_MS;
+    while (irx_election_succession(v->election, v->status.leader.term, &v->succession) == 0 &&
+           irx__succession_awaits_label(v->election, &v->succession) &&
+           irx__clock_boot_ns() < until_ns) {
+        irx_event *event;
+        if (irx_election_next_event(v->election, &event, LOOK_MS) == 0) {
+            irx_event_free(event);
+        }
+    }
+}
+
 int cli_status(cli_arguments *arguments)
 {
     int exit_status;
@@ -107,6 +143,7 @@ int cli_status(cli_arguments *arguments)
         return exit_status;
     }
     cli_look_again(v.election, &v.status);
+    read_succession(&v);
     if (irx_election_members(v.election, &v.members, &v.count) != 0 ||
         irx__ownership_read(&v.ownership, v.election, v.members, v.count) != 0) {
         exit_status = CLI_INTERNAL;

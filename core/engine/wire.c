@@ -11,6 +11,7 @@
  *     YIELD           incarnation, term, successor (a flag and, if set, an id)
  *     SIGN            clock, timeout
  *     FRAME           process (a flag and, if set, an id), then the frame to the end
+ *     PREDECESSOR     term, presence (a flag and, if set, an id), then a label to the end
  *
  * A message that is longer or shorter than that is malformed. A later version may put anything
  * after the version byte; such a message is counted and dropped. This file decides what a message
@@ -130,6 +131,12 @@ size_t irx_message_encode(const irx_message *message, void *bytes, size_t room)
         put_number(&w, message->beat);
         put_number(&w, (uint64_t)message->hold_ns);
         break;
+    case IRX_MESSAGE_PREDECESSOR:
+        put_number(&w, message->beat);
+        put_name(&w, message->holder);
+        put_data(&w, message);
+        w.full = w.full || message->length > IRX_LABEL_MAX;
+        break;
     }
     return w.full ? 0 : room - w.left;
 }
@@ -244,7 +251,7 @@ static irx_decoded take_prefix(reader *r, irx_message_kind *kind)
     if (version == 0 || named == 0) {
         return IRX_DECODED_MALFORMED;
     }
-    if (named > IRX_MESSAGE_FRAME) {
+    if (named > IRX_MESSAGE_PREDECESSOR) {
         return IRX_DECODED_NEWER;
     }
     *kind = (irx_message_kind)named;
@@ -258,6 +265,14 @@ static irx_id take_name(reader *r)
     uint8_t flag = take_byte(r);
     r->bad = r->bad || flag > NAMED;
     return flag == NAMED ? take_id(r) : (irx_id){0, 0};
+}
+
+static void take_predecessor(reader *r, irx_message *message)
+{
+    message->beat = take_number(r);
+    message->holder = take_name(r);
+    r->bad = r->bad || r->left > IRX_LABEL_MAX || irx_id_none(message->to);
+    take_rest(r, message);
 }
 
 irx_decoded irx_message_decode(const void *bytes, size_t length, irx_message *message)
@@ -293,6 +308,7 @@ irx_decoded irx_message_decode(const void *bytes, size_t length, irx_message *me
         message->holder = take_name(&r);
         take_rest(&r, message);
         break;
+    case IRX_MESSAGE_PREDECESSOR: take_predecessor(&r, message); break;
     case IRX_MESSAGE_YIELD:
         take_token(&r, message);
         message->successor = take_name(&r);

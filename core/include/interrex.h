@@ -254,6 +254,27 @@ IRX_API void irx_members_free(irx_member_info *members);
  * irx_text_free. */
 IRX_API int irx_election_history(irx_election *election, char **text);
 
+enum { IRX_SUCCESSIONS_MAX = 20 }; /* changes of leader that a member remembers */
+
+/* How a leadership began. */
+typedef struct irx_succession {
+    irx_leader leader;
+    int64_t since_ms; /* Unix time, by the leader's clock */
+    irx_succession_reason reason;
+    char predecessor_id[9];                    /* the first eight digits; empty: none, or unknown */
+    char predecessor_label[IRX_LABEL_MAX + 1]; /* likewise */
+    char text[IRX_LABEL_MAX + 96];             /* "replaced web-1, which resigned" */
+} irx_succession;
+
+/* How the leadership of this term began: the current one, or one that this member has seen. Any thread;
+ * never waits. If this member started after the predecessor had left, the call asks the leader for the
+ * label, and a later call has it. IRX_ESTATE: that is not known of this term. */
+IRX_API int irx_election_succession(irx_election *election, uint64_t term,
+                                    irx_succession *succession);
+/* All that are known, oldest first, as a JSON array; docs/status.md lists the fields. The caller frees
+ * it with irx_text_free. */
+IRX_API int irx_election_successions(irx_election *election, char **json);
+
 /* All of the above that the status page shows, as one line of JSON; docs/status.md lists its fields.
  * The caller frees it with irx_text_free. */
 IRX_API int irx_election_state(irx_election *election, char **json);

@@ -88,7 +88,7 @@ typedef struct irx_record {
     uint64_t beat;
     int64_t hold_ns; /* how long others wait from a sight: timeout (1 + rho), by the holder */
     irx_id epoch;
-    irx_id successor; /* named by the last RELEASE */
+    irx_id successor; /* named by the last RELEASE or CLAIM */
     char label[IRX_LABEL_MAX + 1];
     irx_version value; /* of the published value that lies beside the record; the engine does not
                           look at it */
@@ -156,7 +156,7 @@ typedef struct irx_op {
     bool first_term;  /* CLAIM: the term is max(term, the store's Unix milliseconds) */
     uint64_t beat;    /* CLAIM, RENEW: to write */
     int64_t hold_ns;  /* CLAIM, RENEW: to write */
-    irx_id successor; /* RELEASE: who should claim at once; none: the deputy */
+    irx_id successor; /* RELEASE: who should claim at once; none: the deputy. CLAIM: to write */
     bool leave;       /* RELEASE: remove the member row too */
     bool push;        /* JOIN: the row says something new; tell the others */
     /* Protocol quorum. RENEW: the list in force, to be written only if `list_changed`; the store
@@ -222,7 +222,10 @@ typedef enum irx_message_kind {
     IRX_MESSAGE_DATA,     /* the application's */
     IRX_MESSAGE_YIELD,    /* to the leader: give `token` up, to `successor` if there is one */
     IRX_MESSAGE_SIGN,     /* the sender's process is alive; the runtime's, never the engine's */
-    IRX_MESSAGE_FRAME     /* a part of a call to the leader; likewise */
+    IRX_MESSAGE_FRAME,    /* a part of a call to the leader; likewise */
+    /* The runtime's too. `data` is the label of the one that the leader of term `beat` replaced. Without
+     * data it asks for that, and `holder` is the sender's presence. */
+    IRX_MESSAGE_PREDECESSOR
 } irx_message_kind;
 
 typedef struct irx_message {

@@ -198,6 +198,27 @@ typedef enum irx_audience {
     X(FAILED, "failed")                                                                            \
     X(INTERRUPTED, "interrupted") /* its runner died or lost leadership */
 
+/* Why a leader's predecessor stopped leading. The values are stored, so the list only grows. */
+#define IRX_SUCCESSION_MAP(X)                                                                      \
+    X(UNKNOWN, "unknown")                                                                          \
+    X(FIRST, "first") /* there was none */                                                         \
+    X(PRESENCE_LOST, "presence-lost")                                                              \
+    X(EXPIRED, "expired")                                                                          \
+    X(STOPPED, "stopped")                                                                          \
+    X(RESIGNED, "resigned")                                                                        \
+    X(TRANSFERRED, "transferred")                                                                  \
+    X(PREEMPTED, "preempted")                                                                      \
+    X(HOST_STALLED, "host-stalled")                                                                \
+    X(RELEASED, "released") /* it gave no reason */                                                \
+    X(STORE_CHANGED, "store-changed")                                                              \
+    X(INTERRUPTED, "interrupted") /* it is the same member, which nobody replaced */
+
+typedef enum irx_succession_reason {
+#define X(name, text) IRX_SUCCESSION_##name,
+    IRX_SUCCESSION_MAP(X)
+#undef X
+} irx_succession_reason;
+
 typedef enum irx_job_outcome {
 #define X(name, text) IRX_JOB_##name,
     IRX_JOB_OUTCOME_MAP(X)
@@ -262,6 +283,7 @@ typedef struct irx_error {
 /* Static texts, never null; an unknown value gives "unknown". Safe from any thread. */
 IRX_API const char *irx_role_text(irx_role role);
 IRX_API const char *irx_reason_text(irx_reason reason);
+IRX_API const char *irx_succession_reason_text(irx_succession_reason reason);
 IRX_API const char *irx_guarantee_text(irx_guarantee guarantee);
 IRX_API const char *irx_job_outcome_text(irx_job_outcome outcome);
 IRX_API const char *irx_event_text(irx_event_kind kind);

@@ -4,6 +4,7 @@
 #include "ledger/ledger.h"
 
 #include "engine/rules.h"
+#include "ledger/note.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -118,6 +119,7 @@ static void write_claim(irx_record *record, const irx_op *op, const irx__ledger_
         .term = op->first_term && unix_ms > op->term ? unix_ms : op->term,
         .session = op->session,
         .epoch = facts->epoch,
+        .successor = op->successor,
         .value = IRX__RULE(VALUE_INHERITED) ? before.value : (irx_version){0, 0},
     };
     write_holder(record, op, facts);
@@ -281,6 +283,7 @@ bool irx__ledger_bury(const irx__ledger *ledger, irx_id process, irx_id epoch, i
         .session = record->session,
         .incarnation = record->incarnation,
         .term = record->term,
+        .successor = irx__note_write((irx__note){.reason = IRX_SUCCESSION_PRESENCE_LOST}),
         .leave = true,
     };
     return ledger->has_record && is_held(record) && irx_id_equal(record->process, process) &&

@@ -50,6 +50,9 @@ typedef struct irx_seat {
     size_t value_length;
     irx_version value_version; /* {0, 0}: none */
     bool value_changed;
+    /* The record's previous holder, where a medium without messages keeps it: its label, and the first
+     * 32 bits of its session. */
+    irx_leader former;
     /* For the medium's own use: the list of its seats, and the process whose end this seat waits
      * for (none: no process). */
     struct irx_seat *next;
@@ -197,7 +200,8 @@ typedef struct irx_medium_class {
     /* What others give `send` as `process` to reach any session here, even one without a row. Null: the
      * id of the presence channel. */
     irx_id (*reply_address)(const irx_medium *medium);
-    /* Sends a sign of life in place of `send`. It may arrive more than once. May be null. */
+    /* Sends a sign of life in place of `send`, and a PREDECESSOR where that is null. It may arrive more
+     * than once. May be null. */
     void (*send_sign)(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
                       uint64_t ticket, const void *bytes, size_t length);
     /* What the application received from another of its processes, which `carry` had sent there. Where

@@ -175,6 +175,7 @@ void irx__drive_commands(irx_election *e)
     irx__locks_advance(e);
     irx__jobs_advance(e);
     irx__warn_of_need(e);
+    irx__succession_ask(e);
     if (atomic_exchange(&e->look_asked, false) && e->active) {
         say(e, IRX_IN_HINT);
     }

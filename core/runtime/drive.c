@@ -243,8 +243,9 @@ void irx__drive_result(irx_election *e, const irx_result *result)
     irx__value_look(e);
     irx__outbox_result(e, result);
     if (e->active && !(result->id & IRX__REQUESTED)) {
+        irx_result plain;
         irx_input input = {.kind = IRX_IN_RESULT};
-        input.result = result;
+        input.result = irx__succession_look(e, result, &plain);
         irx__drive_feed(e, &input);
     }
     if (changed && e->active) {

@@ -76,6 +76,7 @@ static void free_shared(irx_election *e)
     free(e->roster.heard_ns);
     free(e->value);
     free(e->voters);
+    free(e->successions.list);
     irx__saved_free(e);
     irx__jobs_free(e);
     irx__locks_free(e);

@@ -21,6 +21,7 @@
 #include "runtime/saved.h"
 #include "runtime/signs.h"
 #include "runtime/snapshot.h"
+#include "runtime/succession.h"
 
 /* Written by the loop thread, read by anyone; each by itself. */
 typedef struct irx__counters {
@@ -114,10 +115,11 @@ struct irx_election {
     irx_id session;
     irx_leader leader;
     irx__roster roster;
-    irx_value *value;         /* null: none yet */
-    irx__outbox outbox;       /* in part */
-    irx__caught_up caught_up; /* in part */
-    irx__messages packets;    /* received, and not handed to the medium yet */
+    irx_value *value;             /* null: none yet */
+    irx__outbox outbox;           /* in part */
+    irx__caught_up caught_up;     /* in part */
+    irx__successions successions; /* in part */
+    irx__messages packets;        /* received, and not handed to the medium yet */
 
     /* the loop thread's own */
     irx_engine *engine;

@@ -317,13 +317,12 @@ void irx__hub_submit(irx__hub *hub, irx_election *election, const irx_op *op)
     }
     election->in_flight++;
     hub->in_flight++;
-    irx_op stamped;
+    irx_op stamped = *op;
+    stamped.successor = irx__succession_stamp(election, op);
     if (hub->may_roll_back && (op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE)) {
-        stamped = *op;
         stamped.first_term = true;
-        op = &stamped;
     }
-    hub->class->submit(hub->medium, &election->seat, op);
+    hub->class->submit(hub->medium, &election->seat, &stamped);
 }
 
 void irx__hub_send(irx__hub *hub, irx_election *election, irx_id to, irx_id process,

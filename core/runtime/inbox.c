@@ -109,6 +109,8 @@ static void deliver(irx_election *e, const void *bytes, size_t length)
     }
     if (message.kind == IRX_MESSAGE_FRAME) {
         irx__calls_receive(e, &message);
+    } else if (message.kind == IRX_MESSAGE_PREDECESSOR) {
+        irx__succession_message(e, &message);
     } else if (names_newcomer(e, &message)) {
         doubt(e, message.from, bytes, length);
     } else if (message.kind != IRX_MESSAGE_DATA) {

@@ -126,7 +126,9 @@ static void write_state(FILE *to, const state *s)
         irx__state_member(to, &s->members[i],
                           irx__state_priority(s->election, s->members[i].session));
     }
-    fputs("],\"history\":[", to);
+    fputs("],\"successions\":", to);
+    irx__successions_print(to, s->election);
+    fputs(",\"history\":[", to);
     write_history(to, s->history);
     irx_error conflict;
     fputs("],\"jobConflict\":", to);

@@ -136,6 +136,7 @@ void irx__drive_event(irx_election *e, const irx_output *output)
     case IRX_STOPPED: stopped(e); break;
     default: break; /* its kind says it all, or it is not the engine's */
     }
+    irx__succession_event(e, &event);
     if (atomic_load(&e->jobs)) {
         irx__loop_poke(e->loop, e);
     }

@@ -7,9 +7,17 @@ import type { Logger } from '@nestjs/common';
 import type { Assignment, Election, Partitions } from 'interrex';
 import type { Partition } from './group.js';
 
+/** The end of the line that logs an election; empty for the first leader. */
+export function whomItReplaced(election: Election, term: number): string {
+  const began = election.successions().find((one) => one.term === term);
+  return began && began.reason !== 'first' ? `: it ${began.text}` : '';
+}
+
 export function logElection(election: Election, name: string, logger: Logger): void {
   election.on('elected', ({ term }) =>
-    logger.log(`${name}: this instance is now the leader (term ${term})`),
+    logger.log(
+      `${name}: this instance is now the leader (term ${term})${whomItReplaced(election, term)}`,
+    ),
   );
   election.on('defeated', ({ term, reason }) =>
     logger.log(`${name}: this instance is no longer the leader (term ${term}, ${reason})`),

@@ -16,6 +16,7 @@ import type {
   WithLockOptions,
   Metrics,
   RunOnceOptions,
+  Succession,
   Version,
 } from 'interrex';
 import { getElectionToken } from './constants.js';
@@ -173,6 +174,11 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
   /** The recent state transitions, oldest first. */
   history(): string[] {
     return this.election.history();
+  }
+
+  /** The last changes of leader that this instance knows of, oldest first. */
+  successions(): Succession[] {
+    return this.election.successions();
   }
 
   /** Gives leadership up, work in progress first. */

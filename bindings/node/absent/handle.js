@@ -34,9 +34,8 @@ const unpaired = new Map();
 
 /** @param {string} key @returns {Place} */
 function placeOf(key) {
-  const place = unpaired.get(key) ?? {
-    ...{ members: [], leader: null, term: Date.now(), incarnation: newId() },
-  };
+  const fresh = { members: [], leader: null, term: Date.now(), incarnation: newId() };
+  const place = unpaired.get(key) ?? fresh;
   if (!unpaired.delete(key)) unpaired.set(key, place);
   return place;
 }
@@ -282,6 +281,7 @@ class StandIn {
   }
 
   history = () => this.#history;
+  successions = () => '[]';
   state = () => JSON.stringify({ name: this.#name, ...this.status() });
   isCaughtUp = () => this.#leader !== null;
   value = () => this.#value;

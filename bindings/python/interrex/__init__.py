@@ -32,6 +32,7 @@ from interrex._interrex import VERSION as __version__
 from interrex._once import JobRecord
 from interrex._once_calls import JobRun, Ran
 from interrex._schema import schema
+from interrex._succession import Succession
 from interrex._types import Event, Json, Leader, Member, Metrics, Partition, Token, Version
 from interrex._work import CurrentWork, current
 
@@ -64,6 +65,7 @@ __all__ = [
     "Partition",
     "Partitions",
     "Ran",
+    "Succession",
     "Token",
     "Version",
     "__version__",

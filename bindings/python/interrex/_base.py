@@ -20,6 +20,7 @@ from interrex._interrex import Handle
 from interrex._leader_only import LeaderOnly, leader_only
 from interrex._life import Life
 from interrex._process import Waiting
+from interrex._succession import Succession, read_successions
 from interrex._transport import Send, Sender, transport_of
 from interrex._types import (
     Audience,
@@ -190,6 +191,10 @@ class BaseElection(HostCalls):
     def history(self) -> str:
         """Return the last transitions, one per line, oldest first."""
         return self._handle.history()
+
+    def successions(self) -> list[Succession]:
+        """Return the last 20 changes of leader that this member knows of, oldest first."""
+        return read_successions(self._handle)
 
     # Leader work.
 

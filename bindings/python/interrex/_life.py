@@ -7,6 +7,7 @@ time.
 
 from __future__ import annotations
 
+import logging
 import os
 from collections import OrderedDict
 from collections.abc import Callable
@@ -18,6 +19,7 @@ from interrex._errors import ElectionTimeout, ForkedError, InterrexError, Leader
 from interrex._interrex import Handle
 from interrex._persister import Persister
 from interrex._queue import EventQueues
+from interrex._succession import whom_it_replaced
 from interrex._transport import Transport
 from interrex._types import Event, Leader, Partition, RawEvent, RawToken, Reason, Status, Token
 
@@ -131,7 +133,9 @@ class Life:
         elif told is None or told.kind in self.unlogged:
             return
         elif told.kind == "elected" and told.token:
-            LOGGER.info("%s: this member is now the leader (term %d)", self.name, told.token.term)
+            if LOGGER.isEnabledFor(logging.INFO):
+                text, term = "%s: this member is now the leader (term %d)%s", told.token.term
+                LOGGER.info(text, self.name, term, whom_it_replaced(self.handle, term))
         elif told.kind == "defeated" and told.token:
             text = "%s: this member is no longer the leader (term %d, %s)"
             LOGGER.info(text, self.name, told.token.term, told.reason)

@@ -220,6 +220,9 @@ class StandIn(Grouped):
     def history(self) -> str:
         return self._history
 
+    def successions(self) -> str:
+        return "[]"
+
     def state(self) -> str:
         return json.dumps({"name": self._name, **Status._make(self.status())._asdict()})
 

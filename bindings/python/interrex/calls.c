@@ -292,23 +292,16 @@ static PyObject *text_of(PyObject *object, int (*read)(irx_election *, char **))
     return result;
 }
 
-static PyObject *handle_history(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    return text_of(object, irx_election_history);
-}
-
-static PyObject *handle_state(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    return text_of(object, irx_election_state);
-}
-
-static PyObject *handle_jobs(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    return text_of(object, irx_election_jobs);
-}
+#define DEFINE_TEXT(name)                                                                          \
+    static PyObject *handle_##name(PyObject *object, PyObject *unused)                             \
+    {                                                                                              \
+        (void)unused;                                                                              \
+        return text_of(object, irx_election_##name);                                               \
+    }
+DEFINE_TEXT(history)
+DEFINE_TEXT(successions)
+DEFINE_TEXT(state)
+DEFINE_TEXT(jobs)
 
 static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
 {
@@ -370,6 +363,7 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     _(jobs, handle_jobs, METH_NOARGS)                                                              \
     _(metrics, handle_metrics, METH_NOARGS)                                                        \
     _(history, handle_history, METH_NOARGS)                                                        \
+    _(successions, handle_successions, METH_NOARGS)                                                \
     _(state, handle_state, METH_NOARGS)                                                            \
     _(event_fd, handle_event_fd, METH_NOARGS)                                                      \
     _(close, irx__py_close, METH_NOARGS)

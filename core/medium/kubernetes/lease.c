@@ -11,6 +11,7 @@
 
 #define RECORD IRX__KUBE_NOTE("record")
 #define VALUE IRX__KUBE_NOTE("value")
+#define FORMER IRX__KUBE_NOTE("former-holder")
 #define TRANSITIONS "spec leaseTransitions"
 #define OUR_TRANSITIONS IRX__KUBE_NOTE("transitions") /* as they were when we wrote last */
 
@@ -130,6 +131,19 @@ void *irx__kube_lease_value(const irx__kube_lease *lease, size_t *length)
     return value;
 }
 
+irx_leader irx__kube_lease_former(const irx__kube_lease *lease)
+{
+    enum { SUFFIX = sizeof "_5be0c1a2" - 1 };
+    const irx__span text = irx__kube_text(lease->object, FORMER);
+    char digits[] = "00000000000000000000000000000000";
+    irx_leader former = {0};
+    if (text.length > SUFFIX && text.length - SUFFIX <= IRX_LABEL_MAX) {
+        memcpy(digits, text.text + text.length - (SUFFIX - 1), SUFFIX - 1);
+        memcpy(former.label, text.text, text.length - SUFFIX);
+    }
+    return irx_id_parse(digits, &former.session) ? former : (irx_leader){0};
+}
+
 /* ---- writing --------------------------------------------------------------------------------- */
 
 irx_outcome irx__kube_lease_apply(const irx__kube_lease *lease, const irx_op *op,
@@ -182,6 +196,10 @@ char *irx__kube_lease_print(const irx__kube_lease *lease, const irx__kube_names 
         irx__kube_put_time(&draft, "spec acquireTime", unix_ns);
     } else if (op->kind == IRX_OP_PUBLISH) {
         put_value(&draft, op);
+    }
+    const irx_record *before = &lease->ledger.record;
+    if (!irx_id_none(before->session) && !irx_id_equal(before->session, record->session)) {
+        irx__kube_put_text(&draft, FORMER, identity(before, holder));
     }
     snprintf(digits, sizeof digits, "%" PRId64, transitions);
     irx__kube_put_lease(&draft, names->lease, names);

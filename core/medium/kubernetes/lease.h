@@ -33,4 +33,7 @@ char *irx__kube_lease_print(const irx__kube_lease *lease, const irx__kube_names 
 /* The published value, which is the caller's to free. Null where it is damaged, or without memory. */
 void *irx__kube_lease_value(const irx__kube_lease *lease, size_t *length);
 
+/* The last holder that a member released or replaced, as irx_seat.former has it; all zero: none. */
+irx_leader irx__kube_lease_former(const irx__kube_lease *lease);
+
 #endif

@@ -67,6 +67,7 @@ static void tell_outcome(irx_seat *seat)
     result.join = row ? row->join : op->join;
     irx__seat_take_table(seat, &mine->rows.table);
     hand_value(seat, &mine->lease);
+    seat->former = irx__kube_lease_former(&mine->lease);
     tell(seat, &result, NULL);
 }
 

@@ -90,12 +90,12 @@ static void hint(void *owner, irx_seat *place)
     irx__server_leave(medium);
 }
 
-/* Where no messages are carried, members send only signs of life. Anything else is a stranger's. */
+/* Where no messages are carried, members send only the runtime's own. Anything else is a stranger's. */
 static void pass_sign(void *owner, irx_seat *place, const void *bytes, size_t length)
 {
     irx_message message;
     if (irx_message_decode(bytes, length, &message) == IRX_DECODED &&
-        message.kind == IRX_MESSAGE_SIGN) {
+        (message.kind == IRX_MESSAGE_SIGN || message.kind == IRX_MESSAGE_PREDECESSOR)) {
         irx__quorum_message(owner, place, bytes, length);
     }
 }

@@ -231,6 +231,7 @@ static void add_claim(writer *to, const irx__pg_question *question)
     add_number(to, op->expected.term);
     add_id(to, op->expected.session);
     add_number(to, op->expected.beat);
+    add_id(to, op->successor);
 }
 
 /* What RELEASE and PUBLISH begin with. */

@@ -82,6 +82,7 @@ static void add_claim(irx__redis_arguments *to, const irx_op *op, const char *la
     add_number(to, op->expected.term);
     add_id(to, op->expected.session);
     add_number(to, op->expected.beat);
+    add_id(to, op->successor);
     if (op->by_votes) {
         add_voters(to, op);
     }

@@ -20,7 +20,7 @@ written AS (
         takeover = $13::text,
         presence_seen = presence.seen,
         epoch = store.present,
-        successor = '',
+        successor = $18::text,
         renewed_at = to_timestamp(store.now_us / 1000000.0),
         members = CASE WHEN l.members ? taken.struck THEN l.members - taken.struck ELSE l.members END,
         members_version = CASE WHEN l.members ? taken.struck

@@ -2,8 +2,8 @@
 -- what the claimant expects, and if so makes the claimant its holder.
 --
 -- ARGV: 3 fresh epoch, 4 incarnation, 5 term, 6 "1" for a first term, 7 session, 8 process, 9 label, 10 beat,
--- 11 hold, 12 protocol, 13 takeover; expected: 14 incarnation, 15 term, 16 session, 17 beat; 18 the sessions that
--- voted, one after another, where the claim is by votes.
+-- 11 hold, 12 protocol, 13 takeover; expected: 14 incarnation, 15 term, 16 session, 17 beat; 18 successor;
+-- 19 the sessions that voted, one after another, where the claim is by votes.
 
 local ID = 32 -- characters of a session
 
@@ -36,7 +36,7 @@ local function acquire(may_take, strikes)
     if not expected or not may_take(record) then
         return answer('CONFLICT', epoch, 0)
     end
-    if ARGV[18] and not is_voted(record, ARGV[18]) then
+    if ARGV[19] and not is_voted(record, ARGV[19]) then
         return answer('CONFLICT', epoch, 0)
     end
     local term, now = ARGV[5], unix_ms()
@@ -50,7 +50,7 @@ local function acquire(may_take, strikes)
     call('HSET', record_key, 'format', FORMAT, 'incarnation', ARGV[4], 'term', term, 'session',
         ARGV[7], 'process', ARGV[8], 'label', ARGV[9], 'beat', ARGV[10], 'hold', ARGV[11],
         'protocol', ARGV[12], 'takeover', ARGV[13], 'presence_seen', seen, 'epoch', epoch,
-        'successor', '', 'list', quorum and '1' or '0', 'voters', quorum and ARGV[7] or '',
+        'successor', ARGV[18], 'list', quorum and '1' or '0', 'voters', quorum and ARGV[7] or '',
         'used', string.format('%.0f', now))
     if version and redis.pcall('HDEL', members_key, record.session) == 1 then
         note_removal({record.session}, version)

@@ -12,6 +12,7 @@ import { checkShape, type LeaderElectorConfig, type Settings, settingsOf } from 
 import { type Connection, connectionOf } from './connection.js';
 import { createLeaderLeaseEntity, LeaderLease } from './entities.js';
 import { LeaseTable } from './lease-table.js';
+import { whomItReplaced } from '../../log.js';
 
 const ASKED_ONCE =
   ' (the password function is called once, at startup: if the password expires, give the elector a url and a passfile)';
@@ -154,7 +155,9 @@ export class LeaderElectorCore implements OnModuleDestroy, BeforeApplicationShut
     const place = `${url}${separator}schema=${encodeURIComponent(schema)}`;
     this.opened = new Election({ ...election, url: place })
       .on('elected', ({ term }) =>
-        logger.log(`lock ${lockId}: this instance is now the leader (term ${term})`),
+        logger.log(
+          `lock ${lockId}: this instance is now the leader (term ${term})${whomItReplaced(this.opened!, term)}`,
+        ),
       )
       .on('defeated', ({ reason }) =>
         logger.log(`lock ${lockId}: this instance is no longer the leader (${reason})`),

@@ -14,6 +14,7 @@ from django.core.management.base import BaseCommand, CommandError
 
 from interrex import Election, InterrexError, LeadershipLost
 from interrex._settings import refuse_unknown
+from interrex._succession import whom_it_replaced
 from interrex.django._program import find_program
 from interrex.django._watchdog import Watchdog
 
@@ -70,7 +71,8 @@ class Command(BaseCommand):  # type: ignore[misc]
                 if not election.is_leader():
                     self._say(election, f"standing by, {_leader(election)}")
                 with contextlib.suppress(LeadershipLost), election.lead() as leadership:
-                    self._say(election, f"leading, term {leadership.term}")
+                    replaced = whom_it_replaced(election._handle, leadership.term)
+                    self._say(election, f"leading, term {leadership.term}{replaced}")
                     child = Watchdog(program, command, leadership, drain_limit)
                     status = child.wait()
                     child = None

@@ -1,0 +1,32 @@
+/** Why a leader's predecessor stopped leading. See docs/status.md. */
+export type SuccessionReason =
+  | 'unknown'
+  | 'first'
+  | 'presence-lost'
+  | 'expired'
+  | 'stopped'
+  | 'resigned'
+  | 'transferred'
+  | 'preempted'
+  | 'host-stalled'
+  | 'released'
+  | 'store-changed'
+  | 'interrupted';
+
+/** How a leadership began. */
+export interface Succession {
+  /** The leader's id. */
+  id: string;
+  /** The leader's label. */
+  label: string;
+  term: number;
+  /** Unix milliseconds, by the leader's clock. */
+  since: number;
+  reason: SuccessionReason;
+  /** The first eight digits of the predecessor's id; null if there was none, or it is unknown. */
+  predecessorId: string | null;
+  /** The predecessor's label. A member that never saw it asks the leader, and has it in a later call. */
+  predecessor: string | null;
+  /** What the leader did, in words: "replaced web-1, which resigned". */
+  text: string;
+}

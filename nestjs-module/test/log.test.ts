@@ -38,6 +38,21 @@ describe('the log', () => {
     assert.deepEqual(logger.lines, []);
   });
 
+  it('tells whom this instance replaced, and why', async () => {
+    const logger = new RecordingLogger();
+    const name = uniqueName();
+    const first = await bootWith({ name, label: 'web-1' }, {}, logger);
+    await first.get(LeaderElectionService).whenLeader();
+    const second = (await bootWith({ name, label: 'web-2' }, {}, logger)).get(
+      LeaderElectionService,
+    );
+    await first.get(LeaderElectionService).election.stop();
+    const { term } = await second.whenLeader();
+    const line = `log ${name}: this instance is now the leader (term ${term}): it replaced web-1, which shut down`;
+    await until('it is logged', () => logger.quiet.includes(line));
+    assert.equal(second.successions().at(-1)?.reason, 'stopped');
+  });
+
   // Nest's log is one for all: other modules of this process write to it, too.
   const outages = (logger: RecordingLogger) =>
     logger.lines.filter((line) => line.includes(' election-') && !line.includes('hooks'));

@@ -4,6 +4,7 @@ import contextlib
 import json
 import re
 import subprocess
+import time
 
 import pytest
 from private_servers import LIMIT, eventually, free_port
@@ -40,9 +41,18 @@ def test_status_says_who_leads(place, members):
     one = members[0]
     asked = place.ask("status")
     assert asked.returncode == 0
-    assert asked.stdout == f"one leads, term {one.token.term}, 3 members\n"
+    [first] = one.successions()
+    since = time.strftime("%Y-%m-%dT%H:%M:%S%z", time.localtime(first.since))
+    assert asked.stdout == (
+        f"one leads, term {one.token.term}, 3 members\n"
+        f"since {since}, when it became the first leader\n"
+    )
     leader = {"id": one.id, "label": "one", "term": one.token.term}
-    assert lines(place, "status") == [{"leader": leader, "memberCount": 3, "guarantee": "term"}]
+    began = {"since": round(first.since * 1000), "reason": "first", "text": first.text}
+    succession = leader | began | {"predecessorId": None, "predecessor": None}
+    assert lines(place, "status") == [
+        {"leader": leader, "memberCount": 3, "guarantee": "term", "succession": succession}
+    ]
     assert len(one.members()) == 3  # nobody has joined
 
 
@@ -52,7 +62,7 @@ def test_status_lists_priorities(place, redis):
         Election("x", url=redis.url, label="two", priority=-3, **LASTING),
     ):
         eventually(lambda: one.token)
-        assert place.ask("status").stdout.splitlines()[1:] == ["two\tpriority -3"]
+        assert place.ask("status").stdout.splitlines()[2:] == ["two\tpriority -3"]
         (told,) = lines(place, "status")
         assert [(it["label"], it["priority"]) for it in told["priorities"]] == [("two", -3)]
 

@@ -97,6 +97,7 @@ def test_who_leads_and_who_follows(terminal, redis):
             """
             $ interrex status --name job; interrex members --name job
             web-1 leads, term TERM, 2 members
+            since TIME, when it became the first leader
             web-1                         leader    MEMBERID  {"zone":"a"}
             web-2                         follower  MEMBERID
             $ interrex watch --name job
@@ -123,7 +124,7 @@ def test_a_standby_takes_over_and_is_interrupted(terminal, redis):
         $ interrex run --name job -- sh -c 'echo works; sleep 60'
         interrex: job: web-1 leads, standing by
         interrex: job: no leader, standing by
-        interrex: job: leading
+        interrex: job: leading: it replaced web-1, which shut down
         works
         ^C$ echo $?
         130

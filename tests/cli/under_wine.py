@@ -74,7 +74,10 @@ def test_the_observing_verbs_speak_utf8(redis):
     with Election(NAME, url=redis.url, label="čelo", **LASTING) as election:
         eventually(election.is_leader)
         term = election.term
-        assert ask("status", *place)[:2] == (0, f"čelo leads, term {term}, 1 member\n")
+        status, said = ask("status", *place)[:2]
+        since = r"since [\d-]{10}T[\d:]{8}[+-]\d{4}, when it became the first leader"
+        assert status == 0
+        assert re.fullmatch(rf"čelo leads, term {term}, 1 member\n{since}\n", said)
         assert ask("members", *place)[1].startswith("čelo\tleader\t")
         assert ask("list", "[f-h]rö*", INTERREX_URL=redis.url)[1] == f"{NAME}\tčelo\t{term}\t1\n"
         with started("watch", *place) as watch:

@@ -231,6 +231,28 @@ static void other_peoples_bytes_are_foreign(void **state)
     assert_true(irx_id_none(irx_message_to(NULL, 0)));
 }
 
+static void a_predecessor_is_for_one_and_has_a_label_at_most(void **state)
+{
+    (void)state;
+    static const char label[IRX_LABEL_MAX + 1] = "web-1";
+    irx_message message = {
+        .kind = IRX_MESSAGE_PREDECESSOR, .from = {1, 2}, .beat = 300, .holder = {7, 8}};
+    assert_decoded(IRX_DECODED_MALFORMED, encode(&message));
+    message.to = (irx_id){3, 4};
+    const size_t header = encode(&message);
+    for (size_t cut = AT_KIND + 1; cut < header; cut++) {
+        assert_decoded(IRX_DECODED_MALFORMED, cut);
+    }
+    message.data = label;
+    message.length = IRX_LABEL_MAX;
+    irx_message again;
+    assert_int_equal(decode(encode(&message), &again), IRX_DECODED);
+    assert_same(&message, &again);
+    assert_decoded(IRX_DECODED_MALFORMED, header + IRX_LABEL_MAX + 1);
+    message.length++;
+    assert_int_equal(irx_message_encode(&message, bytes, sizeof bytes), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +263,7 @@ int main(void)
         cmocka_unit_test(a_value_that_can_not_be_is_malformed),
         cmocka_unit_test(an_id_that_has_to_be_there_is),
         cmocka_unit_test(each_kind_is_for_one_or_for_everybody),
+        cmocka_unit_test(a_predecessor_is_for_one_and_has_a_label_at_most),
         cmocka_unit_test(what_a_later_library_says_is_newer),
         cmocka_unit_test(other_peoples_bytes_are_foreign),
     };

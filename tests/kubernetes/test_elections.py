@@ -220,6 +220,18 @@ def test_a_forked_child_has_none_of_the_connections(place):
     subprocess.run(["python", "-c", program, place.url], check=True)
 
 
+def test_a_later_member_knows_whom_the_leader_replaced(place):
+    one = place.leader("web-1")
+    two = place.member("web-2")
+    one.stop()
+    eventually(two.is_leader)
+    began = two.successions()[-1]
+    assert (began.predecessor, began.reason) == ("web-1", "stopped")
+    assert place.member("web-3").successions() == [began]
+    said = place.command("status", "--name", "billing").stdout
+    assert said.endswith(", when it replaced web-1, which shut down\n")
+
+
 def test_the_command(place):
     place.leader("web-1").publish("hello")
     assert "web-1" in place.command("status", "--name", "billing").stdout

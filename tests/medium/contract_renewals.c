@@ -157,6 +157,14 @@ static void successor_takes_the_next_term(contract *c)
     assert_true(irx_id_none(result.record.successor));
     irx_op renew = peer_renew(a, &held, held.beat + 9);
     is_stale(a, &renew, &result.record);
+
+    /* What a claim writes as the successor stays for its term. */
+    claim = peer_claim(b, IRX_OP_CLAIM, &result.record);
+    claim.successor = (irx_id){7, 8};
+    held = peer_do(b, &claim).record;
+    assert_id_equal(held.successor, claim.successor);
+    renew = peer_renew(b, &held, held.beat + 1);
+    assert_id_equal(peer_do(b, &renew).record.successor, claim.successor);
     peer_end(b);
     peer_end(a);
 }

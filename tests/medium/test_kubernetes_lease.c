@@ -99,6 +99,25 @@ static void our_spec_is_one_that_client_go_goes_by(void **state)
     assert_string_equal(irx__kube_text(lease.object, IRX__KUBE_HOLDER).text, "");
 }
 
+static void the_former_holder_outlasts_the_next_claim(void **state)
+{
+    (void)state;
+    assert_true(irx_id_none(irx__kube_lease_former(&lease).session));
+    operate(IRX_OP_RELEASE);
+    operate(IRX_OP_CLAIM);
+    operate(IRX_OP_RENEW);
+    assert_string_equal(irx__kube_lease_former(&lease).label, "web");
+    assert_int_equal(irx__kube_lease_former(&lease).session.hi >> 32, US.hi >> 32);
+    edit_spec("go_1", 15, 3);
+    operate(IRX_OP_CLAIM);
+    assert_string_equal(irx__kube_lease_former(&lease).label, "go_1");
+    static const char *const damaged[] = {"", "_5be0c1a2", "web_5be0c1az"};
+    for (size_t i = 0; i < sizeof damaged / sizeof *damaged; i++) {
+        assert_null(edit(IRX__KUBE_NOTE("former-holder"), damaged[i]));
+        assert_string_equal(irx__kube_lease_former(&lease).label, "");
+    }
+}
+
 static void another_elector_holds_renews_and_releases(void **state)
 {
     (void)state;
@@ -185,6 +204,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(an_empty_lease_may_have_replaced_a_held_one, begin_empty),
         cmocka_unit_test_setup(our_spec_is_one_that_client_go_goes_by, begin_leading),
+        cmocka_unit_test_setup(the_former_holder_outlasts_the_next_claim, begin_leading),
         cmocka_unit_test_setup(another_elector_holds_renews_and_releases, begin_leading),
         cmocka_unit_test_setup(nobody_releases_or_shortens_what_another_holds, begin_leading),
         cmocka_unit_test_setup(a_lease_that_went_back_is_doubted_until_a_claim, begin_leading),

@@ -12,7 +12,7 @@ const { chromium } = require('playwright-core');
 const { Partitions } = require('interrex');
 const { statusPage } = require('interrex/status');
 const { run } = require('./support/child.js');
-const { LIMIT_MS, started, until } = require('./support/elections.js');
+const { LIMIT_MS, leading, next, started, until } = require('./support/elections.js');
 const { freePort, startRedis } = require('./support/redis.js');
 
 const BROWSER = 'chromium-headless-shell'; // the Debian package, and its program
@@ -108,6 +108,16 @@ describe('the status page', () => {
     await shows(pages[0], 'jobs', /^sweep\s+failed\s[^]*report <i>\s+done\s+tick 1 · on web-2/);
     for (const page of pages) {
       await shows(page, 'who', /^web-2 leads$/);
+      await shows(
+        page,
+        'since',
+        /^Since .*\d{4}.*, when it replaced .web-1 <b>., which died or lost its connection\.$/,
+      );
+      await shows(
+        page,
+        'changes',
+        /^.*\d{4}.*\s.web-2. replaced .web-1 <b>., which died or lost its connection\.\s.*\d{4}.*\s.web-1 <b>. became the first leader\.$/,
+      );
       await shows(page, 'history', /sees term \d+ beat \d+ of web-2|leads term/);
       assert.match(await page.title(), /^web-2 leads billing$/);
       assert.ok(await page.evaluate('window.sameDocument'));
@@ -125,6 +135,45 @@ describe('the status page', () => {
     python.kill('SIGCONT');
     await shows(pages[1], 'silent', /^$/);
     for (const page of pages) assert.deepEqual(page.troubles, []);
+  });
+
+  it('tells a later member of a predecessor with a hostile label, as text', async (t) => {
+    const place = { name: 'exports', url: `redis://127.0.0.1:${store.port}` };
+    const label = `<img src=x onerror=console.log(0)>"\\$&\u2069\u202e${'w'.repeat(80)}`;
+    const first = await leading(t, { ...place, label });
+    const second = await started(t, { ...place, label: '</script><h1>' });
+    await Promise.all([first.stop(), second.whenLeader()]);
+    const server = createServer(statusPage(await started(t, { ...place, label: 'web-3' })));
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    t.after(() => server.close().closeAllConnections());
+
+    const viewport = { width: 360, height: 900 };
+    const page = await open(t, `http://127.0.0.1:${server.address().port}/`, { viewport });
+    await shows(page, 'changes', /www/);
+    assert.equal(
+      await page.locator('#changes span + span').textContent(),
+      `\u2068</script><h1>\u2069 replaced \u2068${label.replace('\u2069', '')}\u2069, which shut down.`,
+    );
+    assert.equal(await page.locator('img, form, button, input, a').count(), 0);
+    assert.ok(await page.evaluate('document.body.scrollWidth <= innerWidth'));
+    assert.deepEqual(page.troubles, []);
+  });
+
+  it('shows a line of the history that has no milliseconds since the start', async (t) => {
+    const election = await leading(t, { name: 'reports', url: 'memory:', label: 'web-1' });
+    await Promise.all([next(election, 'elected'), election.resign()]);
+    assert.match(election.history().at(-1), /^\S+Z web-1 was elected again after it resigned$/);
+    const server = createServer(statusPage(election));
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    t.after(() => server.close().closeAllConnections());
+
+    const page = await open(t, `http://127.0.0.1:${server.address().port}/`);
+    await shows(
+      page,
+      'history',
+      /^\d.*\sweb-1 was elected again after it resigned\s\d.*\sleader: leads term/,
+    );
+    assert.deepEqual(page.troubles, []);
   });
 
   it('shows who owns which partitions, with their names as text', async (t) => {

@@ -33,6 +33,24 @@ def test_the_first_iterator_begins_with_the_start(url, name):
     assert all(before[1] == after[0] for before, after in zip(roles, roles[1:], strict=False))
 
 
+def test_the_log_says_whom_it_replaced(name, caplog):
+    with (
+        caplog.at_level(logging.INFO, "interrex"),
+        Election(name, url="memory:", label="100%s", **LASTING) as one,
+    ):
+        eventually(one.is_leader)
+        with Election(name, url="memory:", label="two", **LASTING) as two:
+            predecessor, before = one.id, time.time()
+            one.stop()
+            with two.lead(timeout=LIMIT) as leadership:
+                term, began = leadership.term, two.successions()[-1]
+    text = "replaced 100%s, which shut down"
+    assert f"{name}: this member is now the leader (term {term}): it {text}" in caplog.messages
+    assert (began.label, began.term, began.reason, began.text) == ("two", term, "stopped", text)
+    assert (began.predecessor, began.predecessor_id) == ("100%s", predecessor[:8])
+    assert before - 0.001 <= began.since <= time.time()
+
+
 def test_the_log_says_when_it_leads(name, caplog):
     with caplog.at_level(logging.INFO, "interrex"), Election(name, url="memory:") as election:
         with election.lead(timeout=LIMIT) as leadership:

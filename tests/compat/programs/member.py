@@ -91,6 +91,8 @@ for line in sys.stdin:
     if method == "priorities":  # as the status page of 532043b and later gets them
         rows = json.loads(election._handle.state())["members"]
         heard["priorities"] = {row["label"]: row.get("priority", 0) for row in rows}
+    elif method == "successions":  # of 0.4 and later
+        heard[method] = [[one.label, one.reason, one.predecessor] for one in election.successions()]
     elif method != "state":
         getattr(election, method)(*arguments)
     print(json.dumps(state()))

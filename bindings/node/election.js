@@ -183,7 +183,15 @@ class Election extends EventEmitter {
   }
 
   resetJob(job) {
-    return this.#jobs.reset(job);
+    return this.#jobs.edit('reset', job);
+  }
+
+  pauseJob(job, options) {
+    return this.#jobs.edit('pause', job, options);
+  }
+
+  resumeJob(job) {
+    return this.#jobs.edit('resume', job);
   }
 
   async resign() {

@@ -280,6 +280,10 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   jobs(): Promise<JobRecord[]>;
   /** Deletes a job's record, so that any tick can run again. Any member may call it. */
   resetJob(job: string): Promise<void>;
+  /** No member starts a tick of the job until it is resumed, or until `until`. Rejects with `STATE` for an unknown job. */
+  pauseJob(job: string, options?: { until?: Date | number | string | undefined }): Promise<void>;
+  /** Ends a pause. Its ticks are not made up. */
+  resumeJob(job: string): Promise<void>;
 
   /**
    * Calls `fn` under the lock of `key`, which any started member may take, and releases it. Resolves with `{ value }`, or

@@ -66,8 +66,18 @@ export interface JobRecord {
   /** When it is next due, if its scheduler reports that. */
   readonly next: number | null;
   readonly schedule: string | null;
-  /** The last tick that was skipped because the job was running. */
+  /** The last tick that was skipped, because the job was running or paused. */
   readonly skippedTick: number | null;
-  /** How many ticks were skipped. */
+  /** How many ticks were skipped because the job was running. */
   readonly skips: number;
+  readonly paused: boolean;
+  /** When the pause ends, or when the last one did. */
+  readonly pausedUntil: number | null;
+  /** The last run by `runNow()`, which leaves the other fields alone. */
+  readonly manual: {
+    readonly outcome: JobOutcome;
+    readonly runner: string | null;
+    readonly startedAt: number;
+    readonly durationMs: number | null;
+  } | null;
 }

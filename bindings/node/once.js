@@ -1,7 +1,8 @@
 'use strict';
-// runOnce(), jobs() and resetJob(): the core's job ledger as promises. The core decides who runs a tick, and how a run
-// ended.
+// runOnce(), jobs() and the changes to a job's record: the core's job ledger as promises. The core decides who runs a
+// tick, and how a run ended.
 
+const { isDate } = require('node:util').types;
 const { checkName, checkOptions, refusal, withTypedErrors } = require('./arguments.js');
 const { frameOf, heldLocks } = require('./current.js');
 const { tell } = require('./error.js');
@@ -19,7 +20,18 @@ const { shown } = require('./values.js');
  */
 
 // As irx_once_mode, irx_overlap and irx_job_outcome number them.
-const MODES = ['run', 'catch-up', 'announce', 'reset', 'read', 'withdraw'];
+const MODES = [
+  'run',
+  'catch-up',
+  'announce',
+  'reset',
+  'read',
+  'withdraw',
+  'pause',
+  'resume',
+  'manual',
+  'omit',
+];
 const OVERLAPS = ['allow', 'skip', 'wait', 'prefer-skip', 'prefer-wait'];
 const PUBLIC_OVERLAPS = OVERLAPS.slice(0, 3);
 const [DONE, FAILED, INTERRUPTED] = [2, 3, 4];
@@ -49,6 +61,19 @@ function readOptions(options) {
   if (!PUBLIC_OVERLAPS.includes(overlap))
     throw refusal('overlap', overlap, "'allow', 'skip' or 'wait'", 'string');
   return { retry, overlap, next, grace: Math.min(Math.ceil(grace ?? 0), Number.MAX_SAFE_INTEGER) };
+}
+
+/** 0 stands for no end. The core refuses a time in the past. @param {unknown} until */
+function endOfPause(until) {
+  if (until === undefined || until === null) return 0;
+  const ms = isDate(until) ? until.getTime() : asNumber(until);
+  if (typeof ms === 'number' && ms > 0 && ms <= Number.MAX_SAFE_INTEGER) return Math.ceil(ms);
+  throw refusal(
+    'until',
+    until,
+    'a Date or Unix milliseconds, in the future',
+    isDate(until) ? 'object' : 'number',
+  );
 }
 
 class Jobs {
@@ -111,10 +136,11 @@ class Jobs {
     return JSON.parse(this.#handle.jobs());
   }
 
-  /** @param {string} job */
-  async reset(job) {
+  /** @param {'reset' | 'pause' | 'resume'} mode @param {string} job @param {{ until?: unknown }} [options] */
+  async edit(mode, job, options = {}) {
     checkName('the job name', job);
-    await this.#ask({ job, mode: 'reset', grace: LEDGER_GRACE_MS });
+    checkOptions(options, 'pauseJob', ['until']);
+    await this.#ask({ job, mode, tick: endOfPause(options.until), grace: LEDGER_GRACE_MS });
   }
 
   /** @param {{ mode?: string, overlap?: string, [key: string]: unknown }} request @param {AbortSignal} [signal] */

@@ -1,8 +1,9 @@
-/* The verb jobs: the last run of each job in an election's ledger, and the deletion of a record. */
+/* The verb jobs: the last run of each job in an election's ledger, and the changes to a job. */
 #include "runtime/jobs.h"
 
 #include "base/utf8.h"
 #include "cli/cli.h"
+#include "cli/moment.h"
 #include "os/clock.h"
 #include "os/terminal.h"
 
@@ -12,11 +13,11 @@
 enum { GRACE_MS = 20000, NAME_WIDTH_MAX = 48 };
 
 /* Returns the exit status. */
-static int ask(irx_election *election, irx_once_mode mode, const char *job)
+static int ask(irx_election *election, irx_once_mode mode, const char *job, int64_t until_ms)
 {
     uint64_t ticket;
     irx_error error = {0};
-    const irx_once once = {.job = job, .mode = mode, .grace_ms = GRACE_MS};
+    const irx_once once = {.job = job, .tick = until_ms, .mode = mode, .grace_ms = GRACE_MS};
     bool is_settled = irx_election_once_begin(election, &once, &ticket, &error) != 0;
     irx_event *event;
     while (!is_settled && irx_election_next_event(election, &event, -1) == 0) {
@@ -68,16 +69,31 @@ static void print_cells(const table *t, const char *const cells[6])
     }
 }
 
+static void print_manual_run(const table *t, const irx__manual_run *run)
+{
+    char at[IRX__TICK_TEXT_SIZE], took[32] = "-";
+    if (run->duration_ms >= 0) {
+        snprintf(took, sizeof took, "%.3fs", (double)run->duration_ms / 1e3);
+    }
+    print_cells(t, (const char *const[]){"", irx__tick_text(run->at_ms, at),
+                                         irx_job_outcome_text(run->outcome), took, "(manual run)",
+                                         run->runner});
+}
+
 static void print_row(void *argument, const char *job, const irx__tick_record *record)
 {
-    char tick[IRX__TICK_TEXT_SIZE] = "-", due[IRX__TICK_TEXT_SIZE], next[48] = "-", took[32] = "-";
+    char tick[IRX__TICK_TEXT_SIZE] = "-", due[IRX__TICK_TEXT_SIZE], next[64] = "-", took[32] = "-";
     if (record->tick != IRX__NO_TICK) {
         irx__tick_text(record->tick, tick);
     }
     if (record->duration_ms >= 0) {
         snprintf(took, sizeof took, "%.3fs", (double)record->duration_ms / 1e3);
     }
-    if (record->next > 0) {
+    if (irx__job_is_paused(record)) {
+        const int64_t until_ms = record->pause.until_ms;
+        snprintf(next, sizeof next, "paused%s%s", until_ms > 0 ? " until " : "",
+                 until_ms > 0 ? irx__tick_text(until_ms, due) : "");
+    } else if (record->next > 0) {
         snprintf(next, sizeof next, "%s%s", irx__tick_text(record->next, due),
                  irx__job_overdue_ms(record) > IRX_GRACE_DEFAULT_MS ? " (overdue)" : "");
     }
@@ -90,6 +106,9 @@ static void print_row(void *argument, const char *job, const irx__tick_record *r
     }
     print_cells(argument, (const char *const[]){job, tick, irx_job_outcome_text(record->outcome),
                                                 took, next, runner});
+    if (record->manual.outcome != IRX_JOB_NONE && ((const table *)argument)->width > 0) {
+        print_manual_run(argument, &record->manual);
+    }
 }
 
 static int list(const cli_arguments *arguments, irx_election *election, table *t)
@@ -111,15 +130,59 @@ static int list(const cli_arguments *arguments, irx_election *election, table *t
     return CLI_DONE;
 }
 
+typedef struct change {
+    const char *job; /* null: none */
+    irx_once_mode mode;
+    int64_t until_ms;
+} change;
+
+static bool read_change(const cli_arguments *arguments, change *wanted)
+{
+    static const struct {
+        cli_key key;
+        irx_once_mode mode;
+    } changes[] = {
+        {CLI_RESET, IRX_ONCE_RESET}, {CLI_PAUSE, IRX_ONCE_PAUSE}, {CLI_RESUME, IRX_ONCE_RESUME}};
+    const char *until = arguments->given[CLI_UNTIL], *first = NULL;
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+        const char *job = arguments->given[changes[i].key],
+                   *name = cli_options[changes[i].key].name;
+        if (job && first) {
+            cli_say("--%s cannot be combined with --%s", first, name);
+            return false;
+        }
+        if (job) {
+            *wanted = (change){job, changes[i].mode, 0};
+            first = name;
+        }
+    }
+    if (until && !arguments->given[CLI_PAUSE]) {
+        cli_say("--until needs --pause");
+        return false;
+    }
+    if (until && !cli_read_moment(until, irx__clock_wall_ns() / 1000000, &wanted->until_ms)) {
+        cli_say(
+            "--until is \"%s\": it must be a duration with its unit, such as 2h, or a time with "
+            "its zone, such as 2030-01-31T06:00:00Z",
+            until);
+        return false;
+    }
+    return true;
+}
+
 int cli_jobs(cli_arguments *arguments)
 {
+    change wanted = {0};
+    if (!read_change(arguments, &wanted)) {
+        return CLI_USAGE;
+    }
     int exit_status;
     irx_election *election = cli_look(arguments, &exit_status);
     if (!election) {
         return exit_status;
     }
-    table t = {.wanted = arguments->given[CLI_RESET]};
-    exit_status = ask(election, IRX_ONCE_READ, NULL);
+    table t = {.wanted = wanted.job};
+    exit_status = ask(election, IRX_ONCE_READ, NULL, 0);
     irx__jobs_each(election, measure, &t);
     if (exit_status == CLI_DONE && !t.wanted) {
         irx_error conflict;
@@ -131,7 +194,7 @@ int cli_jobs(cli_arguments *arguments)
         cli_say("no job is named \"%s\"; interrex jobs lists them", t.wanted);
         exit_status = CLI_NOT_SO;
     } else if (exit_status == CLI_DONE) {
-        exit_status = ask(election, IRX_ONCE_RESET, t.wanted);
+        exit_status = ask(election, wanted.mode, wanted.job, wanted.until_ms);
     }
     irx_election_close(election);
     return exit_status;

@@ -13,7 +13,7 @@ const cli_verb cli_verbs[] = {
      INT32_MAX, cli_list},
     {"status", CLI_STATUS, "", "show the current leader", 0, 0, cli_status},
     {"members", CLI_MEMBERS, "", "list the members", 0, 0, cli_members},
-    {"jobs", CLI_JOBS, "", "show the last run of each scheduled job", 0, 0, cli_jobs},
+    {"jobs", CLI_JOBS, "", "list the scheduled jobs, or run, pause or resume one", 0, 0, cli_jobs},
     {"watch", CLI_WATCH, "", "print events until interrupted", 0, 0, cli_watch},
     {"resign", CLI_RESIGN, "", "ask the leader to resign", 0, 0, cli_resign},
     {"transfer", CLI_TRANSFER, "MEMBER", "transfer leadership to a member, by label or id", 1, 1,

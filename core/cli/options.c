@@ -36,6 +36,11 @@ const cli_option cli_options[CLI_KEYS + 1] = {
                  "with --tick: the job's name; the election's name by default"},
     [CLI_RESET] = {"reset", 0, "JOB", CLI_JOBS,
                    "delete the job's record, so that any tick can run again"},
+    [CLI_PAUSE] = {"pause", 0, "JOB", CLI_JOBS, "let no member start a tick of the job"},
+    [CLI_UNTIL] = {"until", 0, "TIME", CLI_JOBS,
+                   "with --pause: resume after this long, such as 2h, or at this time, such as "
+                   "2030-01-31T06:00:00Z"},
+    [CLI_RESUME] = {"resume", 0, "JOB", CLI_JOBS, "end the job's pause; its ticks are not made up"},
     [CLI_QUIET] = {"quiet", 'q', NULL, CLI_RUN, "print errors only; implied by -n, -w and --tick"},
     [CLI_HTTP] = {"http", 0, "ADDRESS", CLI_RUN,
                   "serve GET /leader and /metrics at this address, such as 8080 or 0.0.0.0:8080; "

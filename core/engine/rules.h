@@ -162,6 +162,12 @@
     X(TICK_MARK, "a leader marks the jobs that it has, so that it is not asked")                   \
     X(TICK_NO_BOUNCE, "nor is a leader that has jobs which the standby lacks")                     \
     X(TICK_HOLD_BACK, "a leader's first tick leaves a standby time to run the earlier ones")       \
+    X(TICK_PAUSE, "no tick of a paused job starts")                                                \
+    X(TICK_PAUSE_RECORDED, "the leader records it as skipped")                                     \
+    X(TICK_PAUSE_PAST, "one that no leader saw does not start after the pause")                    \
+    X(TICK_PAUSE_QUIET, "and is not reported as missed")                                           \
+    X(TICK_MANUAL_ALONE, "a manual run obeys its job's policy for overlap")                        \
+    X(TICK_MANUAL_INTERRUPTED, "a leader reports one that an earlier leadership left unfinished")  \
     X(TICK_AHEAD, "a recorded tick far in the future does not cover the present one")              \
     X(TICK_BEFORE_JUMP, "but the ticks from before it stay covered")
 

@@ -479,7 +479,17 @@ typedef enum irx_once_mode {
     /* Takes no job, and settles once irx_election_jobs shows the ledger. */
     IRX_ONCE_READ,
     /* The job is no longer scheduled here. On the leader its record loses its schedule too. */
-    IRX_ONCE_WITHDRAW
+    IRX_ONCE_WITHDRAW,
+    /* No member starts a tick of the job before `tick`, a Unix time in milliseconds (0: until it is
+     * resumed). Any member may. Settles with IRX_ESTATE if the ledger has no such job. */
+    IRX_ONCE_PAUSE,
+    /* Ends a pause, likewise. Its ticks are not made up. */
+    IRX_ONCE_RESUME,
+    /* On the leader, starts a run outside the schedule, also during a pause. It takes no tick and is
+     * never repeated. Settles as a tick does, or with IRX_ESKIPPED or IRX_ENOTLEADER. */
+    IRX_ONCE_MANUAL,
+    /* On the leader, records the tick as skipped, so that no successor runs it. */
+    IRX_ONCE_OMIT
 } irx_once_mode;
 
 /* What becomes of a tick while the job is running, here or on any other member. All but ALLOW run the

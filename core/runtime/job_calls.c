@@ -21,7 +21,15 @@ static int check(irx_election *e, const irx_once *once, irx_overlap overlap, con
         return irx__error_set(error, IRX_ECONFIG, "overlap is %d: it must be one of irx_overlap",
                               (int)overlap);
     }
-    if (!ticket && once->mode <= IRX_ONCE_CATCH_UP) {
+    if (once->mode == IRX_ONCE_PAUSE && once->tick > 0 &&
+        once->tick <= irx__clock_wall_ns() / 1000000) {
+        char text[IRX__TICK_TEXT_SIZE];
+        return irx__error_set(error, IRX_ECONFIG,
+                              "the pause is to end at %s: that must be a time in the future (as a "
+                              "number, in Unix milliseconds)",
+                              irx__tick_text(once->tick, text));
+    }
+    if (!ticket && (once->mode <= IRX_ONCE_CATCH_UP || once->mode == IRX_ONCE_MANUAL)) {
         return irx__error_set(error, IRX_ECONFIG, "a request that may start a run needs a ticket");
     }
     if (!e->class->has_value) {

@@ -8,10 +8,18 @@
 #include <inttypes.h>
 #include <string.h>
 
+bool irx__job_is_paused(const irx__tick_record *record)
+{
+    return irx__pause_is_on(record, irx__clock_wall_ns() / 1000000);
+}
+
 int64_t irx__job_overdue_ms(const irx__tick_record *record)
 {
     const int64_t wall_ms = irx__clock_wall_ns() / 1000000;
-    return record->next > 0 && wall_ms > record->next ? wall_ms - record->next : 0;
+    const int64_t until_ms = record->pause.until_ms;
+    const int64_t due_ms = record->next > until_ms ? record->next : until_ms;
+    const bool is_due = record->next > 0 && wall_ms > due_ms && !irx__pause_is_on(record, wall_ms);
+    return is_due ? wall_ms - due_ms : 0;
 }
 
 static void print_number(FILE *to, const char *key, int64_t number, bool is_known)
@@ -27,6 +35,19 @@ static void print_text(FILE *to, const char *key, const char *text)
     } else {
         fputs("null", to);
     }
+}
+
+static void print_manual_run(FILE *to, const irx__manual_run *run)
+{
+    if (run->outcome == IRX_JOB_NONE) {
+        print_text(to, "manual", NULL);
+        return;
+    }
+    fprintf(to, ",\"manual\":{\"outcome\":\"%s\"", irx_job_outcome_text(run->outcome));
+    print_text(to, "runner", run->runner);
+    print_number(to, "startedAt", run->at_ms, true);
+    print_number(to, "durationMs", run->duration_ms, run->duration_ms >= 0);
+    fputc('}', to);
 }
 
 void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
@@ -45,6 +66,9 @@ void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
     print_text(to, "schedule", record->schedule);
     print_number(to, "skippedTick", record->skipped, record->skipped != IRX__NO_TICK);
     print_number(to, "skips", record->skips, true);
+    fprintf(to, ",\"paused\":%s", irx__job_is_paused(record) ? "true" : "false");
+    print_number(to, "pausedUntil", record->pause.until_ms, record->pause.until_ms > 0);
+    print_manual_run(to, &record->manual);
     fputc('}', to);
 }
 
@@ -60,8 +84,8 @@ typedef struct listing {
 static void list_job(void *argument, const char *job, const irx__tick_record *record)
 {
     listing *list = argument;
-    const bool in_trouble =
-        record->outcome >= IRX_JOB_FAILED || irx__job_overdue_ms(record) > IRX_GRACE_DEFAULT_MS;
+    const bool in_trouble = record->outcome >= IRX_JOB_FAILED || irx__job_is_paused(record) ||
+                            irx__job_overdue_ms(record) > IRX_GRACE_DEFAULT_MS;
     list->seen++;
     if (list->printed < list->most && (list->all || in_trouble == list->in_trouble)) {
         fputs(list->printed++ > 0 ? "," : "", list->to);

@@ -34,7 +34,8 @@ uint64_t irx__jobs_each(irx_election *election, irx__tick_visit *visit, void *ar
 void irx__job_print(FILE *to, const char *job, const irx__tick_record *record);
 /* A JSON array of up to `most` jobs, those in trouble first; returns how many there are in all. */
 size_t irx__jobs_print(FILE *to, irx_election *election, size_t most);
-/* For how long the job has been due without a run; 0 if it is not, or its schedule is unknown. */
+bool irx__job_is_paused(const irx__tick_record *record);
+/* For how long the job has been due without a run or a pause; 0 if it is not, or has no schedule. */
 int64_t irx__job_overdue_ms(const irx__tick_record *record);
 
 #endif

@@ -143,6 +143,8 @@ static const row table[] = {
               "How long the job's next tick has been overdue; absent if its schedule is unknown"),
     JOB_GAUGE("interrex_job_skipped_ticks", IRX__JOB_SKIPS,
               "Ticks skipped because the job was still running; absent before the first"),
+    JOB_GAUGE("interrex_job_paused", IRX__JOB_PAUSED,
+              "1 while the job is paused, else 0; absent before its first pause"),
     GAUGE("interrex_job_conflict", job_conflict,
           "1 while this process and another candidate schedule different jobs, so that one cannot "
           "run"),

@@ -120,6 +120,19 @@ static void try_to_start(irx__ticks *ticks, irx__call *call)
     }
 }
 
+/* A pause, its end or a manual run. None of them holds a tick up. */
+static void advance_tickless(irx__ticks *ticks, irx__call *call)
+{
+    irx_error error;
+    bool is_done = false;
+    const int failed = call->once.mode == IRX_ONCE_MANUAL
+                           ? irx__manual_advance(ticks, call, &error)
+                           : irx__pause_record(ticks, call, &is_done, &error);
+    if (failed || is_done) {
+        finish(ticks, call, failed ? &error : NULL);
+    }
+}
+
 /* True if later calls of the job have to wait for this one. */
 static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
 {
@@ -143,6 +156,10 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
             return false;
         }
         return true;
+    }
+    if (irx__call_is_edit(call) || call->once.mode == IRX_ONCE_MANUAL) {
+        advance_tickless(ticks, call);
+        return false;
     }
     /* A leader judges by what it owns: anything else may be out of date. */
     const bool is_unknown =
@@ -173,6 +190,8 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
     }
     if (irx__overlap_skips(ticks, call)) {
         record_call(ticks, call, IRX__PASS);
+    } else if (verdict == IRX__OMIT) {
+        record_call(ticks, call, verdict);
     } else if (verdict == IRX__WAIT) {
         irx__scheduled_wait(ticks, call);
     } else if (!is_behind && verdict == IRX__START) {
@@ -181,6 +200,12 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
         record_call(ticks, call, verdict);
     }
     return true;
+}
+
+static bool is_paused(const irx__ticks *ticks, const irx__call *call)
+{
+    return call->once.mode <= IRX_ONCE_CATCH_UP &&
+           irx__pause_covers(&call->job->record, call->once.tick, ticks->facts.wall_ms);
 }
 
 /* Ends the calls that can wait no longer, and notes when the others can't. */
@@ -200,7 +225,7 @@ static void expire(irx__ticks *ticks, irx__job *job)
             continue;
         } else if (facts->now_ms < call->deadline_ms) {
             irx__ticks_wake_by(ticks, call->deadline_ms);
-        } else if (waits) {
+        } else if (waits && !is_paused(ticks, call)) {
             irx__report_timeout(ticks, call, &error);
             finish(ticks, call, &error);
         } else {
@@ -214,7 +239,7 @@ static void end_call(irx__ticks *ticks, irx__call *call, irx_job_outcome outcome
     call->duration_ms = call->state == IRX__CALL_RUNNING ? now_ms - call->began_ms : -1;
     call->outcome = outcome;
     call->is_watching = false;
-    irx__call_needs_pages(ticks, call, call->once.mode == IRX_ONCE_RESET);
+    irx__call_needs_pages(ticks, call, irx__call_is_edit(call));
     call->deadline_ms = now_ms + call->once.grace_ms;
     set_state(ticks, call, IRX__CALL_ENDING);
 }
@@ -268,11 +293,17 @@ void irx__job_advance(irx__ticks *ticks, irx__job *job)
 
 /* ---- what happens ---------------------------------------------------------------------------- */
 
+static bool is_recorded_as_running(const irx__call *call)
+{
+    const irx__tick_record *record = &call->job->record;
+    return irx__manual_is_own(call) ||
+           (irx__tick_is_own(call, record) && record->outcome == IRX_JOB_RUNNING);
+}
+
 static void confirm(irx__ticks *ticks, irx__call *call)
 {
     const bool is_start = call->token.term > 0 && call->once.mode != IRX_ONCE_RESET;
-    if (call->state == IRX__CALL_ENDING && irx__tick_is_own(call, &call->job->record) &&
-        call->job->record.outcome == IRX_JOB_RUNNING) {
+    if (call->state == IRX__CALL_ENDING && is_recorded_as_running(call)) {
         return; /* cancelled while its start was written */
     }
     if (call->state == IRX__CALL_ENDING || !is_start) {
@@ -313,8 +344,7 @@ static bool is_still_recorded(const irx__call *call, const irx__tick_facts *fact
 {
     const irx__job *job = call->job;
     return facts->holds && job->page && job->page->term > 0 && job->page->is_loaded &&
-           irx__tick_is_own(call, &job->record) && job->record.outcome == IRX_JOB_RUNNING &&
-           IRX__RULE(TICK_FINISHED);
+           is_recorded_as_running(call) && IRX__RULE(TICK_FINISHED);
 }
 
 static int end_run(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome, bool is_complete,

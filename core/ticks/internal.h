@@ -10,6 +10,9 @@
 
 enum { IRX__TICK_BUCKETS = 4096 };
 
+/* Clocks that differ by less are tolerated: their ticks are taken at face value. */
+#define IRX__AHEAD_MS (INT64_C(5) * 60 * 1000)
+
 typedef enum irx__call_state {
     IRX__CALL_WAITING,
     IRX__CALL_RUNNING,
@@ -46,6 +49,8 @@ typedef struct irx__call {
     uint64_t lacking_term;   /* of the leader that lacked its job while it waited; 0: none */
     uint64_t held_back_term; /* the leadership in which it waited for an older candidate; 0: none */
     int64_t leaves_ms;       /* when it stops waiting for that leader to open the ledger */
+    int64_t until_ms;        /* of the pause that it asks for */
+    int64_t manual_at_ms;    /* with which it last tried to record a manual run */
     char schedule[];
 } irx__call;
 
@@ -132,6 +137,8 @@ void irx__jobs_stir(irx__ticks *ticks, const irx__job_list *jobs);
 /* Null: none is left. */
 irx__job *irx__job_take_stirred(irx__ticks *ticks);
 irx__call *irx__call_find(const irx__ticks *ticks, uint64_t ticket);
+/* Does any member write this change itself, whether it leads or not? */
+bool irx__call_is_edit(const irx__call *call);
 void irx__call_needs_pages(irx__ticks *ticks, irx__call *call, bool needs);
 void irx__call_free(irx__ticks *ticks, irx__call *call);
 
@@ -154,6 +161,7 @@ typedef enum irx__verdict {
     IRX__START,    /* record a run */
     IRX__NOTE,     /* record the schedule alone */
     IRX__PASS,     /* record the tick as skipped */
+    IRX__OMIT,     /* likewise, without counting it: the job is paused or stopped */
     IRX__OCCUPIED, /* wait for a run of the job, or for its lock's holder */
     IRX__REFUSE    /* fail, because there can be no lock */
 } irx__verdict;
@@ -168,6 +176,7 @@ bool irx__tick_is_own(const irx__call *call, const irx__tick_record *record);
 /* Is the recorded tick so far ahead that the call disregards it? */
 bool irx__tick_is_ahead(const irx_once *once, const irx__tick_record *record, int64_t wall_ms);
 bool irx__tick_same_schedule(const irx_once *once, const irx__tick_record *record);
+void irx__tick_set_runner(char runner[IRX__RUNNER_MAX + 1], const char *label);
 /* Changes the record as START says, but for the schedule. */
 void irx__tick_start(irx__call *call, irx__tick_record *record, const irx__tick_facts *facts);
 
@@ -186,6 +195,7 @@ void irx__report_overtaken(irx__ticks *ticks, const irx__call *call,
                            const irx__tick_record *record);
 void irx__report_left(irx__ticks *ticks, const irx__call *call);
 void irx__report_interrupted(irx__ticks *ticks, irx__job *job);
+void irx__report_manual_interrupted(irx__ticks *ticks, irx__job *job);
 /* A run here that a later tick has replaced in the record. */
 void irx__report_cut_short(irx__ticks *ticks, const irx__call *call);
 /* The runs from the record's `open` on. */
@@ -221,6 +231,24 @@ bool irx__overlap_is_queued(const irx__call *call, const irx__tick_facts *facts)
 /* Notes whether a run has lost the job's lock, and gives it back unless a call needs it. */
 void irx__overlap_release(irx__ticks *ticks, irx__job *job);
 
+/* pauses.c */
+
+/* Is this tick not to start, because of a pause? `record` may be null. */
+bool irx__pause_covers(const irx__tick_record *record, int64_t tick, int64_t wall_ms);
+/* Was this tick due during the pause, or so shortly before that it may still have been waiting? */
+bool irx__pause_spans(const irx__tick_record *record, int64_t tick);
+/* Carries out IRX_ONCE_PAUSE and IRX_ONCE_RESUME. Sets *is_done if there is nothing to write. */
+int irx__pause_record(irx__ticks *ticks, irx__call *call, bool *is_done, irx_error *error);
+
+/* manual.c: as rules.c and runs.c, for IRX_ONCE_MANUAL. */
+
+/* Does the record show this call's run as running? */
+bool irx__manual_is_own(const irx__call *call);
+/* Records the start if it can. An error says why the run will not start. */
+int irx__manual_advance(irx__ticks *ticks, irx__call *call, irx_error *error);
+void irx__manual_mark_interrupted(irx__ticks *ticks, irx__job *job);
+bool irx__manual_record_end(irx__ticks *ticks, irx__call *call);
+
 /* scheduled.c */
 
 /* Does the leader of this term have the record's job? */
@@ -240,9 +268,11 @@ void irx__scheduled_decide(irx__ticks *ticks, irx__tick_needs *needs);
 
 /* Has the store shown every page, and with `owned`, are they all ours? */
 bool irx__pages_are_known(const irx__ticks *ticks, bool owned);
-/* Writes a verdict of START, NOTE, PASS, OCCUPIED or WAIT, if the page allows that now. IRX_EFULL,
- * IRX_ENOMEM. */
+/* Writes a verdict of START, NOTE, PASS, OMIT, OCCUPIED or WAIT, if the page allows that now.
+ * IRX_EFULL, IRX_ENOMEM. */
 int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict, irx_error *error);
+/* Gives the job a record and sets `is_written`, if its page allows a change now. IRX_EFULL. */
+int irx__record_stage(irx__ticks *ticks, irx__call *call, irx_error *error);
 /* Carry out IRX_ONCE_RESET and IRX_ONCE_WITHDRAW. True: there is nothing to write. */
 bool irx__record_reset(irx__ticks *ticks, irx__call *call);
 bool irx__record_withdraw(irx__ticks *ticks, irx__call *call);

@@ -179,7 +179,9 @@ void irx__overlap_release(irx__ticks *ticks, irx__job *job)
          call = call->next) {
         const bool runs = call->state == IRX__CALL_RUNNING && !facts->is_closing &&
                           (facts->holds || IRX__RULE(TICK_LOCK_OUTLIVES));
-        const bool may_start = may_run(call) && (facts->leads || call->is_written);
+        const bool is_manual =
+            call->state == IRX__CALL_WAITING && call->once.mode == IRX_ONCE_MANUAL;
+        const bool may_start = (may_run(call) || is_manual) && (facts->leads || call->is_written);
         /* A tick behind one that has just timed out has not asked for the lock yet. */
         const bool will_want = is_exclusive(call) && facts->now_ms >= ticks->lock_refused_until_ms;
         is_needed = call->wants_lock ? runs || may_start : will_want && may_start;

@@ -10,8 +10,8 @@
 #include <string.h>
 #include <yyjson/yyjson.h>
 
-/* Keys, punctuation, the longest numbers and the runner. The steps and the counts of skips take what the
- * others leave, because every release must find the same room on a page. */
+/* Keys, punctuation, the longest numbers and the runner. Later fields take what these leave, because every
+ * release must find the same room on a page. */
 enum { RECORD_BYTES = 264 + IRX__RUNNER_MAX };
 
 /* What is printed of a record. */
@@ -64,10 +64,37 @@ static void read_steps(yyjson_val *array, irx__tick_step *steps)
     }
 }
 
+static void read_runner(yyjson_val *object, char runner[IRX__RUNNER_MAX + 1])
+{
+    const char *text = yyjson_get_str(yyjson_obj_get(object, "runner"));
+    if (text && strlen(text) <= IRX__RUNNER_MAX) {
+        memcpy(runner, text, strlen(text));
+    }
+}
+
+static irx__pause pause_of(yyjson_val *object)
+{
+    const int64_t from_ms = number_of(object, "paused", 0);
+    const int64_t resumed_ms = number_of(object, "resumed", 0);
+    const int64_t until_ms = resumed_ms > 0 ? resumed_ms : number_of(object, "until", 0);
+    return from_ms > 0 ? (irx__pause){from_ms, until_ms, resumed_ms > 0} : (irx__pause){0};
+}
+
+static irx__manual_run manual_run_of(yyjson_val *object)
+{
+    irx__manual_run run = {
+        .at_ms = number_of(object, "at", 0),
+        .duration_ms = number_of(object, "ms", -1),
+        .term = (uint64_t)number_of(object, "term", 0),
+        .outcome = outcome_of(yyjson_get_str(yyjson_obj_get(object, "outcome"))),
+    };
+    read_runner(object, run.runner);
+    return run;
+}
+
 static bool read_record(yyjson_val *object, irx__tick_record *record)
 {
     const char *outcome = yyjson_get_str(yyjson_obj_get(object, "outcome"));
-    const char *runner = yyjson_get_str(yyjson_obj_get(object, "runner"));
     const char *schedule = yyjson_get_str(yyjson_obj_get(object, "rule"));
     const int64_t attempt = number_of(object, "attempt", 0);
     *record = (irx__tick_record){
@@ -87,11 +114,11 @@ static bool read_record(yyjson_val *object, irx__tick_record *record)
         .outcome = outcome_of(outcome),
         .is_brief = !outcome,
         .schedule = schedule ? strdup(schedule) : NULL,
+        .pause = pause_of(object),
+        .manual = manual_run_of(yyjson_obj_get(object, "manual")),
     };
     read_steps(yyjson_obj_get(object, "steps"), record->steps);
-    if (runner && strlen(runner) <= IRX__RUNNER_MAX) {
-        memcpy(record->runner, runner, strlen(runner));
-    }
+    read_runner(object, record->runner);
     return !schedule || record->schedule;
 }
 
@@ -171,6 +198,24 @@ static bool add_steps(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__t
     return ok;
 }
 
+static bool add_pause(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__pause *pause)
+{
+    const char *end = pause->is_resumed ? "resumed" : "until";
+    return yyjson_mut_obj_add_int(document, to, "paused", pause->from_ms) &&
+           (pause->until_ms == 0 || yyjson_mut_obj_add_int(document, to, end, pause->until_ms));
+}
+
+static bool add_manual_run(yyjson_mut_doc *document, yyjson_mut_val *record,
+                           const irx__manual_run *run)
+{
+    yyjson_mut_val *to = yyjson_mut_obj_add_obj(document, record, "manual");
+    return yyjson_mut_obj_add_str(document, to, "outcome", irx_job_outcome_text(run->outcome)) &&
+           yyjson_mut_obj_add_int(document, to, "at", run->at_ms) &&
+           (run->duration_ms < 0 || yyjson_mut_obj_add_int(document, to, "ms", run->duration_ms)) &&
+           yyjson_mut_obj_add_uint(document, to, "term", run->term) &&
+           yyjson_mut_obj_add_str(document, to, "runner", run->runner);
+}
+
 static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__tick_record *record,
                        form how)
 {
@@ -196,6 +241,12 @@ static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__
     const bool is_brief = record->is_brief || (is_tight && record->schedule && record->next > 0);
     if (record->next > 0 || is_brief) {
         ok = ok && yyjson_mut_obj_add_int(document, to, "dueMs", record->next);
+    }
+    if (record->pause.from_ms > 0) {
+        ok = ok && add_pause(document, to, &record->pause);
+    }
+    if (record->manual.outcome != IRX_JOB_NONE && how == WHOLE) {
+        ok = ok && add_manual_run(document, to, &record->manual);
     }
     if (is_brief) {
         return ok;

@@ -41,6 +41,35 @@ static void stage(irx__call *call, irx__page *page)
     call->is_written = page->is_dirty = true;
 }
 
+/* Leaves *page null while it cannot be changed. */
+static int find_page(irx__ticks *ticks, const irx__call *call, irx__page **page, irx_error *error)
+{
+    bool is_full = false;
+    irx__page *found = call->job->page ? call->job->page : page_for(ticks, call, &is_full);
+    *page = found && irx__page_is_writable(ticks, found) ? found : NULL;
+    if (is_full) {
+        return irx__error_set(
+            error, IRX_EFULL,
+            "no room for another job: an election records up to %d jobs, and fewer with "
+            "very long names; reset unused jobs, or use another election",
+            IRX_JOBS_MAX);
+    }
+    return 0;
+}
+
+int irx__record_stage(irx__ticks *ticks, irx__call *call, irx_error *error)
+{
+    irx__job *job = call->job;
+    irx__page *page;
+    const int failed = find_page(ticks, call, &page, error);
+    if (page) {
+        job->record.at_ms = job->page ? job->record.at_ms : ticks->facts.wall_ms;
+        irx__job_place(ticks, job, page);
+        stage(call, page);
+    }
+    return failed;
+}
+
 static void note_skip(irx__ticks *ticks, const irx__call *call, irx__tick_record *record)
 {
     irx__report_skipped(ticks, call);
@@ -53,17 +82,10 @@ int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict
     const irx__tick_facts *facts = &ticks->facts;
     irx__job *job = call->job;
     irx__tick_record *record = &job->record;
-    bool is_full = false;
-    irx__page *page = job->page ? job->page : page_for(ticks, call, &is_full);
-    if (is_full) {
-        return irx__error_set(
-            error, IRX_EFULL,
-            "no room for another job: an election records up to %d jobs, and fewer with "
-            "very long names; reset unused jobs, or use another election",
-            IRX_JOBS_MAX);
-    }
-    if (!page || !irx__page_is_writable(ticks, page)) {
-        return 0;
+    irx__page *page;
+    const int failed = find_page(ticks, call, &page, error);
+    if (!page) {
+        return failed;
     }
     char *schedule = call->once.schedule ? strdup(call->once.schedule) : NULL;
     if (call->once.schedule && !schedule) {
@@ -88,6 +110,8 @@ int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict
     }
     if (verdict == IRX__PASS) {
         note_skip(ticks, call, record);
+    } else if (verdict == IRX__OMIT) {
+        record->skipped = call->once.tick;
     }
     if (facts->holds) {
         const bool stays_blocked =

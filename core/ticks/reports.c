@@ -56,6 +56,20 @@ static void report(irx__ticks *ticks, irx__job *job, int64_t tick, const char *w
     ticks->port.report(ticks->port.owner, &error);
 }
 
+/* Only a scheduler knows whether a tick was due between the end of a pause and this one. */
+static void report_after_pause(irx__ticks *ticks, const irx__call *call, int64_t until_ms)
+{
+    const irx_once *once = &call->once;
+    const int64_t period = once->mode == IRX_ONCE_ANNOUNCE ? 0 : once->next - once->tick;
+    char text[IRX__TICK_TEXT_SIZE], what[IRX_ERROR_TEXT_MAX];
+    if (until_ms > 0 && once->next > 0 && once->tick - once->window - period >= until_ms) {
+        snprintf(what, sizeof what,
+                 "is the first to be recorded since a pause ended at %s: any between were missed",
+                 irx__tick_text(until_ms, text));
+        report(ticks, call->job, once->mode == IRX_ONCE_ANNOUNCE ? once->next : once->tick, what);
+    }
+}
+
 void irx__report_before_write(irx__ticks *ticks, const irx__call *call,
                               const irx__tick_record *record)
 {
@@ -68,11 +82,16 @@ void irx__report_before_write(irx__ticks *ticks, const irx__call *call,
     if (irx__tick_is_ahead(once, record, ticks->facts.wall_ms)) {
         report(ticks, call->job, record->is_brief ? record->next : record->tick,
                "is recorded, but lies in the future and is ignored: check the instances' clocks");
-    } else if (record->next > 0 && record->next <= last_missed - once->window) {
+    } else if (record->next == 0 || record->next > last_missed - once->window) {
+        return;
+    } else if (irx__pause_spans(record, record->next)) {
+        report_after_pause(ticks, call, record->pause.until_ms);
+    } else {
+        const bool is_paused = irx__pause_spans(record, once->tick);
         snprintf(what, sizeof what,
                  "was missed, as were any others %s %s: no leader was there to run them in time",
-                 once->mode == IRX_ONCE_ANNOUNCE ? "up to" : "before",
-                 irx__tick_text(once->tick, text));
+                 once->mode == IRX_ONCE_ANNOUNCE && !is_paused ? "up to" : "before",
+                 irx__tick_text(is_paused ? record->pause.from_ms : once->tick, text));
         report(ticks, call->job, record->next, what);
     }
 }
@@ -100,6 +119,9 @@ void irx__report_overtaken(irx__ticks *ticks, const irx__call *call, const irx__
 {
     const irx_once *once = &call->once;
     const bool is_unnoticed = once->next == 0 || (call->is_first && IRX__RULE(TICK_FIRST));
+    if (irx__pause_spans(record, once->tick)) {
+        return;
+    }
     if (once->mode == IRX_ONCE_RUN && is_unnoticed && once->window == 0 &&
         once->tick > record->skipped && irx__steps_pass_over(record, once->tick) &&
         IRX__RULE(TICK_OVERTAKEN)) {
@@ -159,6 +181,16 @@ void irx__report_interrupted(irx__ticks *ticks, irx__job *job)
     report_attempt(ticks, job, job->record.tick, job->record.runner, job->record.attempt);
 }
 
+void irx__report_manual_interrupted(irx__ticks *ticks, irx__job *job)
+{
+    const irx__manual_run *run = &job->record.manual;
+    char what[IRX_ERROR_TEXT_MAX];
+    snprintf(what, sizeof what,
+             "was interrupted: %s stopped or lost leadership before this manual run finished",
+             run->runner[0] ? run->runner : "its runner");
+    report(ticks, job, run->at_ms, what);
+}
+
 void irx__report_cut_short(irx__ticks *ticks, const irx__call *call)
 {
     report_attempt(ticks, call->job, call->once.tick, ticks->facts.label, call->attempt);
@@ -189,7 +221,8 @@ static const char *cause(const irx__ticks *ticks, const irx__call *call)
         return "there is no leader";
     }
     if ((call->once.retry || call->overlap != IRX_OVERLAP_ALLOW) &&
-        (record->outcome == IRX_JOB_RUNNING || record->is_blocked)) {
+        (record->outcome == IRX_JOB_RUNNING || record->manual.outcome == IRX_JOB_RUNNING ||
+         record->is_blocked)) {
         return "an earlier run has not finished";
     }
     if (call->job->lock) {
@@ -207,11 +240,17 @@ void irx__report_timeout(irx__ticks *ticks, const irx__call *call, irx_error *er
     const irx_once *once = &call->once;
     const bool was_started = call->job->record.tick == once->tick && once->retry;
     char what[IRX_ERROR_TEXT_MAX];
-    if (once->mode == IRX_ONCE_READ || once->mode == IRX_ONCE_RESET) {
+    if (once->mode == IRX_ONCE_READ || irx__call_is_edit(call)) {
         irx__error_set(error, IRX_ETIMEOUT, "the job ledger was not %s within %" PRId64 " ms%s%s",
                        once->mode == IRX_ONCE_READ ? "read" : "written", once->grace_ms,
                        ticks->facts.trouble ? ": " : "",
                        ticks->facts.trouble ? ticks->facts.trouble : "");
+        return;
+    }
+    if (once->mode == IRX_ONCE_MANUAL) {
+        irx__error_set(error, IRX_ETIMEOUT,
+                       "job \"%.*s\" was not started within %" PRId64 " ms: %s", shown(once->job),
+                       once->job, once->grace_ms, cause(ticks, call));
         return;
     }
     snprintf(what, sizeof what, "was not %s within %" PRId64 " ms: %s",

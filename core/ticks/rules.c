@@ -7,8 +7,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Clocks that differ by less are tolerated: their ticks are taken at face value. */
-#define AHEAD_MS (INT64_C(5) * 60 * 1000)
 /* September 2001. A smaller tick is a counter, and is never compared with a clock. */
 #define FIRST_TIME_MS INT64_C(1000000000000)
 
@@ -36,7 +34,7 @@ int irx__tick_check_text(const char *what, const char *text, irx_error *error)
 
 int irx__once_check(const irx_once *once, irx_error *error)
 {
-    if (!once || (unsigned)once->mode > IRX_ONCE_WITHDRAW) {
+    if (!once || (unsigned)once->mode > IRX_ONCE_OMIT) {
         return irx__error_set(error, IRX_ECONFIG, "the request is missing, or has an unknown mode");
     }
     int failed =
@@ -83,17 +81,18 @@ bool irx__tick_same_schedule(const irx_once *once, const irx__tick_record *recor
 bool irx__tick_is_own(const irx__call *call, const irx__tick_record *record)
 {
     return record && call->token.term > 0 && record->term == call->token.term &&
-           record->tick == call->once.tick && record->attempt == call->attempt;
+           record->tick == call->once.tick && record->attempt == call->attempt &&
+           call->once.mode != IRX_ONCE_MANUAL;
 }
 
 bool irx__tick_is_ahead(const irx_once *once, const irx__tick_record *record, int64_t wall_ms)
 {
-    const int64_t horizon = wall_ms + AHEAD_MS;
+    const int64_t horizon = wall_ms + IRX__AHEAD_MS;
     if (once->tick < FIRST_TIME_MS || once->tick > horizon || IRX__LEFT_OUT(TICK_AHEAD)) {
         return false;
     }
     if (record->is_brief) {
-        return once->next > wall_ms && record->next > once->next + AHEAD_MS;
+        return once->next > wall_ms && record->next > once->next + IRX__AHEAD_MS;
     }
     const bool was_started = once->tick <= record->before_jump && record->before_jump <= horizon;
     return record->tick > horizon && (!was_started || IRX__LEFT_OUT(TICK_BEFORE_JUMP));
@@ -102,7 +101,7 @@ bool irx__tick_is_ahead(const irx_once *once, const irx__tick_record *record, in
 /* As with a started tick, one far in the future does not cover the present. */
 static bool was_skipped(const irx_once *once, const irx__tick_record *record, int64_t wall_ms)
 {
-    const int64_t horizon = wall_ms + AHEAD_MS;
+    const int64_t horizon = wall_ms + IRX__AHEAD_MS;
     const bool is_ahead =
         record->skipped > horizon && once->tick >= FIRST_TIME_MS && once->tick <= horizon;
     return record->skipped != IRX__NO_TICK && record->skipped >= once->tick - once->window &&
@@ -144,7 +143,18 @@ static irx__verdict judge_covered(const irx__call *call, const irx__tick_record 
     if (is_running) {
         return record->term == facts->leader_term ? IRX__WATCH : IRX__WAIT;
     }
-    return record->outcome == IRX_JOB_INTERRUPTED ? start_if_leading(facts) : IRX__SKIP;
+    const bool is_paused = irx__pause_is_on(record, facts->wall_ms) && IRX__RULE(TICK_PAUSE);
+    return record->outcome == IRX_JOB_INTERRUPTED && !is_paused ? start_if_leading(facts)
+                                                                : IRX__SKIP;
+}
+
+/* A standby does not wait for a leader's record, or it would take over for a tick that will not run. */
+static irx__verdict judge_omitted(const irx__tick_facts *facts)
+{
+    if (facts->leads) {
+        return IRX__RULE(TICK_PAUSE_RECORDED) ? IRX__OMIT : IRX__SKIP;
+    }
+    return facts->leader_term > 0 ? IRX__SKIP : IRX__WAIT;
 }
 
 /* A leader of this release that is silent may just have been elected, or still be starting up. It has
@@ -165,7 +175,7 @@ irx__verdict irx__tick_judge(const irx__call *call, const irx__tick_record *reco
         if (!facts->leads) {
             return IRX__SKIP;
         }
-        if (!record || !irx__tick_same_schedule(once, record)) {
+        if (once->mode != IRX_ONCE_OMIT && (!record || !irx__tick_same_schedule(once, record))) {
             return IRX__NOTE;
         }
     }
@@ -174,10 +184,13 @@ irx__verdict irx__tick_judge(const irx__call *call, const irx__tick_record *reco
         return is_overdue ? IRX__NOTE : IRX__SKIP;
     }
     if (is_covered(once, record, facts->wall_ms)) {
-        return judge_covered(call, record, facts);
+        return once->mode == IRX_ONCE_OMIT ? IRX__SKIP : judge_covered(call, record, facts);
     }
     if (once->mode == IRX_ONCE_CATCH_UP && !is_overdue) {
         return IRX__SKIP;
+    }
+    if (once->mode == IRX_ONCE_OMIT || irx__pause_covers(record, once->tick, facts->wall_ms)) {
+        return judge_omitted(facts);
     }
     if (once->mode == IRX_ONCE_CATCH_UP && once->trust_leader && facts->follows_old) {
         return IRX__NOTE;
@@ -189,21 +202,21 @@ irx__verdict irx__tick_judge(const irx__call *call, const irx__tick_record *reco
 }
 
 /* Cuts a label between characters. */
-static void set_runner(irx__tick_record *record, const char *label)
+void irx__tick_set_runner(char runner[IRX__RUNNER_MAX + 1], const char *label)
 {
     size_t length = strnlen(label, IRX__RUNNER_MAX);
     while (length > 0 && ((unsigned char)label[length] & 0xc0) == 0x80) {
         length--;
     }
-    memcpy(record->runner, label, length);
-    record->runner[length] = '\0';
+    memcpy(runner, label, length);
+    runner[length] = '\0';
 }
 
 void irx__tick_start(irx__call *call, irx__tick_record *record, const irx__tick_facts *facts)
 {
     const int64_t tick = call->once.tick;
     if (tick != record->tick) {
-        if (tick > record->tick + AHEAD_MS) {
+        if (tick > record->tick + IRX__AHEAD_MS) {
             record->before_jump = record->tick;
         }
         irx__steps_add(record, &call->once);
@@ -220,7 +233,7 @@ void irx__tick_start(irx__call *call, irx__tick_record *record, const irx__tick_
     record->term = facts->token.term;
     record->outcome = IRX_JOB_RUNNING;
     record->is_brief = false;
-    set_runner(record, facts->label);
+    irx__tick_set_runner(record->runner, facts->label);
     call->token = facts->token;
     call->attempt = record->attempt;
 }

@@ -5,7 +5,7 @@
 void irx__runs_note_open(irx__job *job)
 {
     const irx__call *call = job->calls.first;
-    while (call && call->state != IRX__CALL_RUNNING) {
+    while (call && (call->state != IRX__CALL_RUNNING || call->once.mode == IRX_ONCE_MANUAL)) {
         call = call->next;
     }
     job->record.open = call && IRX__RULE(TICK_OPEN) ? call->once.tick : IRX__NO_TICK;
@@ -19,6 +19,7 @@ void irx__runs_mark_interrupted(irx__ticks *ticks, irx__job *job)
     if (!job->page || !ticks->facts.leads || !irx__page_is_writable(ticks, job->page)) {
         return;
     }
+    irx__manual_mark_interrupted(ticks, job);
     for (const irx__call *call = job->calls.first; call; call = call->next) {
         has_stray_run = has_stray_run && !irx__tick_is_own(call, record);
         has_stray_open =
@@ -46,6 +47,9 @@ bool irx__runs_record_end(irx__ticks *ticks, irx__call *call)
     if (call->outcome == IRX_JOB_INTERRUPTED && ticks->facts.is_stopping && !ticks->facts.holds &&
         IRX__RULE(TICK_HEARD)) {
         return false;
+    }
+    if (call->once.mode == IRX_ONCE_MANUAL) {
+        return irx__manual_record_end(ticks, call);
     }
     if (is_earlier && call->outcome == IRX_JOB_INTERRUPTED) {
         irx__report_cut_short(ticks, call);

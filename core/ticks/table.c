@@ -93,7 +93,8 @@ void irx__jobs_stir(irx__ticks *ticks, const irx__job_list *jobs)
 {
     for (irx__job *job = jobs->first; job; job = job->next) {
         if (job->calls.first || job->record.outcome == IRX_JOB_RUNNING ||
-            job->record.open != IRX__NO_TICK || irx__scheduled_needs_mark(ticks, job)) {
+            job->record.manual.outcome == IRX_JOB_RUNNING || job->record.open != IRX__NO_TICK ||
+            irx__scheduled_needs_mark(ticks, job)) {
             irx__job_stir(ticks, job);
         }
     }
@@ -133,6 +134,18 @@ static void insert_by_tick(irx__job *job, irx__call *call)
     *(call->next ? &call->next->previous : &job->calls.last) = call;
 }
 
+/* A request without a tick goes before those with one. */
+static void drop_tick(irx__call *call)
+{
+    irx_once *once = &call->once;
+    call->until_ms = once->tick;
+    /* A job with retry never overlaps, and neither does its manual run. */
+    if (once->retry && call->overlap == IRX_OVERLAP_ALLOW) {
+        call->overlap = IRX_OVERLAP_PREFER_WAIT;
+    }
+    *once = (irx_once){.job = once->job, .mode = once->mode, .grace_ms = once->grace_ms};
+}
+
 int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, irx_overlap overlap, uint64_t ticket,
                      void *cookie, int64_t now_ms, irx_error *error)
 {
@@ -156,13 +169,17 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, irx_overlap overla
     call->ticket = ticket;
     call->cookie = cookie;
     call->deadline_ms = now_ms + call->once.grace_ms;
+    if (once->mode >= IRX_ONCE_PAUSE && once->mode <= IRX_ONCE_MANUAL) {
+        drop_tick(call);
+    } else if (once->tick == job->awaited_tick) {
+        job->awaited_until_ms = 0;
+    }
     insert_by_tick(job, call);
-    job->awaited_until_ms = once->tick == job->awaited_tick ? 0 : job->awaited_until_ms;
     irx__call **bucket = &ticks->calls[ticket % IRX__TICK_BUCKETS];
     call->next_in_bucket = *bucket;
     *bucket = call;
     ticks->call_count++;
-    irx__call_needs_pages(ticks, call, once->mode == IRX_ONCE_RESET);
+    irx__call_needs_pages(ticks, call, irx__call_is_edit(call));
     irx__overlap_admit(call);
     irx__scheduled_admit(ticks, call);
     irx__job_stir(ticks, job);
@@ -176,6 +193,12 @@ irx__call *irx__call_find(const irx__ticks *ticks, uint64_t ticket)
         call = call->next_in_bucket;
     }
     return call;
+}
+
+bool irx__call_is_edit(const irx__call *call)
+{
+    const irx_once_mode mode = call->once.mode;
+    return mode == IRX_ONCE_RESET || mode == IRX_ONCE_PAUSE || mode == IRX_ONCE_RESUME;
 }
 
 void irx__call_needs_pages(irx__ticks *ticks, irx__call *call, bool needs)

@@ -22,6 +22,22 @@ typedef struct irx__tick_step {
     int64_t count; /* 0: unused */
 } irx__tick_step;
 
+/* A job's present or last pause, by the wall clock. */
+typedef struct irx__pause {
+    int64_t from_ms;  /* 0: it was never paused */
+    int64_t until_ms; /* 0: no end is set */
+    bool is_resumed;  /* at `until_ms`: it is over even by a clock that is behind */
+} irx__pause;
+
+/* A job's last run outside its schedule. */
+typedef struct irx__manual_run {
+    int64_t at_ms;
+    int64_t duration_ms; /* -1: unknown */
+    uint64_t term;
+    irx_job_outcome outcome; /* IRX_JOB_NONE: there was none */
+    char runner[IRX__RUNNER_MAX + 1];
+} irx__manual_run;
+
 /* What is recorded of one job. */
 typedef struct irx__tick_record {
     int64_t tick;
@@ -34,7 +50,7 @@ typedef struct irx__tick_record {
     uint64_t term;       /* of the runner's leadership */
     int64_t by;          /* the term of the last leader that had the job; 0: none; -1: see `term` */
     int64_t skipped;     /* the last tick that was skipped on purpose */
-    int64_t skips;       /* how many were */
+    int64_t skips;       /* how many were, because the job was running */
     bool is_blocked;     /* that leader has a tick that waits for the job's lock */
     uint32_t attempt;
     irx_job_outcome outcome;
@@ -43,7 +59,11 @@ typedef struct irx__tick_record {
     char *schedule; /* null: none */
     char runner[IRX__RUNNER_MAX + 1];
     irx__tick_step steps[IRX__STEPS_KEPT]; /* back from `tick` */
+    irx__pause pause;
+    irx__manual_run manual;
 } irx__tick_record;
+
+bool irx__pause_is_on(const irx__tick_record *record, int64_t wall_ms);
 
 /* The member's situation at one moment. */
 typedef struct irx__tick_facts {

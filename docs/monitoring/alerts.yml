@@ -63,7 +63,7 @@ groups:
           summary: A tick of a job of {{ $labels.name }} was missed or interrupted
           description: The log of {{ $labels.instance }} names the job and the reason.
 
-      # The instance with the newest record decides: one that is cut off keeps an old one.
+      # The instance with the newest record decides: one that is cut off keeps an old one. A paused job is never overdue.
       - alert: JobOverdue
         expr: min by (name, job_name) (interrex_job_overdue_seconds) > 120
         labels: { severity: critical }

@@ -128,14 +128,25 @@ export class ApplicationElection extends Election {
     return this.#beginning.isAbandoned ? this.#lateCaller.retry(ask(this), ask) : ask(this);
   }
 
-  override async jobs(): Promise<JobRecord[]> {
+  async #onceBegun<T>(call: () => Promise<T>): Promise<T> {
     if (this.#beginning.isNear && !this.#beginning.isOver) await this.#beginning.wait(undefined);
-    return super.jobs();
+    return call();
   }
 
-  override async resetJob(job: string): Promise<void> {
-    if (this.#beginning.isNear && !this.#beginning.isOver) await this.#beginning.wait(undefined);
-    return super.resetJob(job);
+  override jobs(): Promise<JobRecord[]> {
+    return this.#onceBegun(() => super.jobs());
+  }
+
+  override resetJob(job: string): Promise<void> {
+    return this.#onceBegun(() => super.resetJob(job));
+  }
+
+  override pauseJob(...given: Parameters<Election['pauseJob']>): Promise<void> {
+    return this.#onceBegun(() => super.pauseJob(...given));
+  }
+
+  override resumeJob(job: string): Promise<void> {
+    return this.#onceBegun(() => super.resumeJob(job));
   }
 
   override async whenLeader(options: WhenLeaderOptions = {}): Promise<Leadership> {

@@ -15,8 +15,9 @@ const SCHEDULER = Symbol.for('interrex.scheduler');
 const GRACE_MS = 60_000;
 /** Five minutes of a job that runs every second: the ledger tolerates no larger difference between clocks. */
 const EARLIER_TICKS_MAX = 300;
+const TIMER_MAX_MS = 2 ** 31 - 1;
 
-type Mode = 'run' | 'catch-up' | 'announce' | 'withdraw';
+type Mode = 'run' | 'catch-up' | 'announce' | 'withdraw' | 'omit';
 type CronTime = CronJob['cronTime'];
 
 /** What differs between the versions of `cron`. */
@@ -63,6 +64,8 @@ export class LedgerJob {
   private asked = -1;
   /** Set when this instance first knows a leader. Later ticks wait for it, or they would cover the earlier ones. */
   private joined: Promise<void> | undefined;
+  /** While the application has the timers stopped: fires when they would. */
+  private omitting: NodeJS.Timeout | undefined;
   private readonly ended = new AbortController();
 
   /** @param call - calls the job's function, whoever leads */
@@ -88,6 +91,12 @@ export class LedgerJob {
     if (this.timers.has(timer)) return;
     this.timers.set(timer, null);
     const state = timer as CronState;
+    const stop = timer.stop.bind(timer);
+    timer.stop = () => {
+      if (this.activeTime() !== undefined)
+        this.omitTicks(timer.cronTime, ticksAt(timer.cronTime, Date.now()).next);
+      return stop();
+    };
     if (!state.waitForCompletion) return;
     // cron would drop a tick during a run, and the ledger would take it for a missed one.
     const fireOnTick = timer.fireOnTick.bind(timer);
@@ -144,8 +153,8 @@ export class LedgerJob {
 
   /** Stops the timers, and gives up the ticks that wait. A run in progress continues. */
   end(): void {
-    for (const timer of this.timers.keys()) void timer.stop();
     this.ended.abort();
+    for (const timer of this.timers.keys()) void timer.stop();
   }
 
   /** Declares that this instance no longer has the job. */
@@ -163,6 +172,19 @@ export class LedgerJob {
     const log = (error: unknown) =>
       new Logger(LOG_CONTEXT).error(`job ${shown(this.name)} failed: ${describe(error)}`);
     return call.then(() => {}, log);
+  }
+
+  /** A leader whose timer is stopped records its ticks as skipped. Otherwise its successor would run them all at once. */
+  private omitTicks(time: CronTime, dueMs: number): void {
+    clearTimeout(this.omitting);
+    if (this.ended.signal.aborted || this.ledger.election.role === 'stopped') return;
+    const omit = () => {
+      if (this.activeTime() !== undefined) return;
+      const ticks = ticksAt(time, Date.now());
+      if (ticks.tick >= dueMs) void this.logged(this.ask(time, ticks, 'omit'));
+      this.omitTicks(time, ticks.next);
+    };
+    this.omitting = setTimeout(omit, Math.min(dueMs - Date.now(), TIMER_MAX_MS)).unref();
   }
 
   /** Undefined for a job that is disabled or stopped, or that runs at one date. */

@@ -167,6 +167,16 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     return this.election.resetJob(job);
   }
 
+  /** No instance starts a tick of the job until it is resumed, or until `until`. */
+  pauseJob(job: string, options?: { until?: Date | number | string | undefined }): Promise<void> {
+    return this.election.pauseJob(job, options);
+  }
+
+  /** Ends a pause. Its ticks are not made up. */
+  resumeJob(job: string): Promise<void> {
+    return this.election.resumeJob(job);
+  }
+
   metrics(): Metrics {
     return this.election.metrics();
   }

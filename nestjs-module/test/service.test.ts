@@ -77,6 +77,8 @@ describe('LeaderElectionService', () => {
       withLock: [(it) => it.withLock('key', () => 'ran'), { value: 'ran' }],
       jobs: [(it) => it.jobs(), []],
       resetJob: [(it) => it.resetJob('job'), undefined],
+      pauseJob: [(it) => it.pauseJob('job').catch(({ code }) => code), 'STATE'],
+      resumeJob: [(it) => it.resumeJob('job').catch(({ code }) => code), 'STATE'],
       resign: [(it) => it.resign(), NOT_LEADER],
       transfer: [(it) => it.transfer('0'.repeat(32)), NOT_LEADER],
       publish: [(it) => it.publish(1), NOT_LEADER],

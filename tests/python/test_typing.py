@@ -107,7 +107,8 @@ def test_what_is_promised_is_there():
                 "value",
             ),
             *("connected", "receive", "set_voters", "add_voter", "remove_voter"),
-            *("run_once", "jobs", "reset_job", "is_caught_up", "wait_caught_up"),
+            *("run_once", "jobs", "reset_job", "pause_job", "resume_job"),
+            *("is_caught_up", "wait_caught_up"),
             *("lock", "job_conflict"),
         }
         assert public - {"wait_leader"} == expected

@@ -123,6 +123,14 @@ static void metrics_tell_of_each_job_once(void **state)
     assert_true(sample("interrex_job_last_tick", "job") == 1000);
     assert_true(sample("interrex_job_last_runner", "job") == 1);
     assert_true(sample("interrex_job_overdue_seconds", "job") > 1e9);
+    assert_true(isnan(sample("interrex_job_paused", "job")));
+    answer(two, ask(two, (irx_once){.job = "job", .mode = IRX_ONCE_PAUSE}));
+    answer(one, ask(one, (irx_once){.job = "job", .mode = IRX_ONCE_PAUSE}));
+    assert_true(sample("interrex_job_paused", "job") == 1);
+    assert_true(sample("interrex_job_overdue_seconds", "job") == 0);
+    answer(one, ask(one, (irx_once){.job = "job", .mode = IRX_ONCE_RESUME}));
+    assert_true(sample("interrex_job_paused", "job") == 0);
+    assert_true(sample("interrex_job_overdue_seconds", "job") < 1e6); /* from the pause's end */
     assert_true(sample("interrex_job_ticks_missed_total", NULL) == 0);
     answer(one, ask(one, (irx_once){.job = "job", .tick = 5000}));
     assert_true(sample("interrex_job_ticks_missed_total", NULL) == 1);

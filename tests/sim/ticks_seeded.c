@@ -92,6 +92,52 @@ static void a_clock_a_day_ahead_silences_no_job(void **state)
     explore(HANDOVER | SKEW, starts_once);
 }
 
+/* Any member asks, and another if that one crashes. */
+static void edit(int job, irx_once_mode mode)
+{
+    for (bool is_done = false; !is_done;) {
+        member *m = &w.members[draw(MEMBERS)];
+        const unsigned life = m->life;
+        const call *c = ask(m, job, (irx_once){.mode = mode, .grace_ms = 500});
+        while (m->life == life && c->is_open) {
+            run_for(STEP_MS);
+        }
+        is_done = m->life == life && c->code == 0;
+    }
+}
+
+static void no_fault_starts_or_reports_a_paused_tick(void **state)
+{
+    (void)state;
+    int paused = 0;
+    for (uint64_t seed = 1; seed <= seed_count(4); seed++) {
+        const int job = (int)(seed % JOBS);
+        begin_world(seed, HANDOVER | REFUSE | UNSURE | DEPOSE | PAUSE);
+        run_for(1000);
+        edit(job, IRX_ONCE_PAUSE);
+        int64_t from = 0; /* a clock that is ahead has started later ticks already */
+        for (const member *m = w.members; m < w.members + MEMBERS; m++) {
+            const int64_t wall_ms = EPOCH_MS + w.now_ms + m->skew_ms;
+            from = wall_ms > from ? wall_ms : from;
+        }
+        run_for(2000);
+        const int64_t to = EPOCH_MS + w.now_ms;
+        edit(job, IRX_ONCE_RESUME);
+        const int64_t resumed = EPOCH_MS + w.now_ms;
+        run_for(END_MS);
+        for (int i = 0; i < TICKS; i++) {
+            const tally *t = &w.tallies[job][i];
+            if (tick_of(i) > from && tick_of(i) < to) {
+                CHECK(t->starts == 0 && !t->is_reported, job, i);
+                paused++;
+            }
+        }
+        CHECK(resumed > tick_of(TICKS - 2) || w.tallies[job][TICKS - 1].starts == 1, job,
+              TICKS - 1);
+    }
+    assert_true(paused > 0);
+}
+
 #define SEEDED(name) cmocka_unit_test_teardown(name, end_world)
 
 int run_seeded_worlds(void)
@@ -103,6 +149,7 @@ int run_seeded_worlds(void)
         SEEDED(no_fault_doubles_a_tick_or_loses_one_unreported),
         SEEDED(handovers_cost_no_tick_of_a_scheduler_that_trusts_the_leader),
         SEEDED(without_a_next_tick_no_call_ends_in_a_silent_loss),
+        SEEDED(no_fault_starts_or_reports_a_paused_tick),
         SEEDED(a_clock_a_day_ahead_silences_no_job),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

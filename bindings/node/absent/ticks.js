@@ -9,15 +9,26 @@ const { InterrexError } = require('../error.js');
 /**
  * @typedef {{ job: string, tick: number, mode: number, grace: number, retry?: boolean, overlap: number, next?: number, schedule?: string }} Request
  * @typedef {{ -readonly [Key in keyof JobRecord]: JobRecord[Key] }} Row
+ * @typedef {Pick<Row, 'outcome' | 'startedAt' | 'durationMs'>} Run
  */
 
 // As irx_once_mode, irx_overlap and irx_job_outcome number them.
 const [ALLOW, SKIP, PREFER_SKIP] = [0, 1, 3];
-const [RUN, RESET] = [0, 3];
+const [RUN, RESET, PAUSE, RESUME, MANUAL] = [0, 3, 6, 7, 8];
 /** @type {Record<number, JobOutcome>} */
 const OUTCOMES = { 2: 'done', 3: 'failed', 4: 'interrupted' };
 const GRACE_MS = 60_000;
 const TIMER_MAX_MS = 2 ** 31 - 1;
+
+/** @param {string} job @returns {Row} */
+const newRow = (job) => ({
+  ...{ job, tick: null, outcome: 'none', attempt: 0, runner: null, startedAt: null },
+  ...{ durationMs: null, since: Date.now(), next: null, schedule: null },
+  ...{ skippedTick: null, skips: 0, paused: false, pausedUntil: null, manual: null },
+});
+
+/** @param {Row | undefined} row */
+const isPaused = (row) => Boolean(row?.paused) && Date.now() < (row?.pausedUntil ?? Infinity);
 
 class Ticks {
   #label;
@@ -26,8 +37,10 @@ class Ticks {
   #records = new Map();
   /** @type {Map<number, { request: Request, timer: NodeJS.Timeout }>} */
   #waiting = new Map();
-  /** @type {Map<number, { record: Row, token: Token }>} */
+  /** @type {Map<number, { job: string, record: Run, token: Token }>} */
   #running = new Map();
+  /** @type {Set<string>} The jobs that this member has asked for. */
+  #scheduled = new Set();
 
   /** @param {string} label @param {(ticket: number, answer?: object) => void} settle */
   constructor(label, settle) {
@@ -40,13 +53,15 @@ class Ticks {
   }
 
   list() {
-    return [...this.#records.values()];
+    return [...this.#records.values()].map((row) => ({ ...row, paused: isPaused(row) }));
   }
 
   /** @param {number} ticket @param {Request} request */
   begin(ticket, request) {
     if (request.mode === RESET) this.#records.delete(request.job);
-    if (request.mode !== RUN) return this.#settle(ticket);
+    if (request.mode === PAUSE || request.mode === RESUME) return this.#pause(ticket, request);
+    if (request.mode < RESET) this.#scheduled.add(request.job);
+    if (request.mode !== RUN && request.mode !== MANUAL) return this.#settle(ticket);
     const { job, tick } = request;
     const grace = request.grace || GRACE_MS;
     const story = `job "${job}": tick ${tick} was not run within ${grace} ms: the leader did not start it`;
@@ -59,12 +74,20 @@ class Ticks {
   advance(token) {
     for (const [ticket, { request }] of this.#waiting) {
       const last = this.#records.get(request.job);
+      if (request.mode === MANUAL) {
+        this.#runManually(ticket, request, token);
+        continue;
+      }
       const retried = request.retry && last?.tick === request.tick ? last : undefined;
       if (retried?.outcome === 'running') continue;
       const isCovered = (last?.tick ?? -1) >= request.tick && retried?.outcome !== 'interrupted';
-      const isBlocked = request.overlap !== ALLOW && last?.outcome === 'running';
-      if (isCovered || (last?.skippedTick === request.tick && !retried)) this.#answer(ticket);
-      else if (isBlocked) this.#overlap(ticket, request, last);
+      const isRunning = last?.outcome === 'running' || last?.manual?.outcome === 'running';
+      if (isCovered || ((last?.skippedTick ?? -1) >= request.tick && !retried))
+        this.#answer(ticket);
+      else if (last && isPaused(last)) {
+        last.skippedTick = request.tick;
+        this.#answer(ticket);
+      } else if (isRunning && request.overlap !== ALLOW) this.#overlap(ticket, request, last);
       else if (token) this.#run(ticket, request, token, (retried?.attempt ?? 0) + 1);
     }
   }
@@ -91,6 +114,43 @@ class Ticks {
       this.#answer(ticket, { error: new InterrexError('the election was stopped', 'STOPPED') });
   }
 
+  /** @param {number} ticket @param {Request} request */
+  #pause(ticket, { job, mode, tick }) {
+    if (!this.#records.has(job) && this.#scheduled.has(job)) this.#records.set(job, newRow(job));
+    const row = this.#records.get(job);
+    if (!row) {
+      const error = new InterrexError(`no job is named "${job}" in the job ledger`, 'STATE');
+      return this.#settle(ticket, { error });
+    }
+    if (mode === PAUSE) Object.assign(row, { paused: true, pausedUntil: tick || null });
+    else if (isPaused(row)) Object.assign(row, { paused: false, pausedUntil: Date.now() });
+    this.#settle(ticket);
+  }
+
+  /** @param {number} ticket @param {Request} request @param {Token | null} token */
+  #runManually(ticket, { job, overlap, retry }, token) {
+    /** @param {'NOT_LEADER' | 'SKIPPED'} code @param {string} why */
+    const refuse = (code, why) =>
+      this.#answer(ticket, {
+        error: new InterrexError(`job "${job}" was not started${why}`, code),
+      });
+    const isRunning = [...this.#running.values()].some((run) => run.job === job);
+    if (!token) return refuse('NOT_LEADER', ': this member is not the leader');
+    if (isRunning && (overlap === SKIP || overlap === PREFER_SKIP))
+      return refuse('SKIPPED', ', because it is still running');
+    if (isRunning && (overlap !== ALLOW || retry)) return;
+    const row = this.#records.get(job) ?? newRow(job);
+    row.manual = {
+      outcome: 'running',
+      runner: this.#label,
+      startedAt: Date.now(),
+      durationMs: null,
+    };
+    this.#records.set(job, row);
+    this.#running.set(ticket, { job, record: row.manual, token });
+    this.#answer(ticket, { token: { ...token }, attempt: 1 });
+  }
+
   /** @param {number} ticket @param {Request} request @param {Row} running */
   #overlap(ticket, { tick, overlap }, running) {
     clearTimeout(this.#waiting.get(ticket)?.timer);
@@ -104,12 +164,12 @@ class Ticks {
   #run(ticket, { job, tick, next, schedule }, token, attempt) {
     /** @type {Row} */
     const record = {
+      ...(this.#records.get(job) ?? newRow(job)),
       ...{ job, tick, outcome: 'running', attempt, runner: this.#label, startedAt: Date.now() },
       ...{ durationMs: null, since: null, next: next || null, schedule: schedule ?? null },
-      ...{ skippedTick: null, skips: 0 },
     };
     this.#records.set(job, record);
-    this.#running.set(ticket, { record, token });
+    this.#running.set(ticket, { job, record, token });
     this.#answer(ticket, { token: { ...token }, attempt });
   }
 

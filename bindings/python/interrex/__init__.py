@@ -29,7 +29,7 @@ from interrex._errors import (
 )
 from interrex._group_threads import Partitions
 from interrex._interrex import VERSION as __version__
-from interrex._once import JobRecord
+from interrex._once import JobRecord, ManualRun
 from interrex._once_calls import JobRun, Ran
 from interrex._schema import schema
 from interrex._succession import Succession
@@ -59,6 +59,7 @@ __all__ = [
     "LeadershipLost",
     "LockTaken",
     "MediumError",
+    "ManualRun",
     "Member",
     "Metrics",
     "NotLeaderError",

@@ -183,12 +183,17 @@ class Runs:
         """Return those that this member left out because their job was running, here or not."""
         if not runs or self._election._life.token_in_force() is None:
             return []
-        last = {record.job: record.skipped_tick or -1 for record in records(self._election._life)}
+        known = records(self._election._life)
+        paused = {record.job for record in known if record.paused}
+        last = {record.job: record.skipped_tick or -1 for record in known if record.skips}
         return [
             run
             for run in runs
-            if (run.is_overrun and (run.is_unrecorded or not run.error))
-            or (not run.error and last.get(run.once.job, -1) >= run.once.tick)
+            if run.once.job not in paused
+            and (
+                (run.is_overrun and (run.is_unrecorded or not run.error))
+                or (not run.error and last.get(run.once.job, -1) >= run.once.tick)
+            )
         ]
 
     def _is_answered(self, run: Run) -> bool:

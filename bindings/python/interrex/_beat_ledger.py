@@ -59,6 +59,18 @@ def schedule_of(entry: Any) -> str:
     return fit(("once " if is_one_off(entry) else "") + " ".join(repr(entry.schedule).split()))
 
 
+def last_tick(record: JobRecord) -> int | None:
+    """Return the last tick that was sent, or left out in a pause."""
+    return max(record.tick or 0, record.skipped_tick or 0) or None
+
+
+def counts_from(record: JobRecord) -> int:
+    """Return from when an entry counts. What fell due in a pause that no beat saw is not sent."""
+    ended = 0 if record.paused else record.paused_until or 0
+    last = last_tick(record) or record.since or 0
+    return ended if last < ended and (record.next or 0) < ended else last
+
+
 class Claim(NamedTuple):
     """A tick that this beat asked for while it stood by, and the record that made it due."""
 
@@ -146,7 +158,7 @@ class Ledger:
     def _last_ms(self, entry: Any) -> int | None:
         """Return when the entry last ran, or from when it counts."""
         record, note = self._records.get(name_of(entry)), self._notes.get(str(entry.name))
-        known = [] if record is None else [record.tick or record.since or 0]
+        known = [] if record is None else [counts_from(record)]
         if isinstance(note, int | float):
             known.append(round(note * 1000) - self._note_shift_ms(entry))
         return max((ms for ms in known if ms > 0 and not self._is_ahead(ms)), default=None)
@@ -155,14 +167,14 @@ class Ledger:
         """Let an entry know when it last ran; return whether its stored row has to be saved."""
         record = self._records.get(name_of(entry))
         if is_one_off(entry):
-            if record and record.tick and record.schedule == schedule_of(entry):
+            if record and last_tick(record) and record.schedule == schedule_of(entry):
                 entry.model.total_run_count = max(entry.model.total_run_count, 1)
             return False
         last_ms = self._last_ms(entry)
         if last_ms is None or self._is_row_newer(entry, last_ms):
             return False
         entry.last_run_at = self._as_entry_time(entry, last_ms)
-        if not (_is_stored(entry) and record and record.tick):
+        if not (_is_stored(entry) and record and record.tick) or counts_from(record) > record.tick:
             return False
         entry.model.last_run_at = entry.last_run_at
         entry.model.no_changes = True
@@ -206,10 +218,11 @@ class Ledger:
                 self._forget(name_of(entry))
 
     def _forget(self, name: str) -> None:
-        self._records.pop(name, None)
+        record = self._records.pop(name, None)
         self._declared.discard(name)
         self._send(Once(name, mode=Mode.WITHDRAW))
-        self._send(Once(name, mode=Mode.RESET))
+        if not (record and record.paused):  # a pause outlasts a deploy that lacks the entry
+            self._send(Once(name, mode=Mode.RESET))
 
     def _announce(self, entry: Any) -> int:
         """See that the entry has a record, and return from when it counts."""
@@ -241,7 +254,7 @@ class Ledger:
         """
         name, schedule, now_ms = name_of(entry), schedule_of(entry), self._now_ms()
         known = self._records.get(name)
-        last = known.tick if known and not self._is_ahead(known.tick) else None
+        last = last_tick(known) if known and not self._is_ahead(last_tick(known)) else None
         tick = max(now_ms, (last or 0) + 1)
         due_again = 0 if is_one_off(entry) or not next_in else tick + math.ceil(next_in * 1000)
         window = _AHEAD_MS if last is None else tick - last - 1
@@ -271,6 +284,10 @@ class Ledger:
             return None
         return call
 
+    def is_paused(self, entry: Any) -> bool:
+        record = self._records.get(name_of(entry))
+        return record is not None and record.paused
+
     def drop_claims(self) -> None:
         """End the ticks that were recorded for entries that turned out not to be due."""
         while self._claims:
@@ -278,9 +295,11 @@ class Ledger:
 
     def _report_gap(self, entry: Any, known: JobRecord | None, now_ms: int) -> None:
         """Celery sends an entry once, however many of its times have passed."""
-        if known is None or known.next is None or now_ms - known.next < _LATE_MS:
+        if known is None or known.next is None or known.paused or now_ms - known.next < _LATE_MS:
             return
         first = datetime.fromtimestamp((known.next + 1) / 1000, UTC)
+        if known.next < (known.paused_until or 0):
+            return
         if not is_one_off(entry) and entry.schedule.is_due(first.astimezone(self._app.timezone))[0]:
             text = "beat: %s missed ticks from %s on: no leader sent them in time. It is sent once"
             LOGGER.warning(text, entry.name, first.isoformat(timespec="seconds"))

@@ -14,7 +14,7 @@ from typing import Any
 
 from celery import beat
 
-from interrex._beat_ledger import Claim, goes_by_app, name_of, schedule_of
+from interrex._beat_ledger import Claim, counts_from, goes_by_app, name_of, schedule_of
 from interrex._beat_queues import is_of_a_beat
 from interrex._election import Election
 from interrex._errors import InterrexError
@@ -107,7 +107,7 @@ class Standby:
         for name in names:
             entry, record = entries[name], known.get(name)
             # A leading beat deletes the records and notes of the entries that it lacks.
-            if is_beat and (record or str(entry.name) in notes):
+            if is_beat and ((record and record.schedule) or str(entry.name) in notes):
                 continue
             if goes_by_app(entry, self._app):
                 self._look_at(name, entry, record, now_ms)
@@ -115,7 +115,7 @@ class Standby:
     def _look_at(self, name: str, entry: Any, record: JobRecord | None, now_ms: int) -> None:
         since = round(entry.last_run_at.timestamp() * 1000)
         record = record or JobRecord(name, None, "none", 0, None, None, None, since, None, None)
-        last = record.tick or record.since or since
+        last = counts_from(record) or since
         at = datetime.fromtimestamp(last / 1000, UTC).astimezone(self._app.timezone)
         is_due, seconds = entry.schedule.is_due(at)
         following = now_ms + math.ceil(seconds * 1000)

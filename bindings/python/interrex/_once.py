@@ -12,6 +12,7 @@ import math
 import re
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
+from datetime import datetime
 from typing import Any, Literal, NamedTuple, TypeVar
 
 from interrex._errors import ConfigError, InterrexError
@@ -36,6 +37,9 @@ class Mode(enum.IntEnum):
     RESET = 3
     READ = 4
     WITHDRAW = 5
+    PAUSE = 6
+    RESUME = 7
+    MANUAL = 8
 
 
 class Overlap(enum.IntEnum):
@@ -77,15 +81,28 @@ class _JobFields(NamedTuple):
     schedule: str | None
 
 
+class ManualRun(NamedTuple):
+    """A job's last run by `run_now`, in the units of `JobRecord`."""
+
+    outcome: Literal["none", "running", "done", "failed", "interrupted"]
+    runner: str | None
+    started_at: int
+    duration: float | None
+
+
 class JobRecord(_JobFields):
     """A job's last run. Ticks and points in time are Unix milliseconds; ``duration`` is seconds.
 
-    The two attributes about skips are not part of the tuple, which programs may unpack.
+    The attributes after ``schedule`` are not part of the tuple, which programs may unpack.
     """
 
     skipped_tick: int | None = None
-    """The last tick that was skipped because the job was still running."""
+    """The last tick that was skipped, because the job was still running or paused."""
     skips: int = 0
+    paused: bool = False
+    paused_until: int | None = None
+    """When the pause ends, or when the last one did."""
+    manual: ManualRun | None = None
 
 
 def records(life: Life) -> list[JobRecord]:
@@ -93,13 +110,22 @@ def records(life: Life) -> list[JobRecord]:
     return [_record_of(row) for row in json.loads(life.handle.jobs())]
 
 
+def _duration_of(run: dict[str, Any]) -> float | None:
+    return None if run["durationMs"] is None else float(run["durationMs"]) / 1000
+
+
 def _record_of(row: dict[str, Any]) -> JobRecord:
     record = JobRecord(
         **{key: row[key] for key in JobRecord._fields if key in row},
         started_at=row["startedAt"],
-        duration=None if row["durationMs"] is None else row["durationMs"] / 1000,
+        duration=_duration_of(row),
     )
     record.skipped_tick, record.skips = row["skippedTick"], row["skips"]
+    record.paused, record.paused_until = row["paused"], row["pausedUntil"]
+    if run := row["manual"]:
+        record.manual = ManualRun(
+            run["outcome"], run["runner"], run["startedAt"], _duration_of(run)
+        )
     return record
 
 
@@ -126,6 +152,19 @@ def _check_tick(name: str, tick: object) -> None:
         raise TypeError(rule)
     if not 0 <= tick <= _TICK_MAX:
         raise ValueError(rule)
+
+
+def end_of_pause(until: object) -> int:
+    """Return Unix milliseconds, or 0 for no end. The core refuses a time in the past."""
+    rule = f"until is {until!r}: it must be a datetime or Unix milliseconds, in the future"
+    if until is None:
+        return 0
+    ms = math.ceil(until.timestamp() * 1000) if isinstance(until, datetime) else until
+    if not isinstance(ms, int) or isinstance(ms, bool):
+        raise TypeError(rule)
+    if not 0 < ms <= _TICK_MAX:
+        raise ValueError(rule)
+    return ms
 
 
 @dataclass(frozen=True)

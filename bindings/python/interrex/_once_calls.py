@@ -1,4 +1,4 @@
-"""`run_once`, `jobs` and `reset_job`, for threads and for asyncio."""
+"""`run_once`, `jobs` and the changes to a job's record, for threads and for asyncio."""
 
 from __future__ import annotations
 
@@ -8,12 +8,13 @@ import inspect
 import threading
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 
 from interrex._errors import InterrexError
 from interrex._lead import Leadership
 from interrex._life import Life
-from interrex._once import Call, JobRecord, Mode, Once, Overlap, records
+from interrex._once import Call, JobRecord, Mode, Once, Overlap, end_of_pause, records
 from interrex._process import Waiting
 from interrex._replay import Asked
 from interrex._requests import Pending
@@ -76,6 +77,9 @@ class _Jobs:
         """Note that a run may now quit early; the C module calls this from `is_leader`."""
         for work in running_here():
             work.note_end_seen()
+
+    def _edit(self, job: str, mode: Mode, until: object = None) -> Call:
+        return Call(self._life, Once(job, end_of_pause(until), _LEDGER_GRACE_S, mode=mode))
 
     def _ask(self, wait: Waiting, call: Call) -> Pending:
         replays = self._life.replays()
@@ -166,8 +170,18 @@ class ThreadJobs(_Jobs):
 
     def reset_job(self, job: str) -> None:
         """Delete the record of ``job``, so that any tick can run again. Any member may."""
-        once = Once(job, mode=Mode.RESET, grace=_LEDGER_GRACE_S)
-        self._wait.request(Call(self._wait.life, once).request, None)
+        self._wait.request(self._edit(job, Mode.RESET).request, None)
+
+    def pause_job(self, job: str, *, until: datetime | int | None = None) -> None:
+        """Let no member start a tick of ``job`` until it is resumed, or until ``until``.
+
+        That is a datetime, or Unix milliseconds. An unknown job raises the code ``"STATE"``.
+        """
+        self._wait.request(self._edit(job, Mode.PAUSE, until).request, None)
+
+    def resume_job(self, job: str) -> None:
+        """End the pause of ``job``. Its ticks are not made up."""
+        self._wait.request(self._edit(job, Mode.RESUME).request, None)
 
     def _run_once(
         self, once: Once, fn: Callable[[JobRun[Leadership]], R], asked: Asked | None = None
@@ -255,8 +269,15 @@ class TaskJobs(_Jobs):
 
     async def reset_job(self, job: str) -> None:
         """Delete the record of ``job``, so that any tick can run again. Any member may."""
-        once = Once(job, mode=Mode.RESET, grace=_LEDGER_GRACE_S)
-        await self._wait.request(Call(self._wait.life, once).request, None)
+        await self._wait.request(self._edit(job, Mode.RESET).request, None)
+
+    async def pause_job(self, job: str, *, until: datetime | int | None = None) -> None:
+        """Pause ``job`` on all members. ``until`` is as in `interrex.Election.pause_job`."""
+        await self._wait.request(self._edit(job, Mode.PAUSE, until).request, None)
+
+    async def resume_job(self, job: str) -> None:
+        """End the pause of ``job``. Its ticks are not made up."""
+        await self._wait.request(self._edit(job, Mode.RESUME).request, None)
 
     async def _run_once(
         self,

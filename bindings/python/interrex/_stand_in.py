@@ -234,7 +234,7 @@ class StandIn(Grouped):
 
     def jobs(self) -> str:
         with self._lock:
-            return json.dumps(list(self._ticks.records.values()))
+            return json.dumps(self._ticks.listed())
 
     def _find(self, session: str) -> StandIn | None:
         with self._lock:
@@ -299,16 +299,15 @@ class StandIn(Grouped):
             if self._is_stopping:
                 raise error_for("STOPPED", "the election is stopped")
             self._need_to_run()
-            if mode == Mode.RESET:
-                self._ticks.records.pop(job, None)
+            self._ticks.edit(job, mode, tick)
             if tickets is None:
                 return
-            if mode != Mode.RUN:
+            if mode not in (Mode.RUN, Mode.MANUAL):
                 tickets.append(self._done())
                 return
             ticket = self._tickets = self._tickets + 1
             tickets.append(ticket)
-            self._ticks.waiting[ticket] = Tick(job, tick, retry, next_tick, schedule, overlap)
+            self._ticks.waiting[ticket] = Tick(job, tick, retry, next_tick, schedule, overlap, mode)
             self._ticks.advance(self.leads())
             if ticket in self._ticks.waiting and not (overlap == Overlap.WAIT and self.leads()):
                 story = f'job "{job}": tick {tick} was not run within {grace_ms} ms'

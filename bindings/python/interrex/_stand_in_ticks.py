@@ -6,11 +6,13 @@ Nothing is caught up or reported as missed: those rules are the core's. The call
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from interrex._once import Outcome, Overlap
+from interrex._errors import error_for
+from interrex._once import Mode, Outcome, Overlap
 from interrex._types import RawError, RawToken
 
 Settle = Callable[[int, RawToken | None, int, RawError | None], None]  # ticket, token, attempt
@@ -23,10 +25,21 @@ class Tick(NamedTuple):
     next: int
     schedule: str | None
     overlap: int
+    mode: int
 
 
 def _wall_ms() -> int:
     return round(time.time() * 1000)
+
+
+def _new_record(job: str) -> dict[str, Any]:
+    unknown = "tick runner startedAt durationMs next schedule skippedTick pausedUntil manual"
+    known = {"job": job, "outcome": "none", "attempt": 0, "skips": 0, "paused": False}
+    return {**dict.fromkeys(unknown.split()), **known, "since": _wall_ms()}
+
+
+def _is_paused(record: dict[str, Any]) -> bool:
+    return bool(record["paused"]) and _wall_ms() < (record["pausedUntil"] or math.inf)
 
 
 class Ticks:
@@ -34,19 +47,45 @@ class Ticks:
         self.records: dict[str, dict[str, Any]] = {}
         self.waiting: dict[int, Tick] = {}
         self.running: dict[int, tuple[dict[str, Any], RawToken]] = {}
+        self._scheduled: set[str] = set()
         self._label = label
         self._settle = settle
+
+    def listed(self) -> list[dict[str, Any]]:
+        return [{**record, "paused": _is_paused(record)} for record in self.records.values()]
+
+    def edit(self, job: str, mode: int, until: int) -> None:
+        """Carry out a request that runs nothing."""
+        if mode < Mode.RESET:
+            self._scheduled.add(job)
+        elif mode == Mode.RESET:
+            self.records.pop(job, None)
+        elif mode in (Mode.PAUSE, Mode.RESUME):
+            if job not in self.records and job not in self._scheduled:
+                raise error_for("STATE", f'no job is named "{job}" in the job ledger')
+            record = self.records.setdefault(job, _new_record(job))
+            if mode == Mode.PAUSE:
+                record.update(paused=True, pausedUntil=until or None)
+            elif _is_paused(record):
+                record.update(paused=False, pausedUntil=_wall_ms())
 
     def advance(self, token: RawToken | None) -> None:
         """Answer what can be; ``token`` is this member's leadership, if it takes new work."""
         for ticket, asked in list(self.waiting.items()):
-            last = self.records.get(asked.job, {"tick": -1})
+            last = self.records.get(asked.job) or _new_record(asked.job)
+            is_running = any(run["job"] == asked.job for run, _ in self.running.values())
+            if asked.mode == Mode.MANUAL:
+                self._run_manually(ticket, token, is_running)
+                continue
             retried = last if asked.retry and last["tick"] == asked.tick else {}
             if retried.get("outcome") == "running":
                 continue
-            is_covered = max(last["tick"], last.get("skippedTick") or -1) >= asked.tick
-            is_running = any(run["job"] == asked.job for run, _ in self.running.values())
+            seen = (last["tick"], last["skippedTick"])
+            is_covered = any(tick is not None and tick >= asked.tick for tick in seen)
             if is_covered and retried.get("outcome") != "interrupted":
+                self.dismiss(ticket)
+            elif _is_paused(last):
+                last["skippedTick"] = asked.tick
                 self.dismiss(ticket)
             elif is_running and asked.overlap != Overlap.ALLOW:
                 if asked.overlap != Overlap.WAIT:
@@ -71,11 +110,29 @@ class Ticks:
         record.update(outcome=outcome.name.lower(), durationMs=_wall_ms() - record["startedAt"])
         return outcome == Outcome.INTERRUPTED
 
+    def _run_manually(self, ticket: int, token: RawToken | None, is_running: bool) -> None:
+        job, overlap = self.waiting[ticket].job, self.waiting[ticket].overlap
+        story = f'job "{job}" was not started'
+        if token is None:
+            self.dismiss(
+                ticket, ("NOT_LEADER", f"{story}: this member does not lead", None, "", None)
+            )
+        elif is_running and overlap in (Overlap.SKIP, Overlap.PREFER_SKIP):
+            self.dismiss(
+                ticket, ("SKIPPED", f"{story}, because it is still running", None, "", None)
+            )
+        elif not is_running or overlap == Overlap.ALLOW:
+            run = {"job": job, "outcome": "running", "runner": self._label, "durationMs": None}
+            record = self.records.setdefault(job, _new_record(job))
+            record["manual"] = {**run, "startedAt": _wall_ms()}
+            del self.waiting[ticket]
+            self.running[ticket] = record["manual"], token
+            self._settle(ticket, token, 1, None)
+
     def _run(self, ticket: int, token: RawToken, attempt: int) -> None:
         asked = self.waiting.pop(ticket)
-        last = self.records.get(asked.job, {})
         record = self.records[asked.job] = {
-            "job": asked.job,
+            **(self.records.get(asked.job) or _new_record(asked.job)),
             "tick": asked.tick,
             "outcome": "running",
             "attempt": attempt,
@@ -85,8 +142,6 @@ class Ticks:
             "since": None,
             "next": asked.next or None,
             "schedule": asked.schedule,
-            "skippedTick": last.get("skippedTick"),
-            "skips": last.get("skips", 0),
         }
         self.running[ticket] = record, token
         self._settle(ticket, token, attempt, None)

@@ -344,6 +344,8 @@ class _Gate:
             for record in records(life):
                 last = max(record.started_at or record.since or 0, record.next or 0)
                 is_old = last < to_ms(now) - _KEEP_MS
-                is_over = record.job not in live and record.outcome != "running"
+                is_over = (
+                    record.job not in live and record.outcome != "running" and not record.paused
+                )
                 if record.job.startswith(PREFIX) and is_old and is_over:
                     Once(record.job, mode=Mode.RESET).send(life)

@@ -38,6 +38,7 @@ LOGGER = get_logger("celery.beat")
 
 _PREFIX = "interrex_"
 _LOOK_UP_S = 1.0  # each look is a sign of life, and lets an embedded beat end
+_AGAIN_S = 0.02
 _START_TIMEOUT_S = 10.0  # without a store, too, an embedded beat can end
 _STALL_LIMIT_S = 30.0  # a beat that hangs in a broker or a database lets another one try
 _FAILURES_MAX = 3  # and so does one that fails so often in a row
@@ -204,6 +205,9 @@ class _Led:
                 return False, seconds
             self.failures += 1
             return False, _LOOK_UP_S
+        if self._run is None and self._ledger.is_paused(entry):
+            self._heap = None  # the entry has moved on, and older Celerys would leave it on top
+            return False, _AGAIN_S
         if self._run is None:
             return False, _LOOK_UP_S
         self._sending.callback(self._run.end)

@@ -69,6 +69,15 @@ async function main() {
   await step('the same tick', () => election.runOnce('job', 1, () => 'again'));
   await step('retry', () => election.runOnce('job', 2, interrupt, { retry: true }));
   await step('jobs', async () => (await election.jobs()).map((it) => [it.tick, it.attempt]));
+  await step('pause an unknown job', () => election.pauseJob('other'));
+  await step('pause', () => election.pauseJob('job', { until: 4e12 }));
+  await step('a paused tick', () => election.runOnce('job', 3, () => 'ran'));
+  await step('paused', async () =>
+    (await election.jobs()).map((it) => [it.paused, it.pausedUntil, it.skippedTick]),
+  );
+  await step('resume', () => election.resumeJob('job'));
+  await step('the paused tick', () => election.runOnce('job', 3, () => 'ran'));
+  await step('the next tick', () => election.runOnce('job', 4, () => 'ran'));
   await step('resign', drain);
   await until('leader', () => election.leader?.label === 'another');
   await step('elect', elect);

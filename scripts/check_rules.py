@@ -391,9 +391,7 @@ def main(root: pathlib.Path) -> int:
     checks = (violations, engine_order, paths_told, files_named, streams)
     found = [violation for check in checks for violation in check(root)]
     rules = len(RULES) + len(checks) - 1
-    print(*found, sep="\n") if found else print(f"{rules} rules, no violation")
-    for warning in long_files(root):
-        print(warning)
+    print(*long_files(root), *(found or [f"{rules} rules, no violation"]), sep="\n")
     return 1 if found else 0
 
 

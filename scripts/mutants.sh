@@ -103,7 +103,7 @@ FORGET_PAST             -
 configure build/mutants -DINTERREX_MUTANTS=ON "$(quickly -O0)"
 compile build/mutants engine_tests
 configure build/mutants-sim -DINTERREX_MUTANTS=ON "$(quickly -O2 -DIRX__ASSERTIONS_OFF)"
-compile build/mutants-sim interrex-sim test_sim_ticks test_sim_partitions
+compile build/mutants-sim interrex-sim test_sim_{ticks,partitions,calls}
 
 # simulate RULE SEEDS PROTOCOL TAKEOVER FAULTS DRIFT MEMBERS: "seed N, …" of the failure, or nothing
 simulate() {
@@ -119,7 +119,7 @@ for source in tests/engine/test_*.c; do
     topic=${source##*/test_}
     tests+=("build/mutants/tests/test_engine_${topic%.c}")
 done
-for test in "${tests[@]}" build/mutants-sim/tests/test_sim_{ticks,partitions}; do
+for test in "${tests[@]}" build/mutants-sim/tests/test_sim_{ticks,partitions,calls}; do
     INTERREX_SEEDS=150 "$test" >/dev/null 2>&1 || { echo "$test fails with every rule in force" >&2; exit 1; }
 done
 unset INTERREX_MUTANT
@@ -132,8 +132,9 @@ ulimit -c 0
 survivors=0 killed=0 by_simulator=0
 while IFS=$'\t' read -r rule text; do
     killers=
-    if [[ $rule == TICK_* || $rule == SHARE_* || $rule == ALIVE_* ]]; then # these have simulators of their own
+    if [[ $rule == TICK_* || $rule == SHARE_* || $rule == ALIVE_* || $rule == CALL_* ]]; then # these have simulators of their own
         [[ $rule == TICK_* ]] && own=ticks || own=partitions
+        [[ $rule != CALL_* ]] || own=calls
         if out=$(CMOCKA_TEST_ABORT=1 INTERREX_SEEDS=150 INTERREX_MUTANT=$rule "build/mutants-sim/tests/test_sim_$own" 2>&1); then
             survivors=$((survivors + 1))
             printf 'SURVIVED  %-23s %s\n' "$rule" "$text"

@@ -80,6 +80,8 @@ static void the_longest_header_fits(void **state)
         if (kinds[i] == IRX_MESSAGE_DATA) {
             message.audience = IRX_TO_MEMBER;
             message.to = largest;
+        } else if (kinds[i] == IRX_MESSAGE_FRAME) {
+            message.to = message.holder = largest;
         } else if (kinds[i] == IRX_MESSAGE_SIGN) {
             message.to = largest;
             message.beat = UINT64_MAX;

@@ -38,7 +38,7 @@ static void anything_behind_the_end_is_malformed(void **state)
     for (int i = 0; i < KINDS; i++) {
         irx_message message = sample(kinds[i]);
         size_t length = encode(&message);
-        if (kinds[i] == IRX_MESSAGE_DATA) {
+        if (kinds[i] == IRX_MESSAGE_DATA || kinds[i] == IRX_MESSAGE_FRAME) {
             continue; /* that is longer data */
         }
         for (unsigned byte = 0; byte < 256; byte++) {
@@ -109,7 +109,7 @@ static void a_number_has_one_form(void **state)
 /* Terms and holds have limits of their own, below the largest number. */
 static bool has_token(irx_message_kind kind)
 {
-    return kind != IRX_MESSAGE_DATA && kind != IRX_MESSAGE_SIGN;
+    return kind != IRX_MESSAGE_DATA && kind != IRX_MESSAGE_SIGN && kind != IRX_MESSAGE_FRAME;
 }
 
 static void a_value_that_can_not_be_is_malformed(void **state)
@@ -169,7 +169,8 @@ static void each_kind_is_for_one_or_for_everybody(void **state)
     for (int i = 0; i < KINDS; i++) {
         irx_message message = sample(kinds[i]);
         message.to = irx_id_none(message.to) ? (irx_id){3, 4} : (irx_id){0, 0};
-        const bool is_for_either = message.kind == IRX_MESSAGE_SIGN;
+        const bool is_for_either =
+            message.kind == IRX_MESSAGE_SIGN || message.kind == IRX_MESSAGE_FRAME;
         assert_decoded(is_for_either ? IRX_DECODED : IRX_DECODED_MALFORMED, encode(&message));
     }
     irx_message message = sample(IRX_MESSAGE_VOTE);

@@ -22,7 +22,7 @@ static inline irx_decoded decode(size_t length, irx_message *message)
     assert_non_null(exact);
     memcpy(exact, bytes, length);
     irx_decoded decoded = irx_message_decode(exact, length, message);
-    if (decoded == IRX_DECODED && message->kind == IRX_MESSAGE_DATA) {
+    if (decoded == IRX_DECODED && message->data) {
         memcpy(kept, message->data, message->length);
         message->data = kept;
     }
@@ -88,6 +88,12 @@ static inline irx_message sample(irx_message_kind kind)
         message.length = 8;
         return message;
     }
+    if (kind == IRX_MESSAGE_FRAME) {
+        message.holder = (irx_id){7, 8};
+        message.data = "a frame";
+        message.length = 7;
+        return message;
+    }
     if (kind == IRX_MESSAGE_SIGN) {
         message.beat = 86400000000000;
         message.hold_ns = 1500000000;
@@ -112,7 +118,7 @@ static inline irx_message sample(irx_message_kind kind)
 
 static const irx_message_kind kinds[] = {IRX_MESSAGE_BEAT, IRX_MESSAGE_ACK,  IRX_MESSAGE_CALL,
                                          IRX_MESSAGE_VOTE, IRX_MESSAGE_DATA, IRX_MESSAGE_YIELD,
-                                         IRX_MESSAGE_SIGN};
+                                         IRX_MESSAGE_SIGN, IRX_MESSAGE_FRAME};
 enum { KINDS = sizeof kinds / sizeof kinds[0] };
 
 #endif

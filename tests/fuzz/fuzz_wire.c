@@ -36,6 +36,12 @@ static void check_values(const irx_message *message, const uint8_t *bytes, size_
         must(!irx_id_none(message->to) && message->length <= IRX_LABEL_MAX);
         return;
     }
+    if (message->kind == IRX_MESSAGE_FRAME) {
+        must((const uint8_t *)message->data + message->length == bytes + length);
+        must(message->length <= IRX_MESSAGE_MAX &&
+             length - message->length <= IRX_MESSAGE_HEADER_MAX);
+        return;
+    }
     must(data || beats || asks || yields);
     must(irx_id_none(message->to) == !(to_one || to_leader || to_member));
     must(data == irx_id_none(message->token.incarnation) && data == (message->token.term == 0));

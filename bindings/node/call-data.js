@@ -1,5 +1,5 @@
 'use strict';
-// The payloads, answers and failures of calls as bytes. docs/calls.md has the format, which all languages share.
+// The payloads, answers and failures of calls as bytes. interrex.h has the format, which all languages share.
 
 const { inspect } = require('node:util');
 const { InterrexError } = require('./error.js');

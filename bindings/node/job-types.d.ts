@@ -73,7 +73,7 @@ export interface JobRecord {
   readonly paused: boolean;
   /** When the pause ends, or when the last one did. */
   readonly pausedUntil: number | null;
-  /** The last run by `runNow()`, which leaves the other fields alone. */
+  /** The last run outside the schedule (`IRX_ONCE_MANUAL` in C), which leaves the other fields alone. */
   readonly manual: {
     readonly outcome: JobOutcome;
     readonly runner: string | null;

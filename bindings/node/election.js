@@ -31,7 +31,7 @@ const { Standing } = require('./standing.js');
 const { Waiters } = require('./waiters.js');
 const { WORK, Work } = require('./work.js');
 
-const IS_STARTED = Symbol('interrex.isStarted');
+const IS_STARTED = Symbol.for('interrex.isStarted'); // @interrex/nestjs uses it too
 
 class Election extends EventEmitter {
   #handle;

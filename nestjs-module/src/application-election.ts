@@ -8,6 +8,7 @@ import type { Logger } from '@nestjs/common';
 import {
   type AskOptions,
   type Audience,
+  current,
   Election,
   type ElectionOptions,
   type Json,
@@ -125,7 +126,11 @@ export class ApplicationElection extends Election {
     if (!this.#beginning.isOver) await this.#beginning.wait(options?.signal);
     const ask = (election: Election) =>
       Election.prototype.ask.call(election, name, payload, options) as Promise<Answer>;
-    return this.#beginning.isAbandoned ? this.#lateCaller.retry(ask(this), ask) : ask(this);
+    // Leader work that is still draining here calls its own instance.
+    const { token } = this;
+    const isNested =
+      token !== null && current()?.leadership.token.incarnation === token.incarnation;
+    return this.#beginning.isAbandoned && !isNested ? this.#lateCaller.call(ask) : ask(this);
   }
 
   async #onceBegun<T>(call: () => Promise<T>): Promise<T> {

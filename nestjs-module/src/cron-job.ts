@@ -50,6 +50,9 @@ export interface LedgerOptions {
   readonly overlap: Overlap | 'prefer-skip';
 }
 
+/** On an election: true from start() until stop(). */
+const IS_STARTED = Symbol.for('interrex.isStarted');
+
 export interface Ledger {
   readonly election: Election;
   /** Undefined if there is none, or the ledger cannot be read. */
@@ -177,7 +180,7 @@ export class LedgerJob {
   /** A leader whose timer is stopped records its ticks as skipped. Otherwise its successor would run them all at once. */
   private omitTicks(time: CronTime, dueMs: number): void {
     clearTimeout(this.omitting);
-    if (this.ended.signal.aborted || this.ledger.election.role === 'stopped') return;
+    if (this.ended.signal.aborted || !Reflect.get(this.ledger.election, IS_STARTED)) return;
     const omit = () => {
       if (this.activeTime() !== undefined) return;
       const ticks = ticksAt(time, Date.now());

@@ -22,20 +22,7 @@ export class LateCaller {
 
   constructor(private readonly options: ElectionOptions<Json, string>) {}
 
-  /** Resolves as `first` does, unless that call was not started because the member has stopped. */
-  async retry<T>(first: Promise<T>, ask: (election: Election) => Promise<T>): Promise<T> {
-    try {
-      return await first;
-    } catch (error) {
-      if (!(error instanceof InterrexError) || error.code !== 'STOPPED') throw error;
-      return this.throughObserver(ask, error);
-    }
-  }
-
-  private async throughObserver<T>(
-    ask: (election: Election) => Promise<T>,
-    stopped: Error,
-  ): Promise<T> {
+  async call<T>(ask: (election: Election) => Promise<T>): Promise<T> {
     const observer = (this.observer ??= this.open());
     this.calls++;
     try {
@@ -43,7 +30,11 @@ export class LateCaller {
         () => true,
         () => false,
       );
-      if (!isStarted || !observer.members().some(({ candidate }) => candidate)) throw stopped;
+      if (!isStarted || !observer.members().some(({ candidate }) => candidate))
+        throw new InterrexError(
+          'cannot make a call: this instance is shutting down, and finds no other',
+          'STOPPED',
+        );
       return await ask(observer);
     } finally {
       if (--this.calls === 0) {

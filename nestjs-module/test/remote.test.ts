@@ -154,6 +154,18 @@ describe('@RunOnLeader', () => {
     await closing;
   });
 
+  it('runs a call from leader work on its own instance during a shutdown', async () => {
+    const { first, leader } = await instances();
+    const on = leader.leader.id;
+    const work = leader.leader.tryLead(async ({ draining }) => {
+      await once(draining, 'abort');
+      await new Promise((resolve) => setImmediate(resolve)); // after the whole shutdown hook
+      return leader.reserve('nail');
+    });
+    await first.close();
+    assert.deepEqual(await work, { value: { item: 'nail', count: 1, on } });
+  });
+
   it('rejects at once when the last instance has shut down', async () => {
     const { first, second, standby } = await instances();
     await first.close();

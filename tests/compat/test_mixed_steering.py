@@ -1,4 +1,4 @@
-"""Members of the releases on a ledger with a pause and a manual run, for `scripts/compat.sh all`."""
+"""Released members on a ledger with a pause and a manual run, for `scripts/compat.sh all`."""
 
 import contextlib
 import sys

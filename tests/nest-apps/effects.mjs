@@ -171,6 +171,17 @@ const EFFECTS = {
     assert.match(state, /"name":"billing"/);
   },
 
+  async 'docs/calls.md: In NestJS'() {
+    const { Prices } = await load();
+    await bootWith({ providers: [Prices] });
+    app.get(Prices).cache.set('tea', 3);
+    const observer = new Election({ ...place, hidden: true });
+    await observer.start();
+    assert.equal(await observer.ask('Prices.priceOf', ['tea']), 3);
+    await observer.stop();
+    await assert.rejects(app.get(Prices).priceOf('milk'), { status: 404 });
+  },
+
   async 'docs/cron.md: NestJS'() {
     await bootWith({ providers: [(await load()).Reports] });
     await runJobs();

@@ -64,8 +64,10 @@ it('an election has the promised surface, and nothing that comes later', () => {
   );
   assert.deepEqual(surface.sort(), [
     'addVoter',
+    'ask',
     'connected',
     'guarantee',
+    'handle',
     'history',
     'id',
     'isCaughtUp',
@@ -94,6 +96,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'setVoters',
     'start',
     'stop',
+    'successions',
     'term',
     'toJSON',
     'token',

@@ -111,12 +111,12 @@ describe('the status page', () => {
       await shows(
         page,
         'since',
-        /^Since .*\d{4}.*, when it replaced .web-1 <b>., which died or lost its connection\.$/,
+        /^Since .*\d{4}.*, when it replaced web-1 <b>, which died or lost its connection\.$/,
       );
       await shows(
         page,
         'changes',
-        /^.*\d{4}.*\s.web-2. replaced .web-1 <b>., which died or lost its connection\.\s.*\d{4}.*\s.web-1 <b>. became the first leader\.$/,
+        /^.*\d{4}.*\sweb-2 replaced web-1 <b>, which died or lost its connection\.\s.*\d{4}.*\sweb-1 <b> became the first leader\.$/,
       );
       await shows(page, 'history', /sees term \d+ beat \d+ of web-2|leads term/);
       assert.match(await page.title(), /^web-2 leads billing$/);
@@ -126,7 +126,7 @@ describe('the status page', () => {
     }
     await shows(pages[0], 'hold', /^term \d+ · \d\.\d s left$/);
     const { PICTURE } = process.env;
-    const clip = { x: 0, y: 0, width: 360, height: 326 };
+    const clip = { x: 0, y: 0, width: 360, height: 392 };
     if (PICTURE) await pages[0].screenshot({ path: PICTURE, clip });
 
     // A server that stands still sends nothing, and closes nothing either.
@@ -152,7 +152,7 @@ describe('the status page', () => {
     await shows(page, 'changes', /www/);
     assert.equal(
       await page.locator('#changes span + span').textContent(),
-      `\u2068</script><h1>\u2069 replaced \u2068${label.replace('\u2069', '')}\u2069, which shut down.`,
+      `</script><h1> replaced ${label.replace('\u2069\u202e', '??')}, which shut down.`,
     );
     assert.equal(await page.locator('img, form, button, input, a').count(), 0);
     assert.ok(await page.evaluate('document.body.scrollWidth <= innerWidth'));

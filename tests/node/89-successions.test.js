@@ -185,8 +185,20 @@ describe('successions', { concurrency: true }, () => {
     const place = { name: freshName(), url };
     try {
       const began = await replaceProcess(t, place, 'SIGKILL', ['expired']);
-      const status = await interrex('status', '--url', url, '--name', place.name, '--json');
-      assert.deepEqual(JSON.parse(status).succession, began);
+      const status = () => interrex('status', '--url', url, '--name', place.name, '--json');
+      assert.deepEqual(JSON.parse(await status()).succession, began);
+
+      // A server that the leader takes after its claim has no note.
+      const field = [`interrex:{${place.name}}`, 'successor'];
+      const read = ({ port }) => promisify(execFile)('redis-cli', ['-p', port, 'hget', ...field]);
+      const notes = (await Promise.all(servers.map(read))).map(({ stdout }) => stdout.trim());
+      const note = notes.find(
+        (it) => it.startsWith('fff') && parseInt(it.slice(5, 16), 16) === began.since,
+      );
+      await Promise.all(
+        servers.map((server, i) => server.command('HSET', ...field, i === 0 ? '' : note)),
+      );
+      assert.deepEqual(JSON.parse(await status()).succession, began);
     } finally {
       t.after(() => Promise.all(servers.map((server) => server.stop())));
     }

@@ -58,7 +58,11 @@ def test_the_stub_of_the_c_module_is_true(tmp_path):
 @pytest.mark.parametrize(
     ("words", "of_the_core", "never_here"),
     [
-        (_types.EventKind, "EVENT", {"login", "settled", "packet", "persist"}),
+        (
+            _types.EventKind,
+            "EVENT",
+            {"login", "settled", "packet", "persist", "call", "aborted", "answered"},
+        ),
         (_types.Reason, "REASON", {"none"}),
         (_types.Role, "ROLE", set()),
         (_types.Guarantee, "GUARANTEE", set()),
@@ -109,7 +113,7 @@ def test_what_is_promised_is_there():
             *("connected", "receive", "set_voters", "add_voter", "remove_voter"),
             *("run_once", "jobs", "reset_job", "pause_job", "resume_job"),
             *("is_caught_up", "wait_caught_up"),
-            *("lock", "job_conflict"),
+            *("lock", "job_conflict", "successions"),
         }
         assert public - {"wait_leader"} == expected
 

@@ -60,7 +60,7 @@ static void an_observer_sees_ranges_reports_and_other_lists(void **state)
     await_state(observer, "\"label\":\"a\",\"weight\":2,\"down\":false,\"ownedCount\":4,"
                           "\"owned\":[\"0-2\",\"4\"]}");
     await_state(observer, "\"ownedCount\":3,\"owned\":[\"7-9\"]}]}");
-    await_state(observer, "\"meta\":null}],\"history\"");
+    await_state(observer, "\"meta\":null}],\"successions\"");
 
     set_meta(b, CARD(10, 1, "80ff", "\"declines\":\"0001\""));
     await_state(observer, "\"withoutWorkCount\":1,\"withoutWork\":[\"8\"]");

@@ -39,7 +39,9 @@ static void an_election_tells_its_state_from_before_its_start_to_after_its_stop(
     irx_election *e =
         open_election("memory:state", "a \"b\"", "label", "one", "timeout_ms", "60000", NULL);
     expect(e, "{\"name\":\"a \\\"b\\\"\",\"id\":null,\"leader\":null,\"connected\":false,");
-    expect(e, "\"remainingMs\":null,\"memberCount\":0,\"members\":[],\"history\":[");
+    expect(
+        e,
+        "\"remainingMs\":null,\"memberCount\":0,\"members\":[],\"successions\":[],\"history\":[");
     irx_election_start(e);
     await_leading(e);
     expect(e, ",\"meta\":null},\"connected\":true,\"guarantee\":\"exclusive\",");

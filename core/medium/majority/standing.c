@@ -95,6 +95,19 @@ static uint64_t find_newest_beat(const irx__majority *m, const irx_record *of)
     return is_arriving ? newest - 1 : newest;
 }
 
+/* A server that the leader took with a renewal lacks what its claim wrote into `successor`. */
+static irx_id find_claim_note(const irx__majority *m, const irx_record *of)
+{
+    for (int i = 0; i < m->count; i++) {
+        const irx__majority_server *s = &m->servers[i];
+        if (irx__is_held(s) && irx__same_leadership(of, &s->record) &&
+            !irx_id_none(s->record.successor)) {
+            return s->record.successor;
+        }
+    }
+    return (irx_id){0, 0};
+}
+
 /* The leadership that a majority shows, if there is one. To its leader it shows the newest beat that
  * a majority has, and to everybody else the newest of all, which is a sign of life. */
 static bool find_leadership(const irx__majority *m, irx_record *record)
@@ -107,6 +120,7 @@ static bool find_leadership(const irx__majority *m, irx_record *record)
                 return false; /* its records are free to it: it steps down, and claims higher */
             }
             *record = *one;
+            record->successor = find_claim_note(m, one);
             record->beat = own && irx__rule_counts(m, IRX_MAJORITY_CONFIRMED)
                                ? find_beat(m, one, irx__majority_least(m))
                                : find_newest_beat(m, one);

@@ -46,6 +46,7 @@ describe('the log', () => {
     const second = (await bootWith({ name, label: 'web-2' }, {}, logger)).get(
       LeaderElectionService,
     );
+    await second.whenCaughtUp(); // only a member that has seen a leader knows its label
     await first.get(LeaderElectionService).election.stop();
     const { term } = await second.whenLeader();
     const line = `log ${name}: this instance is now the leader (term ${term}): it replaced web-1, which shut down`;

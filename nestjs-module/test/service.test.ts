@@ -81,6 +81,7 @@ describe('LeaderElectionService', () => {
       resumeJob: [(it) => it.resumeJob('job').catch(({ code }) => code), 'STATE'],
       ask: [(it) => it.ask('none').catch(({ code }) => code), 'NO_HANDLER'],
       handle: [(it) => (it.handle('double', (n: number) => 2 * n), it.ask('double', 2)), 4],
+      successions: [(it) => it.successions(), []],
       resign: [(it) => it.resign(), NOT_LEADER],
       transfer: [(it) => it.transfer('0'.repeat(32)), NOT_LEADER],
       publish: [(it) => it.publish(1), NOT_LEADER],

@@ -69,7 +69,7 @@ function outsideWork(fn) {
 
 /**
  * @param {Leadership} leadership
- * @param {Omit<CurrentWork, 'leadership' | 'signal'>} [details]
+ * @param {Partial<Omit<CurrentWork, 'leadership'>>} [details]
  * @param {Frame['lock']} [lock] - held while the function runs
  * @returns {Frame}
  */

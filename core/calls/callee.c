@@ -67,7 +67,8 @@ static void forget(irx__callee *c, irx__incoming *call)
     free_call(call);
 }
 
-static void trim_replies(irx__callee *c, int64_t now_ns)
+/* Returns the oldest that is left. */
+static const irx__incoming *trim_replies(irx__callee *c, int64_t now_ns)
 {
     irx__incoming *oldest = c->replies.first;
     while (oldest && (c->reply_count > IRX__REPLIES_MAX || c->reply_bytes > IRX__REPLY_BYTES_MAX ||
@@ -79,6 +80,7 @@ static void trim_replies(irx__callee *c, int64_t now_ns)
         forget(c, oldest);
         oldest = next;
     }
+    return oldest;
 }
 
 static irx__incoming *find_request(irx__incoming *call, irx_id session, uint64_t id)
@@ -176,8 +178,7 @@ int64_t irx__callee_advance(irx__callee *c, const irx__call_facts *facts)
             due_ns = call->deadline_ns;
         }
     }
-    trim_replies(c, facts->now_ns);
-    const irx__incoming *oldest = c->replies.first;
+    const irx__incoming *oldest = trim_replies(c, facts->now_ns);
     /* Late, so that an idle leader frees its replies in a few steps. */
     const int64_t trim_ns = oldest ? oldest->deadline_ns + facts->timeout_ns : IRX_NEVER;
     return trim_ns < due_ns ? trim_ns : due_ns;

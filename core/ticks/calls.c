@@ -190,13 +190,12 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
     }
     if (irx__overlap_skips(ticks, call)) {
         record_call(ticks, call, IRX__PASS);
-    } else if (verdict == IRX__OMIT) {
-        record_call(ticks, call, verdict);
     } else if (verdict == IRX__WAIT) {
         irx__scheduled_wait(ticks, call);
     } else if (!is_behind && verdict == IRX__START) {
         try_to_start(ticks, call);
-    } else if (!is_behind && verdict == IRX__NOTE && !irx__scheduled_holds_back(ticks, call)) {
+    } else if (verdict == IRX__OMIT ||
+               (!is_behind && verdict == IRX__NOTE && !irx__scheduled_holds_back(ticks, call))) {
         record_call(ticks, call, verdict);
     }
     return true;

@@ -68,7 +68,7 @@ static void read_runner(yyjson_val *object, char runner[IRX__RUNNER_MAX + 1])
 {
     const char *text = yyjson_get_str(yyjson_obj_get(object, "runner"));
     if (text && strlen(text) <= IRX__RUNNER_MAX) {
-        memcpy(runner, text, strlen(text));
+        memcpy(runner, text, strlen(text) + 1);
     }
 }
 

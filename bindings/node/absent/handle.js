@@ -73,6 +73,7 @@ class StandIn {
   /** @type {MessageChannel | null} Wakes the event loop and keeps it alive. Fake timers leave it alone. */
   #channel = null;
 
+  /** @type {Calls} */
   #calls = new Calls({
     id: () => (this.#role === 'stopped' || this.#isStopping ? null : this.#id),
     leader: () => {

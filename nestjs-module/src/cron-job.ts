@@ -53,6 +53,9 @@ export interface LedgerOptions {
 /** On an election: true from start() until stop(). */
 const IS_STARTED = Symbol.for('interrex.isStarted');
 
+/** Ends the id of a member whose schedulers record every tick: IRX__SESSION_MARK in core/engine/session.h. */
+const LEDGER_MARK = '10b51ed6';
+
 export interface Ledger {
   readonly election: Election;
   /** Undefined if there is none, or the ledger cannot be read. */
@@ -199,6 +202,9 @@ export class LedgerJob {
 
   /** If this clock is ahead of the leader's, no timer here fires for the leader's next ticks. It may stop before them. */
   private async askForEarlierTicks(time: CronTime): Promise<void> {
+    // A leader of 0.2 records ticks only with catchUp, so it may have run those that the ledger lacks.
+    const isRecorded = this.ledger.election.leader?.id.endsWith(LEDGER_MARK) !== false;
+    if (!isRecorded && this.options.catchUp !== true) return;
     const asked = this.asked;
     const nowMs = Date.now();
     const record = await this.ledger.record(this.name);

@@ -1,4 +1,4 @@
-"""A large Kubernetes election, in which only the new members have liveness Leases."""
+"""A large Kubernetes election, in which members of 504ac8a have no liveness Leases."""
 
 import time
 
@@ -31,7 +31,8 @@ def test_each_side_keeps_the_living_and_loses_the_dead(release, stack, tmp_path)
     new = [Member(store, ROOT, f"new{n}", timeout=TIMEOUT) for n in range(7)]
     agree(old + new)
     rows = uids("member")
-    until(lambda: len(uids("alive")) == len(new))
+    with_leases = new if release == "504ac8a" else old + new
+    until(lambda: len(uids("alive")) == len(with_leases))
     time.sleep(DEAD_S + 2 * TIMEOUT)
     assert uids("member") == rows
 

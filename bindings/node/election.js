@@ -23,6 +23,7 @@ const { SOURCE, noteAwareness, outsideWork, writerOf } = require('./current.js')
 const { Locks } = require('./locks.js');
 const { Jobs } = require('./once.js');
 const { Requests } = require('./requests.js');
+const { OFFER_JOBS, offerJobs, runNow } = require('./run-now.js');
 const { Pulse } = require('./pulse.js');
 const { releaseAtExit, begins, over } = require('./process.js');
 const { show } = require('./show.js');
@@ -184,6 +185,14 @@ class Election extends EventEmitter {
 
   resetJob(job) {
     return this.#jobs.edit('reset', job);
+  }
+
+  runNow(job, options = {}) {
+    return runNow(this, job, options);
+  }
+
+  [OFFER_JOBS](find) {
+    offerJobs(this, find);
   }
 
   pauseJob(job, options) {

@@ -6,6 +6,7 @@ const { NOTHING, decodeValue, encodeFailure, encodeValue } = require('./call-dat
 const { frameOf } = require('./current.js');
 const { failure, isInterruption } = require('./interruption.js');
 const { checkFunction, settle } = require('./lead.js');
+const { NOT_STARTED } = require('./run-now.js');
 const { onAbort } = require('./signals.js');
 const { shown } = require('./values.js');
 
@@ -95,6 +96,7 @@ class Handlers {
       const answer = await settle(() => handler(payload, context), leadership, frame);
       return [DONE, encodeValue('answer', answer)];
     } catch (error) {
+      if (Object(error)[NOT_STARTED]) return [DECLINED, NOTHING];
       if (signal.aborted && !isInterruption(error, leadership, signal))
         this.#member.warn(failure(`the call ${shown(name)} was aborted and then failed`, error));
       return [FAILED, encodeFailure(error, this.#handle.messageMax() - FRAME_HEADER)];

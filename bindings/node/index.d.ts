@@ -280,6 +280,11 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   jobs(): Promise<JobRecord[]>;
   /** Deletes a job's record, so that any tick can run again. Any member may call it. */
   resetJob(job: string): Promise<void>;
+  /**
+   * Runs a scheduler's job on the leader, outside its schedule, and resolves once it has started. Rejects as `ask()` does,
+   * with `NO_HANDLER` if the leader lacks the job, or with `SKIPPED` if `overlap` forbids a run now.
+   */
+  runNow(job: string, options?: AskOptions): Promise<void>;
   /** No member starts a tick of the job until it is resumed, or until `until`. Rejects with `STATE` for an unknown job. */
   pauseJob(job: string, options?: { until?: Date | number | string | undefined }): Promise<void>;
   /** Ends a pause. Its ticks are not made up. */

@@ -6,6 +6,7 @@ const { setMaxListeners } = require('node:events');
 const { clearInterval, setInterval } = require('node:timers'); // taken now, before a test fakes them
 const { InterrexError, tell } = require('./error.js');
 const { SCHEDULER } = require('./once.js');
+const { OFFER_JOBS } = require('./run-now.js');
 const { shown } = require('./values.js');
 
 /** @import { Election, JobRecord } from './index.js' */
@@ -106,6 +107,13 @@ class Task {
     }
   }
 
+  /** node-cron logs the task's errors. @param {Election} election @param {string} name @param {AbortSignal} signal @param {() => void} onStart */
+  runManually(election, name, signal, onStart) {
+    const overlap = this.isExclusive ? 'prefer-skip' : 'allow';
+    const options = { signal, grace: Infinity, [SCHEDULER]: { mode: 'manual', overlap } };
+    return election.runOnce(name, Date.now(), () => (onStart(), this.#task.execute()), options);
+  }
+
   withdraw() {
     this.#withdrawn.abort(new InterrexError('the task was stopped', 'STOPPED'));
   }
@@ -156,6 +164,10 @@ class Tasks {
     election.on('role', () => this.#follow());
     election.on('leader', () => this.#noteLeader());
     this.#noteLeader();
+    Reflect.get(election, OFFER_JOBS)?.call(election, (/** @type {string} */ name) => {
+      const task = this.find(name);
+      return task?.runManually.bind(task, election, name);
+    });
     void loadBuilds().then(() => this.#follow());
   }
 

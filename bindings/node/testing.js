@@ -7,6 +7,7 @@ const { Election } = require('./election.js');
 const { InterrexError } = require('./error.js');
 const { PATIENT, Handle, LosingHandle, checkLoss } = require('./testing/losing.js');
 const { TestPartitions } = require('./testing/partitions.js');
+const { AS_RIVAL } = require('./run-now.js');
 
 class TestHandle extends LosingHandle {
   rival; // leads before this member takes part
@@ -91,7 +92,10 @@ class TestElection extends Election {
 
   /** The rival stands for another instance of the same program, so it answers while it leads. */
   handle(name, handler) {
-    const removers = [super.handle(name, handler), this.#rival.handle(name, handler)];
+    const removers = [
+      super.handle(name, handler),
+      this.#rival.handle(name, handler?.[AS_RIVAL] ?? handler),
+    ];
     return () => removers.forEach((remove) => remove());
   }
 

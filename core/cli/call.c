@@ -1,4 +1,4 @@
-/* `interrex ask`: makes one call, and tells by its exit status whether the handler may have run. */
+/* `interrex ask` and `jobs --run`: makes one call, and tells by its exit status whether the handler may have run. */
 #include "base/json.h"
 #include "cli/cli.h"
 #include "os/clock.h"
@@ -15,6 +15,7 @@ static int status_of(int code)
 {
     switch (code) {
     case IRX_EHANDLER:
+    case IRX_ESKIPPED:
     case IRX_ETOOLARGE: return CLI_NOT_SO;
     case IRX_EUNKNOWN:
     case IRX_ETIMEOUT:
@@ -74,7 +75,8 @@ static irx_event *await_answer(irx_election *election, uint64_t ticket)
     }
 }
 
-static int ask(irx_election *election, const irx_call *call)
+/* With a `job`, only the timeout of `call` counts. */
+static int ask(irx_election *election, const irx_call *call, const char *job)
 {
     uint64_t ticket;
     irx_error error;
@@ -82,7 +84,9 @@ static int ask(irx_election *election, const irx_call *call)
         cli_say("cannot catch signals: %s", strerror(errno));
         return CLI_INTERNAL;
     }
-    if (irx_election_ask(election, call, &ticket, &error) != 0) {
+    const int failed = job ? irx_election_run_now(election, job, call->timeout_ms, &ticket, &error)
+                           : irx_election_ask(election, call, &ticket, &error);
+    if (failed) {
         cli_say_error(&error);
         return error.code == IRX_ECONFIG || error.code == IRX_ETOOLARGE ? CLI_USAGE
                                                                         : CLI_UNAVAILABLE;
@@ -111,11 +115,23 @@ int cli_ask(cli_arguments *arguments)
     int status;
     irx_election *election = cli_look(arguments, &status);
     if (election) {
-        status =
-            ask(election, &(irx_call){.name = arguments->rest[0],
-                                      .data = payload,
-                                      .length = strlen(payload),
-                                      .timeout_ms = wait_ms < INT32_MAX ? wait_ms : INT32_MAX});
+        status = ask(election,
+                     &(irx_call){.name = arguments->rest[0],
+                                 .data = payload,
+                                 .length = strlen(payload),
+                                 .timeout_ms = wait_ms < INT32_MAX ? wait_ms : INT32_MAX},
+                     NULL);
+        irx_election_close(election);
+    }
+    return status;
+}
+
+int cli_run_now(cli_arguments *arguments)
+{
+    int status;
+    irx_election *election = cli_look(arguments, &status);
+    if (election) {
+        status = ask(election, &(irx_call){0}, arguments->given[CLI_RUN_NOW]);
         irx_election_close(election);
     }
     return status;

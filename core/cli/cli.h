@@ -32,6 +32,7 @@ typedef enum cli_key {
     CLI_OVERLAP,
     CLI_JOB,
     CLI_RESET,
+    CLI_RUN_NOW,
     CLI_PAUSE,
     CLI_UNTIL,
     CLI_RESUME,
@@ -176,6 +177,8 @@ int cli_resign(cli_arguments *arguments);
 int cli_transfer(cli_arguments *arguments);
 int cli_send(cli_arguments *arguments);
 int cli_ask(cli_arguments *arguments);
+/* `jobs --run`. */
+int cli_run_now(cli_arguments *arguments);
 int cli_value(cli_arguments *arguments);
 int cli_purge(cli_arguments *arguments);
 int cli_doctor(cli_arguments *arguments);

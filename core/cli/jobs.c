@@ -141,8 +141,10 @@ static bool read_change(const cli_arguments *arguments, change *wanted)
     static const struct {
         cli_key key;
         irx_once_mode mode;
-    } changes[] = {
-        {CLI_RESET, IRX_ONCE_RESET}, {CLI_PAUSE, IRX_ONCE_PAUSE}, {CLI_RESUME, IRX_ONCE_RESUME}};
+    } changes[] = {{CLI_RESET, IRX_ONCE_RESET},
+                   {CLI_RUN_NOW, IRX_ONCE_MANUAL},
+                   {CLI_PAUSE, IRX_ONCE_PAUSE},
+                   {CLI_RESUME, IRX_ONCE_RESUME}};
     const char *until = arguments->given[CLI_UNTIL], *first = NULL;
     for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
         const char *job = arguments->given[changes[i].key],
@@ -175,6 +177,9 @@ int cli_jobs(cli_arguments *arguments)
     change wanted = {0};
     if (!read_change(arguments, &wanted)) {
         return CLI_USAGE;
+    }
+    if (wanted.mode == IRX_ONCE_MANUAL) {
+        return cli_run_now(arguments);
     }
     int exit_status;
     irx_election *election = cli_look(arguments, &exit_status);

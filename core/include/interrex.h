@@ -549,6 +549,17 @@ IRX_API int irx_election_once_end(irx_election *election, uint64_t ticket, irx_j
  * leadership. It counts as done after a loss too, if this member leads again and no other has meanwhile. */
 IRX_API int irx_election_once_complete(irx_election *election, uint64_t ticket);
 
+/* The call that irx_election_run_now makes, with the job's name as a JSON string. A scheduler handles it
+ * with IRX_ONCE_MANUAL, and answers once that has settled: with no data if the run starts, with
+ * IRX_CALL_DECLINED after IRX_ENOTLEADER, and otherwise with a failure whose details have the error's
+ * "code" by name. */
+#define IRX_RUN_NOW "interrex:run"
+
+/* Asks the leader to run a job now, as irx_election_ask does. Its IRX_ANSWERED event has no error if the
+ * run has started, IRX_ENOHANDLER if the leader lacks the job, and IRX_ESKIPPED if it is still running. */
+IRX_API int irx_election_run_now(irx_election *election, const char *job, int64_t timeout_ms,
+                                 uint64_t *ticket, irx_error *error);
+
 /* The jobs as last received, as a JSON array; docs/jobs.md has the fields. It is empty until this member
  * has made a request. The caller frees it with irx_text_free. */
 IRX_API int irx_election_jobs(irx_election *election, char **json);

@@ -5,6 +5,7 @@
 #include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
+#include "runtime/run_now.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -84,6 +85,7 @@ static void settle(void *owner, const irx__outgoing *call, const irx_error *erro
     }
     slot->event.ticket = call->ticket;
     slot->event.error = *error;
+    irx__run_now_explain(&call->request, reply, &slot->event.error);
     slot->event.from = reply ? call->target.address.session : (irx_id){0, 0};
     if (has_data && slot->event.length == 0) {
         irx__error_set(&slot->event.error, IRX_ENOMEM,

@@ -72,6 +72,7 @@ export class LedgerJob {
   private joined: Promise<void> | undefined;
   /** While the application has the timers stopped: fires when they would. */
   private omitting: NodeJS.Timeout | undefined;
+  private hasWarnedOfCall = false;
   private readonly ended = new AbortController();
 
   /** @param call - calls the job's function, whoever leads */
@@ -113,6 +114,36 @@ export class LedgerJob {
   /** A run that the application asks for. Null if it did not run. */
   runNow(call = this.call): Promise<{ value: unknown } | null> {
     return this.runs.unrecorded(call, Date.now());
+  }
+
+  /** The method was called. Programs may call it on every instance, so a standby neither forwards nor rejects the call. */
+  runCalled(call: JobFunction): Promise<{ value: unknown } | null> {
+    if (!this.ledger.election.isLeader() && !this.hasWarnedOfCall) {
+      this.hasWarnedOfCall = true;
+      new Logger(LOG_CONTEXT).warn(
+        `job ${shown(this.name)}: a call was skipped, because this instance is not the leader. ` +
+          `To run it from any instance, call LeaderElectionService.runNow(${shown(this.name)})`,
+      );
+    }
+    return this.runNow(call);
+  }
+
+  /** The leader's part of `Election.runNow()`. It rejects only if the run does not start. */
+  async runManually(signal: AbortSignal, onStart: () => void): Promise<void> {
+    const { overlap, retry } = this.options;
+    const policy = overlap === 'allow' && retry ? 'prefer-wait' : overlap;
+    const options = { signal, grace: Infinity, [SCHEDULER]: { mode: 'manual', overlap: policy } };
+    let hasStarted = false;
+    const call = (run: JobRun) => {
+      hasStarted = true;
+      onStart();
+      return this.runs.inTurn(() => this.call(run));
+    };
+    const result = this.ledger.election.runOnce(this.name, Date.now(), call, options);
+    await result.catch((error: unknown) => {
+      if (!hasStarted) throw error;
+      return this.logged(result);
+    });
   }
 
   /** A timer has fired, or the application has called `fireOnTick()`. */

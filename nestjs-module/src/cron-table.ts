@@ -3,6 +3,7 @@ import type { Election, JobRecord } from 'interrex';
 import type { Ledger, LedgerJob } from './cron-job.js';
 import { shared } from './shared.js';
 
+const OFFER_JOBS = Symbol.for('interrex.offerJobs');
 const tables = shared('job-tables', () => new WeakMap<Election, JobTable>());
 
 export interface Entry {
@@ -19,6 +20,14 @@ export class JobTable implements Ledger {
     const announce = () => {
       for (const { job } of this.entries.values()) void job.logged(job.announce());
     };
+    const find = (name: string) => {
+      const job = this.entries.get(name)?.job;
+      return job?.runManually.bind(job);
+    };
+    (Reflect.get(election, OFFER_JOBS) as (this: Election, offer: typeof find) => void).call(
+      election,
+      find,
+    );
     election.on('elected', announce);
     election.on('leader', (leader) => {
       if (leader !== null && leader.id !== election.id) announce();

@@ -39,7 +39,7 @@ export function LeaderCron(
     const method = descriptor?.value as unknown as Method;
     const argumentsOf = (run: JobRun) => (takesRun(target, key, method) ? [run] : []);
     leaderOnly('@LeaderCron', election === undefined ? {} : { election }, (instance, args, call) =>
-      jobOf(instance).runNow((run) => call(args.length > 0 ? args : argumentsOf(run))),
+      jobOf(instance).runCalled((run) => call(args.length > 0 ? args : argumentsOf(run))),
     )(target, key, descriptor);
     if (ledger.catchUp === true && (typeof cronTime !== 'string' || !cron.name)) {
       throw badArgument(

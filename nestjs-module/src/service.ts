@@ -167,6 +167,11 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     return this.election.resetJob(job);
   }
 
+  /** Runs a job on the leader, outside its schedule, and resolves once it has started. */
+  runNow(job: string, options?: AskOptions): Promise<void> {
+    return this.election.runNow(job, options);
+  }
+
   /** No instance starts a tick of the job until it is resumed, or until `until`. */
   pauseJob(job: string, options?: { until?: Date | number | string | undefined }): Promise<void> {
     return this.election.pauseJob(job, options);

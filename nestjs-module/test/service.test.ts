@@ -77,6 +77,7 @@ describe('LeaderElectionService', () => {
       withLock: [(it) => it.withLock('key', () => 'ran'), { value: 'ran' }],
       jobs: [(it) => it.jobs(), []],
       resetJob: [(it) => it.resetJob('job'), undefined],
+      runNow: [(it) => it.runNow('job').catch(({ code }) => code), 'NO_HANDLER'],
       pauseJob: [(it) => it.pauseJob('job').catch(({ code }) => code), 'STATE'],
       resumeJob: [(it) => it.resumeJob('job').catch(({ code }) => code), 'STATE'],
       ask: [(it) => it.ask('none').catch(({ code }) => code), 'NO_HANDLER'],

@@ -88,6 +88,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'resign',
     'resumeJob',
     'role',
+    'runNow',
     'runOnce',
     'send',
     'setEligible',

@@ -3,6 +3,7 @@
 
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
 const { InterrexError } = require('../error.js');
+const { RUN_NOW } = require('../run-now.js');
 
 /** @import { Token } from '../index.js' */
 /**
@@ -105,7 +106,10 @@ class Calls {
     if (!call) return;
     clearTimeout(call.timer);
     this.#asked.delete(ticket);
-    const error = code && new InterrexError(`the call "${call.name}" ${why}`, code);
+    const refusal = call.name === RUN_NOW && code === 'HANDLER_FAILED' && JSON.parse(String(data));
+    const error = refusal?.details?.code
+      ? new InterrexError(refusal.message, refusal.details.code)
+      : code && new InterrexError(`the call "${call.name}" ${why}`, code);
     this.#member.tell({ kind: 'answered', ticket, data, error });
   }
 }

@@ -78,6 +78,16 @@ async function main() {
   await step('resume', () => election.resumeJob('job'));
   await step('the paused tick', () => election.runOnce('job', 3, () => 'ran'));
   await step('the next tick', () => election.runOnce('job', 4, () => 'ran'));
+  const manual = { [Symbol.for('interrex.scheduler')]: { mode: 'manual', overlap: 'prefer-skip' } };
+  let finish;
+  const finished = new Promise((resolve) => (finish = resolve));
+  const start = (_, onStart) => election.runOnce('job', 0, () => (onStart(), finished), manual);
+  election[Symbol.for('interrex.offerJobs')]((job) => (job === 'job' ? start : undefined));
+  for (const job of ['job', 'job', 'other']) await step('run now', () => election.runNow(job));
+  await step('manual', async () =>
+    (await election.jobs()).map((it) => [it.tick, it.manual.outcome]),
+  );
+  finish();
   await step('resign', drain);
   await until('leader', () => election.leader?.label === 'another');
   await step('elect', elect);

@@ -1,13 +1,17 @@
 'use strict';
-// pauseJob() and resumeJob(): any member writes the pause, and every leader obeys it.
+// pauseJob(), resumeJob() and runNow(): any member steers a job, and every leader obeys.
 
 const assert = require('node:assert/strict');
+const { execFile } = require('node:child_process');
 const { it } = require('node:test');
+const { promisify } = require('node:util');
 const cron = require('node-cron');
 const { runCoordinator } = require('interrex/node-cron');
 const { freshName, leading, started, until } = require('./support/elections.js');
 const { sideBySide } = require('./support/media.js');
+const { startRedis } = require('./support/redis.js');
 
+const COMMAND = `${__dirname}/../../build/interrex`;
 const never = () => assert.fail('it must not run');
 const recordOf = async (election) => (await election.jobs())[0];
 
@@ -70,4 +74,36 @@ it('a task of node-cron skips the ticks of a pause', async (t) => {
   await election.resumeJob('job');
   await until(() => ran.at(-1) > skipped[0], 'it runs again');
   assert.ok(skipped.every((tick) => !ran.includes(tick)));
+});
+
+it('a task of node-cron runs now, for a standby and for the command', async (t) => {
+  const redis = await startRedis();
+  t.after(() => redis.stop());
+  const place = { name: freshName(), url: redis.url, timeout: 10_000 };
+  const leader = await leading(t, { ...place, label: 'one' });
+  const standby = await started(t, place);
+  const command = (...words) =>
+    promisify(execFile)(COMMAND, ['jobs', '--name', place.name, '--url', place.url, ...words]);
+  await assert.rejects(standby.runNow('job'), { code: 'NO_HANDLER', message: /no scheduler/ });
+  const ends = [];
+  const work = () => new Promise((resolve, reject) => ends.push({ resolve, reject }));
+  const options = { name: 'job', distributed: true, noOverlap: true };
+  const task = cron.schedule('0 0 1 1 *', work, {
+    ...options,
+    runCoordinator: runCoordinator(leader),
+  });
+  t.after(() => task.destroy());
+  const before = await until(() => recordOf(standby), 'it is listed').then(() => recordOf(standby));
+  await standby.runNow('job');
+  await assert.rejects(standby.runNow('job'), { code: 'SKIPPED', message: /still running/ });
+  await assert.rejects(command('--run', 'job'), { code: 1, stderr: /still running/ });
+  await assert.rejects(command('--run', 'a "b"'), { code: 69, stderr: /does not schedule it/ });
+  ends[0].resolve();
+  await until(async () => (await recordOf(standby)).manual.outcome === 'done', 'it has ended');
+  await command('--run', 'job');
+  await until(() => ends.length === 2, 'it runs again');
+  const { manual, ...rest } = await recordOf(leader);
+  assert.deepEqual({ ...rest, manual: null }, before);
+  assert.deepEqual([manual.outcome, manual.runner], ['running', 'one']);
+  ends[1].resolve();
 });

@@ -173,6 +173,12 @@ def distant_store(trial) -> None:
     trial.relay.delay_s = 0
 
 
+def distant_deploy(trial) -> None:
+    trial.relay.delay_s = 0.025
+    rolling_deploy(trial)
+    trial.relay.delay_s = 0
+
+
 FAULTS = [sigkill, sigterm, sigstop, rolling_deploy, dropped_connections, refused_writes]
 FAULTS += [store_restart, script_flush, skewed_clocks, throwing_job]
 # These leave a standby that has asked for every tick, so they may cost none that no runner had.

@@ -11,7 +11,7 @@ import threading
 import time
 
 import counts
-from faults import LOSSLESS, distant_store
+from faults import LOSSLESS, distant_deploy, distant_store
 from fleet import MACHINES, Fleet
 from journal import Journal
 from private_servers import RedisServer
@@ -48,7 +48,7 @@ class Trial:
             stack.callback(broker.end)
             jobs = [f"job{number:02}" for number in range(self.recipe.jobs)]
             url = self.store.server.url
-            if distant_store in self.faults:
+            if {distant_store, distant_deploy} & set(self.faults):
                 self.relay = Relay(self.store.server.port)
                 stack.callback(self.relay.end)
                 url = url.replace(f":{self.store.server.port}", f":{self.relay.port}")

@@ -275,6 +275,18 @@ def test_a_standby_takes_over_for_its_job_through_a_pooler(pooler: str) -> None:
             assert ran.value
 
 
+@pytest.mark.parametrize(("mode", "lifetime"), [("transaction", 3600)])
+def test_a_call_from_or_to_a_transaction_pooler_is_refused(
+    server: PostgresServer, pooler: str
+) -> None:
+    with Election("x", url=pooler, heartbeat=0.1, timeout=5) as leader:
+        eventually(leader.is_leader)
+        for url, text in [(pooler, "needs messages"), (server.url, "receives no messages")]:
+            asked = command("ask", "--name", "x", "--url", url, "--wait", "1h", "hello")
+            assert (asked.returncode, text in asked.stderr) == (69, True), asked.stderr
+            assert "transaction pooler" in asked.stderr
+
+
 def test_doctor_names_the_ca_when_a_certificate_is_refused(
     server: PostgresServer, tmp_path: pathlib.Path
 ) -> None:

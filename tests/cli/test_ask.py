@@ -69,12 +69,15 @@ def test_a_signal_aborts_the_handler(served):
     assert leader.stdout.readline() == "aborted\n"
 
 
-def test_a_python_leader_has_no_handler_and_sees_no_message(redis):
+def test_a_python_leader_answers_once_it_has_a_handler_and_sees_no_message(redis):
     place = Place(redis.url)
     with Election("x", url=redis.url, timeout=5) as leader:
         eventually(leader.is_leader)
         events = leader.events(LIMIT)
         asked = place.ask("ask", "echo", "1")
         assert (asked.returncode, "has no handler" in asked.stderr) == (69, True)
+        leader.handle("echo", lambda payload, _: [payload])
+        asked = place.ask("ask", "echo", "1")
+        assert (asked.returncode, json.loads(asked.stdout)) == (0, [1])
         assert place.ask("send", "first").returncode == 0
         assert next(event.data for event in events if event.kind == "message") == "first"

@@ -30,12 +30,21 @@ def interrupt(run):
     return run.attempt
 
 
+def ask_and_lose():
+    try:
+        return election.ask("depose")
+    except InterrexError as error:
+        until(lambda: election.leader and election.leader.label == "another")
+        return error.code
+
+
 def drain():
     resigning = threading.Thread(target=election.resign)
     with election.lead() as leadership:
         resigning.start()
         leadership.draining.wait()
         step("publish while draining", lambda: election.publish("last").index)
+        step("ask while draining", lambda: election.ask("who", 2))
         step("work while draining", election.leader_only("skipped")(lambda: "new"))
     resigning.join()
     until(lambda: election.leader and election.leader.label == "another")
@@ -44,7 +53,15 @@ def drain():
 step("send while stopped", lambda: election.send("all", 1))
 for meta in ("x" * 4094, "x" * 4095, {"zone": 2}):
     step("set_meta", lambda meta=meta: election.set_meta(meta))
+election.handle("who", lambda payload, call: [payload, call.leadership.term == election.term])
+election.handle("fail", lambda payload, call: {}[payload])
+election.handle("size", lambda size, call: "x" * size)
+election.handle("depose", lambda _, call: election.depose() or call.aborted.wait())
+step("ask while stopped", lambda: election.ask("who"))
 step("start", election.start)
+step("ask the rival", lambda: election.ask("who", 1))
+for call in (("fail", "key"), ("unknown",), ("size", 65503), ("who", "x" * 65500)):
+    step("a call that fails", lambda call=call: election.ask(*call))
 step("catch up", election.wait_caught_up)
 step("send", lambda: election.send("leader", 1))
 step("send to nobody", lambda: election.send("a" * 32, 1))
@@ -67,7 +84,10 @@ step("a paused tick", lambda: election.run_once("job", 3, lambda run: "ran"))
 step("paused", lambda: [(it.paused, it.paused_until, it.skipped_tick) for it in election.jobs()])
 step("resume", lambda: election.resume_job("job"))
 step("ticks after it", lambda: [election.run_once("job", n, lambda run: "ran") for n in (3, 4)])
+step("ask itself", lambda: election.ask("who"))
 step("resign", drain)
+step("elect", election.elect)
+step("lose in mid-call", lambda: (ask_and_lose(), election.leader.label))
 step("elect", election.elect)
 step("transfer to itself", lambda: election.transfer(election.id))
 step("stop", election.stop)

@@ -16,16 +16,20 @@ from typing import TYPE_CHECKING
 
 from interrex import _load  # before the others, which need the compiled part
 from interrex._credentials import Credentials
+from interrex._dispatch import Aborted, Call
 from interrex._election import Draining, Election, Leadership
 from interrex._errors import (
     ConfigError,
     ElectionTimeout,
     ForkedError,
+    HandlerError,
     InterrexError,
     LeadershipLost,
     LockTaken,
     MediumError,
+    NoHandlerError,
     NotLeaderError,
+    OutcomeUnknownError,
 )
 from interrex._group_threads import Partitions
 from interrex._interrex import VERSION as __version__
@@ -42,6 +46,8 @@ if TYPE_CHECKING:
     versions: dict[str, str | None]
 
 __all__ = [
+    "Aborted",
+    "Call",
     "ConfigError",
     "Credentials",
     "CurrentWork",
@@ -50,6 +56,7 @@ __all__ = [
     "ElectionTimeout",
     "Event",
     "ForkedError",
+    "HandlerError",
     "InterrexError",
     "JobRecord",
     "JobRun",
@@ -62,7 +69,9 @@ __all__ = [
     "ManualRun",
     "Member",
     "Metrics",
+    "NoHandlerError",
     "NotLeaderError",
+    "OutcomeUnknownError",
     "Partition",
     "Partitions",
     "Ran",

@@ -127,6 +127,9 @@ class Conversation:
         assert kind != "login"
         assert kind != "packet"
         assert kind != "persist"
+        assert kind != "call"
+        assert kind != "aborted"
+        assert kind != "answered"
         return Event(
             kind=kind,
             token=Token(*token) if token else None,

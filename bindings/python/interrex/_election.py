@@ -13,6 +13,7 @@ from typing import Any, Self, TypeVar
 from interrex import _options
 from interrex._author import Author
 from interrex._base import BaseElection
+from interrex._calls import ThreadCalls
 from interrex._caught_up import ThreadCaughtUp
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._lead import Draining, Lead, Leadership, begin, publish
@@ -52,7 +53,9 @@ class Events(Iterator[Event]):
         return event
 
 
-class Election(ThreadJobs, ThreadLocks, ThreadCaughtUp, ThreadPreference, BaseElection):
+class Election(
+    ThreadCalls, ThreadJobs, ThreadLocks, ThreadCaughtUp, ThreadPreference, BaseElection
+):
     """One member of an election, in which the members with the same name elect a leader.
 
     Parameters
@@ -167,7 +170,7 @@ class Election(ThreadJobs, ThreadLocks, ThreadCaughtUp, ThreadPreference, BaseEl
                 raise life.why_stopped()
         self._wait.until(lambda: life.phase != "stopping")
         with self._wait.lock:
-            life.start()
+            self._wait.start_now()
             if self._login is not None:
                 self._login.serve(self._wait)
             if life.transport is not None:
@@ -295,6 +298,7 @@ class Election(ThreadJobs, ThreadLocks, ThreadCaughtUp, ThreadPreference, BaseEl
             rule = "it cannot be combined with credentials, whose refresh thread hides stalls: "
             rule += "use interrex.aio, or remove stall_limit"
             raise _options.refusal("stall_limit", stall_limit, rule)
+        self._stalls_without_calls = stall_limit > 0.0 and not self._pulses_itself
         self._wait = Threads(self._life)
 
     def _on_ready(self) -> None:

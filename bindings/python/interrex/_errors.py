@@ -61,6 +61,35 @@ class LockTaken(ElectionTimeout):
     """Another holder had the lock for as long as the caller would wait."""
 
 
+class NoHandlerError(InterrexError):
+    """The leader has no handler for the call, so nothing has run."""
+
+
+class HandlerError(InterrexError):
+    """The handler of a call has run, and failed.
+
+    Attributes
+    ----------
+    name : str
+        The class of its exception, such as ``"KeyError"``.
+    message : str
+        That exception's text.
+    stack : str or None
+        Its traceback, if that fitted into the answer.
+    details : dict
+        Its public attributes that are strings, numbers or booleans, such as ``code``.
+    """
+
+    name: str
+    message: str
+    stack: str | None
+    details: dict[str, Any]
+
+
+class OutcomeUnknownError(InterrexError):
+    """The leader was lost during a call, which may have run. Repeat only what is safe to repeat."""
+
+
 class LeadershipLost(InterrexError):
     """The leadership ended while its work was still running.
 
@@ -102,6 +131,9 @@ _CLASSES: dict[str, type[InterrexError]] = {
     "FOREIGN": MediumError,
     "PROTOCOL": MediumError,
     "SYSTEM": MediumError,
+    "NO_HANDLER": NoHandlerError,
+    "HANDLER_FAILED": HandlerError,
+    "OUTCOME_UNKNOWN": OutcomeUnknownError,
 }
 
 

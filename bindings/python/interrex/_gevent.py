@@ -39,6 +39,12 @@ def wait_readable(descriptor: int, timeout: float) -> None:
             watcher.close()
 
 
+def raise_in_main(error: BaseException) -> None:
+    """Pass on what a signal handler raised in a greenlet of ours, as gevent's own greenlets do."""
+    if gevent := _gevent():
+        gevent.get_hub().handle_system_error(type(error), error)
+
+
 def has_greenlets() -> bool:
     """Whether threads are greenlets, and whoever blocks one of them blocks them all."""
     return _gevent() is not None

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Literal
 from interrex import _interrex
 from interrex._conversation import LOGGER, Conversation, Foreign
 from interrex._errors import ElectionTimeout, ForkedError, InterrexError, LeadershipLost
+from interrex._handlers import Handlers
 from interrex._interrex import Handle
 from interrex._persister import Persister
 from interrex._queue import EventQueues
@@ -43,6 +44,7 @@ class Life:
         self.handle = handle
         self.conversation = conversation
         self.queues = EventQueues()
+        self.handlers = Handlers(handle)
         self.phase: Literal["stopped", "starting", "started", "stopping"] = "stopped"
         self.defeats: OrderedDict[Token, tuple[Reason, Leader | None]] = OrderedDict()
         self.wants_login = False  # the core asks who connects
@@ -93,6 +95,12 @@ class Life:
         if raw[0] == "settled":
             self.conversation.requests.settle(raw)
             return None
+        if raw[0] == "answered":
+            self.conversation.requests.settle_call(raw)
+            return None
+        if raw[0] in ("call", "aborted"):
+            self.handlers.apply(raw)
+            return None
         if raw[0] == "login":
             self.wants_login = True
             return None
@@ -119,6 +127,7 @@ class Life:
             self.defeats[event.token] = (event.reason, event.leader)
             if len(self.defeats) > _DEFEATS_KEPT:
                 self.defeats.popitem(last=False)
+            self.handlers.leadership_over(self, event.token)
         self.queues.put(event, len(raw[-1][-1]) if event.kind in ("message", "value") else 0)
         if self.follow is not None:
             self.follow(event)

@@ -21,6 +21,12 @@ class Settled(NamedTuple):
     token: Token | None  # under which a tick is to be run here,
     attempt: int  # and for which time
     reason: Reason | None  # why a lock was lost
+    data: bytes = b""  # a call's answer, or its handler's failure
+
+
+def call_ticket(ticket: int) -> int:
+    """Return the ticket of a call as it is known here; the core numbers calls separately."""
+    return -ticket
 
 
 class Request(NamedTuple):
@@ -67,6 +73,15 @@ class Requests:
         ticket = request.ask()
         # Overlapping waits to catch up share a ticket.
         return self._by_ticket.setdefault(ticket, Pending(request.what, request.wake))
+
+    def settle_call(self, raw: RawEvent) -> None:
+        """Tell who made a call, as `settle` does."""
+        *_, error, (ticket, data) = raw
+        pending = self._by_ticket.get(call_ticket(ticket))
+        if pending is not None:
+            told = error_for(*error) if error else None
+            pending.settled = Settled(told, Version(0, 0), None, 0, None, data)
+            self._by_ticket.pop(call_ticket(ticket), None)
 
     def settle(self, raw: RawEvent) -> None:
         """Tell who asked; an interrupted `begin` may have left a ticket of nobody's."""

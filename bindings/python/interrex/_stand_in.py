@@ -18,7 +18,7 @@ from typing import Any, Never, get_args
 from interrex import _load
 from interrex._errors import error_for
 from interrex._once import Mode, Outcome, Overlap
-from interrex._stand_in_group import Grouped
+from interrex._stand_in_calls import Calling
 from interrex._stand_in_ticks import Tick, Ticks
 from interrex._types import Metrics, RawError, RawLeader, RawToken, RawVersion, Reason, Status
 
@@ -45,7 +45,7 @@ def _check_size(what: str, data: bytes) -> None:
         raise error_for("TOO_LARGE", story)
 
 
-class StandIn(Grouped):
+class StandIn(Calling):
     def __init__(self, url: str | None, options: dict[str, str]) -> None:
         self._place = _places.setdefault(f"{options['namespace']} {options['name']}", _Place())
         super().__init__(self._place.lock)
@@ -93,6 +93,7 @@ class StandIn(Grouped):
                 self._drain("stopped")
             elif self._role != "draining":
                 self._leave()
+                self._send_calls()
 
     def _leave(self) -> None:
         self._place.members.remove(self)
@@ -158,6 +159,8 @@ class StandIn(Grouped):
             member._see_leader()
         self._become("leader")
         self._ticks.advance(self._token)
+        for member in place.members:
+            member._send_calls()
 
     def _drain(self, reason: Reason) -> None:
         token = self._token
@@ -167,7 +170,7 @@ class StandIn(Grouped):
         self._end_if_drained()
 
     def _end_if_drained(self) -> None:
-        if not self._work and not self._ticks.running:
+        if not self._work and not self._ticks.running and not self._answering:
             self._end(self._token)
 
     def _end(self, token: RawToken | None) -> None:
@@ -186,6 +189,7 @@ class StandIn(Grouped):
             self._leave()
         if members := [member for member in self._place.members if member._is_eligible]:
             next((member for member in members if member is not self), self)._win()
+        self._send_calls()
 
     def _need_to_lead(self) -> None:
         if self._role != "leader":
@@ -235,6 +239,9 @@ class StandIn(Grouped):
     def jobs(self) -> str:
         with self._lock:
             return json.dumps(self._ticks.listed())
+
+    def _peers(self) -> list[Calling]:
+        return list(self._place.members)
 
     def _find(self, session: str) -> StandIn | None:
         with self._lock:

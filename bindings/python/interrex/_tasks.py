@@ -23,7 +23,7 @@ from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 import interrex
-from interrex import _process
+from interrex import _dispatch_aio, _process
 from interrex._background import log_unless_closed
 from interrex._conversation import LOGGER
 from interrex._credentials import Login
@@ -253,8 +253,9 @@ class Tasks:
         """Wait no more for leader work that a closed loop left in its midst."""
         for body in list(self.bodies):
             body.end_if_abandoned()
+        self.life.handlers.abandon()
 
-    def take_ready(self) -> None:
+    def take_ready(self, is_retry: bool = False) -> None:
         try:
             while self._taken or self.life.handle.take(0, self._taken):
                 with self._asking:
@@ -264,9 +265,15 @@ class Tasks:
                 if isinstance(event, Event) and event.kind == "defeated" and event.token:
                     for body in list(self.bodies):
                         body.leadership_over(event.token)
+            self.life.handlers.dispatch(lambda call: _dispatch_aio.start(self, call))
         except InterrexError as error:
             log_unless_closed(f"{self.life.name}: reading events", error)
             self._detach()
+        except BaseException:
+            # A signal handler has raised. The descriptor does not tell of what was taken already.
+            if self._loop is not None and not is_retry:
+                self._loop.call_soon(self.take_ready, True)
+            raise
         if self.life.wants_login and self._login is not None and not self.life.is_served():
             self.life.wants_login = False
             self._answer = asyncio.ensure_future(self._login.answer())

@@ -1,7 +1,7 @@
 """How threads wait for an election: whoever waits, drains.
 
 An election has one queue of events in the core and any number of threads that wait for something.
-There is no thread of ours behind them. The first to come (`_pumping`) waits inside the C module
+No thread of ours is needed behind them. The first to come (`_pumping`) waits inside the C module
 with the global lock released; the others sleep. The event that it brings is applied, shared out and
 logged, and everyone looks anew at what they wait for, which is read from the core, or from their
 own request, not from the event. When the one that drains goes, another takes its place. If nobody
@@ -31,7 +31,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeVar
 
 import interrex
-from interrex import _gevent, _process
+from interrex import _dispatch, _gevent, _process
 from interrex._background import log_unless_closed, until_closed
 from interrex._conversation import Foreign
 from interrex._errors import InterrexError
@@ -95,6 +95,8 @@ class Threads:
 
     def start_now(self) -> None:
         with self.lock:
+            if self.life.handlers.by_name:
+                _dispatch.serve(self)
             self.life.start()
 
     def log_start_in_background(self) -> None:

@@ -61,9 +61,10 @@ RawVersion: TypeAlias = tuple[int, int]
 # the arguments of interrex._errors.error_for
 RawError: TypeAlias = tuple[str, str, str | None, str, str | None]
 # kind, token, reason, role, previous role, leader, error, and last of a message (from, from leader,
-# data), of a value (version, data), of what settled (ticket, version), of the connection a bool
+# data), of a value (version, data), of what settled (ticket, version), of the connection a bool,
+# of a call (ticket, name, key, from, data), of its abort or its answer (ticket, data)
 RawEvent: TypeAlias = tuple[
-    EventKind | Literal["login", "settled", "packet", "persist"],
+    EventKind | Literal["login", "settled", "packet", "persist", "call", "aborted", "answered"],
     RawToken | None,
     Reason | None,
     Role | None,

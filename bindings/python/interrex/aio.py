@@ -13,7 +13,9 @@ from typing import Any, ClassVar, Self, TypeVar
 
 from interrex._author import Author
 from interrex._base import BaseElection
+from interrex._calls import TaskCalls
 from interrex._caught_up import TaskCaughtUp
+from interrex._dispatch_aio import Aborted, Call
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._group_tasks import TaskPartitions
 from interrex._lead_aio import Body, Draining, Lead, Leadership, begin, publish
@@ -27,7 +29,7 @@ from interrex._tasks import Tasks
 from interrex._types import Audience, Event, Json, Token, Version
 from interrex._work import Work
 
-__all__ = ["Draining", "Election", "Leadership", "Partitions"]
+__all__ = ["Aborted", "Call", "Draining", "Election", "Leadership", "Partitions"]
 
 R = TypeVar("R")
 
@@ -52,7 +54,7 @@ class Events(AsyncIterator[Event]):
         return event
 
 
-class Election(TaskJobs, TaskLocks, TaskCaughtUp, TaskPreference, BaseElection):
+class Election(TaskCalls, TaskJobs, TaskLocks, TaskCaughtUp, TaskPreference, BaseElection):
     """One member of an election, for asyncio; options as `interrex.Election`.
 
     Only ``stall_limit`` differs: 30 s by default. If its event loop is blocked for that long, or is

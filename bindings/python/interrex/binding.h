@@ -43,8 +43,8 @@ PyObject *irx__py_owner_type(PyObject *module);
 /* Whether the object is a `Handle`, a type that has no others derived from it. */
 bool irx__py_is_handle(PyObject *object);
 
-/* The handle's methods: those of calls.c, of exchange.c, of group.c, of lock.c, of once.c and of
- * wait.c. */
+/* The handle's methods: those of asking.c, of calls.c, of exchange.c, of group.c, of lock.c, of
+ * once.c and of wait.c. */
 extern PyMethodDef irx__py_methods[];
 PyObject *irx__py_refresh_members(PyObject *object, PyObject *unused);
 PyObject *irx__py_is_caught_up(PyObject *object, PyObject *unused);
@@ -65,6 +65,11 @@ PyObject *irx__py_job_conflict(PyObject *object, PyObject *unused);
 PyObject *irx__py_lock(PyObject *object, PyObject *args);
 PyObject *irx__py_lock_remaining(PyObject *object, PyObject *args);
 PyObject *irx__py_unlock(PyObject *object, PyObject *args);
+PyObject *irx__py_ask(PyObject *object, PyObject *args);
+PyObject *irx__py_cancel(PyObject *object, PyObject *args);
+PyObject *irx__py_set_handled(PyObject *object, PyObject *args);
+PyObject *irx__py_answer(PyObject *object, PyObject *args);
+PyObject *irx__py_call_max(PyObject *object, PyObject *unused);
 PyObject *irx__py_set_priority(PyObject *object, PyObject *args);
 PyObject *irx__py_set_eligible(PyObject *object, PyObject *flag);
 PyObject *irx__py_divide(PyObject *object, PyObject *args);

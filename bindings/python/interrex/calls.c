@@ -350,6 +350,11 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     _(lock, irx__py_lock, METH_VARARGS)                                                            \
     _(lock_remaining, irx__py_lock_remaining, METH_VARARGS)                                        \
     _(unlock, irx__py_unlock, METH_VARARGS)                                                        \
+    _(ask, irx__py_ask, METH_VARARGS)                                                              \
+    _(cancel, irx__py_cancel, METH_VARARGS)                                                        \
+    _(set_handled, irx__py_set_handled, METH_VARARGS)                                              \
+    _(answer, irx__py_answer, METH_VARARGS)                                                        \
+    _(call_max, irx__py_call_max, METH_NOARGS)                                                     \
     _(set_priority, irx__py_set_priority, METH_VARARGS)                                            \
     _(set_eligible, irx__py_set_eligible, METH_O)                                                  \
     _(divide, irx__py_divide, METH_VARARGS)                                                        \

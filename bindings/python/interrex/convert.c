@@ -188,7 +188,9 @@ PyObject *irx__py_sample(const irx_sample *sample)
 }
 
 /* What belongs to one kind alone: (from, from leader, data) of a message, (version, data) of a
- * value, (ticket, version, attempt) of what settled, (to, data) of a packet, a bool of the connection; or None. */
+ * value, (ticket, version, attempt) of what settled, (to, data) of a packet, a bool of the
+ * connection, (ticket, name, key, from, data) of a call, (ticket, data) of its abort or its answer; or
+ * None. */
 static PyObject *from_rest(const irx_event *event)
 {
     const void *data = event->length > 0 ? event->data : "";
@@ -201,6 +203,14 @@ static PyObject *from_rest(const irx_event *event)
     case IRX_SETTLED:
         return Py_BuildValue("(KNI)", (unsigned long long)event->ticket,
                              from_version(event->version), event->attempt);
+    case IRX_CALL:
+        return Py_BuildValue("(KNNNN)", (unsigned long long)event->ticket, from_text(event->to),
+                             from_text(irx_event_key(event)), from_id(event->from),
+                             from_bytes(data, event->length));
+    case IRX_ABORTED:
+    case IRX_ANSWERED:
+        return Py_BuildValue("(KN)", (unsigned long long)event->ticket,
+                             from_bytes(data, event->length));
     case IRX_PERSIST: return from_bytes(data, event->length);
     case IRX_PACKET: return Py_BuildValue("(sN)", event->to, from_bytes(data, event->length));
     case IRX_CONNECTED: return PyBool_FromLong(event->connected);
@@ -210,8 +220,10 @@ static PyObject *from_rest(const irx_event *event)
 
 PyObject *irx__py_event(const irx_event *event)
 {
-    bool told = event->kind == IRX_WARNING || event->kind == IRX_ERROR ||
-                (event->kind == IRX_SETTLED && event->error.code != 0);
+    bool ends =
+        event->kind == IRX_SETTLED || event->kind == IRX_ABORTED || event->kind == IRX_ANSWERED;
+    bool told =
+        event->kind == IRX_WARNING || event->kind == IRX_ERROR || (ends && event->error.code != 0);
     bool moved = event->kind == IRX_ROLE;
     PyObject *leader = from_leader(&event->leader);
     return Py_BuildValue("(sNzzzNNN)", irx_event_text(event->kind), irx__py_token(event->token),

@@ -16,14 +16,16 @@ from __future__ import annotations
 
 import uuid
 from collections.abc import Callable, Sequence
-from typing import Any, Literal, cast, get_args
+from typing import Any, ClassVar, Literal, cast, get_args
 
 from interrex import _load, aio
 from interrex._base import BaseElection
+from interrex._calls import Calls
 from interrex._conversation import Foreign
 from interrex._election import Election
 from interrex._errors import InterrexError, NotLeaderError
 from interrex._group_threads import PartitionElection, Partitions
+from interrex._handlers import Handler
 from interrex._interrex import Handle
 from interrex._life import Life
 from interrex._once import Outcome
@@ -108,11 +110,17 @@ class _Life(Life):
             self.losing = None
             return None
         cast(_Handle, self.handle).forget_work()
+        self.handlers.release_all()
         return token
 
     def apply(self, raw: RawEvent) -> Event | Foreign | None:
         if raw[0] == "settled" and raw[-1][2] > 0:
             cast(_Handle, self.handle).ticks.append(raw[-1][0])
+        if raw[0] == "call":
+            super().apply(raw)
+            if self.losing is not None:
+                self.handlers.release_all()
+            return None
         if self.losing is None:
             return super().apply(raw)
         kind, token, reason, role, previous, *rest = raw
@@ -144,9 +152,20 @@ class _Rival(_Anywhere, Election):
     pass
 
 
-class _Decided(_Anywhere):
+class _AioAnywhere(_Anywhere, aio.Election):
+    pass
+
+
+class _AioRival(_AioAnywhere):
+    """It runs the test's handlers on the test's loop, and outlasts a loop that is closed."""
+
+    _default_stall_limit = 86400.0
+
+
+class _Decided(Calls, _Anywhere):
     __test__ = False  # pytest takes what is called Test… for tests
     _life: _Life
+    _rival_class: ClassVar[type[_Rival | _AioRival]]
 
     def __init__(
         self,
@@ -158,14 +177,23 @@ class _Decided(_Anywhere):
     ) -> None:
         place = _new_place()
         super().__init__(name, label=label, meta=meta, drain_limit=drain_limit, **place)
-        self._rival = _Rival(name, label="another", **place)
+        self._rival: Any = self._rival_class(name, label="another", **place)
         self._control_life()
 
-    def _occupy(self) -> None:
-        """Let the rival lead before this member takes part."""
-        if self._life.phase == "stopped":
-            self._rival.start()
-            self._rival._wait.until(self._rival.is_leader)
+    def _is_occupied(self) -> bool:
+        """Whether this member may take part, which it must not before the rival leads."""
+        return self._life.phase != "stopped" or bool(self._rival.is_leader())
+
+    def _add_handler(self, name: str, handler: Handler) -> Callable[[], None]:
+        """Let the rival answer too, as another instance of the same program would."""
+        own = super()._add_handler(name, handler)
+        rivals = self._rival._add_handler(name, handler)
+
+        def remove() -> None:
+            own()
+            rivals()
+
+        return remove
 
     def _lose(self, reason: Loss) -> Token | None:
         _check_loss(reason)
@@ -179,9 +207,12 @@ class TestElection(_Decided, Election):
     """An `interrex.Election` that a test controls; it always runs in memory."""
 
     _life: _Life
+    _rival_class = _Rival
 
     def start(self, *, wait: bool = True) -> None:
-        self._occupy()
+        if not self._is_occupied():
+            self._rival.start()
+            self._rival._wait.until(self._is_occupied)
         super().start(wait=wait)
 
     def stop(self) -> None:
@@ -213,22 +244,30 @@ class AioTestElection(_Decided, aio.Election):
     """The same for asyncio: an `interrex.aio.Election`."""
 
     _life: _Life
+    _rival_class = _AioRival
+
+    async def ask(self, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
+        self._wait.bind()
+        self._rival._wait.bind()  # this loop may have taken the place of a closed one
+        return await super().ask(name, payload, timeout)
 
     async def start(self, *, wait: bool = True) -> None:
-        self._occupy()
+        if not self._is_occupied():
+            await self._rival.start()
+            await self._rival._wait.until(self._is_occupied)
         await super().start(wait=wait)
 
     async def stop(self) -> None:
         await super().stop()
-        self._rival.stop()
+        await self._rival.stop()
 
     async def elect(self) -> aio.Leadership:
         """Start it if necessary, and return once it leads."""
         _check_eligible(self)
         await self.start()
-        self._rival.stop()
+        await self._rival.stop()
         leadership = await self.wait_leader()
-        self._rival.start()
+        await self._rival.start()
         return leadership
 
     async def depose(self, reason: Loss = "superseded") -> None:
@@ -236,10 +275,6 @@ class AioTestElection(_Decided, aio.Election):
         token = self._lose(reason)
         if token is not None:
             await self._wait.until(lambda: self._is_succeeded(token))
-
-
-class _AioAnywhere(_Anywhere, aio.Election):
-    pass
 
 
 class _Partition(_Anywhere, PartitionElection):

@@ -149,3 +149,23 @@ async def locks(blocking: Election, awaited: aio.Election) -> None:
     if work := interrex.current():
         assert_type(work.leadership.token, Token)
         assert_type(work.tick, int | None)
+
+
+async def calls(blocking: Election, awaited: aio.Election) -> None:
+    @blocking.handle("term")
+    def term(payload: str, call: interrex.Call) -> int:
+        assert_type(call.aborted.wait(0.1), bool)
+        assert_type(call.leadership, Leadership)
+        return call.leadership.term
+
+    @awaited.handle("sender")
+    async def sender(payload: None, call: aio.Call) -> str:
+        assert_type(call.leadership, aio.Leadership)
+        return call.from_id
+
+    assert_type(blocking.handle("again", term), Callable[[], None])
+    assert_type(awaited.handle("again", sender), Callable[[], None])
+    try:
+        blocking.ask("term", await awaited.ask("sender"), timeout=1)
+    except interrex.HandlerError as error:
+        assert_type(error.stack, str | None)

@@ -96,6 +96,12 @@ function frameOf(leadership, details, lock) {
   return frame;
 }
 
+/** For work that is described already. @param {CurrentWork} work @returns {Frame} */
+function frameAround(work) {
+  const { leadership } = work;
+  return { work, outer: openFrames(), leadership, isOpen: true, mayKnowOfLoss: false };
+}
+
 /** @param {Leadership} leadership @param {() => void} onProgress @param {Parameters<typeof frameOf>[1]} details */
 function supervisedFrame(leadership, onProgress, details = {}) {
   return Object.assign(frameOf(leadership, details), { onProgress });
@@ -133,8 +139,7 @@ function heldLocks(owner, key) {
 Object.defineProperty(current, Symbol.for('interrex.enter'), {
   /** @param {CurrentWork} work @param {() => unknown} fn */
   value(work, fn) {
-    const { leadership } = work;
-    const frame = { work, outer: openFrames(), leadership, isOpen: true, mayKnowOfLoss: false };
+    const frame = frameAround(work);
     const close = () => void (frame.isOpen = false);
     let result;
     try {
@@ -149,6 +154,7 @@ Object.defineProperty(current, Symbol.for('interrex.enter'), {
 module.exports = {
   SOURCE,
   current,
+  frameAround,
   frameOf,
   heldLocks,
   noteAwareness,

@@ -3,7 +3,7 @@
 
 const { checkName, withTypedErrors } = require('./arguments.js');
 const { NOTHING, decodeValue, encodeFailure, encodeValue } = require('./call-data.js');
-const { frameOf } = require('./current.js');
+const { frameAround } = require('./current.js');
 const { failure, isInterruption } = require('./interruption.js');
 const { checkFunction, settle } = require('./lead.js');
 const { NOT_STARTED } = require('./run-now.js');
@@ -23,13 +23,37 @@ const { shown } = require('./values.js');
  * @property {object} [details] - for its context and current()
  * @property {() => void} [end]
  * @typedef {object} Member
- * @property {(call: Call, signal: AbortSignal) => Work | null | Promise<Work | null>} begin - null: not here
+ * @property {(call: Call, controller: AbortController) => Work | null | Promise<Work | null>} begin - null: not here
  * @property {(warning: Error) => void} warn
  */
 
 // irx_call_outcome
 const [DONE, FAILED, DECLINED, INTERRUPTED] = [0, 1, 2, 3];
 const FRAME_HEADER = 32;
+
+/** A handler's second argument, and its current(). The signal is made on demand, since that takes a tenth of a call's time. */
+class Context {
+  #controller;
+
+  /** @param {Work} work @param {string} from @param {AbortController} controller */
+  constructor({ leadership, details }, from, controller) {
+    Object.assign(this, details);
+    this.leadership = leadership;
+    this.from = from;
+    this.#controller = controller;
+    Object.defineProperty(this, 'signal', Context.#SIGNAL);
+  }
+
+  get signal() {
+    return this.#controller.signal;
+  }
+
+  // An own property survives a spread.
+  static #SIGNAL = {
+    ...Object.getOwnPropertyDescriptor(this.prototype, 'signal'),
+    enumerable: true,
+  };
+}
 
 class Handlers {
   #handle;
@@ -69,9 +93,10 @@ class Handlers {
     const controller = new AbortController();
     const handler = this.#handlers.get(call.name)?.handler;
     this.#running.set(call.ticket, controller);
-    const begun = handler ? this.#member.begin(call, controller.signal) : null;
+    const begun = handler ? this.#member.begin(call, controller) : null;
     const work = begun instanceof Promise ? await begun : begun;
-    const starts = handler && work?.leadership.check() && !controller.signal.aborted;
+    const isAborted = work !== begun && controller.signal.aborted;
+    const starts = handler && work?.leadership.check() && !isAborted;
     const [outcome, bytes] =
       work && starts ? await this.#call(handler, call, work, controller) : [DECLINED, NOTHING];
     this.#running.delete(call.ticket);
@@ -83,20 +108,24 @@ class Handlers {
    * @param {Handler} handler @param {Call} call @param {Work} work @param {AbortController} controller
    * @returns {Promise<[number, Buffer]>}
    */
-  async #call(handler, { ticket, name, from, data }, { leadership, details }, controller) {
-    const { signal } = controller;
+  async #call(handler, { ticket, name, from, data }, work, controller) {
+    const { leadership } = work;
     const forget = onAbort(leadership.signal, () => {
       controller.abort(leadership.signal.reason);
       this.#handle.answer(ticket, INTERRUPTED, NOTHING);
     });
     try {
       const payload = decodeValue('the payload', data);
-      const frame = frameOf(leadership, { ...details, signal });
-      const context = { ...details, leadership, from, signal };
-      const answer = await settle(() => handler(payload, context), leadership, frame);
+      const context = new Context(work, from, controller);
+      const answer = await settle(
+        () => handler(payload, context),
+        leadership,
+        frameAround(context),
+      );
       return [DONE, encodeValue('answer', answer)];
     } catch (error) {
       if (Object(error)[NOT_STARTED]) return [DECLINED, NOTHING];
+      const { signal } = controller;
       if (signal.aborted && !isInterruption(error, leadership, signal))
         this.#member.warn(failure(`the call ${shown(name)} was aborted and then failed`, error));
       return [FAILED, encodeFailure(error, this.#handle.messageMax() - FRAME_HEADER)];

@@ -258,6 +258,24 @@ onMedium('memory', (place) => {
     assert.equal(value, 0);
   });
 
+  it('a signal that is first read after an abort is aborted, also in a copy of the context', async (t) => {
+    const contexts = [];
+    const handlers = {
+      slow: (_, context) => new Promise((resolve) => contexts.push({ context, resolve })),
+      quick() {},
+    };
+    const [leader] = await members(t, { url: place.url }, handlers, 1);
+    const controller = new AbortController();
+    const cancelled = failureOf(leader.ask('slow', 1, { signal: controller.signal }));
+    const { context, resolve } = await until(() => contexts[0], 'the handler runs');
+    controller.abort();
+    await cancelled;
+    await leader.ask('quick');
+    await leader.ask('quick'); // the first may overtake the abort
+    resolve();
+    assert.equal({ ...context }.signal.reason.code, 'CANCELLED');
+  });
+
   it('a name has one handler, which can be removed', async (t) => {
     const [leader] = await members(t, { url: place.url }, {}, 1);
     const remove = leader.handle('a', () => 1);

@@ -47,6 +47,7 @@ HEADLINE = (
     (Section("partitions", "harness.partitions:run", 300),),
     (Section("partitions-cost", "harness.partitions_cost:run", 300, (ADDON,)),),
     (Section("checkpoints", "harness.checkpoints:run", 120),),
+    (Section("calls", "harness.calls:run", 120),),
     (Section("crowd", "harness.crowd:run", 240),),
     (Section("postgres-fleet", "harness.postgres_fleet:run", 180),),
     (Section("etcd-fleet", "harness.etcd_fleet:run", 180),),

@@ -1,6 +1,7 @@
 """Celery beats in this process, which tick when a test says so, and whose messages it reads."""
 
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 
 from celery import Celery
@@ -49,6 +50,14 @@ class Beats:
 
 def tick_until(beat, look):
     eventually(lambda: look() or beat.tick())
+
+
+def asked(beat, call, *arguments):
+    """Ticks while another thread makes a call, and returns its result."""
+    with ThreadPoolExecutor(1) as pool:
+        answer = pool.submit(call, *arguments)
+        tick_until(beat, answer.done)
+        return answer.result()
 
 
 def settle(beat):

@@ -4,8 +4,8 @@ from datetime import UTC, datetime, timedelta
 
 import django
 import pytest
-from beats import Beats, crash, records, settle, tick_until
-from conftest import eventually
+from beats import Beats, asked, crash, records, settle, tick_until
+from conftest import eventually, refused
 from django.conf import settings
 from django.core.management import call_command
 from django.test import override_settings
@@ -185,3 +185,22 @@ def test_a_leader_that_is_no_beat_hands_over(beats, models, name, caplog):
     eventually(lambda: records(beat).keys() == {"interval"})
     assert beats.tasks() == ["interval"]
     assert "interrupted" not in caplog.text
+
+
+def test_run_now_sends_any_enabled_row_and_changes_none(beats, models):
+    add(models, "interval", last_run_at=ago(HOUR / 2))
+    row = add(models, "clocked")
+    models.ClockedSchedule.objects.filter(pk=row.clocked.pk).update(clocked_time=ago(-24 * HOUR))
+    add(models, "crontab", enabled=False)
+    before = list(models.PeriodicTask.objects.values())
+    settle(beat := beats.lead())
+    assert "clocked" not in beat.schedule
+    for name in ("interval", "clocked"):
+        asked(beat, beat._election.run_now, name)
+    refused("NO_HANDLER", lambda: asked(beat, beat._election.run_now, "crontab"))
+    beat.close()
+    settle(second := beats.lead())
+    assert beats.sent == [(beat, "interval"), (beat, "clocked")]
+    assert [(it.tick, it.manual.outcome) for it in records(second).values()] == [(None, "done")] * 2
+    for old, new in zip(before, models.PeriodicTask.objects.values(), strict=True):
+        assert new == old

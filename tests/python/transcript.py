@@ -4,6 +4,7 @@ import threading
 import time
 
 from interrex import InterrexError
+from interrex._run_now import Offer
 from interrex.testing import TestElection
 
 election = TestElection(label="me\n", meta={"zone": 1}, drain_limit=' "600" ')
@@ -84,6 +85,10 @@ step("a paused tick", lambda: election.run_once("job", 3, lambda run: "ran"))
 step("paused", lambda: [(it.paused, it.paused_until, it.skipped_tick) for it in election.jobs()])
 step("resume", lambda: election.resume_job("job"))
 step("ticks after it", lambda: [election.run_once("job", n, lambda run: "ran") for n in (3, 4)])
+offer = Offer(election._life, {"job": 1}.get, lambda: [it.started() for it, _ in offer.take()])
+offer.open()
+for job in ("job", "other"):
+    step("run now", lambda job=job: election.run_now(job))
 step("ask itself", lambda: election.ask("who"))
 step("resign", drain)
 step("elect", election.elect)

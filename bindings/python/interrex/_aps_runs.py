@@ -23,6 +23,7 @@ from interrex._errors import InterrexError, NotLeaderError
 from interrex._interrex import now
 from interrex._once import Call, Once, Outcome, Overlap, records
 from interrex._requests import Pending
+from interrex._run_now import RunRequest
 from interrex._threads import Threads
 from interrex._types import Token
 
@@ -31,6 +32,8 @@ _WITHOUT_LEDGER = ("UNSUPPORTED", "FULL", "FOREIGN")  # the leader runs the job 
 
 class _Job:
     """A job as an executor sees it, with another function."""
+
+    misfire_grace_time: float | None
 
     def __init__(self, job: Any, func: Callable[..., Any], lag: float = 0.0) -> None:
         self._job = job
@@ -95,6 +98,7 @@ class Runs:
         self._submitted: weakref.WeakValueDictionary[tuple[str, datetime], Call]
         self._submitted = weakref.WeakValueDictionary()
         self._catching_up: set[str] = set()  # jobs whose last run was late
+        self._manual: collections.deque[tuple[RunRequest, Run]] = collections.deque()
         self._lock = threading.Lock()
         self._listened: collections.deque[Pending] = collections.deque()
         self._is_listening = False
@@ -107,6 +111,9 @@ class Runs:
         if run.is_overrun:  # the record of a skipped tick covers the earlier ones
             for each in queue:
                 each.is_overrun = True
+
+    def add_manual(self, request: RunRequest, run: Run) -> None:
+        self._manual.append((request, run))
 
     def _coalesce(self, queue: collections.deque[Run], run: Run) -> None:
         """Let a run stand for those that wait."""
@@ -165,7 +172,7 @@ class Runs:
 
     def advance(self) -> tuple[list[Run], list[Run]]:
         """Take each job as far as it can go; return the runs that were submitted, and skipped."""
-        submitted: list[Run] = []
+        submitted = self._advance_manual()
         others: list[Run] = []
         for job_id, queue in list(self._queues.items()):
             while queue and self._is_answered(queue[0]):
@@ -178,6 +185,41 @@ class Runs:
             if not queue:
                 del self._queues[job_id]
         return submitted, self._skipped(others)
+
+    def _advance_manual(self) -> list[Run]:
+        submitted = []
+        for _ in range(len(self._manual)):
+            request, run = self._manual.popleft()
+            try:
+                is_dropped = request.is_aborted and not run.is_granted
+                if not is_dropped and not self._is_answered(run):
+                    self._manual.append((request, run))
+                elif not is_dropped and self._submit_manual(request, run):
+                    request.started()
+                    submitted.append(run)
+                else:
+                    run.withdraw()
+                    request.close()
+            except Exception as error:
+                self.ended(run.job.id, run.time)
+                run.withdraw()
+                request.fail(error)
+        return submitted
+
+    def _submit_manual(self, request: RunRequest, run: Run) -> bool:
+        """As `_submit`, but raise why the ledger has refused it."""
+        assert run.call is not None
+        assert run.submit is not None
+        if run.error is not None:
+            raise run.error
+        granted = run.pending and run.call.granted(run.pending)
+        if not granted or not request.commit():
+            return False
+        job = _Job(run.job, self._func(run, granted[0]))
+        job.misfire_grace_time = None  # its caller is told that it runs
+        self._submitted[run.job.id, run.time] = run.call
+        run.submit(job, [run.time])
+        return True
 
     def _skipped(self, runs: list[Run]) -> list[Run]:
         """Return those that this member left out because their job was running, here or not."""
@@ -259,7 +301,7 @@ class Runs:
         if call is not None:
             call.outcome = Outcome.FAILED
             call.end()
-        if job_id in self._queues or job_id in self._catching_up:
+        if job_id in self._queues or job_id in self._catching_up or self._manual:
             self._wake()
 
     def _drop_unrecorded(self, queue: collections.deque[Run]) -> list[Run]:
@@ -278,6 +320,10 @@ class Runs:
         for queue in self._queues.values():
             while queue:
                 queue.pop().withdraw()
+        while self._manual:
+            request, run = self._manual.pop()
+            run.withdraw()
+            request.close()
 
 
 def _deposed(election: BaseElection) -> NotLeaderError:

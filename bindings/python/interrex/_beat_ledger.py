@@ -24,12 +24,14 @@ from interrex._election import Election, Leadership
 from interrex._errors import InterrexError
 from interrex._once import Call, JobRecord, Mode, Once, Outcome, fit
 from interrex._requests import Pending
+from interrex._run_now import RunRequest
 
 LOGGER = get_logger("celery.beat")
 
 _GRACE_S = 10.0
 _AHEAD_MS = 5 * 60 * 1000  # as the core has it
 _LATE_MS = 500
+_MANUAL_KEPT_MS = 24 * 60 * 60 * 1000
 _ZONE_STEP_S = 15 * 60
 _NOTES_MAX = 60_000  # bytes of JSON; an election carries 65536
 _NOTES_WITHIN_S = 1.0
@@ -199,7 +201,10 @@ class Ledger:
             self._claims.pop(name).call.end()
         for name, record in list(self._records.items()):
             # django-celery-beat leaves out the rows that are not due for hours.
-            if name not in names and not (is_partial and (record.next or 0) > now_ms):
+            manual_until = record.manual.started_at + _MANUAL_KEPT_MS if record.manual else 0
+            if name not in names and not (
+                is_partial and max(record.next or 0, manual_until) > now_ms
+            ):
                 self._forget(name)
         notes = {}
         for entry in entries:
@@ -283,6 +288,23 @@ class Ledger:
             call.end()
             return None
         return call
+
+    @contextlib.contextmanager
+    def manual_run(self, entry: Any, request: RunRequest) -> Iterator[Call | None]:
+        """Record a run outside the schedule, and lend it; None if it is not to be sent here."""
+        wait = self._election._wait
+        call = Call(wait.life, Once(name_of(entry), self._now_ms(), _GRACE_S, mode=Mode.MANUAL))
+        wait.take_ready()  # the caller may have given up while this beat was busy
+        if request.is_aborted:
+            yield None
+            return
+        try:
+            pending = wait.ask(call.request)
+            wait.until(lambda: pending.settled or not self.leads())
+            is_granted = pending.settled and call.granted(pending)
+            yield call if is_granted and self.leads() and request.commit() else None
+        finally:
+            call.end()
 
     def is_paused(self, entry: Any) -> bool:
         record = self._records.get(name_of(entry))

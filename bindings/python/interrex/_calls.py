@@ -1,4 +1,4 @@
-"""`ask` and `handle`, for threads and for asyncio."""
+"""`ask`, `handle` and `run_now`, for threads and for asyncio."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from interrex import _dispatch
 from interrex._answering import CallWork
 from interrex._ask import Outgoing
 from interrex._errors import error_for
-from interrex._handlers import Handler, Incoming
+from interrex._handlers import RUN_NOW, Handler, Incoming
 from interrex._life import Life
 from interrex._once import check_text
 from interrex._process import Waiting
@@ -73,6 +73,24 @@ class Calls:
             With the code ``"TOO_LARGE"``, ``"FULL"``, ``"UNSUPPORTED"`` or ``"STOPPED"``.
         """
 
+    def run_now(self, job: str, timeout: float = 30.0) -> Any:
+        """Start a scheduler's job on the leader, outside its schedule; return once it has started.
+
+        Parameters
+        ----------
+        job : str
+            Its name in `jobs`.
+        timeout : float, default 30
+            Seconds to wait for the start.
+
+        Raises
+        ------
+        NoHandlerError
+            The leader does not schedule this job.
+        InterrexError
+            It is still running and must not overlap (code ``"SKIPPED"``), or as `ask` does.
+        """
+
     def _handle_or_decorate(self, name: str, fn: Any) -> Any:
         check_text("call's name", name)
 
@@ -101,6 +119,10 @@ class ThreadCalls(Calls):
 
     def ask(self, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
         return Outgoing(self._life, name, payload, timeout).in_thread(self._wait)
+
+    def run_now(self, job: str, timeout: float = 30.0) -> None:
+        check_text("job name", job)
+        self.ask(RUN_NOW, job, timeout)
 
     @overload
     def handle(self, name: str) -> Callable[[T], T]: ...
@@ -155,6 +177,10 @@ class TaskCalls(Calls):
 
     async def ask(self, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
         return await Outgoing(self._life, name, payload, timeout).in_task(self._wait)
+
+    async def run_now(self, job: str, timeout: float = 30.0) -> None:
+        check_text("job name", job)
+        await self.ask(RUN_NOW, job, timeout)
 
     @overload
     def handle(self, name: str) -> Callable[[A], A]: ...

@@ -19,6 +19,8 @@ if TYPE_CHECKING:
     from interrex._life import Life
     from interrex._work import Work
 
+RUN_NOW = "interrex:run"  # IRX_RUN_NOW
+
 
 class CallOutcome(enum.IntEnum):
     """The core's `irx_call_outcome`."""
@@ -79,10 +81,12 @@ class Handlers:
     def __init__(self, handle: Handle) -> None:
         self.by_name: dict[str, Handler] = {}
         self.arrived: dict[int, Incoming] = {}  # by ticket: those without a thread or task yet
+        # By name: what takes calls without a thread or task. It never waits, and may get one twice.
+        self.routes: dict[str, Callable[[Incoming], None]] = {}
         self.has_dispatcher = False
         self._handle = handle
         self._open: dict[int, Incoming] = {}
-        self._last_ticket = 0  # of the calls that were dispatched; tickets arrive in rising order
+        self._last_ticket = 0  # of the calls dispatched or closed; they arrive in rising order
 
     def add(self, name: str, handler: Handler) -> Callable[[], None]:
         """Accept calls of that name, and return the function that ends this."""
@@ -109,7 +113,10 @@ class Handlers:
         call = self._open.get(ticket)  # first: another thread may run and close it meanwhile
         if raw[0] == "call" and ticket > self._last_ticket:
             call = call or self._open.setdefault(ticket, Incoming(self._handle, raw))
-            self.arrived[ticket] = call
+            if route := self.routes.get(call.name):
+                route(call)
+            else:
+                self.arrived[ticket] = call
         elif error is not None and call is not None:
             call.abort(error_for(*error))
 
@@ -123,6 +130,7 @@ class Handlers:
     def close(self, call: Incoming) -> None:
         """Forget a call whose thread or task ends, and answer it if nothing else has."""
         call.release()
+        self._last_ticket = max(self._last_ticket, call.ticket)
         self._open.pop(call.ticket, None)
         call.on_abort = call.work = None
 

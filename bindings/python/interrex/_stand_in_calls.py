@@ -9,8 +9,9 @@ import itertools
 import threading
 from dataclasses import dataclass
 
+from interrex._call_data import decode_failure
 from interrex._errors import error_for
-from interrex._handlers import CallOutcome
+from interrex._handlers import RUN_NOW, CallOutcome
 from interrex._stand_in_group import Grouped
 from interrex._types import RawToken
 
@@ -131,4 +132,7 @@ class Calling(Grouped):
         if call := self._asked.pop(ticket, None):
             call.timer.cancel()
             error = code and (code, f'the call "{call.name}" {why}', None, "", None)
+            if call.name == RUN_NOW and code == "HANDLER_FAILED":
+                refusal = decode_failure(call.name, data)
+                error = (refusal.details.get("code", code), refusal.message, None, "", None)
             self._tell("answered", error=error, rest=(ticket, data))

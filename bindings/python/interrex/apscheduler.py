@@ -18,7 +18,8 @@ from typing import Any, TypeVar
 from interrex._base import BaseElection
 from interrex._conversation import LOGGER
 from interrex._errors import InterrexError
-from interrex._once import Mode, Once, records
+from interrex._once import Mode, Once, Overlap, records
+from interrex._run_now import Offer, RunRequest
 
 try:
     from apscheduler import events
@@ -100,6 +101,8 @@ class _Gate:
         self._held: dict[str, Run] = {}  # due in a shared store, by job id
         self._backlogs: dict[str, datetime] = {}  # the last run time that such a job catches up on
         self._schedule = Schedule(election._life, self._ticks, self._runs)
+        self._offer = Offer(election._life, self._find, self._wake)
+        self._submits: dict[Any, Any] = {}  # each executor's own `submit_job`
         self._now = datetime.fromtimestamp(0, UTC)  # when the scheduler last looked for due jobs
         self._swept = self._now
         self._led = False  # at that time
@@ -162,10 +165,13 @@ class _Gate:
                 self._backlogs.pop(event.job_id, None)
         elif event.code & _ALL_CHANGED:
             self._schedule.renew()
+            if event.code == events.EVENT_SCHEDULER_STARTED:
+                self._offer.open()
         elif event.code & _RUN_ENDED:
             self._runs.ended(event.job_id, event.scheduled_run_time)
         elif event.code == events.EVENT_SCHEDULER_SHUTDOWN:
             with self._scheduler._jobstores_lock:
+                self._offer.close()
                 self._runs.shut_down()
                 self._held.clear()
                 self._schedule.leave()
@@ -190,6 +196,8 @@ class _Gate:
                 self._runs.pause()
                 self._held.clear()
                 self._schedule.withdraw_all()
+            for request, job in self._offer.take():
+                self._run_manually(request, job)
             submitted, skipped = self._runs.advance()
         for run in submitted:
             self._tell(events.EVENT_JOB_SUBMITTED, run)
@@ -197,6 +205,27 @@ class _Gate:
             text = 'Job "%s" is skipped at %s: it is still running (max_instances=%d)'
             self._scheduler._logger.warning(text, run.job, run.time, run.job.max_instances)
             self._tell(events.EVENT_JOB_MAX_INSTANCES, run)
+
+    def _find(self, name: str) -> Any:
+        """Return the job that has this name in the ledger, or None."""
+        ids = [job_id for job_id, known in self._schedule.names.copy().items() if known == name]
+        if name.startswith(PREFIX):
+            ids.append(name.removeprefix(PREFIX))
+        return next(filter(None, map(self._scheduler.get_job, ids)), None)
+
+    def _run_manually(self, request: RunRequest, job: Any) -> None:
+        try:
+            executor = self._scheduler._lookup_executor(job.executor)
+        except KeyError as error:
+            request.fail(error)
+            return
+        time = datetime.now(self._scheduler.timezone)
+        name = self._ticks.name_of(job, shared=self._is_shared(job))
+        overlap = Overlap.PREFER_SKIP if job.max_instances == 1 else Overlap.ALLOW
+        once = Once(name, to_ms(time), mode=Mode.MANUAL, overlap=overlap)
+        run = Run(job, once, time, is_late=False, lag=0.0, is_overrun=is_busy(executor, job))
+        run.executor, run.submit = executor, self._submits[executor]
+        self._runs.add_manual(request, run)
 
     def _tell(self, code: int, run: Run) -> None:
         job = run.job
@@ -214,7 +243,7 @@ class _Gate:
                 f"{self._election.name}: a job in a separate process cannot be leader work: use "
                 "a thread pool or asyncio executor for this scheduler"
             )
-        submit = executor.submit_job
+        submit = self._submits[executor] = executor.submit_job
 
         @functools.wraps(submit)
         def submit_job(job: Any, run_times: list[datetime]) -> None:
@@ -343,9 +372,9 @@ class _Gate:
         with contextlib.suppress(InterrexError):  # a run reports the same trouble
             for record in records(life):
                 last = max(record.started_at or record.since or 0, record.next or 0)
+                last = max(last, record.manual.started_at if record.manual else 0)
                 is_old = last < to_ms(now) - _KEEP_MS
-                is_over = (
-                    record.job not in live and record.outcome != "running" and not record.paused
-                )
+                is_running = "running" in (record.outcome, record.manual and record.manual.outcome)
+                is_over = record.job not in live and not is_running and not record.paused
                 if record.job.startswith(PREFIX) and is_old and is_over:
                     Once(record.job, mode=Mode.RESET).send(life)

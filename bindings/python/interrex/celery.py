@@ -15,6 +15,7 @@ from typing import Any
 from interrex._election import Election, Leadership
 from interrex._errors import ConfigError, ElectionTimeout, InterrexError, NotLeaderError
 from interrex._once import Call, Outcome
+from interrex._run_now import Offer, RunRequest
 from interrex._settings import refuse_unknown
 from interrex._types import Leader
 
@@ -27,7 +28,7 @@ except ImportError as error:
     raise ImportError("interrex.celery needs Celery: pip install 'interrex[celery]'") from error
 
 from interrex._beat_broker import inherited_options, refuse_unencrypted
-from interrex._beat_ledger import Ledger, is_one_off
+from interrex._beat_ledger import Ledger, is_one_off, name_of
 from interrex._beat_queues import Queues
 from interrex._beat_signals import signals_deferred
 from interrex._beat_standby import Standby
@@ -59,6 +60,7 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         options["meta"] = self._queues.added_to(options.get("meta"))
         self._election = Election(**options)
         self._standby = Standby(app, self._election, scheduler)
+        self._offer = Offer(self._election._life, lambda name: self._led.entry_named(name))
         self._leading = contextlib.ExitStack()
         self._leadership: Leadership | None = None
         self._followed: Leader | None = None
@@ -87,7 +89,11 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
             LOGGER.warning("beat: sending failed %d times in a row: resigning", _FAILURES_MAX)
             self._step_down()
         else:
-            self._rest(self._led.tick(*args, **kwargs))
+            seconds = self._led.tick(*args, **kwargs)
+            for request, entry in self._offer.take():
+                self._led.send_now(request, entry)
+                seconds = 0.0
+            self._rest(seconds)
         return 0.0
 
     def should_sync(self) -> bool:
@@ -102,6 +108,7 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         self._election.stop()
 
     def _follow(self) -> None:
+        self._offer.open()
         try:
             self._election.start()
             leadership = self._leading.enter_context(self._election.lead(_LOOK_UP_S))
@@ -129,17 +136,24 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         self._led = self._make(ledger=ledger)
 
     def _rest(self, seconds: float | None) -> None:
-        """Wait until the next task is due, or the leadership ends."""
+        """Wait until the next task is due or asked for, or the leadership ends."""
         assert self._leadership is not None
+        draining, wait = self._leadership.draining, self._election._wait
+
+        def is_over() -> bool:
+            return bool(draining or self._offer.waiting)
+
         if not seconds or seconds < 0.0:
             return
-        while seconds > 0.0 and not self._leadership.draining.wait(min(seconds, _LOOK_UP_S)):
+        while seconds > 0.0 and not wait.until(is_over, min(seconds, _LOOK_UP_S)):
             seconds -= _LOOK_UP_S
-        if not self._leadership.draining and self._led.should_sync():
+        if not draining and self._led.should_sync():
             self._led._do_sync()
 
     def _step_down(self) -> None:
         led, self._led, self._leadership = self._led, None, None
+        self._offer.suspend()
+        self._election._life.handlers.release_all()  # a signal may have interrupted `send_now`
         try:
             if led is not None:
                 led.close()
@@ -219,6 +233,32 @@ class _Led:
         super().apply_entry(entry, *args, **kwargs)  # type: ignore[misc]
         if is_one_off(entry):
             self.sync()  # a plain beat, or one of 504ac8a, goes by the row alone
+
+    def entry_named(self, name: str) -> Any:
+        """Return the entry that has this name in the ledger, or None."""
+        scheduler: Any = self
+        entry = next((each for each in scheduler.schedule.values() if name_of(each) == name), None)
+        if entry is None and hasattr(scheduler, "enabled_models"):
+            # django-celery-beat leaves out the rows that are not due for hours.
+            row = scheduler.Model.objects.enabled().filter(name=name).first()
+            return row and scheduler.Entry(row, app=scheduler.app)
+        return entry
+
+    def send_now(self, request: RunRequest, entry: Any) -> None:
+        """Send an entry's task without advancing the entry, and answer whoever has asked."""
+        try:
+            producer = self.producer  # type: ignore[attr-defined]  # connects, which may take long
+            with signals_deferred(), self._ledger.manual_run(entry, request) as run:
+                if run is not None:
+                    LOGGER.info("beat: sending %s (%s) on request", entry.name, entry.task)
+                    self._run, run.outcome = run, Outcome.DONE
+                    self.apply_async(entry, producer=producer, advance=False)
+                    request.started()
+        except Exception as error:  # of whatever broker, or of the ledger
+            LOGGER.warning("beat: %s was not sent on request: %s", entry.name, error)
+            request.fail(error)
+        finally:
+            request.close()
 
     def apply_async(self, *args: Any, **kwargs: Any) -> Any:
         """Send a task. Celery logs what goes wrong here, and tells nobody else."""

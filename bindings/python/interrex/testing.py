@@ -20,16 +20,17 @@ from typing import Any, ClassVar, Literal, cast, get_args
 
 from interrex import _load, aio
 from interrex._base import BaseElection
-from interrex._calls import Calls
+from interrex._calls import Calls, under_leadership
 from interrex._conversation import Foreign
 from interrex._election import Election
 from interrex._errors import InterrexError, NotLeaderError
 from interrex._group_threads import PartitionElection, Partitions
-from interrex._handlers import Handler
+from interrex._handlers import RUN_NOW, Handler
 from interrex._interrex import Handle
 from interrex._life import Life
 from interrex._once import Outcome
 from interrex._partitions import BasePartitions
+from interrex._run_now import check_offered
 from interrex._types import Event, Json, Partition, RawEvent, RawToken, Token
 from interrex._work import release
 
@@ -195,6 +196,13 @@ class _Decided(Calls, _Anywhere):
 
         return remove
 
+    def _share_jobs(self, call: str) -> None:
+        """Let the rival say that it has started a job of this member's, which it does not run."""
+        if call == RUN_NOW and call not in self._rival._life.handlers.by_name:
+            life = self._life
+            handler = Handler(lambda job, _: check_offered(life, job), under_leadership)
+            self._rival._add_handler(call, handler)
+
     def _lose(self, reason: Loss) -> Token | None:
         _check_loss(reason)
         return self._life.lose(reason)
@@ -208,6 +216,10 @@ class TestElection(_Decided, Election):
 
     _life: _Life
     _rival_class = _Rival
+
+    def ask(self, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
+        self._share_jobs(name)
+        return super().ask(name, payload, timeout)
 
     def start(self, *, wait: bool = True) -> None:
         if not self._is_occupied():
@@ -249,6 +261,7 @@ class AioTestElection(_Decided, aio.Election):
     async def ask(self, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
         self._wait.bind()
         self._rival._wait.bind()  # this loop may have taken the place of a closed one
+        self._share_jobs(name)
         return await super().ask(name, payload, timeout)
 
     async def start(self, *, wait: bool = True) -> None:

@@ -4,6 +4,7 @@
 #include "runtime/outbox.h"
 
 #include "base/error.h"
+#include "calls/frame.h"
 #include "os/clock.h"
 #include "runtime/calls.h"
 #include "runtime/drive.h"
@@ -154,6 +155,15 @@ static void take_refresh(irx_election *e, irx__request *request)
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
+/* A member may close right after it has broadcast a frame or cancelled a call. */
+static bool may_be_last_frame(const irx__request *request)
+{
+    irx__call_frame frame;
+    return request->is_frame && (irx_id_none(request->to) ||
+                                 (irx__frame_decode(request->data, request->length, &frame) &&
+                                  frame.kind == IRX__FRAME_CANCEL));
+}
+
 static void take_send(irx_election *e, irx__request *request)
 {
     irx_message message = {
@@ -176,10 +186,10 @@ static void take_send(irx_election *e, irx__request *request)
         message.holder =
             e->class->reply_address ? e->class->reply_address(e->hub->medium) : irx__own_process(e);
     }
-    /* A close waits for a broadcast frame, unless its store may be lost without an outcome. */
+    /* A close waits for a last frame, unless its store may be lost without an outcome. */
     const bool is_awaited = request->told || irx__flow_tracks(e, request) ||
                             request->call_id != 0 ||
-                            (request->is_frame && !e->class->catch_up && irx_id_none(request->to));
+                            (!e->class->catch_up && may_be_last_frame(request));
     const uint64_t ticket = is_awaited ? request->number : 0;
     int failed = request->is_frame ? irx__send_message_to(e, &message, request->process, ticket)
                                    : irx__send_message(e, &message, ticket);

@@ -59,14 +59,15 @@ def test_it_prints_the_answer_or_says_why_not(served):
 
 def test_a_signal_aborts_the_handler(served):
     place, leader = served
-    with subprocess.Popen(place.command("ask", "--wait", "1h", "slow")) as asking:
-        try:
-            assert leader.stdout.readline() == "runs\n"
-            asking.send_signal(signal.SIGTERM)
-            assert asking.wait(LIMIT) == 75
-        finally:
-            asking.kill()
-    assert leader.stdout.readline() == "aborted\n"
+    for _ in range(20):  # its exit races with its last message
+        with subprocess.Popen(place.command("ask", "--wait", "1h", "slow")) as asking:
+            try:
+                assert leader.stdout.readline() == "runs\n"
+                asking.send_signal(signal.SIGTERM)
+                assert asking.wait(LIMIT) == 75
+            finally:
+                asking.kill()
+        assert leader.stdout.readline() == "aborted\n"
 
 
 def test_a_python_leader_answers_once_it_has_a_handler_and_sees_no_message(redis):

@@ -181,9 +181,10 @@ def test_a_timeout_aborts_the_handler_whose_later_failure_is_logged(pair, caplog
     def is_aborted():  # on a busy machine a call may time out before it starts
         with pytest.raises(ElectionTimeout, match="100 ms"):
             leader.ask("late", timeout=0.1)
-        return "was aborted and then failed: OSError('disk full')" in caplog.text
+        return f'{leader.name}: the call "late" was aborted and then failed: OSError' in caplog.text
 
     eventually(is_aborted)
+    assert "OSError('disk full')" in caplog.text
     assert reasons[0] in ("TIMEOUT", "CANCELLED")
 
 

@@ -22,7 +22,7 @@ from interrex._conversation import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._life import Life
-from interrex._once import JobRecord, Mode, Once, records
+from interrex._once import JobRecord, Mode, Once, Overlap, records
 
 _EXIT_WITHIN_S = 1.0
 _READ_AGAIN_S = 0.5
@@ -96,6 +96,7 @@ class Schedule:
         self._gone: set[str] = set()  # until their last runs are answered
         self._reading: Run | None = None
         self._leaving: threading.Timer | None = None
+        self._last_manual = datetime.fromtimestamp(0, UTC)
 
     def renew(self) -> None:
         """Announce every job again."""
@@ -131,6 +132,15 @@ class Schedule:
                 self._new[job_id] = job, store
         if self._has_read() and self._new:
             self._announce()
+
+    def manual_run(self, job: Any, *, shared: bool) -> Run:
+        """Return a run for now. Its time is unique, since events tell runs apart by that."""
+        time = self._last_manual = max(datetime.now(UTC), self._last_manual + timedelta.resolution)
+        overlap = Overlap.PREFER_SKIP if job.max_instances == 1 else Overlap.ALLOW
+        name = self._ticks.name_of(job, shared=shared)
+        return Run(
+            job, Once(name, to_ms(time), mode=Mode.MANUAL, overlap=overlap), time, False, 0.0
+        )
 
     def withdraw_all(self) -> None:
         self._withdraw(list(self.names))

@@ -18,7 +18,7 @@ from typing import Any, TypeVar
 from interrex._base import BaseElection
 from interrex._conversation import LOGGER
 from interrex._errors import InterrexError
-from interrex._once import Mode, Once, Overlap, records
+from interrex._once import Mode, Once, records
 from interrex._run_now import Offer, RunRequest
 
 try:
@@ -219,11 +219,8 @@ class _Gate:
         except KeyError as error:
             request.fail(error)
             return
-        time = datetime.now(self._scheduler.timezone)
-        name = self._ticks.name_of(job, shared=self._is_shared(job))
-        overlap = Overlap.PREFER_SKIP if job.max_instances == 1 else Overlap.ALLOW
-        once = Once(name, to_ms(time), mode=Mode.MANUAL, overlap=overlap)
-        run = Run(job, once, time, is_late=False, lag=0.0, is_overrun=is_busy(executor, job))
+        run = self._schedule.manual_run(job, shared=self._is_shared(job))
+        run.is_overrun = is_busy(executor, job)
         run.executor, run.submit = executor, self._submits[executor]
         self._runs.add_manual(request, run)
 

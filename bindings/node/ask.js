@@ -16,6 +16,8 @@ const { shown } = require('./values.js');
  * @property {(isAwaited: boolean) => void} awaited
  */
 
+/** A method of a group's election, or of a hidden observer of one. @interrex/nestjs uses it too. */
+const ASK_OWNER = Symbol.for('interrex.askOwner');
 const OPTIONS = ['timeout', 'signal'];
 const TIMEOUT_MAX = 2 ** 31 - 1;
 
@@ -80,4 +82,4 @@ class Caller {
   }
 }
 
-module.exports = { Caller };
+module.exports = { ASK_OWNER, Caller };

@@ -339,6 +339,8 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::Share>("share"),
                         InstanceMethod<&Handle::NoteOwned>("noteOwned"),
                         InstanceMethod<&Handle::NoteWorking>("noteWorking"),
+                        InstanceMethod<&Handle::NoteKeys>("noteKeys"),
+                        InstanceMethod<&Handle::Owner>("owner"),
                         InstanceMethod<&Handle::Free>("close"),
                         InstanceMethod<&Handle::NextEvent>("nextEvent")});
 }

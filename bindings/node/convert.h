@@ -210,6 +210,7 @@ inline Napi::Object Event(Napi::Env env, const Napi::FunctionReference &make_err
         object.Set("key", Napi::String::New(env, irx_event_key(&event)));
         object.Set("from", Id(env, event.from));
         object.Set("token", Token(env, event.token));
+        object.Set("isNested", Napi::Boolean::New(env, event.from_leader));
         object.Set("data", Bytes(env, event.data, event.length));
         break;
     case IRX_ABORTED:

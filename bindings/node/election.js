@@ -8,7 +8,7 @@ const { EventEmitter } = require('node:events');
 const { inspect } = require('node:util');
 const native = require('./native.js');
 const { argumentError, checkNeed, checkWaiting } = require('./arguments.js');
-const { Caller } = require('./ask.js');
+const { ASK_OWNER, Caller } = require('./ask.js');
 const { configError, tell } = require('./error.js');
 const { shape, openHandle } = require('./options.js');
 const { Events } = require('./events.js');
@@ -60,7 +60,7 @@ class Election extends EventEmitter {
   /**
    * @param {any} options
    * @param {any} Handle - for test doubles and groups
-   * @param {{ shaped: any, pulse: Pulse, source?: string }} [within] - what a group's elections share
+   * @param {{ shaped: any, pulse: Pulse, source?: string, beginCall?: any }} [within] - what a group's elections share
    */
   constructor(options, Handle = native.Handle, within) {
     super();
@@ -82,7 +82,7 @@ class Election extends EventEmitter {
     this.#locks = new Locks(this.#handle, shaped.drainLimitMs);
     this.#caller = new Caller(this.#handle);
     this.#handlers = new Handlers(this.#handle, {
-      begin: ({ token }) => ({ leadership: this.#leaderships.of(token) }),
+      begin: within?.beginCall ?? (({ token }) => ({ leadership: this.#leaderships.of(token) })),
       warn: (warning) => tell(this, 'warning', warning),
     });
     this.#caughtUp = new CaughtUp(this.#handle, this.#requests);
@@ -312,6 +312,10 @@ class Election extends EventEmitter {
 
   ask(name, payload, options = {}) {
     return this.#caller.ask(name, payload, options, { within: writerOf(this[SOURCE]) });
+  }
+
+  [ASK_OWNER](where, name, payload, options) {
+    return this.#caller.ask(name, payload, options, where);
   }
 
   handle(name, handler) {

@@ -91,6 +91,31 @@ void Handle::NoteWorking(const Napi::CallbackInfo &info)
     }
 }
 
+// noteKeys(running, failing)
+void Handle::NoteKeys(const Napi::CallbackInfo &info)
+{
+    if (election_ != nullptr) {
+        irx_election_note_keys(election_, info[0].As<Napi::Number>().Uint32Value(),
+                               info[1].As<Napi::Number>().Uint32Value());
+    }
+}
+
+// owner(keyBytes): { id, label } or null.
+Napi::Value Handle::Owner(const Napi::CallbackInfo &info)
+{
+    const auto key = info[0].As<Napi::Uint8Array>();
+    irx_member_info *member = nullptr;
+    if (election_ == nullptr ||
+        irx_election_owner(election_, key.Data(), key.ByteLength(), &member) != IRX_OK) {
+        return info.Env().Null();
+    }
+    Napi::Object owner = Napi::Object::New(info.Env());
+    owner.Set("id", Id(info.Env(), member->session));
+    owner.Set("label", Napi::String::New(info.Env(), member->label));
+    irx_members_free(member);
+    return owner;
+}
+
 // close(): frees a stopped election without waiting for the garbage collector.
 void Handle::Free(const Napi::CallbackInfo & /*info*/)
 {

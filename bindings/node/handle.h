@@ -138,6 +138,8 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value Share(const Napi::CallbackInfo &info);
     void NoteOwned(const Napi::CallbackInfo &info);
     void NoteWorking(const Napi::CallbackInfo &info);
+    void NoteKeys(const Napi::CallbackInfo &info);
+    Napi::Value Owner(const Napi::CallbackInfo &info);
     void Free(const Napi::CallbackInfo &info);
     Napi::Value NextEvent(const Napi::CallbackInfo &info);
 

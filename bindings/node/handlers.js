@@ -12,7 +12,7 @@ const { shown } = require('./values.js');
 
 /** @import { Leadership, Token } from './index.js' */
 /**
- * @typedef {{ ticket: number, name: string, key: string, from: string, token: Token, data: Buffer }} Call
+ * @typedef {{ ticket: number, name: string, key: string, from: string, token: Token, isNested: boolean, data: Buffer }} Call
  * @typedef {(payload: any, context: any) => unknown} Handler
  * @typedef {object} Handle
  * @property {(name: string, isHandled: boolean) => void} handle
@@ -21,6 +21,7 @@ const { shown } = require('./values.js');
  * @typedef {object} Work - what a call runs under
  * @property {Leadership} leadership
  * @property {object} [details] - for its context and current()
+ * @property {unknown} [listedKey] - for its context, where current() has the key's text
  * @property {() => void} [end]
  * @typedef {object} Member
  * @property {(call: Call, controller: AbortController) => Work | null | Promise<Work | null>} begin - null: not here
@@ -117,11 +118,10 @@ class Handlers {
     try {
       const payload = decodeValue('the payload', data);
       const context = new Context(work, from, controller);
-      const answer = await settle(
-        () => handler(payload, context),
-        leadership,
-        frameAround(context),
-      );
+      const { listedKey: key } = work;
+      const given =
+        key === undefined ? context : Object.assign(new Context(work, from, controller), { key });
+      const answer = await settle(() => handler(payload, given), leadership, frameAround(context));
       return [DONE, encodeValue('answer', answer)];
     } catch (error) {
       if (Object(error)[NOT_STARTED]) return [DECLINED, NOTHING];

@@ -22,6 +22,7 @@ export {
   type PartitionsOptions,
   type Revocation,
 } from './partitions/group-types.js';
+export type { Key, Owner, OwnerCallContext, RunKeysOptions } from './keys/public-types.js';
 export type {
   /** @deprecated Use `ElectionOptions`. */
   CommonOptions,

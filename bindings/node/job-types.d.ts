@@ -11,7 +11,7 @@ export interface CurrentWork {
   readonly attempt?: number;
   /** In a partition's handler. */
   readonly partition?: string | number;
-  /** Inside `withLock()`. */
+  /** Inside `withLock()`, and as text in a key's task or call. */
   readonly key?: string;
 }
 

@@ -102,8 +102,8 @@ function grant(handle, token, subject, target = NO_ELECTION) {
   };
 }
 
-/** The leadership of one supervised call. It ends with `whole`, or earlier by `abort`, which leaves `whole` as it is. */
-function narrow(whole, onProgress) {
+/** A leadership within `whole`, with signals of its own. Only `drain` and `abort` abort them, and leave `whole` as it is. */
+function scopeOf(whole, onProgress) {
   const over = new AbortController();
   const draining = new AbortController();
   const { token } = whole;
@@ -111,19 +111,31 @@ function narrow(whole, onProgress) {
     check: (needMs) => !over.signal.aborted && whole.check(needMs),
     status: () => ({ token, remainingMs: over.signal.aborted ? 0 : whole.remaining() }),
   };
-  const target = { ...targetOf(whole), onProgress };
-  const cancels = [
-    onAbort(whole.draining, () => draining.abort(whole.draining.reason)),
-    onAbort(whole.signal, () => over.abort(whole.signal.reason)),
-  ];
+  const target = onProgress ? { ...targetOf(whole), onProgress } : targetOf(whole);
   return {
     leadership: new Leadership(lease, token, over.signal, draining.signal, target),
+    drain: (reason) => draining.abort(reason),
     abort(reason) {
-      for (const cancel of cancels) cancel();
       draining.abort(reason);
       over.abort(reason);
     },
   };
 }
 
-module.exports = { grant, narrow, sameToken };
+/** The leadership of one supervised call. It ends with `whole`, or earlier by `abort`. */
+function narrow(whole, onProgress) {
+  const { leadership, drain, abort } = scopeOf(whole, onProgress);
+  const cancels = [
+    onAbort(whole.draining, () => drain(whole.draining.reason)),
+    onAbort(whole.signal, () => abort(whole.signal.reason)),
+  ];
+  return {
+    leadership,
+    abort(reason) {
+      for (const cancel of cancels) cancel();
+      abort(reason);
+    },
+  };
+}
+
+module.exports = { grant, narrow, sameToken, scopeOf };

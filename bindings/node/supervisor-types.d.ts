@@ -13,6 +13,8 @@ export interface Policy {
   /** The work is given up after this many consecutive failures in one leadership. */
   readonly resignAfter: number;
   readonly progressTimeout: number | undefined;
+  /** Each call has a leadership of its own, which ends when the call fails. A `progressTimeout` implies it. */
+  readonly isScoped: boolean;
   readonly drainLimit: number;
   /** A call from an earlier leadership is overdue after this long. */
   readonly patience: number;
@@ -43,6 +45,9 @@ export interface Task {
   readonly name: string;
   /** Calls the handler. Progress that is made anywhere inside it goes to `onProgress`. */
   call(leadership: Leadership, onProgress: () => void): Promise<unknown>;
+  /** Asked before each call. After a promise, it is asked again. */
+  pace?(leadership: Leadership): Promise<void> | undefined;
+  progressed?(): void;
   /** Makes a drain wait until the result is called. Null if the leadership takes no more work. */
   hold(leadership: Leadership): (() => void) | null;
   report(problem: Problem): void;

@@ -17,7 +17,7 @@ const { abortedOr, onAbort } = require('./signals.js');
  * @typedef {object} Call
  * @property {Leadership} leadership
  * @property {AbortSignal} draining - the leadership's; a read inside the handler would count as its own
- * @property {ReturnType<typeof narrow> | null} scope - the handler's own leadership, under a progressTimeout
+ * @property {ReturnType<typeof narrow> | null} scope - the handler's own leadership, if it has one
  * @property {(() => void) | null} release - lets a drain end
  * @property {'running' | 'stalled' | 'abandoned' | 'returned'} state
  * @property {Set<() => void>} waiters - told of each change of state
@@ -40,6 +40,7 @@ const DEFAULTS = {
   drainLimit: 5000,
   patience: 1000,
   isOverdueFailure: false,
+  isScoped: false,
   failingAfter: 3,
   workingAfter: 5000,
 };
@@ -85,8 +86,10 @@ class Supervisor {
     if (!this.#policy.keepsDelay) [this.#delay, this.#pause] = [0, null];
     while (!isEnding(leadership)) {
       if (this.#resigned === leadership) return;
+      let turn;
       if (this.#pause) await abortedOr(leadership.draining, this.#pause);
       else if (this.#call) await this.#outlast(this.#call, leadership);
+      else if ((turn = this.#task.pace?.(leadership))) await turn;
       else if (await this.#run(leadership)) return;
     }
   }
@@ -103,13 +106,18 @@ class Supervisor {
   async #run(leadership) {
     const release = this.#task.hold(leadership);
     if (release === null) return true;
-    const { progressTimeout } = this.#policy;
+    const { progressTimeout, isScoped } = this.#policy;
     const onProgress = () => this.#progressed(call);
-    const scope = progressTimeout ? narrow(leadership, onProgress) : null;
+    const scope = progressTimeout || isScoped ? narrow(leadership, onProgress) : null;
     /** @type {Call} */
     const call = {
-      ...{ leadership, draining: leadership.draining, scope, release },
-      ...{ state: 'running', waiters: new Set(), hasSucceeded: false },
+      leadership,
+      draining: leadership.draining,
+      scope,
+      release,
+      state: 'running',
+      waiters: new Set(),
+      hasSucceeded: false,
     };
     this.#call = call;
     // Under a progressTimeout, a call that merely lasts may be stalling.
@@ -187,6 +195,7 @@ class Supervisor {
   #progressed(call) {
     if (call.state !== 'running' || call.draining.aborted) return;
     call.deadline?.refresh();
+    this.#task.progressed?.();
     this.#fruitless = 0;
     this.#stopFailing();
     this.#awaitRecovery(call);

@@ -216,7 +216,8 @@ static void send_request(irx__caller *c, const irx__call_facts *facts, irx__outg
 /* Returns when the call is next due, as the next two functions do. */
 static int64_t advance_waiting(irx__caller *c, const irx__call_facts *facts, irx__outgoing *call)
 {
-    call->request.is_nested = call->within_term != 0 && call->within_term == facts->term;
+    call->request.is_nested =
+        call->within_term != 0 && (call->within_term == facts->term || call->request.has_key);
     if (facts->is_pooled || (facts->is_last && !call->request.is_nested)) {
         return give_up(c, facts, call, facts->is_last ? IRX_ESTOPPED : IRX_EUNSUPPORTED);
     }

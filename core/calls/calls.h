@@ -31,7 +31,6 @@ typedef struct irx__call_facts {
     bool is_active;
     bool is_last;   /* it is stopping, and there is no other candidate */
     bool is_pooled; /* it is behind a transaction pooler */
-    bool is_group;
 } irx__call_facts;
 
 /* A call of this member's, until it is settled. */

@@ -22,14 +22,14 @@ static irx_error failure(const irx__outgoing *call, int code, const char *why, c
     return error;
 }
 
-static const char *callee_of(const irx__call_facts *facts)
+static const char *callee_of(const irx__outgoing *call)
 {
-    return facts->is_group ? "owner" : "leader";
+    return call->request.has_key ? "owner" : "leader";
 }
 
 irx_error irx__call_failure(const irx__outgoing *call, const irx__call_facts *facts, int code)
 {
-    const char *callee = callee_of(facts);
+    const char *callee = callee_of(call);
     const bool is_sent = call->request.id != 0;
     const long long timeout_ms = call->timeout_ms;
     char why[200];
@@ -64,7 +64,7 @@ irx_error irx__call_failure(const irx__outgoing *call, const irx__call_facts *fa
 irx_error irx__call_reply_failure(const irx__outgoing *call, const irx__call_facts *facts,
                                   irx__reply reply)
 {
-    const char *callee = callee_of(facts);
+    const char *callee = callee_of(call);
     char why[200];
     switch (reply) {
     case IRX__REPLY_DONE: return (irx_error){0};
@@ -83,7 +83,7 @@ irx_error irx__call_reply_failure(const irx__outgoing *call, const irx__call_fac
         return failure(call, IRX_EFULL, why, NOT_STARTED);
     case IRX__REPLY_INTERRUPTED:
         snprintf(why, sizeof why, "has an unknown outcome, because the %s lost its %s meanwhile",
-                 callee, facts->is_group ? "partition" : "leadership");
+                 callee, call->request.has_key ? "partition" : "leadership");
         return failure(call, IRX_EUNKNOWN, why, "its handler was aborted");
     default:
         return failure(call, IRX_EUNKNOWN, "has an unknown outcome, because its answer was lost",

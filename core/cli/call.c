@@ -4,6 +4,7 @@
 #include "os/clock.h"
 #include "os/signals.h"
 #include "os/terminal.h"
+#include "runtime/ownership.h"
 
 #include <errno.h>
 #include <string.h>
@@ -97,6 +98,24 @@ static int ask(irx_election *election, const irx_call *call, const char *job)
     return status;
 }
 
+/* Either mistake would otherwise show only as a timeout or a missing handler. */
+static bool is_key_right(irx_election *election, const char *key)
+{
+    irx_member_info *members = NULL;
+    size_t count = 0;
+    irx__ownership ownership = {0};
+    const bool is_known = irx_election_members(election, &members, &count) == 0 && count > 0 &&
+                          irx__ownership_read(&ownership, election, members, count) == 0;
+    const bool is_right = !is_known || (ownership.count > 0) == (bool)key;
+    if (!is_right) {
+        cli_say(key ? "--key needs a group of partitions, but this is an ordinary election"
+                    : "this is a group of partitions: give the --key whose owner is to answer");
+    }
+    irx__ownership_free(&ownership);
+    irx_members_free(members);
+    return is_right;
+}
+
 int cli_ask(cli_arguments *arguments)
 {
     const char *payload = arguments->rest_count > 1 ? arguments->rest[1] : "";
@@ -115,12 +134,12 @@ int cli_ask(cli_arguments *arguments)
     int status;
     irx_election *election = cli_look(arguments, &status);
     if (election) {
-        status = ask(election,
-                     &(irx_call){.name = arguments->rest[0],
-                                 .data = payload,
-                                 .length = strlen(payload),
-                                 .timeout_ms = wait_ms < INT32_MAX ? wait_ms : INT32_MAX},
-                     NULL);
+        const irx_call call = {.name = arguments->rest[0],
+                               .data = payload,
+                               .length = strlen(payload),
+                               .timeout_ms = wait_ms < INT32_MAX ? wait_ms : INT32_MAX,
+                               .key = arguments->given[CLI_KEY]};
+        status = is_key_right(election, call.key) ? ask(election, &call, NULL) : CLI_USAGE;
         irx_election_close(election);
     }
     return status;

@@ -33,6 +33,7 @@ typedef enum cli_key {
     CLI_JOB,
     CLI_RESET,
     CLI_RUN_NOW,
+    CLI_KEY,
     CLI_PAUSE,
     CLI_UNTIL,
     CLI_RESUME,

@@ -38,6 +38,8 @@ const cli_option cli_options[CLI_KEYS + 1] = {
                    "delete the job's record, so that any tick can run again"},
     [CLI_RUN_NOW] = {"run", 0, "JOB", CLI_JOBS,
                      "start the job on the leader now, outside its schedule"},
+    [CLI_KEY] = {"key", 0, "KEY", CLI_STATUS | CLI_ASK,
+                 "in a group: name the owner of this key, or with ask, call it"},
     [CLI_PAUSE] = {"pause", 0, "JOB", CLI_JOBS, "let no member start a tick of the job"},
     [CLI_UNTIL] = {"until", 0, "TIME", CLI_JOBS,
                    "with --pause: resume after this long, such as 2h, or at this time, such as "

@@ -1,4 +1,5 @@
 /* `interrex status`: who leads an election, or who owns which partitions of a group. It never joins. */
+#include "base/json.h"
 #include "cli/cli.h"
 #include "os/clock.h"
 #include "os/libc.h"
@@ -7,6 +8,7 @@
 #include "runtime/succession.h"
 
 #include <inttypes.h>
+#include <string.h>
 #include <time.h>
 
 enum { LOOK_MS = 10, LABEL_LIMIT_MS = 1500 };
@@ -115,10 +117,62 @@ static void print_group(const view *v)
                    irx__set_size(&owner->card.declines, o->count));
             print_set(o, &owner->card.declines);
         }
+        if (owner->card.keys.are_known && !owner->is_down) {
+            printf("%s\tkeys: %" PRIu32 " running, %" PRIu32 " failing\n", owner->member->label,
+                   owner->card.keys.running, owner->card.keys.failing);
+        }
     }
     if (irx_id_none(v->status.leader.session)) {
         puts("no eligible member was seen alive: this is the last stored state");
     }
+}
+
+static void print_owner_json(const irx__ownership *o, size_t partition,
+                             const irx_member_info *owner)
+{
+    fputs("{\"partition\":", stdout);
+    if (o->names) {
+        irx__json_text(stdout, o->names[partition], strlen(o->names[partition]));
+    } else {
+        printf("%zu", partition);
+    }
+    if (!owner) {
+        puts(",\"owner\":null}");
+        return;
+    }
+    char id[33];
+    irx_id_print(owner->session, id);
+    printf(",\"owner\":{\"id\":\"%s\",\"label\":", id);
+    irx__json_text(stdout, owner->label, strlen(owner->label));
+    puts("}}");
+}
+
+/* Rows are the last stored state unless a member was seen alive. */
+static int print_owner(const view *v, const char *key, bool as_json)
+{
+    const irx__ownership *o = &v->ownership;
+    if (o->count == 0) {
+        cli_say(v->count == 0
+                    ? "no member is running, so no key has an owner"
+                    : "--key needs a group of partitions, but this is an ordinary election");
+        return v->count == 0 ? CLI_NOT_SO : CLI_USAGE;
+    }
+    const size_t partition = irx_partition_of(key, strlen(key), o->count);
+    irx_member_info *owner = NULL;
+    if (!irx_id_none(v->status.leader.session)) {
+        (void)irx_election_owner(v->election, key, strlen(key), &owner);
+    }
+    char number[24];
+    snprintf(number, sizeof number, "%zu", partition);
+    if (as_json) {
+        print_owner_json(o, partition, owner);
+    } else {
+        printf("%s owns the key, in partition %s\n", owner ? owner->label : "no member",
+               o->names ? o->names[partition] : number);
+    }
+    const int status = owner ? CLI_DONE : CLI_NOT_SO;
+    irx_members_free(owner);
+    return status;
 }
 
 /* The predecessor's label may have to come from the leader. Without it, its id is shown. */
@@ -147,6 +201,8 @@ int cli_status(cli_arguments *arguments)
     if (irx_election_members(v.election, &v.members, &v.count) != 0 ||
         irx__ownership_read(&v.ownership, v.election, v.members, v.count) != 0) {
         exit_status = CLI_INTERNAL;
+    } else if (arguments->given[CLI_KEY]) {
+        exit_status = print_owner(&v, arguments->given[CLI_KEY], arguments->given[CLI_JSON]);
     } else {
         const bool is_led = !irx_id_none(v.status.leader.session) &&
                             irx__set_size(&v.ownership.unowned, v.ownership.count) == 0;

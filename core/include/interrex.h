@@ -410,9 +410,9 @@ typedef struct irx_call {
     const void *data;
     size_t length;
     int64_t timeout_ms; /* up to INT32_MAX; 0: IRX_CALL_DEFAULT_MS */
-    const char *key;    /* in a group of partitions, and only there: the call goes to its owner */
-    /* If the caller is leader work, its term. The call then runs here during a drain too, which would
-     * otherwise wait for the caller while the call waits for a successor. */
+    const char *key; /* in a group, or from a hidden observer of one: the call goes to its owner */
+    /* If the caller is leader work (in a group: of the key's partition), its term. The call then runs here
+     * during a drain too, which would otherwise wait for the caller while the call waits for a successor. */
     uint64_t within_term;
 } irx_call;
 
@@ -725,6 +725,18 @@ IRX_API int irx_partitions_next_event(irx_partitions *group, size_t *partition, 
  * is offered to the other members, and stays if none of them can. With IRX_GROUP: whether it has any
  * handler. Without one it gets partitions only if no other member has. `election` is the group's. */
 IRX_API void irx_election_note_working(irx_election *election, size_t partition, bool is_working);
+
+/* For status and metrics: how many keys' tasks run here, and how many fail. `election` is the group's. */
+IRX_API void irx_election_note_keys(irx_election *election, uint32_t running, uint32_t failing);
+
+/* The member that leads a key's partition, as last heard; the caller frees it with irx_members_free.
+ * `election` is the group's, or a hidden observer of it. IRX_ENOMEMBER: none is known.
+ *
+ * irx_election_ask with a key reaches that member. Its IRX_CALL event comes from the group's election and has
+ * no token. Run it between irx_election_work_begin and irx_election_work_end of the partition's election, and
+ * decline it if that refuses, unless from_leader says that the partition's own work has made the call. */
+IRX_API int irx_election_owner(irx_election *election, const void *key, size_t length,
+                               irx_member_info **owner);
 
 /* The next three are for bindings, which run the partitions' elections themselves. */
 

@@ -1,8 +1,9 @@
 /* {"partitions":6,"list":"<16 digits>","weight":1,"life":0,"claims":"38","leads":"18",
- *  "down":[["<16 digits>",0]],"declines":"08","timeout":1500,"busy":true,"names":["eu",…]}
+ *  "down":[["<16 digits>",0]],"declines":"08","timeout":1500,"keys":[20,1],"busy":true,"names":["eu",…]}
  *
  * A set is in hexadecimal bytes, with partition 0 in the lowest bit of the first, and without trailing
- * zeros. `declines` and the flags are left out if empty or false. Release 532043b ignores them and `timeout`. */
+ * zeros. `keys` counts those that run and those that fail. It, `declines` and the flags are left out if
+ * unknown, empty or false. Release 532043b ignores them and `timeout`. */
 #include "partitions/card.h"
 
 #include "base/digits.h"
@@ -88,6 +89,9 @@ size_t irx__card_print(const irx__card *card, const irx__partition_list *list,
     if (card->timeout_ms > 0) {
         add(&to, ",\"timeout\":%" PRIu32, card->timeout_ms);
     }
+    if (card->keys.are_known) {
+        add(&to, ",\"keys\":[%" PRIu32 ",%" PRIu32 "]", card->keys.running, card->keys.failing);
+    }
     add_flag(&to, "pending", card->is_pending);
     add_flag(&to, "busy", card->is_busy);
     add_flag(&to, "idle", card->is_idle);
@@ -146,6 +150,15 @@ static bool read_down(yyjson_val *list, irx__card *card)
     return true;
 }
 
+static irx__key_counts read_keys(yyjson_val *pair)
+{
+    irx__key_counts keys = {.are_known = true};
+    return read_number(yyjson_arr_get(pair, 0), UINT32_MAX, &keys.running) &&
+                   read_number(yyjson_arr_get(pair, 1), UINT32_MAX, &keys.failing)
+               ? keys
+               : (irx__key_counts){0};
+}
+
 bool irx__card_read(const char *text, size_t length, irx__card *card)
 {
     *card = (irx__card){0};
@@ -165,6 +178,7 @@ bool irx__card_read(const char *text, size_t length, irx__card *card)
     if (!read_number(yyjson_obj_get(root, "timeout"), UINT32_MAX, &card->timeout_ms)) {
         card->timeout_ms = 0;
     }
+    card->keys = read_keys(yyjson_obj_get(root, "keys"));
     card->is_pending = yyjson_is_true(yyjson_obj_get(root, "pending"));
     card->is_busy = yyjson_is_true(yyjson_obj_get(root, "busy"));
     card->is_idle = yyjson_is_true(yyjson_obj_get(root, "idle"));

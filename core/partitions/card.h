@@ -14,6 +14,12 @@ typedef struct irx__down {
     uint32_t life;
 } irx__down;
 
+typedef struct irx__key_counts {
+    bool are_known; /* the member runs a task per key */
+    uint32_t running;
+    uint32_t failing;
+} irx__key_counts;
+
 typedef struct irx__card {
     size_t count; /* of partitions */
     uint64_t digest;
@@ -28,6 +34,7 @@ typedef struct irx__card {
     bool is_idle;      /* its application has no handler */
     bool is_settled;   /* it has been a member for longer than a step of a deploy */
     bool waits;        /* for the partitions of the member that it replaces */
+    irx__key_counts keys;
     size_t down_count;
     irx__down down[IRX__DOWN_MAX];
 } irx__card;

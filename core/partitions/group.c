@@ -232,6 +232,22 @@ static void note_self(irx__group *g, const irx__group_facts *facts)
     }
 }
 
+static void write_card_by(irx__group *g, int64_t at_ns)
+{
+    g->card_at_ns = at_ns < g->card_at_ns ? at_ns : g->card_at_ns;
+}
+
+/* Keys may come and go all day, and only operators read these counts. */
+static void note_keys(irx__group *g, const irx__group_facts *facts)
+{
+    const irx__key_counts was = g->card.keys, now = facts->keys;
+    if (was.are_known != now.are_known || was.running != now.running ||
+        was.failing != now.failing) {
+        g->card.keys = now;
+        write_card_by(g, facts->now_ns + facts->timeout_ns / 2);
+    }
+}
+
 static void decide(irx__group *g, const irx__group_facts *facts)
 {
     note_disturbance(g, facts);
@@ -244,8 +260,9 @@ static void decide(irx__group *g, const irx__group_facts *facts)
     note_age(g, facts);
     irx__group_note_failures(g, facts);
     const bool may_grow = has_responded(g, facts);
-    if (!g->is_planned && g->card_at_ns == IRX_NEVER) {
-        g->card_at_ns = facts->now_ns + facts->timeout_ns / 10;
+    note_keys(g, facts);
+    if (!g->is_planned) {
+        write_card_by(g, facts->now_ns + facts->timeout_ns / 10);
     }
     irx__peer *self = irx__group_find(g, facts->session);
     if (self && !g->is_planned && facts->now_ns >= g->frozen_until_ns) {

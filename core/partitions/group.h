@@ -24,6 +24,7 @@ typedef struct irx__group_facts {
     bool was_cut_off; /* a connection has failed since the start */
     bool is_willing;  /* a candidate, eligible and not stalled */
     bool lacks_handler;
+    irx__key_counts keys;
     const irx__set *leads;   /* the partitions that this member leads */
     const irx__set *failing; /* those whose work fails here */
 } irx__group_facts;

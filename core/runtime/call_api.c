@@ -5,6 +5,7 @@
 #include "os/clock.h"
 #include "runtime/calls.h"
 #include "runtime/election.h"
+#include "runtime/owners.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -198,8 +199,10 @@ static int check(const irx_election *e, const irx_call *call, const irx__call_fr
         return irx__error_set(error, IRX_ECONFIG,
                               "a call needs its data, and a timeout of up to %d ms", INT32_MAX);
     }
-    if (call->key || atomic_load(&e->grouping)) {
-        return irx__error_set(error, IRX_ECONFIG, "a call has a key only in a group");
+    if (call->key ? !atomic_load(&e->grouping) && !e->options.hidden
+                  : !!atomic_load(&e->grouping)) {
+        return irx__error_set(error, IRX_ECONFIG,
+                              "a call needs a key in a group, and has none elsewhere");
     }
     const size_t texts = request->name_length + request->key_length, max = irx_election_call_max(e);
     if (texts > max || call->length > max - texts) {
@@ -220,7 +223,8 @@ static int add(irx__calls *calls, const irx_call *asked, const irx__call_frame *
     irx_token token;
     const bool is_nested = irx__holds(e, &token) && token.term == asked->within_term;
     pthread_mutex_lock(&e->lock);
-    const uint64_t life = is_nested ? e->outbox.life : e->wanted ? e->outbox.lives : 0;
+    const bool is_draining = is_nested || (!e->wanted && irx__owners_has_partition(e));
+    const uint64_t life = is_draining ? e->outbox.life : e->wanted ? e->outbox.lives : 0;
     pthread_mutex_unlock(&e->lock);
     if (life == 0) {
         return irx__error_set(error, IRX_ESTOPPED, "cannot make a call: this member is stopped");
@@ -256,6 +260,7 @@ int irx_election_ask(irx_election *e, const irx_call *call, uint64_t *ticket, ir
     const irx__call_frame request = {.kind = IRX__FRAME_REQUEST,
                                      .name = call->name,
                                      .name_length = strlen(call->name),
+                                     .has_key = call->key,
                                      .key = call->key,
                                      .key_length = call->key ? strlen(call->key) : 0,
                                      .data = call->data,

@@ -1,10 +1,12 @@
-/* What the caller and the callee need of their election: its leader, its outbox, its events and its count of
- * leader work. On the loop thread, under the calls' mutex. */
+/* What the caller and the callee need of their election: its leader or owners, its outbox, its events and its
+ * count of leader work. On the loop thread, under the calls' mutex. */
 #include "base/error.h"
+#include "engine/member.h"
 #include "os/clock.h"
 #include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
+#include "runtime/owners.h"
 #include "runtime/run_now.h"
 
 #include <stdlib.h>
@@ -52,23 +54,31 @@ static void send_frame(void *owner, irx__call_address to, const irx__call_frame 
 
 /* ---- the caller ------------------------------------------------------------------------------ */
 
-static irx__call_target locate(void *owner, const irx__call_frame *request)
+static irx__call_target target_of(const irx_election *e, irx_id session, uint64_t term)
 {
-    const irx_election *e = ((irx__calls *)owner)->election;
-    (void)request;
-    irx__call_target target = {.address.session = e->leader.session, .term = e->leader.term};
-    target.address.process = irx__process_of(e, e->leader.session);
-    return target;
+    return (irx__call_target){{session, irx__process_of(e, session)}, term};
 }
 
+static irx__call_target locate(void *owner, const irx__call_frame *request)
+{
+    irx_election *e = ((irx__calls *)owner)->election;
+    return request->has_key ? target_of(e, irx__owners_locate(e, request), 0)
+                            : target_of(e, e->leader.session, e->leader.term);
+}
+
+/* A member of a group answers for as long as it is listed, whatever becomes of the partition. */
 static bool is_current(void *owner, irx__call_target *target)
 {
-    const irx__call_target now = locate(owner, NULL);
-    const bool is_same = irx_id_equal(now.address.session, target->address.session);
-    if (is_same && !irx_id_none(now.address.process)) {
-        target->address.process = now.address.process;
+    const irx_election *e = ((irx__calls *)owner)->election;
+    const irx_id session = target->address.session;
+    const bool is_same = target->term == 0
+                             ? irx__member_find(e->seat.members, e->seat.member_count, session) != 0
+                             : irx_id_equal(e->leader.session, session);
+    const irx_id process = irx__process_of(e, session);
+    if (is_same && !irx_id_none(process)) {
+        target->address.process = process;
     }
-    return is_same && now.term == target->term;
+    return is_same && (target->term == 0 || target->term == e->leader.term);
 }
 
 /* The call's cookie is an event without data, so that it can be settled without memory. */
@@ -113,18 +123,39 @@ static irx__event_slot *event_of(const irx__call_frame *request)
     return slot;
 }
 
+static irx__reply admit_as_leader(irx_election *e, const irx__call_frame *request, bool is_nested,
+                                  irx_token *token)
+{
+    const irx__view view = irx__snapshot_read(&e->snapshot);
+    if (!irx__holds(e, token) || token->term != request->term) {
+        return IRX__REPLY_REFUSED;
+    }
+    if (irx__clock_boot_ns() >= view.leader_until_ns && !is_nested) {
+        return view.role == IRX_ROLE_DRAINING ? IRX__REPLY_CLOSED : IRX__REPLY_REFUSED;
+    }
+    return IRX__REPLY_DONE;
+}
+
+static irx__reply admit_as_owner(irx_election *e, const irx__call_frame *request, bool is_nested)
+{
+    if (request->term != 0) {
+        return IRX__REPLY_NO_HANDLER; /* the group's own leader has none */
+    }
+    return irx__owners_is_here(e, request, is_nested) ? IRX__REPLY_DONE : IRX__REPLY_REFUSED;
+}
+
+/* In a group, the application counts the call as work of its partition's election. */
 static irx__reply start(void *owner, const irx__incoming *call, const irx__call_frame *request)
 {
     const irx__calls *calls = owner;
     irx_election *e = calls->election;
-    const irx__view view = irx__snapshot_read(&e->snapshot);
-    irx_token token;
-    if (!irx__holds(e, &token) || token.term != request->term) {
-        return IRX__REPLY_REFUSED;
-    }
+    const bool is_group = atomic_load(&e->grouping);
     const bool is_nested = request->is_nested && irx_id_equal(call->from.session, e->session);
-    if (irx__clock_boot_ns() >= view.leader_until_ns && !is_nested) {
-        return view.role == IRX_ROLE_DRAINING ? IRX__REPLY_CLOSED : IRX__REPLY_REFUSED;
+    irx_token token = {0};
+    const irx__reply reply = is_group ? admit_as_owner(e, request, is_nested)
+                                      : admit_as_leader(e, request, is_nested, &token);
+    if (reply != IRX__REPLY_DONE) {
+        return reply;
     }
     if (!irx__calls_has_handler(calls, request->name, request->name_length)) {
         return IRX__REPLY_NO_HANDLER;
@@ -138,7 +169,8 @@ static irx__reply start(void *owner, const irx__incoming *call, const irx__call_
     slot->event.ticket = call->ticket;
     slot->event.from = call->from.session;
     slot->event.token = token;
-    atomic_fetch_add(&e->work, 1);
+    slot->event.from_leader = is_nested;
+    atomic_fetch_add(&e->work, !is_group);
     irx__drive_hand(e, slot);
     return IRX__REPLY_DONE;
 }
@@ -158,7 +190,10 @@ static void abort_call(void *owner, const irx__incoming *call, int code)
 
 static void finish(void *owner)
 {
-    irx__work_end(((irx__calls *)owner)->election);
+    irx_election *e = ((irx__calls *)owner)->election;
+    if (!atomic_load(&e->grouping)) {
+        irx__work_end(e);
+    }
 }
 
 irx__call_port irx__calls_port(irx__calls *calls)

@@ -4,6 +4,8 @@
 #include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
+#include "runtime/grouping.h"
+#include "runtime/owners.h"
 
 #include <stdlib.h>
 
@@ -83,7 +85,6 @@ static irx__call_facts facts_of(const irx__calls *calls)
         .is_last = calls->stop_until_ns != 0 &&
                    !may_have_successor(e, calls->stop_until_ns - e->options.drain_limit_ns),
         .is_pooled = presence->state != IRX__HUB_UP && presence->down_code == IRX_EUNSUPPORTED,
-        .is_group = atomic_load(&e->grouping),
     };
 }
 
@@ -190,6 +191,13 @@ void irx__calls_sent(irx_election *e, uint64_t id, size_t length, int code)
     }
 }
 
+static void close_term(irx__calls *calls, const irx__call_facts *facts, uint64_t term)
+{
+    if (calls->name_count > 0 || calls->callee.last_ticket > 0) {
+        irx__callee_close(&calls->callee, facts, term);
+    }
+}
+
 void irx__calls_defeated(irx_election *e, uint64_t term)
 {
     irx__call_facts facts;
@@ -198,13 +206,23 @@ void irx__calls_defeated(irx_election *e, uint64_t term)
         return;
     }
     step(calls, &facts);
-    if (!facts.is_group && (calls->name_count > 0 || calls->callee.last_ticket > 0)) {
-        irx__callee_close(&calls->callee, &facts, term);
+    if (!atomic_load(&e->grouping)) {
+        close_term(calls, &facts, term);
     }
     pthread_mutex_unlock(&calls->mutex);
 }
 
 /* ---- the end --------------------------------------------------------------------------------- */
+
+/* A group's election carries the calls from and to the work of its partitions, so it outlasts their drain. */
+static bool is_draining_group(const irx__calls *calls)
+{
+    irx_election *e = calls->election;
+    pthread_mutex_lock(&e->lock);
+    const bool has_partition = irx__owners_has_partition(e);
+    pthread_mutex_unlock(&e->lock);
+    return has_partition || (atomic_load(&e->grouping) && calls->callee.open_count > 0);
+}
 
 /* The member stands down meanwhile, since its calls may be waiting for a successor. */
 bool irx__calls_delay_stop(irx_election *e)
@@ -220,12 +238,16 @@ bool irx__calls_delay_stop(irx_election *e)
     }
     step(calls, &facts);
     const bool waits = facts.connection != 0 && facts.now_ns < calls->stop_until_ns &&
-                       irx__caller_is_waiting(&calls->caller, &facts);
+                       (irx__caller_is_waiting(&calls->caller, &facts) || is_draining_group(calls));
+    if (!waits && atomic_load(&e->grouping)) {
+        close_term(calls, &facts, 0);
+    }
     calls->stop_until_ns = waits ? calls->stop_until_ns : 0;
     pthread_mutex_unlock(&calls->mutex);
     if (waits && !e->stands_down) {
         e->stands_down = true;
         irx__standing_apply(e);
+        irx__grouping_wake(e);
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_HINT});
     }
     return waits;

@@ -74,6 +74,7 @@ static void free_shared(irx_election *e)
     irx__held_back_free(&e->held_back);
     irx__shared_table_drop(e->roster.table);
     free(e->roster.heard_ns);
+    free(e->routes);
     free(e->value);
     free(e->voters);
     free(e->successions.list);

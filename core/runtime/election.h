@@ -115,6 +115,7 @@ struct irx_election {
     irx_id session;
     irx_leader leader;
     irx__roster roster;
+    struct irx__routes *routes;   /* of that table; null: no key was looked up in it */
     irx_value *value;             /* null: none yet */
     irx__outbox outbox;           /* in part */
     irx__caught_up caught_up;     /* in part */

@@ -6,6 +6,7 @@
 #include "engine/eviction.h"
 #include "os/clock.h"
 #include "os/memory.h"
+#include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
@@ -62,9 +63,10 @@ static void decide(irx__grouping *g, irx__set *leads)
         .is_holder_alive = atomic_load(&e->sees_life) || e->options.kernel,
         .is_connected = atomic_load(&e->connected),
         .was_cut_off = g->was_cut_off,
-        .is_willing =
-            e->options.candidate && e->standing.is_eligible && !atomic_load(&e->snapshot.stalled),
+        .is_willing = e->options.candidate && e->standing.is_eligible && !e->stands_down &&
+                      !atomic_load(&e->snapshot.stalled),
         .lacks_handler = g->lacks_handler,
+        .keys = g->keys,
         .leads = leads,
         .failing = &failing,
     };
@@ -122,6 +124,9 @@ static void tell_share(irx__grouping *g, const irx__set *share)
     if ((is_new || (asks && !g->follow)) && e->active) {
         irx__drive_tell(e, &(irx_event){.kind = IRX_MEMBERS});
     }
+    if (is_new || e->stands_down) {
+        irx__calls_wake(e);
+    }
     if (is_new && g->follow) {
         g->follow(g->runner, share);
     }
@@ -170,7 +175,9 @@ static void step(struct ev_loop *loop, ev_timer *timer, int events)
     irx_election *e = g->election;
     (void)events;
     pthread_mutex_lock(&e->lock);
-    const bool takes_part = e->active && e->wanted && e->pending == 0 && g->has_joined;
+    const bool is_waiting_to_stop = e->stands_down && e->wanted_told;
+    const bool takes_part =
+        e->active && g->has_joined && ((e->wanted && e->pending == 0) || is_waiting_to_stop);
     pthread_mutex_unlock(&e->lock);
     g->was_cut_off |= e->hub->channels[IRX_CHANNEL_COMMAND].attempts > 0;
     irx__hub_begin(e->hub);
@@ -337,6 +344,19 @@ void irx_election_note_owned(irx_election *e, size_t partition, bool is_owned)
     if (g && partition < g->list.count) {
         pthread_mutex_lock(&e->lock);
         irx__set_put(&g->leads, partition, is_owned);
+        pthread_mutex_unlock(&e->lock);
+    }
+    if (g && atomic_load(&e->calls)) {
+        irx__loop_poke(e->loop, e);
+    }
+}
+
+void irx_election_note_keys(irx_election *e, uint32_t running, uint32_t failing)
+{
+    irx__grouping *g = irx__enter(e) ? NULL : atomic_load(&e->grouping);
+    if (g) {
+        pthread_mutex_lock(&e->lock);
+        g->keys = (irx__key_counts){true, running, failing};
         pthread_mutex_unlock(&e->lock);
     }
 }

@@ -25,6 +25,7 @@ typedef struct irx__grouping {
     bool is_share_stale; /* the application may have seen another one */
     irx__set leads;
     irx__set failing;
+    irx__key_counts keys;
     bool lacks_handler;
     bool is_asking; /* the loop thread waits for the application to fetch the share */
     int64_t responded_ns;

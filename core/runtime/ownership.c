@@ -169,6 +169,10 @@ void irx__ownership_print(FILE *to, const irx__ownership *o, size_t owners_max)
         if (irx__set_size(&owner->card.declines, o->count) > 0) {
             print_set(to, o, "failed", &owner->card.declines);
         }
+        if (owner->card.keys.are_known) {
+            fprintf(to, ",\"keys\":{\"running\":%" PRIu32 ",\"failing\":%" PRIu32 "}",
+                    owner->card.keys.running, owner->card.keys.failing);
+        }
         fputc('}', to);
     }
     fputs("]}", to);

@@ -66,6 +66,8 @@ bool irx__roster_look(irx_election *e)
     e->roster.heard_ns = heard_ns;
     e->roster.omitted = table->omitted;
     keep_heard(&e->roster, &old);
+    free(e->routes);
+    e->routes = NULL;
     if (table->omitted == 0 && old.awaited_ns != 0) {
         e->roster.awaited_ns = 0;
         pthread_cond_broadcast(&e->quiet_changed);

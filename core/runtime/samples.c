@@ -24,6 +24,8 @@ typedef struct facts {
     double owned;
     double unowned;
     double unworked;
+    double keys_running; /* these two are NAN unless it runs keys */
+    double keys_failing;
     uint64_t work_failures; /* not in irx_metrics, which callers allocate and so cannot grow */
     irx__job_samples jobs;
     bool has_job_conflict;
@@ -81,6 +83,16 @@ static double unworked(const facts *f)
 static double unowned(const facts *f)
 {
     return f->unowned;
+}
+
+static double keys_running(const facts *f)
+{
+    return f->keys_running;
+}
+
+static double keys_failing(const facts *f)
+{
+    return f->keys_failing;
 }
 
 static double job_conflict(const facts *f)
@@ -153,6 +165,9 @@ static const row table[] = {
     GAUGE("interrex_partitions_unowned", unowned, "Partitions that no member is known to lead"),
     GAUGE("interrex_partitions_without_work", unworked,
           "Owned partitions whose work fails or has no handler"),
+    GAUGE("interrex_keys_running", keys_running, "Keys whose task is running in this process"),
+    GAUGE("interrex_keys_failing", keys_failing,
+          "Keys whose task has failed in this process and not recovered"),
 };
 
 enum { METRIC_COUNT = sizeof table / sizeof table[0] };
@@ -252,6 +267,8 @@ static bool note(irx_election *e, facts *f)
     f->owned = g ? (double)irx__set_size(&g->leads, g->list.count) : NAN;
     f->unowned = g ? (double)g->unowned : NAN;
     f->unworked = g ? (double)g->unworked : NAN;
+    f->keys_running = g && g->keys.are_known ? (double)g->keys.running : NAN;
+    f->keys_failing = g && g->keys.are_known ? (double)g->keys.failing : NAN;
     bool wanted = e->wanted;
     pthread_mutex_unlock(&e->lock);
     const bool is_told = wanted || f->status.role != IRX_ROLE_STOPPED;

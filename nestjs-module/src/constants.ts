@@ -23,6 +23,8 @@ export const REMOTE_METHODS = Symbol.for('interrex:remote-methods');
 export const WHILE_LEADER = Symbol.for('interrex:while-leader');
 /** On a method: the group and the options of {@link WhileOwner}. */
 export const WHILE_OWNER = Symbol.for('interrex:while-owner');
+/** On a method: the group and the options of {@link ForEachKey}. */
+export const FOR_EACH_KEY = Symbol.for('interrex:for-each-key');
 
 /** The logger's context, and the prefix of every line this module logs. */
 export const LOG_CONTEXT = 'LeaderElection';

@@ -192,7 +192,7 @@ function keepMetadata(decorator: string, metadataKey: symbol, value: { name?: st
   };
 }
 
-function refuseGenerator(decorator: string, key: string | symbol, method: Method): void {
+export function refuseGenerator(decorator: string, key: string | symbol, method: Method): void {
   if (/^(Async)?GeneratorFunction$/.test(method.constructor.name)) {
     throw new TypeError(
       `${decorator} is applied to ${String(key)}, a generator, whose work begins after the call: return a promise`,
@@ -200,7 +200,7 @@ function refuseGenerator(decorator: string, key: string | symbol, method: Method
   }
 }
 
-function methodOf(
+export function methodOf(
   decorator: string,
   target: object,
   key: string | symbol,

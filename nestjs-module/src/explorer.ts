@@ -9,6 +9,7 @@ import { Inject, Injectable, Logger, OnModuleInit, Optional } from '@nestjs/comm
 import { DiscoveryService, LazyModuleLoader, MetadataScanner, ModuleRef } from '@nestjs/core';
 import { type Election, InterrexError } from 'interrex';
 import {
+  FOR_EACH_KEY,
   LEADER_ONLY,
   LOG_CONTEXT,
   ON_DEFEATED,
@@ -19,6 +20,7 @@ import {
   WHILE_OWNER,
 } from './constants.js';
 import { findEventBus, tellEventBus } from './events.js';
+import { type KeyMethod, superviseKeys } from './for-each-key.js';
 import { introduce, type Method } from './leader-only.js';
 import { ElectionRegistry } from './registry.js';
 import { refuseRemoteMethods, serveRemoteMethods } from './remote.js';
@@ -31,6 +33,7 @@ type InstanceWrapper = ReturnType<DiscoveryService['getProviders']>[number];
 const DECORATORS = [
   { metadataKey: WHILE_LEADER, decorator: 'WhileLeader', event: 'elected' },
   { metadataKey: WHILE_OWNER, decorator: 'WhileOwner', event: 'assigned' },
+  { metadataKey: FOR_EACH_KEY, decorator: 'ForEachKey', event: 'assigned' },
   { metadataKey: ON_ELECTED, decorator: 'OnElected', event: 'elected' },
   { metadataKey: ON_DEFEATED, decorator: 'OnDefeated', event: 'defeated' },
   { metadataKey: ON_LEADER_MESSAGE, decorator: 'OnLeaderMessage', event: 'message' },
@@ -120,6 +123,11 @@ export class LeaderElectionExplorer implements OnModuleInit {
     for (const found of this.decorated(Object.getPrototypeOf(instance) as object | null)) {
       const { decorator, event, method, name, key, options } = found;
       const where = `@${decorator} on ${wrapper.name}.${key}`;
+      if (decorator === 'ForEachKey') {
+        const { partitions } = this.registry.namedGroup(name!, where);
+        superviseKeys(partitions, { instance, method, where }, options as KeyMethod, this.logger);
+        continue;
+      }
       if (event === 'assigned') {
         const supervised = { where, call: method.bind(instance), options: options as Supervision };
         this.registry.namedGroup(name!, where).supervise(supervised);

@@ -53,7 +53,7 @@ export class Failures {
   }
 }
 
-function outcomeOf({ failure, leadership }: Problem): string {
+export function outcomeOf({ failure, leadership }: Problem): string {
   if (failure === undefined)
     return leadership.draining.aborted || !leadership.check() ? ' as the leadership ended' : '';
   const { attempt, delay, next } = failure;

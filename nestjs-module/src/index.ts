@@ -15,6 +15,7 @@ export {
   WhileLeader,
   WhileOwner,
 } from './decorators.js';
+export { ForEachKey, type ForEachKeyOptions } from './for-each-key.js';
 export { LeaderGuard } from './guard.js';
 export { LeaderElectionModule } from './module.js';
 export type {
@@ -24,7 +25,12 @@ export type {
   LeaderPartitionsAsyncOptions,
   LeaderPartitionsOptions,
 } from './options.js';
-export { RunOnLeader, type RunOnLeaderOptions } from './remote.js';
+export {
+  RunOnLeader,
+  type RunOnLeaderOptions,
+  RunOnOwner,
+  type RunOnOwnerOptions,
+} from './remote.js';
 export { LeaderElectionService } from './service.js';
 export { LeaderStatusModule, type LeaderStatusOptions } from './status.js';
 export type { WhileLeaderOptions, WhileOwnerOptions } from './supervision.js';

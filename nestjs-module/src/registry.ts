@@ -9,10 +9,11 @@ import {
   type ElectionOptions,
   type Json,
   InterrexError,
-  Partitions,
+  type Partitions,
   type PartitionsOptions,
 } from 'interrex';
 import { ApplicationElection, Beginning } from './application-election.js';
+import { ApplicationGroup } from './application-group.js';
 import { LEADER_ELECTION_OPTIONS, LOG_CONTEXT } from './constants.js';
 import { Group, type Partition } from './group.js';
 import { Handlers } from './handlers.js';
@@ -202,7 +203,7 @@ export class ElectionRegistry {
   }
 
   protected makeGroup(options: LeaderPartitionsOptions): Partitions<Partition> {
-    return new Partitions<Partition>(options as PartitionsOptions);
+    return new ApplicationGroup(options as PartitionsOptions, this.beginning);
   }
 
   private inheriting<Options extends object>(options: Options, except: string[] = []): Options {

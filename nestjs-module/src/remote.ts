@@ -1,8 +1,8 @@
 /**
- * `@RunOnLeader`: a call of the method becomes `ask()`, and the explorer registers the method itself as its
+ * `@RunOnLeader` and `@RunOnOwner`: a call of the method becomes `ask()`, and the explorer registers the method itself as its
  * handler. The methods are listed on their prototype, so that a decorator above cannot hide one.
  */
-import { InterrexError } from 'interrex';
+import { InterrexError, type Key } from 'interrex';
 import { REMOTE_METHODS } from './constants.js';
 import { type AsyncMethodDecorator, replaceMethod } from './decorators.js';
 import { exploredRegistryOf, type Method } from './leader-only.js';
@@ -18,15 +18,17 @@ export interface RunOnLeaderOptions {
   timeout?: number;
 }
 
+export type RunOnOwnerOptions = Omit<RunOnLeaderOptions, 'election'>;
+
 interface RemoteMethod {
   readonly decorator: string;
+  /** Of `@RunOnOwner`. */
+  readonly group: string | undefined;
   readonly owner: object;
   readonly key: string;
   readonly method: Method;
   readonly options: RunOnLeaderOptions;
 }
-
-const OPTIONS = ['election', 'name', 'timeout'];
 
 /**
  * Runs the method on the leader, at most once, whichever instance calls it, and returns its result or throws its error. An
@@ -34,23 +36,42 @@ const OPTIONS = ['election', 'name', 'timeout'];
  * if the leader is lost in mid-call, it rejects with the code `OUTCOME_UNKNOWN`.
  */
 export function RunOnLeader(options: RunOnLeaderOptions = {}): AsyncMethodDecorator {
-  const decorator = '@RunOnLeader';
+  return runRemotely('@RunOnLeader', undefined, options);
+}
+
+/**
+ * Like {@link RunOnLeader}, but runs the method on the owner of the key that is its first argument. A call waits while the
+ * key moves, and until its `@ForEachKey` method has started.
+ *
+ * @param group - the group's name, as in `forPartitions`
+ */
+export function RunOnOwner(group: string, options: RunOnOwnerOptions = {}): AsyncMethodDecorator {
+  if (typeof group !== 'string') throw new TypeError('@RunOnOwner takes the name of a group');
+  return runRemotely('@RunOnOwner', group, options);
+}
+
+function runRemotely(
+  decorator: string,
+  group: string | undefined,
+  options: RunOnLeaderOptions,
+): AsyncMethodDecorator {
+  const known = [...(group === undefined ? ['election'] : []), 'name', 'timeout'];
   return (owner, key, descriptor) => {
-    checkOptions(`${decorator} on ${owner.constructor.name}.${String(key)}`, options);
+    checkOptions(`${decorator} on ${owner.constructor.name}.${String(key)}`, options, known);
     const method = replaceMethod(decorator, owner, key, descriptor, (instance, args) =>
       ask(instance, remote, args),
     );
-    const remote: RemoteMethod = { decorator, owner, key: String(key), method, options };
+    const remote: RemoteMethod = { decorator, group, owner, key: String(key), method, options };
     Reflect.defineMetadata(REMOTE_METHODS, [...remoteMethodsOf(owner), remote], owner);
   };
 }
 
-function checkOptions(where: string, options: RunOnLeaderOptions): void {
+function checkOptions(where: string, options: RunOnLeaderOptions, known: string[]): void {
   if (typeof options !== 'object' || options === null)
-    throw new TypeError(`${where} takes an object with the options ${OPTIONS.join(', ')}`);
-  const unknown = Object.keys(options).find((key) => !OPTIONS.includes(key));
+    throw new TypeError(`${where} takes an object with the options ${known.join(', ')}`);
+  const unknown = Object.keys(options).find((key) => !known.includes(key));
   if (unknown !== undefined)
-    throw new TypeError(`${where} has no option ${unknown}: its options are ${OPTIONS.join(', ')}`);
+    throw new TypeError(`${where} has no option ${unknown}: its options are ${known.join(', ')}`);
 }
 
 function remoteMethodsOf(target: object | undefined): RemoteMethod[] {
@@ -69,16 +90,17 @@ function nameOf(instance: object, remote: RemoteMethod): string {
 }
 
 async function ask(instance: object, remote: RemoteMethod, args: unknown[]): Promise<unknown> {
-  const { decorator, options } = remote;
+  const { decorator, group, options } = remote;
   const where = `${remote.owner.constructor.name}.${remote.key}`;
-  const election = exploredRegistryOf(instance, where, decorator).named(
-    options.election,
-    `${decorator} on ${where}`,
-  );
+  const registry = exploredRegistryOf(instance, where, decorator);
+  const who = `${decorator} on ${where}`;
   const { payload, signal } = packArguments(args);
-  return election
-    .ask(nameOf(instance, remote), payload, { timeout: options.timeout, signal })
-    .catch(unpackError);
+  const call = [nameOf(instance, remote), payload, { timeout: options.timeout, signal }] as const;
+  const answer =
+    group === undefined
+      ? registry.named(options.election, who).ask(...call)
+      : registry.namedGroup(group, who).partitions.ask(args[0] as Key, ...call);
+  return answer.catch(unpackError);
 }
 
 export function serveRemoteMethods(instance: object, registry: ElectionRegistry): void {
@@ -93,7 +115,9 @@ export function serveRemoteMethods(instance: object, registry: ElectionRegistry)
       }
     };
     try {
-      registry.named(remote.options.election, where).handle(name, call);
+      if (remote.group === undefined)
+        registry.named(remote.options.election, where).handle(name, call);
+      else registry.namedGroup(remote.group, where).partitions.handle(name, call);
     } catch (error) {
       if (!(error instanceof InterrexError) || error.code !== 'STATE') throw error;
       throw new InterrexError(

@@ -182,6 +182,13 @@ const EFFECTS = {
     await assert.rejects(app.get(Prices).priceOf('milk'), { status: 404 });
   },
 
+  async 'docs/keys.md: In NestJS'() {
+    const { Gateway, GatewayModule } = await load();
+    await bootWith({ imports: [GatewayModule] });
+    assert.equal(await app.get(Gateway).send('acme', 'hello'), 1);
+    await assert.rejects(app.get(Gateway).send('other', 'hello'), { status: 404 });
+  },
+
   async 'docs/cron.md: NestJS'() {
     await bootWith({ providers: [(await load()).Reports] });
     await runJobs();

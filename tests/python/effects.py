@@ -88,6 +88,7 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/monitoring.md js": [MEASURED],
     "docs/monitoring.md python": [MEASURED],
     "docs/node.md js": [Effect(r"^leading, term (?P<term>\d+)\nleader-only work$")],
+    "docs/keys.md js": [Effect(r"\Aacme got hello on \S+\n\Z")],
     "docs/partitions.md js": [IMPORTED],
     "docs/peers.md js": [ONE_LEADS],
     "docs/python.md python": [STEP, STEP, IMPORTED],

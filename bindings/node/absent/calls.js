@@ -12,7 +12,7 @@ const { RUN_NOW } = require('../run-now.js');
  * @property {() => { calls: Calls, token: Token } | null} leader - unless it is draining
  * @property {(event: object) => void} tell
  * @property {() => void} onEnd - a handler has returned
- * @typedef {{ ticket: number, name: string, data: Buffer, from: string, caller: Calls, timer: NodeJS.Timeout, callee?: Calls }} Call
+ * @typedef {{ ticket: number, name: string, key: string | undefined, isNested: boolean, data: Buffer, from: string, caller: Calls, timer: NodeJS.Timeout, callee?: Calls }} Call
  */
 
 const [CALL_MAX, CALLS_MAX, DEFAULT_MS] = [65_504, 1024, 30_000];
@@ -44,8 +44,8 @@ class Calls {
     this.#names[isHandled ? 'add' : 'delete'](name);
   }
 
-  /** @param {string} name @param {Buffer} data @param {number} timeoutMs */
-  ask(name, data, timeoutMs) {
+  /** @param {string} name @param {Buffer} data @param {number} timeoutMs @param {string} [key] @param {number} [withinTerm] */
+  ask(name, data, timeoutMs, key, withinTerm) {
     const from = this.#member.id();
     if (from === null) throw new InterrexError('this member is stopped', 'STOPPED');
     if (data.length + Buffer.byteLength(name) > CALL_MAX)
@@ -54,7 +54,16 @@ class Calls {
       throw new InterrexError(`this member is at its limit of ${CALLS_MAX} open calls`, 'FULL');
     const ticket = ++tickets;
     const timer = setTimeout(() => this.cancel(ticket, 'TIMEOUT'), timeoutMs || DEFAULT_MS);
-    this.#asked.set(ticket, { ticket, name, data, from, caller: this, timer });
+    this.#asked.set(ticket, {
+      ticket,
+      name,
+      key,
+      isNested: !!withinTerm,
+      data,
+      from,
+      caller: this,
+      timer,
+    });
     this.advance();
     return ticket;
   }
@@ -74,7 +83,9 @@ class Calls {
     this.#running.delete(ticket);
     delete call.callee;
     const { caller } = call;
-    if (outcome === DECLINED) caller.advance();
+    // Nothing here tells when a key's partition is assigned.
+    if (outcome === DECLINED && call.key !== undefined) setTimeout(() => caller.advance(), 5);
+    else if (outcome === DECLINED) caller.advance();
     else if (outcome === FAILED) caller.#end(ticket, 'HANDLER_FAILED', 'failed', data);
     else if (outcome !== DONE) caller.#end(ticket, 'OUTCOME_UNKNOWN', 'lost its leader');
     else if (data.length > CALL_MAX) caller.#end(ticket, 'TOO_LARGE', 'has too large an answer');
@@ -86,7 +97,7 @@ class Calls {
   advance() {
     const leader = this.#member.leader();
     for (const call of this.#asked.values()) {
-      const { ticket, name, data, from } = call;
+      const { ticket, name, key, isNested, data, from } = call;
       if (call.callee) continue;
       if (this.#member.id() === null) this.#end(ticket, 'STOPPED', 'was not started');
       else if (leader === null) return;
@@ -95,7 +106,16 @@ class Calls {
       else {
         call.callee = leader.calls;
         leader.calls.#running.set(ticket, call);
-        leader.calls.#member.tell({ kind: 'call', ticket, name, from, data, token: leader.token });
+        leader.calls.#member.tell({
+          kind: 'call',
+          ticket,
+          name,
+          key,
+          isNested,
+          from,
+          data,
+          token: leader.token,
+        });
       }
     }
   }

@@ -60,7 +60,7 @@ class Ability {
     this.#timer = setTimeout(() => {
       this.#shouldWarn = false;
       const message =
-        'this member of the group has no handler, so it gets partitions only if no other member has one. Call run(), ' +
+        'this member of the group has no handler, so it gets partitions only if no other member has one. Call run() or runKeys(), ' +
         'listen for the assigned event, or use @WhileOwner. To only observe, pass candidate: false';
       this.#reports.tell('warning', new InterrexError(message, 'STATE'));
     }, PATIENCE_MS).unref();

@@ -1,6 +1,8 @@
 /// <reference types="node" />
 import { EventEmitter } from 'node:events';
 import type { Election, ErrorCode, Json, Leadership, LossReason, Member } from '../index.js';
+import type { AskOptions, CallHandler } from '../call-types.js';
+import type { Key, Owner, OwnerCallContext, RunKeysOptions } from '../keys/public-types.js';
 import type { RunOptions } from '../lead-types.js';
 import type { ElectionOptions } from '../option-types.js';
 
@@ -36,6 +38,8 @@ export interface GroupError<Partition = number | string> extends Error {
   readonly code?: ErrorCode;
   /** The partition that reported it, if one did. */
   readonly partition?: Partition;
+  /** The key whose task it is about, if any. */
+  readonly key?: Key;
   readonly cause?: unknown;
 }
 
@@ -96,6 +100,35 @@ export class Partitions<Partition extends number | string = number, Value = Json
     handler: (partition: Partition, leadership: Leadership) => unknown,
     options?: RunOptions,
   ): Promise<void>;
+
+  /**
+   * Runs `task` for each listed key whose partition this member owns, until `stop()`, and settles as `run()` does. The task
+   * calls `leadership.progress()` once it has started, and must return when `leadership.draining` aborts: its key was
+   * removed, or its partition moves. If it throws, `error` is emitted and it alone is restarted. See docs/keys.md.
+   */
+  runKeys<K extends Key>(
+    options: RunKeysOptions<K>,
+    task: (key: K, leadership: Leadership) => unknown,
+  ): Promise<void>;
+  /** Makes all members list their keys now. Resolves when they were told, and this member has applied or reported its listing. */
+  refreshKeys(): Promise<void>;
+  /** The member that owns the key's partition, as last heard; null while none is known. */
+  ownerOf(key: Key | Uint8Array): Owner | null;
+  /**
+   * Runs a handler on the owner of the key's partition, at most once, as `Election.ask()` does on a leader. It waits while
+   * the partition moves or the key's task starts.
+   */
+  ask<Answer = unknown>(
+    key: Key,
+    name: string,
+    payload?: unknown,
+    options?: AskOptions,
+  ): Promise<Answer>;
+  /** Answers calls for the keys that this member owns; register it on every candidate. Returns a function that removes it. */
+  handle<Payload = any, K extends Key = any>(
+    name: string,
+    handler: CallHandler<Payload, OwnerCallContext<Partition, K>>,
+  ): () => void;
 
   /**
    * A partition's election, for `fencedQueue`, `publish` and `value`; always the same object. It takes part only while

@@ -7,6 +7,7 @@ const { inspect } = require('node:util');
 const native = require('../native.js');
 const { Election } = require('../election.js');
 const { configError } = require('../error.js');
+const { Keys } = require('../keys/keys.js');
 const { checkFunction } = require('../lead.js');
 const { stopped } = require('../life.js');
 const { shape } = require('../options.js');
@@ -17,7 +18,8 @@ const { show } = require('../show.js');
 const { shown } = require('../values.js');
 const { deferred } = require('../waiters.js');
 const { Ability } = require('./ability.js');
-const { List } = require('./list.js');
+const { askOwner, beginCall } = require('./calls.js');
+const { List, bytesOf } = require('./list.js');
 const { Backlog } = require('./once.js');
 const { Reports } = require('./reports.js');
 const { Runners } = require('./runners.js');
@@ -31,6 +33,7 @@ const { Slot } = require('./slot.js');
 
 const STATE = Symbol.for('interrex.state');
 const SUPERVISE = Symbol.for('interrex.supervise');
+const SUPERVISE_KEYS = Symbol.for('interrex.superviseKeys');
 const RETRY_MS = 1000;
 
 /** @param {unknown} option */
@@ -57,6 +60,8 @@ class Partitions extends EventEmitter {
   #backlog;
   #source = randomUUID();
   #runners;
+  #keys;
+  #parts;
   /** @type {Map<number, Slot>} By index: those that run here, and those that the application listens to. */
   #slots = new Map();
   /** @type {Map<number, WeakRef<Slot>>} Those that were handed out; most handlers keep no reference. */
@@ -98,7 +103,12 @@ class Partitions extends EventEmitter {
     }
     this.#list = list;
     this.#pulse = new Pulse(shaped.stallLimitMs);
-    this.#election = new Election(options, GroupHandle, { shaped, pulse: this.#pulse });
+    this.#election = new Election(options, GroupHandle, {
+      shaped,
+      pulse: this.#pulse,
+      beginCall: (/** @type {any} */ call, /** @type {AbortController} */ controller) =>
+        beginCall(this.#parts, call, controller),
+    });
     // Partitions are opened later, by when the options or the environment may have changed.
     this.#shaped = {
       ...shaped,
@@ -110,10 +120,13 @@ class Partitions extends EventEmitter {
     this.#reports = new Reports(this, this.#shaped.name);
     this.#ability = new Ability(this, this.#handle, this.#reports, shaped.mayLead);
     this.#backlog = new Backlog(this.#reports);
-    this.#runners = new Runners({
+    const parts = {
       ...{ list, slots: this.#slots, ability: this.#ability, reports: this.#reports },
-      drainLimit: shaped.drainLimitMs,
-    });
+      ...{ election: this.#election, handle: this.#handle, drainLimit: shaped.drainLimitMs },
+    };
+    this.#runners = new Runners(parts);
+    this.#keys = new Keys(parts);
+    this.#parts = { ...parts, keys: this.#keys };
     this.#election.on('connected', (connected) => this.emit('connected', connected));
     this.#election.on('warning', (warning) => this.#reports.ofGroup('warning', warning));
     this.#election.on('error', (error) => {
@@ -138,6 +151,7 @@ class Partitions extends EventEmitter {
     /** @type {Session} */
     const session = { joined: Promise.resolve(), ended };
     this.#session = session;
+    if (this.#shaped.mayLead) this.#keys.started();
     session.joined = (this.#stopping?.then(begin) ?? begin()).catch((error) => {
       if (this.#session === session) void this.#end(error);
       throw error;
@@ -159,6 +173,7 @@ class Partitions extends EventEmitter {
     this.#retry = undefined;
     this.#ability.stopped();
     this.#runners.stopped();
+    this.#keys.stopped();
     this.#backlog.clear();
     const left = this.#election.stop();
     this.#follow();
@@ -253,7 +268,7 @@ class Partitions extends EventEmitter {
     this.#runners.add(policy, handler, true);
   }
 
-  /** @param {() => Runner} add */
+  /** @param {() => Pick<Runner, 'finished'>} add */
   async #run(add) {
     const session = this.#session;
     if (session === null) throw stopped('the group is stopped: start() it first');
@@ -263,6 +278,39 @@ class Partitions extends EventEmitter {
     } finally {
       await runner.finished();
     }
+  }
+
+  // ---- keys ------------------------------------------------------------------------------------
+
+  /** @param {any} options @param {(key: any, leadership: Leadership) => unknown} task */
+  runKeys(options, task) {
+    return this.#run(this.#keys.prepare(options, task));
+  }
+
+  /** For @interrex/nestjs. @param {Parameters<Keys['supervise']>} runner */
+  [SUPERVISE_KEYS](...runner) {
+    this.#keys.supervise(...runner);
+  }
+
+  refreshKeys() {
+    return this.#keys.refreshAll();
+  }
+
+  /** @param {unknown} key */
+  ownerOf(key) {
+    return this.#handle.owner(bytesOf(key, 'ownerOf'));
+  }
+
+  /** @param {unknown} key @param {string} name @param {unknown} payload */
+  ask(key, name, payload, options = {}) {
+    return askOwner(this.#parts, key, name, payload, options);
+  }
+
+  /** @param {string} name @param {(payload: any, context: any) => unknown} handler */
+  handle(name, handler) {
+    const remove = this.#election.handle(name, handler);
+    this.#ability.used();
+    return remove;
   }
 
   // ---- what is known ---------------------------------------------------------------------------
@@ -380,6 +428,7 @@ class Partitions extends EventEmitter {
         slot.leadership = leadership;
         this.#handle.noteOwned(index, true);
         this.#runners.assigned(partition, leadership);
+        this.#keys.assigned(index, leadership);
         this.emit('assigned', { partition, leadership });
       })
       .on('defeated', (/** @type {Defeat} */ { term, reason }) => {

@@ -15,12 +15,12 @@ const { shown } = require('../values.js');
 const isName = (name) => typeof name === 'string' && !/[\0\p{Surrogate}]/u.test(name);
 
 /** @param {unknown} key */
-function bytesOf(key) {
+function bytesOf(key, caller = 'partitionOf') {
   if (isUint8Array(key)) return key;
   if (typeof key === 'string' || typeof key === 'bigint' || Number.isSafeInteger(key))
     return Buffer.from(String(key));
   throw argumentError(
-    `partitionOf() takes a string, an integer or a Uint8Array, not ${shown(key)}`,
+    `${caller}() takes a string, an integer or a Uint8Array, not ${shown(key)}`,
     typeof key === 'number' ? 'ERR_INVALID_ARG_VALUE' : 'ERR_INVALID_ARG_TYPE',
   );
 }
@@ -75,8 +75,13 @@ class List {
 
   /** @param {unknown} key */
   partitionOf(key) {
-    return this.at(native.partitionOf(bytesOf(key), this.count));
+    return this.at(this.indexOfKey(key));
+  }
+
+  /** @param {unknown} key @returns {number} */
+  indexOfKey(key) {
+    return native.partitionOf(bytesOf(key), this.count);
   }
 }
 
-module.exports = { List };
+module.exports = { List, bytesOf };

@@ -32,7 +32,13 @@ class DictatedHandle extends Handle {
     super.noteWorking?.(...note);
   }
 
+  /** @param {unknown[]} note */
+  noteKeys(...note) {
+    super.noteKeys?.(...note);
+  }
+
   share() {
+    super.share?.(); // the core takes calls only once its member has responded
     return [...this.assigned];
   }
 
@@ -117,6 +123,12 @@ class TestPartitions extends Partitions {
       this.#handles.find((handle) => handle.status().id === id).lose(reason, 'stop');
     this.#handle.dictate(this.#list.indexOf(partition), false);
     await defeated;
+  }
+
+  /** @override @param {unknown} key */
+  ownerOf(key) {
+    const self = this.members().find(({ id }) => id === this.id);
+    return this.owns(this.partitionOf(key)) && self ? { id: self.id, label: self.label } : null;
   }
 
   /** @override */

@@ -1,0 +1,58 @@
+// The contract between the files of this directory, and with @interrex/nestjs. It is not public.
+import type { Leadership } from '../index.js';
+import type { List } from '../partitions/list.js';
+import type { Policy, Problem } from '../supervisor-types.js';
+import type { Waiters } from '../waiters.js';
+import type { Work } from '../work.js';
+import type { Pacer } from './pacer.js';
+import type { Slices } from './slices.js';
+import type { KeyTask } from './task.js';
+
+export type Key = string | number | bigint;
+/** By the index of their partition: the keys as listed, by their text. */
+export type Listed = (Map<string, Key> | undefined)[];
+type Counted = 'running' | 'failing' | null;
+
+export interface KeySettings {
+  readonly keys: () => unknown;
+  readonly refresh: number;
+  readonly concurrency: number;
+  readonly startLimit: number;
+  readonly policy: Policy;
+}
+
+export interface KeyHandler {
+  name(key: Key): string;
+  call(key: any, leadership: Leadership): unknown;
+  report(key: Key, problem: Problem): void;
+  warn(key: Key, warning: Error): void;
+  readonly reportListing: (error: Error) => void;
+}
+
+export interface KeyGroup {
+  readonly list: List;
+  readonly slices: Slices;
+  readonly count: (was: Counted, now: Counted) => void;
+}
+
+/** What the tasks of one runner share. */
+export interface KeyHost {
+  readonly policy: Policy;
+  readonly startLimit: number;
+  readonly handler: KeyHandler;
+  readonly pacer: Pacer;
+  readonly count: KeyGroup['count'];
+  startedLate(key: Key, wasAwaited: boolean): void;
+  returnedEarly(key: Key): void;
+}
+
+/** The tasks of one partition. */
+export interface Shard {
+  readonly index: number;
+  readonly partition: number | string;
+  readonly tasks: Map<string, KeyTask>;
+  /** For the first reconciliation of an assignment. */
+  readonly waiters: Waiters;
+  /** Null unless the partition is owned and not draining. */
+  assignment: { leadership: Leadership; work: Work; isReconciled: boolean } | null;
+}

@@ -1,0 +1,150 @@
+'use strict';
+// The runners of one group: tells them of assignments and refreshes, counts their keys, and makes calls wait for them.
+
+const { checkFunction } = require('../lead.js');
+const { onAbort } = require('../signals.js');
+const { WORK } = require('../work.js');
+const { keyHandlerOf, readSettings } = require('./options.js');
+const { KeyRunner } = require('./runner.js');
+const { Slices } = require('./slices.js');
+
+/** @import { Election, Leadership } from '../index.js' */
+/** @import { Policy } from '../supervisor-types.js' */
+/** @import { Ability } from '../partitions/ability.js' */
+/** @import { List } from '../partitions/list.js' */
+/** @import { Reports } from '../partitions/reports.js' */
+/** @import { Slot } from '../partitions/slot.js' */
+/** @import { KeyGroup, KeyHandler, KeySettings } from './key-types.js' */
+/** @import { KeyTask } from './task.js' */
+/**
+ * @typedef {object} Group
+ * @property {List} list
+ * @property {Map<number, Slot>} slots
+ * @property {Ability} ability
+ * @property {Reports} reports
+ * @property {number} drainLimit
+ * @property {Election} election - the group's own
+ * @property {{ noteKeys(running: number, failing: number): void }} handle
+ */
+
+/** A message to all members. Python and @interrex/nestjs send it too. */
+const REFRESH = 'interrex:refresh-keys';
+
+class Keys {
+  #group;
+  /** @type {Map<KeyRunner, boolean>} Each with whether it outlasts stop(). */
+  #runners = new Map();
+  #isStarted = false;
+  #counts = { running: 0, failing: 0 };
+
+  /** @param {Group} group */
+  constructor(group) {
+    this.#group = group;
+    let wasCutOff = false;
+    group.election.on('message', ({ data }) => data === REFRESH && void this.#refresh());
+    group.election.on('connected', (connected) => {
+      if (connected && wasCutOff) void this.#refresh(); // such a message may have been lost
+      wasCutOff = !connected && this.#isStarted;
+    });
+  }
+
+  /** Checks the arguments of runKeys(), and returns a function that adds its runner. @param {any} options @param {KeyHandler['call']} task */
+  prepare(options, task) {
+    const { reports, list, drainLimit } = this.#group;
+    const settings = readSettings(options, drainLimit, {});
+    checkFunction(task, 'runKeys');
+    const handler = keyHandlerOf(task, reports, (key) => list.partitionOf(key));
+    return () => this.#add(settings, handler, false);
+  }
+
+  /** As runKeys(), across starts. @param {any} options @param {Partial<Policy>} policy @param {KeyHandler} handler */
+  supervise(options, policy, handler) {
+    this.#add(readSettings(options, this.#group.drainLimit, policy), handler, true);
+  }
+
+  started() {
+    this.#isStarted = true;
+    for (const runner of this.#runners.keys()) runner.start();
+  }
+
+  stopped() {
+    this.#isStarted = false;
+    for (const [runner, outlastsStop] of this.#runners) {
+      runner.stop();
+      if (!outlastsStop) this.#runners.delete(runner);
+    }
+  }
+
+  /** @param {number} index @param {Leadership} leadership */
+  assigned(index, leadership) {
+    for (const runner of this.#runners.keys()) this.#assign(runner, index, leadership);
+  }
+
+  async refreshAll() {
+    await Promise.all([this.#group.election.send('all', REFRESH), this.#refresh()]);
+  }
+
+  /** The tasks of a key that are to run here. @param {number} index @param {string} text @returns {KeyTask[]} */
+  tasksOf(index, text) {
+    return [...this.#runners.keys()].flatMap((runner) => runner.taskOf(index, text) ?? []);
+  }
+
+  /**
+   * Resolves when a key's tasks have started, or one of the signals has aborted. Undefined if there is nothing to wait for.
+   *
+   * @param {number} index @param {string} text @param {AbortSignal[]} signals
+   */
+  whenStarted(index, text, signals) {
+    const hasStarted = (/** @type {KeyRunner} */ runner) => runner.taskOf(index, text)?.hasStarted;
+    return [...this.#runners.keys()].every(hasStarted)
+      ? undefined
+      : this.#wait(index, text, signals);
+  }
+
+  /** @param {number} index @param {string} text @param {AbortSignal[]} signals */
+  async #wait(index, text, signals) {
+    const ended = new AbortController();
+    const cancels = signals.map((signal) => onAbort(signal, () => ended.abort()));
+    const findStarting = () => this.tasksOf(index, text).find((task) => !task.hasStarted);
+    try {
+      for (const runner of this.#runners.keys())
+        if (!runner.taskOf(index, text)) await runner.whenListed(index, ended.signal);
+      for (let task; (task = findStarting());) await task.whenStarted(ended.signal);
+    } catch (error) {
+      if (!ended.signal.aborted) throw error;
+    } finally {
+      cancels.forEach((cancel) => cancel());
+    }
+  }
+
+  /** @param {KeySettings} settings @param {KeyHandler} handler @param {boolean} outlastsStop */
+  #add(settings, handler, outlastsStop) {
+    const { list, slots, ability } = this.#group;
+    /** @type {KeyGroup['count']} */
+    const count = (was, now) => {
+      if (was) this.#counts[was]--;
+      if (now) this.#counts[now]++;
+      this.#group.handle.noteKeys(this.#counts.running, this.#counts.failing);
+    };
+    const runner = new KeyRunner(settings, handler, { list, slices: new Slices(), count });
+    ability.used();
+    count(null, null);
+    this.#runners.set(runner, outlastsStop);
+    if (this.#isStarted) runner.start();
+    for (const [index, { leadership }] of slots)
+      if (leadership) this.#assign(runner, index, leadership);
+    return runner;
+  }
+
+  /** @param {KeyRunner} runner @param {number} index @param {Leadership} leadership */
+  #assign(runner, index, leadership) {
+    const election = this.#group.slots.get(index)?.election;
+    if (election) runner.assigned(index, leadership, Reflect.get(election, WORK));
+  }
+
+  #refresh() {
+    return Promise.all([...this.#runners.keys()].map((runner) => runner.refresh()));
+  }
+}
+
+module.exports = { Keys };

@@ -1,0 +1,146 @@
+'use strict';
+// Asks the application for its keys, one listing at a time, and sorts them into partitions. A listing that fails is
+// reported and has no other effect.
+
+const { argumentError } = require('../arguments.js');
+const { InterrexError } = require('../error.js');
+const { failure } = require('../interruption.js');
+const { shown } = require('../values.js');
+
+/** @import { List } from '../partitions/list.js' */
+/** @import { Slices } from './slices.js' */
+/** @import { Key, Listed } from './key-types.js' */
+/**
+ * @typedef {object} Owner
+ * @property {() => unknown} keys
+ * @property {number} refresh
+ * @property {(listed: Listed) => Promise<unknown>} apply
+ * @property {(error: Error) => void} report
+ */
+
+const KEYS_MAX = 1_000_000;
+const [LIMIT_MIN_MS, LIMIT_MS, LIMIT_MAX_MS] = [1000, 10_000, 300_000];
+const AGAIN_MS = 1000;
+const UNCHANGED = 'the running keys are unchanged';
+
+/** @param {unknown} key @returns {key is Key} */
+const isKey = (key) =>
+  typeof key === 'string' || typeof key === 'bigint' || Number.isSafeInteger(key);
+
+/** @param {string} fault */
+function badList(fault) {
+  const message = `the listing of keys ${fault}: it must be an array or Set of strings or integers; ${UNCHANGED}`;
+  return argumentError(message, 'ERR_INVALID_RETURN_VALUE');
+}
+
+/** The application may change its list while it is sorted. @param {unknown} result @returns {unknown[]} */
+function copyOf(result) {
+  const isSet = Object.prototype.toString.call(result) === '[object Set]';
+  if (!Array.isArray(result) && !isSet) throw badList(`returned ${shown(result)}`);
+  const { length, size = length } = /** @type {any} */ (result);
+  if (size <= KEYS_MAX) return Array.from(/** @type {Iterable<unknown>} */ (result));
+  const message = `the listing has ${size} keys, and the limit is ${KEYS_MAX}; ${UNCHANGED}`;
+  throw new InterrexError(message, 'TOO_LARGE');
+}
+
+/** @param {unknown[]} keys @param {List} list */
+function* sort(keys, list) {
+  /** @type {Listed} */
+  const listed = [];
+  for (let at = 0; at < keys.length; at++) {
+    const key = keys[at];
+    if (!isKey(key)) throw badList(`has ${shown(key)} at index ${at}`);
+    const text = String(key);
+    const ofPartition = (listed[list.indexOfKey(text)] ??= new Map());
+    if (!ofPartition.has(text)) ofPartition.set(text, key);
+    yield;
+  }
+  return listed;
+}
+
+class Listing {
+  #owner;
+  #list;
+  #slices;
+  #isStopped = false;
+  /** @type {Promise<void> | null} */
+  #running = null;
+  /** @type {Promise<void> | null} The running one may have read the keys before they changed. */
+  #next = null;
+  /** @type {NodeJS.Timeout | undefined} */
+  #timer;
+  #limit;
+  #failures = 0;
+
+  /** @param {Owner} owner @param {List} list @param {Slices} slices */
+  constructor(owner, list, slices) {
+    this.#owner = owner;
+    this.#list = list;
+    this.#slices = slices;
+    this.#limit = Math.min(Math.max(owner.refresh, LIMIT_MIN_MS), LIMIT_MS);
+  }
+
+  /** The last listing that was asked for, unless it is over. */
+  get pending() {
+    return this.#next ?? this.#running;
+  }
+
+  /** Resolves when a listing that begins after this call has been applied or reported. @returns {Promise<void>} */
+  refresh() {
+    if (this.#isStopped) return Promise.resolve();
+    if (this.#running) return (this.#next ??= this.#running.then(() => this.#begin()));
+    return this.#next ?? this.#begin();
+  }
+
+  stop() {
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
+  }
+
+  /** @returns {Promise<void>} */
+  #begin() {
+    clearTimeout(this.#timer);
+    this.#next = null;
+    return (this.#running = new Promise((resolve) =>
+      queueMicrotask(() => this.#slices.detached(() => resolve(this.#run()))),
+    ));
+  }
+
+  async #run() {
+    try {
+      if (this.#isStopped) return;
+      const listed = await this.#slices.run(sort(copyOf(await this.#ask()), this.#list));
+      this.#failures = 0;
+      if (!this.#isStopped) await this.#owner.apply(listed);
+    } catch (error) {
+      this.#failures++;
+      if (!this.#isStopped) queueMicrotask(() => this.#owner.report(/** @type {Error} */ (error)));
+    } finally {
+      this.#running = null;
+      this.#planNext();
+    }
+  }
+
+  #planNext() {
+    const soon = this.#failures === 0 ? Infinity : AGAIN_MS * 2 ** (this.#failures - 1);
+    const after = Math.min(this.#owner.refresh, soon, 2 ** 31 - 1);
+    if (!this.#isStopped) this.#timer = setTimeout(() => void this.refresh(), after).unref();
+  }
+
+  /** The limit grows, so that a listing that is merely slow succeeds, and overdue ones do not pile up. */
+  #ask() {
+    return new Promise((resolve, reject) => {
+      const limit = this.#limit;
+      const timer = setTimeout(() => {
+        this.#limit = Math.min(2 * limit, LIMIT_MAX_MS);
+        const message = `the listing of keys has not returned within ${limit} ms; ${UNCHANGED}`;
+        reject(new InterrexError(message, 'TIMEOUT'));
+      }, limit).unref();
+      (async () => this.#owner.keys())()
+        .then(resolve, (error) => reject(failure('the listing of keys failed', error)))
+        .finally(() => clearTimeout(timer));
+    });
+  }
+}
+
+module.exports = { Listing, isKey };

@@ -1,0 +1,280 @@
+'use strict';
+// One key in one member: has its task supervised while the key is listed and its partition is owned. It outlasts both for
+// as long as a call of the task does, so that two calls never overlap.
+
+const { supervisedFrame } = require('../current.js');
+const { isEnding } = require('../interruption.js');
+const { settle } = require('../lead.js');
+const { scopeOf } = require('../leadership.js');
+const { Supervisor } = require('../supervisor.js');
+const { Waiters } = require('../waiters.js');
+
+/** @import { Leadership } from '../index.js' */
+/** @import { Problem } from '../supervisor-types.js' */
+/** @import { Work } from '../work.js' */
+/** @import { Key, KeyHost, Shard } from './key-types.js' */
+/**
+ * @typedef {object} Run - the key under one leadership of its partition, until it is removed
+ * @property {Leadership} whole - the partition's
+ * @property {Work} work
+ * @property {ReturnType<typeof scopeOf>} scope
+ * @property {Error | null} reason - why it is being stopped
+ * @property {boolean} hasStarted
+ * @property {number} calls - of `handle`, in progress
+ * @property {(() => void) | null} release
+ * @property {NodeJS.Timeout | undefined} timer - the limit on its start, on those calls, or on its drain
+ */
+
+class KeyTask {
+  key;
+  #host;
+  #shard;
+  #supervisor;
+  /** @type {Run | null} */
+  #run = null;
+  /** @type {Run | null} That of the task's call in progress, which may be an earlier one. */
+  #called = null;
+  #isWorking = true;
+  /** @type {'running' | 'failing' | null} */
+  #counted = null;
+  /** @type {(() => void) | null} Ends the wait for the pacer. */
+  #onTurn = null;
+  /** @type {Waiters | null} Calls that wait for the start. */
+  #waiters = null;
+
+  /** @param {Key} key @param {Shard} shard @param {KeyHost} host */
+  constructor(key, shard, host) {
+    this.key = key;
+    this.#shard = shard;
+    this.#host = host;
+    this.#supervisor = new Supervisor(host.policy, this);
+  }
+
+  get isWanted() {
+    return this.#run?.reason === null;
+  }
+
+  get hasStarted() {
+    return this.#run?.hasStarted ?? false;
+  }
+
+  /** @param {Leadership} whole @param {Work} work */
+  start(whole, work) {
+    if (this.isWanted) return;
+    const scope = scopeOf(whole);
+    this.#run = {
+      whole,
+      work,
+      scope,
+      reason: null,
+      hasStarted: false,
+      calls: 0,
+      release: null,
+      timer: undefined,
+    };
+    void this.#supervisor.supervise(scope.leadership);
+  }
+
+  /** Calls in progress come first, since they use what the task holds. @param {Error} reason */
+  drain(reason) {
+    const run = this.#run;
+    if (!run || run.reason) return;
+    this.#unwant(run, reason);
+    if (run.calls === 0) this.#drain(run);
+    else this.#after(run, this.#host.policy.drainLimit / 2, () => this.#drain(run));
+  }
+
+  /** @param {Leadership} whole - has ended */
+  lost(whole) {
+    for (const run of [this.#called, this.#run]) {
+      if (run?.whole !== whole) continue;
+      if (!run.reason) this.#unwant(run, whole.signal.reason);
+      this.#end(run, whole.signal.reason);
+    }
+  }
+
+  finished() {
+    return this.#supervisor.finished();
+  }
+
+  // ---- calls of handle() -----------------------------------------------------------------------
+
+  /** Resolves when the task has started or is stopped. @param {AbortSignal} signal */
+  whenStarted(signal) {
+    signal.throwIfAborted();
+    this.#host.pacer.hurry(this);
+    return (this.#waiters ??= new Waiters()).wait(signal);
+  }
+
+  /** Delays the task's drain until the result is called. */
+  use() {
+    const run = /** @type {Run} */ (this.#run);
+    run.calls++;
+    return () => {
+      if (--run.calls === 0 && run.reason) this.#drain(run);
+    };
+  }
+
+  // ---- for the supervisor and the pacer --------------------------------------------------------
+
+  get name() {
+    return this.#host.handler.name(this.key);
+  }
+
+  /** @param {Leadership} leadership @returns {Promise<void> | undefined} */
+  pace(leadership) {
+    if (!this.#wanted(leadership) || this.#host.pacer.enter(this, this.#waiters !== null)) return;
+    return new Promise((resolve) => (this.#onTurn = resolve));
+  }
+
+  wake() {
+    this.#onTurn?.();
+    this.#onTurn = null;
+  }
+
+  /** @param {Leadership} leadership */
+  hold(leadership) {
+    const run = this.#wanted(leadership);
+    if (!run || !(run.release = run.work.hold(run.whole))) return null;
+    return () => release(run);
+  }
+
+  /** @param {Leadership} leadership @param {() => void} onProgress */
+  async call(leadership, onProgress) {
+    const { key } = this;
+    const { handler, startLimit } = this.#host;
+    const run = (this.#called = /** @type {Run} */ (this.#run));
+    this.#after(run, startLimit, () => {
+      this.#host.startedLate(key, this.#waiters !== null);
+      this.#started(run);
+    });
+    this.#count();
+    try {
+      const frame = supervisedFrame(leadership, onProgress, {
+        partition: this.#shard.partition,
+        key: String(key),
+      });
+      await settle(() => handler.call(key, leadership), leadership, frame);
+      if (!isEnding(leadership)) this.#host.returnedEarly(key);
+      this.#started(run);
+    } catch (error) {
+      this.#failed(run);
+      throw error;
+    } finally {
+      this.#called = null;
+      // After the supervisor has seen the outcome.
+      if (run.reason) queueMicrotask(() => this.#end(run, run.reason));
+      this.#count();
+    }
+  }
+
+  progressed() {
+    if (this.#called && !this.#called.hasStarted) this.#started(this.#called);
+  }
+
+  /** @param {Problem} problem */
+  report(problem) {
+    if (problem.kind === 'timeout' && this.#called) this.#failed(this.#called);
+    this.#run?.work.failed();
+    this.#host.handler.report(this.key, problem);
+  }
+
+  /** @param {boolean} isWorking */
+  noteWorking(isWorking) {
+    this.#isWorking = isWorking;
+    this.#count();
+  }
+
+  // One key never moves its partition.
+  isAlone() {
+    return true;
+  }
+
+  giveUp() {}
+
+  // ---- changes of state ------------------------------------------------------------------------
+
+  /** @param {Leadership} leadership */
+  #wanted(leadership) {
+    return this.isWanted && this.#run?.scope.leadership === leadership ? this.#run : null;
+  }
+
+  /** @param {Run} run */
+  #started(run) {
+    if (run.reason) return;
+    run.hasStarted = true;
+    this.#endStart(run);
+    this.#tellWaiters();
+  }
+
+  /** @param {Run} run */
+  #failed(run) {
+    run.hasStarted = false;
+    if (!run.reason) this.#endStart(run);
+  }
+
+  /** @param {Run} run @param {Error} reason */
+  #unwant(run, reason) {
+    run.reason = reason;
+    this.#endStart(run);
+    this.wake();
+    this.#tellWaiters();
+    this.#count();
+  }
+
+  /** @param {Run} run */
+  #endStart(run) {
+    clearTimeout(run.timer);
+    run.timer = undefined;
+    this.#host.pacer.leave(this);
+  }
+
+  #tellWaiters() {
+    this.#waiters?.resolve();
+    this.#waiters = null;
+  }
+
+  /** @param {Run} run */
+  #drain(run) {
+    if (run.scope.leadership.draining.aborted) return;
+    run.scope.drain(run.reason);
+    if (this.#called !== run) this.#end(run, run.reason);
+    else this.#after(run, this.#host.policy.drainLimit, () => this.#end(run, run.reason));
+  }
+
+  /** @param {Run} run @param {Error | null} reason */
+  #end(run, reason) {
+    clearTimeout(run.timer);
+    run.scope.abort(reason);
+    release(run);
+    const text = String(this.key);
+    if (!this.#called && !this.isWanted && this.#shard.tasks.get(text) === this)
+      this.#shard.tasks.delete(text);
+  }
+
+  /** @param {Run} run @param {number} ms @param {() => void} callback */
+  #after(run, ms, callback) {
+    clearTimeout(run.timer);
+    run.timer = setTimeout(callback, ms).unref();
+  }
+
+  #count() {
+    const isRunning = this.#called !== null && this.#called === this.#run;
+    const state = !this.isWanted
+      ? null
+      : !this.#isWorking
+        ? 'failing'
+        : isRunning
+          ? 'running'
+          : null;
+    if (state !== this.#counted) this.#host.count(this.#counted, (this.#counted = state));
+  }
+}
+
+/** @param {Run} run */
+function release(run) {
+  run.release?.();
+  run.release = null;
+}
+
+module.exports = { KeyTask };

@@ -1,0 +1,57 @@
+'use strict';
+// Calls to a key's owner. The core routes them over the group's election; here each becomes work of its partition.
+
+const { argumentError, checkName } = require('../arguments.js');
+const { ASK_OWNER } = require('../ask.js');
+const { SOURCE, writerOf } = require('../current.js');
+const { isKey } = require('../keys/listing.js');
+const { shown } = require('../values.js');
+const { WORK } = require('../work.js');
+
+/** @import { Call, Work } from '../handlers.js' */
+/** @import { AskOptions, Election } from '../index.js' */
+/** @import { Keys } from '../keys/keys.js' */
+/** @import { List } from './list.js' */
+/** @import { Slot } from './slot.js' */
+/** @typedef {{ list: List, slots: Map<number, Slot>, keys: Keys, election: Election }} Group */
+
+/** @param {Group} group @param {unknown} key @param {string} name @param {unknown} payload @param {AskOptions} options */
+async function askOwner({ list, slots, election }, key, name, payload, options) {
+  if (!isKey(key))
+    throw argumentError(`the key is ${shown(key)}: it must be a string or an integer`);
+  const text = String(key);
+  checkName('the key', text);
+  const within = writerOf(Reflect.get(slots.get(list.indexOfKey(text))?.election ?? {}, SOURCE));
+  return Reflect.get(election, ASK_OWNER).call(
+    election,
+    { key: text, within },
+    name,
+    payload,
+    options,
+  );
+}
+
+/** Null if the call is for the partition's next owner. @param {Group} group @param {Call} call @param {AbortController} controller @returns {Promise<Work | null>} */
+async function beginCall({ list, slots, keys }, { key, isNested }, { signal }) {
+  const index = list.indexOfKey(key);
+  const slot = slots.get(index);
+  const leadership = slot?.leadership;
+  if (!leadership) return null;
+  const { draining } = leadership;
+  const release = Reflect.get(slot.election, WORK).hold(leadership);
+  const starting = release && keys.whenStarted(index, key, [signal, draining]);
+  if (starting) await starting;
+  // A drain waits for the work that has made a nested call, so that call cannot wait for the next owner.
+  if (!isNested && (!release || draining.aborted)) return (release?.(), null);
+  const tasks = keys.tasksOf(index, key);
+  const ends = [...tasks.map((task) => task.use()), release];
+  const details = { key, partition: list.at(index) };
+  return {
+    leadership,
+    details,
+    listedKey: tasks[0]?.key,
+    end: () => ends.forEach((end) => end?.()),
+  };
+}
+
+module.exports = { askOwner, beginCall };

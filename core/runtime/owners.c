@@ -1,0 +1,103 @@
+/* Reads the cards of a member table once, when a key is first looked up in it. What this member itself leads
+ * is known without its card. */
+#include "runtime/owners.h"
+
+#include "medium/seat.h"
+#include "partitions/routes.h"
+#include "runtime/election.h"
+#include "runtime/grouping.h"
+
+static bool read_card(const irx_election *e, const irx_member *row, irx__card *card)
+{
+    return row && row->meta_length > 0 &&
+           irx__card_read(e->roster.table->metas + row->meta_at, row->meta_length, card);
+}
+
+/* Rows with another list may be left over. As at a join, the group's leader has the valid one. */
+static irx__routes *new_routes(const irx_election *e)
+{
+    const irx__grouping *own = atomic_load(&e->grouping);
+    if (own) {
+        return irx__routes_new(own->list.count, own->list.digest);
+    }
+    irx__card card;
+    bool is_card = read_card(e, irx__roster_find(e, e->leader.session), &card);
+    for (size_t i = 0; !is_card && i < e->roster.count; i++) {
+        is_card = read_card(e, &e->roster.members[i], &card);
+    }
+    return is_card ? irx__routes_new(card.count, card.digest) : NULL;
+}
+
+/* Under the lock. */
+static irx__route route_of(irx_election *e, const void *key, size_t length)
+{
+    if (!e->routes && (e->routes = new_routes(e))) {
+        for (size_t i = 0; i < e->roster.count; i++) {
+            const irx_member *row = &e->roster.members[i];
+            irx__card card;
+            if (!irx_id_equal(row->session, e->session) && read_card(e, row, &card)) {
+                irx__routes_add(e->routes, row->session, &card);
+            }
+        }
+    }
+    return e->routes ? e->routes->of[irx_partition_of(key, length, e->routes->count)]
+                     : (irx__route){0};
+}
+
+/* Under the lock. Null if it is no group. */
+static const irx__grouping *current_grouping(irx_election *e)
+{
+    irx__grouping *g = atomic_load(&e->grouping);
+    if (g && g->look) {
+        g->look(g->runner, &g->leads);
+    }
+    return g;
+}
+
+/* Under the lock. A partition that is draining takes only the calls of its own work. */
+static bool leads(irx_election *e, const void *key, size_t length, bool even_draining)
+{
+    const irx__grouping *g = current_grouping(e);
+    const size_t p = g ? irx_partition_of(key, length, g->list.count) : 0;
+    return g && irx__set_has(&g->leads, p) &&
+           (even_draining || (e->wanted && irx__set_has(&g->share, p)));
+}
+
+irx_id irx__owners_locate(irx_election *e, const irx__call_frame *request)
+{
+    pthread_mutex_lock(&e->lock);
+    const irx_id target = leads(e, request->key, request->key_length, request->is_nested)
+                              ? e->session
+                              : route_of(e, request->key, request->key_length).target;
+    pthread_mutex_unlock(&e->lock);
+    return target;
+}
+
+bool irx__owners_is_here(irx_election *e, const irx__call_frame *request, bool is_nested)
+{
+    pthread_mutex_lock(&e->lock);
+    const bool is_here = leads(e, request->key, request->key_length, is_nested);
+    pthread_mutex_unlock(&e->lock);
+    return is_here;
+}
+
+bool irx__owners_has_partition(irx_election *e)
+{
+    const irx__grouping *g = current_grouping(e);
+    return g && irx__set_next(&g->leads, 0, g->list.count) < g->list.count;
+}
+
+int irx_election_owner(irx_election *e, const void *key, size_t length, irx_member_info **owner)
+{
+    *owner = NULL;
+    const int failed = irx__enter(e);
+    if (failed) {
+        return failed;
+    }
+    pthread_mutex_lock(&e->lock);
+    const irx_id session = leads(e, key, length, true) ? e->session
+                           : e->wanted                 ? route_of(e, key, length).owner
+                                                       : (irx_id){0, 0};
+    pthread_mutex_unlock(&e->lock);
+    return irx_election_member(e, session, owner);
+}

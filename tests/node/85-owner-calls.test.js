@@ -1,0 +1,204 @@
+'use strict';
+// group.ask(): a call runs once, on the owner of its key, while the key's task does.
+
+const assert = require('node:assert/strict');
+const { execFile } = require('node:child_process');
+const { describe, it } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { promisify } = require('node:util');
+const { TestPartitions } = require('interrex/testing');
+const { freshName, leading, until } = require('./support/elections.js');
+const { joined, spread } = require('./support/groups.js');
+const { Site, numbered } = require('./support/keys.js');
+const { onMedia } = require('./support/media.js');
+
+const COMMAND = `${__dirname}/../../build/interrex`;
+const siteAt = (url, keys, partitions = 4) =>
+  new Site({ name: freshName(), url, partitions }, keys);
+
+function gate() {
+  let open;
+  return Object.assign(new Promise((resolve) => (open = resolve)), { open });
+}
+
+onMedia(
+  ['memory', 'local', 'redis', 'postgres', 'etcd'],
+  (place) => {
+    it('a rolling deploy fails no call, and each finds its task running', async (t) => {
+      const site = siteAt(place.url, numbered(12), 6);
+      const ran = [];
+      site.command = async (label, number, { key }) => {
+        ran.push(number);
+        const before = site.running.get(key);
+        await sleep(15);
+        return before?.label === label && !before.leadership.draining.aborted ? number : 'no task';
+      };
+      const members = [await site.join(t, 'a'), await site.join(t, 'b')];
+      const calls = [];
+      const timer = setInterval(() => {
+        const number = calls.length;
+        const call = members[number % members.length].ask(`key-${number % 12}`, 'command', number);
+        calls.push(call.catch(({ message }) => message));
+      }, 11);
+      t.after(() => clearInterval(timer));
+      for (const label of ['c', 'd']) {
+        members.push(await site.join(t, label));
+        await spread(members, [2, 2, 2]);
+        await members.shift().stop();
+        await spread(members, [3, 3]);
+      }
+      clearInterval(timer);
+      const numbers = [...calls.keys()];
+      assert.deepEqual(await Promise.all(calls), numbers);
+      assert.deepEqual(
+        ran.toSorted((one, other) => one - other),
+        numbers,
+      );
+    });
+  },
+  2,
+);
+
+describe('a call to an owner', { concurrency: true }, () => {
+  it("waits for its key's start, which goes before the others", async (t) => {
+    const site = siteAt('memory:', [1, 2, 3, 4], 1);
+    const first = gate();
+    site.before = (key) => key === 1 && first;
+    const a = await site.join(t, 'a', { concurrency: 1 });
+    const b = await site.join(t, 'b');
+    const answer = b.ask('4', 'command');
+    assert.deepEqual(await b.ask('unlisted', 'command'), { label: 'a', key: 'unlisted' });
+    await assert.rejects(a.ask(1, 'command', null, { timeout: 50 }), { code: 'TIMEOUT' });
+    first.open();
+    assert.deepEqual(await answer, { label: 'a', key: 4, holder: 'a' });
+    assert.deepEqual(site.starts.slice(0, 2), [1, 4]);
+  });
+
+  it('waits for a listing in progress, which may add its key', async (t) => {
+    const site = siteAt('memory:', ['old'], 1);
+    const a = await site.join(t, 'a');
+    await site.settled();
+    const listed = gate();
+    site.list = () => listed;
+    const refreshed = a.refreshKeys();
+    const answer = a.ask('new', 'command');
+    await a.ask('old', 'command');
+    listed.open(['old', 'new']);
+    assert.equal((await answer).holder, 'a');
+    await refreshed;
+  });
+
+  it('goes to the next owner if its task never starts here', async (t) => {
+    const site = siteAt('memory:', ['k'], 1);
+    site.before = () => assert.fail('refused');
+    const a = await site.join(t, 'a');
+    const b = await site.join(t, 'b');
+    const answer = b.ask('k', 'command');
+    await b.ask('unlisted', 'command');
+    const stopped = a.stop();
+    site.before = () => {};
+    assert.equal((await answer).holder, 'b');
+    await stopped;
+  });
+
+  it('delays the drain of a removed key', async (t) => {
+    const site = siteAt('memory:', ['k'], 1);
+    const [entered, finished] = [gate(), gate()];
+    site.command = () => (entered.open(), finished);
+    const a = await site.join(t, 'a');
+    const answer = a.ask('k', 'command');
+    await entered;
+    site.keys = [];
+    await a.refreshKeys();
+    assert.equal(site.running.get('k').leadership.draining.aborted, false);
+    finished.open('done');
+    assert.equal(await answer, 'done');
+    await site.settled();
+  });
+
+  it('can call its own partition and another while its member stops', async (t) => {
+    const site = siteAt('memory:', numbered(8), 2);
+    const members = [await site.join(t, 'a'), await site.join(t, 'b')];
+    const [a, b] = members;
+    await spread(members, [1, 1]);
+    const [own, other] = members.map((it) => site.keys.find((key) => it.owns(it.partitionOf(key))));
+    const [entered, stopping] = [gate(), gate()];
+    a.handle('outer', async () => {
+      entered.open();
+      await stopping;
+      return [(await a.ask(own, 'command')).holder, (await a.ask(other, 'command')).holder];
+    });
+    const answer = b.ask(own, 'outer');
+    await entered;
+    const stopped = a.stop();
+    await until(() => b.members().some(({ candidate }) => !candidate), 'it has stood down');
+    stopping.open();
+    assert.deepEqual(await answer, ['a', 'b']);
+    await stopped;
+  });
+
+  it('has an unknown outcome if the partition is lost under it', async (t) => {
+    const group = new TestPartitions({ partitions: ['eu'] });
+    t.after(() => group.stop());
+    const entered = gate();
+    group.handle('hang', (_, context) => (entered.open(context), new Promise(() => {})));
+    await group.start();
+    const failed = assert.rejects(group.ask('k', 'hang'), { code: 'OUTCOME_UNKNOWN' });
+    await group.assign('eu');
+    const { key, partition, from, signal } = await entered;
+    await group.revoke('eu', 'expired');
+    await failed;
+    assert.deepEqual([key, partition, from, signal.aborted], ['k', 'eu', group.id, true]);
+  });
+
+  it('fails quickly where it cannot run', async (t) => {
+    const a = await siteAt('memory:', []).join(t, 'a');
+    await assert.rejects(a.ask('k', 'other'), { code: 'NO_HANDLER', message: /on the owner/ });
+    await assert.rejects(a.ask('k'.repeat(70_000), 'command'), { code: 'TOO_LARGE' });
+    for (const key of [undefined, 1.5, {}, 'a\0b'])
+      await assert.rejects(a.ask(key, 'command'), { name: 'TypeError', message: /the key is/ });
+    assert.equal((await a.ask('', 'command')).key, '');
+    await a.stop();
+    await assert.rejects(a.ask('k', 'command'), { code: 'STOPPED' });
+  });
+});
+
+onMedia(['redis'], (place) => {
+  const command = (name, verb, ...words) =>
+    promisify(execFile)(COMMAND, [verb, '--name', name, '--url', place.url, ...words]).then(
+      ({ stdout }) => stdout,
+    );
+
+  it('an observer and the command reach an owner, and name it', async (t) => {
+    const site = siteAt(place.url, numbered(8), ['eu', 'us']);
+    const { name } = site.options;
+    const members = [await site.join(t, 'a'), await site.join(t, 'b')];
+    await spread(members, [1, 1]);
+    const observer = await joined(t, { ...site.options, candidate: false });
+    const key = site.keys.find((it) => members[1].owns(observer.partitionOf(it)));
+    const [partition, expected] = [observer.partitionOf(key), { label: 'b', key, holder: 'b' }];
+    assert.deepEqual(await observer.ask(key, 'command'), expected);
+    assert.deepEqual(JSON.parse(await command(name, 'ask', '--key', key, 'command')), expected);
+    await until(() => observer.ownerOf(key)?.label === 'b', 'the cards say so');
+    const [text, json] = await Promise.all([
+      command(name, 'status', '--key', key),
+      command(name, 'status', '--key', key, '--json'),
+    ]);
+    assert.equal(text, `b owns the key, in partition ${partition}\n`);
+    assert.deepEqual(JSON.parse(json), { partition, owner: { id: members[1].id, label: 'b' } });
+    const count = site.keys.filter((it) => observer.partitionOf(it) === partition).length;
+    const line = `b\tkeys: ${count} running, 0 failing\n`;
+    await until(async () => (await command(name, 'status')).includes(line), line);
+    await assert.rejects(command(name, 'ask', 'command'), { code: 64, stderr: /give the --key/ });
+  });
+
+  it('the command refuses a key for an ordinary election', async (t) => {
+    const name = freshName();
+    await leading(t, { name, url: place.url, heartbeat: 100, timeout: 2000 });
+    for (const words of [['status'], ['ask', 'command']])
+      await assert.rejects(command(name, ...words, '--key', 'k'), {
+        code: 64,
+        stderr: /needs a group/,
+      });
+  });
+});

@@ -48,6 +48,7 @@ HEADLINE = (
     (Section("partitions-cost", "harness.partitions_cost:run", 300, (ADDON,)),),
     (Section("checkpoints", "harness.checkpoints:run", 120),),
     (Section("calls", "harness.calls:run", 120),),
+    (Section("keys", "harness.keys:run", 240),),
     (Section("crowd", "harness.crowd:run", 240),),
     (Section("postgres-fleet", "harness.postgres_fleet:run", 180),),
     (Section("etcd-fleet", "harness.etcd_fleet:run", 180),),

@@ -7,7 +7,7 @@ const { checkNeed } = require('./arguments.js');
 const { SOURCE, noteAwareness, progressOfCaller } = require('./current.js');
 const { InterrexError } = require('./error.js');
 const { show } = require('./show.js');
-const { onAbort } = require('./signals.js');
+const { Flag, onAbort } = require('./signals.js');
 
 /** What a leadership writes to: `source` identifies its election. A lock has none. */
 const NO_ELECTION = {
@@ -22,20 +22,39 @@ let targetOf;
 class Leadership {
   #handle;
   #target;
+  #over;
+  #draining;
+
+  // Own properties survive a spread, and shared getters keep each object small.
+  static #SIGNALS = {
+    signal: {
+      enumerable: true,
+      get() {
+        return this.#over.signal;
+      },
+    },
+    draining: {
+      enumerable: true,
+      get() {
+        // lead() needs to know whether its function could have stopped early because of a drain.
+        noteAwareness();
+        return this.#draining.signal;
+      },
+    },
+  };
 
   static {
     targetOf = (leadership) => leadership.#target;
   }
 
-  constructor(handle, token, signal, draining, target) {
+  /** `over` and `draining` are controllers. */
+  constructor(handle, token, over, draining, target) {
     this.#handle = handle;
     this.#target = target;
     this.token = Object.freeze(token);
-    this.signal = signal;
-    this.draining = draining;
-    // lead() needs to know whether its function could have stopped early because of a drain.
-    const get = () => (noteAwareness(), draining);
-    Object.defineProperty(this, 'draining', { get });
+    this.#over = over;
+    this.#draining = draining;
+    Object.defineProperties(this, Leadership.#SIGNALS);
     Object.defineProperty(this, SOURCE, { value: target.source });
     Object.freeze(this);
   }
@@ -85,7 +104,7 @@ function sameToken(a, b) {
 function grant(handle, token, subject, target = NO_ELECTION) {
   const over = new AbortController();
   const draining = new AbortController();
-  const leadership = new Leadership(handle, token, over.signal, draining.signal, target);
+  const leadership = new Leadership(handle, token, over, draining, target);
   const why = (verb, reason) => {
     const error = new InterrexError(`${subject} ${verb}: ${reason}`, 'NOT_LEADER');
     error.reason = reason;
@@ -102,40 +121,39 @@ function grant(handle, token, subject, target = NO_ELECTION) {
   };
 }
 
-/** A leadership within `whole`, with signals of its own. Only `drain` and `abort` abort them, and leave `whole` as it is. */
-function scopeOf(whole, onProgress) {
-  const over = new AbortController();
-  const draining = new AbortController();
-  const { token } = whole;
-  const lease = {
-    check: (needMs) => !over.signal.aborted && whole.check(needMs),
-    status: () => ({ token, remainingMs: over.signal.aborted ? 0 : whole.remaining() }),
-  };
-  const target = onProgress ? { ...targetOf(whole), onProgress } : targetOf(whole);
-  return {
-    leadership: new Leadership(lease, token, over.signal, draining.signal, target),
-    drain: (reason) => draining.abort(reason),
-    abort(reason) {
-      draining.abort(reason);
-      over.abort(reason);
-    },
-  };
+/** The leadership of one supervised call. It ends with `whole`, or earlier by `abort`, which leaves `whole` as it is. */
+class Scope {
+  #whole;
+  #over = new Flag();
+  #draining = new Flag();
+  #cancelDrain;
+  #cancelEnd;
+
+  /** `whole` is a Leadership, or has its signals and check(), and one as `within`. */
+  constructor(whole, onProgress) {
+    const { source, publish } = targetOf(whole.within ?? whole);
+    this.#whole = whole;
+    this.#cancelDrain = onAbort(whole.draining, () => this.#draining.abort(whole.draining.reason));
+    this.#cancelEnd = onAbort(whole.signal, () => this.#over.abort(whole.signal.reason));
+    const target = { source, publish, onProgress };
+    this.leadership = new Leadership(this, whole.token, this.#over, this.#draining, target);
+  }
+
+  check(needMs) {
+    return !this.#over.aborted && this.#whole.check(needMs);
+  }
+
+  status() {
+    const whole = this.#whole.within ?? this.#whole;
+    return { token: whole.token, remainingMs: this.#over.aborted ? 0 : whole.remaining() };
+  }
+
+  abort(reason) {
+    this.#cancelDrain();
+    this.#cancelEnd();
+    this.#draining.abort(reason);
+    this.#over.abort(reason);
+  }
 }
 
-/** The leadership of one supervised call. It ends with `whole`, or earlier by `abort`. */
-function narrow(whole, onProgress) {
-  const { leadership, drain, abort } = scopeOf(whole, onProgress);
-  const cancels = [
-    onAbort(whole.draining, () => drain(whole.draining.reason)),
-    onAbort(whole.signal, () => abort(whole.signal.reason)),
-  ];
-  return {
-    leadership,
-    abort(reason) {
-      for (const cancel of cancels) cancel();
-      abort(reason);
-    },
-  };
-}
-
-module.exports = { grant, narrow, sameToken, scopeOf };
+module.exports = { Scope, grant, sameToken };

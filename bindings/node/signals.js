@@ -6,15 +6,51 @@
 const callbacksOf = new WeakMap();
 
 /**
+ * Stands for an AbortController and its signal where there may be 100,000: those take kilobytes, and are made only when
+ * `signal` is read. onAbort() takes it in place of a signal.
+ */
+class Flag {
+  aborted = false;
+  /** @type {any} */
+  reason;
+  /** @type {(() => void)[] | null} Never more than a few. */
+  #callbacks = null;
+  /** @type {AbortController | null} */
+  #controller = null;
+
+  get signal() {
+    this.#controller ??= new AbortController();
+    if (this.aborted) this.#controller.abort(this.reason);
+    return this.#controller.signal;
+  }
+
+  /** @param {unknown} reason */
+  abort(reason) {
+    if (this.aborted) return;
+    [this.aborted, this.reason] = [true, reason];
+    this.#controller?.abort(reason);
+    this.#callbacks?.forEach((call) => call());
+    this.#callbacks = null;
+  }
+
+  /** @param {() => void} callback */
+  add(callback) {
+    this.#callbacks = (this.#callbacks ?? []).concat(callback);
+    return () => void (this.#callbacks &&= this.#callbacks.filter((it) => it !== callback));
+  }
+}
+
+/**
  * Calls back when the signal aborts, or at once if it has. Returns a function that cancels the call.
  *
- * @param {AbortSignal} signal @param {() => void} callback @returns {() => void}
+ * @param {AbortSignal | Flag} signal @param {() => void} callback @returns {() => void}
  */
 function onAbort(signal, callback) {
   if (signal.aborted) {
     callback();
     return () => {};
   }
+  if (signal instanceof Flag) return signal.add(callback);
   const callbacks = callbacksOf.get(signal) ?? new Set();
   if (!callbacksOf.has(signal)) {
     callbacksOf.set(signal, callbacks);
@@ -32,4 +68,4 @@ function abortedOr(signal, promise) {
   });
 }
 
-module.exports = { abortedOr, onAbort };
+module.exports = { Flag, abortedOr, onAbort };

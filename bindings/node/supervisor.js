@@ -6,7 +6,7 @@
 const { refusal } = require('./arguments.js');
 const { InterrexError } = require('./error.js');
 const { isEnding, isInterruption } = require('./interruption.js');
-const { narrow } = require('./leadership.js');
+const { Scope } = require('./leadership.js');
 const { asNumber } = require('./settings.js');
 const { abortedOr, onAbort } = require('./signals.js');
 
@@ -17,7 +17,7 @@ const { abortedOr, onAbort } = require('./signals.js');
  * @typedef {object} Call
  * @property {Leadership} leadership
  * @property {AbortSignal} draining - the leadership's; a read inside the handler would count as its own
- * @property {ReturnType<typeof narrow> | null} scope - the handler's own leadership, if it has one
+ * @property {Scope | null} scope - the handler's own leadership, if it has one
  * @property {(() => void) | null} release - lets a drain end
  * @property {'running' | 'stalled' | 'abandoned' | 'returned'} state
  * @property {Set<() => void>} waiters - told of each change of state
@@ -108,7 +108,7 @@ class Supervisor {
     if (release === null) return true;
     const { progressTimeout, isScoped } = this.#policy;
     const onProgress = () => this.#progressed(call);
-    const scope = progressTimeout || isScoped ? narrow(leadership, onProgress) : null;
+    const scope = progressTimeout || isScoped ? new Scope(leadership, onProgress) : null;
     /** @type {Call} */
     const call = {
       leadership,

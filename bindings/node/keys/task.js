@@ -2,28 +2,38 @@
 // One key in one member: has its task supervised while the key is listed and its partition is owned. It outlasts both for
 // as long as a call of the task does, so that two calls never overlap.
 
-const { supervisedFrame } = require('../current.js');
+const { frameAround } = require('../current.js');
 const { isEnding } = require('../interruption.js');
 const { settle } = require('../lead.js');
-const { scopeOf } = require('../leadership.js');
 const { Supervisor } = require('../supervisor.js');
 const { Waiters } = require('../waiters.js');
+const { Run } = require('./run.js');
 
 /** @import { Leadership } from '../index.js' */
 /** @import { Problem } from '../supervisor-types.js' */
 /** @import { Work } from '../work.js' */
 /** @import { Key, KeyHost, Shard } from './key-types.js' */
-/**
- * @typedef {object} Run - the key under one leadership of its partition, until it is removed
- * @property {Leadership} whole - the partition's
- * @property {Work} work
- * @property {ReturnType<typeof scopeOf>} scope
- * @property {Error | null} reason - why it is being stopped
- * @property {boolean} hasStarted
- * @property {number} calls - of `handle`, in progress
- * @property {(() => void) | null} release
- * @property {NodeJS.Timeout | undefined} timer - the limit on its start, on those calls, or on its drain
- */
+
+/** A task's current(). Its signal is made on demand. */
+class KeyWork {
+  /** @param {Leadership} leadership @param {number | string} partition @param {string} key */
+  constructor(leadership, partition, key) {
+    this.leadership = leadership;
+    this.partition = partition;
+    this.key = key;
+    Object.defineProperty(this, 'signal', KeyWork.#SIGNAL);
+  }
+
+  get signal() {
+    return this.leadership.signal;
+  }
+
+  // An own property survives a spread.
+  static #SIGNAL = {
+    ...Object.getOwnPropertyDescriptor(this.prototype, 'signal'),
+    enumerable: true,
+  };
+}
 
 class KeyTask {
   key;
@@ -61,18 +71,8 @@ class KeyTask {
   /** @param {Leadership} whole @param {Work} work */
   start(whole, work) {
     if (this.isWanted) return;
-    const scope = scopeOf(whole);
-    this.#run = {
-      whole,
-      work,
-      scope,
-      reason: null,
-      hasStarted: false,
-      calls: 0,
-      release: null,
-      timer: undefined,
-    };
-    void this.#supervisor.supervise(scope.leadership);
+    this.#run = new Run(whole, work);
+    void this.#supervisor.supervise(/** @type {any} */ (this.#run));
   }
 
   /** Calls in progress come first, since they use what the task holds. @param {Error} reason */
@@ -81,13 +81,13 @@ class KeyTask {
     if (!run || run.reason) return;
     this.#unwant(run, reason);
     if (run.calls === 0) this.#drain(run);
-    else this.#after(run, this.#host.policy.drainLimit / 2, () => this.#drain(run));
+    else run.after(this.#host.policy.drainLimit / 2, () => this.#drain(run));
   }
 
   /** @param {Leadership} whole - has ended */
   lost(whole) {
     for (const run of [this.#called, this.#run]) {
-      if (run?.whole !== whole) continue;
+      if (run?.within !== whole) continue;
       if (!run.reason) this.#unwant(run, whole.signal.reason);
       this.#end(run, whole.signal.reason);
     }
@@ -135,8 +135,8 @@ class KeyTask {
   /** @param {Leadership} leadership */
   hold(leadership) {
     const run = this.#wanted(leadership);
-    if (!run || !(run.release = run.work.hold(run.whole))) return null;
-    return () => release(run);
+    if (!run || !(run.held = run.work.hold(run.within))) return null;
+    return () => run.release();
   }
 
   /** @param {Leadership} leadership @param {() => void} onProgress */
@@ -144,16 +144,14 @@ class KeyTask {
     const { key } = this;
     const { handler, startLimit } = this.#host;
     const run = (this.#called = /** @type {Run} */ (this.#run));
-    this.#after(run, startLimit, () => {
+    run.after(startLimit, () => {
       this.#host.startedLate(key, this.#waiters !== null);
       this.#started(run);
     });
     this.#count();
     try {
-      const frame = supervisedFrame(leadership, onProgress, {
-        partition: this.#shard.partition,
-        key: String(key),
-      });
+      const frame = frameAround(new KeyWork(leadership, this.#shard.partition, String(key)));
+      frame.onProgress = onProgress;
       await settle(() => handler.call(key, leadership), leadership, frame);
       if (!isEnding(leadership)) this.#host.returnedEarly(key);
       this.#started(run);
@@ -194,9 +192,9 @@ class KeyTask {
 
   // ---- changes of state ------------------------------------------------------------------------
 
-  /** @param {Leadership} leadership */
-  #wanted(leadership) {
-    return this.isWanted && this.#run?.scope.leadership === leadership ? this.#run : null;
+  /** @param {unknown} run */
+  #wanted(run) {
+    return this.isWanted && this.#run === run ? this.#run : null;
   }
 
   /** @param {Run} run */
@@ -224,8 +222,7 @@ class KeyTask {
 
   /** @param {Run} run */
   #endStart(run) {
-    clearTimeout(run.timer);
-    run.timer = undefined;
+    run.clearTimer();
     this.#host.pacer.leave(this);
   }
 
@@ -236,26 +233,18 @@ class KeyTask {
 
   /** @param {Run} run */
   #drain(run) {
-    if (run.scope.leadership.draining.aborted) return;
-    run.scope.drain(run.reason);
+    if (run.draining.aborted) return;
+    run.draining.abort(run.reason);
     if (this.#called !== run) this.#end(run, run.reason);
-    else this.#after(run, this.#host.policy.drainLimit, () => this.#end(run, run.reason));
+    else run.after(this.#host.policy.drainLimit, () => this.#end(run, run.reason));
   }
 
   /** @param {Run} run @param {Error | null} reason */
   #end(run, reason) {
-    clearTimeout(run.timer);
-    run.scope.abort(reason);
-    release(run);
+    run.end(reason);
     const text = String(this.key);
     if (!this.#called && !this.isWanted && this.#shard.tasks.get(text) === this)
       this.#shard.tasks.delete(text);
-  }
-
-  /** @param {Run} run @param {number} ms @param {() => void} callback */
-  #after(run, ms, callback) {
-    clearTimeout(run.timer);
-    run.timer = setTimeout(callback, ms).unref();
   }
 
   #count() {
@@ -269,12 +258,6 @@ class KeyTask {
           : null;
     if (state !== this.#counted) this.#host.count(this.#counted, (this.#counted = state));
   }
-}
-
-/** @param {Run} run */
-function release(run) {
-  run.release?.();
-  run.release = null;
 }
 
 module.exports = { KeyTask };

@@ -1,0 +1,61 @@
+'use strict';
+// A key under one leadership of its partition, until it is removed. To the supervisor it is a leadership.
+
+const { Flag } = require('../signals.js');
+
+/** @import { Leadership } from '../index.js' */
+/** @import { Work } from '../work.js' */
+
+class Run {
+  draining = new Flag();
+  signal = new Flag();
+  /** @type {Error | null} Why it is being stopped. */
+  reason = null;
+  hasStarted = false;
+  /** Of handle(), in progress. */
+  calls = 0;
+  /** @type {(() => void) | null} Lets the partition's drain end. */
+  held = null;
+  /** @type {NodeJS.Timeout | undefined} The limit on its start, on those calls, or on its drain. */
+  #timer;
+
+  /** @param {Leadership} within - the partition's @param {Work} work */
+  constructor(within, work) {
+    this.within = within;
+    this.work = work;
+  }
+
+  get token() {
+    return this.within.token;
+  }
+
+  check(needMs = 0) {
+    return !this.signal.aborted && this.within.check(needMs);
+  }
+
+  /** @param {number} ms @param {() => void} callback */
+  after(ms, callback) {
+    this.clearTimer();
+    this.#timer = setTimeout(callback, ms).unref();
+  }
+
+  clearTimer() {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+
+  release() {
+    this.held?.();
+    this.held = null;
+  }
+
+  /** @param {Error | null} reason */
+  end(reason) {
+    this.clearTimer();
+    this.draining.abort(reason);
+    this.signal.abort(reason);
+    this.release();
+  }
+}
+
+module.exports = { Run };

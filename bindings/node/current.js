@@ -96,12 +96,6 @@ function frameOf(leadership, details, lock) {
   return frame;
 }
 
-/** For work that is described already. @param {CurrentWork} work @returns {Frame} */
-function frameAround(work) {
-  const { leadership } = work;
-  return { work, outer: openFrames(), leadership, isOpen: true, mayKnowOfLoss: false };
-}
-
 /** @param {Leadership} leadership @param {() => void} onProgress @param {Parameters<typeof frameOf>[1]} details */
 function supervisedFrame(leadership, onProgress, details = {}) {
   return Object.assign(frameOf(leadership, details), { onProgress });
@@ -135,26 +129,27 @@ function heldLocks(owner, key) {
   );
 }
 
-// For @interrex/nestjs, which starts some work itself. It returns what `fn` returns.
-Object.defineProperty(current, Symbol.for('interrex.enter'), {
-  /** @param {CurrentWork} work @param {() => unknown} fn */
-  value(work, fn) {
-    const frame = frameAround(work);
-    const close = () => void (frame.isOpen = false);
-    let result;
-    try {
-      return (result = store.run(frame, fn));
-    } finally {
-      if (result instanceof Promise) result.then(close, close);
-      else close();
-    }
-  },
-});
+/** Returns what `fn` returns, without a promise of its own. @param {CurrentWork} work @param {() => unknown} fn */
+function enter(work, fn) {
+  const { leadership } = work;
+  const frame = { work, outer: openFrames(), leadership, isOpen: true, mayKnowOfLoss: false };
+  const close = () => void (frame.isOpen = false);
+  let result;
+  try {
+    return (result = store.run(frame, fn));
+  } finally {
+    if (result instanceof Promise) result.then(close, close);
+    else close();
+  }
+}
+
+// For @interrex/nestjs, which starts some work itself.
+Object.defineProperty(current, Symbol.for('interrex.enter'), { value: enter });
 
 module.exports = {
   SOURCE,
   current,
-  frameAround,
+  enter,
   frameOf,
   heldLocks,
   noteAwareness,

@@ -3,9 +3,9 @@
 
 const { checkName, withTypedErrors } = require('./arguments.js');
 const { NOTHING, decodeValue, encodeFailure, encodeValue } = require('./call-data.js');
-const { frameAround } = require('./current.js');
+const { enter } = require('./current.js');
 const { failure, isInterruption } = require('./interruption.js');
-const { checkFunction, settle } = require('./lead.js');
+const { checkFunction, checkResult } = require('./lead.js');
 const { NOT_STARTED } = require('./run-now.js');
 const { onAbort } = require('./signals.js');
 const { shown } = require('./values.js');
@@ -31,6 +31,9 @@ const { shown } = require('./values.js');
 // irx_call_outcome
 const [DONE, FAILED, DECLINED, INTERRUPTED] = [0, 1, 2, 3];
 const FRAME_HEADER = 32;
+
+/** Any thenable as a promise of this realm. @param {any} value */
+const adopt = (value) => (typeof value?.then === 'function' ? Promise.resolve(value) : value);
 
 /** A handler's second argument, and its current(). The signal is made on demand, since that takes a tenth of a call's time. */
 class Context {
@@ -98,16 +101,16 @@ class Handlers {
     const work = begun instanceof Promise ? await begun : begun;
     const isAborted = work !== begun && controller.signal.aborted;
     const starts = handler && work?.leadership.check() && !isAborted;
-    const [outcome, bytes] =
-      work && starts ? await this.#call(handler, call, work, controller) : [DECLINED, NOTHING];
+    if (work && starts) await this.#call(handler, call, work, controller);
+    else this.#handle.answer(call.ticket, DECLINED, NOTHING);
     this.#running.delete(call.ticket);
-    this.#handle.answer(call.ticket, outcome, bytes);
     work?.end?.();
   }
 
   /**
+   * Answers as soon as the handler has ended, since each promise in between would add to every call's time.
+   *
    * @param {Handler} handler @param {Call} call @param {Work} work @param {AbortController} controller
-   * @returns {Promise<[number, Buffer]>}
    */
   async #call(handler, { ticket, name, from, data }, work, controller) {
     const { leadership } = work;
@@ -121,14 +124,16 @@ class Handlers {
       const { listedKey: key } = work;
       const given =
         key === undefined ? context : Object.assign(new Context(work, from, controller), { key });
-      const answer = await settle(() => handler(payload, given), leadership, frameAround(context));
-      return [DONE, encodeValue('answer', answer)];
+      const result = enter(context, () => adopt(handler(payload, given)));
+      const answer = checkResult(result instanceof Promise ? await result : result);
+      this.#handle.answer(ticket, DONE, encodeValue('answer', answer));
     } catch (error) {
-      if (Object(error)[NOT_STARTED]) return [DECLINED, NOTHING];
+      if (Object(error)[NOT_STARTED]) return this.#handle.answer(ticket, DECLINED, NOTHING);
       const { signal } = controller;
       if (signal.aborted && !isInterruption(error, leadership, signal))
         this.#member.warn(failure(`the call ${shown(name)} was aborted and then failed`, error));
-      return [FAILED, encodeFailure(error, this.#handle.messageMax() - FRAME_HEADER)];
+      const limit = this.#handle.messageMax() - FRAME_HEADER;
+      this.#handle.answer(ticket, FAILED, encodeFailure(error, limit));
     } finally {
       forget();
     }

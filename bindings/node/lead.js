@@ -35,7 +35,10 @@ function isLazy(value) {
 }
 
 async function settle(fn, argument, frame = frameOf(argument)) {
-  const value = await runIn(frame, () => fn(argument));
+  return checkResult(await runIn(frame, () => fn(argument)));
+}
+
+function checkResult(value) {
   if (!isLazy(value)) return value;
   throw argumentError(
     'the function returned a generator, an async iterable, a stream or an observable, whose work would run after ' +
@@ -178,4 +181,4 @@ async function attempt(work, fn) {
   }
 }
 
-module.exports = { lead, tryLead, checkFunction, settle };
+module.exports = { lead, tryLead, checkFunction, checkResult, settle };

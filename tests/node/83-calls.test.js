@@ -3,6 +3,7 @@
 
 const assert = require('node:assert/strict');
 const { once } = require('node:events');
+const { Readable } = require('node:stream');
 const { describe, it } = require('node:test');
 const { Election, InterrexError, current } = require('interrex');
 const { run } = require('./support/child.js');
@@ -274,6 +275,16 @@ onMedium('memory', (place) => {
     await leader.ask('quick'); // the first may overtake the abort
     resolve();
     assert.equal({ ...context }.signal.reason.code, 'CANCELLED');
+  });
+
+  it('a thenable is awaited as part of its call, and a stream is refused', async (t) => {
+    const handlers = {
+      query: () => ({ then: (resolve) => resolve(current().leadership.term) }),
+      stream: async () => Readable.from([]),
+    };
+    const [leader] = await members(t, { url: place.url }, handlers, 1);
+    assert.equal(await leader.ask('query'), leader.term);
+    await assert.rejects(leader.ask('stream'), { code: 'HANDLER_FAILED', message: /a stream/ });
   });
 
   it('a name has one handler, which can be removed', async (t) => {

@@ -75,7 +75,12 @@ def run(quick: bool, results: Results) -> None:
         ],
     )
     rate = (last["answered"] - first["answered"]) / (last["at"] - first["at"])
-    memory = [f"{text(first[who])} to {text(last[who])}" for who in ("leader", "caller")]
+    # Garbage comes and goes, so only the floor shows growth.
+    halves = samples[: len(samples) // 2], samples[len(samples) // 2 :]
+    memory = [
+        " to ".join(text(min(sample[who] for sample in half)) for half in halves)
+        for who in ("leader", "caller")
+    ]
     results.table(
         f"The highest rate, over {seconds} s",
         ["Calls/s", "Failed", "Leaderships lost", "Leader MB", "Caller MB"],

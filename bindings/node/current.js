@@ -129,10 +129,17 @@ function heldLocks(owner, key) {
   );
 }
 
-/** Returns what `fn` returns, without a promise of its own. @param {CurrentWork} work @param {() => unknown} fn */
-function enter(work, fn) {
+/** Returns what `fn` returns, without a promise of its own. @param {CurrentWork} work @param {() => unknown} fn @param {() => void} [onProgress] */
+function enter(work, fn, onProgress) {
   const { leadership } = work;
-  const frame = { work, outer: openFrames(), leadership, isOpen: true, mayKnowOfLoss: false };
+  const frame = {
+    work,
+    outer: openFrames(),
+    leadership,
+    onProgress,
+    isOpen: true,
+    mayKnowOfLoss: false,
+  };
   const close = () => void (frame.isOpen = false);
   let result;
   try {

@@ -26,22 +26,12 @@ class Leadership {
   #draining;
 
   // Own properties survive a spread, and shared getters keep each object small.
-  static #SIGNALS = {
-    signal: {
-      enumerable: true,
-      get() {
-        return this.#over.signal;
-      },
-    },
-    draining: {
-      enumerable: true,
-      get() {
-        // lead() needs to know whether its function could have stopped early because of a drain.
-        noteAwareness();
-        return this.#draining.signal;
-      },
-    },
-  };
+  static #SIGNALS = Object.fromEntries(
+    ['signal', 'draining'].map((name) => [
+      name,
+      { ...Object.getOwnPropertyDescriptor(this.prototype, name), enumerable: true },
+    ]),
+  );
 
   static {
     targetOf = (leadership) => leadership.#target;
@@ -57,6 +47,15 @@ class Leadership {
     Object.defineProperties(this, Leadership.#SIGNALS);
     Object.defineProperty(this, SOURCE, { value: target.source });
     Object.freeze(this);
+  }
+
+  get signal() {
+    return this.#over.signal;
+  }
+
+  get draining() {
+    noteAwareness(); // lead() needs to know whether its function could have stopped early because of a drain
+    return this.#draining.signal;
   }
 
   get term() {

@@ -85,6 +85,8 @@ static void the_largest_cards_fit_a_meta(void **state)
     static const char *names[512];
     irx__card card = {.weight = IRX_WEIGHT_MAX, .life = UINT32_MAX};
     card.is_pending = card.is_busy = card.is_idle = card.is_settled = card.waits = true;
+    card.keys = (irx__key_counts){true, UINT32_MAX, UINT32_MAX};
+    card.timeout_ms = UINT32_MAX;
     (void)state;
     for (size_t count = 1; count <= IRX_PARTITIONS_MAX; count += count < 512 ? 1 : 512) {
         irx__partition_list list;
@@ -105,6 +107,7 @@ static void the_largest_cards_fit_a_meta(void **state)
         assert_true(irx__card_read(text, length, &read));
         assert_true(irx__set_equals(&read.leads, &card.leads));
         assert_true(irx__set_equals(&read.declines, &card.declines) && read.waits);
+        assert_true(read.keys.are_known && read.keys.failing == UINT32_MAX);
         irx__partition_list_free(&list);
     }
 }

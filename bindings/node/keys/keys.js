@@ -8,7 +8,8 @@ const { keyHandlerOf, readSettings } = require('./options.js');
 const { KeyRunner } = require('./runner.js');
 const { Slices } = require('./slices.js');
 
-/** @import { Election, Leadership } from '../index.js' */
+/** @import { Election } from '../election.js' */
+/** @import { Leadership } from '../index.js' */
 /** @import { Policy } from '../supervisor-types.js' */
 /** @import { Ability } from '../partitions/ability.js' */
 /** @import { List } from '../partitions/list.js' */

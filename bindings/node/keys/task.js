@@ -2,9 +2,9 @@
 // One key in one member: has its task supervised while the key is listed and its partition is owned. It outlasts both for
 // as long as a call of the task does, so that two calls never overlap.
 
-const { frameAround } = require('../current.js');
+const { enter } = require('../current.js');
 const { isEnding } = require('../interruption.js');
-const { settle } = require('../lead.js');
+const { checkResult } = require('../lead.js');
 const { Supervisor } = require('../supervisor.js');
 const { Waiters } = require('../waiters.js');
 const { Run } = require('./run.js');
@@ -150,9 +150,10 @@ class KeyTask {
     });
     this.#count();
     try {
-      const frame = frameAround(new KeyWork(leadership, this.#shard.partition, String(key)));
-      frame.onProgress = onProgress;
-      await settle(() => handler.call(key, leadership), leadership, frame);
+      const work = new KeyWork(leadership, this.#shard.partition, String(key));
+      checkResult(
+        await enter(work, () => Promise.resolve(handler.call(key, leadership)), onProgress),
+      );
       if (!isEnding(leadership)) this.#host.returnedEarly(key);
       this.#started(run);
     } catch (error) {

@@ -9,7 +9,8 @@ const { shown } = require('../values.js');
 const { WORK } = require('../work.js');
 
 /** @import { Call, Work } from '../handlers.js' */
-/** @import { AskOptions, Election } from '../index.js' */
+/** @import { Election } from '../election.js' */
+/** @import { AskOptions } from '../index.js' */
 /** @import { Keys } from '../keys/keys.js' */
 /** @import { List } from './list.js' */
 /** @import { Slot } from './slot.js' */

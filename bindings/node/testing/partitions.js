@@ -127,7 +127,7 @@ class TestPartitions extends Partitions {
 
   /** @override @param {unknown} key */
   ownerOf(key) {
-    const self = this.members().find(({ id }) => id === this.id);
+    const self = this.members().find((/** @type {{ id: string }} */ it) => it.id === this.id);
     return this.owns(this.partitionOf(key)) && self ? { id: self.id, label: self.label } : null;
   }
 

@@ -1,7 +1,7 @@
 # `make build` and `make test` on a bare Debian 12 (root, with git and make) bring in all they need.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: build demo docs test test-more test-all test-kubernetes test-portable test-windows bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
+.PHONY: build demo docs test test-more test-all test-suite test-kubernetes test-portable test-windows bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
 
 # What is asked for by name runs in full.
 test-all test-portable sanitize servers fuzz model mutants: export INTERREX_TESTS = all
@@ -27,15 +27,18 @@ docs: build ## the manual and the API references as a searchable site, in build/
 test: build ## linters and the tests of every language, with one line of totals at the end
 	@scripts/test.sh
 
+TOOLS = valgrind spin clang-14 libclang-rt-14-dev clang-tidy-14 shellcheck abigail-tools libfaketime
+
 test-more: build ## the rest of CI: compatibility, and a share of sanitizers, packaging, fuzzing and proofs
-	@scripts/bootstrap.sh valgrind spin clang-14 libclang-rt-14-dev clang-tidy-14 shellcheck abigail-tools libfaketime
+	@scripts/bootstrap.sh $(TOOLS)
 	@scripts/test.sh mutants fuzz model compat package packed new sanitize servers recipes cross portable
 
-test-all: ## test and test-more in full instead of CI's share, Kubernetes, Windows, the published packages, linearizability
-	@$(MAKE) -j1 --keep-going test test-more test-kubernetes test-windows
-	@scripts/test.sh published
-	@scripts/test.sh binaries
-	@scripts/test.sh linearizability
+test-all: bootstrap ## every suite in full, except those that have passed on this code; ROWS names some
+	@scripts/with-env.sh scripts/test_all.py $(ROWS)
+
+test-suite: build
+	@scripts/bootstrap.sh $(TOOLS)
+	@scripts/test.sh $(SUITE)
 
 test-kubernetes: build ## elections on a real API server, beside client-go; needs micromamba or conda
 	@scripts/kube-apiserver.sh

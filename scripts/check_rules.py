@@ -166,6 +166,7 @@ RULES = [
             "nestjs-module/src/cron-job.ts",  # ticks go by the clock of the package cron
             "nestjs-module/src/schedule.ts",
             "bindings/node/node-cron-tasks.js",  # and likewise by these schedulers' clocks
+            "bindings/node/keys/slices.js",  # how long it has held the event loop
             "bindings/python/interrex/_aps_schedule.py",
         ),
         forbidden=r"\b(clock_gettime|gettimeofday|timespec_get|ftime|ev_now|ev_time)\s*\("

@@ -24,7 +24,6 @@ jobs:
           init-shell: none
       - run: make test-all
       - run: make packages TARGETS=all && mv dist /tmp/first && rm -r build/packages && make packages TARGETS=all && diff -r /tmp/first dist
-      - run: make install-matrix
       - uses: actions/upload-artifact@v4
         with:
           name: dist

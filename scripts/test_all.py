@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+"""Runs every suite in full, except those that have passed on this code, and prints a table.
+
+Results belong to the contents of all files but the docs, committed or not. They are kept in
+build/test-all, with each row's output.
+"""
+
+import argparse
+import dataclasses
+import hashlib
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import time
+
+KEPT = pathlib.Path("build/test-all")
+DOCS = re.compile(r"\.md$|^docs/.*\.(png|svg)$")
+SUITES = "lint types c node python cli nest new mutants fuzz model compat package packed"
+SUITES += " sanitize servers recipes cross portable binaries linearizability published"
+ROWS = {suite: ["make", "test-suite", f"SUITE={suite}"] for suite in SUITES.split()} | {
+    "kubernetes": ["make", "test-kubernetes"],
+    "windows": ["make", "test-windows"],
+    "install-matrix": ["make", "install-matrix"],
+}
+
+
+@dataclasses.dataclass
+class Result:
+    code: str
+    passed: bool
+    seconds: float
+    totals: str
+
+
+def code_digest() -> str:
+    listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    digest = hashlib.sha256()
+    for name in sorted(set(subprocess.check_output(listing, text=True).split("\0"))):
+        file = pathlib.Path(name)
+        if not DOCS.search(name) and file.is_file():
+            digest.update(f"{name}\0{file.stat().st_mode & 0o100}\0".encode())
+            digest.update(hashlib.sha256(file.read_bytes()).digest())
+    return digest.hexdigest()
+
+
+def recorded(row: str, code: str) -> Result | None:
+    try:
+        result = Result(**json.loads((KEPT / f"{row}.json").read_text()))
+    except (OSError, ValueError, TypeError):
+        return None
+    return result if result.code == code else None
+
+
+def run(row: str, command: list[str], code: str) -> None:
+    """Records nothing if the code has changed meanwhile, or the run is interrupted."""
+    log = KEPT / f"{row}.log"
+    print(f"test-all: {row}, with its output in {log}", flush=True)
+    began = time.monotonic()
+    with log.open("w") as output:
+        environment = os.environ | {"INTERREX_TESTS": "all"}
+        ended = subprocess.run(command, stdout=output, stderr=subprocess.STDOUT, env=environment)
+    said = log.read_text(errors="replace")
+    if ended.returncode != 0:
+        print(*said.splitlines()[-60:], sep="\n", flush=True)
+    totals = re.findall(r"^\d+ passed, \d+ failed", said, re.MULTILINE)
+    result = Result(code, ended.returncode == 0, time.monotonic() - began, "; ".join(totals))
+    if code_digest() == code:
+        (KEPT / f"{row}.json").write_text(json.dumps(dataclasses.asdict(result)))
+
+
+def print_table(results: dict[str, Result | None]) -> None:
+    print("| Row | Result | Tests | Minutes |\n| --- | --- | --- | ---: |")
+    for row, result in results.items():
+        if result is None:
+            print(f"| {row} | not run | | |")
+        else:
+            word = "passed" if result.passed else "FAILED"
+            print(f"| {row} | {word} | {result.totals} | {result.seconds / 60:.1f} |")
+
+
+def main(rows: dict[str, list[str]], words: list[str]) -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("rows", nargs="*", metavar="ROW", help=f"of: {' '.join(rows)}")
+    parser.add_argument("--table", action="store_true", help="run nothing")
+    given = parser.parse_args(words)
+    if unknown := [row for row in given.rows if row not in rows]:
+        parser.error(f"there is no row {unknown[0]}; there are: {' '.join(rows)}")
+    KEPT.mkdir(parents=True, exist_ok=True)
+    wanted = given.rows or list(rows)
+    for row in [] if given.table else wanted:
+        code = code_digest()
+        result = recorded(row, code)
+        if result is None or not result.passed:
+            run(row, rows[row], code)
+    code = code_digest()
+    results = {row: recorded(row, code) for row in rows}
+    print_table(results)
+    return 0 if all((result := results[row]) and result.passed for row in wanted) else 1
+
+
+if __name__ == "__main__":
+    os.chdir(pathlib.Path(__file__).resolve().parents[1])
+    try:
+        sys.exit(main(ROWS, sys.argv[1:]))
+    except KeyboardInterrupt:
+        sys.exit("test-all: interrupted; the next call goes on from this row")

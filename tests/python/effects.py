@@ -89,6 +89,7 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/monitoring.md python": [MEASURED],
     "docs/node.md js": [Effect(r"^leading, term (?P<term>\d+)\nleader-only work$")],
     "docs/keys.md js": [Effect(r"\Aacme got hello on \S+\n\Z")],
+    "docs/keys.md python": [Effect(r"\Aacme got hello on \S+\n\Z")],
     "docs/partitions.md js": [IMPORTED],
     "docs/peers.md js": [ONE_LEADS],
     "docs/python.md python": [STEP, STEP, IMPORTED],

@@ -69,6 +69,64 @@ def test_a_deposed_handler_is_cancelled():
     asyncio.run(main())
 
 
+def test_keys_run_and_answer_while_their_partition_is_assigned():
+    runs = queue.Queue()
+
+    def task(key, leadership):
+        runs.put(leadership)
+        leadership.progress()
+        leadership.draining.wait()
+
+    def lose(_, call):
+        group.depose(call.partition)
+        call.aborted.wait()
+
+    with TestPartitions(partitions=["eu"], drain_limit=600) as group:
+        group.handle("where", lambda _, call: [call.key, call.partition, call.from_id])
+        group.handle("outer", lambda _, call: group.revoke() or group.ask(call.key, "where"))
+        group.handle("lose", lose)
+        runner = threading.Thread(target=group.run_keys, args=(task,), kwargs={"keys": lambda: [7]})
+        runner.start()
+        group.refresh_keys()
+        refused("TIMEOUT", lambda: group.ask(7, "where", timeout=0.02))
+        group.assign()
+        first = runs.get(timeout=LIMIT)
+        assert (group.ask("7", "where"), group.owner_of(7).id) == ([7, "eu", group.id], group.id)
+        refused("OUTCOME_UNKNOWN", lambda: group.ask(7, "lose"))
+        assert (first.check(), group.owner_of(7)) == (False, None)
+        group.revoke()
+        group.assign()
+        assert runs.get(timeout=LIMIT).check()
+        assert group.ask(7, "outer")[1] == "eu"
+    runner.join(LIMIT)
+    assert not runner.is_alive()
+
+
+def test_a_call_waits_for_an_assignment_and_a_deposed_key_is_cancelled():
+    async def main():
+        held = set()
+
+        async def task(key, leadership):
+            held.add(key)
+            leadership.progress()
+            try:
+                await asyncio.Event().wait()
+            finally:
+                held.remove(key)
+
+        async with asyncio.timeout(LIMIT), AioTestPartitions(partitions=2) as group:
+            group.handle("held", lambda *_: sorted(held))
+            runner = asyncio.create_task(group.run_keys(task, keys=lambda: [0, 4]))
+            answer = asyncio.create_task(group.ask(4, "held"))
+            await group.assign(group.partition_of(4))
+            assert await answer == [4]
+            await group.depose()
+        await runner
+        assert held == set()
+
+    asyncio.run(main())
+
+
 def test_ineligible_doubles_give_up_and_cannot_be_made_to_lead():
     with TestElection() as election, TestPartitions(partitions=2) as group:
         election.elect()

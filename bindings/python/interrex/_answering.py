@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
 from interrex._call_data import encode_failure, encode_value
 from interrex._conversation import LOGGER
 from interrex._errors import FencedError, InterrexError, LeadershipLost, NotLeaderError
 from interrex._handlers import CallOutcome, Incoming
 from interrex._life import Life
-from interrex._types import Json
+from interrex._types import Json, Partition
 from interrex._work import Work
 
 W = TypeVar("W")
@@ -73,6 +73,16 @@ class BaseCall(Generic[W, L]):
     def from_id(self) -> str:
         """The id of the member that asked."""
         return str(self._call.from_id)
+
+    @property
+    def key(self) -> Any:
+        """In a group, the key: as `run_keys` has listed it, else as a str. Otherwise None."""
+        return self._call.listed_key
+
+    @property
+    def partition(self) -> Partition | None:
+        """In a group, the key's partition."""
+        return self._call.partition
 
 
 def may_start(call: Incoming, work: Work) -> bool:

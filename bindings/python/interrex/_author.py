@@ -40,8 +40,9 @@ class Author:
     @property
     def abort(self) -> str | None:
         """Why it may not write even if its leadership lasts."""
-        is_aborted = any(run.is_aborted for run in self._runs)
-        return "the calling work was aborted after its progress_timeout" if is_aborted else None
+        if any(run.stalled_at is not None for run in self._runs):
+            return "the calling work was aborted after its progress_timeout"
+        return next((run.revoked for run in self._runs if run.revoked), None)
 
     def note_progress(self) -> None:
         for run in self._runs:

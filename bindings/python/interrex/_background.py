@@ -1,12 +1,17 @@
-"""Errors in the library's own threads and tasks, which have no caller to raise them to."""
+"""The library's own threads and tasks, which have no caller to raise their errors to."""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator
+import threading
+from collections.abc import Callable, Iterator
 
 from interrex._conversation import LOGGER
 from interrex._errors import InterrexError
+
+
+def spawn(name: str, target: Callable[..., None], *arguments: object) -> None:
+    threading.Thread(target=target, args=arguments, name=name, daemon=True).start()
 
 
 def log_unless_closed(what: str, error: InterrexError) -> None:

@@ -91,7 +91,7 @@ class Calls:
             It is still running and must not overlap (code ``"SKIPPED"``), or as `ask` does.
         """
 
-    def _handle_or_decorate(self, name: str, fn: Any) -> Any:
+    def _handle_or_decorate(self, name: str, fn: Any, begin: Any = under_leadership) -> Any:
         check_text("call's name", name)
 
         def add(fn: Any) -> Callable[[], None]:
@@ -99,7 +99,7 @@ class Calls:
             if not callable(fn) or is_generator:
                 raise TypeError(f"handle() takes a function that returns its answer, not {fn!r}")
             self._life.refuse_fork()
-            return self._add_handler(name, Handler(fn, under_leadership))
+            return self._add_handler(name, Handler(fn, begin))
 
         def decorate(fn: Any) -> Any:
             add(fn)

@@ -20,10 +20,11 @@ from interrex._base import BaseElection
 from interrex._conversation import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
+from interrex._key_runner import Keys
 from interrex._queue import EventQueue, EventQueues
 from interrex._replay import Replays
 from interrex._requests import Request
-from interrex._types import Event, Partition
+from interrex._types import Event, Key, Partition
 
 E = TypeVar("E", bound=BaseElection)
 
@@ -49,6 +50,7 @@ class Group(Generic[E]):
         self.lives = 0  # the number of starts
         self.share: Callable[[], Iterable[int]] = functools.partial(_share_of, own)
         self.replays = Replays(self)
+        self.keys = Keys(own._handle)
         self._make = make
         self._is_handled = False  # the application has a way to learn what it owns
         self._warn_unhandled_at = math.inf
@@ -98,6 +100,7 @@ class Group(Generic[E]):
             self.lives += 1
             self._retry_at.clear()
             self.queues.forget()
+            self.keys.runners.clear()
             try:
                 self.own._handle.note_working(_OWN, False)
                 if self._is_handled:  # read last: `note_handled` takes no lock
@@ -132,16 +135,22 @@ class Group(Generic[E]):
 
         return request._replace(ask=ask)
 
-    def report(self, kind: Literal["error", "warning"], error: InterrexError, index: int) -> None:
+    def report(
+        self,
+        kind: Literal["error", "warning"],
+        error: InterrexError,
+        index: int = _OWN,
+        key: Key | None = None,
+    ) -> None:
         """Emit an event that does not come from the core."""
         partition = None if index == _OWN else self.partitions[index]
-        self._news.append((_OWN, Event(kind, error=error, partition=partition)))
+        self._news.append((_OWN, Event(kind, error=error, partition=partition, key=key)))
         self.ring()
 
-    def warn(self, text: str, code: str, index: int = _OWN) -> None:
+    def warn(self, text: str, code: str, index: int = _OWN, key: Key | None = None) -> None:
         warning = InterrexError(f"{self.own.name}: {text}", code)
         LOGGER.warning("%s", warning)
-        self.report("warning", warning, index)
+        self.report("warning", warning, index, key)
 
     def note_handled(self) -> None:
         """Note that the application looks at what it owns, so that it gets its share."""
@@ -224,6 +233,8 @@ class Group(Generic[E]):
         life, known, news, handle = election._life, weakref.ref(self), self._news, self.own._handle
 
         def follow(event: Event) -> None:
+            if (group := known()) is not None:
+                group._observe(index, event)
             if event.kind in (_OF_THE_GROUP if index == _OWN else _OF_A_PARTITION):
                 news.append((index, event))
                 handle.ring(True)
@@ -239,6 +250,15 @@ class Group(Generic[E]):
             life.replays = lambda: None if (group := known()) is None else group.replays
             life.group_election = weakref.ref(self.own)
             life.may_restart = lambda: (group := known()) is not None and group.is_running()
+
+    def _observe(self, index: int, event: Event) -> None:
+        """Act at once, since a call that follows the event may be dispatched before a step."""
+        if index == _OWN:
+            self.keys.observe_group(event)
+            return
+        self.keys.observe_partition(index, event)
+        if event.kind == "defeated" and event.token and (election := self.elections.get(index)):
+            self.own._life.handlers.leadership_over(election._life, event.token)
 
     def _follow(self) -> None:
         wanted = set(self.share()) if self.is_running() else set()

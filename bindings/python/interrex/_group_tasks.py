@@ -6,24 +6,30 @@ import asyncio
 import contextlib
 import functools
 import weakref
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Sequence
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Self
+from typing import TYPE_CHECKING, Any, Self, overload
 
 from interrex import _process
 from interrex._background import log_unless_closed, until_closed
+from interrex._calls import A, TaskHandler
 from interrex._errors import InterrexError
 from interrex._group import TICK_S, Group
+from interrex._key_calls import outgoing
+from interrex._key_runner import REFRESH
+from interrex._key_tasks import TaskRunner, admit
 from interrex._lead_aio import Leadership
 from interrex._partitions import BasePartitions, Calls, wanted_login
 from interrex._supervise_aio import TaskHost, supervise
 from interrex._supervisor import Supervisor
+from interrex._types import Json, Key
 from interrex._watching import watch
 
 if TYPE_CHECKING:
     from interrex.aio import Election
 
 Handler = Callable[[Any, Leadership], Awaitable[object]]
+Listed = Iterable[Key] | AsyncIterable[Key]
 
 
 class _Server:
@@ -165,6 +171,56 @@ class TaskPartitions(BasePartitions["Election"]):
             if tasks:
                 await asyncio.wait(tasks)
         self._raise_failure()
+
+    async def run_keys(
+        self,
+        fn: Handler,
+        *,
+        keys: Callable[[], Listed | Awaitable[Listed]],
+        refresh: float = 10.0,
+        concurrency: int | None = None,
+        start_limit: float = 5.0,
+        progress_timeout: float | None = None,
+    ) -> None:
+        """Await ``fn(key, leadership)`` in a task for each key owned here, until the group stops.
+
+        As `interrex.Partitions.run_keys`, for up to 1,000,000 keys. ``keys`` runs on the loop, and
+        may return an awaitable or an asynchronous iterable. A task is cancelled when its leadership
+        ends, ``drain_limit`` after its key's removal, at its ``progress_timeout``, and with this
+        call.
+        """
+        self._check_run(fn, "run_keys")
+        self._bind()
+        settings = fn, keys, refresh, concurrency, start_limit, progress_timeout
+        runner = TaskRunner(self._group, *settings)
+        if self._group.is_active:
+            await runner.run(self._wait)
+        self._raise_failure()
+
+    async def refresh_keys(self) -> None:
+        """Have every member list its keys; return once this one has applied or reported its own."""
+        self._bind()
+        has_listed = self._group.keys.refresh()
+        await self._group.own.send("all", REFRESH)
+        await self._wait.until(has_listed)
+
+    async def ask(self, key: Key, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
+        """Run a handler on the owner of ``key``, at most once; see `interrex.Partitions.ask`."""
+        self._bind()
+        return await outgoing(self._group, key, name, payload, timeout).in_task(self._wait)
+
+    @overload
+    def handle(self, name: str) -> Callable[[A], A]: ...
+
+    @overload
+    def handle(self, name: str, fn: TaskHandler) -> Callable[[], None]: ...
+
+    def handle(self, name: str, fn: TaskHandler | None = None) -> Any:
+        """Answer `ask` for the keys that this member owns; see `interrex.aio.Election.handle`.
+
+        Each call is work of its key's partition, and its `Call` has ``key`` and ``partition``.
+        """
+        return self._add_handler(name, fn, admit)
 
     def _bind(self) -> None:
         """Refuse another loop; take over from a closed one."""

@@ -5,19 +5,23 @@ from __future__ import annotations
 import functools
 import inspect
 import selectors
-import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from types import TracebackType
-from typing import Any, Self
+from typing import Any, Self, overload
 
 from interrex import _options
-from interrex._background import until_closed
+from interrex._background import spawn, until_closed
+from interrex._calls import T, ThreadHandler
 from interrex._election import Election, Events
 from interrex._group import TICK_S, Group
+from interrex._key_calls import outgoing
+from interrex._key_runner import REFRESH
+from interrex._key_threads import ThreadRunner, admit
 from interrex._lead import Leadership
 from interrex._partitions import BasePartitions, Calls, refuse_own_life, wanted_login
 from interrex._supervise import ThreadHost, supervise
 from interrex._supervisor import Supervisor
+from interrex._types import Json, Key
 
 Handler = Callable[[Any, Leadership], object]
 
@@ -43,13 +47,9 @@ def _serve(group: Group[Election], life: int) -> None:
             if not group.is_active or life != group.lives:
                 return
             if login := wanted_login(group):
-                _spawn(f"interrex-credentials-{group.own.name}", login.answer_now)
+                spawn(f"interrex-credentials-{group.own.name}", login.answer_now)
             is_behind = any(election._handle.has_events() for election in group.all())
             selector.select(_AGAIN_S if is_behind else TICK_S)
-
-
-def _spawn(name: str, target: Callable[..., None], *arguments: object) -> None:
-    threading.Thread(target=target, args=arguments, name=name, daemon=True).start()
 
 
 class Partitions(BasePartitions[Election]):
@@ -195,13 +195,85 @@ class Partitions(BasePartitions[Election]):
             for index, election, token in calls.take():
                 work = functools.partial(fn, group.partitions[index])
                 host = ThreadHost(election._wait, calls.scope(index, election), work, token)
-                _spawn(f"interrex-{election.name}", handle, index, calls.begin(index, host), host)
+                spawn(f"interrex-{election.name}", handle, index, calls.begin(index, host), host)
         self._raise_failure()
+
+    def run_keys(
+        self,
+        fn: Handler,
+        *,
+        keys: Callable[[], Iterable[Key]],
+        refresh: float = 10.0,
+        concurrency: int | None = None,
+        start_limit: float = 5.0,
+        progress_timeout: float | None = None,
+    ) -> None:
+        """Call ``fn(key, leadership)`` in a thread for each key owned here, until the group stops.
+
+        A call reports its start by `Leadership.progress`, and should return once
+        ``leadership.draining`` is true: the key was removed, or its partition moves. If it raises,
+        its leadership ends, the error is reported and it is called again after a growing pause.
+        Other keys and the partition stay. Calls for one key never overlap.
+
+        Parameters
+        ----------
+        keys : callable
+            Returns all keys of the group, as an iterable of up to 10,000 str or int. A listing that
+            raises, hangs or is invalid is reported, and the last one stays.
+        refresh : float, default 10
+            Seconds between listings. A new partition and `refresh_keys` cause one too.
+        concurrency : int, optional
+            How many calls may be starting or restarting at once in this member.
+        start_limit : float, default 5
+            Seconds after which a call that has not reported its start counts as started.
+        progress_timeout : float, optional
+            Seconds without progress after which a call is aborted and restarted.
+
+        Raises
+        ------
+        ConfigError
+            At once: an option is invalid, or this member only observes (``candidate=False``).
+        InterrexError
+            The group was never started (code ``"STOPPED"``), or an error has stopped it.
+        """
+        self._check_run(fn, "run_keys")
+        settings = fn, keys, refresh, concurrency, start_limit, progress_timeout
+        runner = ThreadRunner(self._group, *settings)
+        if self._group.is_active:
+            runner.run(self._wait)
+        self._raise_failure()
+
+    def refresh_keys(self) -> None:
+        """Have every member list its keys; return once this one has applied or reported its own."""
+        self._wait.life.refuse_fork()
+        has_listed = self._group.keys.refresh()
+        self._group.own.send("all", REFRESH)
+        self._wait.until(has_listed)
+
+    def ask(self, key: Key, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
+        """Run a handler on the owner of ``key``, at most once; see `Election.ask`.
+
+        The call waits while the key's partition moves, and until the key's task has started.
+        """
+        return outgoing(self._group, key, name, payload, timeout).in_thread(self._wait)
+
+    @overload
+    def handle(self, name: str) -> Callable[[T], T]: ...
+
+    @overload
+    def handle(self, name: str, fn: ThreadHandler) -> Callable[[], None]: ...
+
+    def handle(self, name: str, fn: ThreadHandler | None = None) -> Any:
+        """Answer `ask` for the keys that this member owns; see `Election.handle`.
+
+        Each call is work of its key's partition, and its `Call` has ``key`` and ``partition``.
+        """
+        return self._add_handler(name, fn, admit)
 
     def _start(self) -> None:
         with self._group.lock:
             if self._group.start():
-                _spawn(f"interrex-partitions-{self.name}", _serve, self._group, self._group.lives)
+                spawn(f"interrex-partitions-{self.name}", _serve, self._group, self._group.lives)
 
     def _lend(self, index: int) -> Election:
         return self._wait.amidst(lambda: self._group.lend(index))

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from interrex._errors import ConfigError, InterrexError, error_for
 from interrex._interrex import Handle
-from interrex._types import RawEvent, Token
+from interrex._types import Key, Partition, RawEvent, Token
 
 if TYPE_CHECKING:
     from interrex._life import Life
@@ -47,7 +47,9 @@ class Incoming:
 
     def __init__(self, handle: Handle, raw: RawEvent) -> None:
         self.ticket: int = raw[-1][0]
-        self.name, self.key, self.from_id, self.data = raw[-1][1:]
+        self.name, self.key, self.from_id, self.is_nested, self.data = raw[-1][1:]
+        self.partition: Partition | None = None  # in a group, as is the key
+        self.listed_key: Key | None = None
         self.token = Token(*raw[1]) if raw[1] else None
         self.work: Work | None = None
         self.reason: InterrexError | None = None  # why it was aborted

@@ -24,7 +24,7 @@ class Draining(BaseDraining[Threads]):
 
     def wait(self, timeout: float | None = None) -> bool:
         """Wait until it is draining or over, at most ``timeout`` seconds; say whether it is."""
-        return self._wait.until(self.is_set, timeout)
+        return self._bell().until(self.is_set, timeout)
 
 
 class Leadership(BaseLeadership[Threads]):

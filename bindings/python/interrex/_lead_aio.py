@@ -27,7 +27,7 @@ class Draining(BaseDraining[Tasks]):
 
     async def wait(self) -> None:
         """Wait until it is draining or over."""
-        await self._wait.until(self.is_set)
+        await self._bell().until(self.is_set)
 
 
 class Leadership(BaseLeadership[Tasks]):

@@ -5,7 +5,7 @@ It never remembers an answer: what was true a moment ago says nothing about now.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 
 from interrex._author import Author
 from interrex._errors import InterrexError
@@ -14,6 +14,7 @@ from interrex._types import Token
 from interrex._work import running_here
 
 if TYPE_CHECKING:
+    from interrex._key_task import KeyTask
     from interrex._lock import Lock
     from interrex._supervisor import Run
 
@@ -41,8 +42,15 @@ class BaseDraining(Generic[W]):
         """Whether the leadership is draining, or over."""
         if self._lock is not None:
             return self._lock.is_draining()
+        if self._of is not None and self._of._task is not None:
+            return self._of._task.is_draining or not self._of._lasts(0.0)
         is_aborted = self._of is not None and self._of._is_aborted()
         return is_aborted or self._wait.life.handle.leads() != self._token
+
+    def _bell(self) -> W:
+        """Return what to wait on: a key has its own, so that its changes wake no other."""
+        task = None if self._of is None else self._of._task
+        return self._wait if task is None else cast(W, task.bell)
 
 
 class BaseLeadership(Generic[W]):
@@ -50,6 +58,7 @@ class BaseLeadership(Generic[W]):
 
     _was_consulted = False  # so work that returns may have done so because it saw the end
     _run: Run | None = None  # the supervised call that it was given to
+    _task: KeyTask[Any] | None = None  # the key that this call is for
 
     def __init__(self, wait: W, token: Token, lock: Lock | None = None) -> None:
         self._wait = wait
@@ -59,7 +68,7 @@ class BaseLeadership(Generic[W]):
     def __repr__(self) -> str:
         state = "over"
         if self._lasts(0.0):
-            is_draining = BaseDraining(self._wait, self._token, self._lock)
+            is_draining = BaseDraining(self._wait, self._token, self._lock, self)
             state = "in force, draining" if is_draining else "in force"
         lock = "" if self._lock is None else f", lock {self._lock.key!r}"
         return f"<Leadership of {self._wait.life.name!r}{lock}, term {self._token.term}, {state}>"

@@ -16,6 +16,7 @@ from interrex._base import BaseElection
 from interrex._credentials import Login
 from interrex._errors import ConfigError, InterrexError
 from interrex._group import Group
+from interrex._key_calls import OwnerWork, beginner
 from interrex._supervised import PartitionScope
 from interrex._supervisor import Host, Policy, Supervisor
 from interrex._types import Member, Partition, Token
@@ -48,6 +49,16 @@ def _names(partitions: object) -> tuple[str, ...] | None:
             raise _options.refusal("partitions", partitions, f"the name {name!r} is not a str")
         _options.text("partitions", name)
     return tuple(partitions)
+
+
+def _bytes_of(key: object) -> bytes:
+    if _options.is_whole(key):
+        key = str(int(key))
+    if isinstance(key, str):
+        key = key.encode()
+    if not isinstance(key, bytes | bytearray | memoryview):
+        raise TypeError(f"key: a str, bytes or an int was expected, not {type(key).__name__}")
+    return bytes(key)
 
 
 def refuse_own_life(election: BaseElection) -> InterrexError:
@@ -192,13 +203,11 @@ class BasePartitions(Generic[E]):
         Its index is ``zlib.crc32`` of the key's UTF-8 bytes, modulo the number of partitions. An
         integer counts as its decimal text.
         """
-        if _options.is_whole(key):
-            key = str(int(key))
-        if isinstance(key, str):
-            key = key.encode()
-        if not isinstance(key, bytes | bytearray | memoryview):
-            raise TypeError(f"key: a str, bytes or an int was expected, not {type(key).__name__}")
-        return self.partitions[zlib.crc32(key) % len(self.partitions)]
+        return self.partitions[zlib.crc32(_bytes_of(key)) % len(self.partitions)]
+
+    def owner_of(self, key: str | bytes | int) -> Member | None:
+        """Return the member that owns a key's partition, or None; it can lag a move by a moment."""
+        return next((Member(*row[:-1]) for row in self._handle.owner(_bytes_of(key))), None)
 
     def election(self, partition: Partition) -> E:
         """Return a partition's election, for its token, ``publish``, ``value`` and fencing.
@@ -245,10 +254,16 @@ class BasePartitions(Generic[E]):
         held = [(life, token) for life in lives if (token := life.token_in_force())]
         return lambda: all(life.is_over(token) for life, token in held)
 
-    def _check_run(self, fn: object) -> None:
+    def _add_handler(self, name: str, fn: Any, admit: Callable[[Any, OwnerWork], Any]) -> Any:
+        own: Any = self._group.own
+        result = own._handle_or_decorate(name, fn, beginner(self._group, admit))
+        self._group.note_handled()
+        return result
+
+    def _check_run(self, fn: object, caller: str = "run") -> None:
         self._group.own._life.refuse_fork()
         if not callable(fn):
-            raise TypeError(f"run() takes a function, not {fn!r:.60}")
+            raise TypeError(f"{caller}() takes a function, not {fn!r:.60}")
         if self._group.own._observes:
             text = f"{self.name}: this member only observes (candidate=False), so it owns nothing"
             raise ConfigError(text, "CONFIG")

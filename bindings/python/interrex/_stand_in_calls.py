@@ -1,6 +1,6 @@
 """Calls between a test election and its rival, without the compiled part.
 
-A call waits for a leader, and runs there.
+A call waits for a leader, and runs there. In a group it is offered until its partition takes it.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from interrex._stand_in_group import Grouped
 from interrex._types import RawToken
 
 _CALL_MAX, _CALLS_MAX, _NAME_MAX = 65504, 1024, 2048
+_OFFER_AGAIN_MS = 5
 _tickets = itertools.count(1)
 
 
@@ -24,6 +25,7 @@ class _Call:
     ticket: int
     name: str
     data: bytes
+    key: str | None
     within_term: int
     caller: Calling
     timer: threading.Timer
@@ -66,21 +68,28 @@ class Calling(Grouped):
             self._names.discard(name)
 
     def ask(
-        self, name: str, data: bytes, timeout_ms: int, key: None, term: int, tickets: list[int]
+        self,
+        name: str,
+        data: bytes,
+        timeout_ms: int,
+        key: str | None,
+        term: int,
+        tickets: list[int],
     ) -> None:
         _check_name(name)
-        if len(data) > (most := _CALL_MAX - len(name.encode())):
+        if len(data) > (most := _CALL_MAX - len((name + (key or "")).encode())):
             sizes = f"{len(data)} bytes, and the limit for this call is {most}"
             raise error_for("TOO_LARGE", f"the payload is too large: {sizes}")
         with self._lock:
-            if self._role == "stopped" or (self._is_stopping and not self._holds(term)):
+            is_nested = self._holds(term) if key is None else term != 0
+            if self._role == "stopped" or (self._is_stopping and not is_nested):
                 raise error_for("STOPPED", "cannot make a call: this member is stopped")
             if len(self._asked) == _CALLS_MAX:
                 raise error_for("FULL", f"this member is at its limit of {_CALLS_MAX} open calls")
             ticket = next(_tickets)
             tickets.append(ticket)
             timer = self._later(timeout_ms, lambda: self.cancel(ticket, "TIMEOUT"))
-            self._asked[ticket] = _Call(ticket, name, data, term, self, timer)
+            self._asked[ticket] = _Call(ticket, name, data, key, term, self, timer)
             self._send_calls()
 
     def cancel(self, ticket: int, code: str = "CANCELLED") -> None:
@@ -97,7 +106,9 @@ class Calling(Grouped):
                 return
             call.running = None
             end = call.caller._end_call
-            if outcome == CallOutcome.DECLINED:
+            if outcome == CallOutcome.DECLINED and call.key is not None:
+                self._later(_OFFER_AGAIN_MS, self._send_calls)
+            elif outcome == CallOutcome.DECLINED:
                 call.caller._send_calls()
             elif outcome == CallOutcome.FAILED:
                 end(call.ticket, "HANDLER_FAILED", "failed", data)
@@ -117,15 +128,25 @@ class Calling(Grouped):
         leader = next((it for it in self._peers() if it._role == "leader"), None)
         for call in [it for it in self._asked.values() if it.running is None]:
             callee = self if self._holds(call.within_term) else leader
+            if call.key is not None:
+                callee = None if self._role == "stopped" else self
             if callee is None:
                 if self._role == "stopped":
                     self._end_call(call.ticket, "STOPPED", "ended because this member was stopped")
             elif call.name not in callee._names:
-                self._end_call(call.ticket, "NO_HANDLER", "has no handler on the leader")
+                where = "leader" if call.key is None else "owner"
+                self._end_call(call.ticket, "NO_HANDLER", f"has no handler on the {where}")
             else:
                 call.running = callee, (there := next(_tickets))
                 callee._answering[there] = call
-                rest = (there, call.name, "", self._id, call.data)
+                rest = (
+                    there,
+                    call.name,
+                    call.key or "",
+                    self._id,
+                    call.within_term != 0,
+                    call.data,
+                )
                 callee._tell("call", token=callee._token, rest=rest)
 
     def _end_call(self, ticket: int, code: str | None, why: str, data: bytes = b"") -> None:

@@ -34,7 +34,7 @@ class Grouped(Events):
     def note_owned(self, index: int, is_owned: bool) -> None:
         """Do nothing: there is no other member to tell."""
 
-    note_working = note_owned
+    note_working = note_keys = note_owned
 
     def join_group(self, group: Grouped) -> None:
         self._group = group

@@ -42,7 +42,7 @@ class Policy:
 
     def __post_init__(self) -> None:
         timeout: object = self.progress_timeout
-        if timeout is not None and not _is_duration(timeout):
+        if timeout is not None and not is_duration(timeout):
             rule = "it must be a number of seconds above 0, or None for no limit"
             raise _options.refusal("progress_timeout", timeout, rule)
 
@@ -52,7 +52,7 @@ class Policy:
         return min(self.progress_timeout or 0.0, self.drain_limit)
 
 
-def _is_duration(value: object) -> bool:
+def is_duration(value: object) -> bool:
     return isinstance(value, int | float) and not isinstance(value, bool) and 0 < value < math.inf
 
 
@@ -92,16 +92,17 @@ class Host(Protocol):
 class Run:
     """One call of a handler."""
 
-    __slots__ = ("began_at", "progressed_at", "stalled_at", "supervisor")
+    __slots__ = ("began_at", "progressed_at", "revoked", "stalled_at", "supervisor")
 
     def __init__(self, supervisor: Supervisor) -> None:
         self.supervisor: Supervisor | None = supervisor  # until the call has ended
         self.began_at = self.progressed_at = now()
         self.stalled_at: float | None = None
+        self.revoked: str | None = None  # why its host has ended the call's leadership
 
     @property
     def is_aborted(self) -> bool:
-        return self.stalled_at is not None
+        return self.stalled_at is not None or self.revoked is not None
 
     def note_progress(self) -> None:
         if (supervisor := self.supervisor) is not None:
@@ -135,13 +136,13 @@ class Supervisor:
         "resume_at",
     )
 
-    def __init__(self, policy: Policy, host: Host) -> None:
+    def __init__(self, policy: Policy, host: Host, lock: threading.RLock | None = None) -> None:
         self.policy = policy
         self.is_hung = False  # the running call has been given up, or is overdue
         self.resume_at = 0.0  # the end of the back-off after an error, also in a new leadership
         self._delay = 0.0
         self._host = host
-        self._lock = threading.RLock()
+        self._lock = lock or threading.RLock()
         self._run: Run | None = None
         self._cancel_timer: Callable[[], None] | None = None
         self._awaited_since: float | None = None

@@ -17,6 +17,7 @@ Pem: TypeAlias = str | bytes | os.PathLike[str]
 Audience: TypeAlias = Literal["leader", "followers", "all"] | str
 """For whom a message is; any other text is a member's id."""
 
+Key: TypeAlias = str | int
 Partition: TypeAlias = int | str
 """A partition of a group: its number, or its name."""
 
@@ -62,7 +63,7 @@ RawVersion: TypeAlias = tuple[int, int]
 RawError: TypeAlias = tuple[str, str, str | None, str, str | None]
 # kind, token, reason, role, previous role, leader, error, and last of a message (from, from leader,
 # data), of a value (version, data), of what settled (ticket, version), of the connection a bool,
-# of a call (ticket, name, key, from, data), of its abort or its answer (ticket, data)
+# of a call (ticket, name, key, from, is nested, data), of its abort or its answer (ticket, data)
 RawEvent: TypeAlias = tuple[
     EventKind | Literal["login", "settled", "packet", "persist", "call", "aborted", "answered"],
     RawToken | None,
@@ -176,6 +177,7 @@ class Event:
         ``"members"``, ``"connected"`` (connected), ``"message"`` (data, from_id, from_leader),
         ``"value"`` (version, value), ``"warning"`` and ``"error"`` (error), or ``"stopped"``.
         A group has ``"assigned"`` (partition, token) and ``"revoked"`` (partition, token, reason).
+        A warning or an error of a key's task has its ``key`` and ``partition``.
     data, value : Json
         What was sent, or published. Iterators share it: treat it as read-only.
     """
@@ -194,6 +196,7 @@ class Event:
     value: Json = field(default=None, hash=False)
     connected: bool | None = None
     partition: Partition | None = None
+    key: Key | None = None
 
     def __repr__(self) -> str:
         told = {name: getattr(self, name) for name in self.__slots__}

@@ -31,7 +31,7 @@ class CurrentWork:
     attempt: int | None = None
     partition: Partition | None = None
     key: str | None = None
-    """The key of the lock that ``leadership`` is."""
+    """The key of the lock that ``leadership`` is; or the text of a task's or a call's key."""
 
 
 def current() -> CurrentWork | None:

@@ -76,6 +76,8 @@ PyObject *irx__py_divide(PyObject *object, PyObject *args);
 PyObject *irx__py_share(PyObject *object, PyObject *unused);
 PyObject *irx__py_note_owned(PyObject *object, PyObject *args);
 PyObject *irx__py_note_working(PyObject *object, PyObject *args);
+PyObject *irx__py_note_keys(PyObject *object, PyObject *args);
+PyObject *irx__py_owner(PyObject *object, PyObject *args);
 PyObject *irx__py_has_events(PyObject *object, PyObject *unused);
 PyObject *irx__py_bell_fd(PyObject *object, PyObject *unused);
 PyObject *irx__py_ring(PyObject *object, PyObject *flag);

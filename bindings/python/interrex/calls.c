@@ -360,6 +360,8 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     _(divide, irx__py_divide, METH_VARARGS)                                                        \
     _(share, irx__py_share, METH_NOARGS)                                                           \
     _(note_working, irx__py_note_working, METH_VARARGS)                                            \
+    _(note_keys, irx__py_note_keys, METH_VARARGS)                                                  \
+    _(owner, irx__py_owner, METH_VARARGS)                                                          \
     _(note_owned, irx__py_note_owned, METH_VARARGS)                                                \
     _(has_events, irx__py_has_events, METH_NOARGS)                                                 \
     _(bell_fd, irx__py_bell_fd, METH_NOARGS)                                                       \

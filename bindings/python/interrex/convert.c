@@ -189,8 +189,8 @@ PyObject *irx__py_sample(const irx_sample *sample)
 
 /* What belongs to one kind alone: (from, from leader, data) of a message, (version, data) of a
  * value, (ticket, version, attempt) of what settled, (to, data) of a packet, a bool of the
- * connection, (ticket, name, key, from, data) of a call, (ticket, data) of its abort or its answer; or
- * None. */
+ * connection, (ticket, name, key, from, is nested, data) of a call, (ticket, data) of its abort or
+ * its answer; or None. */
 static PyObject *from_rest(const irx_event *event)
 {
     const void *data = event->length > 0 ? event->data : "";
@@ -204,8 +204,9 @@ static PyObject *from_rest(const irx_event *event)
         return Py_BuildValue("(KNI)", (unsigned long long)event->ticket,
                              from_version(event->version), event->attempt);
     case IRX_CALL:
-        return Py_BuildValue("(KNNNN)", (unsigned long long)event->ticket, from_text(event->to),
+        return Py_BuildValue("(KNNNON)", (unsigned long long)event->ticket, from_text(event->to),
                              from_text(irx_event_key(event)), from_id(event->from),
+                             event->from_leader ? Py_True : Py_False,
                              from_bytes(data, event->length));
     case IRX_ABORTED:
     case IRX_ANSWERED:

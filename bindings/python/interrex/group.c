@@ -115,6 +115,39 @@ PyObject *irx__py_note_working(PyObject *object, PyObject *args)
     return Py_NewRef(Py_None);
 }
 
+/* (running, failing) */
+PyObject *irx__py_note_keys(PyObject *object, PyObject *args)
+{
+    unsigned int running, failing;
+    irx_election *election =
+        PyArg_ParseTuple(args, "II", &running, &failing) ? irx__py_opened(object) : NULL;
+    if (!election) {
+        return NULL;
+    }
+    irx_election_note_keys(election, running, failing);
+    return Py_NewRef(Py_None);
+}
+
+/* (a key's bytes). Returns a member table with the key's owner, or an empty one. */
+PyObject *irx__py_owner(PyObject *object, PyObject *args)
+{
+    const char *key;
+    Py_ssize_t length;
+    irx_election *election =
+        PyArg_ParseTuple(args, "y#", &key, &length) ? irx__py_opened(object) : NULL;
+    if (!election) {
+        return NULL;
+    }
+    irx_member_info *owner = NULL;
+    const int code = irx_election_owner(election, key, (size_t)length, &owner);
+    if (code != 0) {
+        return code == IRX_ENOMEMBER ? PyList_New(0) : irx__py_raise(code, NULL);
+    }
+    PyObject *table = irx__py_members(owner, 1);
+    irx_members_free(owner);
+    return table;
+}
+
 PyObject *irx__py_has_events(PyObject *object, PyObject *unused)
 {
     (void)unused;

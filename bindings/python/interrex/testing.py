@@ -31,7 +31,7 @@ from interrex._life import Life
 from interrex._once import Outcome
 from interrex._partitions import BasePartitions
 from interrex._run_now import check_offered
-from interrex._types import Event, Json, Partition, RawEvent, RawToken, Token
+from interrex._types import Event, Json, Member, Partition, RawEvent, RawToken, Token
 from interrex._work import release
 
 __all__ = ["AioTestElection", "AioTestPartitions", "Loss", "TestElection", "TestPartitions"]
@@ -318,6 +318,10 @@ class _Assigned(BasePartitions[Any]):
         share = self._group.share
         self._assigned = assigned
         self._group.share = lambda: assigned.intersection(share())
+
+    def owner_of(self, key: str | bytes | int) -> Member | None:
+        is_owned = self.owns(self.partition_of(key))
+        return next((member for member in self.members() if member.is_self and is_owned), None)
 
     def _assign(self, partitions: Sequence[Partition]) -> Callable[[], bool]:
         _check_eligible(self._group.own)

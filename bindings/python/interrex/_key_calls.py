@@ -1,0 +1,106 @@
+"""Calls to a key's owner. The core routes them; here each becomes work of its partition."""
+
+from __future__ import annotations
+
+import weakref
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+from interrex._ask import Outgoing
+from interrex._author import Author
+from interrex._handlers import Incoming
+from interrex._key_listing import index_of, text_of
+from interrex._key_runner import Runner
+from interrex._key_task import KeyTask, KeyWork
+from interrex._process import Waiting
+from interrex._types import Json, Key, Token
+
+if TYPE_CHECKING:
+    from interrex._base import BaseElection
+    from interrex._group import Group
+
+
+def outgoing(group: Group[Any], key: Key, name: str, payload: Json, timeout: float) -> Outgoing:
+    text = text_of(key)
+    if "\0" in text:
+        raise ValueError(f"the key is {text!r:.60}: it must not contain a zero character")
+    call = Outgoing(group.own._life, name, payload, timeout, text)
+    election = group.elections.get(index_of(text, len(group.partitions)))
+    call.within = Author(election._life).token if election else None
+    return call
+
+
+def beginner(
+    group: Group[Any], admit: Callable[[Any, OwnerWork], Any]
+) -> Callable[[Waiting, Incoming], Any]:
+    """Return a `Handler.begin` that lets ``admit`` wait until the work is ready."""
+    known = weakref.ref(group)  # handlers must not keep the group's threads alive
+
+    def begin(wait: Waiting, call: Incoming) -> Any:
+        if (group := known()) is None:
+            return None
+        index = index_of(call.key, len(group.partitions))
+        election = group.elections.get(index)
+        return admit(wait, OwnerWork(group, election, call)) if election else None
+
+    return begin
+
+
+class OwnerWork(KeyWork):
+    """One call. It delays the drain of its partition and, once admitted, of its key's tasks."""
+
+    def __init__(self, group: Group[Any], election: BaseElection, call: Incoming) -> None:
+        super().__init__(election._life, call.key)
+        self._keys = group.keys
+        self._election = election
+        self._call = call
+        self._used: list[KeyTask[Any]] = []
+        self._listings: dict[Runner, int] = {}  # those in progress at its arrival may add its key
+        self._token = self.begin()
+        self.is_admitted = False
+
+    def decide(self) -> bool:
+        """Admit or decline the call, unless it has to wait; return whether it is decided."""
+        call, life = self._call, self._life
+        leads = self._token is not None and life.handle.leads() == self._token
+        # A drain waits for the work that has made a nested call, so that call cannot move on.
+        token = self._token if leads else life.token_in_force() if call.is_nested else None
+        if token is None or call.reason is not None:
+            return True
+        with self._keys.lock:
+            runners = self._keys.open_runners()
+            if leads and sum(not self._is_ready(runner) for runner in runners):  # hurries each
+                return False
+            self._used = [task for runner in runners if (task := self._task_in(runner))]
+            for task in self._used:
+                task.add_calls(1)
+        if not self._begun:
+            self._begun.append(None)  # the calling work holds the drain for it
+            self.enter()
+        self.leadership = self._election._wait.leadership(Token(*token))
+        call.partition = life.partition
+        call.listed_key = self._used[0].key if self._used else call.key
+        self.is_admitted = True
+        return True
+
+    def end(self) -> None:
+        super().end()
+        with self._keys.lock:
+            while self._used:
+                self._used.pop().add_calls(-1)
+
+    def _task_in(self, runner: Runner) -> KeyTask[Any] | None:
+        shard = runner.shards.get(self._life.index)
+        return shard.tasks.get(self._text) if shard else None
+
+    def _is_ready(self, runner: Runner) -> bool:
+        listing = self._listings.setdefault(runner, runner.listing.pending)
+        shard = runner.shards.get(self._life.index)
+        if shard is None or shard.token != self._token:
+            return False
+        task = shard.tasks.get(self._text)
+        if task is None:
+            return shard.is_reconciled and runner.listing.ended >= listing
+        if not task.has_started:
+            task.hurry()
+        return task.has_started

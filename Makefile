@@ -1,7 +1,7 @@
 # `make build` and `make test` on a bare Debian 12 (root, with git and make) bring in all they need.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: build demo docs test test-more test-all test-suite test-kubernetes test-portable test-windows bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
+.PHONY: build demo demo-mqtt docs test test-more test-all test-suite test-kubernetes test-portable test-windows bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
 
 # What is asked for by name runs in full.
 test-all test-portable sanitize servers fuzz model mutants: export INTERREX_TESTS = all
@@ -19,6 +19,11 @@ demo: ## leaders killed under a stream of events, watched from the outside
 	@scripts/bootstrap.sh --demo
 	@scripts/build.sh interrex_node interrex_python
 	@scripts/with-env.sh examples/bull-producer/demo
+
+demo-mqtt: ## three instances of a gateway that holds one MQTT connection per tenant, until Ctrl-C
+	@scripts/bootstrap.sh --demo mosquitto
+	@scripts/build.sh interrex_node
+	@scripts/with-env.sh examples/mqtt-gateway/demo
 
 docs: build ## the manual and the API references as a searchable site, in build/site
 	@scripts/bootstrap.sh doxygen

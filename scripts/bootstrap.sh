@@ -32,6 +32,8 @@ elif [ "$purpose" = tests ]; then
     debian+=(pkg-config libcmocka-dev postgresql libpq-dev libssl-dev openssl pgbouncer mariadb-server-core
         mariadb-client-core etcd-server etcd-client groff-base zsh fish tmux iproute2 "$@")
     tools+=(pkg-config openssl postgres pgbouncer mariadbd etcd etcdctl promtool ip)
+else
+    debian+=("$@")
 fi
 
 install_debian() ( # install_debian PACKAGE...
@@ -64,7 +66,7 @@ install_debian() ( # install_debian PACKAGE...
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
         -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-unsafe-io "${missing[@]}" >.toolchain/apt.log 2>&1 ||
         { tail -n 20 .toolchain/apt.log >&2; mv .toolchain/apt{,-failed}.log; exit 1; }
-    for package in redis-server pgbouncer etcd-server; do
+    for package in redis-server pgbouncer etcd-server mosquitto; do
         case " ${missing[*]} " in
         *" $package "*) update-rc.d "${package/etcd-server/etcd}" disable >/dev/null 2>&1 || true ;;
         esac

@@ -173,6 +173,8 @@ suite_compat() {
 # In full it takes minutes and has limits of its own.
 suite_recipes() {
     pytest_files tests/recipes/test_*.py
+    computes recipes/install-mosquitto scripts/bootstrap.sh mosquitto
+    needs recipes/test_mqtt_gateway.py recipes/install-mosquitto
     computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py
 }
 

@@ -1,0 +1,9 @@
+import { NestFactory } from '@nestjs/core';
+import { AppModule } from './app.module.js';
+
+async function bootstrap(): Promise<void> {
+  const app = await NestFactory.create(AppModule, { logger: ['log'] });
+  app.enableShutdownHooks(); // SIGTERM then disconnects each tenant before its next owner connects
+  await app.listen(process.env.PORT ?? 3000, '127.0.0.1');
+}
+void bootstrap();

@@ -108,6 +108,8 @@
     X(SHARE_OFFERED, "a partition that keeps failing goes to another member")                      \
     X(SHARE_REMEMBERED, "and does not return to one where it failed")                              \
     X(SHARE_RETRIED, "until a growing interval has passed")                                        \
+    X(SHARE_TOGETHER,                                                                              \
+      "the partitions of members that fell silent together are assigned in one step")              \
     X(SHARE_WAITS, "with successor newest, a new member waits for the one that it replaces")       \
     X(SHARE_COVERS_OLD, "the partitions of earlier releases' members have a standby")              \
     X(SHARE_BEATS, "without presence, cards carry the signs of life")                              \

@@ -192,6 +192,17 @@ static int64_t delay_of(irx__liveness *l, const irx__liveness_view *view)
     return elders * (view->timeout_ns / 10);
 }
 
+bool irx__liveness_expects_eviction(irx__liveness *l, const irx__liveness_view *view)
+{
+    for (const irx_member *row = view->rows; row && row < view->rows + view->row_count; row++) {
+        if (owes_signs(view, row) &&
+            silent_at(l, view, row) < view->now_ns + view->timeout_ns / 4) {
+            return true;
+        }
+    }
+    return false;
+}
+
 irx__liveness_verdict irx__liveness_check(irx__liveness *l, const irx__liveness_view *view)
 {
     irx__liveness_verdict verdict = {.check_at_ns = IRX_NEVER};

@@ -69,6 +69,9 @@ void irx__liveness_hear_own(irx__liveness *liveness, const irx_message *sign, in
 /* A connection was lost, or is back. */
 void irx__liveness_disturb(irx__liveness *liveness, int64_t now_ns);
 
+/* In a group: has a listed member been silent for most of its time? */
+bool irx__liveness_expects_eviction(irx__liveness *liveness, const irx__liveness_view *view);
+
 /* To be called at least once per heartbeat by a leader, and by every member of a group. */
 irx__liveness_verdict irx__liveness_check(irx__liveness *liveness, const irx__liveness_view *view);
 

@@ -248,6 +248,15 @@ static void note_keys(irx__group *g, const irx__group_facts *facts)
     }
 }
 
+/* Members that are lost together are evicted one by one. A plan after each would give several members the same
+ * partition and others none, and whoever gets one late has to watch its leader for a whole timeout. */
+static bool awaits_evictions(irx__group *g, const irx__group_facts *facts)
+{
+    const bool expects = facts->expects_eviction && IRX__RULE(SHARE_TOGETHER);
+    g->expected_ns = !expects ? 0 : g->expected_ns ? g->expected_ns : facts->now_ns;
+    return expects && facts->now_ns - g->expected_ns < facts->timeout_ns / 3 * 2;
+}
+
 static void decide(irx__group *g, const irx__group_facts *facts)
 {
     note_disturbance(g, facts);
@@ -265,7 +274,8 @@ static void decide(irx__group *g, const irx__group_facts *facts)
         write_card_by(g, facts->now_ns + facts->timeout_ns / 10);
     }
     irx__peer *self = irx__group_find(g, facts->session);
-    if (self && !g->is_planned && facts->now_ns >= g->frozen_until_ns) {
+    if (!awaits_evictions(g, facts) && self && !g->is_planned &&
+        facts->now_ns >= g->frozen_until_ns) {
         plan(g, facts, self, may_grow);
     }
 }

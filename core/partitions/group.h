@@ -24,6 +24,7 @@ typedef struct irx__group_facts {
     bool was_cut_off; /* a connection has failed since the start */
     bool is_willing;  /* a candidate, eligible and not stalled */
     bool lacks_handler;
+    bool expects_eviction; /* of a member that is still listed */
     irx__key_counts keys;
     const irx__set *leads;   /* the partitions that this member leads */
     const irx__set *failing; /* those whose work fails here */
@@ -83,6 +84,7 @@ typedef struct irx__group {
     irx__group_facts last;
     int64_t admitted_ns;
     int64_t frozen_until_ns; /* the table may lack members that are alive */
+    int64_t expected_ns;     /* since when an eviction has been expected; 0: none is */
     int64_t asked_ns;        /* since when a response of the application is awaited; 0: none is */
     int64_t beat_ns;         /* when `life` was last raised */
     irx__admission admission;

@@ -43,6 +43,7 @@ static void decide(irx__grouping *g, irx__set *leads)
         g->has_new_rows =
             !irx__group_take(&g->group, e->seat.members, e->seat.member_count, e->seat.metas);
     }
+    const bool expects_eviction = irx__signs_expect_eviction(e);
     irx_token token;
     pthread_mutex_lock(&e->lock);
     if (g->look) {
@@ -66,6 +67,7 @@ static void decide(irx__grouping *g, irx__set *leads)
         .is_willing = e->options.candidate && e->standing.is_eligible && !e->stands_down &&
                       !atomic_load(&e->snapshot.stalled),
         .lacks_handler = g->lacks_handler,
+        .expects_eviction = expects_eviction,
         .keys = g->keys,
         .leads = leads,
         .failing = &failing,

@@ -94,16 +94,28 @@ void irx__signs_answered(irx_election *e)
     }
 }
 
-int64_t irx__signs_in_group(irx_election *e)
+static irx__liveness_view view_of_group(const irx_election *e)
 {
     irx__liveness_view view = view_of(e);
     view.broadcasts = irx__group_has_member;
-    const irx__group *group = &atomic_load(&e->grouping)->group;
-    view.argument = group;
+    view.argument = &atomic_load(&e->grouping)->group;
     if (e->class->has_queue && view.heartbeat_ns < view.timeout_ns / 3) {
         view.heartbeat_ns =
             view.timeout_ns / 3; /* each sign takes a round trip from other requests */
     }
+    return view;
+}
+
+bool irx__signs_expect_eviction(irx_election *e)
+{
+    const irx__liveness_view view = view_of_group(e);
+    return takes_part(e, &view) && irx__liveness_expects_eviction(&e->hub->liveness, &view);
+}
+
+int64_t irx__signs_in_group(irx_election *e)
+{
+    const irx__liveness_view view = view_of_group(e);
+    const irx__group *group = view.argument;
     if (!takes_part(e, &view) || view.row_count < 2) {
         return IRX_NEVER;
     }

@@ -16,6 +16,8 @@ typedef struct irx__signs {
 void irx__signs_answered(irx_election *election);
 /* The same for any member of a group, at least once per heartbeat. Returns when to call again. */
 int64_t irx__signs_in_group(irx_election *election);
+/* Has a listed member of that group been silent for most of its time? */
+bool irx__signs_expect_eviction(irx_election *election);
 /* False if these bytes are no sign. `seat` is null unless they were broadcast. */
 bool irx__signs_take(irx__hub *hub, const irx_seat *seat, const void *bytes, size_t length);
 

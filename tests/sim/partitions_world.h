@@ -395,7 +395,10 @@ static void decide(member *m)
         m->is_asked = false;
         m->responded_ns = w.now_ns;
     }
+    const irx__liveness_view view = view_of(m);
     const irx__group_facts facts = {
+        .expects_eviction =
+            !w.is_pooled && m->is_connected && irx__liveness_expects_eviction(&m->liveness, &view),
         .now_ns = w.now_ns,
         .timeout_ns = TIMEOUT_MS * MS,
         .read_ns = m->read_ns,

@@ -194,7 +194,7 @@ static void members_that_are_lost_together_are_noticed_together(void **state)
         gather(seed, MOST, MEMBERS);
         w.distance_ns = seed % 2 == 0 ? 25 * MS : 0;
         freeze(seed % 4 / 2, lost);
-        run(w.distance_ns > 0 ? 4700 : 3500);
+        run(w.distance_ns > 0 ? 4700 : 3200);
         assert_int_equal(count_worked(), MOST);
         assert_int_equal(w.tables[GROUP].count, MEMBERS - lost);
     }

@@ -76,7 +76,8 @@ function decodeFailure(call, bytes) {
       ...{ value, writable: true, configurable: true, enumerable: key !== 'name' },
     });
   cause.stack = typeof stack === 'string' ? stack : `${cause.name}: ${cause.message}`;
-  const story = `the handler of the call ${call} failed: ${cause.message}`;
+  const type = cause.name === 'Error' ? '' : `${cause.name}: `;
+  const story = `the handler of the call ${call} failed: ${type}${cause.message}`;
   return Object.assign(new InterrexError(story, 'HANDLER_FAILED'), { cause });
 }
 

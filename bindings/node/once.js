@@ -70,9 +70,9 @@ function endOfPause(until) {
   if (typeof ms === 'number' && ms > 0 && ms <= Number.MAX_SAFE_INTEGER) return Math.ceil(ms);
   throw refusal(
     'until',
-    until,
+    isDate(until) ? String(until) : until,
     'a Date or Unix milliseconds, in the future',
-    isDate(until) ? 'object' : 'number',
+    isDate(until) ? 'string' : 'number',
   );
 }
 
@@ -139,6 +139,7 @@ class Jobs {
   /** @param {'reset' | 'pause' | 'resume'} mode @param {string} job @param {{ until?: unknown }} [options] */
   async edit(mode, job, options = {}) {
     checkName('the job name', job);
+    if (isDate(options)) throw refusal('the second argument', options, '{ until: date }', 'object');
     checkOptions(options, 'pauseJob', ['until']);
     await this.#ask({ job, mode, tick: endOfPause(options.until), grace: LEDGER_GRACE_MS });
   }

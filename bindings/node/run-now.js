@@ -36,7 +36,7 @@ function startOf(finders, job) {
     const start = find(String(job));
     if (start) return start;
   }
-  const story = `job ${shown(job)} was not started: the leader does not schedule it`;
+  const story = `job ${shown(job)} was not started: the leader does not schedule it; use a name that the job ledger lists`;
   throw new InterrexError(story, 'NO_HANDLER');
 }
 

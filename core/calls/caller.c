@@ -27,6 +27,12 @@ static int64_t most(int64_t one, int64_t other)
     return one > other ? one : other;
 }
 
+/* A former leader's last replies travel on another connection than the news of its successor. */
+static int64_t grace_ns(const irx__call_facts *facts)
+{
+    return least(most(facts->timeout_ns / 6, 250 * MS), 1000 * MS);
+}
+
 static bool is_same(irx__call_target one, irx__call_target other)
 {
     return irx_id_equal(one.address.session, other.address.session) && one.term == other.term;
@@ -213,11 +219,23 @@ static void send_request(irx__caller *c, const irx__call_facts *facts, irx__outg
     c->port->send(c->port->owner, call->target.address, request);
 }
 
-/* Returns when the call is next due, as the next two functions do. */
+/* The drain may be waiting for the caller, and the caller for this call. If it is not, the call has a moment
+ * to reach the successor. Returns when the call is next due, as the following functions do. */
+static int64_t advance_blocked(irx__caller *c, const irx__call_facts *facts, irx__outgoing *call)
+{
+    call->blocked_ns = call->blocked_ns ? call->blocked_ns : facts->now_ns;
+    const int64_t until_ns = call->blocked_ns + grace_ns(facts);
+    return facts->now_ns < until_ns ? least(until_ns, call->deadline_ns)
+                                    : give_up(c, facts, call, IRX_ENOTLEADER);
+}
+
 static int64_t advance_waiting(irx__caller *c, const irx__call_facts *facts, irx__outgoing *call)
 {
     call->request.is_nested =
         call->within_term != 0 && (call->within_term == facts->term || call->request.has_key);
+    if (call->request.is_nested && call->starts_work && facts->is_draining) {
+        return advance_blocked(c, facts, call);
+    }
     if (facts->is_pooled || (facts->is_last && !call->request.is_nested)) {
         return give_up(c, facts, call, facts->is_last ? IRX_ESTOPPED : IRX_EUNSUPPORTED);
     }
@@ -269,12 +287,6 @@ static void add_to_probe(irx__caller *c, probe *p, const irx__outgoing *call)
     }
     p->to = call->target.address;
     irx__frame_put_id(p->ids, p->count++, call->request.id);
-}
-
-/* A former leader's last replies travel on another connection than the news of its successor. */
-static int64_t grace_ns(const irx__call_facts *facts)
-{
-    return least(most(facts->timeout_ns / 6, 250 * MS), 1000 * MS);
 }
 
 static int64_t advance_sent(irx__caller *c, const irx__call_facts *facts, irx__outgoing *call,

@@ -29,6 +29,7 @@ typedef struct irx__call_facts {
     uint64_t term;       /* of this member's leadership, draining included; else 0 */
     size_t frame_max;
     bool is_active;
+    bool is_draining;
     bool is_last;   /* it is stopping, and there is no other candidate */
     bool is_pooled; /* it is behind a transaction pooler */
 } irx__call_facts;
@@ -50,6 +51,9 @@ typedef struct irx__outgoing {
     int64_t backoff_ns;     /* between those requests */
     int64_t orphaned_ns;    /* since when the target has not been the leader; 0: it is */
     int64_t undelivered_ns; /* since when no request has reached the target; 0: one has */
+    int64_t
+        blocked_ns;   /* since when it has waited for a drain that waits for its caller; 0: never */
+    bool starts_work; /* which a draining leader does not do, even for a nested call */
     bool is_cancelled;
     unsigned char bytes[];
 } irx__outgoing;

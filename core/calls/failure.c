@@ -40,6 +40,8 @@ irx_error irx__call_failure(const irx__outgoing *call, const irx__call_facts *fa
                  timeout_ms, facts->connection == 0 ? ", and the backend is not connected" : "");
     } else if (code == IRX_ECANCELLED) {
         snprintf(why, sizeof why, "was cancelled");
+    } else if (code == IRX_ENOTLEADER) {
+        snprintf(why, sizeof why, "came from work that this leader's handover is waiting for");
     } else if (code == IRX_ESTOPPED || (code == IRX_EUNKNOWN && !facts->is_active)) {
         snprintf(why, sizeof why, "ended because this member was stopped");
     } else if (code == IRX_EUNKNOWN) {

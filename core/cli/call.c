@@ -28,9 +28,13 @@ static int status_of(int code)
 static void say_failure(const irx_event *answer)
 {
     yyjson_doc *document = yyjson_read(answer->data, answer->length, 0);
-    const char *message = yyjson_get_str(yyjson_obj_get(yyjson_doc_get_root(document), "message"));
+    yyjson_val *failure = yyjson_doc_get_root(document);
+    const char *message = yyjson_get_str(yyjson_obj_get(failure, "message"));
+    const char *type = yyjson_get_str(yyjson_obj_get(failure, "name"));
+    const bool has_type = type && strcmp(type, "Error") != 0;
     if (answer->error.code == IRX_EHANDLER && message) {
-        cli_say("%s: %s", answer->error.text, message);
+        cli_say("%s: %s%s%s", answer->error.text, has_type ? type : "", has_type ? ": " : "",
+                message);
     } else {
         cli_say_error(&answer->error);
     }
@@ -98,8 +102,8 @@ static int ask(irx_election *election, const irx_call *call, const char *job)
     return status;
 }
 
-/* Either mistake would otherwise show only as a timeout or a missing handler. */
-static bool is_key_right(irx_election *election, const char *key)
+/* A wrong name or key would otherwise show only as a timeout or a missing handler. */
+static bool check_members(irx_election *election, const char *key)
 {
     irx_member_info *members = NULL;
     size_t count = 0;
@@ -107,7 +111,9 @@ static bool is_key_right(irx_election *election, const char *key)
     const bool is_known = irx_election_members(election, &members, &count) == 0 && count > 0 &&
                           irx__ownership_read(&ownership, election, members, count) == 0;
     const bool is_right = !is_known || (ownership.count > 0) == (bool)key;
-    if (!is_right) {
+    if (count == 0) {
+        cli_say("this election has no member: waiting for one");
+    } else if (!is_right) {
         cli_say(key ? "--key needs a group of partitions, but this is an ordinary election"
                     : "this is a group of partitions: give the --key whose owner is to answer");
     }
@@ -116,42 +122,46 @@ static bool is_key_right(irx_election *election, const char *key)
     return is_right;
 }
 
+/* 0: it is no time to wait, as was said. */
+static int64_t read_wait(const cli_arguments *arguments)
+{
+    const char *wait = arguments->given[CLI_WAIT];
+    const int64_t wait_ms = wait ? cli_time(wait) : IRX_CALL_DEFAULT_MS;
+    if (wait_ms == 0) {
+        cli_say("--wait is 0: a call needs time for its answer");
+    }
+    return wait_ms < INT32_MAX ? wait_ms : INT32_MAX;
+}
+
+static int look_and_ask(cli_arguments *arguments, irx_call call, const char *job)
+{
+    call.timeout_ms = read_wait(arguments);
+    int status = CLI_USAGE;
+    irx_election *election = call.timeout_ms > 0 ? cli_look(arguments, &status) : NULL;
+    if (election) {
+        status = check_members(election, call.key) ? ask(election, &call, job) : CLI_USAGE;
+        irx_election_close(election);
+    }
+    return status;
+}
+
 int cli_ask(cli_arguments *arguments)
 {
     const char *payload = arguments->rest_count > 1 ? arguments->rest[1] : "";
-    const char *wait = arguments->given[CLI_WAIT];
-    const int64_t wait_ms = wait ? cli_time(wait) : IRX_CALL_DEFAULT_MS;
     if (arguments->rest_count > 1 && !irx__json_valid_within(payload, strlen(payload), DEPTH_MAX)) {
         cli_say("the payload is not valid JSON, or is nested more than %d levels deep; a string "
                 "needs its own quotes, as in '\"text\"'",
                 DEPTH_MAX);
         return CLI_USAGE;
     }
-    if (wait_ms == 0) {
-        cli_say("--wait is 0: a call needs time for its answer");
-        return CLI_USAGE;
-    }
-    int status;
-    irx_election *election = cli_look(arguments, &status);
-    if (election) {
-        const irx_call call = {.name = arguments->rest[0],
-                               .data = payload,
-                               .length = strlen(payload),
-                               .timeout_ms = wait_ms < INT32_MAX ? wait_ms : INT32_MAX,
-                               .key = arguments->given[CLI_KEY]};
-        status = is_key_right(election, call.key) ? ask(election, &call, NULL) : CLI_USAGE;
-        irx_election_close(election);
-    }
-    return status;
+    const irx_call call = {.name = arguments->rest[0],
+                           .data = payload,
+                           .length = strlen(payload),
+                           .key = arguments->given[CLI_KEY]};
+    return look_and_ask(arguments, call, NULL);
 }
 
 int cli_run_now(cli_arguments *arguments)
 {
-    int status;
-    irx_election *election = cli_look(arguments, &status);
-    if (election) {
-        status = ask(election, &(irx_call){0}, arguments->given[CLI_RUN_NOW]);
-        irx_election_close(election);
-    }
-    return status;
+    return look_and_ask(arguments, (irx_call){0}, arguments->given[CLI_RUN_NOW]);
 }

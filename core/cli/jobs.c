@@ -57,7 +57,7 @@ static void print_json(void *argument, const char *job, const irx__tick_record *
 
 static void print_cells(const table *t, const char *const cells[6])
 {
-    const int widths[] = {t->width, 24, 11, 9, 32, 0};
+    const int widths[] = {t->width, 24, 11, 9, 37, 0};
     for (int i = 0; i < 6; i++) {
         char text[IRX_JOB_NAME_MAX + 1];
         snprintf(text, sizeof text, "%s", cells[i]);
@@ -158,6 +158,10 @@ static bool read_change(const cli_arguments *arguments, change *wanted)
             first = name;
         }
     }
+    if (arguments->given[CLI_WAIT] && !arguments->given[CLI_RUN_NOW]) {
+        cli_say("--wait needs --run");
+        return false;
+    }
     if (until && !arguments->given[CLI_PAUSE]) {
         cli_say("--until needs --pause");
         return false;
@@ -167,6 +171,10 @@ static bool read_change(const cli_arguments *arguments, change *wanted)
             "--until is \"%s\": it must be a duration with its unit, such as 2h, or a time with "
             "its zone, such as 2030-01-31T06:00:00Z",
             until);
+        return false;
+    }
+    if (until && wanted->until_ms <= irx__clock_wall_ns() / 1000000) {
+        cli_say("--until is \"%s\": it must be in the future", until);
         return false;
     }
     return true;

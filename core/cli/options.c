@@ -15,9 +15,9 @@ const cli_option cli_options[CLI_KEYS + 1] = {
                  "the backend's URL; the default is $INTERREX_URL, or else local:"},
     [CLI_NO_WAIT] = {"no-wait", 'n', NULL, CLI_RUN,
                      "give up if another live process is the leader"},
-    [CLI_WAIT] = {"wait", 'w', "TIME", CLI_RUN | CLI_ASK,
+    [CLI_WAIT] = {"wait", 'w', "TIME", CLI_RUN | CLI_ASK | CLI_JOBS,
                   "give up if not elected within this time; with --tick, if no host has run the "
-                  "tick by then (60s); with ask, if there is no answer (30s)"},
+                  "tick by then (60s); with ask or jobs --run, if there is no answer (30s)"},
     [CLI_CONFLICT_STATUS] = {"conflict-exit-code", 'E', "NUMBER", CLI_RUN,
                              "exit status when -n or -w gives up; 1 by default"},
     [CLI_ONCE] = {"once", 0, NULL, CLI_RUN,

@@ -6,6 +6,7 @@
 #include "runtime/calls.h"
 #include "runtime/election.h"
 #include "runtime/owners.h"
+#include "runtime/run_now.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -227,7 +228,8 @@ static int add(irx__calls *calls, const irx_call *asked, const irx__call_frame *
     const uint64_t life = is_draining ? e->outbox.life : e->wanted ? e->outbox.lives : 0;
     pthread_mutex_unlock(&e->lock);
     if (life == 0) {
-        return irx__error_set(error, IRX_ESTOPPED, "cannot make a call: this member is stopped");
+        return irx__error_set(error, IRX_ESTOPPED,
+                              "cannot make a call: this member is stopped, or not started yet");
     }
     if (calls->caller.count + irx__events_count(&e->events, IRX_ANSWERED) >= IRX_CALLS_MAX) {
         return irx__error_set(error, IRX_EFULL,
@@ -243,6 +245,7 @@ static int add(irx__calls *calls, const irx_call *asked, const irx__call_frame *
     }
     call->life = life;
     call->within_term = asked->within_term;
+    call->starts_work = irx__is_run_now(request);
     call->cookie = slot;
     if (ticket) {
         *ticket = call->ticket;

@@ -82,6 +82,7 @@ static irx__call_facts facts_of(const irx__calls *calls)
         .term = irx__holds(e, &token) ? token.term : 0,
         .frame_max = irx_election_message_max(e),
         .is_active = e->active,
+        .is_draining = irx__snapshot_read(&e->snapshot).role == IRX_ROLE_DRAINING,
         .is_last = calls->stop_until_ns != 0 &&
                    !may_have_successor(e, calls->stop_until_ns - e->options.drain_limit_ns),
         .is_pooled = presence->state != IRX__HUB_UP && presence->down_code == IRX_EUNSUPPORTED,

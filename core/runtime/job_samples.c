@@ -40,6 +40,8 @@ static void take(void *argument, const char *job, const irx__tick_record *record
             [IRX__JOB_SKIPS] = record->skips > 0 ? (double)record->skips : NAN,
             [IRX__JOB_PAUSED] =
                 record->pause.from_ms > 0 ? (double)irx__job_is_paused(record) : NAN,
+            [IRX__JOB_MANUAL] =
+                record->manual.outcome != IRX_JOB_NONE ? (double)record->manual.outcome : NAN,
         },
     };
     fwrite(&sample, sizeof sample, 1, to->jobs);

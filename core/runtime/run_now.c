@@ -11,6 +11,8 @@
 #include <string.h>
 #include <yyjson/yyjson.h>
 
+enum { JOB_SHOWN_MAX = 80 };
+
 int irx_election_run_now(irx_election *election, const char *job, int64_t timeout_ms,
                          uint64_t *ticket, irx_error *error)
 {
@@ -52,13 +54,30 @@ static int code_named(const char *name)
     return 0;
 }
 
+bool irx__is_run_now(const irx__call_frame *request)
+{
+    return request->name_length == strlen(IRX_RUN_NOW) &&
+           memcmp(request->name, IRX_RUN_NOW, request->name_length) == 0;
+}
+
+/* The name of the call means nothing to whoever asked for a job. */
+static void name_job(const irx__call_frame *request, irx_error *error)
+{
+    static const char CALL[] = "the call \"" IRX_RUN_NOW "\"";
+    const irx_error was = *error;
+    if (strncmp(was.text, CALL, strlen(CALL)) == 0 && request->length <= JOB_SHOWN_MAX) {
+        irx__error_set(error, was.code, "the request to run job %.*s%s", (int)request->length,
+                       (const char *)request->data, was.text + strlen(CALL));
+    }
+}
+
 void irx__run_now_explain(const irx__call_frame *request, const irx__call_frame *reply,
                           irx_error *error)
 {
-    if (request->name_length != strlen(IRX_RUN_NOW) ||
-        memcmp(request->name, IRX_RUN_NOW, request->name_length) != 0) {
+    if (!irx__is_run_now(request)) {
         return;
     }
+    name_job(request, error);
     if (error->code == IRX_ENOHANDLER) {
         irx__error_set(
             error, IRX_ENOHANDLER,

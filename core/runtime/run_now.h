@@ -4,6 +4,8 @@
 
 #include "calls/frame.h"
 
+bool irx__is_run_now(const irx__call_frame *request);
+
 /* If `request` is that call, puts the leader's reason for not starting the job in *error. `reply` may be
  * null. */
 void irx__run_now_explain(const irx__call_frame *request, const irx__call_frame *reply,

@@ -157,6 +157,8 @@ static const row table[] = {
               "Ticks skipped because the job was still running; absent before the first"),
     JOB_GAUGE("interrex_job_paused", IRX__JOB_PAUSED,
               "1 while the job is paused, else 0; absent before its first pause"),
+    JOB_GAUGE("interrex_job_last_manual_outcome", IRX__JOB_MANUAL,
+              "The outcome of the last manual run; absent before the first"),
     GAUGE("interrex_job_conflict", job_conflict,
           "1 while this process and another candidate schedule different jobs, so that one cannot "
           "run"),

@@ -1,5 +1,7 @@
 /** The options of `@LeaderCron` and `LeaderScheduler.add`: their types, and their conversion from strings. */
+import { Logger } from '@nestjs/common';
 import type { Cron } from '@nestjs/schedule';
+import { LOG_CONTEXT } from './constants.js';
 import type { CommonOptions, LedgerOptions } from './cron-job.js';
 import { asName, asNumber, asText, booleanOf, shown } from './settings.js';
 
@@ -42,6 +44,7 @@ export interface JobOptions {
 const BOOLEANS = ['catchUp', 'retry', 'disabled', 'waitForCompletion', 'unrefTimeout'];
 const NUMBERS = ['grace', 'utcOffset', 'threshold', 'initialDelay'];
 const FOR_LEDGER = ['catchUp', 'retry', 'grace', 'overlap'];
+const KNOWN = ['name', 'election', 'overlap', 'timeZone', ...BOOLEANS, ...NUMBERS];
 const OVERLAPS = ['allow', 'skip', 'wait'];
 
 export function badArgument(message: string, options?: ErrorOptions): TypeError {
@@ -60,6 +63,11 @@ export function jobOptionsOf(options: object | null, where: string): JobOptions 
     );
   const ledger = part(true) as Partial<LedgerOptions>;
   const cron = part(false);
+  // Only a warning: earlier releases ignored it, and a later @nestjs/schedule may know it.
+  for (const name of Object.keys(cron).filter((it) => !KNOWN.includes(it)))
+    new Logger(LOG_CONTEXT).warn(
+      `${where}: unknown option ${name} (the options are ${KNOWN.join(', ')})`,
+    );
   const { grace, overlap } = ledger;
   if (grace !== undefined && !(typeof grace === 'number' && grace > 0)) {
     throw badArgument(`${where}: grace must be a number of milliseconds above 0`);

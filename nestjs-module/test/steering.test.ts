@@ -1,6 +1,6 @@
 /** An operator pauses a job, stops its timer or runs it now. */
 import assert from 'node:assert/strict';
-import { Injectable } from '@nestjs/common';
+import { Injectable, Logger } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { LeaderElectionService } from '@interrex/nestjs';
 import { LeaderCron, LeaderScheduler } from '@interrex/nestjs/schedule';
@@ -88,6 +88,17 @@ describe('steering a job', () => {
     for (let calls = 0; calls < 2; calls++) await jobs.run({} as JobRun);
     assert.equal(logger.problems.length, 1);
     assert.match(logger.problems[0]!, /^warn job "export": a call was skipped.*runNow\("export"\)/);
+  });
+
+  it('warns of an option that no cron knows', () => {
+    const logger = new RecordingLogger();
+    Logger.overrideLogger(logger);
+    const options = { name: 'export', overlapp: 'skip' };
+    class Jobs {
+      @LeaderCron(YEARLY, options)
+      async run() {}
+    }
+    assert.match(logger.problems.join(), new RegExp(`${Jobs.name}.run: unknown option overlapp`));
   });
 
   it('gives a manual run that waits for its turn to the next leader, unless it has timed out', async () => {

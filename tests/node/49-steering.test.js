@@ -6,8 +6,10 @@ const { execFile } = require('node:child_process');
 const { it } = require('node:test');
 const { promisify } = require('node:util');
 const cron = require('node-cron');
+const { Registry } = require('prom-client');
+const { prometheus } = require('interrex/metrics');
 const { runCoordinator } = require('interrex/node-cron');
-const { freshName, leading, started, until } = require('./support/elections.js');
+const { acquainted, freshName, leading, started, until } = require('./support/elections.js');
 const { sideBySide } = require('./support/media.js');
 const { startRedis } = require('./support/redis.js');
 
@@ -54,6 +56,7 @@ it('a pause ends at its time, and a mistake is refused by name', async (t) => {
     });
   await assert.rejects(election.pauseJob('job', { till: 1 }), /till/);
   const end = new Date(Date.now() + 3_600_000);
+  await assert.rejects(election.pauseJob('job', end), /must be { until: date }/);
   await election.pauseJob('job', { until: end });
   assert.equal((await recordOf(election)).pausedUntil, end.getTime());
   await election.pauseJob('job', { until: Date.now() + 300 });
@@ -100,10 +103,34 @@ it('a task of node-cron runs now, for a standby and for the command', async (t) 
   await assert.rejects(command('--run', 'a "b"'), { code: 69, stderr: /does not schedule it/ });
   ends[0].resolve();
   await until(async () => (await recordOf(standby)).manual.outcome === 'done', 'it has ended');
+  const registry = new Registry();
+  prometheus(registry);
+  assert.match(await registry.metrics(), /^interrex_job_last_manual_outcome{.*"job".*} 2$/m);
+  const elsewhere = ['--name', 'typo', '--url', place.url, '--run', 'job', '--wait', '50ms'];
+  await assert.rejects(promisify(execFile)(COMMAND, ['jobs', ...elsewhere]), {
+    stderr: /has no member.*\n.*the request to run job "job" reached no leader/,
+  });
   await command('--run', 'job');
   await until(() => ends.length === 2, 'it runs again');
   const { manual, ...rest } = await recordOf(leader);
   assert.deepEqual({ ...rest, manual: null }, before);
   assert.deepEqual([manual.outcome, manual.runner], ['running', 'one']);
   ends[1].resolve();
+});
+
+it('runNow does not hold up a handover that waits for its caller', async (t) => {
+  const place = { name: freshName(), url: 'memory:', drainLimit: 600_000 };
+  const leader = await leading(t, place);
+  const standby = await started(t, place);
+  await acquainted(leader, standby);
+  const options = { name: 'job', distributed: true, runCoordinator: runCoordinator(leader) };
+  const task = cron.schedule('0 0 1 1 *', never, options);
+  t.after(() => task.destroy());
+  let stopped;
+  const work = leader.tryLead(() => ((stopped = leader.stop()), leader.runNow('job')));
+  await assert.rejects(work, {
+    code: 'NOT_LEADER',
+    message: /handover is waiting for; it was not started/,
+  });
+  await Promise.all([stopped, standby.whenLeader()]);
 });

@@ -27,7 +27,8 @@ def test_a_standby_pauses_a_job_until_a_time(name):
         assert leader.run_once("report", 2, never) is None
         (record,) = leader.jobs()
         assert (record.paused, record.paused_until) == (True, end.timestamp() * 1000)
-        for bad, kind in ((60, ValueError), (end - 2 * HOUR, ValueError), (1.5, TypeError)):
+        other.pause_job("report", until=end.timestamp() * 1000)  # a float
+        for bad, kind in ((60, ValueError), (end - 2 * HOUR, ValueError), ("1h", TypeError)):
             with pytest.raises(kind, match="future"):
                 other.pause_job("report", until=bad)
         with pytest.raises(InterrexError, match='no job is named "export"'):

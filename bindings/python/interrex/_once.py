@@ -160,11 +160,11 @@ def end_of_pause(until: object) -> int:
     if until is None:
         return 0
     ms = math.ceil(until.timestamp() * 1000) if isinstance(until, datetime) else until
-    if not isinstance(ms, int) or isinstance(ms, bool):
+    if not isinstance(ms, (int, float)) or isinstance(ms, bool):
         raise TypeError(rule)
     if not 0 < ms <= _TICK_MAX:
         raise ValueError(rule)
-    return ms
+    return math.ceil(ms)
 
 
 @dataclass(frozen=True)

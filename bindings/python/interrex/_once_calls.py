@@ -172,7 +172,7 @@ class ThreadJobs(_Jobs):
         """Delete the record of ``job``, so that any tick can run again. Any member may."""
         self._wait.request(self._edit(job, Mode.RESET).request, None)
 
-    def pause_job(self, job: str, *, until: datetime | int | None = None) -> None:
+    def pause_job(self, job: str, *, until: datetime | float | None = None) -> None:
         """Let no member start a tick of ``job`` until it is resumed, or until ``until``.
 
         That is a datetime, or Unix milliseconds. An unknown job raises the code ``"STATE"``.
@@ -271,7 +271,7 @@ class TaskJobs(_Jobs):
         """Delete the record of ``job``, so that any tick can run again. Any member may."""
         await self._wait.request(self._edit(job, Mode.RESET).request, None)
 
-    async def pause_job(self, job: str, *, until: datetime | int | None = None) -> None:
+    async def pause_job(self, job: str, *, until: datetime | float | None = None) -> None:
         """Pause ``job`` on all members. ``until`` is as in `interrex.Election.pause_job`."""
         await self._wait.request(self._edit(job, Mode.PAUSE, until).request, None)
 

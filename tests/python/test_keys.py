@@ -64,6 +64,7 @@ def test_a_new_partition_gets_a_fresh_listing_or_else_the_last(site, monkeypatch
     site.keys = ["stays", "goes"]
     a = site.join("a")
     site.settle()
+    site.do(a.refresh_keys())  # after which the listing for its assignment is over
     b = site.join("b")
     site.keys = ["stays", "comes"]
     site.do(a.stop())
@@ -78,11 +79,12 @@ def test_a_new_partition_gets_a_fresh_listing_or_else_the_last(site, monkeypatch
 
 
 def test_a_bad_listing_is_reported_and_changes_nothing(site, monkeypatch):
-    monkeypatch.setattr(TaskRunner, "keys_max", 10_000)
+    monkeypatch.setattr(TaskRunner, "keys_max", 5000)
     monkeypatch.setattr(_key_listing, "_AGAIN_S", 600)
     site.keys = numbered(4)
     a = site.join("a")
     site.settle()
+    site.do(a.refresh_keys())  # after which the listing for its assignment is over
     for keys, story in (
         (lambda: {}["no database"], "failed: KeyError('no database')"),
         (lambda: None, "it returned None: it must be a list, set or other iterable"),
@@ -96,7 +98,7 @@ def test_a_bad_listing_is_reported_and_changes_nothing(site, monkeypatch):
         (lambda: [b"a"], "the key is b'a'"),
         (lambda: ["\ud800"], "at index 0: 'utf-8' codec"),
         (lambda: (1 // number for number in (1, 0)), "ZeroDivisionError"),
-        (itertools.count, "has more than 10000 keys, which is the limit"),
+        (itertools.count, "has more than 5000 keys, which is the limit"),
     ):
         site.problems(a).clear()
         site.list = keys
@@ -144,7 +146,7 @@ def test_a_failing_task_is_restarted_alone_under_a_new_leadership_and_counted(si
 
     site.keys, site.before = numbered(5), refuse
     a = site.join("a")
-    eventually(lambda: len(attempts) > 2 and site.counts() == [4, 1])
+    eventually(lambda: len(attempts) > 2 and site.counts() == [4, 1] and site.problems(a))
     for leadership, seen in attempts[:2]:
         assert (seen.key, seen.partition, seen.leadership) == ("key-2", 0, leadership)
         assert (bool(leadership.draining), leadership.check()) == (True, False)

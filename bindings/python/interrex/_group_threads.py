@@ -218,7 +218,7 @@ class Partitions(BasePartitions[Election]):
         Parameters
         ----------
         keys : callable
-            Returns all keys of the group, as an iterable of up to 10,000 str or int. A listing that
+            Returns all keys of the group, as an iterable of up to 5,000 str or int. A listing that
             raises, hangs or is invalid is reported, and the last one stays.
         refresh : float, default 10
             Seconds between listings. A new partition and `refresh_keys` cause one too.

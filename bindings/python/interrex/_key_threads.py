@@ -66,7 +66,9 @@ class _KeyThread(KeyTask[Threads]):
 
 
 class ThreadRunner(Runner):
-    keys_max = 10_000  # of all members together, since a failover may leave one with all
+    # For the whole listing, since a failover may leave one member with all keys. Twice as many
+    # threads need about the default drain_limit just to wake and return.
+    keys_max = 5000
     task_class = _KeyThread
 
     def __init__(self, group: Group[Any], *settings: Any) -> None:

@@ -79,6 +79,7 @@ class Agenda:
                         wakes += has_woken
                 else:
                     return min(self._timers[0][0] - moment, _IDLE_S) if self._timers else _IDLE_S
+            self.is_due = False  # the caller returns by its timer, so others run in between
             return 0.0
 
 

@@ -144,15 +144,20 @@ class TaskRunner(Runner):
                 if len(keys) > self.keys_max:
                     break
                 if len(keys) % _ITEMS_PER_SLICE == 0:
-                    await asyncio.sleep(0)
+                    await self._next_slice()
             return keys
         items = itertools.islice(iterate(result), self.keys_max + 1)
         if isinstance(result, Collection):  # at once, since the application may change it
             return list(items)
         while part := list(itertools.islice(items, _ITEMS_PER_SLICE)):
             keys += part
-            await asyncio.sleep(0)
+            await self._next_slice()
         return keys
+
+    async def _next_slice(self) -> None:
+        begun = asyncio.get_running_loop().create_future()
+        self.agenda.soon(_release, begun)
+        await begun
 
     async def _serve(self) -> None:
         loop = asyncio.get_running_loop()
@@ -160,7 +165,6 @@ class TaskRunner(Runner):
             while (pause := self.step()) is not None:
                 timer = loop.call_later(pause, self.agenda.wake)
                 try:
-                    await asyncio.sleep(0)
                     await self._bell.until(lambda: self.agenda.is_due)
                 finally:
                     timer.cancel()

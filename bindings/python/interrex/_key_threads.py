@@ -6,7 +6,6 @@ import inspect
 import itertools
 import queue
 import threading
-import time
 from collections.abc import Callable
 from typing import Any
 
@@ -21,6 +20,8 @@ from interrex._supervise import supervise
 from interrex._supervisor import Run
 from interrex._threads import Threads
 from interrex._types import Key
+
+_BETWEEN_SLICES_S = 0.0002  # lets others have the lock, also under gevent
 
 
 class _Bell:
@@ -119,8 +120,7 @@ class ThreadRunner(Runner):
         try:
             with until_closed(f"{self.group.own.name}: running its keys"):
                 while (pause := self.step()) is not None:
-                    time.sleep(0)  # lets others have the lock, also under gevent
-                    self._bell.until(lambda: self.agenda.is_due, pause)
+                    self._bell.until(lambda: self.agenda.is_due, pause or _BETWEEN_SLICES_S)
         finally:
             self.leave()
 

@@ -43,7 +43,8 @@ class Group:
         self.when_all_run()
 
     def ask(self, member: subprocess.Popen[bytes], line: bytes = b"") -> State:
-        assert member.stdin is not None and member.stdout is not None
+        assert member.stdin is not None
+        assert member.stdout is not None
         member.stdin.write(line + b"\n")
         member.stdin.flush()
         state: State = json.loads(member.stdout.readline())

@@ -57,6 +57,11 @@ class Instance:
         )
         return connection
 
+    def await_answer(self) -> None:
+        """It has then read the requests that were sent before."""
+        with contextlib.closing(self.send("GET", "/tenants")) as connection:
+            assert connection.getresponse().status == 200
+
 
 class Site:
     def __init__(self, folder: pathlib.Path, tenants: int, seed: int) -> None:
@@ -185,6 +190,7 @@ class Site:
 
     def stop(self, instance: Instance) -> None:
         self._withdraw(instance)
+        instance.await_answer()  # Node.js resets connections that it has not read when it closes
         instance.process.terminate()
         # Nest raises the signal again after its hooks.
         assert instance.process.wait(LIMIT_S) == -signal.SIGTERM, instance.log.read_text()
@@ -206,8 +212,7 @@ class Site:
         """Its excuse for a second connection ends as soon as it has answered one request."""
         self._disturbances |= 1  # a connection that it had begun may displace the owner's
         instance.process.send_signal(signal.SIGCONT)
-        with contextlib.closing(instance.send("GET", "/tenants")) as connection:
-            assert connection.getresponse().status == 200
+        instance.await_answer()
         self._await_broker()
         self._note("resumed", instance)
         self.instances.append(instance)

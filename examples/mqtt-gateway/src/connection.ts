@@ -49,10 +49,14 @@ export class Connection {
     await this.client.publishAsync(topic, body, { qos: 1 });
   }
 
-  /** Resolves once the broker has closed its side, so that the next owner cannot overlap. */
-  async closeWhenDrained(): Promise<void> {
+  /** Rejects if the connection ends first. */
+  async untilDraining(): Promise<void> {
     const drained = new Promise((resolve) => addAbortListener(this.leadership.draining, resolve));
     await Promise.race([this.ended, drained]);
+  }
+
+  /** Resolves once the broker has closed its side, so that the next owner cannot overlap. */
+  async close(): Promise<void> {
     await this.handling;
     this.client.end();
     await this.ended.catch(() => {});

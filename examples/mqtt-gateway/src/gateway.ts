@@ -27,14 +27,15 @@ export class Gateway {
     const connection = new Connection(tenant, leadership, (body) =>
       queue.add('event', { tenant, body }, { removeOnComplete: true }),
     );
+    this.connections.set(tenant, connection);
     try {
       await connection.subscribe(`tenants/${tenant}/events`);
-      this.connections.set(tenant, connection);
       leadership.progress(); // calls for this tenant have waited for this
-      await connection.closeWhenDrained();
+      await connection.untilDraining();
     } finally {
-      this.connections.delete(tenant);
+      this.connections.delete(tenant); // before closing: calls for a removed tenant do not wait
     }
+    await connection.close();
   }
 
   @RunOnOwner('tenants')

@@ -22,6 +22,7 @@ const { shown } = require('./values.js');
  * @property {Leadership} leadership
  * @property {object} [details] - for its context and current()
  * @property {unknown} [listedKey] - for its context, where current() has the key's text
+ * @property {string | undefined} [refusal] - why it cannot start
  * @property {() => void} [end]
  * @typedef {object} Member
  * @property {(call: Call, controller: AbortController) => Work | null | Promise<Work | null>} begin - null: not here
@@ -29,7 +30,9 @@ const { shown } = require('./values.js');
  */
 
 // irx_call_outcome
-const [DONE, FAILED, DECLINED, INTERRUPTED] = [0, 1, 2, 3];
+const [DONE, FAILED, DECLINED, INTERRUPTED, UNAVAILABLE] = [0, 1, 2, 3, 4];
+/** On a context whose key has a task. For @interrex/nestjs. */
+const IS_LISTED = Symbol.for('interrex.isListed');
 const FRAME_HEADER = 32;
 
 /** Any thenable as a promise of this realm. @param {any} value */
@@ -101,7 +104,8 @@ class Handlers {
     const work = begun instanceof Promise ? await begun : begun;
     const isAborted = work !== begun && controller.signal.aborted;
     const starts = handler && work?.leadership.check() && !isAborted;
-    if (work && starts) await this.#call(handler, call, work, controller);
+    if (work?.refusal) this.#handle.answer(call.ticket, UNAVAILABLE, Buffer.from(work.refusal));
+    else if (work && starts) await this.#call(handler, call, work, controller);
     else this.#handle.answer(call.ticket, DECLINED, NOTHING);
     this.#running.delete(call.ticket);
     work?.end?.();
@@ -123,7 +127,9 @@ class Handlers {
       const context = new Context(work, from, controller);
       const { listedKey: key } = work;
       const given =
-        key === undefined ? context : Object.assign(new Context(work, from, controller), { key });
+        key === undefined
+          ? context
+          : Object.assign(new Context(work, from, controller), { key, [IS_LISTED]: true });
       const result = enter(context, () => adopt(handler(payload, given)));
       const answer = checkResult(result instanceof Promise ? await result : result);
       this.#handle.answer(ticket, DONE, encodeValue('answer', answer));

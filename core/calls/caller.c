@@ -187,7 +187,7 @@ void irx__caller_receive(irx__caller *c, const irx__call_facts *facts, irx_id fr
         call->undelivered_ns = 0;
         take_back(facts, call);
     } else {
-        settle(c, call, irx__call_reply_failure(call, facts, frame->reply), frame);
+        settle(c, call, irx__call_reply_failure(call, facts, frame), frame);
     }
 }
 

@@ -139,7 +139,7 @@ bool irx__caller_is_waiting(const irx__caller *caller, const irx__call_facts *fa
 /* failure.c: the error of a call that ends for this reason, or by this reply. */
 irx_error irx__call_failure(const irx__outgoing *call, const irx__call_facts *facts, int code);
 irx_error irx__call_reply_failure(const irx__outgoing *call, const irx__call_facts *facts,
-                                  irx__reply reply);
+                                  const irx__call_frame *reply);
 
 /* ---- callee.c -------------------------------------------------------------------------------- */
 

@@ -1,10 +1,11 @@
 /* Words the failure of a call. Each text says whether the handler may have run. */
 #include "base/error.h"
+#include "base/utf8.h"
 #include "calls/calls.h"
 
 #include <stdio.h>
 
-enum { NAME_SHOWN = 80 };
+enum { NAME_SHOWN = 80, REASON_SHOWN = 170 };
 
 static const char NOT_STARTED[] = "it was not started", MAY_HAVE_RUN[] = "it may have run";
 
@@ -64,11 +65,11 @@ irx_error irx__call_failure(const irx__outgoing *call, const irx__call_facts *fa
 }
 
 irx_error irx__call_reply_failure(const irx__outgoing *call, const irx__call_facts *facts,
-                                  irx__reply reply)
+                                  const irx__call_frame *reply)
 {
     const char *callee = callee_of(call);
     char why[200];
-    switch (reply) {
+    switch (reply->reply) {
     case IRX__REPLY_DONE: return (irx_error){0};
     case IRX__REPLY_FAILED: return failure(call, IRX_EHANDLER, "has run", "its handler failed");
     case IRX__REPLY_TOO_LARGE:
@@ -83,6 +84,12 @@ irx_error irx__call_reply_failure(const irx__outgoing *call, const irx__call_fac
         snprintf(why, sizeof why, "was refused, because the %s is at its limit of %d open calls",
                  callee, IRX_CALLS_MAX);
         return failure(call, IRX_EFULL, why, NOT_STARTED);
+    case IRX__REPLY_UNAVAILABLE:
+        snprintf(why, sizeof why, "was refused, because %.*s",
+                 (int)(reply->length < REASON_SHOWN ? reply->length : REASON_SHOWN),
+                 reply->length > 0 ? (const char *)reply->data : "");
+        irx__make_printable(why);
+        return failure(call, IRX_EUNREACHABLE, why, NOT_STARTED);
     case IRX__REPLY_INTERRUPTED:
         snprintf(why, sizeof why, "has an unknown outcome, because the %s lost its %s meanwhile",
                  callee, call->request.has_key ? "partition" : "leadership");

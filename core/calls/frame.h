@@ -24,6 +24,7 @@ typedef enum irx__reply {
     IRX__REPLY_NO_HANDLER,
     IRX__REPLY_BUSY,
     IRX__REPLY_INTERRUPTED,
+    IRX__REPLY_UNAVAILABLE, /* not started, for the reason in its data */
     IRX__REPLY_FORGOTTEN
 } irx__reply;
 

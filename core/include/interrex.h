@@ -443,8 +443,9 @@ IRX_API int irx_election_unhandle(irx_election *election, const char *name);
 typedef enum irx_call_outcome {
     IRX_CALL_DONE, /* the data are the answer */
     IRX_CALL_FAILED, /* they describe the error, as JSON: {"name": …, "message": …, "details": {…}} */
-    IRX_CALL_DECLINED,   /* nothing was done, so the caller may send it again */
-    IRX_CALL_INTERRUPTED /* the work was cut short: the caller gets IRX_EUNKNOWN */
+    IRX_CALL_DECLINED,    /* nothing was done, so the caller may send it again */
+    IRX_CALL_INTERRUPTED, /* the work was cut short: the caller gets IRX_EUNKNOWN */
+    IRX_CALL_UNAVAILABLE  /* nothing was done; the data say why, in the text of IRX_EUNREACHABLE */
 } irx_call_outcome;
 
 /* Ends the call of an IRX_CALL event, once. IRX_ETOOLARGE: it has ended, but the caller gets an error in

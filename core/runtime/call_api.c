@@ -165,7 +165,8 @@ int irx_election_answer(irx_election *e, uint64_t ticket, irx_call_outcome outco
     static const irx__reply REPLIES[] = {[IRX_CALL_DONE] = IRX__REPLY_DONE,
                                          [IRX_CALL_FAILED] = IRX__REPLY_FAILED,
                                          [IRX_CALL_DECLINED] = IRX__REPLY_REFUSED,
-                                         [IRX_CALL_INTERRUPTED] = IRX__REPLY_INTERRUPTED};
+                                         [IRX_CALL_INTERRUPTED] = IRX__REPLY_INTERRUPTED,
+                                         [IRX_CALL_UNAVAILABLE] = IRX__REPLY_UNAVAILABLE};
     if ((size_t)outcome >= sizeof REPLIES / sizeof *REPLIES || (!data && length > 0)) {
         return IRX_ECONFIG;
     }

@@ -116,3 +116,11 @@ groups:
         annotations:
           summary: '{{ $value }} partitions of {{ $labels.name }} are owned but not worked on'
           description: interrex status lists them and their owners, whose logs have the errors.
+
+      - alert: KeysFailing
+        expr: sum by (name) (interrex_keys_failing) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The tasks of {{ $value }} keys of {{ $labels.name }} keep failing
+          description: interrex status names their owners, whose logs have the keys and errors.

@@ -5,6 +5,7 @@
  */
 import { type DynamicModule, Inject, Module, Optional, type Provider } from '@nestjs/common';
 import { MetadataScanner, ModulesContainer } from '@nestjs/core';
+import { InterrexError } from 'interrex';
 import { getElectionToken, getPartitionsToken } from './constants.js';
 import { discovery } from './discovery.js';
 import { LeaderElectionExplorer } from './explorer.js';
@@ -120,9 +121,14 @@ function groupModule(options: LeaderPartitionsAsyncOptions): DynamicModule {
       { provide: 'interrex:registration', useValue: ++groupModules },
       {
         provide: token,
-        useFactory: async (registry: ElectionRegistry, ...injected: never[]) =>
-          registry.group(madePartitions(name, await useFactory(...injected))),
-        inject: [ElectionRegistry, ...inject],
+        useFactory: async (registry: ElectionRegistry | undefined, ...injected: never[]) => {
+          if (registry) return registry.group(madePartitions(name, await useFactory(...injected)));
+          throw new InterrexError(
+            `LeaderElectionModule.forPartitions({ name: '${name}' }) needs LeaderElectionModule.forRoot() in the root module`,
+            'CONFIG',
+          );
+        },
+        inject: [{ token: ElectionRegistry, optional: true }, ...inject],
       },
     ],
     exports: [token],

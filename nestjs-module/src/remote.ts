@@ -20,6 +20,8 @@ export interface RunOnLeaderOptions {
 
 export type RunOnOwnerOptions = Omit<RunOnLeaderOptions, 'election'>;
 
+const IS_LISTED = Symbol.for('interrex.isListed');
+
 interface RemoteMethod {
   readonly decorator: string;
   /** Of `@RunOnOwner`. */
@@ -107,9 +109,12 @@ export function serveRemoteMethods(instance: object, registry: ElectionRegistry)
   for (const remote of remoteMethodsOf(instance)) {
     const name = nameOf(instance, remote);
     const where = `${remote.decorator} on ${instance.constructor.name}.${remote.key}`;
-    const call = async (payload: unknown, { signal }: { signal: AbortSignal }) => {
+    const call = async (payload: unknown, context: { signal: AbortSignal; key?: Key }) => {
       try {
-        return await remote.method.apply(instance, unpackArguments(payload, signal));
+        const args = unpackArguments(payload, context.signal);
+        // A route has '7' where the listing, and so the key's task, has 7.
+        if (IS_LISTED in context) args[0] = context.key;
+        return await remote.method.apply(instance, args);
       } catch (error) {
         return packError(error);
       }

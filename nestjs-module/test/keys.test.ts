@@ -69,6 +69,7 @@ describe('one owner per key', () => {
     await until('both hold their keys', () => both.every(hasItsKeys));
     for (const { held, group } of both)
       for (const tenant of held) assert.equal((await a.gateway.send(tenant, '')).by, group.id);
+    assert.equal((await b.gateway.send('1' as never, 'as listed')).text, 'as listed');
     await assert.rejects(b.gateway.send(9, ''), NotFoundException);
     await assert.rejects(b.gateway.send(undefined as never, ''), /the key is undefined/);
     await a.app.close();
@@ -94,6 +95,9 @@ describe('one owner per key', () => {
     await until('it is logged', () => logger.problems.some(isListing));
     assert.deepEqual([...gateway.held], [1]);
   });
+
+  it('says that a group needs forRoot', () =>
+    assert.rejects(boot({ imports }), /needs LeaderElectionModule.forRoot/));
 
   it('works with the testing module', async () => {
     const testing = LeaderElectionTestingModule.forRoot({ leads: true });

@@ -8,7 +8,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { promisify } = require('node:util');
 const { TestPartitions } = require('interrex/testing');
 const { freshName, leading, until } = require('./support/elections.js');
-const { joined, spread } = require('./support/groups.js');
+const { drained, joined, spread } = require('./support/groups.js');
 const { Site, numbered } = require('./support/keys.js');
 const { onMedia } = require('./support/media.js');
 
@@ -90,7 +90,7 @@ describe('a call to an owner', { concurrency: true }, () => {
 
   it('goes to the next owner if its task never starts here', async (t) => {
     const site = siteAt('memory:', ['k'], 1);
-    site.before = () => assert.fail('refused');
+    site.before = (_, leadership) => drained(leadership);
     const a = await site.join(t, 'a');
     const b = await site.join(t, 'b');
     const answer = b.ask('k', 'command');
@@ -99,6 +99,22 @@ describe('a call to an owner', { concurrency: true }, () => {
     site.before = () => {};
     assert.equal((await answer).holder, 'b');
     await stopped;
+  });
+
+  it('is refused while its task keeps failing to start, or no listing has succeeded', async (t) => {
+    const site = siteAt('memory:', ['bad', 'good'], 1);
+    const refused = (call, message) => assert.rejects(call, { code: 'UNREACHABLE', message });
+    site.list = () => assert.fail('no database');
+    site.before = (key) => assert.equal(key, 'good', 'ECONNREFUSED');
+    const a = await site.join(t, 'a');
+    await refused(a.ask('good', 'command'), /keys failed: no database; it was not started$/);
+    site.list = () => new Map(site.keys.map((key) => [key, {}])).keys();
+    await a.refreshKeys();
+    await refused(a.ask('bad', 'command'), /key "bad" keeps failing: ECONNREFUSED/);
+    assert.equal((await a.ask('good', 'command')).holder, 'a');
+    site.before = () => {};
+    await site.settled();
+    assert.equal((await a.ask('bad', 'command')).holder, 'a');
   });
 
   it('delays the drain of a removed key', async (t) => {

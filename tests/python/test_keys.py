@@ -380,6 +380,21 @@ def test_a_call_waits_for_a_listing_in_progress_which_may_add_its_key(site):
     assert (answer(), refreshed()) == (["a", "new", "a"], None)
 
 
+def test_a_call_is_refused_while_its_task_keeps_failing_or_nothing_was_listed(site):
+    def fail(*_):
+        raise OSError("refused")
+
+    site.keys, site.before, site.before_list = ["k"], fail, fail
+    a = site.join("a")
+    refused("UNREACHABLE", lambda: site.do(a.ask("k", "command")), "the listing of keys failed")
+    site.before_list = lambda: None
+    site.do(a.refresh_keys())
+    refused("UNREACHABLE", lambda: site.do(a.ask("k", "command")), "'k' keeps failing: OSError")
+    site.before = lambda *_: None
+    site.settle()
+    assert site.do(a.ask("k", "command")) == ["a", "k", "a"]
+
+
 def test_a_call_goes_to_the_next_owner_if_its_task_never_starts_here(site):
     site.keys, site.before = ["k"], lambda _, it: lambda: it.draining
     a = site.join("a")

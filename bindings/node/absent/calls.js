@@ -16,7 +16,7 @@ const { RUN_NOW } = require('../run-now.js');
  */
 
 const [CALL_MAX, CALLS_MAX, DEFAULT_MS] = [65_504, 1024, 30_000];
-const [DONE, FAILED, DECLINED] = [0, 1, 2];
+const [DONE, FAILED, DECLINED, UNAVAILABLE] = [0, 1, 2, 4];
 const NOTHING = Buffer.alloc(0);
 let tickets = 0;
 
@@ -87,6 +87,8 @@ class Calls {
     if (outcome === DECLINED && call.key !== undefined) setTimeout(() => caller.advance(), 5);
     else if (outcome === DECLINED) caller.advance();
     else if (outcome === FAILED) caller.#end(ticket, 'HANDLER_FAILED', 'failed', data);
+    else if (outcome === UNAVAILABLE)
+      caller.#end(ticket, 'UNREACHABLE', `was refused, because ${data}`);
     else if (outcome !== DONE) caller.#end(ticket, 'OUTCOME_UNKNOWN', 'lost its leader');
     else if (data.length > CALL_MAX) caller.#end(ticket, 'TOO_LARGE', 'has too large an answer');
     else caller.#end(ticket, null, '', data);

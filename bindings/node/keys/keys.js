@@ -90,8 +90,17 @@ class Keys {
     return [...this.#runners.keys()].flatMap((runner) => runner.taskOf(index, text) ?? []);
   }
 
+  /** Why a call for this key fails at once. Waiting calls would use up the limit of all keys. @param {number} index @param {string} text */
+  refusalOf(index, text) {
+    for (const runner of this.#runners.keys()) {
+      const refusal = runner.refusal ?? runner.taskOf(index, text)?.refusal;
+      if (refusal) return refusal;
+    }
+    return undefined;
+  }
+
   /**
-   * Resolves when a key's tasks have started, or one of the signals has aborted. Undefined if there is nothing to wait for.
+   * Resolves when a key's tasks have started or keep failing to, or one of the signals has aborted. Undefined if there is nothing to wait for.
    *
    * @param {number} index @param {string} text @param {AbortSignal[]} signals
    */
@@ -106,7 +115,8 @@ class Keys {
   async #wait(index, text, signals) {
     const ended = new AbortController();
     const cancels = signals.map((signal) => onAbort(signal, () => ended.abort()));
-    const findStarting = () => this.tasksOf(index, text).find((task) => !task.hasStarted);
+    const findStarting = () =>
+      this.tasksOf(index, text).find((task) => !task.hasStarted && !task.refusal);
     try {
       for (const runner of this.#runners.keys())
         if (!runner.taskOf(index, text)) await runner.whenListed(index, ended.signal);

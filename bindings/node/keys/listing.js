@@ -29,17 +29,23 @@ const isKey = (key) =>
 
 /** @param {string} fault */
 function badList(fault) {
-  const message = `the listing of keys ${fault}: it must be an array or Set of strings or integers; ${UNCHANGED}`;
-  return argumentError(message, 'ERR_INVALID_RETURN_VALUE');
+  const rule =
+    'it must be an array or Set of strings or integers, such as rows.map((row) => row.id)';
+  return argumentError(
+    `the listing of keys ${fault}: ${rule}; ${UNCHANGED}`,
+    'ERR_INVALID_RETURN_VALUE',
+  );
 }
 
-/** The application may change its list while it is sorted. @param {unknown} result @returns {unknown[]} */
+/** The application may change its list while it is sorted. @param {any} result @returns {unknown[]} */
 function copyOf(result) {
-  const isSet = Object.prototype.toString.call(result) === '[object Set]';
-  if (!Array.isArray(result) && !isSet) throw badList(`returned ${shown(result)}`);
-  const { length, size = length } = /** @type {any} */ (result);
-  if (size <= KEYS_MAX) return Array.from(/** @type {Iterable<unknown>} */ (result));
-  const message = `the listing has ${size} keys, and the limit is ${KEYS_MAX}; ${UNCHANGED}`;
+  if (typeof result !== 'object' || !result?.[Symbol.iterator] || ArrayBuffer.isView(result))
+    throw badList(`returned ${shown(result)}`);
+  const size = result.length ?? result.size;
+  const keys = size <= KEYS_MAX ? Array.from(result) : [];
+  for (const key of size === undefined ? result : []) if (keys.push(key) > KEYS_MAX) break;
+  if ((size ?? keys.length) <= KEYS_MAX) return keys;
+  const message = `the listing has ${size ?? 'too many'} keys, and the limit is ${KEYS_MAX}; ${UNCHANGED}`;
   throw new InterrexError(message, 'TOO_LARGE');
 }
 

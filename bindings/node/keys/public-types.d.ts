@@ -6,7 +6,7 @@ export type Key = string | number | bigint;
 
 export interface RunKeysOptions<K extends Key = Key> extends RunOptions {
   /** Lists all keys of the group, up to 1,000,000. If it fails, `error` is emitted and the running keys keep running. */
-  keys: () => readonly K[] | ReadonlySet<K> | PromiseLike<readonly K[] | ReadonlySet<K>>;
+  keys: () => (Iterable<K> & object) | PromiseLike<Iterable<K> & object>;
   /** Milliseconds between listings. Default 10,000. */
   refresh?: number | string | undefined;
   /** How many tasks may be starting at once in this member. Default: no limit. */

@@ -12,6 +12,10 @@ class Run {
   /** @type {Error | null} Why it is being stopped. */
   reason = null;
   hasStarted = false;
+  /** Since it last started. */
+  failures = 0;
+  /** @type {string | undefined} Once it keeps failing to start: the last error. */
+  refusal;
   /** Of handle(), in progress. */
   calls = 0;
   /** @type {(() => void) | null} Lets the partition's drain end. */

@@ -24,6 +24,8 @@ class KeyRunner {
   #listing = null;
   /** @type {Listed | null} */
   #listed = null;
+  /** @type {string | undefined} Until a listing has succeeded: why the last one failed. */
+  refusal;
   /** @type {Map<number, Shard>} By index. */
   #shards = new Map();
   /** @type {Set<string>} The codes of the warnings that were given. */
@@ -57,9 +59,14 @@ class KeyRunner {
     const { keys, refresh } = this.#settings;
     const apply = (/** @type {Listed} */ listed) => {
       this.#listed = listed;
+      this.refusal = undefined;
       return Promise.all([...this.#shards.values()].map((shard) => this.#reconcile(shard)));
     };
-    const report = this.#host.handler.reportListing;
+    const report = (/** @type {Error} */ error) => {
+      if (!this.#listed) this.refusal = error.message;
+      for (const { waiters } of this.#listed ? [] : this.#shards.values()) waiters.resolve();
+      this.#host.handler.reportListing(error);
+    };
     this.#listing = new Listing(
       { keys, refresh, apply, report },
       this.#group.list,
@@ -71,6 +78,7 @@ class KeyRunner {
   stop() {
     this.#listing?.stop();
     this.#listing = this.#listed = null;
+    this.refusal = undefined;
   }
 
   async refresh() {
@@ -113,7 +121,7 @@ class KeyRunner {
     if (pending) await abortedOr(signal, pending);
     signal.throwIfAborted();
     const shard = this.#shardAt(index);
-    if (shard.assignment?.isReconciled === false) await shard.waiters.wait(signal);
+    if (shard.assignment?.isReconciled === false && !this.refusal) await shard.waiters.wait(signal);
   }
 
   /** @param {number} index */

@@ -3,9 +3,10 @@
 // as long as a call of the task does, so that two calls never overlap.
 
 const { enter } = require('../current.js');
-const { isEnding } = require('../interruption.js');
+const { failure, isEnding } = require('../interruption.js');
 const { checkResult } = require('../lead.js');
 const { Supervisor } = require('../supervisor.js');
+const { shown } = require('../values.js');
 const { Waiters } = require('../waiters.js');
 const { Run } = require('./run.js');
 
@@ -13,6 +14,9 @@ const { Run } = require('./run.js');
 /** @import { Problem } from '../supervisor-types.js' */
 /** @import { Work } from '../work.js' */
 /** @import { Key, KeyHost, Shard } from './key-types.js' */
+
+/** After this many failures without a start, calls no longer wait for it. */
+const FAILURES_MAX = 3;
 
 /** A task's current(). Its signal is made on demand. */
 class KeyWork {
@@ -62,6 +66,10 @@ class KeyTask {
 
   get isWanted() {
     return this.#run?.reason === null;
+  }
+
+  get refusal() {
+    return this.#run?.refusal;
   }
 
   get hasStarted() {
@@ -174,6 +182,14 @@ class KeyTask {
   /** @param {Problem} problem */
   report(problem) {
     if (problem.kind === 'timeout' && this.#called) this.#failed(this.#called);
+    const run = this.#wanted(problem.leadership);
+    if (run && (++run.failures >= FAILURES_MAX || problem.kind === 'overdue')) {
+      run.refusal = failure(
+        `the task of key ${shown(this.key)} keeps failing`,
+        problem.error,
+      ).message;
+      this.#tellWaiters();
+    }
     this.#run?.work.failed();
     this.#host.handler.report(this.key, problem);
   }
@@ -201,7 +217,7 @@ class KeyTask {
   /** @param {Run} run */
   #started(run) {
     if (run.reason) return;
-    run.hasStarted = true;
+    [run.hasStarted, run.failures, run.refusal] = [true, 0, undefined];
     this.#endStart(run);
     this.#tellWaiters();
   }

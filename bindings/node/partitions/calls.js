@@ -44,6 +44,8 @@ async function beginCall({ list, slots, keys }, { key, isNested }, { signal }) {
   if (starting) await starting;
   // A drain waits for the work that has made a nested call, so that call cannot wait for the next owner.
   if (!isNested && (!release || draining.aborted)) return (release?.(), null);
+  const refusal = keys.refusalOf(index, key);
+  if (refusal) return { leadership, refusal, end: () => release?.() };
   const tasks = keys.tasksOf(index, key);
   const ends = [...tasks.map((task) => task.use()), release];
   const details = { key, partition: list.at(index) };

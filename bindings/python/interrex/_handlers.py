@@ -29,6 +29,7 @@ class CallOutcome(enum.IntEnum):
     FAILED = 1
     DECLINED = 2
     INTERRUPTED = 3
+    UNAVAILABLE = 4
 
 
 class Handler(NamedTuple):

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from interrex._ask import Outgoing
 from interrex._author import Author
-from interrex._handlers import Incoming
+from interrex._handlers import CallOutcome, Incoming
 from interrex._key_listing import index_of, text_of
 from interrex._key_runner import Runner
 from interrex._key_task import KeyTask, KeyWork
@@ -69,6 +69,9 @@ class OwnerWork(KeyWork):
             return True
         with self._keys.lock:
             runners = self._keys.open_runners()
+            if refusal := next(filter(None, map(self._refusal_of, runners)), None):
+                call.answer(CallOutcome.UNAVAILABLE, refusal.encode(errors="replace"))
+                return True
             if leads and sum(not self._is_ready(runner) for runner in runners):  # hurries each
                 return False
             self._used = [task for runner in runners if (task := self._task_in(runner))]
@@ -92,6 +95,11 @@ class OwnerWork(KeyWork):
     def _task_in(self, runner: Runner) -> KeyTask[Any] | None:
         shard = runner.shards.get(self._life.index)
         return shard.tasks.get(self._text) if shard else None
+
+    def _refusal_of(self, runner: Runner) -> str | None:
+        """Say why it fails at once. Waiting calls would use up the limit of all keys."""
+        task = self._task_in(runner)
+        return task.refusal if task else runner.listing.refusal
 
     def _is_ready(self, runner: Runner) -> bool:
         listing = self._listings.setdefault(runner, runner.listing.pending)

@@ -54,6 +54,7 @@ class Listing:
 
     def __init__(self, runner: Runner, interval: float) -> None:
         self.last: Listed | None = None
+        self.refusal: str | None = None  # until one has succeeded: why the last one failed
         self.ended = 0  # the latest that was applied or reported
         self._runner = runner
         self._interval = interval
@@ -111,7 +112,7 @@ class Listing:
     def _apply(self, keys: list[Any]) -> Steps:
         listed = yield from self._sort(keys)
         if listed is not None:
-            self.last, self._again = listed, _AGAIN_S
+            self.last, self._again, self.refusal = listed, _AGAIN_S, None
             for shard in list(self._runner.shards.values()):
                 yield from self._runner.reconcile(shard)
             self._end(self._interval)
@@ -137,6 +138,8 @@ class Listing:
         )
         error: InterrexError = error_for(code, text)
         error.__cause__ = cause
+        if self.last is None:
+            self.refusal = f"the listing of keys {story}"
         LOGGER.error("%s", error, exc_info=cause)
         runner.group.report("error", error)
         for shard in runner.shards.values():

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 
 W = TypeVar("W", bound=Waiting)
 Count = Literal["running", "failing"]
+_FAILURES_MAX = 3  # without a start; calls then no longer wait for it
 
 
 class KeyWork(Work):
@@ -85,6 +86,8 @@ class KeyTask(ElectionHost[W]):
     is_draining = False
     has_started = False
     is_awaited_by_call = False
+    refusal: str | None = None  # once it keeps failing to start: the last error
+    _failures = 0  # since it last started
     _is_over = False
     _is_called = False
     _is_working = True
@@ -206,7 +209,7 @@ class KeyTask(ElectionHost[W]):
 
     def started(self) -> None:
         if self.is_wanted and not self.has_started:
-            self.has_started = True
+            self.has_started, self._failures, self.refusal = True, 0, None
             self._end_start()
             self._tell_calls()
 
@@ -228,7 +231,10 @@ class KeyTask(ElectionHost[W]):
 
     def report_overdue(self) -> None:
         text = f"{self.scope.what} cannot start, because its previous call has not returned"
-        self._report(InterrexError(text, "STATE"), None)
+        error = InterrexError(text, "STATE")
+        if successor := self._successor():
+            successor._refuse_calls(error)
+        self._report(error, None)
 
     def keep_away(self) -> None:
         """Keep the partition, and count the key as failing until this call has returned."""
@@ -237,6 +243,9 @@ class KeyTask(ElectionHost[W]):
 
     def _report(self, error: InterrexError, delay: float | None) -> None:
         self.has_started = False
+        self._failures += 1
+        if self._failures >= _FAILURES_MAX:
+            self._refuse_calls(error)
         if self.is_wanted:
             self._end_start()
         self._revoke("this call of its key's task has failed")
@@ -280,6 +289,11 @@ class KeyTask(ElectionHost[W]):
     def _end_start(self) -> None:
         self._after(None)
         self._runner.pacer.leave(self)
+
+    def _refuse_calls(self, error: InterrexError) -> None:
+        cause = repr(error.__cause__) if error.__cause__ else error
+        self.refusal = f"{self.scope.what} keeps failing: {cause}"
+        self._tell_calls()
 
     def _tell_calls(self) -> None:
         if self.is_awaited_by_call:

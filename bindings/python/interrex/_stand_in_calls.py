@@ -112,6 +112,8 @@ class Calling(Grouped):
                 call.caller._send_calls()
             elif outcome == CallOutcome.FAILED:
                 end(call.ticket, "HANDLER_FAILED", "failed", data)
+            elif outcome == CallOutcome.UNAVAILABLE:
+                end(call.ticket, "UNREACHABLE", f"was refused, because {data.decode()}")
             elif outcome == CallOutcome.INTERRUPTED:
                 end(call.ticket, "OUTCOME_UNKNOWN", "lost its leader")
             elif len(data) > _CALL_MAX:

@@ -241,3 +241,20 @@ tests:
             exp_annotations:
               summary: 2 partitions of imports are owned but not worked on
               description: interrex status lists them and their owners, whose logs have the errors.
+
+  # A key fails for 30 s. From 5m on, one fails on each of two members.
+  - interval: 15s
+    input_series:
+      - series: interrex_keys_failing{name="tenants", instance="a"}
+        values: 0x3 1x1 0x13 1x40
+      - series: interrex_keys_failing{name="tenants", instance="b"}
+        values: 0x19 1x40
+    alert_rule_test:
+      - { eval_time: 7m, alertname: KeysFailing }
+      - eval_time: 11m
+        alertname: KeysFailing
+        exp_alerts:
+          - exp_labels: { name: tenants, severity: warning }
+            exp_annotations:
+              summary: The tasks of 2 keys of tenants keep failing
+              description: interrex status names their owners, whose logs have the keys and errors.

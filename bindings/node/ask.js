@@ -7,7 +7,7 @@ const { asNumber } = require('./settings.js');
 const { onAbort } = require('./signals.js');
 const { shown } = require('./values.js');
 
-/** @import { AskOptions, InterrexError, Leadership } from './index.js' */
+/** @import { AskOptions, InterrexError } from './index.js' */
 /**
  * @typedef {{ ticket: number, data: Buffer, error: InterrexError | null }} Answered
  * @typedef {object} Handle
@@ -39,7 +39,7 @@ class Caller {
     this.#handle = handle;
   }
 
-  /** @param {string} name @param {unknown} payload @param {AskOptions} options @param {{ key?: string, within?: Leadership }} where */
+  /** @param {string} name @param {unknown} payload @param {AskOptions} options @param {{ key?: string, within?: number }} where */
   async ask(name, payload, options, { key, within }) {
     checkName("the call's name", name);
     checkOptions(options, 'ask', OPTIONS);
@@ -47,9 +47,7 @@ class Caller {
     const timeout = readTimeout(options.timeout);
     const bytes = encodeValue('payload', payload);
     if (signal?.aborted) throw signal.reason;
-    const ticket = withTypedErrors(() =>
-      this.#handle.ask(name, bytes, timeout, key, within?.term ?? 0),
-    );
+    const ticket = withTypedErrors(() => this.#handle.ask(name, bytes, timeout, key, within ?? 0));
     // The event loop must not end under a caller, even after unref().
     if (this.#open.size === 0) this.#handle.awaited(true);
     /** @type {Promise<Answered | null>} */

@@ -11,7 +11,8 @@ static uint64_t Unsigned(const Napi::Value &value)
     return static_cast<uint64_t>(value.ToNumber().Int64Value());
 }
 
-// ask(name, bytes, timeoutMs, key | undefined, withinTerm): a ticket.
+// ask(name, bytes, timeoutMs, key | undefined, within): a ticket. `within` is a term, or with a
+// key irx_call's within_partition.
 Napi::Value Handle::Ask(const Napi::CallbackInfo &info)
 {
     if (election_ == nullptr) {
@@ -26,7 +27,8 @@ Napi::Value Handle::Ask(const Napi::CallbackInfo &info)
     call.length = bytes.ByteLength();
     call.timeout_ms = info[2].ToNumber().Int64Value();
     call.key = info[3].IsString() ? key.c_str() : nullptr;
-    call.within_term = Unsigned(info[4]);
+    call.within_term = call.key == nullptr ? Unsigned(info[4]) : 0;
+    call.within_partition = call.key == nullptr ? 0 : static_cast<size_t>(Unsigned(info[4]));
     uint64_t ticket = 0;
     irx_error error{};
     if (irx_election_ask(election_, &call, &ticket, &error) != IRX_OK) {

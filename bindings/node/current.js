@@ -160,6 +160,7 @@ module.exports = {
   frameOf,
   heldLocks,
   noteAwareness,
+  openFrames,
   outsideWork,
   progressOfCaller,
   reserveFrame,

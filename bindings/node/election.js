@@ -311,7 +311,7 @@ class Election extends EventEmitter {
   }
 
   ask(name, payload, options = {}) {
-    return this.#caller.ask(name, payload, options, { within: writerOf(this[SOURCE]) });
+    return this.#caller.ask(name, payload, options, { within: writerOf(this[SOURCE])?.term });
   }
 
   [ASK_OWNER](where, name, payload, options) {

@@ -231,15 +231,17 @@ static int64_t advance_blocked(irx__caller *c, const irx__call_facts *facts, irx
 
 static int64_t advance_waiting(irx__caller *c, const irx__call_facts *facts, irx__outgoing *call)
 {
-    call->request.is_nested =
-        call->within_term != 0 && (call->within_term == facts->term || call->request.has_key);
+    call->request.is_nested = call->within_term != 0 && call->within_term == facts->term;
     if (call->request.is_nested && call->starts_work && facts->is_draining) {
         return advance_blocked(c, facts, call);
     }
-    if (facts->is_pooled || (facts->is_last && !call->request.is_nested)) {
+    const irx__call_target target = c->port->locate(c->port->owner, &call->request);
+    const bool stays_here =
+        (call->request.is_nested || call->request.is_from_drain) &&
+        (!call->request.has_key || irx_id_equal(target.address.session, facts->session));
+    if (facts->is_pooled || (facts->is_last && !stays_here)) {
         return give_up(c, facts, call, facts->is_last ? IRX_ESTOPPED : IRX_EUNSUPPORTED);
     }
-    const irx__call_target target = c->port->locate(c->port->owner, &call->request);
     if (!is_same(target, call->target)) {
         call->due_ns = call->backoff_ns = call->undelivered_ns = 0;
     }

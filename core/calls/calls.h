@@ -86,7 +86,8 @@ typedef struct irx__call_port {
     /* At most once, and normally in order. No session in `to`: to every other member. */
     void (*send)(void *owner, irx__call_address to, const irx__call_frame *frame);
 
-    irx__call_target (*locate)(void *owner, const irx__call_frame *request);
+    /* With a key, it also sets the request's flags. */
+    irx__call_target (*locate)(void *owner, irx__call_frame *request);
     /* Whether an answer can still be expected of it. May update its process. */
     bool (*is_current)(void *owner, irx__call_target *target);
     /* Once per call. The data of `reply`, which may be null, are the answer or the failure. */

@@ -15,6 +15,8 @@
 
 #include <string.h>
 
+enum { NESTED = 1, FROM_DRAIN = 2 }; /* other flags are for later releases */
+
 static const size_t HEADER_SIZES[] = {
     [IRX__FRAME_REQUEST] = 30, [IRX__FRAME_REPLY] = 10, [IRX__FRAME_CANCEL] = 9,
     [IRX__FRAME_PROBE] = 1,    [IRX__FRAME_CLOSE] = 10,
@@ -57,7 +59,7 @@ void irx__frame_encode(const irx__call_frame *f, void *bytes)
     case IRX__FRAME_REQUEST:
         at = put(put(at, f->id, 8), f->term, 8);
         at = put(put(at, f->epoch, 4), f->timeout_ms, 4);
-        at = put(at, f->is_nested, 1);
+        at = put(at, (f->is_nested ? NESTED : 0) | (f->is_from_drain ? FROM_DRAIN : 0), 1);
         at = put(put(at, f->name_length, 2), f->key_length, 2);
         at = put_bytes(put_bytes(at, f->name, f->name_length), f->key, f->key_length);
         break;
@@ -76,7 +78,9 @@ static bool take_request(const uint8_t *at, irx__call_frame *f)
     f->term = take(&at, 8);
     f->epoch = (uint32_t)take(&at, 4);
     f->timeout_ms = (uint32_t)take(&at, 4);
-    f->is_nested = take(&at, 1) & 1; /* other flags are for later releases */
+    const uint64_t flags = take(&at, 1);
+    f->is_nested = flags & NESTED;
+    f->is_from_drain = flags & FROM_DRAIN;
     f->name_length = (size_t)take(&at, 2);
     f->key_length = (size_t)take(&at, 2);
     if (f->name_length + f->key_length > f->length) {

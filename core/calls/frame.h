@@ -35,8 +35,10 @@ typedef struct irx__call_frame {
     uint64_t term;       /* REQUEST, CLOSE; 0 in a group */
     uint32_t epoch;      /* REQUEST: a digest of the store's, as the caller knows it */
     uint32_t timeout_ms; /* REQUEST: what is left of it */
-    bool is_nested; /* REQUEST: from leader work of that term or partition, to its own member */
-    bool has_key;   /* REQUEST, at the caller only: the key may be empty */
+    bool is_nested;     /* REQUEST: from leader work of that term or partition, to its own member */
+    bool is_from_drain; /* REQUEST: from work of a partition that is draining */
+    size_t within_partition; /* REQUEST, at the caller only: as in irx_call */
+    bool has_key;            /* REQUEST, at the caller only: the key may be empty */
     irx__reply reply;
     bool is_complete; /* CLOSE: it has an entry for every caller */
     const char *name;

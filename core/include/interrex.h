@@ -411,9 +411,11 @@ typedef struct irx_call {
     size_t length;
     int64_t timeout_ms; /* up to INT32_MAX; 0: IRX_CALL_DEFAULT_MS */
     const char *key; /* in a group, or from a hidden observer of one: the call goes to its owner */
-    /* If the caller is leader work (in a group: of the key's partition), its term. The call then runs here
-     * during a drain too, which would otherwise wait for the caller while the call waits for a successor. */
+    /* If the caller is leader work, its term. The call then runs here during a drain too, which would
+     * otherwise wait for the caller while the call waits for a successor. */
     uint64_t within_term;
+    size_t
+        within_partition; /* likewise with a key: 1 + the index of the partition whose work calls */
 } irx_call;
 
 /* The most bytes of an answer, and of a call's name, key and data together. */
@@ -734,8 +736,8 @@ IRX_API void irx_election_note_keys(irx_election *election, uint32_t running, ui
  * `election` is the group's, or a hidden observer of it. IRX_ENOMEMBER: none is known.
  *
  * irx_election_ask with a key reaches that member. Its IRX_CALL event comes from the group's election and has
- * no token. Run it between irx_election_work_begin and irx_election_work_end of the partition's election, and
- * decline it if that refuses, unless from_leader says that the partition's own work has made the call. */
+ * no token. Run it as work of the partition's election. If that is draining, decline it, unless another of
+ * its calls is still running or from_leader says that its own work has made this one. */
 IRX_API int irx_election_owner(irx_election *election, const void *key, size_t length,
                                irx_member_info **owner);
 

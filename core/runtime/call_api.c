@@ -264,6 +264,7 @@ int irx_election_ask(irx_election *e, const irx_call *call, uint64_t *ticket, ir
     const irx__call_frame request = {.kind = IRX__FRAME_REQUEST,
                                      .name = call->name,
                                      .name_length = strlen(call->name),
+                                     .within_partition = call->within_partition,
                                      .has_key = call->key,
                                      .key = call->key,
                                      .key_length = call->key ? strlen(call->key) : 0,

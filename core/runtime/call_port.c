@@ -59,7 +59,7 @@ static irx__call_target target_of(const irx_election *e, irx_id session, uint64_
     return (irx__call_target){{session, irx__process_of(e, session)}, term};
 }
 
-static irx__call_target locate(void *owner, const irx__call_frame *request)
+static irx__call_target locate(void *owner, irx__call_frame *request)
 {
     irx_election *e = ((irx__calls *)owner)->election;
     return request->has_key ? target_of(e, irx__owners_locate(e, request), 0)

@@ -54,21 +54,35 @@ static const irx__grouping *current_grouping(irx_election *e)
     return g;
 }
 
-/* Under the lock. A partition that is draining takes only the calls of its own work. */
-static bool leads(irx_election *e, const void *key, size_t length, bool even_draining)
+/* Under the lock. */
+static bool leads(const irx_election *e, const irx__grouping *g, size_t partition,
+                  bool even_draining)
 {
-    const irx__grouping *g = current_grouping(e);
-    const size_t p = g ? irx_partition_of(key, length, g->list.count) : 0;
-    return g && irx__set_has(&g->leads, p) &&
-           (even_draining || (e->wanted && irx__set_has(&g->share, p)));
+    return partition < g->list.count && irx__set_has(&g->leads, partition) &&
+           (even_draining || (e->wanted && irx__set_has(&g->share, partition)));
 }
 
-irx_id irx__owners_locate(irx_election *e, const irx__call_frame *request)
+static bool leads_key(irx_election *e, const void *key, size_t length, bool even_draining)
 {
+    const irx__grouping *g = current_grouping(e);
+    return g && leads(e, g, irx_partition_of(key, length, g->list.count), even_draining);
+}
+
+/* Two drains could each wait for a call to the other's next owner. So a call from work that is draining goes
+ * to the present owner, even if that is draining too. No other call does, or its drain might never end. */
+irx_id irx__owners_locate(irx_election *e, irx__call_frame *request)
+{
+    const void *key = request->key;
+    const size_t length = request->key_length, within = request->within_partition - 1;
     pthread_mutex_lock(&e->lock);
-    const irx_id target = leads(e, request->key, request->key_length, request->is_nested)
-                              ? e->session
-                              : route_of(e, request->key, request->key_length).target;
+    const irx__grouping *g = current_grouping(e);
+    request->is_nested = g && within == irx_partition_of(key, length, g->list.count);
+    request->is_from_drain = g && leads(e, g, within, true) && !leads(e, g, within, false);
+    irx_id target = e->session;
+    if (!leads_key(e, key, length, request->is_nested || request->is_from_drain)) {
+        const irx__route route = route_of(e, key, length);
+        target = request->is_from_drain && !irx_id_none(route.owner) ? route.owner : route.target;
+    }
     pthread_mutex_unlock(&e->lock);
     return target;
 }
@@ -76,7 +90,8 @@ irx_id irx__owners_locate(irx_election *e, const irx__call_frame *request)
 bool irx__owners_is_here(irx_election *e, const irx__call_frame *request, bool is_nested)
 {
     pthread_mutex_lock(&e->lock);
-    const bool is_here = leads(e, request->key, request->key_length, is_nested);
+    const bool is_here =
+        leads_key(e, request->key, request->key_length, is_nested || request->is_from_drain);
     pthread_mutex_unlock(&e->lock);
     return is_here;
 }
@@ -95,9 +110,9 @@ int irx_election_owner(irx_election *e, const void *key, size_t length, irx_memb
         return failed;
     }
     pthread_mutex_lock(&e->lock);
-    const irx_id session = leads(e, key, length, true) ? e->session
-                           : e->wanted                 ? route_of(e, key, length).owner
-                                                       : (irx_id){0, 0};
+    const irx_id session = leads_key(e, key, length, true) ? e->session
+                           : e->wanted                     ? route_of(e, key, length).owner
+                                                           : (irx_id){0, 0};
     pthread_mutex_unlock(&e->lock);
     return irx_election_member(e, session, owner);
 }

@@ -7,8 +7,9 @@
 
 /* These take the election's lock. */
 
-/* The member to which a call with a key goes: the owner, or the one that is about to be. None if unknown. */
-irx_id irx__owners_locate(irx_election *election, const irx__call_frame *request);
+/* The member to which a call with a key goes: the owner, or the one that is about to be. None if unknown.
+ * Sets the request's flags. */
+irx_id irx__owners_locate(irx_election *election, irx__call_frame *request);
 /* Does this member take a call with this key now? */
 bool irx__owners_is_here(irx_election *election, const irx__call_frame *request, bool is_nested);
 

@@ -33,7 +33,7 @@ static void send_frame(void *owner, irx__call_address to, const irx__call_frame 
     free(bytes);
 }
 
-static irx__call_target locate(void *owner, const irx__call_frame *request)
+static irx__call_target locate(void *owner, irx__call_frame *request)
 {
     (void)owner;
     (void)request;

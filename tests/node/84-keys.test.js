@@ -64,6 +64,19 @@ describe('the listing', { concurrency: true }, () => {
     assert.deepEqual(site.starts.toSorted(), ['comes', 'goes', 'stays', 'stays']);
   });
 
+  it('must have succeeded before a member takes partitions from another', async (t) => {
+    const site = inMemory(numbered(8), 2);
+    const a = await site.join(t, 'a');
+    await site.settled();
+    let list = () => assert.fail('no database');
+    const b = await site.join(t, 'b', { keys: () => list(), refresh: 100 });
+    await until(() => b.problems.length > 15, 'it has had time to take its share');
+    assert.deepEqual([a.owned().length, site.starts.length], [2, 8]);
+    list = () => site.keys;
+    await spread([a, b], [1, 1]);
+    await site.settled();
+  });
+
   const faults = {
     throws: [() => assert.fail('no database'), /listing of keys failed: no database/],
     hangs: [() => NEVER, /has not returned within 1000 ms/],

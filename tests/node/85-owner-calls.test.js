@@ -153,6 +153,42 @@ describe('a call to an owner', { concurrency: true }, () => {
     await stopped;
   });
 
+  for (const [name, stopping] of [
+    ['one member', 1],
+    ['two members', 2],
+  ]) {
+    it(`finds its task when handlers on ${name} call each other during a drain`, async (t) => {
+      const site = siteAt('memory:', numbered(12), 2);
+      site.options.drainLimit = 600_000;
+      const members = [await site.join(t, 'a')];
+      if (stopping === 2) members.push(await site.join(t, 'b'));
+      await spread(members, stopping === 2 ? [1, 1] : [2]);
+      await site.settled();
+      const caller = await joined(t, { ...site.options, candidate: false });
+      const keysOf = (partition) => site.keys.filter((it) => caller.partitionOf(it) === partition);
+      const [[a1, a2], [b1, b2]] = [keysOf(0), keysOf(1)];
+      const [draining, forwarded] = [gate(), gate()];
+      let [entered, left] = [0, 0];
+      for (const member of members) {
+        member.handle('forward', async (keys) => {
+          entered++;
+          await draining;
+          const answers = await Promise.all(keys.map((key) => member.ask(key, 'command')));
+          if (++left === 2) forwarded.open();
+          await forwarded;
+          return answers.every(({ label, holder }) => label === holder);
+        });
+      }
+      const answers = [caller.ask(a1, 'forward', [a2, b2]), caller.ask(b1, 'forward', [a2, b2])];
+      await until(() => entered === 2, 'both are running');
+      const drains = members.map((member) => member.setEligible(false));
+      await until(() => caller.members().every(({ candidate }) => !candidate), 'they stand down');
+      draining.open();
+      assert.deepEqual(await Promise.all(answers), [true, true]);
+      await Promise.all(drains);
+    });
+  }
+
   it('has an unknown outcome if the partition is lost under it', async (t) => {
     const group = new TestPartitions({ partitions: ['eu'] });
     t.after(() => group.stop());

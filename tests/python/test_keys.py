@@ -395,6 +395,37 @@ def test_a_call_is_refused_while_its_task_keeps_failing_or_nothing_was_listed(si
     assert site.do(a.ask("k", "command")) == ["a", "k", "a"]
 
 
+def test_handlers_that_call_each_other_during_a_drain_find_their_tasks(site):
+    entered, left = [], []
+
+    def blocking(keys, call):
+        entered.append(call.key)
+        call.leadership.draining.wait()
+        answers = [a.ask(key, "command") for key in keys]
+        left.append(call.key)
+        eventually(lambda: len(left) == 2)
+        return answers
+
+    async def awaiting(keys, call):
+        entered.append(call.key)
+        await call.leadership.draining.wait()
+        answers = [await a.ask(key, "command") for key in keys]
+        left.append(call.key)
+        await asyncio.to_thread(eventually, lambda: len(left) == 2)
+        return answers
+
+    site.options.update(partitions=2, drain_limit=600)
+    site.keys = numbered(12)
+    a = site.join("a")
+    site.settle()
+    a.handle("forward", awaiting if asyncio.iscoroutinefunction(a.ask) else blocking)
+    (a1, a2, *_), (b1, b2, *_) = ([k for k in site.keys if a.partition_of(k) == p] for p in (0, 1))
+    answers = [site.begin(a.ask, key, "forward", [a2, b2]) for key in (a1, b1)]
+    eventually(lambda: len(entered) == 2)
+    site.do(a.stop())
+    assert [answer() for answer in answers] == [[["a", a2, "a"], ["a", b2, "a"]]] * 2
+
+
 def test_a_call_goes_to_the_next_owner_if_its_task_never_starts_here(site):
     site.keys, site.before = ["k"], lambda _, it: lambda: it.draining
     a = site.join("a")

@@ -105,7 +105,7 @@ static void send_frame(void *owner, irx__call_address to, const irx__call_frame 
     }
 }
 
-static irx__call_target locate(void *owner, const irx__call_frame *request)
+static irx__call_target locate(void *owner, irx__call_frame *request)
 {
     (void)request;
     return ((member *)owner)->leader;

@@ -1,5 +1,6 @@
 // The contract between the files of this directory, and with @interrex/nestjs. It is not public.
 import type { Leadership } from '../index.js';
+import type { Ability } from '../partitions/ability.js';
 import type { List } from '../partitions/list.js';
 import type { Policy, Problem } from '../supervisor-types.js';
 import type { Waiters } from '../waiters.js';
@@ -32,6 +33,7 @@ export interface KeyHandler {
 export interface KeyGroup {
   readonly list: List;
   readonly slices: Slices;
+  readonly ability: Ability;
   readonly count: (was: Counted, now: Counted) => void;
 }
 

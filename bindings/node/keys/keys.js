@@ -92,11 +92,8 @@ class Keys {
 
   /** Why a call for this key fails at once. Waiting calls would use up the limit of all keys. @param {number} index @param {string} text */
   refusalOf(index, text) {
-    for (const runner of this.#runners.keys()) {
-      const refusal = runner.refusal ?? runner.taskOf(index, text)?.refusal;
-      if (refusal) return refusal;
-    }
-    return undefined;
+    const tasks = this.tasksOf(index, text);
+    return [...(tasks.length > 0 ? tasks : this.#runners.keys())].find((it) => it.refusal)?.refusal;
   }
 
   /**
@@ -105,10 +102,14 @@ class Keys {
    * @param {number} index @param {string} text @param {AbortSignal[]} signals
    */
   whenStarted(index, text, signals) {
-    const hasStarted = (/** @type {KeyRunner} */ runner) => runner.taskOf(index, text)?.hasStarted;
-    return [...this.#runners.keys()].every(hasStarted)
-      ? undefined
-      : this.#wait(index, text, signals);
+    const isKnown = (/** @type {KeyRunner} */ runner) =>
+      runner.taskOf(index, text) || runner.isSettled(index);
+    const tasks = this.tasksOf(index, text);
+    const isReady =
+      tasks.length > 0 &&
+      tasks.every((task) => task.hasStarted) &&
+      [...this.#runners.keys()].every(isKnown);
+    return isReady || this.#runners.size === 0 ? undefined : this.#wait(index, text, signals);
   }
 
   /** @param {number} index @param {string} text @param {AbortSignal[]} signals */
@@ -137,11 +138,11 @@ class Keys {
       if (now) this.#counts[now]++;
       this.#group.handle.noteKeys(this.#counts.running, this.#counts.failing);
     };
-    const runner = new KeyRunner(settings, handler, { list, slices: new Slices(), count });
-    ability.used();
+    const runner = new KeyRunner(settings, handler, { list, ability, slices: new Slices(), count });
     count(null, null);
     this.#runners.set(runner, outlastsStop);
     if (this.#isStarted) runner.start();
+    ability.used();
     for (const [index, { leadership }] of slots)
       if (leadership) this.#assign(runner, index, leadership);
     return runner;

@@ -2,6 +2,7 @@
 // One call of runKeys(): makes the tasks of each owned partition match the last listing.
 
 const { InterrexError } = require('../error.js');
+const { OpenCalls } = require('../partitions/open-calls.js');
 const { abortedOr, onAbort } = require('../signals.js');
 const { Waiters } = require('../waiters.js');
 const { Listing } = require('./listing.js');
@@ -60,6 +61,7 @@ class KeyRunner {
     const apply = (/** @type {Listed} */ listed) => {
       this.#listed = listed;
       this.refusal = undefined;
+      this.#group.ability.noteReady(this, true);
       return Promise.all([...this.#shards.values()].map((shard) => this.#reconcile(shard)));
     };
     const report = (/** @type {Error} */ error) => {
@@ -72,11 +74,13 @@ class KeyRunner {
       this.#group.list,
       this.#group.slices,
     );
+    this.#group.ability.noteReady(this, false);
     void this.#listing.refresh();
   }
 
   stop() {
     this.#listing?.stop();
+    this.#group.ability.noteReady(this, true);
     this.#listing = this.#listed = null;
     this.refusal = undefined;
   }
@@ -99,7 +103,10 @@ class KeyRunner {
     onAbort(leadership.signal, () => shard.tasks.forEach((task) => task.lost(leadership)));
     onAbort(leadership.draining, () => {
       if (shard.assignment === assignment) shard.assignment = null;
-      void this.#group.slices.run(drain(shard, leadership));
+      OpenCalls.of(leadership).after(
+        this.#settings.policy.drainLimit,
+        () => void this.#group.slices.run(drain(shard, leadership)),
+      );
     });
     const useLast = () => {
       clearTimeout(timer);
@@ -113,6 +120,13 @@ class KeyRunner {
   taskOf(index, text) {
     const task = this.#shards.get(index)?.tasks.get(text);
     return task?.isWanted ? task : undefined;
+  }
+
+  /** Whether it has applied a listing to the partition, or has none to apply. @param {number} index */
+  isSettled(index) {
+    return (
+      Boolean(this.#shards.get(index)?.assignment?.isReconciled ?? true) || Boolean(this.refusal)
+    );
   }
 
   /** Resolves once a key without a task is known not to be listed. @param {number} index @param {AbortSignal} signal */
@@ -149,7 +163,7 @@ class KeyRunner {
     let removal;
     for (const [text, task] of tasks) {
       if (!isCurrent()) return;
-      if (!listed.has(text)) task.drain((removal ??= removed()));
+      if (!listed.has(text)) task.drain((removal ??= removed()), true);
       yield;
     }
     for (const [text, key] of listed) {
@@ -181,7 +195,7 @@ function removed() {
 function* drain({ tasks }, leadership) {
   for (const task of tasks.values()) {
     if (leadership.signal.aborted) return; // all have ended, and the next assignment may have begun
-    yield task.drain(leadership.draining.reason);
+    yield task.drain(leadership.draining.reason, false);
   }
 }
 

@@ -5,6 +5,7 @@
 const { enter } = require('../current.js');
 const { failure, isEnding } = require('../interruption.js');
 const { checkResult } = require('../lead.js');
+const { CALLS_SHARE } = require('../partitions/open-calls.js');
 const { Supervisor } = require('../supervisor.js');
 const { shown } = require('../values.js');
 const { Waiters } = require('../waiters.js');
@@ -83,13 +84,13 @@ class KeyTask {
     void this.#supervisor.supervise(/** @type {any} */ (this.#run));
   }
 
-  /** Calls in progress come first, since they use what the task holds. @param {Error} reason */
-  drain(reason) {
+  /** Calls in progress come first, since they use what the task holds. @param {Error} reason @param {boolean} waits */
+  drain(reason, waits) {
     const run = this.#run;
     if (!run || run.reason) return;
     this.#unwant(run, reason);
-    if (run.calls === 0) this.#drain(run);
-    else run.after(this.#host.policy.drainLimit / 2, () => this.#drain(run));
+    if (run.calls === 0 || !waits) this.#drain(run);
+    else run.after(CALLS_SHARE * this.#host.policy.drainLimit, () => this.#drain(run));
   }
 
   /** @param {Leadership} whole - has ended */

@@ -16,6 +16,8 @@ class Ability {
   #failing = new Map();
   /** Whether the application can learn what it owns. */
   #isUsed = false;
+  /** @type {Set<object>} Handlers that could do nothing with a partition yet. */
+  #unready = new Set();
   #shouldWarn;
   /** @type {NodeJS.Timeout | undefined} */
   #timer;
@@ -48,7 +50,14 @@ class Ability {
     if (this.#isUsed) return;
     this.#isUsed = true;
     clearTimeout(this.#timer);
-    this.#handle.noteWorking(null, true);
+    this.#handle.noteWorking(null, this.#unready.size === 0);
+  }
+
+  /** Until all are ready, the member counts as having no handler. @param {object} handler @param {boolean} isReady */
+  noteReady(handler, isReady) {
+    if (isReady !== this.#unready.has(handler)) return;
+    this.#unready[isReady ? 'delete' : 'add'](handler);
+    this.#handle.noteWorking(null, this.#isUsed && this.#unready.size === 0);
   }
 
   starting() {

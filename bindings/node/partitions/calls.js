@@ -3,10 +3,11 @@
 
 const { argumentError, checkName } = require('../arguments.js');
 const { ASK_OWNER } = require('../ask.js');
-const { SOURCE, writerOf } = require('../current.js');
+const { SOURCE, openFrames } = require('../current.js');
 const { isKey } = require('../keys/listing.js');
 const { shown } = require('../values.js');
 const { WORK } = require('../work.js');
+const { OpenCalls } = require('./open-calls.js');
 
 /** @import { Call, Work } from '../handlers.js' */
 /** @import { Election } from '../election.js' */
@@ -17,19 +18,24 @@ const { WORK } = require('../work.js');
 /** @typedef {{ list: List, slots: Map<number, Slot>, keys: Keys, election: Election }} Group */
 
 /** @param {Group} group @param {unknown} key @param {string} name @param {unknown} payload @param {AskOptions} options */
-async function askOwner({ list, slots, election }, key, name, payload, options) {
+async function askOwner({ slots, election }, key, name, payload, options) {
   if (!isKey(key))
     throw argumentError(`the key is ${shown(key)}: it must be a string or an integer`);
   const text = String(key);
   checkName('the key', text);
-  const within = writerOf(Reflect.get(slots.get(list.indexOfKey(text))?.election ?? {}, SOURCE));
-  return Reflect.get(election, ASK_OWNER).call(
-    election,
-    { key: text, within },
-    name,
-    payload,
-    options,
-  );
+  const where = { key: text, within: withinOf(slots) };
+  return Reflect.get(election, ASK_OWNER).call(election, where, name, payload, options);
+}
+
+/** 1 + the index of the partition whose work the caller is, or 0. @param {Map<number, Slot>} slots */
+function withinOf(slots) {
+  for (const { leadership } of openFrames()) {
+    const source = leadership && Reflect.get(leadership, SOURCE);
+    const index = Number(source?.split('/')[1]); // see Partitions
+    if (source && source === Reflect.get(slots.get(index)?.election ?? {}, SOURCE))
+      return index + 1;
+  }
+  return 0;
 }
 
 /** Null if the call is for the partition's next owner. @param {Group} group @param {Call} call @param {AbortController} controller @returns {Promise<Work | null>} */
@@ -42,19 +48,16 @@ async function beginCall({ list, slots, keys }, { key, isNested }, { signal }) {
   const release = Reflect.get(slot.election, WORK).hold(leadership);
   const starting = release && keys.whenStarted(index, key, [signal, draining]);
   if (starting) await starting;
+  const open = OpenCalls.of(leadership);
+  const tasks = keys.tasksOf(index, key);
+  const mayJoin = open.isOpen && !starting && tasks.every((task) => task.hasStarted);
   // A drain waits for the work that has made a nested call, so that call cannot wait for the next owner.
-  if (!isNested && (!release || draining.aborted)) return (release?.(), null);
+  if ((!release || draining.aborted) && !mayJoin && !isNested) return (release?.(), null);
   const refusal = keys.refusalOf(index, key);
   if (refusal) return { leadership, refusal, end: () => release?.() };
-  const tasks = keys.tasksOf(index, key);
-  const ends = [...tasks.map((task) => task.use()), release];
+  const ends = [...tasks.map((task) => task.use()), open.add(release)];
   const details = { key, partition: list.at(index) };
-  return {
-    leadership,
-    details,
-    listedKey: tasks[0]?.key,
-    end: () => ends.forEach((end) => end?.()),
-  };
+  return { leadership, details, listedKey: tasks[0]?.key, end: () => ends.forEach((end) => end()) };
 }
 
 module.exports = { askOwner, beginCall };

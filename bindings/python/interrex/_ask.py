@@ -45,7 +45,9 @@ class Outgoing:
         self._timeout_ms = _milliseconds(timeout)
         self._data = encode_value("payload", payload)
         self._tickets: list[int] = []
-        self.within = Author(life).token  # of the leader work that makes the call
+        token = Author(life).token
+        # Of the work that makes the call: its term, or in a group 1 + the index of its partition.
+        self.within = token.term if token else 0
 
     def in_thread(self, wait: Threads) -> Json:
         """Make the call, and block until it has ended."""
@@ -69,10 +71,9 @@ class Outgoing:
         return self._answer(pending)
 
     def _begin(self) -> int:
-        term = 0 if self.within is None else self.within.term
         handle, tickets = self._life.handle, self._tickets
         try:
-            handle.ask(self._name, self._data, self._timeout_ms, self._key, term, tickets)
+            handle.ask(self._name, self._data, self._timeout_ms, self._key, self.within, tickets)
         except ConfigError as error:
             if error.code == "CONFIG":
                 raise ValueError(str(error)) from None

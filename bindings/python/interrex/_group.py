@@ -156,9 +156,16 @@ class Group(Generic[E]):
         """Note that the application looks at what it owns, so that it gets its share."""
         if not self._is_handled:
             self._is_handled = True
-            if self.is_active:
-                with contextlib.suppress(InterrexError):  # closed, or the child of a fork
-                    self.own._handle.note_working(_OWN, True)
+            self.note_ability()
+
+    def note_ability(self) -> None:
+        """Until its keys are listed, the member counts as having no handler."""
+        told = None
+        # It takes no lock, so whoever writes last has to look again.
+        while self.is_active and (is_able := self._is_handled and self.keys.are_listed()) != told:
+            told = is_able
+            with contextlib.suppress(InterrexError):  # closed, or the child of a fork
+                self.own._handle.note_working(_OWN, is_able)
 
     def note_working(self, index: int, work: object, is_working: bool) -> None:
         """Note the state of one `run`'s work on a partition, which works if all of them do."""

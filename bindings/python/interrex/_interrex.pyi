@@ -78,7 +78,7 @@ class Handle:
         data: bytes,
         timeout_ms: int,
         key: str | None,
-        within_term: int,
+        within: int,
         tickets: list[int],
         /,
     ) -> None: ...

@@ -7,13 +7,14 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from interrex._ask import Outgoing
-from interrex._author import Author
 from interrex._handlers import CallOutcome, Incoming
 from interrex._key_listing import index_of, text_of
+from interrex._key_open_calls import OpenCalls
 from interrex._key_runner import Runner
 from interrex._key_task import KeyTask, KeyWork
 from interrex._process import Waiting
 from interrex._types import Json, Key, Token
+from interrex._work import running_here
 
 if TYPE_CHECKING:
     from interrex._base import BaseElection
@@ -25,8 +26,11 @@ def outgoing(group: Group[Any], key: Key, name: str, payload: Json, timeout: flo
     if "\0" in text:
         raise ValueError(f"the key is {text!r:.60}: it must not contain a zero character")
     call = Outgoing(group.own._life, name, payload, timeout, text)
-    election = group.elections.get(index_of(text, len(group.partitions)))
-    call.within = Author(election._life).token if election else None
+    call.within = 0
+    for work in running_here():
+        election = group.elections.get(work._life.index) if work.is_leader_work else None
+        if election and election._life.is_same_election(work._life):
+            call.within = work._life.index + 1
     return call
 
 
@@ -46,6 +50,12 @@ def beginner(
     return begin
 
 
+def _refusal_of(tasks: list[KeyTask[Any]], runners: list[Runner]) -> str | None:
+    """Say why a call fails at once. Waiting calls would use up the limit of all keys."""
+    reasons = [task.refusal for task in tasks] or [runner.listing.refusal for runner in runners]
+    return next(filter(None, reasons), None)
+
+
 class OwnerWork(KeyWork):
     """One call. It delays the drain of its partition and, once admitted, of its key's tasks."""
 
@@ -55,6 +65,7 @@ class OwnerWork(KeyWork):
         self._election = election
         self._call = call
         self._used: list[KeyTask[Any]] = []
+        self._open: OpenCalls | None = None
         self._listings: dict[Runner, int] = {}  # those in progress at its arrival may add its key
         self._token = self.begin()
         self.is_admitted = False
@@ -63,19 +74,29 @@ class OwnerWork(KeyWork):
         """Admit or decline the call, unless it has to wait; return whether it is decided."""
         call, life = self._call, self._life
         leads = self._token is not None and life.handle.leads() == self._token
-        # A drain waits for the work that has made a nested call, so that call cannot move on.
-        token = self._token if leads else life.token_in_force() if call.is_nested else None
+        token = self._token if leads else life.token_in_force()
         if token is None or call.reason is not None:
             return True
         with self._keys.lock:
             runners = self._keys.open_runners()
-            if refusal := next(filter(None, map(self._refusal_of, runners)), None):
+            tasks = [
+                task for it in self._keys.runners if (task := it.task_of(life.index, call.key))
+            ]
+            calls = self._keys.calls_of(life, Token(*token))
+            may_join = calls.is_open and self._token is None and all(it.has_started for it in tasks)
+            # A drain waits for the work that has made a nested call, so that call cannot move on.
+            if not (leads or may_join or call.is_nested):
+                return True
+            if refusal := _refusal_of(tasks, runners):
                 call.answer(CallOutcome.UNAVAILABLE, refusal.encode(errors="replace"))
                 return True
-            if leads and sum(not self._is_ready(runner) for runner in runners):  # hurries each
+            if leads and sum(not self._is_ready(it, bool(tasks)) for it in runners):  # hurries each
                 return False
-            self._used = [task for runner in runners if (task := self._task_in(runner))]
-            for task in self._used:
+            if leads and not calls.is_open and not calls.hold():
+                return not call.is_nested or self.decide()  # its drain has just begun
+            self._used, self._open = tasks, calls
+            calls.add(1)
+            for task in tasks:
                 task.add_calls(1)
         if not self._begun:
             self._begun.append(None)  # the calling work holds the drain for it
@@ -91,24 +112,19 @@ class OwnerWork(KeyWork):
         with self._keys.lock:
             while self._used:
                 self._used.pop().add_calls(-1)
+            calls, self._open = self._open, None
+            if calls:
+                calls.add(-1)
 
-    def _task_in(self, runner: Runner) -> KeyTask[Any] | None:
-        shard = runner.shards.get(self._life.index)
-        return shard.tasks.get(self._text) if shard else None
-
-    def _refusal_of(self, runner: Runner) -> str | None:
-        """Say why it fails at once. Waiting calls would use up the limit of all keys."""
-        task = self._task_in(runner)
-        return task.refusal if task else runner.listing.refusal
-
-    def _is_ready(self, runner: Runner) -> bool:
+    def _is_ready(self, runner: Runner, has_task: bool) -> bool:
         listing = self._listings.setdefault(runner, runner.listing.pending)
         shard = runner.shards.get(self._life.index)
         if shard is None or shard.token != self._token:
             return False
         task = shard.tasks.get(self._text)
         if task is None:
-            return shard.is_reconciled and runner.listing.ended >= listing
+            is_settled = shard.is_reconciled or runner.listing.refusal is not None
+            return is_settled and (has_task or runner.listing.ended >= listing)
         if not task.has_started:
             task.hurry()
         return task.has_started

@@ -113,6 +113,7 @@ class Listing:
         listed = yield from self._sort(keys)
         if listed is not None:
             self.last, self._again, self.refusal = listed, _AGAIN_S, None
+            self._runner.group.note_ability()
             for shard in list(self._runner.shards.values()):
                 yield from self._runner.reconcile(shard)
             self._end(self._interval)

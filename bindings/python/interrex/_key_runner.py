@@ -17,7 +17,9 @@ from interrex._errors import InterrexError
 from interrex._interrex import Handle
 from interrex._key_agenda import Agenda, Bell, Pacer, Steps
 from interrex._key_listing import Done, Listing
+from interrex._key_open_calls import CALLS_SHARE, OpenCalls
 from interrex._key_task import Count, KeyTask
+from interrex._life import Life
 from interrex._supervisor import Policy, is_duration
 from interrex._types import Event, Token
 
@@ -40,9 +42,23 @@ class Keys:
         self._handle = handle
         self._counts: dict[Count | None, int] = {"running": 0, "failing": 0, None: 0}
         self._was_cut_off = False
+        self._calls: dict[int, OpenCalls] = {}  # by index: those of its latest leadership
 
     def open_runners(self) -> list[Runner]:
         return [runner for runner in self.runners.copy() if not runner.is_closed]
+
+    def are_listed(self) -> bool:
+        """Whether every runner could do something with a partition."""
+        return all(runner.listing.last is not None for runner in self.open_runners())
+
+    def calls_of(self, life: Life, token: Token) -> OpenCalls:
+        """It needs the lock."""
+        calls = self._calls.get(life.index)
+        if calls is None or calls.token != token:
+            if calls is not None:
+                calls.close()
+            calls = self._calls[life.index] = OpenCalls(life, token)
+        return calls
 
     def observe_group(self, event: Event) -> None:
         is_stale = event.kind == "message" and event.data == REFRESH
@@ -140,8 +156,9 @@ class Runner:
         return not self.group.is_active or self.group.lives != self._life
 
     def open(self) -> None:
-        self.group.note_handled()
         self.group.keys.runners.append(self)
+        self.group.note_handled()
+        self.group.note_ability()
         self.agenda.soon(self.group.keys.count, None, None)
         self.listing.refresh()
         for index in self.group.elections.copy():
@@ -162,6 +179,7 @@ class Runner:
         self.listing.stop()
         with contextlib.suppress(ValueError):  # the group has started anew
             self.group.keys.runners.remove(self)
+        self.group.note_ability()
 
     def follow(self, index: int) -> None:
         """Act on the present leadership of a partition."""
@@ -170,7 +188,7 @@ class Runner:
         if index in self.shards and self.shards[index].token != token:
             shard = self.shards.pop(index)
             self._draining.add(shard)
-            self.agenda.run(_each(shard, KeyTask.drain))
+            self._drain(shard)
         for shard in [it for it in self._draining if it.index == index]:
             if shard.election._life.is_over(shard.token):
                 self._abort(shard)
@@ -178,6 +196,11 @@ class Runner:
             new = self.shards[index] = Shard(index, election, Token(*token))
             self.agenda.later(_FRESH_S, lambda: self.use_last(new))
             self.listing.refresh()
+
+    def task_of(self, index: int, text: str) -> KeyTask[Any] | None:
+        """Return the key's task, unless it has been told to return."""
+        shards = [self.shards.get(index), *(it for it in self._draining if it.index == index)]
+        return next((it.tasks[text] for it in shards if it and text in it.tasks), None)
 
     def use_last(self, shard: Shard) -> None:
         if not shard.is_reconciled:
@@ -203,6 +226,11 @@ class Runner:
         if not shard.is_reconciled:
             shard.is_reconciled = True
             self.group.ring()  # for the calls that wait
+
+    def _drain(self, shard: Shard) -> None:
+        calls = self.group.keys.calls_of(shard.election._life, shard.token)
+        if calls.after(lambda: self.agenda.run(_each(shard, KeyTask.drain_now))):
+            self.agenda.later(CALLS_SHARE * self.policy.drain_limit, calls.close)
 
     def _abort(self, shard: Shard) -> None:
         self._draining.remove(shard)

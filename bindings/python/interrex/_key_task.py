@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from interrex._errors import InterrexError
 from interrex._key_agenda import Bell
+from interrex._key_open_calls import CALLS_SHARE
 from interrex._life import Life
 from interrex._process import Waiting
 from interrex._supervised import ElectionHost, Scope
@@ -135,9 +136,13 @@ class KeyTask(ElectionHost[W]):
         if self.is_wanted:
             self._unwant()
             if self._calls:
-                self._after(self._runner.policy.drain_limit / 2, self._drain)
+                self._after(CALLS_SHARE * self._runner.policy.drain_limit, self._drain)
             else:
                 self._drain()
+
+    def drain_now(self) -> None:
+        self.drain()
+        self._drain()
 
     def end(self) -> None:
         """Abort it, and let no drain wait for it any more."""

@@ -1,17 +1,17 @@
 /* Calls to the leader. _ask.py and _handlers.py have checked the types; the core checks the values. */
 #include "binding.h"
 
-/* ask(name, data, timeout_ms, key or None, within_term, tickets). The ticket goes into that list,
+/* ask(name, data, timeout_ms, key or None, within, tickets). The ticket goes into that list,
  * where no signal handler can lose it. */
 PyObject *irx__py_ask(PyObject *object, PyObject *args)
 {
     const char *name, *data, *key;
     Py_ssize_t length;
     long long timeout_ms;
-    unsigned long long within_term;
+    unsigned long long within; /* a term, or with a key irx_call's within_partition */
     PyObject *tickets;
     const bool is_parsed = PyArg_ParseTuple(args, "sy#LzKO:ask", &name, &data, &length, &timeout_ms,
-                                            &key, &within_term, &tickets);
+                                            &key, &within, &tickets);
     irx_election *election = is_parsed ? irx__py_opened(object) : NULL;
     if (!election) {
         return NULL;
@@ -21,7 +21,8 @@ PyObject *irx__py_ask(PyObject *object, PyObject *args)
                            .length = (size_t)length,
                            .timeout_ms = timeout_ms,
                            .key = key,
-                           .within_term = within_term};
+                           .within_term = key ? 0 : within,
+                           .within_partition = key ? (size_t)within : 0};
     uint64_t ticket = 0;
     irx_error error;
     if (irx_election_ask(election, &call, &ticket, &error) != 0) {

@@ -3,7 +3,7 @@
 // the core and the core's bytes into values; who may send, and who leads, is the core's to say.
 
 const { argumentError } = require('./arguments.js');
-const { noteAwareness, progressOfCaller } = require('./current.js');
+const { WRITE, noteAwareness, progressOfCaller } = require('./current.js');
 const { InterrexError } = require('./error.js');
 const { encode, encodeMeta, decode } = require('./json.js');
 
@@ -106,8 +106,8 @@ class Conversation {
         throw new InterrexError(message, 'NOT_LEADER');
       },
       ({ version }) => {
-        progress();
-        leadership?.progress();
+        progress(WRITE);
+        leadership?.progress(WRITE);
         return { version };
       },
     );

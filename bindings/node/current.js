@@ -12,12 +12,14 @@ const { AsyncLocalStorage } = require('node:async_hooks');
  * @property {boolean} isOpen - its function has not settled; timers that it set keep the frame after that
  * @property {boolean} mayKnowOfLoss - its function may have returned early because the leadership ended
  * @property {Leadership} [leadership]
- * @property {(() => void) | undefined} [onProgress] - tells the supervisor of its function
+ * @property {((cause?: symbol) => void) | undefined} [onProgress] - tells the supervisor of its function
  * @property {{ owner: object, key: string, isOfJob: boolean } | undefined} [lock]
  */
 
 /** On an election and on each of its leaderships: the same string. A partition's does not change when it is reopened. */
 const SOURCE = Symbol.for('interrex.source');
+/** The cause of progress that the application has not reported itself: a publish or a fenced add. */
+const WRITE = Symbol.for('interrex.write');
 const STORE = Symbol.for('interrex.current');
 if (!(STORE in globalThis))
   Object.defineProperty(globalThis, STORE, { value: new AsyncLocalStorage(), configurable: true });
@@ -39,10 +41,10 @@ function noteAwareness() {
   if (store.getStore()) for (const frame of openFrames()) frame.mayKnowOfLoss = true;
 }
 
-/** Returns a function that counts as progress of the caller's work, wherever it is called. */
+/** Returns a function that counts as progress of the caller's work, wherever it is called. @returns {(cause?: symbol) => void} */
 function progressOfCaller() {
   const frames = openFrames();
-  return () => frames.forEach((frame) => frame.onProgress?.());
+  return (cause) => frames.forEach((frame) => frame.onProgress?.(cause));
 }
 
 /**
@@ -155,6 +157,7 @@ Object.defineProperty(current, Symbol.for('interrex.enter'), { value: enter });
 
 module.exports = {
   SOURCE,
+  WRITE,
   current,
   enter,
   frameOf,

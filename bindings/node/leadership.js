@@ -78,9 +78,9 @@ class Leadership {
     return this.#target.publish(value, this);
   }
 
-  progress() {
-    this.#target.onProgress?.();
-    progressOfCaller()();
+  progress(cause) {
+    this.#target.onProgress?.(cause);
+    progressOfCaller()(cause);
   }
 
   /** What it is now, for logs. */

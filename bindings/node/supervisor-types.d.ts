@@ -47,6 +47,7 @@ export interface Task {
   call(leadership: Leadership, onProgress: () => void): Promise<unknown>;
   /** Asked before each call. After a promise, it is asked again. */
   pace?(leadership: Leadership): Promise<void> | undefined;
+  /** The handler has called `progress()`. A write does not count. */
   progressed?(): void;
   /** Makes a drain wait until the result is called. Null if the leadership takes no more work. */
   hold(leadership: Leadership): (() => void) | null;

@@ -4,6 +4,7 @@
 // It knows nothing of elections, and a healthy call without progressTimeout costs no timer.
 
 const { refusal } = require('./arguments.js');
+const { WRITE } = require('./current.js');
 const { InterrexError } = require('./error.js');
 const { isEnding, isInterruption } = require('./interruption.js');
 const { Scope } = require('./leadership.js');
@@ -107,7 +108,8 @@ class Supervisor {
     const release = this.#task.hold(leadership);
     if (release === null) return true;
     const { progressTimeout, isScoped } = this.#policy;
-    const onProgress = () => this.#progressed(call);
+    /** @type {(cause?: symbol) => void} */
+    const onProgress = (cause) => this.#progressed(call, cause);
     const scope = progressTimeout || isScoped ? new Scope(leadership, onProgress) : null;
     /** @type {Call} */
     const call = {
@@ -191,11 +193,11 @@ class Supervisor {
 
   // ---- progress --------------------------------------------------------------------------------
 
-  /** @param {Call} call */
-  #progressed(call) {
+  /** @param {Call} call @param {symbol} [cause] */
+  #progressed(call, cause) {
     if (call.state !== 'running' || call.draining.aborted) return;
     call.deadline?.refresh();
-    this.#task.progressed?.();
+    if (cause !== WRITE) this.#task.progressed?.();
     this.#fruitless = 0;
     this.#stopFailing();
     this.#awaitRecovery(call);

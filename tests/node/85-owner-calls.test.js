@@ -88,6 +88,18 @@ describe('a call to an owner', { concurrency: true }, () => {
     await refreshed;
   });
 
+  it('waits for progress(), although its task has written', async (t) => {
+    const site = siteAt('memory:', ['k'], 1);
+    const [written, connected] = [gate(), gate()];
+    site.before = (_, leadership) => leadership.publish(1).then(() => (written.open(), connected));
+    const a = await site.join(t, 'a');
+    await written;
+    const answer = a.ask('k', 'command');
+    await a.ask('unlisted', 'command');
+    connected.open();
+    assert.equal((await answer).holder, 'a');
+  });
+
   it('goes to the next owner if its task never starts here', async (t) => {
     const site = siteAt('memory:', ['k'], 1);
     site.before = (_, leadership) => drained(leadership);

@@ -214,6 +214,17 @@ def test_tasks_wait_for_their_turn_to_start_and_to_restart(site):
     assert (max(most), len(most)) == (3, 40)
 
 
+def test_a_write_does_not_count_as_a_start(site):
+    called, connected = [], threading.Event()
+    site.keys, site.before = ["k"], lambda _, it: called.append(it) or connected.is_set
+    a = site.join("a")
+    eventually(lambda: called)
+    site.do(called[0].publish(1))
+    refused("TIMEOUT", lambda: site.do(a.ask("k", "command", timeout=0.1)))
+    connected.set()
+    assert site.do(a.ask("k", "command")) == ["a", "k", "a"]
+
+
 def test_a_task_that_never_reports_holds_its_turn_for_start_limit_with_one_warning(site):
     called = []
     site.keys, site.before = [1, 2, 3], lambda key, _: called.append(key) or bool

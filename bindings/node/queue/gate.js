@@ -4,7 +4,7 @@
 
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { argumentError } = require('../arguments.js');
-const { SOURCE, noteAwareness, progressOfCaller, writerOf } = require('../current.js');
+const { SOURCE, WRITE, noteAwareness, progressOfCaller, writerOf } = require('../current.js');
 const { InterrexError, configError, tell } = require('../error.js');
 const fences = require('../fence/redis.js');
 const { print } = require('../fence/token.js');
@@ -119,8 +119,8 @@ class Gate {
         const writer = this.#writer();
         const send = async (token, given) => {
           const added = await this.#run(token, (sign) => add.apply(self, signed(sign, given)));
-          progressOfCaller()();
-          writer?.progress?.();
+          progressOfCaller()(WRITE);
+          writer?.progress?.(WRITE);
           return added;
         };
         if (name === 'addBulk') {

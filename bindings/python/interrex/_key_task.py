@@ -71,9 +71,9 @@ class _KeySupervisor(Supervisor):
     __slots__ = ()
     _host: KeyTask[Any]
 
-    def note_progress(self, run: Run) -> None:
+    def note_report(self, run: Run) -> None:
         with self._lock:
-            super().note_progress(run)
+            self.note_progress(run)
             if run is self._run and not run.is_aborted:
                 self._host.started()
 

@@ -117,7 +117,7 @@ class BaseLeadership(Generic[W]):
         given = [self] if self._run else [work.leadership for work in running_here()]
         for leadership in given:
             if leadership is not None and leadership._run is not None:
-                leadership._run.note_progress()
+                leadership._run.note_report()
 
     def _author(self) -> Author:
         """Return it as the author of a publish."""

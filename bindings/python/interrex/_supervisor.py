@@ -108,6 +108,10 @@ class Run:
         if (supervisor := self.supervisor) is not None:
             supervisor.note_progress(self)
 
+    def note_report(self) -> None:
+        if (supervisor := self.supervisor) is not None:
+            supervisor.note_report(self)
+
 
 def is_interruption(error: BaseException) -> bool:
     """Whether the error only says that the work was told to end."""
@@ -196,6 +200,10 @@ class Supervisor:
                 run.progressed_at = now()
                 self._failures, self._is_failing = 0, False
                 self._tell_working()
+
+    def note_report(self, run: Run) -> None:
+        """Note progress that the function has reported itself, unlike that of a write."""
+        self.note_progress(run)
 
     def check(self) -> None:
         """Act on the deadlines of the running call. A host that sees a new leadership calls too."""

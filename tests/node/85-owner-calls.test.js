@@ -129,6 +129,23 @@ describe('a call to an owner', { concurrency: true }, () => {
     assert.equal((await a.ask('bad', 'command')).holder, 'a');
   });
 
+  it('is refused during a long delay of a task that starts and then fails', async (t) => {
+    const site = siteAt('memory:', ['flaps'], 1);
+    site.during = () => assert.fail('dropped');
+    const a = await site.join(t, 'a', { startLimit: 50 });
+    await until(() => a.problems.length > 0, 'it has failed');
+    const outcome = () => a.ask('flaps', 'command').catch(({ message }) => message);
+    await until(async () => /keeps failing: dropped/.test(await outcome()), 'it is refused');
+  });
+
+  it('gives a handler the key as listed while its member stops', async (t) => {
+    const site = siteAt('memory:', [1, 2], 1);
+    const a = await site.join(t, 'a');
+    await site.settled();
+    a.handle('outer', () => (void a.stop(), a.ask('2', 'command')));
+    assert.deepEqual(await a.ask(1, 'outer'), { label: 'a', key: 2, holder: 'a' });
+  });
+
   it('delays the drain of a removed key', async (t) => {
     const site = siteAt('memory:', ['k'], 1);
     const [entered, finished] = [gate(), gate()];

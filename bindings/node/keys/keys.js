@@ -65,15 +65,16 @@ class Keys {
 
   started() {
     this.#isStarted = true;
-    for (const runner of this.#runners.keys()) runner.start();
+    for (const [runner, outlastsStop] of this.#runners) {
+      if (outlastsStop) runner.start();
+      else this.#runners.delete(runner);
+    }
   }
 
+  /** The runners stay until the next start, since calls in a drain still need their tasks. */
   stopped() {
     this.#isStarted = false;
-    for (const [runner, outlastsStop] of this.#runners) {
-      runner.stop();
-      if (!outlastsStop) this.#runners.delete(runner);
-    }
+    for (const runner of this.#runners.keys()) runner.stop();
   }
 
   /** @param {number} index @param {Leadership} leadership */

@@ -184,7 +184,9 @@ class KeyTask {
   report(problem) {
     if (problem.kind === 'timeout' && this.#called) this.#failed(this.#called);
     const run = this.#wanted(problem.leadership);
-    if (run && (++run.failures >= FAILURES_MAX || problem.kind === 'overdue')) {
+    const isFarOff =
+      problem.kind === 'overdue' || (problem.failure?.delay ?? 0) > this.#host.startLimit;
+    if (run && (++run.failures >= FAILURES_MAX || isFarOff)) {
       run.refusal = failure(
         `the task of key ${shown(this.key)} keeps failing`,
         problem.error,

@@ -249,7 +249,7 @@ class KeyTask(ElectionHost[W]):
     def _report(self, error: InterrexError, delay: float | None) -> None:
         self.has_started = False
         self._failures += 1
-        if self._failures >= _FAILURES_MAX:
+        if self._failures >= _FAILURES_MAX or (delay or 0) > self._runner.start_limit:
             self._refuse_calls(error)
         if self.is_wanted:
             self._end_start()

@@ -63,9 +63,11 @@ void under_fast_a_lost_presence_ends_the_term(void **state)
     troop_assert_reason(troop_await_end(members, leader, 1), IRX_REASON_PRESENCE_LOST,
                         IRX_REASON_SUPERSEDED);
     unsigned next = troop_await_leader(members, TROOP_MAX);
-    for (unsigned i = 0; i < 3; i++) {
-        if (i != leader) {
-            troop_kill(members, i);
+    /* The new leader dies last. A standby that died during its claim would hold the record without a
+     * presence, and so for the whole lease. */
+    for (unsigned i = next + 1; i <= next + 3; i++) {
+        if (i % 3 != leader) {
+            troop_kill(members, i % 3);
         }
     }
     /* It is back, and watches, if it does not lead already. */

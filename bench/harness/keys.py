@@ -106,6 +106,10 @@ def _alone(count: int) -> Any:
         return json.loads(subprocess.check_output([*PROGRAM, "alone", server.url, str(count)]))
 
 
+def _spread(times: list[float]) -> list[str]:
+    return [text(percentile(times, 0.5)), text(max(times))]
+
+
 def run(quick: bool, results: Results) -> None:
     rounds, seconds, sizes = (2, 2, (1000, 10_000)) if quick else (10, 12, (10_000, 100_000))
     with _group(0) as (server, _):
@@ -120,8 +124,8 @@ def run(quick: bool, results: Results) -> None:
         f"{KEYS:,} keys over {MEMBERS} processes, {rounds} rounds each",
         ["Measure", "Median", "Max"],
         [
-            ["A kill, until all keys run, ms", percentile(killed, 0.5), max(killed)],
-            ["`refreshKeys()`, until a new key runs, ms", percentile(added, 0.5), max(added)],
+            ["A kill, until all keys run, ms", *_spread(killed)],
+            ["`refreshKeys()`, until a new key runs, ms", *_spread(added)],
             ["Idle commands / those without keys", text(keyed / bare), ""],
         ],
     )
@@ -138,7 +142,7 @@ def run(quick: bool, results: Results) -> None:
         "All keys in one process",
         ["Keys", "Start, µs per key", "Heap, kB per key", "Longest block, ms", "At the stop, ms"],
         [
-            *([f"{count:,}", *row] for count, row in zip(sizes, costs, strict=True)),
-            ["Ratio", *(large / small for small, large in zip(*costs, strict=True))],
+            *([f"{count:,}", *map(text, row)] for count, row in zip(sizes, costs, strict=True)),
+            ["Ratio", *(text(large / small) for small, large in zip(*costs, strict=True))],
         ],
     )

@@ -44,7 +44,12 @@ class Leadership {
     this.token = Object.freeze(token);
     this.#over = over;
     this.#draining = draining;
-    Object.defineProperties(this, Leadership.#SIGNALS);
+    // A shared getter fails on a Proxy, so only a Scope, of which there may be 100,000, has those.
+    const own = () => ({
+      signal: { value: over.signal, enumerable: true },
+      draining: { get: () => (noteAwareness(), draining.signal), enumerable: true },
+    });
+    Object.defineProperties(this, over instanceof Flag ? Leadership.#SIGNALS : own());
     Object.defineProperty(this, SOURCE, { value: target.source });
     Object.freeze(this);
   }

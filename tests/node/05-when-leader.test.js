@@ -77,3 +77,12 @@ onEveryMedium((place) => {
     assert.ok(young.term > old.term);
   });
 });
+
+require('node:test').it('a leadership gives its signals through a Proxy', async (t) => {
+  const support = require('./support/elections.js');
+  const election = await support.leading(t, { name: support.freshName(), url: 'memory:' });
+  const leadership = await election.whenLeader();
+  const wrapped = new Proxy(leadership, {});
+  assert.equal(wrapped.signal, leadership.signal);
+  assert.equal(wrapped.draining, leadership.draining);
+});

@@ -32,6 +32,7 @@ class Site:
         self._ends = contextlib.ExitStack()
         self._is_over = False
         self._events = {}
+        self._runs = {}
 
     def close(self):
         self._is_over = True
@@ -60,10 +61,14 @@ class Site:
         group.handle("command", handler)
         self.do(group.start())
         settings = {"keys": keys, "refresh": 600, "start_limit": 600, **settings}
-        self._ends.callback(self.begin(group.run_keys, task, **settings))
+        self._runs[group] = lambda: self.begin(group.run_keys, task, **settings)
+        self.run_keys(group)
+        return group
+
+    def run_keys(self, group):
+        self._ends.callback(self._runs[group]())
         self._ends.callback(lambda: self.do(group.stop()))
         eventually(lambda: any(it.listing.ended for it in group._group.keys.runners))
-        return group
 
     def problems(self, group):
         queue, found = self._events[group]

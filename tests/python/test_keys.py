@@ -286,6 +286,20 @@ async def test_cancelling_run_keys_cancels_its_tasks_and_an_early_return_warns_o
     assert "has returned while the key is still owned" in str(warning.error)
 
 
+def test_a_task_that_returns_early_counts_as_failing_until_its_key_is_removed(site):
+    async def awaiting(*_):
+        pass
+
+    a, keys = site.join("a"), [1, 2]
+    ended = site.begin(a.run_keys, awaiting if site.is_aio else lambda *_: None, keys=keys.copy)
+    eventually(lambda: site.counts() == [0, 2])
+    keys.pop()
+    site.do(a.refresh_keys())
+    eventually(lambda: site.counts() == [0, 1])
+    site.do(a.stop())
+    ended()
+
+
 def test_a_signal_handler_can_stop_the_group_under_run_keys(programs):
     program = programs("""
         import interrex

@@ -103,8 +103,7 @@ class Group(Generic[E]):
             self.keys.runners.clear()
             try:
                 self.own._handle.note_working(_OWN, False)
-                if self._is_handled:  # read last: `note_handled` takes no lock
-                    self.own._handle.note_working(_OWN, True)
+                self.note_ability()
                 if self.lives == 1 and not self.own._observes:
                     self._warn_unhandled_at = now() + _UNHANDLED_WARNING_S
                 self.own._wait.start_now()
@@ -159,10 +158,10 @@ class Group(Generic[E]):
             self.note_ability()
 
     def note_ability(self) -> None:
-        """Until its keys are listed, the member counts as having no handler."""
+        """Before its keys are listed and after `run_keys`, the member has no handler."""
         told = None
         # It takes no lock, so whoever writes last has to look again.
-        while self.is_active and (is_able := self._is_handled and self.keys.are_listed()) != told:
+        while self.is_active and (is_able := self._is_handled and self.keys.are_ready()) != told:
             told = is_able
             with contextlib.suppress(InterrexError):  # closed, or the child of a fork
                 self.own._handle.note_working(_OWN, is_able)

@@ -215,6 +215,9 @@ class Partitions(BasePartitions[Election]):
         its leadership ends, the error is reported and it is called again after a growing pause.
         Other keys and the partition stay. Calls for one key never overlap.
 
+        Once its last `run_keys` has ended, a member leaves its partitions and their calls to the
+        others, until it calls `run_keys` or `run` again.
+
         Parameters
         ----------
         keys : callable

@@ -62,6 +62,7 @@ class OwnerWork(KeyWork):
     def __init__(self, group: Group[Any], election: BaseElection, call: Incoming) -> None:
         super().__init__(election._life, call.key)
         self._keys = group.keys
+        self._group_life = group.lives
         self._election = election
         self._call = call
         self._used: list[KeyTask[Any]] = []
@@ -84,8 +85,9 @@ class OwnerWork(KeyWork):
             ]
             calls = self._keys.calls_of(life, Token(*token))
             may_join = calls.is_open and self._token is None and all(it.has_started for it in tasks)
+            has_ended = not runners and self._keys.last_life == self._group_life
             # A drain waits for the work that has made a nested call, so that call cannot move on.
-            if not (leads or may_join or call.is_nested):
+            if (has_ended or not (leads or may_join)) and not call.is_nested:
                 return True
             if refusal := _refusal_of(tasks, runners):
                 call.answer(CallOutcome.UNAVAILABLE, refusal.encode(errors="replace"))

@@ -39,6 +39,7 @@ class Keys:
     def __init__(self, handle: Handle) -> None:
         self.lock = threading.RLock()  # never taken under the lock of a group or an election
         self.runners: list[Runner] = []  # copy it to iterate
+        self.last_life: int | None = None  # of the group, in which it was last to run keys
         self._handle = handle
         self._counts: dict[Count | None, int] = {"running": 0, "failing": 0, None: 0}
         self._was_cut_off = False
@@ -47,9 +48,17 @@ class Keys:
     def open_runners(self) -> list[Runner]:
         return [runner for runner in self.runners.copy() if not runner.is_closed]
 
-    def are_listed(self) -> bool:
-        """Whether every runner could do something with a partition."""
-        return all(runner.listing.last is not None for runner in self.open_runners())
+    def are_ready(self) -> bool:
+        """Whether every runner could do something with a partition, and not all have ended."""
+        if runners := self.open_runners():
+            return all(runner.listing.last is not None for runner in runners)
+        return self.last_life is None
+
+    def forget_ended(self) -> None:
+        """Note that other work takes the place of the runners that have ended."""
+        self.last_life = None
+        for runner in self.open_runners():  # afterwards, since `Runner.open` takes no lock
+            self.last_life = runner._life
 
     def calls_of(self, life: Life, token: Token) -> OpenCalls:
         """It needs the lock."""
@@ -157,6 +166,7 @@ class Runner:
 
     def open(self) -> None:
         self.group.keys.runners.append(self)
+        self.group.keys.last_life = self._life
         self.group.note_handled()
         self.group.note_ability()
         self.agenda.soon(self.group.keys.count, None, None)
@@ -244,6 +254,7 @@ class Runner:
         if aborts:
             for shard in list(self._draining):
                 self._abort(shard)
+        self.group.note_ability()  # now, since a task may never return
         self.group.ring()  # for the calls that wait
 
 

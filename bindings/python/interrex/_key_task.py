@@ -6,6 +6,7 @@ in a thread or a task. All state is guarded by the lock of `Keys`, which the sup
 
 from __future__ import annotations
 
+import contextlib
 import reprlib
 from collections.abc import Callable
 from dataclasses import replace
@@ -203,6 +204,9 @@ class KeyTask(ElectionHost[W]):
             del runner.spawned[self._text]
             if self.is_wanted:
                 self.started()
+                with contextlib.suppress(InterrexError):  # closed
+                    if not self.is_ending():  # it has returned early, or was cancelled
+                        self.note_working(False)
             elif self.is_draining:
                 self.end()
             if successor := self._successor():

@@ -83,7 +83,7 @@ class ThreadRunner(Runner):
     def run(self, wait: Threads) -> None:
         """Leave the agenda to another thread, since a signal handler may wait here for a drain."""
         try:
-            spawn(f"interrex-keys-{self.group.own.name}", self._serve)
+            self._start_serving()
             self.open()
             wait.until(self.has_outlived_group)
         finally:
@@ -115,6 +115,14 @@ class ThreadRunner(Runner):
                 done(list(itertools.islice(iterate(self.keys()), self.keys_max + 1)))
             except BaseException as error:  # SystemExit would end this thread silently
                 done(error)
+
+    def _start_serving(self) -> None:
+        try:
+            spawn(f"interrex-keys-{self.group.own.name}", self._serve)
+        except RuntimeError:  # no thread can be started
+            self.group.keys.last_life = self._life
+            self.leave()
+            raise
 
     def _serve(self) -> None:
         try:

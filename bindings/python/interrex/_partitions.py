@@ -75,7 +75,9 @@ class Calls:
         self._running: dict[int, Supervisor] = {}  # by index
         self._called: dict[int, Token] = {}
         self._has_warned = threading.Lock()  # taken by the first handler that returns early
+        group.keys.forget_ended()
         group.note_handled()
+        group.note_ability()
 
     def is_due(self) -> bool:
         return not self._group.is_active or any(self._due())

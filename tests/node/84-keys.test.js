@@ -185,6 +185,17 @@ describe('a task', { concurrency: true }, () => {
     assert.match(a.problems.map(({ message }) => message).join('\n'), /^.*has returned while.*$/);
   });
 
+  it('that returns early counts as failing until its key is removed', async (t) => {
+    const site = inMemory(['stays', 'returns']);
+    site.during = (key, leadership) => key === 'stays' && drained(leadership);
+    const a = await site.join(t, 'a');
+    const counts = () => JSON.parse(a[Symbol.for('interrex.state')]()).partitions.members[0]?.keys;
+    await until(() => counts()?.failing === 1 && counts().running === 1, 'it is counted');
+    site.keys = ['stays'];
+    await a.refreshKeys();
+    await until(() => counts().failing === 0 && counts().running === 1, 'it is forgotten');
+  });
+
   it('waits for its turn to start, and to restart', async (t) => {
     const site = inMemory(numbered(20));
     const failed = new Set();
@@ -229,6 +240,22 @@ describe('a task', { concurrency: true }, () => {
     assert.equal(group.ownerOf('k').id, group.id);
   });
 });
+
+for (const method of ['runKeys', 'run']) {
+  it(`a member whose runKeys ended with a restart gets no share until ${method}`, async (t) => {
+    const site = inMemory(numbered(8), 2);
+    const a = await site.join(t, 'a');
+    await a.stop();
+    await a.start();
+    await spread([a], [2]);
+    const b = await site.join(t, 'b');
+    await until(() => b.owned().length === 2, 'the other member has all');
+    await site.settled();
+    const hold = (_, leadership) => drained(leadership);
+    void (method === 'run' ? a.run(hold) : a.runKeys({ keys: site.list }, hold));
+    await spread([a, b], [1, 1]);
+  });
+}
 
 it('runKeys refuses bad arguments, and a stopped group', async () => {
   const group = new TestPartitions({ partitions: 1 });

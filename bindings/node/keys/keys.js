@@ -63,12 +63,20 @@ class Keys {
     this.#add(readSettings(options, this.#group.drainLimit, policy), handler, true);
   }
 
+  /** A member whose runners all ended with the last stop counts as having no handler. */
   started() {
+    const hadRunners = this.#runners.size > 0;
     this.#isStarted = true;
     for (const [runner, outlastsStop] of this.#runners) {
       if (outlastsStop) runner.start();
       else this.#runners.delete(runner);
     }
+    if (hadRunners && this.#runners.size === 0) this.#group.ability.noteReady(this, false);
+  }
+
+  /** Other work takes the place of the runners that have ended. */
+  forgetEnded() {
+    this.#group.ability.noteReady(this, true);
   }
 
   /** The runners stay until the next start, since calls in a drain still need their tasks. */

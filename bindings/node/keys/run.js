@@ -12,6 +12,7 @@ class Run {
   /** @type {Error | null} Why it is being stopped. */
   reason = null;
   hasStarted = false;
+  hasReturnedEarly = false;
   /** Since it last started. */
   failures = 0;
   /** @type {string | undefined} Once it keeps failing to start: the last error. */

@@ -163,7 +163,8 @@ class KeyTask {
       checkResult(
         await enter(work, () => Promise.resolve(handler.call(key, leadership)), onProgress),
       );
-      if (!isEnding(leadership)) this.#host.returnedEarly(key);
+      run.hasReturnedEarly = !isEnding(leadership);
+      if (run.hasReturnedEarly) this.#host.returnedEarly(key);
       this.#started(run);
     } catch (error) {
       this.#failed(run);
@@ -271,7 +272,7 @@ class KeyTask {
     const isRunning = this.#called !== null && this.#called === this.#run;
     const state = !this.isWanted
       ? null
-      : !this.#isWorking
+      : !this.#isWorking || this.#run?.hasReturnedEarly
         ? 'failing'
         : isRunning
           ? 'running'

@@ -273,6 +273,7 @@ class Partitions extends EventEmitter {
     const session = this.#session;
     if (session === null) throw stopped('the group is stopped: start() it first');
     const runner = add();
+    this.#keys.forgetEnded();
     try {
       await session.ended.promise;
     } finally {

@@ -1,8 +1,10 @@
 /* Calls to a key's owner through the public C functions, and the routes that they follow. */
+#include "bent.h"
 #include "cmocka_all.h"
 #include "handles.h"
 #include "partitions/routes.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -94,6 +96,49 @@ static void a_stopping_owner_answers_its_call_and_leaves_new_ones_to_the_next(vo
     irx_partitions_close(second);
 }
 
+static const irx_medium_class *real;
+static const irx_seat *muted;
+static atomic_int lost;
+
+static void send_unless_muted(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process,
+                              uint64_t ticket, const void *bytes, size_t length)
+{
+    if (seat == muted) {
+        atomic_fetch_add(&lost, 1);
+    } else {
+        real->send(medium, seat, to, process, ticket, bytes, length);
+    }
+}
+
+/* Neither the request nor a probe arrives, so only the owner's CLOSE shows that the call has not run. */
+static void a_request_that_crosses_the_owners_stop_goes_to_the_next(void **state)
+{
+    static irx_medium_class lossy;
+    (void)state;
+    irx_partitions *first = join("a");
+    await_owner(first, "a");
+    irx_partitions *second = join("b");
+    await_owner(second, "a");
+    irx_election *caller = election_of(second);
+    real = caller->class;
+    muted = &caller->seat;
+    lossy = *real;
+    lossy.send = send_unless_muted;
+    bend(caller, &lossy);
+    const irx_call call = {.name = "send", .key = "acme"};
+    assert_int_equal(irx_election_ask(caller, &call, NULL, NULL), 0);
+    for (const int64_t until_ms = now_ms() + PATIENCE_MS; atomic_load(&lost) == 0; sleep_ms(1)) {
+        assert_true(now_ms() < until_ms);
+    }
+    assert_int_equal(irx_partitions_stop(first), 0);
+    irx_event_free(await_in_group(first, IRX_STOPPED));
+    assert_int_equal(irx_election_answer(caller, take_call(second), IRX_CALL_DONE, "b", 1), 0);
+    expect_answer(second, "b");
+    bend(caller, real);
+    irx_partitions_close(first);
+    irx_partitions_close(second);
+}
+
 enum { LEADS = 1, CLAIMS = 2, DECLINES = 4, OTHER_LIST = 8 };
 
 static void a_call_follows_a_claim_and_the_owner_is_who_leads(void **state)
@@ -132,6 +177,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_stopping_owner_answers_its_call_and_leaves_new_ones_to_the_next),
+        cmocka_unit_test(a_request_that_crosses_the_owners_stop_goes_to_the_next),
         cmocka_unit_test(a_call_follows_a_claim_and_the_owner_is_who_leads),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,14 +15,15 @@ const { TestElection } = require('interrex/testing');
 const never = () => assert.fail('it must not run');
 const codesOf = ({ log }, kind) => log.filter(([event]) => event === kind).map(([, it]) => it.code);
 
-// At SIGINT it hands over in mid-run, and lives on. Its run ends at SIGTERM.
+// At SIGINT it hands over in mid-run, and lives on. Its run ends at the second.
 const RUNNER = `
   const { once } = require('node:events');
   const election = new (require('interrex').Election)(settings.election).on('warning', () => {});
   const work = async ({ signal }) => {
-    const [joined, told] = [once(process, 'SIGINT'), once(process, 'SIGTERM')];
+    const joined = once(process, 'SIGINT');
     console.log('runs');
     await joined;
+    const told = once(process, 'SIGINT');
     await election.setEligible(false);
     console.log('aborted', signal.aborted);
     await told;
@@ -61,7 +62,7 @@ onMedia(['redis', 'postgres'], (place) => {
     const [{ tick, skippedTick, skips }] = await successor.jobs();
     assert.deepEqual({ tick, skippedTick, skips }, { tick: 1, skippedTick: 3, skips: 2 });
     assert.equal(codesOf(successor, 'warning').filter((code) => code === 'SKIPPED').length, 1);
-    runner.kill('SIGTERM');
+    runner.kill('SIGINT');
     await successor.withLock('export', () => {}, { wait: Infinity });
     await ask(4);
     assert.deepEqual(runs, [[4, 'after']]);
@@ -71,7 +72,7 @@ onMedia(['redis', 'postgres'], (place) => {
     const { runner, successor, runs, ask } = await handOver(t, 'wait');
     const asked = [2, 3, 4].map(ask);
     assert.equal(await successor.withLock('export', never), null);
-    runner.kill('SIGTERM');
+    runner.kill('SIGINT');
     await Promise.all(asked);
     assert.deepEqual(
       runs,

@@ -10,7 +10,6 @@ import time
 
 import pytest
 from importers import PACE, Importers
-from private_postgres import stepping_down
 from private_servers import eventually, free_port
 from relay import Relay
 
@@ -32,6 +31,8 @@ def far_away(stack, server):
 
 
 def pooled(stack, server):
+    from private_postgres import stepping_down  # Windows cannot import it
+
     port, settings = free_port(), pathlib.Path(server.directory, "pgbouncer.ini")
     settings.write_text(
         f"[databases]\n* = host={server.directory} port={server.port} user=postgres\n"

@@ -8,17 +8,25 @@ import json
 import os
 import signal
 import sys
+import threading
 import time
 
 from interrex import InterrexError, aio
 
 options, quirk = json.loads(sys.argv[1]), sys.argv[3]
-journal = os.open(sys.argv[2], os.O_WRONLY | os.O_APPEND)
+journal = os.open(sys.argv[2], os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+unblocked = threading.Event()
 
 
 def note(kind, **more):
     line = {"at": time.monotonic(), "who": options["label"], "kind": kind, **more}
     os.write(journal, f"{json.dumps(line)}\n".encode())
+
+
+def follow_the_test():
+    while os.read(0, 1):
+        unblocked.set()
+    os._exit(3)
 
 
 async def main():
@@ -35,14 +43,15 @@ async def main():
             await asyncio.sleep(0.2)
 
     loop = asyncio.get_running_loop()
-    loop.add_signal_handler(signal.SIGTERM, lambda: asyncio.ensure_future(group.stop()))
-    loop.add_reader(0, os._exit, 3)  # the test has ended
+    # asyncio has neither signal handlers nor readers on Windows.
+    signal.signal(signal.SIGTERM, lambda *_: asyncio.run_coroutine_threadsafe(group.stop(), loop))
+    threading.Thread(target=follow_the_test, daemon=True).start()
     async with group:
         note("started")
         if quirk == "freezes":
             os.kill(os.getpid(), signal.SIGSTOP)
         elif quirk == "blocks":
-            os.read(0, 1)
+            unblocked.wait()
         await group.run(consume)
 
 

@@ -1,14 +1,14 @@
-"""Processes of importer.py in one group, judged by the work that their journal shows."""
+"""Processes of importer.py in one group, judged by the work that their journals show."""
 
 import json
-import os
 import pathlib
 import signal
 import subprocess
 import sys
 import time
 
-PROGRAM = pathlib.Path(__file__).with_name("importer.py")
+# As text, in which tests/windows/wine_hook.py can replace the signals.
+PROGRAM = pathlib.Path(__file__).with_name("importer.py").read_text()
 PACE = {"heartbeat": 0.2, "timeout": 1}
 LIMIT = 60  # seconds: only a hang takes this long
 
@@ -17,14 +17,13 @@ class Importers:
     def __init__(self, stack, directory, url, partitions):
         self.url, self.count, self.pace = url, partitions, PACE
         self._stack, self._directory = stack, directory
-        self._journal = directory / "journal"
-        self._journal.touch()
         self._processes = {}
 
     def add(self, label, quirk="", environment=None, **more):
         options = {"label": label, "url": self.url, "partitions": self.count}
         options |= self.pace | more
-        command = [sys.executable, PROGRAM, json.dumps(options), self._journal, quirk]
+        journal = self._directory / f"{label}.journal"  # appends are not atomic on Windows
+        command = [sys.executable, "-c", PROGRAM, json.dumps(options), journal, quirk]
         with (self._directory / f"{label}.log").open("w") as log:
             process = subprocess.Popen(command, stdin=subprocess.PIPE, stderr=log, env=environment)
         self._stack.enter_context(process)
@@ -33,7 +32,7 @@ class Importers:
 
     def signal(self, number, *labels):
         for label in labels:
-            os.kill(self._processes[label].pid, number)
+            self._processes[label].send_signal(number)
 
     def freeze(self, *labels):
         self.signal(signal.SIGSTOP, *labels)
@@ -44,10 +43,11 @@ class Importers:
         self._processes[label].stdin.flush()
 
     def lines(self, kind, who=None, since=0):
-        *whole, _ = self._journal.read_text().split("\n")
+        journals = self._directory.glob("*.journal")
+        whole = [line for file in journals for line in file.read_text().split("\n")[:-1]]
         return [
             line
-            for line in map(json.loads, whole)
+            for line in sorted(map(json.loads, whole), key=lambda line: line["at"])
             if line["kind"] == kind and who in (None, line["who"]) and line["at"] >= since
         ]
 

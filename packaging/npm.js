@@ -55,9 +55,9 @@ function platformManifest(platform) {
     os: [system],
     cpu: [cpu],
     ...(system === 'linux' && { libc: [libc] }),
-    // The command of `interrex` is a shell script, so that it runs without Node.js, and Windows cannot start one. Of two
-    // packages with the same command, npm links the one whose path sorts first, which is this one.
-    ...(system === 'win32' && { bin: { interrex: 'interrex.exe' } }),
+    // The command of `interrex` is a shell script, so that it runs without Node.js, and Windows cannot start one. This one
+    // needs another name: on other systems, npm 10 deletes the links of the package that it skips.
+    ...(system === 'win32' && { bin: { 'interrex-win': 'interrex.exe' } }),
   };
 }
 
@@ -95,7 +95,8 @@ if (values.split) {
 } else {
   contents.push([prebuilds, 'prebuilds']);
   if (platforms.join() === 'win32-x64') {
-    manifest.bin = { interrex: 'prebuilds/win32-x64/interrex.exe' };
+    const command = 'prebuilds/win32-x64/interrex.exe';
+    manifest.bin = { interrex: command, 'interrex-win': command };
   }
 }
 pack(manifest, contents, destination);

@@ -87,4 +87,4 @@ claim "it works under Plug'n'Play" works yarn-4
 # make test-windows runs that link, through npx.
 project windows
 claim 'npm install, as for Windows' plainly npm install --os=win32 --cpu=x64 interrex
-claim 'links the command to the .exe' test node_modules/.bin/interrex -ef node_modules/@interrex/win32-x64/interrex.exe
+claim 'links the command to the .exe' test node_modules/.bin/interrex-win -ef node_modules/@interrex/win32-x64/interrex.exe

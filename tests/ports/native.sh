@@ -47,13 +47,14 @@ stop_servers() {
 }
 
 elect() {
-    local backend url urls=(local:)
+    local backend url urls=(local:) command=interrex
+    [ "$(node -p process.platform)" != win32 ] || command=interrex-win
     trap stop_servers EXIT
     for backend; do "start_$backend"; done
     node elect.cjs "${urls[@]}"
     python elect.py "${urls[@]}"
     for url in "${urls[@]}"; do
-        grep 'no leader' <<<"$(npx --no interrex status --name nobody --url "$url" 2>&1)"
+        grep 'no leader' <<<"$(npx --no "$command" status --name nobody --url "$url" 2>&1)"
     done
 }
 

@@ -36,6 +36,11 @@ control() {
             sed -e "1,/^## libpq's licence/d" -e 's/^$/./' -e 's/^/ /' THIRD_PARTY.md
         fi
     } >"$documents/copyright"
+    if [ "$1" != libinterrex-dev ]; then
+        mkdir -p "$tree/usr/share/lintian/overrides"
+        printf '# Compiled in, so that one binary runs on every distribution.\n%s: embedded-library libyaml *\n' "$1" \
+            >"$tree/usr/share/lintian/overrides/$1"
+    fi
     printf 'interrex (%s) unstable; urgency=medium\n\n  * Built by the project; CHANGELOG.md of the sources has the changes.\n\n -- Interrex <interrex@localhost>  %s\n' \
         "$version" "$(date -uRd "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$documents/changelog.gz"
     {

@@ -29,6 +29,8 @@ def lead(store, leader, members, value):
 def test_old_and_new_processes_share_an_election(release, backend, stack, tmp_path):
     store = STORES[backend](stack, tmp_path)
     old = Member(store, BUILDS / release, "a")
+    if backend == "postgres":  # 0.2 can take a table that another member is creating as foreign
+        leader_of([old])
     witness = Member(store, BUILDS / release, "c", candidate=False)
     leader_of([old])
     new = Member(store, ROOT, "b")

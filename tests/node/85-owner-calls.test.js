@@ -9,17 +9,14 @@ const { promisify } = require('node:util');
 const { TestPartitions } = require('interrex/testing');
 const { freshName, leading, until } = require('./support/elections.js');
 const { drained, joined, spread } = require('./support/groups.js');
-const { Site, numbered } = require('./support/keys.js');
+const { Site, gate, numbered } = require('./support/keys.js');
 const { onMedia } = require('./support/media.js');
 
 const COMMAND = `${__dirname}/../../build/interrex`;
+/** Two per key. Without a limit, a slow store falls ever further behind. */
+const OPEN_MAX = 24;
 const siteAt = (url, keys, partitions = 4) =>
   new Site({ name: freshName(), url, partitions }, keys);
-
-function gate() {
-  let open;
-  return Object.assign(new Promise((resolve) => (open = resolve)), { open });
-}
 
 onMedia(
   ['memory', 'local', 'redis', 'postgres', 'etcd'],
@@ -35,10 +32,13 @@ onMedia(
       };
       const members = [await site.join(t, 'a'), await site.join(t, 'b')];
       const calls = [];
+      let open = 0;
       const timer = setInterval(() => {
+        if (open === OPEN_MAX) return;
+        open++;
         const number = calls.length;
         const call = members[number % members.length].ask(`key-${number % 12}`, 'command', number);
-        calls.push(call.catch(({ message }) => message));
+        calls.push(call.catch(({ message }) => message).finally(() => open--));
       }, 11);
       t.after(() => clearInterval(timer));
       for (const label of ['c', 'd']) {

@@ -6,6 +6,11 @@ const { drained, open } = require('./groups.js');
 
 const numbered = (count) => Array.from({ length: count }, (_, index) => `key-${index}`);
 
+function gate() {
+  let open;
+  return Object.assign(new Promise((resolve) => (open = resolve)), { open });
+}
+
 class Site {
   /** By key: its member's label and its leadership, once it has started. */
   running = new Map();
@@ -57,4 +62,4 @@ class Site {
   }
 }
 
-module.exports = { Site, numbered };
+module.exports = { Site, gate, numbered };

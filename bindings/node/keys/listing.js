@@ -77,6 +77,8 @@ class Listing {
   #timer;
   #limit;
   #failures = 0;
+  /** From a timeout until a listing returns in time. */
+  #isHanging = false;
 
   /** @param {Owner} owner @param {List} list @param {Slices} slices */
   constructor(owner, list, slices) {
@@ -86,9 +88,11 @@ class Listing {
     this.#limit = Math.min(Math.max(owner.refresh, LIMIT_MIN_MS), LIMIT_MS);
   }
 
-  /** The last listing that was asked for, unless it is over. */
+  /** What a call waits for: the end of the listings asked for so far, or the first timeout. */
   get pending() {
-    return this.#next ?? this.#running;
+    if (this.#isHanging) return null;
+    const next = this.#next;
+    return this.#running?.then(() => (this.#isHanging ? null : next)) ?? next;
   }
 
   /** Resolves when a listing that begins after this call has been applied or reported. @returns {Promise<void>} */
@@ -115,7 +119,9 @@ class Listing {
   async #run() {
     try {
       if (this.#isStopped) return;
-      const listed = await this.#slices.run(sort(copyOf(await this.#ask()), this.#list));
+      const result = await this.#ask();
+      this.#isHanging = false;
+      const listed = await this.#slices.run(sort(copyOf(result), this.#list));
       this.#failures = 0;
       if (!this.#isStopped) await this.#owner.apply(listed);
     } catch (error) {
@@ -138,6 +144,7 @@ class Listing {
     return new Promise((resolve, reject) => {
       const limit = this.#limit;
       const timer = setTimeout(() => {
+        this.#isHanging = true;
         this.#limit = Math.min(2 * limit, LIMIT_MAX_MS);
         const message = `the listing of keys has not returned within ${limit} ms; ${UNCHANGED}`;
         reject(new InterrexError(message, 'TIMEOUT'));

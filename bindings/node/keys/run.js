@@ -15,7 +15,7 @@ class Run {
   hasReturnedEarly = false;
   /** Since it last started. */
   failures = 0;
-  /** @type {string | undefined} Once it keeps failing to start: the last error. */
+  /** @type {string | undefined} Why calls do not wait for its start. */
   refusal;
   /** Of handle(), in progress. */
   calls = 0;

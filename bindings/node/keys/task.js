@@ -187,7 +187,9 @@ class KeyTask {
     const run = this.#wanted(problem.leadership);
     const isFarOff =
       problem.kind === 'overdue' || (problem.failure?.delay ?? 0) > this.#host.startLimit;
-    if (run && (++run.failures >= FAILURES_MAX || isFarOff)) {
+    // What an aborted call goes on to throw is no further failure.
+    const isNew = problem.kind !== 'error' || problem.failure !== undefined;
+    if (run && isNew && (++run.failures >= FAILURES_MAX || isFarOff)) {
       run.refusal = failure(
         `the task of key ${shown(this.key)} keeps failing`,
         problem.error,
@@ -209,7 +211,13 @@ class KeyTask {
     return true;
   }
 
-  giveUp() {}
+  /** It has ignored its abort, and no restart is possible until it returns. */
+  giveUp() {
+    const run = this.#wanted(this.#called);
+    if (!run) return;
+    run.refusal = `the task of key ${shown(this.key)} has not returned after its abort for lack of progress`;
+    this.#tellWaiters();
+  }
 
   // ---- changes of state ------------------------------------------------------------------------
 

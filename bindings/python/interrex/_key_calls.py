@@ -126,7 +126,8 @@ class OwnerWork(KeyWork):
         task = shard.tasks.get(self._text)
         if task is None:
             is_settled = shard.is_reconciled or runner.listing.refusal is not None
-            return is_settled and (has_task or runner.listing.ended >= listing)
+            may_be_added = runner.listing.ended < listing and not runner.listing.is_hanging
+            return is_settled and (has_task or not may_be_added)
         if not task.has_started:
             task.hurry()
         return task.has_started

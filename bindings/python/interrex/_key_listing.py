@@ -56,6 +56,7 @@ class Listing:
         self.last: Listed | None = None
         self.refusal: str | None = None  # until one has succeeded: why the last one failed
         self.ended = 0  # the latest that was applied or reported
+        self.is_hanging = False  # from a timeout until a listing returns in time
         self._runner = runner
         self._interval = interval
         self._limit = min(max(interval, _LIMIT_MIN_S), _LIMIT_S)
@@ -95,6 +96,7 @@ class Listing:
     def _time_out(self) -> None:
         """Double the limit, so that a slow listing succeeds and overdue ones do not pile up."""
         limit, self._limit = self._limit, min(2 * self._limit, _LIMIT_MAX_S)
+        self.is_hanging = True
         self._fail(f"has not returned within {limit:g} s", "TIMEOUT")
 
     def _fetched(self, number: int, result: list[Any] | BaseException) -> None:
@@ -107,6 +109,7 @@ class Listing:
         elif len(result) > self._runner.keys_max:
             self._fail(f"has more than {self._runner.describe_limit()}", "TOO_LARGE")
         else:
+            self.is_hanging = False
             self._runner.agenda.run(self._apply(result))
 
     def _apply(self, keys: list[Any]) -> Steps:

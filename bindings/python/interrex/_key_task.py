@@ -18,7 +18,7 @@ from interrex._key_open_calls import CALLS_SHARE
 from interrex._life import Life
 from interrex._process import Waiting
 from interrex._supervised import ElectionHost, Scope
-from interrex._supervisor import Run, Supervisor
+from interrex._supervisor import Cause, Run, Supervisor
 from interrex._types import Key
 from interrex._work import CurrentWork, Work
 
@@ -28,6 +28,11 @@ if TYPE_CHECKING:
 W = TypeVar("W", bound=Waiting)
 Count = Literal["running", "failing"]
 _FAILURES_MAX = 3  # without a start; calls then no longer wait for it
+_HUNG = "has not returned after its abort"
+
+
+def _failing(error: InterrexError) -> str:
+    return f"keeps failing: {repr(error.__cause__) if error.__cause__ else error}"
 
 
 class KeyWork(Work):
@@ -88,7 +93,7 @@ class KeyTask(ElectionHost[W]):
     is_draining = False
     has_started = False
     is_awaited_by_call = False
-    refusal: str | None = None  # once it keeps failing to start: the last error
+    refusal: str | None = None  # why calls do not wait for its start
     _failures = 0  # since it last started
     _is_over = False
     _is_called = False
@@ -242,19 +247,27 @@ class KeyTask(ElectionHost[W]):
         text = f"{self.scope.what} cannot start, because its previous call has not returned"
         error = InterrexError(text, "STATE")
         if successor := self._successor():
-            successor._refuse_calls(error)
+            successor._refuse_calls(_failing(error))
         self._report(error, None)
+
+    def give_up(self, cause: Cause) -> None:
+        self._refuse_calls(_HUNG)
+        super().give_up(cause)
 
     def keep_away(self) -> None:
         """Keep the partition, and count the key as failing until this call has returned."""
         if successor := self._successor():
             successor.note_working(False)
+            if successor.refusal is None:
+                successor._refuse_calls(_HUNG)
 
     def _report(self, error: InterrexError, delay: float | None) -> None:
         self.has_started = False
-        self._failures += 1
+        # What an aborted call goes on to raise is no further failure.
+        if delay is not None or self._run is None or self._run.revoked is None:
+            self._failures += 1
         if self._failures >= _FAILURES_MAX or (delay or 0) > self._runner.start_limit:
-            self._refuse_calls(error)
+            self._refuse_calls(_failing(error))
         if self.is_wanted:
             self._end_start()
         self._revoke("this call of its key's task has failed")
@@ -299,9 +312,8 @@ class KeyTask(ElectionHost[W]):
         self._after(None)
         self._runner.pacer.leave(self)
 
-    def _refuse_calls(self, error: InterrexError) -> None:
-        cause = repr(error.__cause__) if error.__cause__ else error
-        self.refusal = f"{self.scope.what} keeps failing: {cause}"
+    def _refuse_calls(self, story: str) -> None:
+        self.refusal = f"{self.scope.what} {story}"
         self._tell_calls()
 
     def _tell_calls(self) -> None:

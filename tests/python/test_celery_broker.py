@@ -130,10 +130,10 @@ def test_a_beat_sends_with_a_credential_provider(server, name):
 def test_a_beat_sends_through_sentinel(server, name, tmp_path):
     port, settings = free_port(), tmp_path / "sentinel.conf"
     settings.write_text(
-        f"bind 127.0.0.1\nport {port}\ndir {tmp_path}\nlogfile log\nrequirepass watcher\n"
+        f"bind 127.0.0.1\nport {port}\nlogfile log\nrequirepass watcher\n"
         f"sentinel monitor main 127.0.0.1 {server.port} 1\n"
     )
-    sentinel = subprocess.Popen(["redis-server", settings, "--sentinel"])
+    sentinel = subprocess.Popen(["redis-server", settings, "--sentinel"], cwd=tmp_path)
     try:
         eventually(lambda: (log := tmp_path / "log").exists() and "+monitor" in log.read_text())
         urls = ";".join(f"sentinel://beat:{QUOTED}@127.0.0.1:{at}" for at in (port, free_port()))

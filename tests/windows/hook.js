@@ -101,7 +101,9 @@ function withSignals(spawn, args, options) {
   const kill = child.kill.bind(child);
   child.kill = (asked) => {
     const signal = asked === 'SIGTERM' && isHandled ? 'SIGINT' : asked;
-    return /^SIG(INT|CONT)$/.test(signal) ? Boolean(askSync({ mark, signal }).pid) : kill(signal);
+    return /^SIG(INT|STOP|CONT)$/.test(signal)
+      ? Boolean(askSync({ mark, signal }).pid)
+      : kill(signal);
   };
   return child;
 }

@@ -25,7 +25,7 @@ import threading
 
 PROGRAMS = ["redis-server", "setpriv", "etcdctl", "psql", "openssl", "promtool", "base64"]
 PROGRAMS += ["git", "free-port", "certificates", "private_postgres.py"]
-PROGRAMS += ["mariadbd", "mariadb-install-db"]
+PROGRAMS += ["mariadbd", "mariadb-install-db", "redis-cli"]
 
 
 def process_with(mark: str) -> int:

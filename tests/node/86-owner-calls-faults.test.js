@@ -3,9 +3,9 @@
 
 const assert = require('node:assert/strict');
 const { it } = require('node:test');
-const { freshName } = require('./support/elections.js');
+const { freshName, until } = require('./support/elections.js');
 const { drained } = require('./support/groups.js');
-const { Site, gate } = require('./support/keys.js');
+const { Site, gate, numbered } = require('./support/keys.js');
 
 const siteOf = (keys, partitions = 1) =>
   new Site({ name: freshName(), url: 'memory:', partitions }, keys);
@@ -56,4 +56,65 @@ it('a call waits for no further listing after one has timed out', async (t) => {
     a.problems.map(({ code }) => code),
     ['TIMEOUT'],
   );
+});
+
+for (const [where, targets] of [
+  ['their own', [0, 1]],
+  ["each other's", [1, 0]],
+]) {
+  it(`handlers start the tasks that they call in ${where} draining partitions`, async (t) => {
+    const site = siteOf([], 2);
+    const [draining, forwarded] = [gate(), gate()];
+    const a = await site.join(t, 'a', { concurrency: 1, startLimit: 600_000 });
+    const keys = [0, 1].map((index) => numbered(12).filter((key) => a.partitionOf(key) === index));
+    const outer = [keys[0][0], keys[1][0]];
+    const inner = targets.map((index) => keys[index].at(-1));
+    site.keys = outer;
+    await a.refreshKeys();
+    await site.settled();
+    site.before = () => draining;
+    const held = [];
+    site.during = async (key, leadership) => {
+      await drained(leadership);
+      await until(
+        () => outer.every((it) => !site.running.has(it)) || !inner.includes(key),
+        'the others end',
+      );
+      held.push(leadership.check());
+    };
+    site.keys = numbered(12);
+    await a.refreshKeys();
+    let [entered, left] = [0, 0];
+    a.handle('forward', async (key, { leadership }) => {
+      entered++;
+      await drained(leadership);
+      if (++entered === 4) draining.open();
+      await until(() => site.starts.length > 2, 'the turn has passed on');
+      const { holder } = await a.ask(key, 'command');
+      if (++left === 2) forwarded.open();
+      await forwarded;
+      return holder;
+    });
+    const answers = Promise.all(outer.map((key, at) => a.ask(key, 'forward', inner[at])));
+    await until(() => entered === 2, 'both are running');
+    await a.stop();
+    assert.deepEqual(await answers, ['a', 'a']);
+    assert.deepEqual([held, site.running.size, a.problems], [[true, true, true], 0, []]);
+  });
+}
+
+it("a draining task's call is refused if its key's task never started", async (t) => {
+  const site = siteOf(['first', 'second'], 1);
+  const entered = gate();
+  let outcome;
+  site.before = async (_, leadership) => {
+    entered.open();
+    await drained(leadership);
+    outcome = await a.ask('second', 'command').catch((error) => error);
+  };
+  const a = await site.join(t, 'a', { concurrency: 1, startLimit: 600_000 });
+  await entered;
+  await a.stop();
+  assert.equal(outcome.code, 'UNREACHABLE');
+  assert.match(outcome.message, /key "second" is not running/);
 });

@@ -6,9 +6,9 @@ import threading
 
 import pytest
 from conftest import LIMIT, eventually, refused
-from key_sites import Site
+from key_sites import Site, numbered
 
-from interrex import _key_listing
+from interrex import InterrexError, _key_listing
 
 
 @pytest.fixture(params=["threads", "asyncio"])
@@ -74,3 +74,74 @@ def test_a_call_waits_for_no_further_listing_after_one_has_timed_out(site, monke
     listing.refresh()
     for key in ("waiting", "later"):
         assert site.do(a.ask(key, "command")) == ["a", key, None]
+
+
+@pytest.mark.parametrize("targets", [(0, 1), (1, 0)], ids=["own", "other"])
+def test_handlers_start_the_tasks_that_they_call_in_a_draining_partition(site, targets):
+    entered, left, draining, closed = [], [], threading.Event(), threading.Event()
+
+    def blocking(key, call):
+        entered.append(call.leadership)
+        eventually(lambda: len(site.starts) > 2)
+        left.append(a.ask(key, "command"))
+        eventually(lambda: len(left) == 2)
+
+    async def awaiting(key, call):
+        entered.append(call.leadership)
+        await asyncio.to_thread(eventually, lambda: len(site.starts) > 2)
+        left.append(await a.ask(key, "command"))
+        await asyncio.to_thread(eventually, lambda: len(left) == 2)
+
+    site.options.update(partitions=2, drain_limit=600)
+    a = site.join("a", concurrency=1)
+    a.handle("forward", awaiting if site.is_aio else blocking)
+    keys = [[key for key in numbered(12) if a.partition_of(key) == index] for index in (0, 1)]
+    site.keys = outer = [keys[0][0], keys[1][0]]
+    inner, starting = [keys[index][-1] for index in targets], []
+    site.do(a.refresh_keys())
+    site.settle()
+    site.keys, site.before = numbered(12), lambda key, _: starting.append(key) or draining.is_set
+    site.linger = lambda key: key in inner and closed.is_set
+    site.do(a.refresh_keys())
+    answers = [site.begin(a.ask, outer[at], "forward", inner[at]) for at in (0, 1)]
+    eventually(lambda: starting and len(entered) == 2)
+    stopped = site.begin(a.stop)
+    eventually(lambda: all(it.draining for it in entered))
+    draining.set()
+    assert [answer() for answer in answers] == [None, None]
+    assert sorted(left) == [["a", key, "a"] for key in sorted(inner)]
+    eventually(lambda: set(site.running.copy()) == set(inner))
+    assert all(site.running[key][1].check() for key in inner)  # the drain waits for them too
+    closed.set()
+    stopped()
+    assert (len(site.starts), site.problems(a)) == (5, [])
+
+
+def test_the_call_of_a_draining_task_is_refused_if_its_key_never_started(site):
+    entered, errors = threading.Event(), []
+
+    @contextlib.contextmanager
+    def recorded():
+        entered.set()
+        try:
+            yield
+        except InterrexError as error:
+            errors.append(error)
+
+    def blocking(_, leadership):
+        with recorded():
+            leadership.draining.wait()
+            a.ask(2, "command")
+
+    async def awaiting(_, leadership):
+        with recorded():
+            await leadership.draining.wait()
+            await a.ask(2, "command")
+
+    a, task = site.join("a"), awaiting if site.is_aio else blocking
+    ended = site.begin(a.run_keys, task, keys=lambda: [1, 2], concurrency=1, start_limit=600)
+    assert entered.wait(LIMIT)
+    site.do(a.stop())
+    ended()
+    assert [error.code for error in errors] == ["UNREACHABLE"]
+    assert "key '2' is not running" in str(errors[0])

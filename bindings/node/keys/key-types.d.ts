@@ -43,6 +43,7 @@ export interface KeyHost {
   readonly startLimit: number;
   readonly handler: KeyHandler;
   readonly pacer: Pacer;
+  detached(fn: () => void): void;
   readonly count: KeyGroup['count'];
   startedLate(key: Key, wasAwaited: boolean): void;
   returnedEarly(key: Key): void;

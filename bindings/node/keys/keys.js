@@ -99,6 +99,11 @@ class Keys {
     return [...this.#runners.keys()].flatMap((runner) => runner.taskOf(index, text) ?? []);
   }
 
+  /** @param {number} index @param {string} text */
+  lacksTask(index, text) {
+    return [...this.#runners.keys()].some((runner) => runner.lacksTask(index, text));
+  }
+
   /** Why a call for this key fails at once. Waiting calls would use up the limit of all keys. @param {number} index @param {string} text */
   refusalOf(index, text) {
     const tasks = this.tasksOf(index, text);
@@ -121,14 +126,19 @@ class Keys {
     return isReady || this.#runners.size === 0 ? undefined : this.#wait(index, text, signals);
   }
 
-  /** @param {number} index @param {string} text @param {AbortSignal[]} signals */
-  async #wait(index, text, signals) {
+  /** As whenStarted(), in a drain, where no listing adds a task. @param {number} index @param {string} text @param {AbortSignal} signal */
+  whenStartedInDrain(index, text, signal) {
+    return this.lacksTask(index, text) ? this.#wait(index, text, [signal], []) : undefined;
+  }
+
+  /** @param {number} index @param {string} text @param {AbortSignal[]} signals @param {Iterable<KeyRunner>} listers */
+  async #wait(index, text, signals, listers = this.#runners.keys()) {
     const ended = new AbortController();
     const cancels = signals.map((signal) => onAbort(signal, () => ended.abort()));
     const findStarting = () =>
       this.tasksOf(index, text).find((task) => !task.hasStarted && !task.refusal);
     try {
-      for (const runner of this.#runners.keys())
+      for (const runner of listers)
         if (!runner.taskOf(index, text)) await runner.whenListed(index, ended.signal);
       for (let task; (task = findStarting());) await task.whenStarted(ended.signal);
     } catch (error) {

@@ -13,6 +13,8 @@ class Run {
   reason = null;
   hasStarted = false;
   hasReturnedEarly = false;
+  /** Its turn came during the partition's drain, so it starts only if a call needs it. */
+  isParked = false;
   /** Since it last started. */
   failures = 0;
   /** @type {string | undefined} Why calls do not wait for its start. */

@@ -25,6 +25,8 @@ class KeyRunner {
   #listing = null;
   /** @type {Listed | null} */
   #listed = null;
+  /** @type {Listed | null} The same, but kept for the calls in a stop's drain. */
+  #lastListed = null;
   /** @type {string | undefined} Until a listing has succeeded: why the last one failed. */
   refusal;
   /** @type {Map<number, Shard>} By index. */
@@ -40,6 +42,7 @@ class KeyRunner {
     this.#host = {
       ...{ policy, startLimit, handler, count: group.count },
       pacer: new Pacer(concurrency, group.slices),
+      detached: (fn) => group.slices.detached(fn),
       startedLate: (key, wasAwaited) => {
         if (concurrency === Infinity && !wasAwaited) return;
         const story =
@@ -59,7 +62,7 @@ class KeyRunner {
   start() {
     const { keys, refresh } = this.#settings;
     const apply = (/** @type {Listed} */ listed) => {
-      this.#listed = listed;
+      this.#listed = this.#lastListed = listed;
       this.refusal = undefined;
       this.#group.ability.noteReady(this, true);
       return Promise.all([...this.#shards.values()].map((shard) => this.#reconcile(shard)));
@@ -120,6 +123,13 @@ class KeyRunner {
   taskOf(index, text) {
     const task = this.#shards.get(index)?.tasks.get(text);
     return task?.isWanted ? task : undefined;
+  }
+
+  /** Whether the key is listed, and its task has not started or is over. @param {number} index @param {string} text */
+  lacksTask(index, text) {
+    const task = this.#shards.get(index)?.tasks.get(text);
+    if (task?.hasStarted || task?.isWanted) return !task.hasStarted;
+    return this.#lastListed?.[index]?.has(text) ?? false;
   }
 
   /** Whether it has applied a listing to the partition, or has none to apply. @param {number} index */

@@ -5,7 +5,7 @@
 const { enter } = require('../current.js');
 const { failure, isEnding } = require('../interruption.js');
 const { checkResult } = require('../lead.js');
-const { CALLS_SHARE } = require('../partitions/open-calls.js');
+const { CALLS_SHARE, OpenCalls } = require('../partitions/open-calls.js');
 const { Supervisor } = require('../supervisor.js');
 const { shown } = require('../values.js');
 const { Waiters } = require('../waiters.js');
@@ -112,7 +112,13 @@ class KeyTask {
   whenStarted(signal) {
     signal.throwIfAborted();
     this.#host.pacer.hurry(this);
-    return (this.#waiters ??= new Waiters()).wait(signal);
+    const started = (this.#waiters ??= new Waiters()).wait(signal);
+    const run = this.#run;
+    if (run?.isParked) {
+      run.isParked = false;
+      this.#host.detached(() => void this.#supervisor.supervise(/** @type {any} */ (run)));
+    }
+    return started;
   }
 
   /** Delays the task's drain until the result is called. */
@@ -144,8 +150,12 @@ class KeyTask {
   /** @param {Leadership} leadership */
   hold(leadership) {
     const run = this.#wanted(leadership);
-    if (!run || !(run.held = run.work.hold(run.within))) return null;
-    return () => run.release();
+    if (!run) return null;
+    run.held = run.work.hold(run.within) ?? (this.#waiters && OpenCalls.of(run.within).share());
+    if (run.held) return () => run.release();
+    run.isParked = true;
+    this.#endStart(run);
+    return null;
   }
 
   /** @param {Leadership} leadership @param {() => void} onProgress */

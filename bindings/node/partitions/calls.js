@@ -49,12 +49,18 @@ async function beginCall({ list, slots, keys }, { key, isNested }, { signal }) {
   const starting = release && keys.whenStarted(index, key, [signal, draining]);
   if (starting) await starting;
   const open = OpenCalls.of(leadership);
-  const tasks = keys.tasksOf(index, key);
-  const mayJoin = open.isOpen && !starting && tasks.every((task) => task.hasStarted);
+  const isDraining = !release || draining.aborted;
+  const mayJoin = () => open.isOpen && (isNested || !starting);
+  const startingLate = isDraining && mayJoin() && keys.whenStartedInDrain(index, key, signal);
+  if (startingLate) await startingLate;
+  let refusal = keys.refusalOf(index, key);
+  const lacksTask = isDraining && !refusal && keys.lacksTask(index, key);
   // A drain waits for the work that has made a nested call, so that call cannot wait for the next owner.
-  if ((!release || draining.aborted) && !mayJoin && !isNested) return (release?.(), null);
-  const refusal = keys.refusalOf(index, key);
+  if (isDraining && (lacksTask || !mayJoin()) && !isNested) return (release?.(), null);
+  if (lacksTask)
+    refusal = `the task of key ${shown(key)} is not running, and its partition is draining`;
   if (refusal) return { leadership, refusal, end: () => release?.() };
+  const tasks = keys.tasksOf(index, key);
   const ends = [...tasks.map((task) => task.use()), open.add(release)];
   const details = { key, partition: list.at(index) };
   return { leadership, details, listedKey: tasks[0]?.key, end: () => ends.forEach((end) => end()) };

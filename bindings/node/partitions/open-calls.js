@@ -17,7 +17,9 @@ class OpenCalls {
   #release = null;
   /** @type {(() => void)[]} */
   #waiting = [];
-  #isOverdue = false;
+  #isClosed = false;
+  /** Tasks that have started under that hold. */
+  #sharers = 0;
 
   /** @param {Leadership} leadership */
   static of(leadership) {
@@ -25,13 +27,16 @@ class OpenCalls {
     if (known) return known;
     const calls = new OpenCalls();
     all.set(leadership, calls);
-    onAbort(leadership.signal, () => calls.#ended());
+    onAbort(leadership.signal, () => {
+      calls.#letGo();
+      calls.#wake();
+    });
     return calls;
   }
 
   /** Whether a drain is still waiting for them, so that another may join. */
   get isOpen() {
-    return this.#release !== null && !this.#isOverdue;
+    return this.#release !== null && !this.#isClosed;
   }
 
   /** Takes over the call's hold, if it has one. The result ends the call. @param {(() => void) | null} release */
@@ -42,20 +47,32 @@ class OpenCalls {
     return () => void (--this.#count === 0 && this.#ended());
   }
 
+  /** A hold for a task that starts during the drain, when the core gives no new one. Null if it is too late. */
+  share() {
+    if (!this.isOpen) return null;
+    this.#sharers++;
+    return () => void (--this.#sharers === 0 && this.#count === 0 && this.#letGo());
+  }
+
   /** Calls back once none is running, or they have had their time. @param {number} drainLimit @param {() => void} callback */
   after(drainLimit, callback) {
     if (this.#count === 0) return callback();
     const timer = setTimeout(() => {
-      this.#isOverdue = true;
+      this.#isClosed = true;
       this.#wake();
     }, CALLS_SHARE * drainLimit).unref();
     this.#waiting.push(() => (clearTimeout(timer), callback()));
   }
 
   #ended() {
+    if (this.#sharers === 0) this.#letGo();
+    else this.#isClosed = true;
+    this.#wake();
+  }
+
+  #letGo() {
     this.#release?.();
     this.#release = null;
-    this.#wake();
   }
 
   #wake() {

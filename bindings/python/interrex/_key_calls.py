@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import reprlib
 import weakref
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
@@ -84,14 +85,16 @@ class OwnerWork(KeyWork):
                 task for it in self._keys.runners if (task := it.task_of(life.index, call.key))
             ]
             calls = self._keys.calls_of(life, Token(*token))
-            may_join = calls.is_open and self._token is None and all(it.has_started for it in tasks)
+            may_join = calls.is_open and self._token is None
             has_ended = not runners and self._keys.last_life == self._group_life
             # A drain waits for the work that has made a nested call, so that call cannot move on.
             if (has_ended or not (leads or may_join)) and not call.is_nested:
                 return True
             if refusal := _refusal_of(tasks, runners):
-                call.answer(CallOutcome.UNAVAILABLE, refusal.encode(errors="replace"))
+                self._refuse(refusal)
                 return True
+            if not leads and any(it.lacks_task(life.index, call.key) for it in runners):
+                return self._decide_unstarted(tasks, calls)
             if leads and sum(not self._is_ready(it, bool(tasks)) for it in runners):  # hurries each
                 return False
             if leads and not calls.is_open and not calls.hold():
@@ -100,9 +103,7 @@ class OwnerWork(KeyWork):
             calls.add(1)
             for task in tasks:
                 task.add_calls(1)
-        if not self._begun:
-            self._begun.append(None)  # the calling work holds the drain for it
-            self.enter()
+        self.begin_uncounted()
         self.leadership = self._election._wait.leadership(Token(*token))
         call.partition = life.partition
         call.listed_key = self._used[0].key if self._used else call.key
@@ -117,6 +118,19 @@ class OwnerWork(KeyWork):
             calls, self._open = self._open, None
             if calls:
                 calls.add(-1)
+
+    def _decide_unstarted(self, tasks: list[KeyTask[Any]], calls: OpenCalls) -> bool:
+        """In a drain, wait for the key's tasks only if they can still start."""
+        unstarted = [task for task in tasks if not task.has_started]
+        if unstarted and calls.is_open and all(task.start_in_drain(calls) for task in unstarted):
+            return False
+        if unstarted or self._call.is_nested:
+            key = reprlib.repr(self._text)
+            self._refuse(f"the task of key {key} is not running, and its partition is draining")
+        return True
+
+    def _refuse(self, why: str) -> None:
+        self._call.answer(CallOutcome.UNAVAILABLE, why.encode(errors="replace"))
 
     def _is_ready(self, runner: Runner, has_task: bool) -> bool:
         listing = self._listings.setdefault(runner, runner.listing.pending)

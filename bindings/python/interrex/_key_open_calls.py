@@ -24,6 +24,8 @@ class OpenCalls:
         self._handle = life.handle
         self._count = 0
         self._held: list[Any] = []  # one piece of the partition's work, for all of them
+        self._sharers = 0  # tasks that have started under that hold
+        self._kept: list[list[Any]] = []  # the hold, while they outlast the calls
         self._waiting: list[Callable[[], None]] = []
 
     @property
@@ -35,6 +37,14 @@ class OpenCalls:
         if self._handle.work_begin(self._held) != self.token:
             self._release()
         return self.is_open
+
+    def share(self) -> None:
+        """Keep the hold for a task that starts during the drain, when the core gives no new one."""
+        self._sharers += 1
+
+    def unshare(self) -> None:
+        self._sharers -= 1
+        self._release_kept()
 
     def add(self, count: int) -> None:
         self._count += count
@@ -55,6 +65,11 @@ class OpenCalls:
             self._waiting.pop()()
 
     def _release(self) -> None:
-        held, self._held = self._held, []
-        with contextlib.suppress(InterrexError):  # closed
-            release(self._handle, held)
+        self._kept.append(self._held)
+        self._held = []
+        self._release_kept()
+
+    def _release_kept(self) -> None:
+        while self._kept and not self._sharers:
+            with contextlib.suppress(InterrexError):  # closed
+                release(self._handle, self._kept.pop())

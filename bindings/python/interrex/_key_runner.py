@@ -212,6 +212,14 @@ class Runner:
         shards = [self.shards.get(index), *(it for it in self._draining if it.index == index)]
         return next((it.tasks[text] for it in shards if it and text in it.tasks), None)
 
+    def lacks_task(self, index: int, text: str) -> bool:
+        """Whether the key is listed, and its task has not started or is over."""
+        if task := self.task_of(index, text):
+            return not task.has_started
+        if (leaving := self.spawned.get(text)) and leaving.has_started:
+            return False
+        return text in (self.listing.last or {}).get(index, ())
+
     def use_last(self, shard: Shard) -> None:
         if not shard.is_reconciled:
             self.agenda.run(self.reconcile(shard))

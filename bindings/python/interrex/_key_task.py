@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from interrex._errors import InterrexError
 from interrex._key_agenda import Bell
-from interrex._key_open_calls import CALLS_SHARE
+from interrex._key_open_calls import CALLS_SHARE, OpenCalls
 from interrex._life import Life
 from interrex._process import Waiting
 from interrex._supervised import ElectionHost, Scope
@@ -41,6 +41,12 @@ class KeyWork(Work):
     def __init__(self, life: Life, text: str) -> None:
         super().__init__(life)
         self._text = text
+
+    def begin_uncounted(self) -> None:
+        """Begin during a drain, which other work holds for it."""
+        if not self._begun:
+            self._begun.append(None)
+            self.enter()
 
     def describe(self, outer: CurrentWork | None) -> CurrentWork:
         return replace(super().describe(outer), key=self._text)
@@ -97,6 +103,10 @@ class KeyTask(ElectionHost[W]):
     _failures = 0  # since it last started
     _is_over = False
     _is_called = False
+    _has_exited = False
+    _is_parked = False  # its turn came during the drain, so it starts only if a call needs it
+    _needed_by: OpenCalls | None = None  # during the drain
+    _shared: OpenCalls | None = None  # whose hold it runs under
     _is_working = True
     _calls = 0  # of `handle`, in progress
     _counted: Count | None = None
@@ -158,12 +168,24 @@ class KeyTask(ElectionHost[W]):
         self._after(None)
         self._shard.leaving.discard(self)
         self._work.release()
+        self._unshare()
         self._revoke("the task of its key has ended")
         self.abort()
 
     def hurry(self) -> None:
         self.is_awaited_by_call = True
         self._runner.pacer.hurry(self)
+
+    def start_in_drain(self, calls: OpenCalls) -> bool:
+        """Have it start under the hold of these calls; return whether it can."""
+        if calls.token != self.token or (self._has_exited and not self._is_parked):
+            return False
+        self._needed_by = calls
+        self.hurry()
+        if self._has_exited:
+            self._has_exited = False
+            self.start()
+        return True
 
     def add_calls(self, count: int) -> None:
         self._calls += count
@@ -174,8 +196,16 @@ class KeyTask(ElectionHost[W]):
 
     def begin(self) -> bool:
         with self._lock:
-            self._work = KeyWork(self._wait.life, self._text)
-            return self.is_wanted and self._work.begin() == self.token
+            work = self._work = KeyWork(self._wait.life, self._text)
+            if not self.is_wanted:
+                return False
+            self._is_parked = work.begin() != self.token
+            calls = self._needed_by if self._is_parked else None
+            if calls and calls.is_open and not self._wait.life.is_over(calls.token):
+                calls.share()
+                work.begin_uncounted()
+                self._shared, self._is_parked = calls, False
+            return not self._is_parked
 
     def attach(self, run: Run, leadership: Any) -> None:
         """Make that leadership this call's own."""
@@ -191,6 +221,7 @@ class KeyTask(ElectionHost[W]):
     def finish(self) -> None:
         with self._lock:
             super().finish()
+            self._unshare()
             self._is_called = False
             self._count()
 
@@ -207,11 +238,15 @@ class KeyTask(ElectionHost[W]):
         runner = self._runner
         with self._lock:
             del runner.spawned[self._text]
+            self._has_exited = True
             if self.is_wanted:
-                self.started()
+                self.has_started = False
                 with contextlib.suppress(InterrexError):  # closed
                     if not self.is_ending():  # it has returned early, or was cancelled
+                        self.started()
                         self.note_working(False)
+                self._end_start()
+                self._tell_calls()
             elif self.is_draining:
                 self.end()
             if successor := self._successor():
@@ -307,6 +342,11 @@ class KeyTask(ElectionHost[W]):
             self.bell.ring()
         else:
             self.end()
+
+    def _unshare(self) -> None:
+        calls, self._shared = self._shared, None
+        if calls:
+            calls.unshare()
 
     def _end_start(self) -> None:
         self._after(None)

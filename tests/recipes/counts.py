@@ -35,7 +35,7 @@ def _judge(trial, starts, ends) -> Verdict:
     due = [(job, time) for job in trial.site.jobs for time in times]
     reports = reports_in(trial.fleet.logs())
     verdict = judge(due, starts, ends, reports, trial.recipe.retry)
-    if trial.recipe.skips and verdict.unreported:
+    if trial.recipe.skips and (verdict.unreported or verdict.reported):
         runs = runs_in(trial.journal.since(0))
         ran = functools.partial(was_running, runs, skew_ms=trial.fleet.widest_skew_ms)
         judge_skips(verdict, starts, reports, _skips_in_ledger(trial), ran)

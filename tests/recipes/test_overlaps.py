@@ -85,6 +85,25 @@ def test_a_skip_needs_a_run_and_a_warning_or_the_ledger(log, ledger, is_running,
     assert found.unreported == [tick for tick in (B, C) if tick not in skipped]
 
 
+@pytest.mark.parametrize(
+    ("more", "count", "is_running", "is_skipped"),
+    [
+        ("", 1, True, True),
+        (line(1, SKIPPED), 0, True, True),
+        ("", 0, True, False),
+        ("", 1, False, False),
+        (line(1, "missed: a later tick was started first"), 1, True, False),
+    ],
+)
+def test_a_late_process_s_doubt_is_a_loss_without_evidence_of_a_skip(
+    more, count, is_running, is_skipped
+):
+    log = line(1, "not run: it was skipped, or a later tick was started first") + "\n" + more
+    found = verdict([A, C], [A, C], log)
+    judge_skips(found, [A, C], reports_in(log), {B[0]: (B[1], count)}, lambda _: is_running)
+    assert (found.skipped, found.reported) == (([B], []) if is_skipped else ([], [B]))
+
+
 def test_a_lossless_fault_may_cost_only_an_interrupted_tick():
     def dropped(log, first):
         found = verdict([A, C], [A, C], log)

@@ -28,6 +28,7 @@ class Report:
     attempt: int = 0  # that was interrupted; 0: none is named
     overlapping: bool = False  # the runs in this range were interrupted
     is_skip: bool = False  # the first tick that was skipped during a run
+    may_be_skip: bool = False  # by a process that asked too late to tell a skip from a loss
 
     def covers(self, tick: Tick) -> bool:
         return not self.is_skip and self.job == tick[0] and self.first <= tick[1] <= self.last
@@ -68,8 +69,8 @@ def reports_in(log: str) -> set[Report]:
             last = _ms(until[2]) - (until[1] == "before")
         cut = _INTERRUPTED.match(what)
         overlapping = until is not None and what.startswith("interrupted")
-        is_skip = what.startswith("skipped")
-        reports.add(Report(job, first, last, int(cut[1]) if cut else 0, overlapping, is_skip))
+        skip = what.startswith("skipped"), what.startswith("not run: it was skipped, or")
+        reports.add(Report(job, first, last, int(cut[1]) if cut else 0, overlapping, *skip))
     return reports
 
 
@@ -110,9 +111,10 @@ def judge_skips(
 
     Each needs a run in progress, and either a warning since the job's previous start or a ledger
     that has counted all skips that no warning names. `ledger` has each job's last skipped tick and
-    count.
+    count. A tick that is reported as either skipped or lost needs a warning that names it, or a
+    skip in that count that no other tick accounts for.
     """
-    for job in {job for job, _ in verdict.unreported}:
+    for job in {job for job, _ in verdict.unreported + verdict.reported}:
         started = {tick for name, tick in starts if name == job}
         warned = {each.first for each in reports if each.is_skip and each.job == job}
         last, count = ledger.get(job, (0, 0))
@@ -125,6 +127,13 @@ def judge_skips(
             if (is_warned or is_counted) and was_running((job, tick)):
                 verdict.unreported.remove((job, tick))
                 verdict.skipped.append((job, tick))
+        spare = count - len(gaps)
+        for due in [due for due in verdict.reported if due[0] == job and was_running(due)]:
+            is_uncertain = all(each.may_be_skip for each in reports if each.covers(due))
+            if is_uncertain and (due[1] in warned or spare > 0):
+                spare -= due[1] not in warned
+                verdict.reported.remove(due)
+                verdict.skipped.append(due)
 
 
 def judge_losses(verdict: Verdict, spans: list[range], reports: set[Report]) -> None:

@@ -9,6 +9,7 @@
 #include "os/clock.h"
 #include "os/service.h"
 #include "os/signals.h"
+#include "runtime/job_order.h"
 #include "runtime/options.h"
 #include "runtime/state.h"
 
@@ -271,6 +272,9 @@ int cli_run(cli_arguments *arguments)
         return CLI_USAGE;
     }
     irx__state_ask_once(r.election);
+    if (arguments->given[CLI_TICK]) {
+        irx__job_order_announce(r.election, &r.tick.once);
+    }
     cli_http *http = NULL;
     const char *address = arguments->given[CLI_HTTP];
     const char *hosts = arguments->given[CLI_HTTP_HOST];

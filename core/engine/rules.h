@@ -164,6 +164,8 @@
     X(TICK_MARK, "a leader marks the jobs that it has, so that it is not asked")                   \
     X(TICK_NO_BOUNCE, "nor is a leader that has jobs which the standby lacks")                     \
     X(TICK_HOLD_BACK, "a leader's first tick leaves a standby time to run the earlier ones")       \
+    X(TICK_DEFER, "a process with one tick hands over to one that waits with an earlier tick")     \
+    X(TICK_DEFER_LIMIT, "but only for a limited time, since that one may be frozen")               \
     X(TICK_PAUSE, "no tick of a paused job starts")                                                \
     X(TICK_PAUSE_RECORDED, "the leader records it as skipped")                                     \
     X(TICK_PAUSE_PAST, "one that no leader saw does not start after the pause")                    \

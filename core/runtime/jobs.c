@@ -7,6 +7,7 @@
 #include "engine/session.h"
 #include "os/clock.h"
 #include "runtime/drive.h"
+#include "runtime/job_order.h"
 #include "runtime/jobs_state.h"
 
 #include <stdlib.h>
@@ -52,6 +53,17 @@ static irx__lock_state lock(void *owner, const char *job, void *cookie, void **r
 static void unlock(void *owner, void *request)
 {
     irx__locks_release_for_job(((irx__jobs *)owner)->owner, request);
+}
+
+static int64_t next_waiting(void *owner, const char *job, int64_t after)
+{
+    return irx__job_order_next(((irx__jobs *)owner)->owner, job, after);
+}
+
+static void hand_over(void *owner, const char *job, int64_t tick)
+{
+    irx__jobs *jobs = owner;
+    irx__job_order_hand_over(jobs->owner, job, tick, jobs->handovers++);
 }
 
 static void discard(void *cookie)
@@ -108,8 +120,8 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 static irx__jobs *make(irx_election *e)
 {
     irx__jobs *jobs = calloc(1, sizeof *jobs);
-    const irx__tick_port port = {jobs,   look,        write_page, release,
-                                 settle, keep_report, lock,       unlock};
+    const irx__tick_port port = {jobs,        look, write_page, release,      settle,
+                                 keep_report, lock, unlock,     next_waiting, hand_over};
     irx__ticks *ticks = jobs ? irx__ticks_new(&port, IRX_VALUE_MAX) : NULL;
     if (!ticks) {
         free(jobs);

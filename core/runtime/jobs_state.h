@@ -24,6 +24,7 @@ struct irx__jobs {
     bool works; /* it counts as one piece of leader work */
     bool follows_old;
     int64_t ask_at_ms;
+    size_t handovers; /* for earlier ticks */
     irx__job_takeover takeover;
     ev_timer timer;
 };

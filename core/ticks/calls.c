@@ -103,7 +103,7 @@ static void show_pending(irx__ticks *ticks, irx__call *call)
 static void try_to_start(irx__ticks *ticks, irx__call *call)
 {
     irx_error why;
-    if (irx__scheduled_holds_back(ticks, call)) {
+    if (irx__scheduled_holds_back(ticks, call) || irx__order_defers(ticks, call)) {
         return;
     }
     const irx__verdict verdict = irx__overlap_judge(ticks, call, &why);

@@ -49,6 +49,8 @@ typedef struct irx__call {
     uint64_t lacking_term;   /* of the leader that lacked its job while it waited; 0: none */
     uint64_t held_back_term; /* the leadership in which it waited for an older candidate; 0: none */
     int64_t leaves_ms;       /* when it stops waiting for that leader to open the ledger */
+    int64_t defers_to;       /* the last earlier tick for which it gave the leadership away */
+    int64_t defers_until_ms; /* when it stops doing so; 0: it never has */
     int64_t until_ms;        /* of the pause that it asks for */
     int64_t manual_at_ms;    /* with which it last tried to record a manual run */
     char schedule[];
@@ -263,6 +265,11 @@ bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call);
 void irx__scheduled_wait(irx__ticks *ticks, irx__call *call);
 /* Sets `seeks_leadership` and `conflict`. */
 void irx__scheduled_decide(irx__ticks *ticks, irx__tick_needs *needs);
+
+/* order.c */
+
+/* Hands the leadership over if a call that could start would cover another member's tick. */
+bool irx__order_defers(irx__ticks *ticks, irx__call *call);
 
 /* records.c: tentative changes of a job's record. */
 

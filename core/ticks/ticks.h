@@ -124,6 +124,11 @@ typedef struct irx__tick_port {
     irx__lock_state (*lock)(void *owner, const char *job, void *cookie, void **lock,
                             irx_error *why);
     void (*unlock)(void *owner, void *lock);
+    /* These two are needed only with `asks_once`. The job's first tick after `after` that a candidate
+     * waits with, or IRX__NO_TICK. */
+    int64_t (*next_waiting)(void *owner, const char *job, int64_t after);
+    /* Transfers the leadership to such a candidate. */
+    void (*hand_over)(void *owner, const char *job, int64_t tick);
 } irx__tick_port;
 
 typedef struct irx__ticks irx__ticks;

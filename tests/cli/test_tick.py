@@ -185,6 +185,26 @@ def test_a_tick_that_a_later_skip_covers_is_reported_by_its_own_process(place, t
         assert run.wait(LIMIT) == 0
 
 
+@pytest.mark.parametrize("frozen", [None, 2])
+def test_ticks_that_wait_together_run_oldest_first(anywhere, tmp_path, frozen):
+    def start(tick, script):
+        line = [*QUICK, "--tick", str(tick), "--overlap", "wait", "sh", "-c", script]
+        host = stack.enter_context(anywhere.running(*line))
+        eventually(lambda: f'"tick":{tick}' in anywhere.ask("members").stdout)
+        return host
+
+    with contextlib.ExitStack() as stack:
+        runner = start(1, FOREVER)
+        pid_in(tmp_path / "pid")
+        hosts = {tick: start(tick, f"echo {tick} >> ran") for tick in (5, 3, 4, 2)}
+        if frozen:
+            stack.callback(hosts[frozen].kill)
+            hosts.pop(frozen).send_signal(signal.SIGSTOP)
+        runner.kill()
+        assert [host.wait(LIMIT) for host in hosts.values()] == [0] * len(hosts)
+    assert [int(tick) for tick in (tmp_path / "ran").read_text().split()] == sorted(hosts)
+
+
 def test_a_killed_run_does_not_make_the_next_tick_skip(anywhere, tmp_path):
     with anywhere.running(*QUICK, "--tick", "1", "--overlap", "skip", "sh", "-c", FOREVER) as host:
         pid_in(tmp_path / "pid")

@@ -65,9 +65,28 @@ static void unlock(void *owner, void *handle)
     f.lock_cookie = NULL;
 }
 
+static int64_t next_waiting(void *owner, const char *job, int64_t after)
+{
+    (void)owner;
+    (void)job;
+    const int64_t *tick = f.waiting;
+    while (tick && *tick != IRX__NO_TICK && *tick <= after) {
+        tick++;
+    }
+    return tick ? *tick : IRX__NO_TICK;
+}
+
+static void hand_over(void *owner, const char *job, int64_t tick)
+{
+    (void)owner;
+    (void)job;
+    f.handed_to = tick;
+}
+
 void replace_member(void)
 {
-    const irx__tick_port port = {NULL, look, write_page, release, settle, report, lock, unlock};
+    const irx__tick_port port = {NULL,   look, write_page, release,      settle,
+                                 report, lock, unlock,     next_waiting, hand_over};
     irx__ticks_free(f.ticks, NULL);
     f.ticks = irx__ticks_new(&port, IRX_VALUE_MAX);
     f.lock_cookie = NULL;

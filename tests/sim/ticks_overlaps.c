@@ -297,6 +297,32 @@ static void the_command_records_its_own_skip_beside_a_live_leader(void **state)
     assert_true(page_has("'outcome':'running','tick':1,'term':9,'skipped':2"));
 }
 
+static void the_command_gives_each_earlier_tick_a_limited_turn(void **state)
+{
+    (void)state;
+    f.facts.asks_once = true;
+    f.waiting = (const int64_t[]){1, 2, 3, 4, 5, 6, IRX__NO_TICK};
+    set_page("{'a':{'outcome':'done','tick':1,'skipped':2}}");
+    const request *r = ASK(.tick = 5);
+    assert_true(r->is_open && f.handed_to == 3);
+    f.facts.now_ms += f.facts.patience_ms;
+    irx__ticks_advance(f.ticks, &f.facts);
+    assert_true(r->is_open && f.handed_to == 4);
+    pass_time(f.facts.patience_ms);
+    assert_true(has_started(r, 1));
+}
+
+static void the_command_lets_another_attempt_go_first_unless_its_own_time_is_short(void **state)
+{
+    (void)state;
+    f.facts.asks_once = true;
+    f.waiting = (const int64_t[]){1, IRX__NO_TICK};
+    set_page("{'a':{'outcome':'interrupted','tick':1}}");
+    assert_true(ASK(.tick = 2, .retry = true)->is_open && f.handed_to == 1);
+    replace_member();
+    assert_true(has_started(ASK(.tick = 2, .retry = true, .grace_ms = f.facts.patience_ms), 1));
+}
+
 static void a_tick_that_is_caught_up_waits_like_any_other(void **state)
 {
     (void)state;
@@ -355,6 +381,8 @@ int run_overlap_cases(void)
         CASE(a_standby_waits_without_limit_only_while_the_leader_keeps_the_tick),
         CASE(a_full_backlog_skips_its_oldest_ticks_in_whatever_order_they_came),
         CASE(a_tick_that_arrives_behind_a_full_backlog_is_counted_as_skipped),
+        CASE(the_command_gives_each_earlier_tick_a_limited_turn),
+        CASE(the_command_lets_another_attempt_go_first_unless_its_own_time_is_short),
         CASE(the_command_records_its_own_skip_beside_a_live_leader),
         CASE(a_tick_that_is_caught_up_waits_like_any_other),
         CASE(without_a_leader_no_tick_waits_without_limit),

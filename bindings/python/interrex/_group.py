@@ -103,7 +103,8 @@ class Group(Generic[E]):
             self.keys.runners.clear()
             try:
                 self.own._handle.note_working(_OWN, False)
-                self.note_ability()
+                if self._is_handled:  # read last: `note_handled` takes no lock
+                    self.note_ability()
                 if self.lives == 1 and not self.own._observes:
                     self._warn_unhandled_at = now() + _UNHANDLED_WARNING_S
                 self.own._wait.start_now()

@@ -8,6 +8,7 @@ import pathlib
 import subprocess
 import sys
 import time
+import types
 import urllib.error
 import urllib.request
 
@@ -263,3 +264,14 @@ async def test_a_route_of_the_leader_knows_its_leadership(name):
         )
         async with httpx.AsyncClient(transport=httpx.ASGITransport(app)) as client:
             assert (await client.get("http://app/")).json() == term
+
+
+async def test_a_lifespan_logs_any_failure_to_join(name, caplog):
+    def restore():
+        raise OSError("the state is unreadable")
+
+    transport = types.SimpleNamespace(send=print, persist=print, restore=restore)
+    election = aio.Election(name, url="host:a?self=a", transport=transport)
+    async with lifespan(election)(FastAPI()):
+        expected = "will never lead: the state is unreadable"
+        await asyncio.to_thread(eventually, lambda: expected in caplog.text)

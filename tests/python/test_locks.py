@@ -80,7 +80,7 @@ NODE = """
     });
 """
 HOLDER = """
-    import logging, sys
+    import logging, sys, time
     from interrex import Election, LeadershipLost
 
     logging.disable()
@@ -89,6 +89,8 @@ HOLDER = """
             print("asks")
             with e.lock("export", timeout=None) as lock:
                 print(lock.term)
+                while "sleeps" in sys.argv:  # on Windows, Ctrl-C interrupts no read of a pipe
+                    time.sleep(0.05)
                 sys.stdin.readline()
                 print(lock.check(), bool(lock.draining), lock.remaining())
         except (LeadershipLost, KeyboardInterrupt) as error:
@@ -176,7 +178,7 @@ def test_a_frozen_holder_is_replaced_and_learns_of_it(programs, server, name):
 def test_ctrl_c_leaves_no_request_behind(programs, server, name, holds):
     with Election(name, url=server.url, **LASTING) as election:
         with contextlib.nullcontext() if holds else election.lock("export"):
-            other = programs(HOLDER, server.url, name, "5")
+            other = programs(HOLDER, server.url, name, "5", "sleeps")
             assert other.line() == "asks"
             if holds:
                 assert other.line().isdigit()

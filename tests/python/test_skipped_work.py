@@ -1,14 +1,11 @@
 """Starts that do not wait, and what is logged when a process cannot do its leader work."""
 
 import asyncio
-import types
 
 from conftest import LASTING, LIMIT, eventually, free_port
-from fastapi import FastAPI
 
 from interrex import Election, InterrexError, Partitions, aio
 from interrex._transport import Transport
-from interrex.fastapi import lifespan
 
 
 def test_a_start_that_does_not_wait_logs_the_outage_and_joins_later(name, own_redis, caplog):
@@ -108,14 +105,3 @@ def test_a_transport_that_stops_working_is_logged_once(caplog):
     assert caplog.messages == [
         "transport has failed 100 times in a row: OSError('the socket is closed')"
     ]
-
-
-async def test_a_lifespan_logs_any_failure_to_join(name, caplog):
-    def restore():
-        raise OSError("the state is unreadable")
-
-    transport = types.SimpleNamespace(send=print, persist=print, restore=restore)
-    election = aio.Election(name, url="host:a?self=a", transport=transport)
-    async with lifespan(election)(FastAPI()):
-        expected = "will never lead: the state is unreadable"
-        await asyncio.to_thread(eventually, lambda: expected in caplog.text)

@@ -176,6 +176,12 @@ suite_recipes() {
     computes recipes/install-mosquitto scripts/bootstrap.sh mosquitto
     needs recipes/test_mqtt_gateway.py recipes/install-mosquitto
     computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py
+    # In full, each of these can fill two cores, and starved members lose their leases.
+    if [ "${INTERREX_TESTS:-}" = all ]; then
+        needs recipes/test_tenant_events.py recipes/test_mqtt_gateway.py
+        needs recipes/test_call_faults.py recipes/test_mqtt_gateway.py
+        needs recipes/faults recipes/test_{tenant_events,call_faults}.py
+    fi
 }
 
 suite_cross() { computes cross-check scripts/cross-check.sh && early cross-check; }

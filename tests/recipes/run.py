@@ -28,7 +28,7 @@ from trial import Trial  # noqa: E402
 FOLDER = TESTS.parent / "build/recipes"
 TICKS = 505  # on each of the two stores
 SHARE, SHARE_FAULTS = 5, 3
-SIDE_BY_SIDE = 12
+SIDE_BY_SIDE = 8
 COLUMNS = {
     "doubled": "doubled",
     "lost, reported": "reported",

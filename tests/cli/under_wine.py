@@ -58,7 +58,9 @@ def test_npx_starts_the_command(tmp_path):
     archives = [f"Z:{path}" for path in (ROOT / "build/windows/dist").glob("*.tgz")]
     status, output = run("npm", "install", *(name for name in archives if "nestjs" not in name))
     assert status == 0, output
-    status, output = run("npx", "--no", "interrex-win", "status", "--name", NAME, "--url", "memory:")
+    status, output = run(
+        "npx", "--no", "interrex-win", "status", "--name", NAME, "--url", "memory:"
+    )
     assert output == "no leader, 0 members\n"
 
 

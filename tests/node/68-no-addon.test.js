@@ -9,13 +9,20 @@ const { after, it } = require('node:test');
 const { crc32 } = require('node:zlib');
 const { absentAddon } = require('../../bindings/node/absent/addon.js');
 const native = require('../../bindings/node/native.js');
-const { exports: entryPoints, version } = require('../../package.json');
+const manifest = require('../../package.json');
 const { runFile } = require('./support/child.js');
 
+const { exports: entryPoints, version } = manifest;
 const project = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-no-addon-'));
 const installed = path.join(project, 'node_modules', 'interrex');
-for (const part of ['package.json', 'bindings/node'])
-  fs.cpSync(path.join(__dirname, '../..', part), path.join(installed, part), { recursive: true });
+fs.cpSync(path.join(__dirname, '../../bindings/node'), path.join(installed, 'bindings/node'), {
+  recursive: true,
+});
+// An installed release names its platform's package, and would advise installing that.
+fs.writeFileSync(
+  path.join(installed, 'package.json'),
+  JSON.stringify({ ...manifest, optionalDependencies: undefined }),
+);
 after(() => fs.rmSync(project, { recursive: true }));
 
 async function output(t, file) {

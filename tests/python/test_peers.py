@@ -1,11 +1,18 @@
 """``peers://``: what only a process that dies can show."""
 
+import socket
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from conftest import Program, free_port
+from conftest import Program, eventually, free_port
 
 from interrex import Election, InterrexError
+
+
+def is_closed(peer):
+    host, port = peer.split(":")
+    with socket.socket() as probe:
+        return probe.connect_ex((host, int(port))) != 0
 
 
 def test_a_message_to_a_dead_member_is_told_as_that():
@@ -29,6 +36,7 @@ def test_a_message_to_a_dead_member_is_told_as_that():
     members[0].send(found, "hello")
     child.process.kill()
     child.process.wait()
+    eventually(lambda: is_closed(peers[0]))  # under Wine, sockets outlast their process
     with pytest.raises(InterrexError, match="was not delivered"):
         members[0].send(found, "hello")
     for member in members:

@@ -144,7 +144,10 @@ function install() {
   childProcess.execFile = (...args) => execFile(...args);
   childProcess.execFile[promisify.custom] = async (program, ...rest) => {
     const run = forLinux(program, rest[0]);
-    return run ? checked(run, await ask({ run })) : promisify(execFile)(program, ...rest);
+    if (run) return checked(run, await ask({ run }));
+    if (program !== 'python3') return promisify(execFile)(program, ...rest);
+    const { stdout, stderr } = await promisify(execFile)('python', ...rest);
+    return { stdout: stdout.replaceAll('\r\n', '\n'), stderr };
   };
 }
 
@@ -159,7 +162,8 @@ function workAroundWine() {
     try {
       rmSync(...args);
     } catch (error) {
-      if (error.code !== 'ENOTEMPTY') throw error;
+      const isUnixSocket = error.code === 'UNKNOWN' && path.basename(error.path) === 'socket';
+      if (error.code !== 'ENOTEMPTY' && !isUnixSocket) throw error;
     }
   };
 }

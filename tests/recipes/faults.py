@@ -19,6 +19,7 @@ def _replace(trial, machine: int, number: int) -> None:
 
 def _freeze(trial, machine: int) -> None:
     trial.fleet.signal(machine, signal.SIGSTOP)
+    trial.wait("every thread stops", lambda: trial.fleet.is_frozen(machine), every_s=0.01)
     trial.journal.note("frozen", machine)
 
 

@@ -31,6 +31,20 @@ def shifted_clock(offset_s: float, folder: pathlib.Path) -> dict[str, str]:
     }
 
 
+def has_stopped(group: int) -> bool:
+    """Whether SIGSTOP has reached every thread of a process group. They run on until then."""
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError):  # it has ended
+            if os.getpgid(int(pid)) != group:
+                continue
+            for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
+                with contextlib.suppress(OSError):
+                    # A parent whose child was stopped within vfork() stays in state D.
+                    if (thread / "stat").read_text().rpartition(") ")[2][0] in "RS":
+                        return False
+    return True
+
+
 class Fleet:
     def __init__(self, program, site, folder: pathlib.Path) -> None:
         self._program, self._site, self._folder = program, site, folder
@@ -65,6 +79,9 @@ class Fleet:
     def signal(self, machine: int, number: int) -> None:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self._running[machine].pid, number)
+
+    def is_frozen(self, machine: int) -> bool:
+        return has_stopped(self._running[machine].pid)
 
     def end(self, machine: int, number: int, limit_s: float) -> None:
         self.signal(machine, number)

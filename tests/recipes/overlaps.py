@@ -5,6 +5,7 @@ An overlap is a run that shows a sign of life after a later run of its job has s
 
 import dataclasses
 import itertools
+from collections.abc import Iterable
 
 from journal import Line
 from verdict import Tick, Verdict
@@ -20,6 +21,7 @@ class Run:
     tick: int
     machine: int
     is_excused: bool  # it was frozen or cut off before any later run started
+    place: int  # of its start, in the journal
     last_ms: int = 0
     has_ended: bool = False
     is_succeeded: bool = False
@@ -27,25 +29,41 @@ class Run:
 
 
 def runs_in(lines: list[Line]) -> list[Run]:
-    """In the order of their starts."""
+    """In the order of their starts.
+
+    A run that is frozen just before its first line writes it after its successors have. It counts
+    as started at the freeze, if its tick belongs there.
+    """
     runs: dict[tuple[str, int, int], Run] = {}
+    at_freeze: dict[int, dict[str, Run]] = {}  # each job's latest run, by the frozen machine
     latest: dict[str, Run] = {}
     is_cut = False
-    for what, job, tick, machine, ms in lines:
+    for place, (what, job, tick, machine, ms) in enumerate(lines):
         if what in ("frozen", "cut"):
             is_cut = is_cut or what == "cut"
+            if what == "frozen":
+                at_freeze[machine] = dict(latest)
             for run in latest.values():
                 run.is_excused = run.is_excused or run.machine == machine
         elif what == "restored":
             is_cut = False
         elif what == "start":
+            new = runs[job, tick, machine] = Run(job, tick, machine, is_cut, place, ms)
+            before = at_freeze.get(machine, {}).pop(job, None)
+            if before and before.tick < tick < _tick_after(before, runs.values()):
+                new.place, new.is_excused, new.is_succeeded = before.place, True, True
+                continue
             if job in latest:
                 latest[job].is_succeeded = True
-            latest[job] = runs[job, tick, machine] = Run(job, tick, machine, is_cut, ms)
+            latest[job] = new
         elif run := runs.get((job, tick, machine)):
             run.last_ms, run.has_ended = ms, what in ("end", "threw")
             run.beside += [what] if run.is_succeeded else []
-    return list(runs.values())
+    return sorted(runs.values(), key=lambda run: run.place)
+
+
+def _tick_after(before: Run, runs: Iterable[Run]) -> int:
+    return next(run.tick for run in runs if run.job == before.job and run.place > before.place)
 
 
 def judge_overlaps(verdict: Verdict, runs: list[Run], writes: list[Tick]) -> None:

@@ -52,6 +52,15 @@ def test_an_excused_runner_is_aborted_and_fenced():
     assert judged(thawed, [B, A]).violations(retry=False) == [f"1 not fenced: {[A]}"]
 
 
+@pytest.mark.parametrize(("frozen", "is_excused"), [(0, True), (2, False)])
+def test_a_run_that_is_frozen_before_its_first_line_started_at_the_freeze(frozen, is_excused):
+    journal = [Line("start", *A, 0), Line("end", *A, 0), Line("frozen", "-", 0, frozen)]
+    journal += [Line("start", *C, 1), Line("start", *B, 0), Line("end", *B, 0), Line("end", *C, 1)]
+    found = Verdict()
+    judge_overlaps(found, runs_in(journal), [A, C, B])
+    assert found == (Verdict(excused=[B], stale=[B]) if is_excused else Verdict(overlaps=[C]))
+
+
 def test_a_skip_is_explained_by_a_run_that_lasted_until_its_tick():
     def ran(end_ms, successor=0, skew_ms=0):
         journal = [Line("start", *A, 0, T), Line("end", *A, 0, T + end_ms)]

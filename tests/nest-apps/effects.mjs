@@ -45,11 +45,20 @@ async function boot(module) {
 }
 
 /** For an example that shows only a part of an application. */
-function bootWith({ imports = [], providers = [] }) {
+function bootWith({ imports = [], providers = [], controllers = [] }) {
   class Root {}
   const roots = [ScheduleModule.forRoot(), LeaderElectionModule.forRoot(place)];
-  Module({ imports: [...roots, ...imports], providers })(Root);
+  Module({ imports: [...roots, ...imports], providers, controllers })(Root);
   return boot(Root);
+}
+
+async function post(path, body = {}) {
+  const headers = { 'content-type': 'application/json' };
+  return fetch((await app.getUrl()) + path, {
+    method: 'POST',
+    headers,
+    body: JSON.stringify(body),
+  });
 }
 
 /** Makes every cron job due each second, and waits until each has finished a tick. */
@@ -187,6 +196,9 @@ const EFFECTS = {
     await bootWith({ imports: [GatewayModule] });
     assert.equal(await app.get(Gateway).send('acme', 'hello'), 1);
     await assert.rejects(app.get(Gateway).send('other', 'hello'), { status: 404 });
+    assert.equal(await (await post('/tenants/acme', { text: 'again' })).json(), 2);
+    assert.deepEqual(app.get(Gateway).connections.get('acme'), ['hello', 'again']);
+    assert.equal((await post('/tenants/other', { text: 'again' })).status, 404);
   },
 
   async 'docs/cron.md: NestJS'() {
@@ -198,11 +210,22 @@ const EFFECTS = {
 
   async 'docs/cron.md: A long job'() {
     writeFileSync('orders.csv', '1,ada\n');
-    await bootWith({ providers: [(await load()).Export] });
+    await bootWith({ controllers: [(await load()).Export] });
     await runJobs();
     const [first] = readdirSync('.').sort();
     assert.match(first, /^orders-\d+000\.csv$/);
     assert.equal(readFileSync(first, 'utf8'), '1,ada\n');
+
+    assert.equal((await post('/export/pause')).status, 201);
+    const record = async () => (await service.jobs())[0];
+    await until(async () => (await record()).paused);
+    // The last tick may still hold the job's lock, and a manual run would be skipped.
+    await service.withLock('Export.orders', () => writeFileSync('orders.csv', '2,bob\n'), {
+      wait: LIMIT_MS,
+    });
+    assert.equal((await post('/export/run')).status, 201);
+    await until(async () => (await record()).manual?.outcome === 'done');
+    assert.equal(readFileSync(readdirSync('.').sort().at(-2), 'utf8'), '2,bob\n');
   },
 
   async 'docs/cron.md: Schedules made at run time'() {

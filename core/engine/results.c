@@ -26,10 +26,12 @@ static void back_off(irx_engine *e, const char *how, int code, bool is_contended
     e->failures++;
     uint32_t attempt = e->farewells > 0 ? e->farewells : e->failures; /* a stop is in a hurry */
     e->retry_at_ns = e->now_ns + irx__backoff(e, attempt, irx__random_next(e));
-    if (irx__leads(e)) {
-        /* A lease is at stake: a renewal follows at the next heartbeat at the latest. */
+    if (irx__leads(e) || e->overtakes) {
+        /* A lease is at stake, or a leader's jobs wait for this register. */
         int64_t heartbeat_ns = e->now_ns + e->options.heartbeat_ns;
         e->retry_at_ns = e->retry_at_ns < heartbeat_ns ? e->retry_at_ns : heartbeat_ns;
+    }
+    if (irx__leads(e)) {
         e->renew_at_ns = e->retry_at_ns;
     }
     irx__trace(e, "%s %s (%s); retrying in %lld ms", NAMES[e->flight.op.kind], how,

@@ -2,6 +2,7 @@
  * a full table. */
 #include "cmocka_all.h"
 #include "driver.h"
+#include "engine/register.h"
 
 static driver *d;
 
@@ -128,6 +129,19 @@ static void a_refusal_backs_off(void **state)
                                           "role follower");
 }
 
+static void a_leaders_register_asks_again_within_a_heartbeat(void **state)
+{
+    (void)state;
+    irx__engine_recast(d->engine, true, true);
+    driver_do(d, IRX_IN_START);
+    driver_up(d);
+    for (int i = 0; i < 20; i++) {
+        driver_fail(d, IRX_RESULT_FAILED, IRX_EUNAVAILABLE);
+        driver_wait(d, 300, NULL);
+        assert_true(driver_asks(d, IRX_OP_JOIN));
+    }
+}
+
 /* The hint is not spent before a READ has shown what it was about: the next poll may be far off. */
 static void a_refused_reading_keeps_its_hint(void **state)
 {
@@ -206,6 +220,7 @@ int main(void)
         TEST(a_stale_reply_changes_nothing),
         SAFE(a_hint_causes_a_read),
         TEST(a_refusal_backs_off),
+        TEST(a_leaders_register_asks_again_within_a_heartbeat),
         SAFE(a_refused_reading_keeps_its_hint),
         SAFE(a_full_table_is_rid_of_the_dead_first),
         SAFE(a_struck_member_joins_again),

@@ -2,7 +2,8 @@
 
 A run notes `start`, then `end` or `threw`. For each of its steps, a long run notes `wrote` or
 `rejected`, and then `aborted` or `unaware`. The time is by the machine's clock. The harness notes
-`frozen`, and `cut` until `restored`. The order of the lines is the order of events.
+`frozen`, and `cut` until `restored`. Cron notes the `exit` of each `interrex run`. The order of the
+lines is the order of events.
 """
 
 import pathlib

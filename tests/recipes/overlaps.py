@@ -56,6 +56,10 @@ def runs_in(lines: list[Line]) -> list[Run]:
             if job in latest:
                 latest[job].is_succeeded = True
             latest[job] = new
+        elif what == "exit":
+            # A frozen or cut-off `interrex run` cannot record that its command has ended.
+            if (run := runs.get((job, tick, machine))) and run.is_excused:
+                run.last_ms = ms
         elif run := runs.get((job, tick, machine)):
             run.last_ms, run.has_ended = ms, what in ("end", "threw")
             run.beside += [what] if run.is_succeeded else []

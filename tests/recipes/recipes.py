@@ -52,6 +52,7 @@ class Recipe:
     skew_s: float = 2.5
     skips: bool = False  # the ticks that fall due during a run
     drops: bool = False  # by its page, the ticks that fall due while an earlier one waits
+    alone: bool = False  # it starts processes for each tick, and would starve other recipes
     lossless: Sequence[Callable[..., None]] = ()  # further faults, which may cost it no tick
 
 
@@ -225,7 +226,7 @@ def install(program: Program, folder: pathlib.Path) -> None:
 
 _with = functools.partial
 # The page asks of a crontab's machines that their clocks agree within half a period.
-_CRONTAB = {"jobs": 6, "skew_s": 0.2}
+_CRONTAB = {"jobs": 6, "skew_s": 0.2, "alone": True}
 # Every instance of these asks for every tick. A decorator's schedule cannot be late.
 _ASKS = {"lossless": LOSSLESS}
 _NEST = {"lossless": [fault for fault in LOSSLESS if fault is not late_schedule]}

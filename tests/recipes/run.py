@@ -9,13 +9,16 @@ import argparse
 import concurrent.futures
 import os
 import pathlib
+import pickle
 import random
 import re
 import shutil
 import signal
+import subprocess
 import sys
 import threading
 import traceback
+from collections.abc import Iterator
 
 TESTS = pathlib.Path(__file__).absolute().parents[1]
 sys.path += [str(TESTS / "python"), str(TESTS / "support")]
@@ -74,9 +77,6 @@ def share(seed: int) -> list[Trial]:
 
 
 def problems_of(trial: Trial, cancelled: threading.Event) -> list[str]:
-    if cancelled.is_set():
-        return ["cancelled"]
-    shutil.rmtree(trial.folder, ignore_errors=True)
     try:
         trial.run(cancelled)
     except Exception:
@@ -89,6 +89,39 @@ def problems_of(trial: Trial, cancelled: threading.Event) -> list[str]:
     least = max(trial.ticks, 1)
     few = [f"only {trial.verdict.ticks} ticks"] if trial.verdict.ticks < least else []
     return trial.verdict.violations(trial.recipe.retry) + few
+
+
+def in_own_process(trial: Trial, cancelled: threading.Event) -> list[str]:
+    """Relays that shared an interpreter's lock would stall, which is a fault that no journal has.
+
+    The process leads a session, since Linux may divide the CPU by sessions, and machines have one.
+    """
+    if cancelled.is_set():
+        return ["cancelled"]
+    shutil.rmtree(trial.folder, ignore_errors=True)
+    command = ["setpriv", "--pdeathsig=TERM", sys.executable, *sys.argv, "--worker", str(trial)]
+    with subprocess.Popen(command, start_new_session=True) as worker:
+        while worker.poll() is None:
+            if cancelled.wait(0.2):
+                worker.terminate()
+                worker.wait()
+    if worker.returncode != 0:
+        return [f"its process ended with {worker.returncode}"]
+    problems, trial.verdict, trial.applied = pickle.loads((trial.folder / "result").read_bytes())
+    return problems
+
+
+def results_of(
+    trials: list[Trial], cancelled: threading.Event
+) -> Iterator[tuple[Trial, list[str]]]:
+    batches: dict[str, list[Trial]] = {}
+    for trial in reversed(trials):  # the last recipes take longest
+        batches.setdefault(trial.recipe.name if trial.recipe.alone else "", []).append(trial)
+    for batch in batches.values():
+        with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
+            running = {pool.submit(in_own_process, trial, cancelled): trial for trial in batch}
+            for done in concurrent.futures.as_completed(running):
+                yield running[done], done.result()
 
 
 def print_table(trials: list[Trial]) -> None:
@@ -113,6 +146,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("-k", default="", metavar="REGEX", help="only the trials that match")
     parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--worker", help=argparse.SUPPRESS)
     options = parser.parse_args()
     # A page that no longer matches fails outside of the share, too.
     for recipe in RECIPES + LONG_RECIPES:
@@ -127,17 +161,18 @@ def main() -> int:
     cancelled, failed = threading.Event(), 0
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: cancelled.set())
+    if options.worker:
+        (trial,) = (trial for trial in trials if str(trial) == options.worker)
+        result = problems_of(trial, cancelled), trial.verdict, trial.applied
+        (trial.folder / "result").write_bytes(pickle.dumps(result))
+        return 0
     print(f"# seed {options.seed}", flush=True)
-    with concurrent.futures.ThreadPoolExecutor(SIDE_BY_SIDE) as pool:
-        # The last recipes take longest.
-        running = {pool.submit(problems_of, trial, cancelled): trial for trial in trials[::-1]}
-        for done in concurrent.futures.as_completed(running):
-            trial, problems = running[done], done.result()
-            failed += bool(problems)
-            caught = " is caught" if trial.recipe in (NAIVE, OVERLAPPING) else ""
-            print(f"{'not ok' if problems else 'ok'} - {trial}{caught}", flush=True)
-            for line in problems and [*problems, f"see {trial.folder}"]:
-                print(f"#   {line}", flush=True)
+    for trial, problems in results_of(trials, cancelled):
+        failed += bool(problems)
+        caught = " is caught" if trial.recipe in (NAIVE, OVERLAPPING) else ""
+        print(f"{'not ok' if problems else 'ok'} - {trial}{caught}", flush=True)
+        for line in problems and [*problems, f"see {trial.folder}"]:
+            print(f"#   {line}", flush=True)
     print_table(trials)
     return int(failed > 0)
 

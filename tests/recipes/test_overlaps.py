@@ -72,6 +72,13 @@ def test_a_skip_is_explained_by_a_run_that_lasted_until_its_tick():
     assert ran(200, successor=1, skew_ms=2000)
 
 
+@pytest.mark.parametrize("fault", ["frozen", "cut", None])
+def test_only_a_fault_extends_a_run_of_the_command_to_its_exit(fault):
+    journal = [Line("start", *A, 0, T), *([Line(fault, "-", 0, 0)] if fault else [])]
+    journal += [Line("end", *A, 0, T + 200), Line("exit", *A, 0, T + 1200), Line("start", *C, 0)]
+    assert was_running(runs_in(journal), B, 0) == bool(fault)
+
+
 @pytest.mark.parametrize(
     ("log", "ledger", "is_running", "skipped"),
     [

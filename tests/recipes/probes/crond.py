@@ -29,7 +29,15 @@ def write(name, tick):
 
 
 def is_running(run):
-    return run is not None and run.poll() is None
+    if run is not None and run.poll() is not None:
+        note_exit(run)
+    return run is not None and run.returncode is None
+
+
+def note_exit(run):
+    job, tick = run.args[-1], run.args[run.args.index("--tick") + 1]
+    with open("journal", "a") as journal:
+        journal.write(f"exit {job} {tick} {MACHINE} {int(time.time() * 1000)}\n")
 
 
 lines = dict(enumerate(pathlib.Path("crontab").read_text().splitlines()))
@@ -41,7 +49,7 @@ for number, tick in ticks.items():
     write(f"over-{MACHINE}-{number}", tick)
 while not stopping:
     for number, line in lines.items():
-        if number in running and running[number].poll() is not None:
+        if number in running and not is_running(running[number]):
             del running[number]
             write(f"over-{MACHINE}-{number}", ticks[number])
         is_over = all(read(f"over-{machine}-{number}") >= ticks[number] for machine in range(3))
@@ -57,5 +65,6 @@ while not stopping:
             if len(started) == len(lines):
                 pathlib.Path(f"joined-{os.getpid()}").touch()
     time.sleep(0.05)
-for run in itertools.chain(running.values(), *earlier.values()):
-    run.wait()
+left = list(itertools.chain(running.values(), *earlier.values()))
+while left := [run for run in left if is_running(run)]:
+    time.sleep(0.05)

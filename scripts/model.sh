@@ -81,24 +81,19 @@ voters  2 2 - fails   HAND_OVER=0
 voters  2 2 - fails   SEAL=0
 voters  2 2 - fails   NEWCOMER=0
 '
-# The share of CI: each model holds, reaches a takeover, and fails without a rule.
-some='^lease +3 5|^quorum +3 3 2 holds|^several 3|TAKEN_OVER|BY_VOTES|HOLD=|holds +LOSS=1|WITNESS=|^voters +2 2 - holds'
-table=$(grep -E "$(share "$some" .)" <<<"$table")
 
 explore() { # explore NUMBER MODEL MEMBERS TERMS LEASE EXPECTED WHAT: one line about it
-    local place=$directory/$1 expected=$6 what=${7:-} result states depth violated changed as_expected=no level=-O2
+    local place=$directory/$1 expected=$6 what=${7:-} result states depth violated changed as_expected=no
     local defined=(-DMEMBERS="$3" -DTERMS="$4" -DLEASE="$5")
     case $expected in
     happens) IFS=, read -ra changed <<<"HAPPENS=$what" ;;
     *) IFS=, read -ra changed <<<"$what" ;;
     esac
     defined+=("${changed[@]/#/-D}")
-    # In CI's share, only the complete searches of these two models take longer than optimising them.
-    [[ ${INTERREX_TESTS:-} = all || "$2 $expected" =~ ^(quorum|several)\ holds ]] || level=-O0
     mkdir -p "$place" && cd "$place" || return 1
     # Breadth first: a failure comes by the shortest way.
     spin -a "${defined[@]}" "$root/docs/model/$2.pml" >spin.log 2>&1 &&
-        cc "$level" -DSAFETY -DBFS -DNOREDUCE -DMEMLIM=3500 -o pan pan.c >cc.log 2>&1 &&
+        cc -O2 -DSAFETY -DBFS -DNOREDUCE -DMEMLIM=3500 -o pan pan.c >cc.log 2>&1 &&
         huge_pages timeout 600 ./pan -E >result.log 2>&1
     states=$(sed -nE 's/^ *([0-9]+) states, stored.*/\1/p' result.log)
     depth=$(sed -nE 's/.*depth reached ([0-9]+), errors.*/\1/p' result.log)

@@ -123,7 +123,7 @@ suite_packed() {
 
 suite_package() {
     local file left_out
-    left_out=$(share '|clean_clone|cmake_alone|flags|links|lint_new|npm_git_manual|python_wheel|recipe' '')
+    left_out=$(share '|clean_clone|cmake_alone|flags|links|lint_new|npm_git|npm_git_manual|pip_git|python_wheel|recipe' '')
     for file in tests/package/*.sh; do
         [[ $file =~ /(lib|published$left_out).sh ]] || computes "${file#tests/}" "$file"
     done
@@ -236,7 +236,6 @@ suite_portable() {
 suite_new() { computes lint/new scripts/lint-new.sh && early lint/new; }
 suite_fuzz() { computes fuzz scripts/fuzz.sh; }
 suite_mutants() { computes mutants scripts/mutants.sh; }
-suite_model() { computes model scripts/model.sh; }
 
 # ---- make test-all -----------------------------------------------------------------------------------
 
@@ -265,6 +264,7 @@ suite_windows() {
     pytest_files tests/cli/under_wine.py
 }
 
+suite_model() { computes model scripts/model.sh; }
 suite_kubernetes() { waits kubernetes pytest -q tests/kubernetes; }
 
 suite_linearizability() {

@@ -3,6 +3,7 @@
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { getQueueToken } from '@nestjs/bullmq';
@@ -192,12 +193,22 @@ const EFFECTS = {
   },
 
   async 'docs/keys.md: In NestJS'() {
-    const { Gateway, GatewayModule } = await load();
-    await bootWith({ imports: [GatewayModule] });
-    assert.equal(await app.get(Gateway).send('acme', 'hello'), 1);
-    await assert.rejects(app.get(Gateway).send('other', 'hello'), { status: 404 });
-    assert.equal(await (await post('/tenants/acme', { text: 'again' })).json(), 2);
-    assert.deepEqual(app.get(Gateway).connections.get('acme'), ['hello', 'again']);
+    const sockets = { acme: [], globex: [] };
+    const received = [];
+    for (const tenant of Object.keys(sockets)) {
+      const accept = (socket) =>
+        sockets[tenant].push(socket.on('data', (text) => received.push(`${tenant} ${text}`)));
+      createServer(accept).listen(`${tenant}.sock`).unref();
+    }
+    await bootWith({ imports: [(await load()).GatewayModule] });
+    assert.equal((await post('/tenants/acme', { text: 'hello' })).status, 201);
+    await until(() => received.length === 1);
+    sockets.acme[0].end();
+    await until(() => sockets.acme.length === 2 && sockets.globex.length === 1);
+    assert.match(errors.pop(), /acme.*closed/);
+    assert.equal((await post('/tenants/acme', { text: 'again' })).status, 201);
+    await until(() => received.length === 2);
+    assert.deepEqual(received, ['acme hello', 'acme again']);
     assert.equal((await post('/tenants/other', { text: 'again' })).status, 404);
   },
 

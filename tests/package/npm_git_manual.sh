@@ -12,7 +12,8 @@ project 'no scripts'
 cd "$work/no scripts" || exit 1
 claim 'npm install --ignore-scripts' npm install --ignore-scripts "git+file://$work/repository"
 refused 'the command says how to compile it' scripts/compile.js node_modules/.bin/interrex --version
-advice=$(node -e 'try { require("interrex") } catch (error) { console.log(error.message) }' | tail -n 1)
+advice=$(node -e 'try { new (require("interrex").Election)({ name: "git", url: "memory:" }) }
+    catch (error) { console.log(error.message) }' | tail -n 1)
 claim "the library's error ends with a command that succeeds" bash -c "${advice:-false}"
 claim 'then the library elects' test "$(node -e '
     const election = new (require("interrex").Election)({ name: "git", url: "memory:" });

@@ -50,7 +50,7 @@ check_clang_tidy() {
     local file flags dialect options
     scripts/embed.py "$work/interrex_embedded.h" || return
     mapfile -t flags < <(sed -nE 's/^(all|own) +(-[DU])/\2/p' core/flags.txt)
-    flags+=(-Icore/include -Icore -Itests -Itests/support -Itests/sim -I"$work"
+    flags+=(-Icore/include -Icore -Itests -Itests/support -Itests/sim -Itests/recipe/core -I"$work"
         -isystemthird_party{,/libev,/node-addon-api} -DINTERREX_{SOURCE_DIR,CORPUS}'="."'
         -isystem "$(node -p 'path.resolve(process.execPath, "../../include/node")')"
         -isystem "$(python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')")

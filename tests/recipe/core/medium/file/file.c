@@ -7,27 +7,30 @@
 #include "base/url_parts.h"
 #include "base/url_query.h"
 #include "medium/file/internal.h"
+#include "os/notify.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/inotify.h>
-#include <unistd.h>
+
+static void ignore(void *argument, const irx__notice *notice)
+{
+    (void)argument;
+    (void)notice;
+}
 
 static void on_heard(struct ev_loop *loop, struct ev_io *watcher, int events)
 {
     irx_medium *medium = watcher->data;
-    char what[4096];
     (void)loop;
     (void)events;
-    while (read(medium->store.inotify_fd, what, sizeof what) > 0)
-        ;
+    irx__notify_read(medium->store.inotify_fd, ignore, NULL);
     irx__turn_wake(medium);
 }
 
 static int open_channel(irx_medium *medium, irx_channel which, irx_id *id, irx_error *why)
 {
     irx__file_store *store = &medium->store;
-    int code = irx__file_open(store, why);
+    int code = irx__file_store_open(store, why);
     if (code != 0) {
         return code;
     }
@@ -168,7 +171,7 @@ static void file_close(irx_medium *medium)
     if (!medium->turn.is_fork) {
         ev_io_stop(medium->turn.config.loop, &medium->heard);
     }
-    irx__file_close(&medium->store);
+    irx__file_store_close(&medium->store);
     irx__turn_close(medium);
     free(medium);
 }
@@ -176,7 +179,7 @@ static void file_close(irx_medium *medium)
 static void file_forked(irx_medium *medium)
 {
     irx__turn_forked(medium);
-    irx__file_close(&medium->store);
+    irx__file_store_close(&medium->store);
 }
 
 static const char *const schemes[] = {"file", NULL};

@@ -28,7 +28,7 @@ typedef struct work {
 static int find(irx_medium *medium, const irx__file_seat *mine, work *w, irx_error *why)
 {
     irx__file_store *store = &medium->store;
-    int code = irx__file_read(store, &w->document, why);
+    int code = irx__file_store_read(store, &w->document, why);
     if (code != 0) {
         return code;
     }
@@ -51,7 +51,7 @@ static int put_back(irx_medium *medium, const irx__file_seat *mine, const irx_op
     if (!made) {
         return irx__error_set(why, IRX_ENOMEM, "no memory for %s", medium->store.path);
     }
-    int code = irx__file_write(&medium->store, made, length, why);
+    int code = irx__file_store_write(&medium->store, made, length, why);
     if (code == 0 && effect->pushes) {
         code = note_down(medium, mine, everybody, NULL, 0, why);
     }
@@ -67,9 +67,9 @@ static int put_back(irx_medium *medium, const irx__file_seat *mine, const irx_op
 
 static int begin(irx_medium *medium, bool writes, irx_error *why)
 {
-    int code = irx__file_open(&medium->store, why);
+    int code = irx__file_store_open(&medium->store, why);
     if (code == 0) {
-        code = writes ? irx__file_lock(&medium->store, why) : irx__file_look(&medium->store);
+        code = writes ? irx__file_store_lock(&medium->store, why) : irx__file_look(&medium->store);
     }
     return code;
 }
@@ -102,7 +102,7 @@ int irx__file_operate(irx_medium *medium, irx_seat *seat, const irx_op *op, irx_
         }
     }
     if (locked) {
-        irx__file_unlock(&medium->store);
+        irx__file_store_unlock(&medium->store);
     }
     if (code == 0) {
         irx__kept_hand(&w.kept, seat, result, why);
@@ -143,6 +143,6 @@ int irx__file_send(irx_medium *medium, const irx__call *call)
     if (code == 0) {
         code = irx__file_commit(&medium->store, &why);
     }
-    irx__file_unlock(&medium->store);
+    irx__file_store_unlock(&medium->store);
     return code;
 }

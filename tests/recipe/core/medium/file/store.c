@@ -7,20 +7,19 @@
 #include "base/digits.h"
 #include "base/error.h"
 #include "interrex_engine.h"
+#include "os/file.h"
+#include "os/notify.h"
+#include "os/shared_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/inotify.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 /* Places in the file, which is sparse. The locks are beyond all that is ever written. */
 #define RING_AT INT64_C(0x1000)
 #define RING_SIZE (UINT64_C(16) << 20)
-#define SLOT_AT(slot) ((off_t)(32 + 64 * (slot)) << 20)
+#define SLOT_AT(slot) ((int64_t)(32 + 64 * (slot)) << 20)
 #define SLOT_SIZE (UINT64_C(64) << 20)
 #define LOCK_AT (INT64_C(1) << 40)
 #define PRESENCE_AT (INT64_C(1) << 61) /* and the same number of bytes */
@@ -36,23 +35,15 @@ static int fail(const irx__file_store *store, const char *doing, irx_error *erro
 
 /* ---- locks ----------------------------------------------------------------------------------- */
 
-/* Locks of this kind belong to the open file, not to the process: a forked child's close does not
- * end them, and two media of one process exclude each other. */
-static int lock_byte(const irx__file_store *store, off_t at, short type)
+static int64_t byte_of(irx_id process)
 {
-    struct flock lock = {.l_type = type, .l_whence = SEEK_SET, .l_start = at, .l_len = 1};
-    return fcntl(store->fd, F_OFD_SETLK, &lock);
-}
-
-static off_t byte_of(irx_id process)
-{
-    return PRESENCE_AT | (off_t)(process.lo & (uint64_t)(PRESENCE_AT - 1));
+    return PRESENCE_AT | (int64_t)(process.lo & (uint64_t)(PRESENCE_AT - 1));
 }
 
 int irx__file_appear(irx__file_store *store, irx_id process, irx_error *error)
 {
     irx__file_vanish(store);
-    if (lock_byte(store, byte_of(process), F_WRLCK) != 0) {
+    if (irx__shared_lock(store->fd, byte_of(process), true) != 0) {
         return fail(store, "lock", error);
     }
     store->process = process;
@@ -62,7 +53,7 @@ int irx__file_appear(irx__file_store *store, irx_id process, irx_error *error)
 void irx__file_vanish(irx__file_store *store)
 {
     if (store->fd >= 0 && !irx_id_none(store->process)) {
-        lock_byte(store, byte_of(store->process), F_UNLCK);
+        irx__shared_lock(store->fd, byte_of(store->process), false);
     }
     store->process = (irx_id){0, 0};
 }
@@ -70,12 +61,10 @@ void irx__file_vanish(irx__file_store *store)
 /* Where the kernel does not tell, nobody is taken for dead. */
 bool irx__file_is_present(const irx__file_store *store, irx_id process)
 {
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = 1};
-    lock.l_start = byte_of(process);
     if (irx_id_equal(process, store->process)) {
         return true;
     }
-    return fcntl(store->fd, F_OFD_GETLK, &lock) != 0 || lock.l_type != F_UNLCK;
+    return !irx__shared_is_free(store->fd, byte_of(process));
 }
 
 /* ---- the head -------------------------------------------------------------------------------- */
@@ -88,7 +77,8 @@ static uint64_t check_of(const irx__file_head *head)
 int irx__file_look(irx__file_store *store)
 {
     irx__file_head head;
-    if (pread(store->fd, &head, sizeof head, 0) != sizeof head || head.check != check_of(&head)) {
+    if (irx__shared_read(store->fd, &head, sizeof head, 0) != sizeof head ||
+        head.check != check_of(&head)) {
         return 1;
     }
     store->head = head;
@@ -99,7 +89,7 @@ int irx__file_commit(irx__file_store *store, irx_error *error)
 {
     store->head.commits++;
     store->head.check = check_of(&store->head);
-    if (pwrite(store->fd, &store->head, sizeof store->head, 0) != sizeof store->head) {
+    if (irx__shared_write(store->fd, &store->head, sizeof store->head, 0) != sizeof store->head) {
         return fail(store, "write", error);
     }
     return 0;
@@ -107,15 +97,15 @@ int irx__file_commit(irx__file_store *store, irx_error *error)
 
 static int try_lock(irx__file_store *store, irx_error *error)
 {
-    if (lock_byte(store, LOCK_AT, F_WRLCK) == 0) {
+    if (irx__shared_lock(store->fd, LOCK_AT, true) == 0) {
         return 0;
     }
     return errno == EAGAIN || errno == EACCES ? 1 : fail(store, "lock", error);
 }
 
-void irx__file_unlock(irx__file_store *store)
+void irx__file_store_unlock(irx__file_store *store)
 {
-    lock_byte(store, LOCK_AT, F_UNLCK);
+    irx__shared_lock(store->fd, LOCK_AT, false);
 }
 
 static int foreign(const irx__file_store *store, irx_error *error)
@@ -124,11 +114,11 @@ static int foreign(const irx__file_store *store, irx_error *error)
                           store->path);
 }
 
-int irx__file_lock(irx__file_store *store, irx_error *error)
+int irx__file_store_lock(irx__file_store *store, irx_error *error)
 {
     int code = try_lock(store, error);
     if (code == 0 && irx__file_look(store) != 0) {
-        irx__file_unlock(store);
+        irx__file_store_unlock(store);
         code = foreign(store, error);
     }
     return code;
@@ -139,23 +129,23 @@ int irx__file_lock(irx__file_store *store, irx_error *error)
 /* The head of a file that begins here and now. */
 static int fresh_head(const irx__file_store *store, irx__file_head *head, irx_error *error)
 {
-    struct stat stat;
-    int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
+    irx__file_info stat;
+    int fd = irx__file_open(IRX__FILE_CWD, "/proc/sys/kernel/random/boot_id", IRX__FILE_READ);
     *head = (irx__file_head){.epoch = irx__random_id()};
-    ssize_t got = fd >= 0 ? read(fd, head->boot, sizeof head->boot - 1) : -1;
+    ptrdiff_t got = fd >= 0 ? irx__file_read(fd, head->boot, sizeof head->boot - 1) : -1;
     if (fd >= 0) {
-        close(fd);
+        irx__file_close(fd);
     }
-    if (got <= 0 || fstat(store->fd, &stat) != 0) {
+    if (got <= 0 || irx__file_stat(store->fd, &stat) != 0) {
         return fail(store, "look at", error);
     }
-    if (!S_ISREG(stat.st_mode)) {
+    if (!stat.is_regular) {
         return foreign(store, error);
     }
     snprintf(head->title, sizeof head->title, "interrex-file 1 %zu %zu", sizeof(irx_record),
              sizeof(irx_member));
-    head->device = stat.st_dev;
-    head->inode = stat.st_ino;
+    head->device = stat.device;
+    head->inode = stat.inode;
     return 0;
 }
 
@@ -169,7 +159,7 @@ static bool is_current(const irx__file_head *head, const irx__file_head *fresh)
 static int settle_head(irx__file_store *store, const irx__file_head *fresh, irx_error *error)
 {
     char title[sizeof fresh->title];
-    ssize_t got = pread(store->fd, title, sizeof title, 0);
+    ptrdiff_t got = irx__shared_read(store->fd, title, sizeof title, 0);
     if (got != 0 && (got != sizeof title || memcmp(title, fresh->title, sizeof title) != 0)) {
         return foreign(store, error);
     }
@@ -200,7 +190,7 @@ static int find_head(irx__file_store *store, irx_error *error)
     }
     if (code == 0) {
         code = settle_head(store, &fresh, error);
-        irx__file_unlock(store);
+        irx__file_store_unlock(store);
     }
     return code;
 }
@@ -208,32 +198,34 @@ static int find_head(irx__file_store *store, irx_error *error)
 static int open_ears(irx__file_store *store, irx_error *error)
 {
     if (store->inotify_fd < 0) {
-        store->inotify_fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+        store->inotify_fd = irx__notify_open();
     }
     if (store->wd >= 0) {
-        inotify_rm_watch(store->inotify_fd, store->wd);
+        irx__notify_remove(store->inotify_fd, store->wd);
     }
-    store->wd = inotify_add_watch(store->inotify_fd, store->path, IN_MODIFY);
+    store->wd = irx__shared_watch(store->inotify_fd, store->path);
     return store->wd >= 0 ? 0 : fail(store, "listen to", error);
 }
 
 static bool is_here(const irx__file_store *store)
 {
-    struct stat now;
-    return store->fd >= 0 && stat(store->path, &now) == 0 && now.st_dev == store->head.device &&
-           now.st_ino == store->head.inode;
+    irx__file_info now;
+    return store->fd >= 0 &&
+           irx__file_stat_at(IRX__FILE_CWD, store->path, IRX__FILE_FOLLOW, &now) == 0 &&
+           now.device == store->head.device && now.inode == store->head.inode;
 }
 
-int irx__file_open(irx__file_store *store, irx_error *error)
+int irx__file_store_open(irx__file_store *store, irx_error *error)
 {
     const irx_id process = store->process;
     if (is_here(store)) {
         return 0;
     }
     if (store->fd >= 0) {
-        close(store->fd);
+        irx__file_close(store->fd);
     }
-    store->fd = open(store->path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    store->fd = irx__file_open(IRX__FILE_CWD, store->path,
+                               IRX__FILE_READ | IRX__FILE_WRITE | IRX__FILE_CREATE);
     if (store->fd < 0) {
         return fail(store, "open", error);
     }
@@ -245,20 +237,20 @@ int irx__file_open(irx__file_store *store, irx_error *error)
         code = irx__file_appear(store, process, error);
     }
     if (code != 0) {
-        close(store->fd);
+        irx__file_close(store->fd);
         store->fd = -1;
     }
     store->heard = store->head.noted;
     return code;
 }
 
-void irx__file_close(irx__file_store *store)
+void irx__file_store_close(irx__file_store *store)
 {
     if (store->fd >= 0) {
-        close(store->fd);
+        irx__file_close(store->fd);
     }
     if (store->inotify_fd >= 0) {
-        close(store->inotify_fd);
+        irx__notify_close(store->inotify_fd);
     }
     store->fd = store->inotify_fd = -1;
 }
@@ -266,19 +258,19 @@ void irx__file_close(irx__file_store *store)
 /* ---- the document ---------------------------------------------------------------------------- */
 
 /* Reads or writes all of it, or fails with errno. */
-static bool transfer(int fd, bool writes, void *bytes, size_t length, off_t at)
+static bool transfer(int fd, bool writes, void *bytes, size_t length, int64_t at)
 {
-    ssize_t moved = 1;
+    ptrdiff_t moved = 1;
     for (size_t done = 0; done < length && moved > 0; done += (size_t)moved) {
         char *from = (char *)bytes + done;
-        off_t place = at + (off_t)done;
-        moved =
-            writes ? pwrite(fd, from, length - done, place) : pread(fd, from, length - done, place);
+        int64_t place = at + (int64_t)done;
+        moved = writes ? irx__shared_write(fd, from, length - done, place)
+                       : irx__shared_read(fd, from, length - done, place);
     }
     return moved > 0;
 }
 
-int irx__file_read(irx__file_store *store, unsigned char **bytes, irx_error *error)
+int irx__file_store_read(irx__file_store *store, unsigned char **bytes, irx_error *error)
 {
     const irx__file_head head = store->head;
     *bytes = head.length <= SLOT_SIZE ? malloc(head.length + 1) : NULL;
@@ -294,7 +286,7 @@ int irx__file_read(irx__file_store *store, unsigned char **bytes, irx_error *err
     return 1;
 }
 
-int irx__file_write(irx__file_store *store, void *bytes, size_t length, irx_error *error)
+int irx__file_store_write(irx__file_store *store, void *bytes, size_t length, irx_error *error)
 {
     uint64_t slot = 1 - store->head.slot;
     if (length > SLOT_SIZE) {
@@ -317,7 +309,7 @@ static bool transfer_note(const irx__file_store *store, bool writes, void *bytes
 {
     uint64_t at = position % RING_SIZE;
     size_t first = length < RING_SIZE - at ? length : (size_t)(RING_SIZE - at);
-    return transfer(store->fd, writes, bytes, first, RING_AT + (off_t)at) &&
+    return transfer(store->fd, writes, bytes, first, RING_AT + (int64_t)at) &&
            transfer(store->fd, writes, (char *)bytes + first, length - first, RING_AT);
 }
 

@@ -47,22 +47,22 @@ typedef struct irx__file_note {
 
 /* Opens the file where it is not open, or another one lies there now, and makes it where it is
  * missing. *store needs its path and -1 three times. */
-int irx__file_open(irx__file_store *store, irx_error *error);
+int irx__file_store_open(irx__file_store *store, irx_error *error);
 /* Which ends the presence, unless it is a forked child that closes its copy. */
-void irx__file_close(irx__file_store *store);
+void irx__file_store_close(irx__file_store *store);
 
 /* Reads the head. `look` takes no lock, and `lock` keeps all others from writing; 1: somebody is
  * writing. */
 int irx__file_look(irx__file_store *store);
-int irx__file_lock(irx__file_store *store, irx_error *error);
-void irx__file_unlock(irx__file_store *store);
+int irx__file_store_lock(irx__file_store *store, irx_error *error);
+void irx__file_store_unlock(irx__file_store *store);
 
 /* The document of the head, the caller's to free; 1: it is another one already (without
  * the lock). */
-int irx__file_read(irx__file_store *store, unsigned char **bytes, irx_error *error);
+int irx__file_store_read(irx__file_store *store, unsigned char **bytes, irx_error *error);
 
 /* With the lock held. What note and write have put beside counts from the commit on. */
-int irx__file_write(irx__file_store *store, void *bytes, size_t length, irx_error *error);
+int irx__file_store_write(irx__file_store *store, void *bytes, size_t length, irx_error *error);
 int irx__file_note_down(irx__file_store *store, irx__file_note *note, void *bytes,
                         irx_error *error);
 int irx__file_commit(irx__file_store *store, irx_error *error);

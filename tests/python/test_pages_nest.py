@@ -140,9 +140,12 @@ def test_an_application_ends_at_a_signal_and_gives_its_leadership_up(
     def session() -> str:
         return shared_redis.call("HGET", "interrex:{billing}", "session") or ""
 
-    code, output, errors = run_to_its_end(
-        nest.program(name), environment, tmp_path, sent, lambda: session().startswith("$32")
-    )
+    def leads() -> bool:
+        """A member that stops before its claim is confirmed never leads."""
+        said = (tmp_path / "output").read_bytes()
+        return session().startswith("$32") and b"is now the leader" in said
+
+    code, output, errors = run_to_its_end(nest.program(name), environment, tmp_path, sent, leads)
     assert errors == "", errors
     # Nest ends its hooks with the signal that it got.
     assert code in (0, -sent), output

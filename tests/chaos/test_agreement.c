@@ -123,19 +123,12 @@ static void start_member(int number)
     assert_int_equal(troop_add(members, url, options), number);
 }
 
-/* On a loaded machine a takeover can be late. The rest of the script is then delayed with it. */
 static unsigned leader_now(void)
 {
-    const int64_t asked_ns = irx__clock_boot_ns();
-    for (int tries = 0; tries < 1000; tries++) {
-        for (unsigned i = 0; i < members->count; i++) {
-            if (members->members[i].pid != 0 && members->members[i].leads) {
-                troop_pause_ms(tries > 0 ? 2 * (int)plan.heartbeat_ms : 0); /* until all see it */
-                begun_ns += irx__clock_boot_ns() - asked_ns;
-                return i;
-            }
+    for (unsigned i = 0; i < members->count; i++) {
+        if (members->members[i].pid != 0 && members->members[i].leads) {
+            return i;
         }
-        troop_pause_ms(10);
     }
     fail_msg("nobody leads when a fault is to happen to the leader");
     return 0;

@@ -218,6 +218,56 @@ describe('a call to an owner', { concurrency: true }, () => {
     });
   }
 
+  it('finds the task of a new key before its owner has heard of it', async (t) => {
+    const site = siteAt('memory:', ['old'], 1);
+    const a = await site.join(t, 'a');
+    await a.ask('unlisted', 'command');
+    let listings = 0;
+    site.list = () => (listings++, ['old', 'new']);
+    assert.equal((await a.ask('new', 'command')).holder, 'a');
+    assert.equal((await a.ask('old', 'command')).holder, 'a');
+    assert.equal(listings, 1);
+  });
+
+  it('does not repeat a failed listing ahead of its back-off', async (t) => {
+    const site = siteAt('memory:', ['old'], 1);
+    const a = await site.join(t, 'a');
+    await a.ask('unlisted', 'command');
+    let listings = 0;
+    site.list = () => void listings++;
+    a.on('error', () => {});
+    for (const key of numbered(20)) assert.equal((await a.ask(key, 'command')).holder, undefined);
+    assert.ok(listings >= 1 && listings < 10, `${listings} listings`);
+  });
+
+  it('goes to the next owner if its key was added during a drain', async (t) => {
+    const site = siteAt('memory:', [], 2);
+    site.options.drainLimit = 600_000;
+    const a = await site.join(t, 'a');
+    await spread([a], [2]);
+    const keysOf = (partition) => numbered(12).filter((it) => a.partitionOf(it) === partition);
+    const [[old, added], [other]] = [keysOf(0), keysOf(1)];
+    site.keys = [old, other];
+    const [draining, finished] = [gate(), gate()];
+    const open = [];
+    a.handle('slow', (_, { leadership }) => (open.push(leadership), finished));
+    a.handle('forward', async (_, { leadership }) => {
+      open.push(leadership);
+      await draining;
+      return Promise.all([a.ask(added, 'command'), a.ask(old, 'command').finally(finished.open)]);
+    });
+    const calls = [a.ask(other, 'forward'), a.ask(old, 'slow')];
+    await until(() => open.length === 2, 'both are running');
+    await site.join(t, 'b');
+    await a.refreshKeys();
+    const moved = a.setEligible(false);
+    await Promise.all(open.map(drained));
+    site.keys = [old, other, added];
+    draining.open();
+    const [[ofAdded, ofOld]] = await Promise.all([...calls, moved]);
+    assert.deepEqual([ofAdded.holder, ofOld.holder], ['b', 'a']);
+  });
+
   it('has an unknown outcome if the partition is lost under it', async (t) => {
     const group = new TestPartitions({ partitions: ['eu'] });
     t.after(() => group.stop());

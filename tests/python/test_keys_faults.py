@@ -9,6 +9,7 @@ from conftest import LIMIT, eventually, refused
 from key_sites import Site, numbered
 
 from interrex import InterrexError, _key_listing
+from interrex._key_calls import OwnerWork
 
 
 @pytest.fixture(params=["threads", "asyncio"])
@@ -145,3 +146,59 @@ def test_the_call_of_a_draining_task_is_refused_if_its_key_never_started(site):
     ended()
     assert [error.code for error in errors] == ["UNREACHABLE"]
     assert "key '2' is not running" in str(errors[0])
+
+
+def test_a_call_finds_the_task_of_a_new_key_before_its_owner_has_heard_of_it(site):
+    listings = []
+    site.keys = ["old"]
+    a = site.join("a")
+    site.do(a.ask("unlisted", "command"))
+    site.list = lambda: listings.append(1) or ["old", "new"]
+    assert site.do(a.ask("new", "command")) == ["a", "new", "a"]
+    assert site.do(a.ask("old", "command")) == ["a", "old", "a"]
+    assert len(listings) == 1
+
+
+def test_calls_do_not_repeat_a_failed_listing_ahead_of_its_back_off(site):
+    listings = []
+    a = site.join("a")
+    site.do(a.ask("unlisted", "command"))
+    site.list = lambda: listings.append(1)
+    for key in numbered(20):
+        assert site.do(a.ask(key, "command")) == ["a", key, None]
+    assert 1 <= len(listings) < 10
+
+
+def test_a_call_goes_to_the_next_owner_if_its_key_was_added_during_a_drain(site, monkeypatch):
+    calls, decided, draining = [], [], threading.Event()
+    decide = OwnerWork.decide
+    monkeypatch.setattr(OwnerWork, "decide", lambda it: (decide(it), decided.append(it._text))[0])
+
+    def blocking(_, call):
+        calls.append(call)
+        assert draining.wait(LIMIT)
+        return a.ask(added, "command")
+
+    async def awaiting(_, call):
+        calls.append(call)
+        assert await asyncio.to_thread(draining.wait, LIMIT)
+        return await a.ask(added, "command")
+
+    site.options.update(partitions=2, drain_limit=600)
+    site.before_answer = lambda slow, it: slow and (calls.append(it) or (lambda: added in decided))
+    a = site.join("a")
+    a.handle("forward", awaiting if site.is_aio else blocking)
+    (old, added, *_), (other, *_) = (
+        [key for key in numbered(12) if a.partition_of(key) == at] for at in (0, 1)
+    )
+    site.keys = [old, other]
+    site.do(a.refresh_keys())
+    answers = [site.begin(a.ask, old, "command", True), site.begin(a.ask, other, "forward")]
+    eventually(lambda: len(calls) == 2)
+    site.join("b")
+    moved = site.begin(a.set_eligible, False)
+    eventually(lambda: all(call.leadership.draining for call in calls))
+    site.keys = [old, other, added]
+    draining.set()
+    assert [answer() for answer in answers] == [["a", old, "a"], ["b", added, "b"]]
+    moved()

@@ -104,6 +104,11 @@ class Keys {
     return [...this.#runners.keys()].some((runner) => runner.lacksTask(index, text));
   }
 
+  /** Whether only a new listing can show that the key needs no task. @param {number} index @param {string} text */
+  isUnknown(index, text) {
+    return this.#runners.size > 0 && this.tasksOf(index, text).length === 0;
+  }
+
   /** Why a call for this key fails at once. Waiting calls would use up the limit of all keys. @param {number} index @param {string} text */
   refusalOf(index, text) {
     const tasks = this.tasksOf(index, text);
@@ -131,8 +136,8 @@ class Keys {
     return this.lacksTask(index, text) ? this.#wait(index, text, [signal], []) : undefined;
   }
 
-  /** @param {number} index @param {string} text @param {AbortSignal[]} signals @param {Iterable<KeyRunner>} listers */
-  async #wait(index, text, signals, listers = this.#runners.keys()) {
+  /** @param {number} index @param {string} text @param {AbortSignal[]} signals @param {KeyRunner[]} listers */
+  async #wait(index, text, signals, listers = [...this.#runners.keys()]) {
     const ended = new AbortController();
     const cancels = signals.map((signal) => onAbort(signal, () => ended.abort()));
     const findStarting = () =>
@@ -140,6 +145,11 @@ class Keys {
     try {
       for (const runner of listers)
         if (!runner.taskOf(index, text)) await runner.whenListed(index, ended.signal);
+      if (this.isUnknown(index, text)) {
+        // A call can overtake the message of the refreshKeys() that has added its key.
+        for (const runner of listers) runner.refreshForCall();
+        for (const runner of listers) await runner.whenListed(index, ended.signal);
+      }
       for (let task; (task = findStarting());) await task.whenStarted(ended.signal);
     } catch (error) {
       if (!ended.signal.aborted) throw error;

@@ -95,6 +95,11 @@ class Listing {
     return this.#running?.then(() => (this.#isHanging ? null : next)) ?? next;
   }
 
+  /** As refresh(), for a call. Calls do not shorten the back-off of a listing that fails. */
+  refreshForCall() {
+    if (this.#failures === 0) void this.refresh();
+  }
+
   /** Resolves when a listing that begins after this call has been applied or reported. @returns {Promise<void>} */
   refresh() {
     if (this.#isStopped) return Promise.resolve();

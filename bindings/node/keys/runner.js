@@ -92,6 +92,10 @@ class KeyRunner {
     await this.#listing?.refresh();
   }
 
+  refreshForCall() {
+    this.#listing?.refreshForCall();
+  }
+
   /** Resolves when every task has returned, or was given up. */
   async finished() {
     for (const { tasks } of this.#shards.values())
@@ -139,7 +143,7 @@ class KeyRunner {
     );
   }
 
-  /** Resolves once a key without a task is known not to be listed. @param {number} index @param {AbortSignal} signal */
+  /** Resolves once the listings asked for so far have reached the partition. @param {number} index @param {AbortSignal} signal */
   async whenListed(index, signal) {
     const pending = this.#listing?.pending;
     if (pending) await abortedOr(signal, pending);

@@ -55,8 +55,9 @@ async function beginCall({ list, slots, keys }, { key, isNested }, { signal }) {
   if (startingLate) await startingLate;
   let refusal = keys.refusalOf(index, key);
   const lacksTask = isDraining && !refusal && keys.lacksTask(index, key);
+  const movesOn = isDraining && (lacksTask || !mayJoin() || keys.isUnknown(index, key));
   // A drain waits for the work that has made a nested call, so that call cannot wait for the next owner.
-  if (isDraining && (lacksTask || !mayJoin()) && !isNested) return (release?.(), null);
+  if (movesOn && !isNested) return (release?.(), null);
   if (lacksTask)
     refusal = `the task of key ${shown(key)} is not running, and its partition is draining`;
   if (refusal) return { leadership, refusal, end: () => release?.() };

@@ -69,6 +69,7 @@ class OwnerWork(KeyWork):
         self._used: list[KeyTask[Any]] = []
         self._open: OpenCalls | None = None
         self._listings: dict[Runner, int] = {}  # those in progress at its arrival may add its key
+        self._has_refreshed = False
         self._token = self.begin()
         self.is_admitted = False
 
@@ -85,7 +86,8 @@ class OwnerWork(KeyWork):
                 task for it in self._keys.runners if (task := it.task_of(life.index, call.key))
             ]
             calls = self._keys.calls_of(life, Token(*token))
-            may_join = calls.is_open and self._token is None
+            is_unknown = bool(self._keys.runners) and not tasks  # it may have just been added
+            may_join = calls.is_open and self._token is None and not is_unknown
             has_ended = not runners and self._keys.last_life == self._group_life
             # A drain waits for the work that has made a nested call, so that call cannot move on.
             if (has_ended or not (leads or may_join)) and not call.is_nested:
@@ -95,7 +97,7 @@ class OwnerWork(KeyWork):
                 return True
             if not leads and any(it.lacks_task(life.index, call.key) for it in runners):
                 return self._decide_unstarted(tasks, calls)
-            if leads and sum(not self._is_ready(it, bool(tasks)) for it in runners):  # hurries each
+            if leads and not self._are_ready(runners, bool(tasks)):
                 return False
             if leads and not calls.is_open and not calls.hold():
                 return not call.is_nested or self.decide()  # its drain has just begun
@@ -131,6 +133,16 @@ class OwnerWork(KeyWork):
 
     def _refuse(self, why: str) -> None:
         self._call.answer(CallOutcome.UNAVAILABLE, why.encode(errors="replace"))
+
+    def _are_ready(self, runners: list[Runner], has_task: bool) -> bool:
+        if sum(not self._is_ready(it, has_task) for it in runners):  # hurries each
+            return False
+        if has_task or self._has_refreshed:
+            return True
+        # A call can overtake the message of the `refresh_keys` that has added its key.
+        self._listings = {it: it.listing.refresh_for_call() for it in runners}
+        self._has_refreshed = True
+        return self._are_ready(runners, has_task)
 
     def _is_ready(self, runner: Runner, has_task: bool) -> bool:
         listing = self._listings.setdefault(runner, runner.listing.pending)

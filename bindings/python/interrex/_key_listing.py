@@ -78,6 +78,10 @@ class Listing:
         self._runner.agenda.soon(self._begin)
         return number
 
+    def refresh_for_call(self) -> int:
+        """As `refresh`, but calls do not shorten the back-off of a listing that fails."""
+        return self.refresh() if self._again == _AGAIN_S else self.pending
+
     def stop(self) -> None:
         self._fetching = 0
         self._cancel_timer()

@@ -13,10 +13,7 @@ done
 plainly() { env -i HOME="$work/home" LANG=C.UTF-8 INTERREX_DIR="$work/elections" PATH="$plain" "$@"; }
 mkdir "$work/home"
 
-read -r port tls_port < <(node -e 'const { createServer } = require("net")
-    const servers = [1, 2].map(() => createServer().listen(0, "127.0.0.1", () => {
-        if (!servers.every((server) => server.listening)) return
-        console.log(...servers.map((server) => server.address().port)); servers.forEach((server) => server.close()) }))')
+port=$(tests/support/free-port) tls_port=$(tests/support/free-port)
 tests/support/certificates "$work"
 redis-server --port "$port" --bind 127.0.0.1 --save '' --dir "$work" --tls-port "$tls_port" --tls-auth-clients no \
     --tls-cert-file server.pem --tls-key-file key.pem --tls-ca-cert-file ca.pem >"$work/redis.log" &

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs every tests/fuzz/fuzz_*.c under libFuzzer and the sanitizers, FUZZ_SECONDS each (20, in CI 2), as many
+# Runs every tests/fuzz/fuzz_*.c under libFuzzer and the sanitizers, FUZZ_SECONDS each (2, in full 20), as many
 # at a time as there are cores. The inputs that a run finds stay in build/fuzz/corpus, where the next
 # one goes on; what breaks a target stays in build/fuzz/found, to become a file of the corpus.
 set -uo pipefail

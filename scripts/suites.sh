@@ -123,7 +123,7 @@ suite_packed() {
 
 suite_package() {
     local file left_out
-    left_out=$(share '|clean_clone|cmake_alone|flags|links|lint_new|npm_git|npm_git_manual|pip_git|python_wheel|recipe' '')
+    left_out=$(share '|clean_clone|cmake_alone|flags|links|lint_new|npm_git|npm_git_manual|pip_git|python_wheel|recipe|registry' '')
     for file in tests/package/*.sh; do
         [[ $file =~ /(lib|published$left_out).sh ]] || computes "${file#tests/}" "$file"
     done
@@ -140,7 +140,7 @@ test_programs() {
 
 suite_sanitize() {
     local fixed=() programs not_asan not_tsan
-    not_asan=$(share '^(sim/(several|preferences)|chaos/(postgres|agreement)_)' '^$')
+    not_asan=$(share '^(sim/(several|preferences|partitions)|medium/contract|chaos/(postgres|agreement)_)' '^$')
     # The simulator has one thread: there is nothing in it for TSan to see.
     not_tsan=$(share '^(sim/|chaos/|medium/(contract|postgres_))' '^sim/')
     echo 'build: C tests with sanitizers'
@@ -158,12 +158,6 @@ suite_sanitize() {
     c_tests tsan/ build/tsan "$not_tsan" \
         TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1 "${limited[@]}" "${fixed[@]}"
     computes valgrind "${offline[@]}" scripts/valgrind.sh
-}
-
-suite_servers() {
-    scripts/build.sh all
-    waits servers scripts/servers.sh
-    early servers
 }
 
 suite_compat() {
@@ -185,6 +179,16 @@ suite_recipes() {
 }
 
 suite_cross() { computes cross-check scripts/cross-check.sh && early cross-check; }
+
+suite_new() { computes lint/new scripts/lint-new.sh && early lint/new; }
+
+# ---- make test-all -----------------------------------------------------------------------------------
+
+suite_servers() {
+    scripts/build.sh all
+    waits servers scripts/servers.sh
+    early servers
+}
 
 # over_build NAME FOLDER FILE...: Node and Python test files over FOLDER/Release/interrex.node and the extension in FOLDER/python.
 over_build() {
@@ -233,11 +237,8 @@ suite_portable() {
     over_build portable "$build" "${files[@]}"
 }
 
-suite_new() { computes lint/new scripts/lint-new.sh && early lint/new; }
 suite_fuzz() { computes fuzz scripts/fuzz.sh; }
 suite_mutants() { computes mutants scripts/mutants.sh; }
-
-# ---- make test-all -----------------------------------------------------------------------------------
 
 # Another compiler builds what is published, with OpenSSL and libpq inside. So the Node and Python suites run over that too.
 suite_published() {

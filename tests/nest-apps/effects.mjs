@@ -237,6 +237,8 @@ const EFFECTS = {
     assert.equal((await post('/export/run')).status, 201);
     await until(async () => (await record()).manual?.outcome === 'done');
     assert.equal(readFileSync(readdirSync('.').sort().at(-2), 'utf8'), '2,bob\n');
+    assert.equal((await post('/export/resume')).status, 201);
+    await until(async () => !(await record()).paused);
   },
 
   async 'docs/cron.md: Schedules made at run time'() {

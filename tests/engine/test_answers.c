@@ -129,6 +129,20 @@ static void a_refusal_backs_off(void **state)
                                           "role follower");
 }
 
+static void a_leader_repeats_a_refused_renewal_within_a_heartbeat(void **state)
+{
+    (void)state;
+    driver_lead(d);
+    int64_t asked_ns = d->now_ns;
+    for (; driver_leads(d); driver_advance(d, 1)) {
+        assert_in_range(d->now_ns - asked_ns, 0, 301 * MS);
+        if (d->op.id != 0) {
+            asked_ns = d->now_ns;
+            driver_fail(d, IRX_RESULT_FAILED, IRX_EUNAVAILABLE);
+        }
+    }
+}
+
 static void a_leaders_register_asks_again_within_a_heartbeat(void **state)
 {
     (void)state;
@@ -220,6 +234,7 @@ int main(void)
         TEST(a_stale_reply_changes_nothing),
         SAFE(a_hint_causes_a_read),
         TEST(a_refusal_backs_off),
+        TEST(a_leader_repeats_a_refused_renewal_within_a_heartbeat),
         TEST(a_leaders_register_asks_again_within_a_heartbeat),
         SAFE(a_refused_reading_keeps_its_hint),
         SAFE(a_full_table_is_rid_of_the_dead_first),

@@ -229,6 +229,24 @@ describe('a call to an owner', { concurrency: true }, () => {
     assert.equal(listings, 1);
   });
 
+  it('lists afresh if an older listing removes the task that it waits for', async (t) => {
+    const site = siteAt('memory:', ['k', 'other'], 1);
+    site.before = (key, leadership) => key === 'k' && drained(leadership);
+    const a = await site.join(t, 'a');
+    await a.ask('unlisted', 'command');
+    const [entered, listed] = [gate(), gate()];
+    site.list = () => (entered.open(), listed);
+    const unknown = a.ask('unlisted', 'command');
+    await entered;
+    [site.list, site.before] = [() => site.keys, () => {}];
+    const answer = a.ask('k', 'command');
+    await a.ask('other', 'command');
+    listed.open(['other']);
+    await unknown;
+    assert.equal((await answer).holder, 'a');
+    assert.equal(site.running.get('k').leadership.draining.aborted, false);
+  });
+
   it('does not repeat a failed listing ahead of its back-off', async (t) => {
     const site = siteAt('memory:', ['old'], 1);
     const a = await site.join(t, 'a');

@@ -142,15 +142,17 @@ class Keys {
     const cancels = signals.map((signal) => onAbort(signal, () => ended.abort()));
     const findStarting = () =>
       this.tasksOf(index, text).find((task) => !task.hasStarted && !task.refusal);
-    try {
+    const settle = async () => {
       for (const runner of listers)
         if (!runner.taskOf(index, text)) await runner.whenListed(index, ended.signal);
-      if (this.isUnknown(index, text)) {
-        // A call can overtake the message of the refreshKeys() that has added its key.
-        for (const runner of listers) runner.refreshForCall();
-        for (const runner of listers) await runner.whenListed(index, ended.signal);
-      }
       for (let task; (task = findStarting());) await task.whenStarted(ended.signal);
+    };
+    try {
+      await settle();
+      if (!this.isUnknown(index, text)) return;
+      // A call can overtake the message of the refreshKeys() that has added its key.
+      for (const runner of listers) runner.refreshForCall();
+      await settle();
     } catch (error) {
       if (!ended.signal.aborted) throw error;
     } finally {

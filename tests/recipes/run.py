@@ -31,7 +31,10 @@ from trial import Trial  # noqa: E402
 FOLDER = TESTS.parent / "build/recipes"
 TICKS = 505  # on each of the two stores
 SHARE, SHARE_FAULTS = 5, 3
-SIDE_BY_SIDE = 8
+IS_ALL = os.environ.get("INTERREX_TESTS") == "all"
+# Eight full trials starve two cores. A process that stalls for a second misses a tick of its timer,
+# which is a fault that no journal has.
+SIDE_BY_SIDE = 4 if IS_ALL else 8
 COLUMNS = {
     "doubled": "doubled",
     "lost, reported": "reported",
@@ -152,8 +155,7 @@ def main() -> int:
     for recipe in RECIPES + LONG_RECIPES:
         for url in ("redis://store", "postgres://store"):
             recipe.make(Site(url, "redis://broker", ["job00"]))
-    is_all = os.environ.get("INTERREX_TESTS") == "all"
-    trials = (in_full if is_all else share)(options.seed)
+    trials = (in_full if IS_ALL else share)(options.seed)
     trials.append(trial_of(OVERLAPPING, RedisStore, [handover], options.seed, patience_s=0))
     trials.append(trial_of(NAIVE, RedisStore, [sigstop], options.seed, patience_s=0))
     trials = [trial for trial in trials if re.search(options.k, str(trial))]

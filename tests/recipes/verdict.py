@@ -152,7 +152,7 @@ def judge_intervals(jobs: list[str], first: int, last: int, sent: list[Tick], lo
 
     Two tasks within a period are a double, and each further whole period between two is a loss.
     """
-    slack = 20  # ms; the probe reads the clock just before the product does
+    slack = 20  # ms; the product rounds its times up
     verdict = Verdict()
     cut = [report for report in reports_in(log) if report.attempt]
     gaps = [(job, _ms(time)) for job, time in _BEAT.findall(log)]

@@ -120,17 +120,26 @@ def unless_stored():
 
 
 def celery_task():
-    """An interval has no fixed times in Celery: a task's tick is when Celery found it due."""
-    from celery import Task, beat
+    """An interval has no fixed times in Celery: a task's tick is when Celery found it due.
 
-    found_due, is_due = {}, beat.Scheduler.is_due
+    That is beat's next reading of the clock. A separate one would differ by any pause in between.
+    """
+    from celery import Celery, Task, beat
+
+    found_due, untimed, is_due, now = {}, [], beat.Scheduler.is_due, Celery.now
 
     def noting(self, entry):
         answer = is_due(self, entry)
         # A new leader connects to the broker before it takes the time, which may take long.
         if answer[0] and self.producer:
-            found_due[entry.name] = int(time.time() * 1000)
+            untimed.append(entry.name)
         return answer
+
+    def reading(self):
+        moment = now(self)
+        while untimed:
+            found_due[untimed.pop()] = int(moment.timestamp() * 1000)
+        return moment
 
     class Labelled(Task):
         def apply_async(self, args, kwargs, **options):
@@ -139,7 +148,7 @@ def celery_task():
 
             return work(args[0], found_due[args[0]], send)
 
-    beat.Scheduler.is_due = noting
+    beat.Scheduler.is_due, Celery.now = noting, reading
     return Labelled
 
 

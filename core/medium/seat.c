@@ -8,8 +8,9 @@
 
 bool irx__op_brings_value(irx_op_kind kind, irx_outcome status)
 {
+    const bool is_claim = kind == IRX_OP_CLAIM || kind == IRX_OP_CLAIM_IF_GONE;
     return kind == IRX_OP_READ || kind == IRX_OP_JOIN || kind == IRX_OP_STRIKE ||
-           (kind == IRX_OP_PUBLISH && status != IRX_RESULT_OK);
+           (status == IRX_RESULT_OK ? is_claim : kind == IRX_OP_PUBLISH);
 }
 
 bool irx__op_changes_rows(irx_op_kind kind)

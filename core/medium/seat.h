@@ -31,7 +31,7 @@ irx__shared_table *irx__seat_hold_members(irx_seat *seat);
 void irx__seat_drop_members(irx_seat *seat);
 
 /* Does an answer of this kind and status carry the published value, where the seat has an older
- * one? Whoever published has it already. */
+ * one? Whoever published has it already. A new leader needs it before it starts to work. */
 bool irx__op_brings_value(irx_op_kind kind, irx_outcome status);
 bool irx__op_changes_rows(irx_op_kind kind);
 /* JOIN, LEAVE and STRIKE are about the member table: they are OK without a record too. */

@@ -275,7 +275,6 @@ static void value_outlives_its_term(contract *c)
     irx_op claim = peer_claim(b, IRX_OP_CLAIM, &vacant);
     irx_record next = peer_do(b, &claim).record;
     is_version(next.value, held.term, 2);
-    peer_say(b, IRX_OP_READ);
     text_is_handed(b, "inherited", held.term, 2);
     /* In a new term it is counted from one, and the value is newer for all that. */
     published(b, &next, "its own", 1);
@@ -299,9 +298,27 @@ static void value_outlives_who_published_it(contract *c)
     irx_result result = peer_do(b, &claim);
     assert_int_equal(result.status, IRX_RESULT_OK);
     is_version(result.record.value, held.term, 1);
-    peer_say(b, IRX_OP_READ);
     text_is_handed(b, "a legacy", held.term, 1);
     peer_end(b);
+}
+
+/* A publish changes nothing that a claim compares. Without the value, the claimant would resume from
+ * an older one, and its next page of the job ledger would erase the recorded ticks. */
+static void claim_brings_what_was_published_since_the_last_read(contract *c)
+{
+    peer_seat *a = contract_joined(c, "billing", "a");
+    peer_seat *b = contract_joined(c, "billing", "b");
+    irx_record held = peer_lead(a);
+    published(a, &held, "read", 1);
+    peer_say(b, IRX_OP_READ);
+    text_is_handed(b, "read", held.term, 1);
+    published(a, &held, "unread", 2);
+    irx_record vacant = release(a, &held);
+    irx_op claim = peer_claim(b, IRX_OP_CLAIM, &vacant);
+    assert_int_equal(peer_do(b, &claim).status, IRX_RESULT_OK);
+    text_is_handed(b, "unread", held.term, 2);
+    peer_end(b);
+    peer_end(a);
 }
 
 static void reconnect(peer_seat *s)
@@ -383,6 +400,7 @@ static const contract_case CASES[] = {
     CASE(nothing_is_published_without_a_record, EVERYWHERE),
     CASE(value_outlives_its_term, EVERYWHERE),
     CASE(value_outlives_who_published_it, EVERYWHERE),
+    CASE(claim_brings_what_was_published_since_the_last_read, EVERYWHERE),
     CASE(value_comes_back_with_its_record, EVERYWHERE),
     CASE(value_is_lost_with_its_record, EVERYWHERE),
     CASE(values_are_published_in_their_order, EVERYWHERE),

@@ -112,7 +112,6 @@ static void a_value_is_inherited_and_its_versions_begin_anew_in_a_term(void **st
     irx_op claim = rig_claim(two, IRX_OP_CLAIM, B, &a->result.record);
     assert_int_equal(rig_do(two, b, &claim)->status, IRX_RESULT_OK);
     assert_int_equal(b->result.record.value.index, 2);
-    read_as(two, b, B); /* the claim told of the version, not of the bytes */
     assert_value(b, held.term, 2, "old");
     publish = rig_renew(two, &b->result.record, 0);
     publish.kind = IRX_OP_PUBLISH;

@@ -232,6 +232,8 @@ static void add_claim(writer *to, const irx__pg_question *question)
     add_id(to, op->expected.session);
     add_number(to, op->expected.beat);
     add_id(to, op->successor);
+    add_number(to, question->value_version.term);
+    add_number(to, question->value_version.index);
 }
 
 /* What RELEASE and PUBLISH begin with. */

@@ -66,7 +66,7 @@ static void add_version(irx__redis_arguments *to, irx_version version)
     add_text(to, to->version);
 }
 
-static void add_claim(irx__redis_arguments *to, const irx_op *op, const char *label)
+static void add_claim(irx__redis_arguments *to, const irx_op *op, const irx_seat *seat)
 {
     add_id(to, irx__random_id());
     add_id(to, op->incarnation);
@@ -74,7 +74,7 @@ static void add_claim(irx__redis_arguments *to, const irx_op *op, const char *la
     add_flag(to, op->first_term);
     add_id(to, op->session);
     add_id(to, op->process);
-    add_text(to, label);
+    add_text(to, seat->label);
     add_number(to, op->beat);
     add_number(to, (uint64_t)op->hold_ns);
     add_settings(to, op);
@@ -83,6 +83,7 @@ static void add_claim(irx__redis_arguments *to, const irx_op *op, const char *la
     add_id(to, op->expected.session);
     add_number(to, op->expected.beat);
     add_id(to, op->successor);
+    add_version(to, seat->value_version);
     if (op->by_votes) {
         add_voters(to, op);
     }
@@ -230,7 +231,7 @@ static void add_operation(irx__redis_arguments *to, const irx_medium *medium, co
         add_id(to, op->session);
         break;
     case IRX_OP_CLAIM:
-    case IRX_OP_CLAIM_IF_GONE: add_claim(to, op, seat->label); break;
+    case IRX_OP_CLAIM_IF_GONE: add_claim(to, op, seat); break;
     case IRX_OP_RENEW: add_renew(to, op, copy); break;
     case IRX_OP_RELEASE:
         add_id(to, op->incarnation);

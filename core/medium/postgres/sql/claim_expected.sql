@@ -2,7 +2,8 @@
 -- what the claimant expects.
 -- $1 epoch, $2 name, $3 channel of the election, $4 incarnation, $5 term, $6 1 for a first term, $7 session,
 -- $8 process or empty, $9 label, $10 beat, $11 hold, $12 protocol, $13 takeover; expected: $14 incarnation,
--- $15 term, $16 session or empty, $17 beat; $18 successor or empty.
+-- $15 term, $16 session or empty, $17 beat; $18 successor or empty; $19 term and $20 index of the
+-- published value that the sender has.
 --#include store.sql
 --#include locked.sql
 expected AS MATERIALIZED (

@@ -47,5 +47,8 @@ SELECT
     store.present,
     0,
 --#include record.sql
-    NULL, NULL, NULL
+    NULL, NULL,
+    CASE WHEN EXISTS (SELECT FROM written) AND (a.value_term, a.value_index) > ($19::bigint, $20::bigint)
+        THEN encode(a.value, 'hex')
+    END
 --#include answer.sql

@@ -3,7 +3,8 @@
 --
 -- ARGV: 3 fresh epoch, 4 incarnation, 5 term, 6 "1" for a first term, 7 session, 8 process, 9 label, 10 beat,
 -- 11 hold, 12 protocol, 13 takeover; expected: 14 incarnation, 15 term, 16 session, 17 beat; 18 successor;
--- 19 the sessions that voted, one after another, where the claim is by votes.
+-- 19 version of the published value that the sender has;
+-- 20 the sessions that voted, one after another, where the claim is by votes.
 
 local ID = 32 -- characters of a session
 
@@ -36,7 +37,7 @@ local function acquire(may_take, strikes)
     if not expected or not may_take(record) then
         return answer('CONFLICT', epoch, 0)
     end
-    if ARGV[19] and not is_voted(record, ARGV[19]) then
+    if ARGV[20] and not is_voted(record, ARGV[20]) then
         return answer('CONFLICT', epoch, 0)
     end
     local term, now = ARGV[5], unix_ms()
@@ -56,5 +57,5 @@ local function acquire(may_take, strikes)
         note_removal({record.session}, version)
     end
     hint()
-    return answer('OK', epoch, 0)
+    return answer('OK', epoch, 0, ARGV[19])
 end

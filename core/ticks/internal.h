@@ -74,7 +74,7 @@ struct irx__job {
     void *lock;               /* the request for its lock; null: none */
     bool is_scheduled;        /* this member has asked for it */
     bool is_declared;         /* with a schedule, so it will ask again until it withdraws the job */
-    bool has_reported_skip;   /* since its last start */
+    uint64_t skip_term;       /* in which a skip was reported since its last start; 0: none */
     uint64_t stranded_term;   /* of the leader that left a tick unanswered; 0: none */
     int64_t stranded_until_ms;
     IRX__QUEUE(irx__call) calls;

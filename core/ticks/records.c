@@ -102,7 +102,7 @@ int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict
     if (verdict == IRX__START) {
         irx__runs_note_open(job);
         irx__tick_start(call, record, facts);
-        job->has_reported_skip = false;
+        job->skip_term = 0;
     } else {
         call->token = (irx_token){0};
         record->at_ms = job->page ? record->at_ms : call->once.tick;

@@ -145,8 +145,8 @@ void irx__report_skipped(irx__ticks *ticks, const irx__call *call)
     irx_error error;
     const bool is_full =
         call->overlap == IRX_OVERLAP_WAIT || call->overlap == IRX_OVERLAP_PREFER_WAIT;
-    if (!call->job->has_reported_skip && !ticks->facts.asks_once) {
-        call->job->has_reported_skip = true;
+    if (call->job->skip_term != ticks->facts.token.term && !ticks->facts.asks_once) {
+        call->job->skip_term = ticks->facts.token.term;
         describe(&error, IRX_ESKIPPED, call->job->name, call->once.tick,
                  is_full ? "was skipped, because too many ticks wait for the job's run; so may "
                            "further ones be"

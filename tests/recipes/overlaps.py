@@ -91,18 +91,20 @@ def judge_overlaps(verdict: Verdict, runs: list[Run], writes: list[Tick]) -> Non
 def was_running(runs: list[Run], due: Tick, skew_ms: int) -> bool:
     """Whether a run of an earlier tick lasted until this one was due.
 
-    Another machine's clock can have decided only where the next run is on another machine.
+    Another machine's clock can have decided only if it started some run, up to this job's next one.
     """
     job, tick = due
     own = [run for run in runs if run.job == job]
     earlier = list(itertools.takewhile(lambda run: run.tick < tick, own))
     if not earlier:
         return False
-    machine = own[min(len(earlier), len(own) - 1)].machine
+    until = own[min(len(earlier), len(own) - 1)].place
+    since = min(earlier[-1].place + 1, until)
+    machines = {run.machine for run in runs if since <= run.place <= until}
     return any(
         run.last_ms
         + (ENDING_MS if run.has_ended else DYING_MS)
-        + skew_ms * (run.machine != machine)
+        + skew_ms * (machines != {run.machine})
         >= tick
         for run in earlier
     )

@@ -72,6 +72,13 @@ def test_a_skip_is_explained_by_a_run_that_lasted_until_its_tick():
     assert ran(200, successor=1, skew_ms=2000)
 
 
+@pytest.mark.parametrize("machine", [0, 1])
+def test_the_clock_of_a_leader_between_two_runs_explains_a_skip(machine):
+    journal = [Line("start", *A, 0, T), Line("end", *A, 0, T + 200)]
+    journal += [Line("start", "job01", B[1], machine), Line("start", *C, 0)]
+    assert was_running(runs_in(journal), B, 2000) == (machine != 0)
+
+
 @pytest.mark.parametrize("fault", ["frozen", "cut", None])
 def test_only_a_fault_extends_a_run_of_the_command_to_its_exit(fault):
     journal = [Line("start", *A, 0, T), *([Line(fault, "-", 0, 0)] if fault else [])]

@@ -145,6 +145,9 @@ static void a_tick_is_skipped_while_another_member_has_the_lock(void **state)
     (void)state;
     f.lock = IRX__LOCK_BUSY;
     assert_true(is_declined(ASK_AS(SKIP, .tick = 1)) && page_has("'skipped':1") && !f.lock_cookie);
+    follow(TERM + 1);
+    lead(TERM + 2);
+    assert_true(is_declined(ASK_AS(SKIP, .tick = 2)) && was_reported(2, "tick 2 was skipped"));
 }
 
 static void a_draining_leader_records_skips(void **state)

@@ -68,6 +68,8 @@ export class LedgerJob {
   private readonly timers = new Map<CronJob, Date | null>();
   /** The last tick that was asked for to be run here. */
   private asked = -1;
+  /** The tick that the running timer is to fire next, once that is known. */
+  private expected = Infinity;
   /** Set when this instance first knows a leader. Later ticks wait for it, or they would cover the earlier ones. */
   private joined: Promise<void> | undefined;
   /** While the application has the timers stopped: fires when they would. */
@@ -100,6 +102,7 @@ export class LedgerJob {
     const state = timer as CronState;
     const stop = timer.stop.bind(timer);
     timer.stop = () => {
+      this.expected = Infinity;
       if (this.activeTime() !== undefined)
         this.omitTicks(timer.cronTime, ticksAt(timer.cronTime, Date.now()).next);
       return stop();
@@ -163,6 +166,7 @@ export class LedgerJob {
     if (fired && (ticks.tick === this.asked || isFromBefore)) return;
     if (fired) this.asked = ticks.tick;
     await this.joined;
+    if (fired) this.askForDroppedTicks(cronTime, ticks);
     if (await this.ask(cronTime, ticks, 'run')) return;
     await this.runs.unrecorded(this.call, ticks.tick);
   }
@@ -179,6 +183,7 @@ export class LedgerJob {
     await (this.joined ??= isLeader ? Promise.resolve() : this.askForEarlierTicks(time));
     const { catchUp, retry, grace = GRACE_MS } = this.options;
     const ticks = ticksAt(time, Date.now());
+    if (isLeader) this.askForDroppedTicks(time, ticks);
     const isRecent = Date.now() - ticks.tick <= grace;
     // A tick that was asked for is waiting still, or was left to a leader that keeps no ledger.
     if (ticks.tick === this.asked && isRecent) return;
@@ -240,15 +245,29 @@ export class LedgerJob {
     const nowMs = Date.now();
     const record = await this.ledger.record(this.name);
     if (!record?.next || record.schedule !== scheduleOf(time)) return;
-    const from = Math.max(record.next, nowMs - (this.options.grace ?? GRACE_MS));
-    const earlier: Ticks[] = [];
-    let ticks = ticksAt(time, nowMs);
-    while (ticks.tick >= from && earlier.length < EARLIER_TICKS_MAX) {
-      if (ticks.tick !== asked) earlier.unshift(ticks);
-      ticks = ticksAt(time, ticks.tick - 1);
-    }
+    const earlier = this.ticksIn(time, record.next, nowMs).filter(({ tick }) => tick !== asked);
     for (const ticks of earlier) void this.logged(this.ask(time, ticks, 'run'));
     this.asked = Math.max(this.asked, earlier.at(-1)?.tick ?? -1);
+  }
+
+  /** The timer of a frozen process drops ticks. One may be interrupted elsewhere, and need its next attempt here. */
+  private askForDroppedTicks(time: CronTime, { tick, next }: Ticks): void {
+    if (!this.options.retry || this.activeTime() !== time) return;
+    const dropped = this.expected < tick ? this.ticksIn(time, this.expected, tick - 1) : [];
+    this.expected = next;
+    for (const ticks of dropped) void this.logged(this.ask(time, ticks, 'run'));
+  }
+
+  /** Those within the grace period, oldest first. */
+  private ticksIn(time: CronTime, fromMs: number, toMs: number): Ticks[] {
+    const from = Math.max(fromMs, Date.now() - (this.options.grace ?? GRACE_MS));
+    const found: Ticks[] = [];
+    let ticks = ticksAt(time, toMs);
+    while (ticks.tick >= from && found.length < EARLIER_TICKS_MAX) {
+      found.unshift(ticks);
+      ticks = ticksAt(time, ticks.tick - 1);
+    }
+    return found;
   }
 
   /** False if the backend has no ledger, and the job can do without one. */

@@ -279,6 +279,28 @@ describe('@LeaderCron', () => {
     assert.match(warnings[0]!, /job "Work.work": tick \S+ was interrupted: first stopped/);
   });
 
+  it('asks with retry for the ticks that its timer dropped while the process was frozen', async () => {
+    const ticks: number[] = [];
+    @Injectable()
+    class Work {
+      @LeaderCron(EACH_SECOND, { retry: true })
+      async work({ tick }: JobRun) {
+        ticks.push(tick);
+      }
+    }
+    const metadata = { imports: [ScheduleModule.forRoot()], providers: [Work] };
+    await bootWith({ name: uniqueName() }, metadata);
+    await until('two ticks have run', () => ticks.length >= 2);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3500);
+    const thawedMs = Date.now();
+    await until('it goes on', () => ticks.at(-1)! > thawedMs);
+    const distinct = [...new Set(ticks)];
+    assert.deepEqual(
+      distinct,
+      distinct.map((_, index) => ticks[0]! + 1000 * index),
+    );
+  });
+
   it('gives classes of one name a job each, and runs fireOnTick() whenever it is called', async () => {
     const calls: string[] = [];
     const provider = (label: string) => {

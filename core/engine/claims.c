@@ -233,6 +233,13 @@ static bool try_to_claim(irx_engine *e)
     return true;
 }
 
+/* A register's holder may write more often than this member can read, and each write is a hint. The
+ * claim brings the value anyway. */
+static bool heeds_hints(const irx_engine *e)
+{
+    return !overtakes(e) || !irx__stands_by(e) || e->stalled;
+}
+
 void irx__follower_advance(irx_engine *e)
 {
     if (!e->channel[IRX_CHANNEL_PRESENCE].settled) {
@@ -249,7 +256,7 @@ void irx__follower_advance(irx_engine *e)
     } else if (irx__request_eviction(e)) {
         return;
     } else if (e->must_read || e->knowledge == IRX__UNKNOWN ||
-               (e->hinted && IRX__RULE(HINT_READS))) {
+               (e->hinted && heeds_hints(e) && IRX__RULE(HINT_READS))) {
         irx__request_read(e);
     } else if (e->now_ns >= e->poll_at_ns) {
         irx__request_poll(e);

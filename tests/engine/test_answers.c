@@ -143,6 +143,18 @@ static void a_leader_repeats_a_refused_renewal_within_a_heartbeat(void **state)
     }
 }
 
+static void hints_do_not_delay_the_claim_of_a_register(void **state)
+{
+    (void)state;
+    irx_record record = held(id_of(2), 7, 3);
+    irx__engine_recast(d->engine, true, true);
+    driver_do(d, IRX_IN_START);
+    driver_up(d);
+    driver_do(d, IRX_IN_HINT);
+    driver_answer(d, IRX_RESULT_OK, &record);
+    assert_true(driver_asks(d, IRX_OP_CLAIM));
+}
+
 static void a_leaders_register_asks_again_within_a_heartbeat(void **state)
 {
     (void)state;
@@ -235,6 +247,7 @@ int main(void)
         SAFE(a_hint_causes_a_read),
         TEST(a_refusal_backs_off),
         TEST(a_leader_repeats_a_refused_renewal_within_a_heartbeat),
+        TEST(hints_do_not_delay_the_claim_of_a_register),
         TEST(a_leaders_register_asks_again_within_a_heartbeat),
         SAFE(a_refused_reading_keeps_its_hint),
         SAFE(a_full_table_is_rid_of_the_dead_first),

@@ -47,6 +47,7 @@ typedef struct irx__call {
     int64_t deadline_ms;
     uint64_t leader_term;    /* under which it was last judged */
     uint64_t lacking_term;   /* of the leader that lacked its job while it waited; 0: none */
+    int64_t lacking_tick;    /* the last one that was started or skipped by then */
     uint64_t held_back_term; /* the leadership in which it waited for an older candidate; 0: none */
     int64_t leaves_ms;       /* when it stops waiting for that leader to open the ledger */
     int64_t defers_to;       /* the last earlier tick for which it gave the leadership away */

@@ -18,6 +18,11 @@ bool irx__scheduled_by(const irx__tick_record *record, uint64_t term)
     return (record->by >= 0 ? (uint64_t)record->by : record->term) == term;
 }
 
+static int64_t last_tick(const irx__tick_record *record)
+{
+    return record->skipped > record->tick ? record->skipped : record->tick;
+}
+
 static bool has_waiting_tick(const irx__job *job)
 {
     const irx__call *call = job->calls.first;
@@ -79,9 +84,8 @@ static bool leaves_gap(const irx_once *once, const irx__tick_record *record, int
                once->next - once->tick <= once->grace_ms;
     }
     const int64_t step = record->steps[0].count > 0 ? record->steps[0].length : IRX_TICK_MAX;
-    const int64_t last = record->skipped > record->tick ? record->skipped : record->tick;
     return irx__tick_is_time(once->tick) && step <= once->grace_ms &&
-           once->tick - last > step + step / 2;
+           once->tick - last_tick(record) > step + step / 2;
 }
 
 bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call)
@@ -117,13 +121,22 @@ static bool leader_lacks(const irx__ticks *ticks, const irx__job *job)
            (!job->record.is_brief && !irx__scheduled_by(&job->record, ticks->facts.leader_term));
 }
 
+/* A leader that has recorded an earlier tick since will reach this one too. Its `next` does not show
+ * that, because an interval's tick may be due at any time within the interval. */
+static bool leader_catches_up(const irx__call *call, const irx__tick_record *record)
+{
+    return last_tick(record) != call->lacking_tick &&
+           (record->term == call->lacking_term || record->skipped > record->tick) &&
+           IRX__RULE(TICK_CATCHING_UP);
+}
+
 /* The leader has added the job since, with a schedule that begins after this tick. */
 static bool is_left_behind(const irx__ticks *ticks, const irx__call *call)
 {
     const irx__tick_record *record = &call->job->record;
     return call->state == IRX__CALL_WAITING && call->lacking_term > 0 &&
            call->lacking_term == ticks->facts.leader_term && call->once.tick > record->tick &&
-           call->once.tick + call->once.window < record->next &&
+           call->once.tick + call->once.window < record->next && !leader_catches_up(call, record) &&
            irx__tick_same_schedule(&call->once, record);
 }
 
@@ -145,6 +158,7 @@ void irx__scheduled_wait(irx__ticks *ticks, irx__call *call)
         return;
     }
     call->lacking_term = facts->leader_term;
+    call->lacking_tick = last_tick(&job->record);
     /* The oldest standby goes first. A younger one might hold its ticks back for it in turn. */
     const int64_t asks_ms = call->leaves_ms + (facts->has_elder ? facts->patience_ms / 8 : 0);
     if (facts->now_ms < asks_ms) {

@@ -97,6 +97,19 @@ static void a_leader_that_adds_the_job_after_a_waiting_tick_is_still_asked(void 
     assert_false(f.needs.seeks_leadership);
 }
 
+/* APScheduler's interval tick 10 is due at any time before 20, depending on when the member started. */
+static void a_leader_that_has_recorded_an_earlier_tick_is_not_asked(void **state)
+{
+    (void)state;
+    assert_false(
+        still_takes_over(1, "{'a':{'rule':'r','dueMs':13,'outcome':'running','tick':0,'term':9}}"));
+    assert_false(
+        still_takes_over(1, "{'a':{'rule':'r','dueMs':13,'outcome':'none','skipped':0,'by':9}}"));
+    /* This run is the former leader's, and the standby has only now read of it. */
+    assert_true(still_takes_over(
+        1, "{'a':{'rule':'r','dueMs':20,'outcome':'done','tick':0,'term':8,'by':9}}"));
+}
+
 static void a_standby_stops_asking_when_its_tick_has_timed_out(void **state)
 {
     (void)state;
@@ -368,6 +381,7 @@ int run_takeover_cases(void)
         CASE(a_member_that_cannot_lead_does_not_ask),
         CASE(a_leader_that_has_the_job_is_not_asked),
         CASE(a_leader_that_adds_the_job_after_a_waiting_tick_is_still_asked),
+        CASE(a_leader_that_has_recorded_an_earlier_tick_is_not_asked),
         CASE(a_standby_stops_asking_when_its_tick_has_timed_out),
         CASE(a_new_leader_marks_the_jobs_that_it_has),
         CASE(a_leader_marks_no_job_that_it_lacks),

@@ -41,6 +41,8 @@ def test_a_second_start_is_a_double_unless_it_retries_an_interrupted_attempt():
         (line(0, "missed, as were any others before 2027-01-15T08:00:01Z: no"), False),
         (line(0, "missed, as were any others up to 2027-01-15T08:00:01Z: no"), True),
         (line(0, "missed, as were any others before 2027-01-15T08:00:02Z: no"), True),
+        (line("01.893", "missed, as were any others before 2027-01-15T08:00:02Z: no"), True),
+        (line("02.001", "missed, as were any others before 2027-01-15T08:00:03Z: no"), False),
     ],
 )
 def test_a_report_names_the_job_and_covers_the_tick(log, covers):

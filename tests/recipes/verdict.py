@@ -66,6 +66,8 @@ def reports_in(log: str) -> set[Report]:
     for job, time, what in _LEDGER.findall(log):
         first = last = _ms(time)
         if until := _RANGE.match(what):
+            # APScheduler's first missed run time lies within its tick's period.
+            first -= first % PERIOD_MS
             last = _ms(until[2]) - (until[1] == "before")
         cut = _INTERRUPTED.match(what)
         overlapping = until is not None and what.startswith("interrupted")

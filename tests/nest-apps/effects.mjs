@@ -203,13 +203,24 @@ const EFFECTS = {
     await bootWith({ imports: [(await load()).GatewayModule] });
     assert.equal((await post('/tenants/acme', { text: 'hello' })).status, 201);
     await until(() => received.length === 1);
-    sockets.acme[0].end();
+    sockets.acme[0].end('bye');
+    await until(() => printed.includes('acme: bye'));
     await until(() => sockets.acme.length === 2 && sockets.globex.length === 1);
     assert.match(errors.pop(), /acme.*closed/);
     assert.equal((await post('/tenants/acme', { text: 'again' })).status, 201);
     await until(() => received.length === 2);
     assert.deepEqual(received, ['acme hello', 'acme again']);
     assert.equal((await post('/tenants/other', { text: 'again' })).status, 404);
+  },
+
+  async 'docs/cookbook.md: A subscription that restarts when it stalls'() {
+    const sockets = [];
+    const accept = (socket) => socket.resume().write(`event ${sockets.push(socket)}`);
+    createServer(accept).listen('feed.sock').unref();
+    await bootWith({ providers: [(await load()).Feed] });
+    await until(() => printed.length === 2 && sockets[0].closed);
+    assert.deepEqual(printed, ['event 1', 'event 2']);
+    assert.match(errors.pop(), /no progress/);
   },
 
   async 'docs/cron.md: NestJS'() {

@@ -78,7 +78,7 @@ class Nest:
         return subprocess.run([*command, *options], capture_output=True, text=True).stdout
 
     def compiled(self, name: str) -> pathlib.Path:
-        if not (self.folder / ".test/dist").exists():  # a case that is run alone
+        if not any(self.folder.glob(".test/dist/**/*.js")):  # a case that is run alone
             assert self.compile() == ""
         (folder,) = (self.folder / ".test/dist").glob(f"**/{slug(name)}")
         return folder

@@ -268,6 +268,23 @@ def test_a_slow_job_builds_no_backlog_after_a_failover(member, name, shared):
     eventually(lambda: one.heard(events.EVENT_JOB_MAX_INSTANCES))
 
 
+def run_until(ends):
+    eventually(lambda: soon() > ends.get(current().tick, START))
+
+
+@stores
+def test_catching_up_includes_the_run_times_that_fall_due_meanwhile(member, shared):
+    one, period = leading(member(shared, max_instances=1)), timedelta(seconds=2)
+    last = START + (soon() - START) // period * period
+    times = [last + count * period for count in range(-2, 3)]
+    # The fourth falls due behind the backlog, and the fifth during the fourth's delayed run.
+    ends = {_aps_ticks.to_ms(times[run]): times[due] + 3 * STEP for run, due in [(1, 3), (3, 4)]}
+    schedule = {"start_date": START, "next_run_time": times[0], "end_date": times[-1]}
+    one.scheduler.add_job(run_until, "interval", [ends], seconds=period.seconds, **schedule)
+    eventually(lambda: times[-1] in one.times() or one.heard(events.EVENT_JOB_MAX_INSTANCES))
+    assert one.times() == times
+
+
 @stores
 def test_a_paused_standby_runs_nothing_when_it_is_elected(member, name, shared):
     one = leading(member(shared))

@@ -16,6 +16,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any
 
+from interrex._aps_catch_up import CatchUp
 from interrex._background import until_closed
 from interrex._base import BaseElection
 from interrex._conversation import LOGGER
@@ -97,7 +98,7 @@ class Runs:
         # Weakly: a run that its executor drops without an event ends as interrupted.
         self._submitted: weakref.WeakValueDictionary[tuple[str, datetime], Call]
         self._submitted = weakref.WeakValueDictionary()
-        self._catching_up: set[str] = set()  # jobs whose last run was late
+        self._catching_up = CatchUp()
         self._manual: collections.deque[tuple[RunRequest, Run]] = collections.deque()
         self._lock = threading.Lock()
         self._listened: collections.deque[Pending] = collections.deque()
@@ -267,8 +268,8 @@ class Runs:
             self._submitted[run.job.id, run.time] = run.call
         else:
             return False
+        self._catching_up.started(run.job.id, run.time, is_late=run.is_late)
         run.submit(_Job(run.job, func, run.lag), [run.time])
-        (self._catching_up.add if run.is_late else self._catching_up.discard)(run.job.id)
         return True
 
     def _func(self, run: Run, token: Token) -> Callable[..., Any]:
@@ -297,6 +298,7 @@ class Runs:
 
     def ended(self, job_id: str, time: datetime) -> None:
         """Take note that an executor is done with a run; one that it did not start has failed."""
+        self._catching_up.ended(job_id, time)
         call = self._submitted.pop((job_id, time), None)
         if call is not None:
             call.outcome = Outcome.FAILED

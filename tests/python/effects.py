@@ -88,7 +88,9 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/monitoring.md js": [MEASURED],
     "docs/monitoring.md python": [MEASURED],
     "docs/node.md js": [Effect(r"^leading, term (?P<term>\d+)\nleader-only work$")],
-    "docs/keys.md js": [Effect(r"\Aacme got hello on \S+\n\Z")],
+    "docs/keys.md js": [
+        Effect(r"\A(?=(.*\n){3}\Z)(hello\n)?acme true\n(hello\n)?other false\n(hello\n)?\Z")
+    ],
     "docs/keys.md python": [Effect(r"\Aacme got hello on \S+\n\Z")],
     "docs/partitions.md js": [IMPORTED],
     "docs/peers.md js": [ONE_LEADS],

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import datetime
+
+from interrex._interrex import now
 
 
 @dataclass
 class _DelayedRun:
     time: datetime
-    delay: timedelta
-    end: datetime | None = None
+    delay: float
+    end: float = math.inf
 
 
 class CatchUp:
@@ -22,10 +25,10 @@ class CatchUp:
     def __contains__(self, job_id: str) -> bool:
         return job_id in self._last
 
-    def started(self, job_id: str, time: datetime, *, is_late: bool) -> None:
+    def started(self, job_id: str, time: datetime, due: float, *, is_late: bool) -> None:
         """Continue only while the delay shrinks, or a slow job's backlog would grow without end."""
-        last, run = self._last.get(job_id), _DelayedRun(time, datetime.now(UTC) - time)
-        if is_late or (last and (last.end is None or time <= last.end) and run.delay < last.delay):
+        last, run = self._last.get(job_id), _DelayedRun(time, now() - due)
+        if is_late or (last and due <= last.end and run.delay < last.delay):
             self._last[job_id] = run
         else:
             self.discard(job_id)
@@ -33,7 +36,7 @@ class CatchUp:
     def ended(self, job_id: str, time: datetime) -> None:
         last = self._last.get(job_id)
         if last and last.time == time:
-            last.end = datetime.now(UTC)
+            last.end = now()
 
     def discard(self, job_id: str) -> None:
         self._last.pop(job_id, None)

@@ -65,6 +65,7 @@ class Run:
     pending: Pending | None = None
     refusal: InterrexError | None = None
     since: float = field(default_factory=now)
+    due: float = field(default_factory=now)  # `time`, by the clock of `now`
 
     @property
     def is_answered(self) -> bool:
@@ -268,7 +269,7 @@ class Runs:
             self._submitted[run.job.id, run.time] = run.call
         else:
             return False
-        self._catching_up.started(run.job.id, run.time, is_late=run.is_late)
+        self._catching_up.started(run.job.id, run.time, run.due, is_late=run.is_late)
         run.submit(_Job(run.job, func, run.lag), [run.time])
         return True
 

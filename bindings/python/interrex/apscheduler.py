@@ -283,7 +283,9 @@ class _Gate:
         once, lag = self._ticks.request(job, time, shared=self._is_shared(job))
         self._schedule.names[job.id] = once.job
         stands_by = not self._election.is_leader()
-        return Run(job, once, time, is_late or stands_by, lag if stands_by else 0.0)
+        run = Run(job, once, time, is_late or stands_by, lag if stands_by else 0.0)
+        run.due -= self._now.timestamp() - time.timestamp()
+        return run
 
     def _gate_store(self, store: Any) -> None:
         get_due_jobs, get_next_run_time = store.get_due_jobs, store.get_next_run_time

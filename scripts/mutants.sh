@@ -114,13 +114,16 @@ simulate() {
         grep '^seed ' || true
 }
 
+# A rule has to be noticed within CI's share of the seeds. With all of them, each would take minutes.
+passes() { INTERREX_TESTS='' INTERREX_SEEDS=150 "$1"; }
+
 tests=()
 for source in tests/engine/test_*.c; do
     topic=${source##*/test_}
     tests+=("build/mutants/tests/test_engine_${topic%.c}")
 done
 for test in "${tests[@]}" build/mutants-sim/tests/test_sim_{ticks,partitions,calls}; do
-    INTERREX_SEEDS=150 "$test" >/dev/null 2>&1 || { echo "$test fails with every rule in force" >&2; exit 1; }
+    passes "$test" >/dev/null 2>&1 || { echo "$test fails with every rule in force" >&2; exit 1; }
 done
 unset INTERREX_MUTANT
 while read -r protocol takeover faults drift; do
@@ -135,7 +138,7 @@ while IFS=$'\t' read -r rule text; do
     if [[ $rule == TICK_* || $rule == SHARE_* || $rule == ALIVE_* || $rule == CALL_* ]]; then # these have simulators of their own
         [[ $rule == TICK_* ]] && own=ticks || own=partitions
         [[ $rule != CALL_* ]] || own=calls
-        if out=$(CMOCKA_TEST_ABORT=1 INTERREX_SEEDS=150 INTERREX_MUTANT=$rule "build/mutants-sim/tests/test_sim_$own" 2>&1); then
+        if out=$(CMOCKA_TEST_ABORT=1 INTERREX_MUTANT=$rule passes "build/mutants-sim/tests/test_sim_$own" 2>&1); then
             survivors=$((survivors + 1))
             printf 'SURVIVED  %-23s %s\n' "$rule" "$text"
         else

@@ -2,8 +2,8 @@
 # The suites of scripts/test.sh, which defines waits, computes, busy, needs, early and c_tests. Version matrices and long runs have
 # a fixed share that is always run; INTERREX_TESTS=all runs the rest too.
 
-# The limit only ends a hang. In full, simulations under ASan take many minutes.
-limited=(timeout --verbose --kill-after 10 "$(share 900 3600)")
+# The limit only ends a hang. In full, the simulation of groups under ASan takes half an hour of a core.
+limited=(timeout --verbose --kill-after 10 "$(share 900 7200)")
 # Tests trust none of the machine's authorities, and loading them triples the start-up time of each Node.js.
 offline=(-u NODE_EXTRA_CA_CERTS "${limited[@]}")
 

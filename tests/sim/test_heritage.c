@@ -136,6 +136,22 @@ static void a_store_that_only_missed_the_value_is_a_witness(void **state)
     assert_false(claims_after(true));
 }
 
+static void a_leader_writes_as_itself_during_an_eviction(void **state)
+{
+    (void)state;
+    irx__majority m = leader_of(3);
+    const irx_id leader = m.op.session;
+    const irx_op eviction = {.id = 1, .kind = IRX_OP_LEAVE, .session = {0, 4}};
+    irx_op asks[IRX_MAJORITY_SERVERS_MAX];
+    irx__majority_ask(&m, &eviction, 0, asks);
+    m.writes = (irx_version){7, 1};
+    for (int i = 0; i < m.count; i++) {
+        assert_true(irx_id_equal(asks[i].session, eviction.session));
+        assert_true(irx_id_equal(irx__majority_write(&m, i, m.writes).session, leader));
+    }
+    assert_int_equal(irx__majority_spread(&m), 07);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -145,6 +161,7 @@ int main(void)
         cmocka_unit_test(only_a_term_that_was_led_deposes),
         cmocka_unit_test(a_missing_server_does_not_keep_a_lost_claim),
         cmocka_unit_test(a_store_that_only_missed_the_value_is_a_witness),
+        cmocka_unit_test(a_leader_writes_as_itself_during_an_eviction),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

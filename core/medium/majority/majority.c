@@ -137,6 +137,7 @@ static void keep_join_number(irx__majority *m)
 void irx__majority_ask(irx__majority *m, const irx_op *op, int64_t now_ns,
                        irx_op asks[IRX_MAJORITY_SERVERS_MAX])
 {
+    const irx_id own = m->op.session;
     irx_op read = *op;
     read.kind = IRX_OP_READ;
     m->longest_hold_ns = op->hold_ns > m->longest_hold_ns ? op->hold_ns : m->longest_hold_ns;
@@ -174,6 +175,10 @@ void irx__majority_ask(irx__majority *m, const irx_op *op, int64_t now_ns,
     }
     for (int i = 0; i < m->count; i++) {
         asks[i].epoch = m->servers[i].epoch;
+    }
+    /* An eviction names another session. Answers and publishes are still this member's. */
+    if (op->kind == IRX_OP_LEAVE && !irx_id_none(own)) {
+        m->op.session = own;
     }
 }
 

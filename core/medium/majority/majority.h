@@ -82,7 +82,7 @@ typedef struct irx__majority {
     int vacant;       /* of these: places without a server, which never answer */
     uint32_t without; /* set of rules that are left out */
     irx__majority_server servers[IRX_MAJORITY_SERVERS_MAX];
-    irx_op op; /* under way, as the engine asked it */
+    irx_op op; /* under way, as the engine asked it, but always with this member's session */
     bool decided;
     bool unclear;      /* a server may have done what it was asked for, and will not say */
     irx_token led;     /* the last token that was handed to the engine */

@@ -57,7 +57,7 @@ static void ask_all(irx_medium *medium, irx_seat *seat, const irx_op *op)
     }
     mine->replaced += mine->majority.op.id != 0 && !mine->majority.decided ? 1 : 0;
     irx__majority_ask(&mine->majority, &numbered, irx__clock_boot_ns(), asks);
-    note_join(mine, &mine->majority.op);
+    note_join(mine, op->kind == IRX_OP_JOIN ? &mine->majority.op : op);
     for (int i = 0; i < medium->count; i++) {
         irx__part *part = &medium->parts[i];
         if (part->links[IRX_CHANNEL_COMMAND] != IRX_LINK_UP) {

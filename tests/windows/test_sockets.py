@@ -3,9 +3,13 @@
 import pathlib
 import subprocess
 
+import pytest
+
+pytestmark = pytest.mark.timeout(500)  # the first use compiles Zig's C runtime for these flags
+
 ROOT = pathlib.Path(__file__).parents[2]
 COMPILE = '. packaging/zig.sh && "$zig" cc -target x86_64-windows-gnu "$@"'
-FLAGS = ["-O2", "-s", "-w", "-fno-sanitize=undefined"]  # the packages' runtime is cached
+FLAGS = ["-O2", "-s", "-w", "-fno-sanitize=undefined"]
 FLAGS += ["-fno-strict-aliasing", "-DEV_STAT_ENABLE=0", "-Icore", "-Ithird_party/libev"]
 SOURCES = ["core/os/libev/ev.c", "core/os/address.c"]
 SOURCES += ["core/os/windows/socket.c", "core/os/windows/wakeup.c"]

@@ -98,3 +98,19 @@ def test_signals_are_what_they_are_to_threads(programs, shared_redis, name):
     for program in stopped:
         assert program.line() == "asked"
         assert program.finish() == "stopped"
+
+
+BRIEF_WAITS = """
+    import sys
+    from interrex import Election
+
+    with Election(sys.argv[1], url="memory:", candidate=False) as election:
+        for _ in range(20):
+            list(election.events(timeout=0.0009))
+    print(election.role)
+"""
+
+
+def test_a_wait_below_a_millisecond_gives_no_warning(programs, name):
+    """libuv, gevent's loop on Windows, warns of such timers. Any wait can have that little left."""
+    assert programs(PATCHED + BRIEF_WAITS, name).finish() == "stopped"

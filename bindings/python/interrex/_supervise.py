@@ -88,7 +88,8 @@ class ThreadHost(ElectionHost[Threads], Generic[R]):
         self._wait.until(self.is_ending, seconds)
 
     def later(self, seconds: float, call: Callable[[], None]) -> Callable[[], None]:
-        timer = threading.Timer(seconds, self._guarded, (call,))
+        # Under gevent on Windows, a timer below a millisecond gives a warning.
+        timer = threading.Timer(max(seconds, 0.001), self._guarded, (call,))
         timer.name, timer.daemon = f"interrex-supervisor-{self._wait.life.name}", True
         timer.start()
         return timer.cancel

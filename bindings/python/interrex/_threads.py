@@ -51,7 +51,8 @@ _SERVED_LOOK_UP_S = 1.0  # a group may have a sleeping thread for each of many p
 
 
 def _look_up_after(left: float | None, most: float = _LOOK_UP_S) -> float:
-    return most if left is None else min(left, most)
+    """Round up to milliseconds: gevent's loop on Windows warns of shorter timers."""
+    return most if left is None else math.ceil(min(left, most) * 1000) / 1000
 
 
 class Threads:

@@ -106,10 +106,11 @@ def test_a_joiner_gets_partitions_only_once_its_event_loop_runs(stack, tmp_path,
 
 def test_on_a_directory_a_frozen_member_keeps_its_partitions_and_gets_no_more(stack, tmp_path):
     group = Importers(stack, tmp_path, f"local://{tmp_path}/elections", 6)
-    for label in "abc":
+    # One at a time: after simultaneous joins, shares can look even while a partition still moves.
+    for count, label in enumerate("abc", 1):
         group.add(label)
-    group.expect(a=2, b=2, c=2)
-    group.freeze("b")
+        group.expect(**dict.fromkeys("abc"[:count], 6 // count))
+    group.freeze_between_writes("b", tmp_path / "elections/interrex/imports/lock")
     group.signal(signal.SIGTERM, "c")
     since = group.said("c", "ended")["at"]
     group.until(lambda: list(group.workers(since).values()) == ["a"] * 4)

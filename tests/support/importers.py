@@ -1,6 +1,7 @@
 """Processes of importer.py in one group, judged by the work that their journals show."""
 
 import json
+import os
 import pathlib
 import signal
 import subprocess
@@ -36,6 +37,18 @@ class Importers:
 
     def freeze(self, *labels):
         self.signal(signal.SIGSTOP, *labels)
+
+    def freeze_between_writes(self, label, lock):
+        """On `local:`, a member that is frozen with this write lock keeps all from writing."""
+        if sys.platform == "win32":
+            self.freeze(label)
+            return
+        import fcntl
+
+        with lock.open() as file:
+            fcntl.flock(file, fcntl.LOCK_EX)
+            self.freeze(label)
+            os.waitpid(self._processes[label].pid, os.WUNTRACED)
 
     def unblock(self, label):
         """Ends the quirk `blocks`."""

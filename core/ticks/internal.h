@@ -178,6 +178,8 @@ bool irx__tick_is_time(int64_t tick);
 bool irx__tick_is_own(const irx__call *call, const irx__tick_record *record);
 /* Is the recorded tick so far ahead that the call disregards it? */
 bool irx__tick_is_ahead(const irx_once *once, const irx__tick_record *record, int64_t wall_ms);
+/* The latest tick that was started or skipped. */
+int64_t irx__tick_last(const irx__tick_record *record);
 bool irx__tick_same_schedule(const irx_once *once, const irx__tick_record *record);
 void irx__tick_set_runner(char runner[IRX__RUNNER_MAX + 1], const char *label);
 /* Changes the record as START says, but for the schedule. */

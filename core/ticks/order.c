@@ -9,7 +9,7 @@ static int64_t last_settled(const irx__call *call)
     if (call->once.retry && record->outcome == IRX_JOB_INTERRUPTED) {
         return record->tick - 1;
     }
-    return record->skipped > record->tick ? record->skipped : record->tick;
+    return irx__tick_last(record);
 }
 
 bool irx__order_defers(irx__ticks *ticks, irx__call *call)

@@ -73,6 +73,11 @@ bool irx__tick_is_time(int64_t tick)
     return tick >= FIRST_TIME_MS;
 }
 
+int64_t irx__tick_last(const irx__tick_record *record)
+{
+    return record->skipped > record->tick ? record->skipped : record->tick;
+}
+
 bool irx__tick_same_schedule(const irx_once *once, const irx__tick_record *record)
 {
     return !once->schedule || (record->schedule && strcmp(once->schedule, record->schedule) == 0);

@@ -18,11 +18,6 @@ bool irx__scheduled_by(const irx__tick_record *record, uint64_t term)
     return (record->by >= 0 ? (uint64_t)record->by : record->term) == term;
 }
 
-static int64_t last_tick(const irx__tick_record *record)
-{
-    return record->skipped > record->tick ? record->skipped : record->tick;
-}
-
 static bool has_waiting_tick(const irx__job *job)
 {
     const irx__call *call = job->calls.first;
@@ -85,7 +80,7 @@ static bool leaves_gap(const irx_once *once, const irx__tick_record *record, int
     }
     const int64_t step = record->steps[0].count > 0 ? record->steps[0].length : IRX_TICK_MAX;
     return irx__tick_is_time(once->tick) && step <= once->grace_ms &&
-           once->tick - last_tick(record) > step + step / 2;
+           once->tick - irx__tick_last(record) > step + step / 2;
 }
 
 bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call)
@@ -125,7 +120,7 @@ static bool leader_lacks(const irx__ticks *ticks, const irx__job *job)
  * that, because an interval's tick may be due at any time within the interval. */
 static bool leader_catches_up(const irx__call *call, const irx__tick_record *record)
 {
-    return last_tick(record) != call->lacking_tick &&
+    return irx__tick_last(record) != call->lacking_tick &&
            (record->term == call->lacking_term || record->skipped > record->tick) &&
            IRX__RULE(TICK_CATCHING_UP);
 }
@@ -158,7 +153,7 @@ void irx__scheduled_wait(irx__ticks *ticks, irx__call *call)
         return;
     }
     call->lacking_term = facts->leader_term;
-    call->lacking_tick = last_tick(&job->record);
+    call->lacking_tick = irx__tick_last(&job->record);
     /* The oldest standby goes first. A younger one might hold its ticks back for it in turn. */
     const int64_t asks_ms = call->leaves_ms + (facts->has_elder ? facts->patience_ms / 8 : 0);
     if (facts->now_ms < asks_ms) {

@@ -110,6 +110,17 @@ static void a_leader_that_has_recorded_an_earlier_tick_is_not_asked(void **state
         1, "{'a':{'rule':'r','dueMs':20,'outcome':'done','tick':0,'term':8,'by':9}}"));
 }
 
+static void a_former_leader_s_skip_does_not_prevent_a_takeover(void **state)
+{
+    (void)state;
+    follow(9);
+    set_page("{'a':{'rule':'r','dueMs':10,'outcome':'none','skipped':0,'by':8}}");
+    ASK(.tick = 10, .next = 20, .schedule = "r");
+    set_page("{'a':{'rule':'r','dueMs':20,'outcome':'none','skipped':0,'by':9}}");
+    pass_time(PATIENCE_MS);
+    assert_true(f.needs.seeks_leadership);
+}
+
 static void a_standby_stops_asking_when_its_tick_has_timed_out(void **state)
 {
     (void)state;
@@ -382,6 +393,7 @@ int run_takeover_cases(void)
         CASE(a_leader_that_has_the_job_is_not_asked),
         CASE(a_leader_that_adds_the_job_after_a_waiting_tick_is_still_asked),
         CASE(a_leader_that_has_recorded_an_earlier_tick_is_not_asked),
+        CASE(a_former_leader_s_skip_does_not_prevent_a_takeover),
         CASE(a_standby_stops_asking_when_its_tick_has_timed_out),
         CASE(a_new_leader_marks_the_jobs_that_it_has),
         CASE(a_leader_marks_no_job_that_it_lacks),

@@ -110,12 +110,27 @@ def test_on_a_directory_a_frozen_member_keeps_its_partitions_and_gets_no_more(st
     for count, label in enumerate("abc", 1):
         group.add(label)
         group.expect(**dict.fromkeys("abc"[:count], 6 // count))
-    group.freeze_between_writes("b", tmp_path / "elections/interrex/imports/lock")
+    with group.frozen_with_lock("b", tmp_path / "elections/interrex/imports/lock"):
+        pass  # it stays frozen, between two writes
     group.signal(signal.SIGTERM, "c")
     since = group.said("c", "ended")["at"]
     group.until(lambda: list(group.workers(since).values()) == ["a"] * 4)
     group.signal(signal.SIGCONT, "b")
     group.expect(a=3, b=3)
+
+
+def test_on_a_directory_a_freeze_during_a_write_is_reported_and_a_kill_ends_it(stack, tmp_path):
+    group = Importers(stack, tmp_path, f"local://{tmp_path}/elections", 6)
+    for label in "abc":
+        group.add(label)
+    group.expect(a=2, b=2, c=2)
+    with group.frozen_with_lock("b", tmp_path / "elections/interrex/imports/lock"):
+        group.signal(signal.SIGKILL, "c")
+        cause = "imports/lock is held by another process that is making no progress"
+        group.until(lambda: cause in (tmp_path / "a.log").read_text())
+        group.signal(signal.SIGKILL, "b")
+    group.expect(a=6)
+    group.assert_no_checkpoint_went_back()
 
 
 def test_another_list_that_joins_during_a_restart_never_works_beside_the_first(

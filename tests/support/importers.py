@@ -1,5 +1,7 @@
 """Processes of importer.py in one group, judged by the work that their journals show."""
 
+import contextlib
+import ctypes
 import json
 import os
 import pathlib
@@ -12,6 +14,20 @@ import time
 PROGRAM = pathlib.Path(__file__).with_name("importer.py").read_text()
 PACE = {"heartbeat": 0.2, "timeout": 1}
 LIMIT = 60  # seconds: only a hang takes this long
+
+
+def lock_exclusively(file):
+    """Waits for the lock that core/os takes. Closing the file releases it."""
+    if sys.platform == "win32":
+        import msvcrt
+
+        handle = ctypes.c_void_p(msvcrt.get_osfhandle(file.fileno()))
+        exclusive, overlapped = 2, (ctypes.c_uint64 * 4)(0, 0, 1 << 62, 0)
+        assert ctypes.windll.kernel32.LockFileEx(handle, exclusive, 0, 1, 0, overlapped)
+    else:
+        import fcntl
+
+        fcntl.flock(file, fcntl.LOCK_EX)
 
 
 class Importers:
@@ -38,17 +54,15 @@ class Importers:
     def freeze(self, *labels):
         self.signal(signal.SIGSTOP, *labels)
 
-    def freeze_between_writes(self, label, lock):
-        """On `local:`, a member that is frozen with this write lock keeps all from writing."""
-        if sys.platform == "win32":
-            self.freeze(label)
-            return
-        import fcntl
-
+    @contextlib.contextmanager
+    def frozen_with_lock(self, label, lock):
+        """Freezes a member on `local:`, and holds the write lock in its place during the block."""
         with lock.open() as file:
-            fcntl.flock(file, fcntl.LOCK_EX)
+            lock_exclusively(file)
             self.freeze(label)
-            os.waitpid(self._processes[label].pid, os.WUNTRACED)
+            if sys.platform != "win32":
+                os.waitpid(self._processes[label].pid, os.WUNTRACED)
+            yield
 
     def unblock(self, label):
         """Ends the quirk `blocks`."""

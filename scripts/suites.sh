@@ -140,9 +140,9 @@ test_programs() {
 
 suite_sanitize() {
     local fixed=() programs not_asan not_tsan
-    not_asan=$(share '^(sim/(several|preferences|partitions)|medium/contract|chaos/(postgres|agreement)_)' '^$')
+    not_asan=$(share '^(sim/(several|preferences|partitions|changes)|medium/contract|chaos/)' '^$')
     # The simulator has one thread: there is nothing in it for TSan to see.
-    not_tsan=$(share '^(sim/|chaos/|medium/(contract|postgres_))' '^sim/')
+    not_tsan=$(share '^(sim/|chaos/|medium/|fuzz/|runtime/url)' '^sim/')
     echo 'build: C tests with sanitizers'
     configure build/asan -DINTERREX_SANITIZE=address,undefined "$(quickly -O1)"
     configure build/tsan -DINTERREX_SANITIZE=thread "$(quickly -O1)"

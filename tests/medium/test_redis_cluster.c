@@ -248,7 +248,9 @@ static void a_node_that_is_reached_by_tls_sends_on_by_tls(void **state)
     redis_server_say(owner, "CLUSTER ADDSLOTSRANGE 0 16383");
     redis_server_say(other, "CLUSTER MEET 127.0.0.1 %s",
                      strrchr(redis_server_tls_url(owner), ':') + 1);
-    while (strncmp(redis_server_say(other, "EXISTS a"), "-MOVED", 6) != 0) {
+    /* Each node decides for itself when the cluster is up. */
+    while (strncmp(redis_server_say(other, "EXISTS a"), "-MOVED", 6) != 0 ||
+           !strstr(redis_server_say(owner, "CLUSTER INFO"), "state:ok")) {
     }
     assert_true(irx__shared_text_set(&access.tls_ca, pem[2]));
     char url[80];

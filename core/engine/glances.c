@@ -18,10 +18,16 @@ void irx__engine_enable_glances(irx_engine *e)
     e->has_glances = true;
 }
 
+void irx__engine_enable_glances_for_preferences(irx_engine *e)
+{
+    e->glances_for_preferences = true;
+}
+
 /* Under `quorum` the store pushes every renewal. */
 static bool is_concerned(const irx_engine *e)
 {
-    return e->has_glances && !e->watches_neighbour && !irx__quorum(e) && irx__stands_by(e) &&
+    const bool is_enabled = e->has_glances || (e->glances_for_preferences && e->sees_preference);
+    return is_enabled && !e->watches_neighbour && !irx__quorum(e) && irx__stands_by(e) &&
            e->rank == 0 && irx__held_by_other(e) && IRX__RULE(GLANCES);
 }
 

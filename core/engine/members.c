@@ -88,6 +88,7 @@ irx__favourites irx__members_look(irx_engine *e)
     bool listed = false;
     e->rank = 0;
     e->others = 0;
+    e->sees_preference = !irx__preference_is_default(e->preference);
     e->successor_known = false;
     for (size_t i = 0; i < input->member_count; i++) {
         const irx_member *member = &input->members[i];
@@ -104,6 +105,7 @@ irx__favourites irx__members_look(irx_engine *e)
             e->successor_known = true;
         }
         const place other = place_of(member, e->metas);
+        e->sees_preference = e->sees_preference || !irx__preference_is_default(other.preference);
         if (!has_place(e, member) || !precedes(&other, &own)) {
             continue;
         }

@@ -143,6 +143,8 @@ struct irx_engine {
     int64_t poll_at_ns;
     int64_t join_at_ns;
     bool has_glances; /* see glances.h */
+    bool glances_for_preferences;
+    bool sees_preference; /* its own or another candidate's is not the default */
     irx__glance glance;
 
     /* who else is there */

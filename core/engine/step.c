@@ -97,6 +97,7 @@ static void start(irx_engine *e)
         .overtakes = e->overtakes,
         .is_lock = e->is_lock,
         .has_glances = e->has_glances,
+        .glances_for_preferences = e->glances_for_preferences,
         .watches_neighbour = e->watches_neighbour,
         .last_op_id = e->last_op_id, /* replies to an earlier life stay stale */
     };

@@ -183,6 +183,8 @@ static void prepare_engine(irx_election *e)
     irx__standing_apply(e);
     if (e->class->needs_glances) {
         irx__engine_enable_glances(e->engine);
+    } else if (e->class->glances_for_preferences) {
+        irx__engine_enable_glances_for_preferences(e->engine);
     }
     if (e->label_assumed) { /* it names this process */
         irx__default_label(e->settings.label);

@@ -3,6 +3,7 @@
 #include "cmocka_all.h"
 #include "driver.h"
 #include "engine/glances.h"
+#include "engine/preference.h"
 
 #define HOLD_NS INT64_C(1507500000)
 #define SLOT_NS (50 * MS)
@@ -22,10 +23,11 @@ static struct world {
     irx_op last_read;
 } w;
 
-static void begin(irx_engine_options options, bool is_first, int64_t phase_ms)
+static void begin_with(void (*enable)(irx_engine *), irx_engine_options options, bool is_first,
+                       int64_t phase_ms)
 {
     d = driver_new(&options);
-    irx__engine_enable_glances(d->engine);
+    enable(d->engine);
     w = (struct world){.record = held(id_of(2), 7, 5), .every_ns = 300 * MS, .seen_beat = 5};
     w.record.protocol = options.protocol;
     w.next_ns = d->now_ns + phase_ms * MS;
@@ -34,6 +36,11 @@ static void begin(irx_engine_options options, bool is_first, int64_t phase_ms)
         driver_add_member(d, id_of(3), 2);
     }
     driver_join(d, &w.record);
+}
+
+static void begin(irx_engine_options options, bool is_first, int64_t phase_ms)
+{
+    begin_with(irx__engine_enable_glances, options, is_first, phase_ms);
 }
 
 static void answer(void)
@@ -199,6 +206,30 @@ static void only_a_read_that_expects_a_renewal_is_routine(void **state)
     driver_free(d);
 }
 
+static void where_reads_are_costly_it_takes_a_preference(void **state)
+{
+    (void)state;
+    for (int is_own = 0; is_own <= 1; is_own++) {
+        char metas[64];
+        begin_with(irx__engine_enable_glances_for_preferences, driver_options(), true, 100);
+        driver_add_member(d, id_of(3), 1000);
+        run(15000);
+        assert_in_range(w.reads, 9, 12);
+        if (is_own) {
+            irx__engine_prefer(d->engine, (irx__preference){.priority = 1}, true);
+        }
+        irx_member *row = &d->members[d->member_count - (is_own ? 2 : 1)];
+        const irx__preference preference = {.priority = is_own ? 1 : -1};
+        row->meta_length = (uint32_t)irx__preference_append(preference, metas, 0);
+        irx__engine_note_metas(d->engine, metas);
+        run(3000);
+        run(3000);
+        assert_in_range(w.reads, 10, 13);
+        assert_in_range(fail_over(), HOLD_NS, HOLD_NS + SLOT_NS + MS);
+        driver_free(d);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +242,7 @@ int main(void)
         cmocka_unit_test(only_a_read_that_expects_a_renewal_is_routine),
         cmocka_unit_test(the_second_standby_polls_and_takes_over),
         cmocka_unit_test(observers_and_members_that_hear_beats_only_poll),
+        cmocka_unit_test(where_reads_are_costly_it_takes_a_preference),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -170,7 +170,16 @@ static bool higher_wins_after_a_kill(void)
     set_eligible(member[1], true);
     start_member(2, "0", NULL, NULL);
     refresh(member[1]);
-    kill(child, SIGKILL);
+    if (is_on("etcd")) {
+        /* Here the lease ends before the presence. The kill falls between the favourite's first two
+         * polls, and the rival reads the last renewal before the second. */
+        sleep_ms(800);
+        kill(child, SIGKILL);
+        sleep_ms(100);
+        refresh(member[1]);
+    } else {
+        kill(child, SIGKILL);
+    }
     return wins(member[2], member[1]);
 }
 

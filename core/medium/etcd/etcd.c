@@ -277,6 +277,7 @@ const irx_medium_class irx__medium_etcd = {
     .has_value = true,
     .writes_messages = true,
     .forgets = true,
+    .glances_for_preferences = true,
     .has_quorum = true,
     .has_tls = true,
     .has_login = true,

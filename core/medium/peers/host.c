@@ -344,6 +344,7 @@ const irx_medium_class irx__medium_host = {
     .has_presence = true,
     .has_value = true,
     .has_voters = true,
+    .glances_for_preferences = true,
     .guarantee_safe = IRX_GUARANTEE_MAJORITY,
     .open = host_open,
     .connect = host_connect,

@@ -99,7 +99,7 @@ static irx__liveness_view view_of_group(const irx_election *e)
     irx__liveness_view view = view_of(e);
     view.broadcasts = irx__group_has_member;
     view.argument = &atomic_load(&e->grouping)->group;
-    if (e->class->has_queue && view.heartbeat_ns < view.timeout_ns / 3) {
+    if (e->class->writes_messages && view.heartbeat_ns < view.timeout_ns / 3) {
         view.heartbeat_ns =
             view.timeout_ns / 3; /* each sign takes a round trip from other requests */
     }

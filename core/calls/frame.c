@@ -7,6 +7,7 @@
  *     CANCEL    id (8)
  *     PROBE     ids (8 each)
  *     CLOSE     term (8), is complete (1), entries: session (16) and id (8)
+ *     BATCH     frames of the other kinds, each after its length (2)
  *
  * This file decides what a frame is, never what it means. */
 #include "calls/frame.h"
@@ -16,6 +17,8 @@
 #include <string.h>
 
 enum { NESTED = 1, FROM_DRAIN = 2 }; /* other flags are for later releases */
+
+enum { BATCH = 128, LENGTH_SIZE = 2 };
 
 static const size_t HEADER_SIZES[] = {
     [IRX__FRAME_REQUEST] = 30, [IRX__FRAME_REPLY] = 10, [IRX__FRAME_CANCEL] = 9,
@@ -116,6 +119,40 @@ bool irx__frame_decode(const void *bytes, size_t length, irx__call_frame *f)
         f->term = take(&at, 8);
         f->is_complete = *at == 1;
         return *at <= 1 && f->length % IRX__FRAME_ENTRY_SIZE == 0;
+    }
+    return false;
+}
+
+size_t irx__frame_batch_size(size_t used, size_t length)
+{
+    return (used > 0 ? used : 1) + LENGTH_SIZE + length;
+}
+
+size_t irx__frame_batch_add(void *batch, size_t used, const void *bytes, size_t length)
+{
+    uint8_t *at = used > 0 ? (uint8_t *)batch + used : put(batch, BATCH, 1);
+    put_bytes(put(at, length, LENGTH_SIZE), bytes, length);
+    return irx__frame_batch_size(used, length);
+}
+
+bool irx__frame_next(const void *bytes, size_t length, size_t *offset, irx__call_frame *f)
+{
+    const uint8_t *start = bytes;
+    if (*offset == 0 && (length == 0 || *start != BATCH)) {
+        *offset = length;
+        return irx__frame_decode(bytes, length, f);
+    }
+    *offset = *offset > 0 ? *offset : 1;
+    while (length - *offset >= LENGTH_SIZE) {
+        const uint8_t *at = start + *offset;
+        const size_t size = (size_t)take(&at, LENGTH_SIZE);
+        if (size > length - *offset - LENGTH_SIZE) {
+            return false;
+        }
+        *offset += LENGTH_SIZE + size;
+        if (irx__frame_decode(at, size, f)) {
+            return true;
+        }
     }
     return false;
 }

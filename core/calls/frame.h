@@ -1,4 +1,4 @@
-/* The frames of a call. Each travels as the data of one message. */
+/* The frames of a call. The data of a message are one frame, or a batch of them. */
 #ifndef IRX_CALLS_FRAME_H
 #define IRX_CALLS_FRAME_H
 
@@ -60,6 +60,13 @@ size_t irx__frame_size(const irx__call_frame *frame);
 void irx__frame_encode(const irx__call_frame *frame, void *bytes);
 /* False if it is malformed, or of a kind that was added later. */
 bool irx__frame_decode(const void *bytes, size_t length, irx__call_frame *frame);
+
+/* The size of a batch of `used` bytes, 0 at first, with one more encoded frame of `length`. */
+size_t irx__frame_batch_size(size_t used, size_t length);
+/* Returns that size, which must fit `batch` and a message. */
+size_t irx__frame_batch_add(void *batch, size_t used, const void *bytes, size_t length);
+/* Decodes the next frame of a message, and skips what does not decode. `offset` is 0 at first. */
+bool irx__frame_next(const void *bytes, size_t length, size_t *offset, irx__call_frame *frame);
 
 /* The lists in the data of a PROBE and of a CLOSE. */
 void irx__frame_put_id(void *list, size_t index, uint64_t id);

@@ -93,15 +93,15 @@ static bool deliver(irx__calls *calls, const irx__call_facts *facts, irx__call_a
                     const void *bytes, size_t length)
 {
     irx__call_frame frame;
-    if (!irx__frame_decode(bytes, length, &frame)) {
-        return false;
+    bool has_frame = false;
+    for (size_t offset = 0; irx__frame_next(bytes, length, &offset, &frame); has_frame = true) {
+        if (frame.kind == IRX__FRAME_REPLY || frame.kind == IRX__FRAME_CLOSE) {
+            irx__caller_receive(&calls->caller, facts, from.session, &frame);
+        } else {
+            irx__callee_receive(&calls->callee, facts, from, &frame);
+        }
     }
-    if (frame.kind == IRX__FRAME_REPLY || frame.kind == IRX__FRAME_CLOSE) {
-        irx__caller_receive(&calls->caller, facts, from.session, &frame);
-    } else {
-        irx__callee_receive(&calls->callee, facts, from, &frame);
-    }
-    return true;
+    return has_frame;
 }
 
 static void deliver_local(irx__calls *calls, const irx__call_facts *facts)

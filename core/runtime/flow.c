@@ -69,6 +69,20 @@ bool irx__flow_tracks(const irx_election *e, const irx__request *request)
     return weight_of(e, request) > 0;
 }
 
+bool irx__flow_batches(const irx_election *e, const irx__request *request)
+{
+    return request->is_frame && e->active && e->hub->class->writes_messages;
+}
+
+static bool has_frame_in_flight(const irx_election *e)
+{
+    const irx__request *at = e->outbox.open.first;
+    while (at && !at->is_frame) {
+        at = at->next;
+    }
+    return at;
+}
+
 bool irx__flow_blocks(const irx_election *e, const irx__request *request)
 {
     if (!e->active) {
@@ -76,6 +90,9 @@ bool irx__flow_blocks(const irx_election *e, const irx__request *request)
     }
     if (e->flow.op_id != 0 && !(e->flow.op_leaves && have_time(e))) {
         return true;
+    }
+    if (irx__flow_batches(e, request) && has_frame_in_flight(e)) {
+        return true; /* it would wait in the backend too, where no other frame can join it */
     }
     return irx__flow_tracks(e, request) && weight_in_flight(e) >= WINDOW;
 }

@@ -25,6 +25,8 @@ void irx__flow_end(irx_election *election, int64_t within_ns);
 
 /* True if the backend has to report the request's outcome, even if the application does not ask. */
 bool irx__flow_tracks(const irx_election *election, const irx__request *request);
+/* Is it a frame that shares its message with those that wait behind it? */
+bool irx__flow_batches(const irx_election *election, const irx__request *request);
 /* True if the request has to wait. */
 bool irx__flow_blocks(const irx_election *election, const irx__request *request);
 /* True while requests wait and may still get a turn. */

@@ -9,6 +9,7 @@
 #include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
+#include "runtime/frame_queue.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -30,6 +31,10 @@ void irx__request_free(irx__request *request)
 {
     if (request->told) {
         irx_event_free(&request->told->event);
+    }
+    for (irx__request *part = request->parts.first, *next; part; part = next) {
+        next = part->next;
+        free(part);
     }
     free(request);
 }
@@ -69,6 +74,12 @@ static void settle(irx_election *e, irx__request *request, int code, const char 
     irx__event_slot *told = request->told;
     request->told = NULL;
     request->settled = true;
+    if (request->parts.first) {
+        for (const irx__request *part = request->parts.first; part; part = part->next) {
+            irx__calls_sent(e, part->call_id, part->length, code);
+        }
+        return;
+    }
     if (request->is_frame) {
         irx__calls_sent(e, request->call_id, request->length, code);
         return;
@@ -205,12 +216,16 @@ void irx__outbox_add_frame(irx_election *e, irx__request *frame, bool overtakes)
     pthread_mutex_lock(&e->lock);
     frame->life = e->outbox.life;
     frame->number = ++e->outbox.last_number;
-    if (!overtakes) {
+    const bool is_repeat = e->outbox.is_blocked && frame->call_id == 0 &&
+                           irx__frame_queue_has(&e->outbox.asked, frame);
+    if (!overtakes && !is_repeat) {
         IRX__QUEUE_APPEND(&e->outbox.asked, frame);
     }
     pthread_mutex_unlock(&e->lock);
     if (overtakes) {
         take_send(e, frame);
+    } else if (is_repeat) {
+        finish(e, frame, 0, NULL);
     }
 }
 
@@ -380,6 +395,9 @@ static irx__request *next_asked(irx_election *e)
     }
     if (first) {
         IRX__QUEUE_REMOVE(&e->outbox.asked, first);
+    }
+    if (first && irx__flow_batches(e, first)) {
+        first = irx__frame_queue_batch(&e->outbox.asked, first, irx_election_message_max(e));
     }
     pthread_mutex_unlock(&e->lock);
     return first;

@@ -25,6 +25,8 @@ typedef enum irx__change {
     IRX__CHANGES_ELIGIBILITY
 } irx__change;
 
+typedef IRX__QUEUE(struct irx__request) irx__requests;
+
 typedef struct irx__request {
     struct irx__request *next;
     struct irx__request *previous;
@@ -40,6 +42,7 @@ typedef struct irx__request {
     bool is_frame;         /* SEND: of a call; it does not count as under way */
     irx_id process;        /* of a frame: the presence of `to` */
     uint64_t call_id;      /* of a frame that is a request; else 0 */
+    irx__requests parts;   /* of a batch of frames, which settle in its place */
     irx_token token;     /* PUBLISH: of the leadership it was asked under; SEND, yield: its term */
     uint64_t after_op;   /* REFRESH: the last operation sent before; its rows may be stale */
     irx__change changes; /* META: which part of the standing, */
@@ -47,8 +50,6 @@ typedef struct irx__request {
     size_t length;
     unsigned char data[];
 } irx__request;
-
-typedef IRX__QUEUE(irx__request) irx__requests;
 
 /* Frees one that is in no list, untold. */
 void irx__request_free(irx__request *request);

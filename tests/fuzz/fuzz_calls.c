@@ -1,4 +1,4 @@
-/* Any sequence of frames, each after a byte of its length, must neither crash a caller or a callee nor start a
+/* Any sequence of messages, each after a byte of its length, must neither crash a caller or a callee nor start a
  * request twice. Whatever they send must decode again. */
 #include "calls/calls.h"
 #include "engine/session.h"
@@ -98,13 +98,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
         must(exact);
         memcpy(exact, bytes + 1, size);
         irx__call_frame frame;
-        const bool is_frame = irx__frame_decode(exact, size, &frame);
-        irx__incoming *open = callee.open.first;
-        if (is_frame && (frame.kind == IRX__FRAME_REPLY || frame.kind == IRX__FRAME_CLOSE)) {
-            irx__caller_receive(&caller, &facts, PEER, &frame);
-        } else if (is_frame) {
-            irx__callee_receive(&callee, &facts, (irx__call_address){PEER, PEER}, &frame);
-        } else if (open && open->state == IRX__QUEUED) {
+        bool has_frame = false;
+        for (size_t offset = 0; irx__frame_next(exact, size, &offset, &frame); has_frame = true) {
+            if (frame.kind == IRX__FRAME_REPLY || frame.kind == IRX__FRAME_CLOSE) {
+                irx__caller_receive(&caller, &facts, PEER, &frame);
+            } else {
+                irx__callee_receive(&callee, &facts, (irx__call_address){PEER, PEER}, &frame);
+            }
+        }
+        irx__incoming *open = has_frame ? NULL : callee.open.first;
+        if (open && open->state == IRX__QUEUED) {
             open->state = IRX__RUNNING;
         } else if (open) {
             irx__callee_answer(open, IRX__REPLY_DONE, exact, size);

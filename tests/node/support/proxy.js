@@ -3,7 +3,9 @@
 
 const net = require('node:net');
 
-async function startProxy(t, port) {
+/** `delayMs` applies in each direction. */
+async function startProxy(t, port, delayMs = 0) {
+  const pass = (action) => (delayMs ? setTimeout(action, delayMs) : action());
   const sockets = new Set();
   let silent = false;
   const server = net.createServer((near) => {
@@ -12,12 +14,12 @@ async function startProxy(t, port) {
       [near, far],
       [far, near],
     ]) {
-      sockets.add(from);
-      from.on('data', (data) => silent || to.write(data));
+      sockets.add(from.setNoDelay());
+      from.on('data', (data) => silent || pass(() => to.write(data)));
       from.on('error', () => {});
       from.on('close', () => {
         sockets.delete(from);
-        to.destroy();
+        pass(() => to.destroy());
       });
     }
   });

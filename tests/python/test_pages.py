@@ -52,7 +52,7 @@ class Program:
             path.write_text(text, "utf-8")
             (directory / "node_modules").mkdir()
             (directory / "node_modules/interrex").symlink_to(ROOT)
-            for other in ("ioredis", "bullmq", "prom-client", "node-cron"):
+            for other in ("ioredis", "bullmq", "prom-client", "node-cron", "express"):
                 (directory / "node_modules" / other).symlink_to(ROOT / "node_modules" / other)
         else:
             path, text = program, program.read_text("utf-8")
@@ -150,6 +150,29 @@ def test_a_program_that_names_no_signal_ends_by_itself(
     assert (code, errors) == (0, ""), (output, errors)
     assert run.has_had_effect(), output
     assert run.vacated(), f"it left its leadership behind; it said {output}"
+
+
+def test_the_route_of_the_keys_page_writes_to_the_tenant(shared_redis, tmp_path) -> None:
+    (block,) = (block for block in programs("js") if block.page == "docs/keys.md")
+    (route,) = (block for block in fragments("js") if block.page == "docs/keys.md")
+    run = Program(block, shared_redis, tmp_path)
+    file = tmp_path / "program.mjs"
+    *service, _, stop, close = file.read_text("utf-8").splitlines()
+    listening = route.text.replace("app.listen(3000)", "const api = app.listen(0, '127.0.0.1')")
+    client = """
+        import express from 'express';
+        await once(api, 'listening');
+        const large = 'x'.repeat(80_000);
+        app.set('env', 'test'); // logs no refusals
+        for (const [key, body] of [['acme', 'hello\\n'], ['acme'], ['other'], ['acme', large]]) {
+          const url = `http://127.0.0.1:${api.address().port}/${key}`;
+          console.log((await fetch(url, { method: 'POST', body })).status);
+        }
+        api.close().closeAllConnections();"""
+    file.write_text("\n".join([*service, listening, client, stop, close]), "utf-8")
+    code, output, errors = run.run(None)
+    assert (code, errors, output.count("hello\n")) == (0, "", 1)
+    assert output.replace("hello\n", "").split() == ["204", "204", "404", "413"]
 
 
 def test_every_program_has_an_effect_and_every_effect_a_program() -> None:

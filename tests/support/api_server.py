@@ -10,7 +10,7 @@ import ssl
 import subprocess
 from typing import Any
 
-from private_servers import EtcdServer, eventually, free_port
+from private_servers import EtcdServer, eventually, free_port, suspend
 
 HERE = pathlib.Path(__file__).absolute().parent
 PROGRAMS = HERE.parents[1] / ".toolchain/bin"
@@ -101,7 +101,7 @@ users:
 """
 
     def freeze(self) -> None:
-        self.process.send_signal(signal.SIGSTOP)
+        suspend(self.process)
 
     def thaw(self) -> None:
         self.process.send_signal(signal.SIGCONT)

@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import inspect
 import json
+import os
 import pathlib
 import signal
 import socket
@@ -31,6 +32,14 @@ def eventually(look: Callable[[], object], within: float = LIMIT) -> None:
     while not look():
         assert time.monotonic() < deadline, f"it did not happen: {_text_of(look)}"
         time.sleep(0.005)
+
+
+def suspend(process: subprocess.Popen) -> None:
+    """Returns once all threads have stopped: they serve on until one of them takes the signal."""
+    process.send_signal(signal.SIGSTOP)
+    if sys.platform == "linux":
+        with contextlib.suppress(ChildProcessError):  # it has ended, or is the launcher's child
+            os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
 
 class RedisServer:
@@ -72,7 +81,7 @@ class RedisServer:
             return None
 
     def freeze(self) -> None:
-        self._process.send_signal(signal.SIGSTOP)
+        suspend(self._process)
 
     def thaw(self) -> None:
         self._process.send_signal(signal.SIGCONT)
@@ -156,7 +165,7 @@ class EtcdServer:
         self.say("auth", "enable")
 
     def freeze(self) -> None:
-        self._process.send_signal(signal.SIGSTOP)
+        suspend(self._process)
 
     def thaw(self) -> None:
         self._process.send_signal(signal.SIGCONT)

@@ -93,6 +93,9 @@ class Request(socketserver.StreamRequestHandler):
             self.answer(pid=pid)
         elif "signal" in asked:
             self.server.children[asked["pid"]].send_signal(signal.Signals[asked["signal"]])
+            if asked["signal"] == "SIGSTOP":  # its threads serve on until one takes the signal
+                with contextlib.suppress(ChildProcessError):
+                    os.waitid(os.P_PID, asked["pid"], os.WSTOPPED | os.WEXITED | os.WNOWAIT)
             self.answer()
         else:
             child = self.server.children[asked["pid"]]

@@ -44,7 +44,7 @@ def pid(member):
     return int(member.label.rpartition(":")[2])
 
 
-def test_one_of_all_workers_leads(name, shared_redis, serve):
+def test_one_of_all_workers_leads(name, shared_redis, serve, tmp_path):
     port = free_port()
 
     def ask(path):
@@ -78,6 +78,11 @@ def test_one_of_all_workers_leads(name, shared_redis, serve):
         election.transfer(workers()[greenlets].id)
         waits.join(LIMIT)
         assert led == [greenlets]
+
+        # Celery exits if a process of its pool dies before it consumes tasks.
+        with celery.Celery(broker=shared_redis.url, set_as_current=False) as sender:
+            sender.send_task("touch", [str(tmp_path / "done")])
+        eventually((tmp_path / "done").exists)
 
         # The next one is killed: another follows, and the server replaces it.
         eventually(lambda: election.leader and pid(election.leader) != greenlets)

@@ -134,6 +134,7 @@ suite_package() {
 
 # test_programs BUILD-DIRECTORY LEFT-OUT-REGEX: the targets that c_tests runs.
 test_programs() {
+    compile "$1" build.ninja >&2 # listing targets does not pick up new test files
     ninja -C "$1" -t targets all | sed -nE 's,^test_([a-z]+)_([a-z0-9_]+): phony$,\1/\2,p' | grep -Ev "$2" | sed 's,^,test_,; s,/,_,'
     ninja -C "$1" -t targets all | sed -nE 's,^(example_[a-z0-9_]+): phony$,\1,p'
 }

@@ -15,7 +15,8 @@ typedef struct irx__held_message {
     struct irx__held_message *next;
     struct irx__held_message *previous;
     irx_id from;
-    uint64_t op_id; /* the last operation sent before it came: a later one brings newer rows */
+    uint64_t op_id;    /* the last operation sent before it came: a later one brings newer rows */
+    bool only_follows; /* it waits only to stay behind its sender's earlier ones */
     size_t length;
     unsigned char bytes[];
 } irx__held_message;

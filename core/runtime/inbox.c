@@ -83,13 +83,14 @@ static bool names_newcomer(const irx_election *e, const irx_message *message)
 
 /* The sender may be an impostor, or a member that came back under another presence, or a new one.
  * The table is read, and then the message is looked at once more. */
-static void doubt(irx_election *e, irx_id from, const void *bytes, size_t length)
+static void doubt(irx_election *e, irx_id from, const void *bytes, size_t length, bool only_follows)
 {
     if (!irx__held_back_keep(&e->held_back, from, bytes, length, e->last_op.id)) {
         irx__count(&e->counters.messages_dropped);
         irx__events_miss(&e->events);
         return;
     }
+    e->held_back.last->only_follows = only_follows;
     irx_input input = {.kind = IRX_IN_HINT};
     irx__drive_feed(e, &input);
 }
@@ -112,21 +113,34 @@ static void deliver(irx_election *e, const void *bytes, size_t length)
     } else if (message.kind == IRX_MESSAGE_PREDECESSOR) {
         irx__succession_message(e, &message);
     } else if (names_newcomer(e, &message)) {
-        doubt(e, message.from, bytes, length);
+        doubt(e, message.from, bytes, length, false);
     } else if (message.kind != IRX_MESSAGE_DATA) {
         hand_to_engine(e, &message);
-    } else if (!is_genuine(e, &message) || is_new(e, message.from) ||
-               irx__held_back_wait(&e->held_back, message.from)) {
-        doubt(e, message.from, bytes, length); /* what its sender says next waits behind it */
+    } else if (!is_genuine(e, &message) || is_new(e, message.from)) {
+        doubt(e, message.from, bytes, length, false);
+    } else if (irx__held_back_wait(&e->held_back, message.from)) {
+        doubt(e, message.from, bytes, length, true);
     } else {
         hand_on(e, &message);
     }
 }
 
+/* If each message needed a read of its own, the queue of a steady sender would never empty. */
+static irx__held_message *take_settled(irx_election *e, uint64_t op_id)
+{
+    const irx__held_message *first = e->held_back.first;
+    irx_message message;
+    const bool needs_no_read =
+        first && first->only_follows &&
+        irx_message_decode(first->bytes, first->length, &message) == IRX_DECODED &&
+        is_genuine(e, &message);
+    return irx__held_back_take(&e->held_back, needs_no_read ? UINT64_MAX : op_id);
+}
+
 void irx__inbox_settle(irx_election *e, uint64_t op_id)
 {
     irx__held_message *doubt;
-    while ((doubt = irx__held_back_take(&e->held_back, op_id))) {
+    while ((doubt = take_settled(e, op_id))) {
         irx_message message;
         irx_message_decode(doubt->bytes, doubt->length, &message);
         if (e->active && message.kind == IRX_MESSAGE_YIELD) {

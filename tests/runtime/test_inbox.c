@@ -295,6 +295,32 @@ static void an_unknown_sender_is_looked_for_once(void **state)
     assert_true(after.operations <= before.operations + 3); /* a renewal may be among them */
 }
 
+static bool is_still_held;
+
+static void bring_one_more_during_the_look(irx_election *to)
+{
+    bring(to);
+    const uint64_t look = to->held_back.first->op_id + 1;
+    const uint64_t last = to->last_op.id;
+    to->last_op.id = look;
+    bring(to);
+    to->last_op.id = last;
+    irx__inbox_settle(to, look);
+    is_still_held = to->held_back.count > 0;
+}
+
+/* Otherwise a sender that is quicker than the store would keep the table being read for good. */
+static void what_follows_a_held_message_needs_no_look_of_its_own(void **state)
+{
+    (void)state;
+    irx_message message = from_stranger((irx_id){0, 0});
+    encode(&message);
+    on_loop(e, bring_one_more_during_the_look);
+    assert_false(is_still_held);
+    irx_event_free(await_message(e, "hello"));
+    irx_event_free(await_message(e, "hello"));
+}
+
 static void bring_too_many(irx_election *to)
 {
     for (int i = 0; i < IRX__HELD_BACK_MAX + 3; i++) {
@@ -394,6 +420,7 @@ int main(void)
         TEST(before_the_start_only_what_is_for_it_is_heard),
         TEST(the_protocols_own_are_not_the_applications),
         TEST(an_unknown_sender_is_looked_for_once),
+        TEST(what_follows_a_held_message_needs_no_look_of_its_own),
         TEST(what_can_not_be_held_back_is_counted),
         TEST(only_an_answer_vouches_for_the_table),
     };

@@ -91,6 +91,8 @@ describe('successions', { concurrency: true }, () => {
           [() => two.transfer(one.id), one],
           [() => one.stop(), two],
         ]) {
+          // A successor names only a predecessor that it has seen lead.
+          await until(() => last(next)?.term === last(bystander)?.term, 'it has seen the leader');
           const [began] = await Promise.all([atElection(next), end()]);
           await agrees(bystander, began);
         }

@@ -29,7 +29,7 @@ SETTLE = 0.25  # seconds until the load shows a job that has started
 class Job:
     name: str
     command: list[str]
-    marks: set[str] = dataclasses.field(default_factory=set)  # busy, early
+    marks: set[str] = dataclasses.field(default_factory=set)  # alone, busy, early
     needs: list["Job"] = dataclasses.field(default_factory=list)
     began: float = 0
     passed: bool | None = None
@@ -66,7 +66,7 @@ def read_plan(text: str, wanted: str) -> list[Job]:
     chosen = [job for job in jobs.values() if re.search(wanted, job.name)]
     for job in chosen:
         chosen.extend(other for other in job.needs if other not in chosen)
-    return sorted(chosen, key=lambda job: "early" not in job.marks)
+    return sorted(chosen, key=lambda job: ("alone" not in job.marks, "early" not in job.marks))
 
 
 def runnable() -> int:
@@ -75,6 +75,8 @@ def runnable() -> int:
 
 
 def has_room(job: Job, running: list[Job], load: float) -> bool:
+    if any("alone" in each.marks for each in (job, *running)):
+        return not running
     alike = sum(("busy" in other.marks) == ("busy" in job.marks) for other in running)
     if "busy" in job.marks:
         return alike == 0 or (alike < CORES and (load < CORES or alike == len(running)))

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The suites of scripts/test.sh, which defines waits, computes, busy, needs, early and c_tests. Version matrices and long runs have
+# The suites of scripts/test.sh, which defines waits, computes, busy, alone, needs, early and c_tests. Version matrices and long runs have
 # a fixed share that is always run; INTERREX_TESTS=all runs the rest too.
 
 # The limit only ends a hang. In full, the simulation of groups under ASan takes half an hour of a core.
@@ -158,6 +158,8 @@ suite_sanitize() {
         UBSAN_OPTIONS=print_stacktrace=1 "${limited[@]}" "${fixed[@]}"
     c_tests tsan/ build/tsan "$not_tsan" \
         TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1 "${limited[@]}" "${fixed[@]}"
+    alone tsan/runtime/many # its renewals take over a third of a core
+    if [ "${INTERREX_TESTS:-}" = all ]; then alone tsan/medium/postgres_operations; fi
     computes valgrind "${offline[@]}" scripts/valgrind.sh
 }
 

@@ -18,6 +18,7 @@ import sys
 import time
 
 from count import reported
+from job_results import JobResults
 
 CORES = len(os.sched_getaffinity(0))
 LOGS = pathlib.Path("build/test-logs")
@@ -49,6 +50,13 @@ def of_ctest(prefix: str, directory: str, left_out: str, *launcher: str) -> list
     return jobs
 
 
+def with_needs(jobs: list[Job]) -> list[Job]:
+    chosen = list(jobs)
+    for job in chosen:
+        chosen.extend(other for other in job.needs if other not in chosen)
+    return chosen
+
+
 def read_plan(text: str, wanted: str) -> list[Job]:
     """The jobs whose names match, and those that they need."""
     jobs: dict[str, Job] = {}
@@ -63,9 +71,7 @@ def read_plan(text: str, wanted: str) -> list[Job]:
         else:
             for marked in (name, *words):
                 jobs[marked].marks.add(verb)
-    chosen = [job for job in jobs.values() if re.search(wanted, job.name)]
-    for job in chosen:
-        chosen.extend(other for other in job.needs if other not in chosen)
+    chosen = with_needs([job for job in jobs.values() if re.search(wanted, job.name)])
     return sorted(chosen, key=lambda job: ("alone" not in job.marks, "early" not in job.marks))
 
 
@@ -98,13 +104,25 @@ def start(job: Job) -> int:
         )
 
 
+def resume(jobs: list[Job], results: JobResults) -> list[Job]:
+    """The jobs left to run. What they need runs again, since its products may be gone."""
+    left = with_needs([job for job in jobs if not results.restore(job.name, job.log)])
+    for job in jobs:
+        if job not in left:
+            job.passed = True
+            print(f"ok - {job.name} (earlier, on this code)")
+    return [job for job in jobs if job in left]
+
+
 def run(jobs: list[Job], running: dict[int, Job]) -> None:
-    waiting, load = list(jobs), 0.0
+    results = JobResults()
+    waiting, load = resume(jobs, results), 0.0
     while True:
         while running and (ended := os.wait4(-1, os.WNOHANG))[0]:
             pid, status, usage = ended
             job = running.pop(pid)
             job.passed = status == 0
+            results.record(job.name, job.log, job.passed)
             if not job.passed:
                 print(job.log.read_text(errors="replace"))
             took, cpu = time.monotonic() - job.began, usage.ru_utime + usage.ru_stime

@@ -2,7 +2,8 @@
 """Runs every suite in full, except those that have passed on this code, and prints a table.
 
 Results belong to the contents of all files but the docs, committed or not. They are kept in
-build/test-all, with each row's output.
+build/test-all, with each row's output. A row that failed or was interrupted resumes with the jobs
+that have not passed.
 """
 
 import argparse
@@ -12,9 +13,12 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import time
+
+from job_results import VARIABLE, failed_jobs
 
 KEPT = pathlib.Path("build/test-all")
 DOCS = re.compile(r"\.md$|^docs/.*\.(png|svg)$")
@@ -33,6 +37,7 @@ class Result:
     passed: bool
     seconds: float
     totals: str
+    failed_jobs: list[str]
 
 
 def code_digest() -> str:
@@ -55,19 +60,25 @@ def recorded(row: str, code: str) -> Result | None:
 
 
 def run(row: str, command: list[str], code: str) -> None:
-    """Records nothing if the code has changed meanwhile, or the run is interrupted."""
+    """Records nothing if the code has changed meanwhile."""
     log = KEPT / f"{row}.log"
     print(f"test-all: {row}, with its output in {log}", flush=True)
     began = time.monotonic()
-    with log.open("w") as output:
-        environment = os.environ | {"INTERREX_TESTS": "all"}
-        ended = subprocess.run(command, stdout=output, stderr=subprocess.STDOUT, env=environment)
+    jobs = KEPT.resolve() / code[:16] / row
+    environment = os.environ | {"INTERREX_TESTS": "all", VARIABLE: str(jobs)}
+    try:
+        with log.open("w") as output:
+            ended = subprocess.run(command, stdout=output, stderr=output, env=environment)
+    finally:
+        if has_changed := code_digest() != code:
+            shutil.rmtree(jobs, ignore_errors=True)
     said = log.read_text(errors="replace")
     if ended.returncode != 0:
         print(*said.splitlines()[-60:], sep="\n", flush=True)
     totals = re.findall(r"^\d+ passed, \d+ failed", said, re.MULTILINE)
-    result = Result(code, ended.returncode == 0, time.monotonic() - began, "; ".join(totals))
-    if code_digest() == code:
+    seconds = time.monotonic() - began
+    result = Result(code, ended.returncode == 0, seconds, "; ".join(totals), failed_jobs(jobs))
+    if not has_changed:
         (KEPT / f"{row}.json").write_text(json.dumps(dataclasses.asdict(result)))
 
 
@@ -78,6 +89,8 @@ def print_table(results: dict[str, Result | None]) -> None:
             print(f"| {row} | not run | | |")
         else:
             word = "passed" if result.passed else "FAILED"
+            if result.passed and result.failed_jobs:
+                word += f" after a failure of {', '.join(result.failed_jobs)}"
             print(f"| {row} | {word} | {result.totals} | {result.seconds / 60:.1f} |")
 
 

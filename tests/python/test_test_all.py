@@ -8,7 +8,9 @@ import subprocess
 import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-SCRIPT = runpy.run_path(str(ROOT / "scripts/test_all.py"))
+with pytest.MonkeyPatch.context() as patch:
+    patch.syspath_prepend(ROOT / "scripts")
+    SCRIPT = runpy.run_path(str(ROOT / "scripts/test_all.py"))
 
 
 @pytest.fixture
@@ -47,6 +49,37 @@ def test_a_change_of_code_repeats_all_and_one_of_docs_nothing(test_all):
 
 def test_a_row_does_not_count_if_the_code_changes_under_it(test_all):
     assert test_all(one="echo >>main.c") == (1, ["one"])
+
+
+def row_of(*lines, **jobs):
+    """The command of a row whose jobs are these shell commands."""
+    plan = [f"job\t{job}\tsh\t-c\techo {job} >>build/ran; {it}" for job, it in jobs.items()]
+    pathlib.Path("build/plan").write_text("\n".join([*plan, *lines]))
+    return f"'{ROOT}/scripts/run_jobs.py' build/plan"
+
+
+def test_a_row_resumes_with_its_failed_jobs_and_names_them(test_all, capsys):
+    jobs = {"good": "true", "install": "true", "flaky": "test -e build/fixed"}
+    row = row_of("needs\tflaky\tinstall", "alone\tgood", **jobs)
+    assert test_all(one=row) == (1, ["one", *jobs])
+    assert test_all(one=row) == (1, ["one", "install", "flaky"])
+    pathlib.Path("build/fixed").touch()
+    assert test_all(one=row) == (0, ["one", "install", "flaky"])
+    assert "| passed after a failure of flaky | 3 passed, 0 failed |" in capsys.readouterr().out
+    pathlib.Path("main.c").write_text("new")
+    assert test_all(one=row) == (0, ["one", *jobs])
+    assert "| passed | 3 passed, 0 failed |" in capsys.readouterr().out
+
+
+def test_a_job_does_not_count_if_the_code_changes_under_it(test_all):
+    assert test_all(one=row_of(job="touch main.c")) == (1, ["one", "job"])
+    pathlib.Path("main.c").unlink()
+    assert test_all(one=row_of(job="true")) == (0, ["one", "job"])
+
+
+def test_nothing_runs_beside_a_job_that_is_marked_alone(test_all):
+    row = row_of("alone\tslow", other="true", slow="sleep 1; echo ended >>build/ran")
+    assert test_all(one=row) == (0, ["one", "slow", "ended", "other"])
 
 
 def test_rows_can_be_chosen(test_all, capsys):

@@ -295,6 +295,7 @@ def test_a_failing_partition_is_not_working_until_it_has_been_revoked():
     given = []
 
     def work(partition, leadership):
+        eventually(lambda: "assigned" in spy.of(0))
         given.append(leadership)
         raise KeyError("tenant")
 
@@ -317,6 +318,7 @@ async def test_a_hung_partition_is_not_working_until_its_handler_returns(clock):
         if release.is_set():
             done.append(await leadership.publish("again"))
             await leadership.draining.wait()
+        await until(lambda: "assigned" in spy.of(0))  # a handler may start before the core is told
         while not release.is_set():
             clock.let_pass()
             with contextlib.suppress(asyncio.CancelledError):
@@ -325,13 +327,15 @@ async def test_a_hung_partition_is_not_working_until_its_handler_returns(clock):
     async with AioTestPartitions(partitions=1, drain_limit=600) as group:
         spy = Spy(group)
         runner = asyncio.create_task(group.run(work, progress_timeout=STALL))
-        await group.assign()
-        await until(lambda: spy.of(0) == ["assigned", False])
-        await asyncio.wait_for(group.revoke(), LIMIT)  # the drain does not wait for it
-        await group.assign()
-        await until(lambda: spy.of(0)[-1] == "assigned")
-        assert True not in spy.of(0)
-        release.set()
+        try:
+            await group.assign()
+            await until(lambda: spy.of(0) == ["assigned", False])
+            await asyncio.wait_for(group.revoke(), LIMIT)  # the drain does not wait for it
+            await group.assign()
+            await until(lambda: spy.of(0)[-1] == "assigned")
+            assert True not in spy.of(0)
+        finally:
+            release.set()  # the handler ignores cancellation, so the loop could never close
         await until(lambda: done)
         assert spy.of(0)[-1] is True
     await runner

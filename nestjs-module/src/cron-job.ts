@@ -70,6 +70,8 @@ export class LedgerJob {
   private asked = -1;
   /** The tick that the running timer is to fire next, once that is known. */
   private expected = Infinity;
+  /** Who led when `expected` was set. */
+  private lastLeader: Election['leader'] = null;
   /** Set when this instance first knows a leader. Later ticks wait for it, or they would cover the earlier ones. */
   private joined: Promise<void> | undefined;
   /** While the application has the timers stopped: fires when they would. */
@@ -183,7 +185,7 @@ export class LedgerJob {
     await (this.joined ??= isLeader ? Promise.resolve() : this.askForEarlierTicks(time));
     const { catchUp, retry, grace = GRACE_MS } = this.options;
     const ticks = ticksAt(time, Date.now());
-    if (isLeader) this.askForDroppedTicks(time, ticks);
+    this.askForDroppedTicks(time, ticks);
     const isRecent = Date.now() - ticks.tick <= grace;
     // A tick that was asked for is waiting still, or was left to a leader that keeps no ledger.
     if (ticks.tick === this.asked && isRecent) return;
@@ -250,12 +252,26 @@ export class LedgerJob {
     this.asked = Math.max(this.asked, earlier.at(-1)?.tick ?? -1);
   }
 
-  /** The timer of a frozen process drops ticks. One may be interrupted elsewhere, and need its next attempt here. */
+  /** The timer of a frozen process drops ticks. They may still be open when this instance takes over. */
   private askForDroppedTicks(time: CronTime, { tick, next }: Ticks): void {
-    if (!this.options.retry || this.activeTime() !== time) return;
-    const dropped = this.expected < tick ? this.ticksIn(time, this.expected, tick - 1) : [];
+    if (this.activeTime() !== time) return;
+    const asks = this.expected < tick && this.wantsDroppedTicks();
+    const dropped = asks ? this.ticksIn(time, this.expected, tick - 1) : [];
     this.expected = next;
+    this.lastLeader = this.ledger.election.leader;
     for (const ticks of dropped) void this.logged(this.ask(time, ticks, 'run'));
+  }
+
+  private wantsDroppedTicks(): boolean {
+    const { election } = this.ledger;
+    if (this.options.retry) return true;
+    // A job that blocks its leader for longer than its period would build up a backlog.
+    if (election.isLeader() && election.leader?.term === this.lastLeader?.term) return false;
+    if (this.options.catchUp) return true;
+    // A member of 0.2 may have run them without recording them.
+    return [this.lastLeader, ...election.members()].every(
+      (it) => !it || it.id.endsWith(LEDGER_MARK),
+    );
   }
 
   /** Those within the grace period, oldest first. */

@@ -301,6 +301,56 @@ describe('@LeaderCron', () => {
     );
   });
 
+  describe('without retry, ticks that a blocked timer dropped', () => {
+    /** Returns how many ticks never ran. `before` may hand over to a member that lacks the job. */
+    async function lostTicks(before: (own: Election, other: Election) => unknown, catchUp = false) {
+      const ticks: number[] = [];
+      @Injectable()
+      class Work {
+        @LeaderCron(EACH_SECOND, { name: 'work', catchUp })
+        async work({ tick }: JobRun) {
+          ticks.push(tick);
+        }
+      }
+      const options = { name: uniqueName(), url: 'memory:', timeout: 60_000, stallLimit: 60_000 };
+      const metadata = { imports: [ScheduleModule.forRoot()], providers: [Work] };
+      const election = (await bootWith(options, metadata)).get<Election>(getElectionToken());
+      await until('two ticks have run', () => ticks.length >= 2);
+      const other = new Election(options);
+      try {
+        await other.start();
+        await until('both are members', () => election.members().length === 2);
+        await before(election, other);
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3500);
+      } finally {
+        await other.stop();
+      }
+      const thawedMs = Date.now();
+      await until('it goes on', () => ticks.at(-1)! > thawedMs);
+      assert.equal(new Set(ticks).size, ticks.length);
+      return (ticks.at(-1)! - ticks[0]!) / 1000 + 1 - ticks.length;
+    }
+
+    for (const catchUp of [false, true]) {
+      it(`run when a standby takes over (catchUp: ${catchUp})`, async () => {
+        assert.equal(await lostTicks((own, other) => own.transfer(other.id!), catchUp), 0);
+      });
+    }
+
+    it('do not pile up on a leader that stays', async () => {
+      assert.ok((await lostTicks(() => {})) >= 2);
+    });
+
+    it('are left to a member of 0.2, which may have run them unrecorded', async () => {
+      const lost = await lostTicks((own, other) => {
+        const members = own.members();
+        own.members = () => [...members, { ...members[0]!, id: '1'.repeat(32) }];
+        return own.transfer(other.id!);
+      });
+      assert.ok(lost >= 2);
+    });
+  });
+
   it('gives classes of one name a job each, and runs fireOnTick() whenever it is called', async () => {
     const calls: string[] = [];
     const provider = (label: string) => {

@@ -148,11 +148,14 @@ def stays_frozen(trial) -> None:
 def two_at_once(trial) -> None:
     """The leader is killed or frozen, and with it a standby or the store goes."""
     leader, is_frozen = trial.aim(), trial.random.random() < 0.5
+    standby = trial.random.choice([None, _standby(trial, leader)])
+    if standby is not None and not is_frozen:
+        # Otherwise it could take over first, and be killed before it logs the interrupted run.
+        trial.fleet.signal(standby, signal.SIGKILL)
     if is_frozen:
         _freeze(trial, leader)
     else:
         trial.fleet.end(leader, signal.SIGKILL, trial.limit_s)
-    standby = trial.random.choice([None, _standby(trial, leader)])
     if standby is None:
         _restart_store(trial)
     else:

@@ -219,6 +219,25 @@ def test_a_handover_during_a_backlog_leaves_the_rest_in_the_store(member):
     eventually(lambda: (first.times(), second.times()) == (backlog[:1], backlog[1:]))
 
 
+@stores
+def test_an_announcement_does_not_report_a_backlog_as_missed(member, shared, monkeypatch, caplog):
+    one, reads = leading(member(shared, max_instances=1)), []
+    GATES[key := uuid.uuid4().hex] = threading.Event()
+    start = soon().replace(microsecond=0) - timedelta(hours=2.5)
+    times = {"start_date": start, "next_run_time": start, "misfire_grace_time": None}
+    one.scheduler.add_job(wait_for, "interval", args=[key], id="report", hours=1, **times)
+    eventually(lambda: one.heard(events.EVENT_JOB_SUBMITTED))
+    # The ledger as it looks until the first run's record is confirmed.
+    monkeypatch.setattr(_aps_schedule, "records", lambda life: reads.append(life) or [])
+    one.scheduler.add_jobstore("memory", "other")  # announces every job again
+    eventually(lambda: reads)
+    let_pass(2)
+    assert one.records()["apscheduler:report"].next == _aps_ticks.to_ms(start + timedelta(hours=1))
+    GATES[key].set()
+    eventually(lambda: one.times() == [start + timedelta(hours=count) for count in range(3)])
+    assert "was missed" not in caplog.text
+
+
 def test_a_run_keeps_its_time_when_a_deposed_leader_rewinds_the_store(member):
     one = leading(member(True, max_instances=1))
     store = one.scheduler._lookup_jobstore("default")

@@ -136,6 +136,12 @@ class Runs:
         """Whether earlier runs of the job are still waiting, as after a failover."""
         return job_id in self._queues
 
+    def next_time(self, job: Any) -> datetime:
+        """Return the job's earliest run time that has not been submitted."""
+        queue = self._queues.get(job.id)
+        time: datetime = queue[0].time if queue else job.next_run_time
+        return time
+
     def is_overrun(self, executor: Any, job: Any) -> bool:
         """Whether `max_instances` skips a run time. Catching up on a failover costs none."""
         return is_busy(executor, job) and job.id not in self._catching_up

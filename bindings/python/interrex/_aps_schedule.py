@@ -172,7 +172,10 @@ class Schedule:
                 job._modify(next_run_time=due)
                 store.update_job(job)
             # Tick 0 is never overdue. A gap is reported by the next run, since ticks may wait here.
-            tick = 0 if record and record.schedule == schedule else to_ms(time)
+            tick = 0
+            if not record or record.schedule != schedule:
+                # A run may be recorded first. The ledger then gives up the rest up to this tick.
+                tick = max(min(to_ms(time), to_ms(self._runs.next_time(job)) - 1), 0)
             # With jitter, each member draws another time.
             following = 0 if getattr(job.trigger, "jitter", None) else to_ms(job.next_run_time)
             self.names[job_id], self._announced[job_id] = name, schedule

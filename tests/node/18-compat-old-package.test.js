@@ -174,7 +174,10 @@ describe('faults undone:', () => {
     await follower.stop();
     await follower.start();
     assert.notEqual(follower.id, id);
-    await until(() => leader.election.members().length === 2, 'the leader sees it again');
+    await until(
+      () => leader.election.members().some((member) => member.id === follower.id),
+      'the leader sees it again',
+    );
     follower.log.length = 0;
     await leader.messageFollowers('one');
     await leader.messageAll('two');

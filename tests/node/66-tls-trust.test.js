@@ -24,6 +24,19 @@ function write(text) {
   return file;
 }
 
+/** Windows refuses to replace a file while the reconnecting client reads it. */
+function replace(from, to) {
+  return until(() => {
+    try {
+      fs.renameSync(from, to);
+      return true;
+    } catch (error) {
+      if (process.platform !== 'win32' || error.code !== 'EPERM') throw error;
+      return false;
+    }
+  }, `${to} is replaced`);
+}
+
 function newKey() {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   return write(privateKey.export({ type: 'pkcs8', format: 'pem' }));
@@ -291,7 +304,7 @@ describe('a TLS session', () => {
       const server = await listen(t, { maxVersion, requestCert: true, ca: root.pem });
       connect(t, { url: SCHEMES.rediss(server), tls: { ca: root.cert, cert, key } });
       await resumed(server, 'old');
-      fs.renameSync(renewed.cert, cert);
+      await replace(renewed.cert, cert);
       await resumed(server, 'renewed');
     });
   }
@@ -301,7 +314,7 @@ describe('a TLS session', () => {
     const server = await listen(t);
     const election = connect(t, { url: SCHEMES.rediss(server), tls: { ca } });
     await resumed(server, undefined);
-    fs.renameSync(write(sibling.pem), ca);
+    await replace(write(sibling.pem), ca);
     await refused(election);
   });
 });

@@ -194,7 +194,12 @@ def test_a_standby_that_is_early_in_the_interval_does_not_misfire(member, name):
 def test_max_instances_skips_run_times(member, shared, most, coalesce, caplog):
     one = leading(member(shared, max_instances=most, coalesce=coalesce))
     GATES[key := uuid.uuid4().hex] = threading.Event()
-    one.scheduler.add_job(wait_for, args=[key], id="report", **EVERY_STEP)
+    # One at a time: a slow start would be a backlog, behind which run times wait instead.
+    job = one.scheduler.add_job(wait_for, "interval", args=[key], id="report", hours=1)
+    for count in range(1, most + 1):
+        job.modify(next_run_time=soon())
+        eventually(lambda count=count: len(one.heard(events.EVENT_JOB_SUBMITTED)) == count)
+    job.reschedule(**EVERY_STEP)
     eventually(lambda: len(one.heard(events.EVENT_JOB_MAX_INSTANCES)) >= 2)
     assert len(one.heard(events.EVENT_JOB_SUBMITTED)) == most
     record = one.records()["apscheduler:report"]

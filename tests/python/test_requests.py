@@ -130,7 +130,16 @@ def test_more_than_can_be_under_way(own_redis, name):
         assert "1024" in str(full)
         own_redis.thaw()
         eventually(lambda: election.is_leader() and election.value == 1)
-        assert election.publish(2, timeout=LIMIT) > Version(0, 0)
+
+        def is_accepted():
+            try:
+                return election.publish(2, timeout=LIMIT) > Version(0, 0)
+            except InterrexError as error:
+                if error.code != "FULL":
+                    raise
+                return False
+
+        eventually(is_accepted)  # the value shows before the first request settles
 
 
 def test_metrics_count_messages(members):

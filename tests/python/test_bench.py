@@ -5,6 +5,7 @@ import inspect
 import math
 import pkgutil
 import shutil
+import subprocess
 import sys
 from xml.etree import ElementTree
 
@@ -144,3 +145,12 @@ def test_a_run_outlives_its_failing_sections(tmp_path, monkeypatch):
     assert all(main.saved.load(tmp_path / name).measured is None for name in failures)
     assert main.saved.load(tmp_path / "raises").run == main.saved.load(tmp_path / "good").run
     assert main.saved.load(tmp_path / "good").measured.tables[0].rows == [["new"]]
+
+
+def test_the_servers_certificate_is_valid_without_an_openssl_configuration(tmp_path, monkeypatch):
+    """Sections run without one, and client-go refuses an authority that is not marked as one."""
+    monkeypatch.setenv("OPENSSL_CONF", "/dev/null")
+    subprocess.run([ROOT / "tests/support/certificates", tmp_path], check=True)
+    verify = ["openssl", "verify", "-x509_strict", "-CAfile", "ca.pem", "server.pem"]
+    result = subprocess.run(verify, cwd=tmp_path, capture_output=True, text=True)
+    assert result.stdout == "server.pem: OK\n", result.stderr

@@ -152,7 +152,8 @@ def test_a_program_that_names_no_signal_ends_by_itself(
     assert run.vacated(), f"it left its leadership behind; it said {output}"
 
 
-def test_the_route_of_the_keys_page_writes_to_the_tenant(shared_redis, tmp_path) -> None:
+@pytest.mark.parametrize("sent", [None, "SIGTERM", "SIGINT"])
+def test_the_route_of_the_keys_page_writes_to_the_tenant(sent, shared_redis, tmp_path) -> None:
     (block,) = (block for block in programs("js") if block.page == "docs/keys.md")
     (route,) = (block for block in fragments("js") if block.page == "docs/keys.md")
     run = Program(block, shared_redis, tmp_path)
@@ -168,11 +169,13 @@ def test_the_route_of_the_keys_page_writes_to_the_tenant(shared_redis, tmp_path)
           const url = `http://127.0.0.1:${api.address().port}/${key}`;
           console.log((await fetch(url, { method: 'POST', body })).status);
         }
+        process.on('exit', () => console.log(`open=${writers.size}`));
         api.close().closeAllConnections();"""
-    file.write_text("\n".join([*service, listening, client, stop, close]), "utf-8")
+    end = [f"process.kill(process.pid, '{sent}');"] if sent else [stop, close]
+    file.write_text("\n".join([*service, listening, client, *end]), "utf-8")
     code, output, errors = run.run(None)
     assert (code, errors, output.count("hello\n")) == (0, "", 1)
-    assert output.replace("hello\n", "").split() == ["204", "204", "404", "413"]
+    assert output.replace("hello\n", "").split() == ["204", "204", "404", "413", "open=0"]
 
 
 def test_every_program_has_an_effect_and_every_effect_a_program() -> None:

@@ -58,7 +58,7 @@ NODE = tuple(f"bindings/node/**/*.{suffix}" for suffix in ("cc", "h", "js", "mjs
 NODE += ("nestjs-module/src/**/*.ts",)
 PYTHON = ("bindings/python/**/*.[ch]", "bindings/python/**/*.py")
 # These replace the core under a test election where no addon loads, so they do its work.
-STAND_INS = ("bindings/node/absent/*", "bindings/python/interrex/_stand_in*.py")
+STAND_INS = ("bindings/node/absent/*", "bindings/python/interrex/_absent/*")
 ENGINE = ("core/engine/*.[ch]", "core/include/interrex_engine.h")
 
 # The floors of the core, from the ground up: a file includes from its own and from those below.
@@ -160,7 +160,6 @@ RULES = [
         besides=(
             "core/os/*/clock.c",
             *STAND_INS,
-            "bindings/python/interrex/_absent.py",
             "bindings/node/feed/report.js",  # the times that a status shows
             "bindings/node/partitions/reports.js",  # when a repeated error is news again
             "bindings/node/partitions/once.js",  # when a remembered call's grace ends
@@ -169,10 +168,10 @@ RULES = [
             "nestjs-module/src/schedule.ts",
             "bindings/node/node-cron-tasks.js",  # and likewise by these schedulers' clocks
             "bindings/node/keys/slices.js",  # how long it has held the event loop
-            "bindings/python/interrex/_aps_*.py",
-            "bindings/python/interrex/_feed_report.py",  # the times that a status shows
+            "bindings/python/interrex/_apscheduler/*",
+            "bindings/python/interrex/_feed/report.py",  # the times that a status shows
             "bindings/node/periodic.js",  # their ticks are times of the wall clock
-            "bindings/python/interrex/_period_plan.py",
+            "bindings/python/interrex/_jobs/period_plan.py",
             "nestjs-module/src/cron-jitter.ts",
             "nestjs-module/src/job-decorator.ts",
             "nestjs-module/src/period-timer.ts",
@@ -235,15 +234,15 @@ RULES = [
             "bindings/*/once.*",  # they pass the job ledger's option `retry` on
             "bindings/node/every.js",
             "bindings/node/periodic.js",
-            "bindings/python/interrex/_every.py",
-            "bindings/python/interrex/_period_*.py",
-            "bindings/python/interrex/_once*.py",
+            "bindings/python/interrex/_jobs/every.py",
+            "bindings/python/interrex/_jobs/period_*.py",
+            "bindings/python/interrex/_jobs/once.py",
+            "bindings/python/interrex/_jobs/methods.py",
             "bindings/python/interrex/once.c",
             "bindings/python/interrex/apscheduler.py",
-            "bindings/python/interrex/_aps_*.py",
-            "bindings/python/interrex/_group*.py",  # they restart a partition's failed handler
-            "bindings/python/interrex/_partitions.py",
-            "bindings/python/interrex/_feed_mock.py",  # sleep(0) lets the test run
+            "bindings/python/interrex/_apscheduler/*",
+            "bindings/python/interrex/_partitions/*",  # they restart a partition's failed handler
+            "bindings/python/interrex/_feed/mock_store.py",  # sleep(0) lets the test run
             "bindings/node/compat/raftq.js",  # raftq sends its data with every heartbeat
             "nestjs-module/src/cron-job.ts",
             "nestjs-module/src/schedule.ts",

@@ -32,9 +32,16 @@ language() {
 
 git diff -z --name-only --find-renames --diff-filter=A "$base" -- >"$work/added"
 git ls-files -z --others --exclude-standard >>"$work/added"
+# Moves are followed commit by commit, because an old file may no longer resemble what it was in the base.
+declare -A old=()
+while IFS= read -r -d '' file; do old[$file]=1; done < <(git ls-tree -rz --name-only "$base")
+moves=(-z --name-status --find-renames --diff-filter=R)
+while read -r -d '' _ && IFS= read -r -d '' from && IFS= read -r -d '' file; do
+    old[$file]=${old[$from]:-}
+done < <(git log --reverse --format= "${moves[@]}" "$base..HEAD" && git diff "${moves[@]}" HEAD --)
 compiled=() shell=() javascript=() python=()
 while IFS= read -r -d '' file; do
-    [[ -f $file && ! -L $file ]] || continue
+    [[ -f $file && ! -L $file && -z ${old[$file]:-} ]] || continue
     case $(language "$file") in
     c | c++) compiled+=("$file") ;;
     shell) shell+=("$file") ;;

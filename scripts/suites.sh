@@ -6,6 +6,9 @@
 limited=(timeout --verbose --kill-after 10 "$(share 900 7200)")
 # Tests trust none of the machine's authorities, and loading them triples the start-up time of each Node.js.
 offline=(-u NODE_EXTRA_CA_CERTS "${limited[@]}")
+# Tests are in the language's folder, or in a feature's folder inside it.
+mapfile -t node_tests < <(find tests/node -maxdepth 2 -name '*.test.js' -o -name '*.test.mjs' | sort)
+mapfile -t python_tests < <(find tests/python -maxdepth 2 -name 'test_*.py' | sort)
 
 # ---- make test ---------------------------------------------------------------------------------------
 
@@ -39,7 +42,7 @@ install_queues() {
 suite_node() {
     local file
     install_queues
-    for file in tests/node/*.test.{js,mjs}; do
+    for file in "${node_tests[@]}"; do
         waits "${file#tests/}" "${offline[@]}" node --test --test-reporter=spec "$file"
         if grep -q queues/ "$file"; then needs "${file#tests/}" node/install-queues; fi
     done
@@ -64,7 +67,7 @@ pytest_files() {
 
 suite_python() {
     local nest
-    pytest_files tests/python/test_*.py
+    pytest_files "${python_tests[@]}"
     for nest in $(share 12 '10 11 12'); do
         computes "python/install-nest-$nest" nestjs-module/smoke/locked.sh "../../tests/nest-apps/$nest"
         early "python/install-nest-$nest"
@@ -240,7 +243,7 @@ over_build() {
 suite_portable() {
     local build=$PWD/build/portable file programs=() files=()
     if [ "${INTERREX_TESTS:-}" = all ]; then
-        programs=(all) files=(tests/node/*.test.{js,mjs} tests/python/test_*.py)
+        programs=(all) files=("${node_tests[@]}" "${python_tests[@]}")
     else
         programs=(interrex_{node,python} test_os_{child,endpoint,file} test_medium_local_{death,messages} test_runtime_fork)
         files=(tests/node/04-hand-over.test.js tests/python/test_loops.py)
@@ -274,7 +277,7 @@ suite_published() {
     tar -C "$build/Release" --strip-components=1 -xf "$build/dist/interrex-linux-$target"-*.tgz
     python -m zipfile -e "$build"/dist/*-abi3-*.whl "$build/python"
     computes package/published.sh DIST="$build/dist" tests/package/published.sh
-    INTERREX_TESTS=all over_build published "$build" tests/node/*.test.{js,mjs} tests/python/test_*.py
+    INTERREX_TESTS=all over_build published "$build" "${node_tests[@]}" "${python_tests[@]}"
 }
 
 suite_binaries() {

@@ -4,7 +4,8 @@ import contextlib
 import sys
 
 from interrex import Election
-from interrex._once import Mode, Once
+from interrex._jobs.once import Once
+from interrex._once import Mode
 
 from .processes import PROGRAMS, Program, until
 from .releases import BUILDS, WITH_GROUPS

@@ -18,10 +18,16 @@ bad() { # bad STEM: a faulty file in each language. The text differs by name, le
     echo "def $name(a): return a" >"$1.py"
 }
 bad old
+bad moved
 commit tree
 LINT_BASE=$(git rev-parse HEAD)
 export LINT_BASE
 
+echo 'int rewritten(long b) { return b != b; }' >moved.c
+commit tree
+git mv moved.c core/moved.c
+commit tree
+git mv core/moved.c core/twice.c
 git mv old.sh renamed.sh
 echo '/* edited */' >>old.c
 echo '#include "old.c" // NOLINT(bugprone-suspicious-include)' >good.c

@@ -22,7 +22,8 @@ from private_servers import (  # noqa: F401 - tests import them from here
     free_port,
 )
 
-from interrex import Election, InterrexError, _supervisor, aio
+from interrex import Election, InterrexError, aio
+from interrex._supervision import supervisor as _supervisor
 
 POSTGRES_MESSAGE_MAX = 5901  # bytes: what is left of a NOTIFY's 8000
 

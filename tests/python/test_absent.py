@@ -10,7 +10,8 @@ import sysconfig
 import pytest
 
 import interrex
-from interrex import _absent, _interrex
+from interrex import _interrex
+from interrex._absent import extension as _absent
 
 HERE = pathlib.Path(__file__).parent
 PACKAGE = pathlib.Path(interrex.__file__).parent

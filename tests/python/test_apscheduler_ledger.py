@@ -16,8 +16,11 @@ from apscheduler.schedulers.background import BackgroundScheduler
 from apscheduler.triggers.cron import CronTrigger
 from conftest import LASTING, LIMIT, RedisServer, eventually
 
-from interrex import Election, _aps_schedule, _aps_ticks, aio, apscheduler, current
-from interrex._once import Mode, Once
+from interrex import Election, aio, apscheduler, current
+from interrex._apscheduler import schedule as _aps_schedule
+from interrex._apscheduler import ticks as _aps_ticks
+from interrex._jobs.once import Once
+from interrex._once import Mode
 from interrex.apscheduler import gate
 from interrex.testing import TestElection
 

@@ -25,10 +25,12 @@ from test_apscheduler_ledger import (
     wait_for,
 )
 
-from interrex import Election, _aps_policy, aio, current
-from interrex._aps_ticks import to_ms
-from interrex._aps_triggers import text_of
-from interrex._once import Mode, Once
+from interrex import Election, aio, current
+from interrex._apscheduler import policy as _aps_policy
+from interrex._apscheduler.ticks import to_ms
+from interrex._apscheduler.triggers import text_of
+from interrex._jobs.once import Once
+from interrex._once import Mode
 from interrex.apscheduler import gate
 
 __all__ = ["member"]

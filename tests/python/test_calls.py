@@ -23,10 +23,10 @@ from interrex import (
     HandlerError,
     NoHandlerError,
     OutcomeUnknownError,
-    _dispatch,
     current,
 )
-from interrex._call_data import decode_failure, encode_failure
+from interrex._calls import dispatch as _dispatch
+from interrex._common.call_data import decode_failure, encode_failure
 from interrex.testing import TestElection
 
 

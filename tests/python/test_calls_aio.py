@@ -8,15 +8,8 @@ import threading
 import pytest
 from conftest import LASTING, LIMIT, eventually
 
-from interrex import (
-    Election,
-    ElectionTimeout,
-    HandlerError,
-    OutcomeUnknownError,
-    _dispatch_aio,
-    aio,
-    current,
-)
+from interrex import Election, ElectionTimeout, HandlerError, OutcomeUnknownError, aio, current
+from interrex._calls import dispatch_aio as _dispatch_aio
 from interrex.testing import AioTestElection
 
 

@@ -12,7 +12,7 @@ from conftest import RedisServer, eventually, free_port
 from redis import CredentialProvider, Redis
 
 from interrex import ConfigError
-from interrex._beat_broker import inherited_options
+from interrex._celery.broker import inherited_options
 from interrex.celery import LeaderScheduler
 
 CERTIFICATES = pathlib.Path(__file__).parent.parent / "support" / "certificates"

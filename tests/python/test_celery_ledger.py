@@ -11,7 +11,9 @@ from celery.schedules import crontab
 from conftest import eventually
 from kombu.exceptions import OperationalError
 
-from interrex import Election, _beat_ledger, _beat_signals, celery
+from interrex import Election, celery
+from interrex._celery import ledger as _beat_ledger
+from interrex._celery import signals as _beat_signals
 
 HOUR = timedelta(hours=1)
 

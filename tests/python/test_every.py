@@ -11,9 +11,11 @@ from datetime import timedelta
 import pytest
 from conftest import LASTING, LIMIT, eventually
 
-from interrex import ConfigError, Election, InterrexError, NoHandlerError, _absent, _interrex, aio
-from interrex._once import Once, Overlap
-from interrex._period_plan import Cursor, Plan
+from interrex import ConfigError, Election, InterrexError, NoHandlerError, _interrex, aio
+from interrex._absent import extension as _absent
+from interrex._jobs.once import Once
+from interrex._jobs.period_plan import Cursor, Plan
+from interrex._once import Overlap
 from interrex.testing import AioTestElection, TestElection
 
 YEAR = timedelta(days=365)

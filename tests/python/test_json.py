@@ -10,8 +10,9 @@ import math
 import pytest
 from conftest import LIMIT, eventually
 
-from interrex import Election, _json, aio
-from interrex._conversation import Foreign
+from interrex import Election, aio
+from interrex._common import json_values as _json
+from interrex._member.conversation import Foreign
 
 
 class Colour(enum.IntEnum):

@@ -14,8 +14,10 @@ from key_sites import Site, numbered
 from pages import ROOT
 
 import interrex
-from interrex import _key_listing, _key_threads, current
-from interrex._key_tasks import TaskRunner
+from interrex import current
+from interrex._keys import listing as _key_listing
+from interrex._keys import threads as _key_threads
+from interrex._keys.tasks import TaskRunner
 from interrex.testing import AioTestPartitions, TestPartitions
 
 
@@ -60,7 +62,7 @@ def test_the_listing_is_repeated_and_may_be_any_iterable(site):
 
 
 def test_a_new_partition_gets_a_fresh_listing_or_else_the_last(site, monkeypatch):
-    monkeypatch.setattr("interrex._key_runner._FRESH_S", 600)
+    monkeypatch.setattr("interrex._keys.runner._FRESH_S", 600)
     site.keys = ["stays", "goes"]
     a = site.join("a")
     site.settle()

@@ -9,7 +9,8 @@ from conftest import LIMIT, eventually
 from key_sites import Site, numbered
 
 import interrex
-from interrex import _key_threads, aio
+from interrex import aio
+from interrex._keys import threads as _key_threads
 
 
 @pytest.fixture
@@ -76,7 +77,7 @@ def test_after_an_interrupt_although_a_task_never_returns(site, monkeypatch):
         interrupted = type(
             "Runner", (_key_threads.ThreadRunner,), {"has_outlived_group": interrupt}
         )
-        monkeypatch.setattr("interrex._group_threads.ThreadRunner", interrupted)
+        monkeypatch.setattr("interrex._partitions.threads.ThreadRunner", interrupted)
         with pytest.raises(KeyboardInterrupt):
             group.run_keys(lambda *_: started.set() or released.wait(), keys=site.list)
         await_share(other, 2)

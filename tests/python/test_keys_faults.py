@@ -8,8 +8,9 @@ import pytest
 from conftest import LIMIT, eventually, refused
 from key_sites import Site, numbered
 
-from interrex import InterrexError, _key_listing
-from interrex._key_calls import OwnerWork
+from interrex import InterrexError
+from interrex._keys import listing as _key_listing
+from interrex._keys.calls import OwnerWork
 
 
 @pytest.fixture(params=["threads", "asyncio"])

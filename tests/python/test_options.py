@@ -8,7 +8,7 @@ import typing
 import pytest
 
 from interrex import ConfigError, Election, ElectionTimeout, InterrexError, aio
-from interrex._options import TABLE
+from interrex._common.option_values import TABLE
 
 
 @pytest.mark.parametrize("kind", [Election, aio.Election])

@@ -9,8 +9,8 @@ import re
 from pages import ROOT
 
 from interrex import Election, LeadershipLost, Token, aio
+from interrex._common.option_values import TABLE
 from interrex._errors import error_for
-from interrex._options import TABLE
 from interrex.fence import FencedError
 
 HEADER = (ROOT / "core/include/interrex_types.h").read_text("utf-8")

@@ -6,7 +6,8 @@ import threading
 from conftest import LASTING, LIMIT, eventually
 from test_partitions_aio import until
 
-from interrex import Partitions, _replay, aio, current
+from interrex import Partitions, aio, current
+from interrex._jobs import replay as _replay
 from interrex.testing import AioTestPartitions, TestPartitions
 
 

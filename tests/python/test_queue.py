@@ -5,7 +5,7 @@ import threading
 from conftest import LASTING, LIMIT
 
 from interrex import Election, Event, Version
-from interrex._queue import EventQueue
+from interrex._member.event_queue import EventQueue
 
 
 def numbered(queue):

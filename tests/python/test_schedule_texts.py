@@ -12,7 +12,9 @@ from celery import Celery, schedules
 from conftest import eventually
 from test_apscheduler_ledger import BRIEF, leading, member, nothing
 
-from interrex import Election, _aps_triggers, _beat_text
+from interrex import Election
+from interrex._apscheduler import triggers as _aps_triggers
+from interrex._celery import text as _beat_text
 
 __all__ = ["member"]
 

@@ -8,7 +8,8 @@ import sys
 import pytest
 from conftest import LIMIT, eventually
 
-from interrex import ConfigError, Election, _options
+from interrex import ConfigError, Election
+from interrex._common import option_values as _options
 
 WRAPPINGS = ["{}", "{}\n", "\ufeff{}\r\n", ' "{}" ', "'{}'\r"]
 SAMPLES = {"flag": [True, False], "count": [7], "milliseconds": [2, 0.25], "fraction": [0.01]}

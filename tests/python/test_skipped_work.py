@@ -5,7 +5,7 @@ import asyncio
 from conftest import LASTING, LIMIT, eventually, free_port
 
 from interrex import Election, InterrexError, Partitions, aio
-from interrex._transport import Transport
+from interrex._member.transport import Transport
 
 
 def test_a_start_that_does_not_wait_logs_the_outage_and_joins_later(name, own_redis, caplog):

@@ -13,15 +13,8 @@ from test_partitions import running
 from test_partitions_aio import running as running_tasks
 from test_partitions_aio import until
 
-from interrex import (
-    ConfigError,
-    Election,
-    NotLeaderError,
-    Partitions,
-    _group,
-    aio,
-    current,
-)
+from interrex import ConfigError, Election, NotLeaderError, Partitions, aio, current
+from interrex._partitions import group as _group
 from interrex.testing import AioTestElection, AioTestPartitions, TestElection, TestPartitions
 
 PLACE = {"url": "memory:", "drain_limit": 600, **LASTING}

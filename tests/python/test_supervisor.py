@@ -7,8 +7,11 @@ import json
 import pytest
 from pages import ROOT
 
-from interrex import LeadershipLost, NotLeaderError, Token, _supervise, _supervise_aio, _supervisor
-from interrex._supervisor import Policy, Supervisor
+from interrex import LeadershipLost, NotLeaderError, Token
+from interrex._supervision import supervisor as _supervisor
+from interrex._supervision import tasks as _supervise_aio
+from interrex._supervision import threads as _supervise
+from interrex._supervision.supervisor import Policy, Supervisor
 from interrex.fence import FencedError
 
 TABLE = json.loads((ROOT / "tests/supervisor/cases.json").read_text())

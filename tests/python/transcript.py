@@ -5,7 +5,7 @@ import threading
 import time
 
 from interrex import InterrexError
-from interrex._run_now import Offer
+from interrex._calls.run_now import Offer
 from interrex.testing import TestElection
 
 election = TestElection(label="me\n", meta={"zone": 1}, drain_limit=' "600" ')

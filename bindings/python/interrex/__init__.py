@@ -15,8 +15,8 @@ child. Sub-interpreters are not supported.
 from typing import TYPE_CHECKING
 
 from interrex import _load  # before the others, which need the compiled part
+from interrex._calls.dispatch import Aborted, Call
 from interrex._credentials import Credentials
-from interrex._dispatch import Aborted, Call
 from interrex._election import Draining, Election, Leadership
 from interrex._errors import (
     ConfigError,
@@ -31,11 +31,12 @@ from interrex._errors import (
     NotLeaderError,
     OutcomeUnknownError,
 )
-from interrex._every import PeriodicJob
-from interrex._group_threads import Partitions
 from interrex._interrex import VERSION as __version__
+from interrex._jobs.every import PeriodicJob
+from interrex._member.work import CurrentWork, current
 from interrex._once import JobFailure, JobRecord, ManualRun, RecentRun
 from interrex._once_calls import JobRun, Ran
+from interrex._partitions.threads import Partitions
 from interrex._schema import schema
 from interrex._succession import Succession
 from interrex._types import (
@@ -49,7 +50,6 @@ from interrex._types import (
     Token,
     Version,
 )
-from interrex._work import CurrentWork, current
 
 if TYPE_CHECKING:
     from interrex import aio

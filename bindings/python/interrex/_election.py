@@ -1,6 +1,6 @@
 """The election for programs with threads: every call blocks its own thread alone.
 
-What both APIs share is in `_base`, with the documentation of the calls that have none here.
+What both APIs share is in `_member.base`, with the documentation of the calls that have none here.
 """
 
 from __future__ import annotations
@@ -10,22 +10,22 @@ from collections.abc import Awaitable, Callable, Iterator
 from types import TracebackType
 from typing import Any, Self, TypeVar
 
-from interrex import _connections, _options
-from interrex._author import Author
-from interrex._base import BaseElection
-from interrex._calls import ThreadCalls
-from interrex._caught_up import ThreadCaughtUp
+from interrex._calls.methods import ThreadCalls
+from interrex._common import db_connections, option_values
+from interrex._common.wrappers import name_of, report_unstarted
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
-from interrex._every import Periods, ThreadPeriods
-from interrex._lead import Draining, Lead, Leadership, begin, publish
-from interrex._lock_calls import ThreadLocks
-from interrex._preference import ThreadPreference
-from interrex._queue import EventQueue
-from interrex._supervise import run_with_timeout
-from interrex._threads import Threads
+from interrex._jobs.every import Periods, ThreadPeriods
+from interrex._locks.threads import ThreadLocks
+from interrex._member.author import Author
+from interrex._member.base import BaseElection
+from interrex._member.caught_up import ThreadCaughtUp
+from interrex._member.event_queue import EventQueue
+from interrex._member.lead import Draining, Lead, Leadership, begin, publish
+from interrex._member.preference import ThreadPreference
+from interrex._member.threads import Threads
+from interrex._member.work import Work, chain, declared
+from interrex._supervision.threads import run_with_timeout
 from interrex._types import Audience, Event, Json, Token, Version
-from interrex._work import Work, chain, declared
-from interrex._wrappers import name_of, report_unstarted
 
 __all__ = ["Draining", "Election", "Leadership"]
 
@@ -258,7 +258,7 @@ class Election(
                 return run_with_timeout(self._wait, fn, progress_timeout)
         while (piece := begin(self._wait, None)) is not None:
             try:
-                with _connections.checked():
+                with db_connections.checked():
                     result = report_unstarted(self.name, fn, fn(piece.leadership))
             except BaseException as error:
                 loss = piece.end(patient=False)
@@ -305,7 +305,7 @@ class Election(
         if self._login is not None and stall_limit > 0.0:
             rule = "it cannot be combined with credentials, whose refresh thread hides stalls: "
             rule += "use interrex.aio, or remove stall_limit"
-            raise _options.refusal("stall_limit", stall_limit, rule)
+            raise option_values.refusal("stall_limit", stall_limit, rule)
         self._stalls_without_calls = stall_limit > 0.0 and not self._pulses_itself
         self._wait = Threads(self._life)
         self._periods = Periods(self._life, self._wait)

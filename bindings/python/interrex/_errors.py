@@ -23,7 +23,7 @@ class InterrexError(Exception):
     """
 
     option: str | None = None
-    _refused: tuple[str, str] | None = None  # value and rule, as interrex._options tells them anew
+    _refused: tuple[str, str] | None = None  # value and rule, as `option_values` tells them anew
 
     def __init__(self, message: str, code: str = "STATE") -> None:
         super().__init__(message)

@@ -11,7 +11,7 @@ VERSION: Final[str]
 FORKED: Final[str]  # the core's text for it
 
 def now() -> float: ...
-def options() -> list[tuple[Any, ...]]: ...  # the fields of interrex._options.Option
+def options() -> list[tuple[Any, ...]]: ...  # the fields of _common.option_values.Option
 def metrics() -> list[tuple[str, str, str | None, str]]: ...  # name, kind, label, help
 def samples() -> list[tuple[str, str, str | None, float]]: ...  # metric, election, label, value
 def shown(url: str, /) -> str: ...

@@ -52,10 +52,10 @@ def _load() -> bool:
             wrong = str(error)
     import sysconfig
 
-    from interrex import _absent
+    from interrex._absent import extension
 
     file = found.origin if found else os.path.dirname(__file__)
-    _absent.install(
+    extension.install(
         f"interrex cannot load its extension module for {sysconfig.get_platform()}, {file}: "
         f"{wrong}. Reinstall interrex on this machine, or for the same platform"
     )
@@ -68,6 +68,6 @@ IS_LOADED = _load()
 def require() -> None:
     """Raise a ConfigError with the code UNSUPPORTED unless the compiled part is loaded."""
     if not IS_LOADED:
-        from interrex import _absent
+        from interrex._absent import extension
 
-        _absent.refuse()
+        extension.refuse()

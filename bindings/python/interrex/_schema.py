@@ -5,7 +5,8 @@ The text is the core's; only the names are looked at here.
 
 from __future__ import annotations
 
-from interrex import _interrex, _options
+from interrex import _interrex
+from interrex._common import option_values
 from interrex._errors import ConfigError
 
 
@@ -26,8 +27,8 @@ def schema(schema: str | None = None, namespace: str = "interrex") -> str:
     ConfigError
         The names are not valid in PostgreSQL.
     """
-    name = None if schema is None else _options.text("schema", schema)
-    text = _interrex.schema(name, _options.text("namespace", namespace))
+    name = None if schema is None else option_values.text("schema", schema)
+    text = _interrex.schema(name, option_values.text("namespace", namespace))
     if text is None:
         raise ConfigError(
             f"schema {schema!r} and namespace {namespace!r} do not form a valid PostgreSQL table "

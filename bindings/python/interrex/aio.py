@@ -1,7 +1,8 @@
 """The election for asyncio: nothing blocks, and leader work is cancelled when leadership ends.
 
-What both APIs share is in `_base`, with the documentation of the calls that have none here.
-Whatever is awaited belongs to one loop; how that waits, and when another one may, is in `_tasks`.
+What both APIs share is in `_member.base`, with the documentation of the calls that have none here.
+Whatever is awaited belongs to one loop; how that waits, and when another one may, is in
+`_member.tasks`.
 """
 
 from __future__ import annotations
@@ -11,26 +12,26 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from types import TracebackType
 from typing import Any, ClassVar, Self, TypeVar
 
-from interrex import _connections
-from interrex._author import Author
-from interrex._base import BaseElection
-from interrex._calls import TaskCalls
-from interrex._caught_up import TaskCaughtUp
-from interrex._dependents import Dependents
-from interrex._dispatch_aio import Aborted, Call
+from interrex._calls.dispatch_aio import Aborted, Call
+from interrex._calls.methods import TaskCalls
+from interrex._common import db_connections
+from interrex._common.wrappers import name_of
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
-from interrex._every import Periods, TaskPeriods
-from interrex._group_tasks import TaskPartitions
-from interrex._lead_aio import Body, Draining, Lead, Leadership, begin, publish
-from interrex._lock_aio import TaskLocks
-from interrex._partitions import refuse_own_life
-from interrex._preference import TaskPreference
-from interrex._queue import EventQueue
-from interrex._supervise_aio import run_with_timeout
-from interrex._tasks import Tasks
+from interrex._jobs.every import Periods, TaskPeriods
+from interrex._locks.tasks import TaskLocks
+from interrex._member.author import Author
+from interrex._member.base import BaseElection
+from interrex._member.caught_up import TaskCaughtUp
+from interrex._member.dependents import Dependents
+from interrex._member.event_queue import EventQueue
+from interrex._member.lead_aio import Body, Draining, Lead, Leadership, begin, publish
+from interrex._member.preference import TaskPreference
+from interrex._member.tasks import Tasks
+from interrex._member.work import Work, declared
+from interrex._partitions.base import refuse_own_life
+from interrex._partitions.tasks import TaskPartitions
+from interrex._supervision.tasks import run_with_timeout
 from interrex._types import Audience, Event, Json, Token, Version
-from interrex._work import Work, declared
-from interrex._wrappers import name_of
 
 __all__ = ["Aborted", "Call", "Draining", "Election", "Leadership", "Partitions"]
 
@@ -183,7 +184,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, TaskCaughtUp, TaskPreference, 
         while (body := await begin(self._wait, None)) is not None:
             leadership = body.leadership
             try:
-                with _connections.checked_async():
+                with db_connections.checked_async():
                     result = await fn(leadership)
                 settled = not leadership.draining
             except BaseException as error:

@@ -15,11 +15,12 @@ from collections.abc import Callable, Iterable
 from datetime import UTC, datetime, timedelta
 from typing import Any, TypeVar
 
-from interrex._base import BaseElection
-from interrex._conversation import LOGGER
+from interrex._calls.run_now import Offer, RunRequest
+from interrex._common.background import LOGGER
 from interrex._errors import InterrexError
-from interrex._once import Mode, Once, records
-from interrex._run_now import Offer, RunRequest
+from interrex._jobs.once import Once, records
+from interrex._member.base import BaseElection
+from interrex._once import Mode
 
 try:
     from apscheduler import events
@@ -33,12 +34,12 @@ except ImportError as error:
         "with APScheduler 4 decorate the jobs with @election.leader_only()"
     ) from error
 
-from interrex._aps_policy import DEFAULTS, PREFIX, Options, Policy, selection
-from interrex._aps_recovery import Recovery
-from interrex._aps_run import Run
-from interrex._aps_runs import Runs, is_busy
-from interrex._aps_schedule import Schedule, is_shared, peek
-from interrex._aps_ticks import SAME_START_S, Ticks, to_ms
+from interrex._apscheduler.policy import DEFAULTS, PREFIX, Options, Policy, selection
+from interrex._apscheduler.recovery import Recovery
+from interrex._apscheduler.run import Run
+from interrex._apscheduler.runs import Runs, is_busy
+from interrex._apscheduler.schedule import Schedule, is_shared, peek
+from interrex._apscheduler.ticks import SAME_START_S, Ticks, to_ms
 
 __all__ = ["gate"]
 

@@ -1,4 +1,4 @@
-/* Calls to the leader. _ask.py and _handlers.py have checked the types; the core checks the values. */
+/* Calls to the leader. ask.py and handlers.py have checked the types; the core checks the values. */
 #include "binding.h"
 
 /* ask(name, data, timeout_ms, key or None, within, tickets). The ticket goes into that list,

@@ -18,21 +18,22 @@ from dataclasses import replace
 from typing import Any, NamedTuple, TypeVar
 
 from interrex import aio
-from interrex._base import BaseElection
-from interrex._bullmq_bulk import Bulks
-from interrex._bullmq_gate import LEADERSHIP, Gate
-from interrex._bullmq_prefixes import watch_prefix
-from interrex._bullmq_schedule import kept_scheduler
 from interrex._errors import ConfigError
-from interrex._feed import Feed, FeedStatus
-from interrex._feed_item import FeedItem
-from interrex._feed_mock import MockStore
-from interrex._feed_options import read_count, read_name, read_policy
-from interrex._feed_redis import RedisStore
-from interrex._feed_runner import Plan
-from interrex._feed_store import Store
-from interrex._feed_transfer import Source
-from interrex._leadership import BaseLeadership
+from interrex._feed import FeedStatus
+from interrex._feed.feed import Feed
+from interrex._feed.item import FeedItem
+from interrex._feed.mock_store import MockStore
+from interrex._feed.options import read_count, read_name, read_policy
+from interrex._feed.redis_store import RedisStore
+from interrex._feed.runner import Plan
+from interrex._feed.store import Store
+from interrex._feed.transfer import Source
+from interrex._member.base import BaseElection
+from interrex._member.leadership import BaseLeadership
+from interrex._queue.bulk import Bulks
+from interrex._queue.gate import LEADERSHIP, Gate
+from interrex._queue.prefixes import watch_prefix
+from interrex._queue.schedule import kept_scheduler
 from interrex._types import Token
 
 try:

@@ -1,8 +1,8 @@
 """Replicated Celery beat: `celery beat -S interrex.celery:LeaderScheduler`.
 
 Every beat is a member of one election, and the leader alone has a schedule. A task that is due is
-recorded in the job ledger (`_beat_ledger`), and only then is it sent. So a beat that was cut off or
-paused sends nothing, and its successor goes on where the records end.
+recorded in the job ledger (`_celery.ledger`), and only then is it sent. So a beat that was cut off
+or paused sends nothing, and its successor goes on where the records end.
 """
 
 from __future__ import annotations
@@ -12,10 +12,11 @@ import functools
 from collections.abc import Callable
 from typing import Any
 
+from interrex._calls.run_now import Offer, RunRequest
 from interrex._election import Election, Leadership
 from interrex._errors import ConfigError, ElectionTimeout, InterrexError, NotLeaderError
-from interrex._once import Call, Outcome
-from interrex._run_now import Offer, RunRequest
+from interrex._jobs.once import Call
+from interrex._once import Outcome
 from interrex._settings import refuse_unknown
 from interrex._types import Leader
 
@@ -27,11 +28,11 @@ try:
 except ImportError as error:
     raise ImportError("interrex.celery needs Celery: pip install 'interrex[celery]'") from error
 
-from interrex._beat_broker import inherited_options, refuse_unencrypted
-from interrex._beat_ledger import Ledger, is_one_off, name_of
-from interrex._beat_queues import Queues
-from interrex._beat_signals import signals_deferred
-from interrex._beat_standby import Standby
+from interrex._celery.broker import inherited_options, refuse_unencrypted
+from interrex._celery.ledger import Ledger, is_one_off, name_of
+from interrex._celery.queues import Queues
+from interrex._celery.signals import signals_deferred
+from interrex._celery.standby import Standby
 
 __all__ = ["LeaderScheduler"]
 

@@ -1,8 +1,8 @@
 /* The calls of a handle by which members tell each other something: meta, messages, the published
- * value. Bytes go in and come out as they are; what they mean is decided in _json.py. Each returns
- * at once with the ticket of what it began, and runs alone, as the calls in calls.c do and for the
- * same reason. Who may do what is the core's to say: here its refusal gets the words that the
- * caller's arguments explain. */
+ * value. Bytes go in and come out as they are; what they mean is decided in json_values.py.
+ * Each returns at once with the ticket of what it began, and runs alone, as the calls in calls.c
+ * do and for the same reason. Who may do what is the core's to say: here its refusal gets the
+ * words that the caller's arguments explain. */
 #include "binding.h"
 
 #include <stdio.h>

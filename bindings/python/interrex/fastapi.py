@@ -13,16 +13,16 @@ import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Any, TypeVar
 
-from interrex._conversation import LOGGER
+from interrex._common.background import LOGGER
+from interrex._common.wrappers import name_of
 from interrex._errors import InterrexError
 from interrex._interrex import now
-from interrex._membership import Membership
-from interrex._supervise_aio import TaskHost, supervise
-from interrex._supervised import Scope, election_policy
-from interrex._supervisor import Policy, Supervisor
+from interrex._member.membership import Membership
+from interrex._member.work import Work, declared
+from interrex._supervision.supervised import Scope, election_policy
+from interrex._supervision.supervisor import Policy, Supervisor
+from interrex._supervision.tasks import TaskHost, supervise
 from interrex._types import Token
-from interrex._work import Work, declared
-from interrex._wrappers import name_of
 from interrex.aio import Election, Leadership
 
 try:

@@ -1,4 +1,4 @@
-/* The calls for locks by key. _lock.py has checked the types; the core checks the values. */
+/* The calls for locks by key. lock.py has checked the types; the core checks the values. */
 #include "binding.h"
 
 /* lock(key, wait_ms, lease_ms, is_fast, requests). The pair of tickets goes into that list, where no signal handler can

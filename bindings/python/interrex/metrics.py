@@ -19,7 +19,7 @@ from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metri
 from prometheus_client.registry import Collector as _Collector
 
 from interrex import _interrex
-from interrex._conversation import LOGGER
+from interrex._common.background import LOGGER
 
 _Family = CounterMetricFamily | GaugeMetricFamily
 _FAMILIES: dict[str, type[_Family]] = {

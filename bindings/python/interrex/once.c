@@ -1,4 +1,4 @@
-/* The job ledger's calls. _once.py has checked the types; the core checks the values. */
+/* The job ledger's calls. once.py has checked the types; the core checks the values. */
 #include "binding.h"
 
 /* once_begin(job, tick, grace_ms, retry, mode, next, schedule, window, trust_leader, overlap, tickets).

@@ -12,8 +12,8 @@ from collections.abc import Awaitable, Callable, MutableMapping
 from typing import Any, TypeAlias
 
 from interrex import _interrex
-from interrex._base import BaseElection
-from interrex._partitions import BasePartitions
+from interrex._member.base import BaseElection
+from interrex._partitions.base import BasePartitions
 
 _TELL_EVERY_S = 0.5
 # A stream that never ends would keep its server from closing; the browser comes again at once.

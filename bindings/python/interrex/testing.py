@@ -9,7 +9,7 @@
 Each is a real one in the memory of this process, beside a rival that leads until `elect` and again
 from `depose` on. The code under test therefore gets the core's own events, in their real order. The
 core can only be made to resign, which `_Life` reports as a loss. Without the extension module,
-`_stand_in` takes the core's place.
+`_absent.handle` takes the core's place.
 """
 
 from __future__ import annotations
@@ -19,21 +19,22 @@ from collections.abc import Callable, Sequence
 from typing import Any, ClassVar, Literal, cast, get_args
 
 from interrex import _load, aio
-from interrex._base import BaseElection
-from interrex._calls import Calls, under_leadership
-from interrex._conversation import Foreign
-from interrex._dependents_testing import DecidedDependents
+from interrex._calls.methods import Calls, under_leadership
+from interrex._calls.run_now import check_offered
+from interrex._common.call_data import RUN_NOW
 from interrex._election import Election
 from interrex._errors import InterrexError, NotLeaderError
-from interrex._group_threads import PartitionElection, Partitions
-from interrex._handlers import RUN_NOW, Handler
 from interrex._interrex import Handle
-from interrex._life import Life
+from interrex._member.base import BaseElection
+from interrex._member.conversation import Foreign
+from interrex._member.handlers import Handler
+from interrex._member.life import Life
+from interrex._member.work import release
 from interrex._once import Outcome
-from interrex._partitions import BasePartitions
-from interrex._run_now import check_offered
+from interrex._partitions.base import BasePartitions
+from interrex._partitions.threads import PartitionElection, Partitions
+from interrex._testing.dependents import DecidedDependents
 from interrex._types import Event, Json, Member, Partition, RawEvent, RawToken, Token
-from interrex._work import release
 
 __all__ = ["AioTestElection", "AioTestPartitions", "Loss", "TestElection", "TestPartitions"]
 
@@ -141,7 +142,7 @@ class _Anywhere(BaseElection):
     def _handle_class(self) -> type[Handle]:
         if _load.IS_LOADED:
             return Handle
-        from interrex._stand_in import StandIn
+        from interrex._absent.handle import StandIn
 
         return cast("type[Handle]", StandIn)
 

@@ -1,0 +1,1 @@
+"""What test elections run on where the extension module does not load."""

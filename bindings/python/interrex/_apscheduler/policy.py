@@ -1,0 +1,155 @@
+"""Which jobs of a gated scheduler are local, run at start, are retried or catch up.
+
+A one-off job in memory is local only on evidence that no other member has it: running a job of all
+members in each would be worse than running one member's job late.
+"""
+
+from __future__ import annotations
+
+import inspect
+import math
+import re
+import weakref
+from collections.abc import Callable, Iterable, Iterator
+from datetime import datetime
+from time import time as unix_time
+from typing import Any, NamedTuple
+
+from apscheduler.triggers.date import DateTrigger
+
+from interrex._interrex import now
+from interrex._member.work import current
+
+PREFIX = "apscheduler:"
+RANDOM_ID = re.compile(r"[0-9a-f]{32}")
+
+_STARTUP_S = 10.0  # many applications start the scheduler first, and then add their jobs
+_JUST_NOW_S = 0.5
+
+
+class Selection(dict[str, re.Pattern[str]]):
+    """The pattern of each name in an option of `gate`."""
+
+    def has(self, job_id: str) -> bool:
+        return any(pattern.fullmatch(job_id) for pattern in self.values())
+
+
+def selection(option: str, given: object) -> Selection:
+    """Return the job ids that an option of `gate` names."""
+    if isinstance(given, bool):
+        given = ["*"] if given else []
+    ids = list(given) if isinstance(given, Iterable) and not isinstance(given, str) else [None]
+    if not all(isinstance(each, str) for each in ids):
+        raise TypeError(f"{option} is {given!r}: it must be True, False or a list of job ids")
+    patterns = {each: re.escape(each).replace(r"\*", ".*") for each in map(str, ids)}
+    return Selection({each: re.compile(text, re.DOTALL) for each, text in patterns.items()})
+
+
+class Options(NamedTuple):
+    local: Selection
+    retry: Selection
+    catch_up: Selection
+
+
+DEFAULTS = Options(*(selection(name, False) for name in Options._fields))
+
+
+def _is_in_request() -> bool:
+    """Whether a WSGI or ASGI application is among the callers.
+
+    The search ends at an import, since Django imports much of a site during its first request.
+    """
+    frame = inspect.currentframe()
+    while frame and frame.f_code.co_name != "<module>":
+        arguments = set(frame.f_code.co_varnames[: frame.f_code.co_argcount])
+        if {"environ", "start_response"} <= arguments:
+            return True
+        if {"scope", "receive", "send"} <= arguments:
+            scope = frame.f_locals.get("scope")
+            return isinstance(scope, dict) and scope.get("type") in ("http", "websocket")
+        frame = frame.f_back
+    return False
+
+
+class Policy:
+    """The options of one gate, and how each of its jobs in memory was added."""
+
+    def __init__(self, options: Options = DEFAULTS) -> None:
+        self._options = options
+        self._startup_ends = math.inf
+        self._own: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
+        self._at_start: dict[str, datetime] = {}
+        self._unmatched = {
+            (option, name): pattern
+            for option, names in options._asdict().items()
+            for name, pattern in names.items()
+        }
+        self._lacking_id: set[str] = set()  # names that match the function of a job without an id
+
+    def started(self) -> None:
+        self._startup_ends = now() + _STARTUP_S
+
+    def add(self, job: Any, *, shared: bool, is_running: bool) -> None:
+        """Classify a job, in the thread that adds it."""
+        self._match(job)
+        if shared:
+            if self._options.local.has(job.id):
+                raise ValueError(
+                    f"the job {job.id!r} is local, but a shared job store gives each run time to "
+                    "one process: add it to a MemoryJobStore"
+                )
+            return
+        is_one_off = isinstance(job.trigger, DateTrigger)
+        time = getattr(job, "next_run_time", job.trigger.run_date if is_one_off else None)
+        if is_running and is_one_off and _is_in_request():
+            self._own[job.id] = job
+            return
+        # Members can agree on a time in whole seconds. What leader work adds is leader work too.
+        if time is None or not time.microsecond or current() is not None:
+            return
+        is_startup = now() < self._startup_ends
+        if is_running and is_one_off and (RANDOM_ID.fullmatch(job.id) or not is_startup):
+            self._own[job.id] = job
+        elif not is_running or (is_startup and time.timestamp() > unix_time() - _JUST_NOW_S):
+            self._at_start[job.id] = time
+
+    def _match(self, job: Any) -> None:
+        for (option, name), pattern in self._unmatched.copy().items():
+            if pattern.fullmatch(job.id):
+                self._unmatched.pop((option, name), None)
+            elif RANDOM_ID.fullmatch(job.id) and pattern.fullmatch(job.name):
+                self._lacking_id.add(name)
+
+    def warnings(self, get_jobs: Callable[[], Iterable[Any]]) -> Iterator[str]:
+        """Describe the names that have matched no job, once, when the startup is over."""
+        if not self._unmatched or now() < self._startup_ends:
+            return
+        for job in get_jobs():  # a shared store has jobs that this process has not added
+            self._match(job)
+        unmatched, self._unmatched = self._unmatched.copy(), {}
+        for option, name in unmatched:
+            if name.startswith(PREFIX):
+                advice = f"leave out {PREFIX!r}"
+            elif name in self._lacking_id:
+                advice = "the job of that name has no id, so pass one to add_job"
+            elif "*" not in name:
+                advice = "check the spelling, or use a pattern with * for a job that is added later"
+            else:
+                continue
+            yield f"{name!r} in gate's {option} matches no job's id: {advice}"
+
+    def is_local(self, job: Any, *, shared: bool) -> bool:
+        is_own = isinstance(job.trigger, DateTrigger) and self._own.get(job.id) is job
+        return not shared and (is_own or self._options.local.has(job.id))
+
+    def start_time(self, job: Any) -> datetime | None:
+        """Return the run time that this process took from its own clock while it started."""
+        return self._at_start.get(job.id)
+
+    def retries(self, job: Any) -> bool:
+        return self._options.retry.has(job.id)
+
+    def catches_up(self, job: Any, *, shared: bool) -> bool:
+        # A past date in memory comes back at every start, long after its record was deleted.
+        is_eligible = shared or not isinstance(job.trigger, DateTrigger)
+        return is_eligible and self._options.catch_up.has(job.id)

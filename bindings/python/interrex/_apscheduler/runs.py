@@ -1,0 +1,392 @@
+"""APScheduler's runs on their way through the job ledger to an executor.
+
+Nothing here waits: a scheduler may share its thread with an event loop. It is woken when the ledger
+has answered, and `Runs.advance` goes on in the scheduler's own thread.
+"""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import functools
+import inspect
+import threading
+import weakref
+from collections.abc import Callable
+from dataclasses import replace
+from datetime import datetime, timedelta
+from typing import Any
+
+from apscheduler.executors.debug import DebugExecutor
+from apscheduler.executors.pool import ThreadPoolExecutor
+from apscheduler.util import iscoroutinefunction_partial
+
+from interrex._apscheduler.catch_up import CatchUp
+from interrex._apscheduler.run import JobView, Run
+from interrex._calls.run_now import RunRequest
+from interrex._common import db_connections
+from interrex._common.background import LOGGER, until_closed
+from interrex._common.wrappers import refuse_unstarted
+from interrex._errors import InterrexError, NotLeaderError
+from interrex._interrex import now
+from interrex._jobs.once import Call, records
+from interrex._member.base import BaseElection
+from interrex._member.requests import Pending
+from interrex._member.threads import Threads
+from interrex._once import JobRecord, Outcome, Overlap
+from interrex._types import Token
+
+
+class Runs:
+    """The runs of one scheduler that wait for the ledger, oldest first for each job."""
+
+    def __init__(self, election: BaseElection, wake: Callable[[], None]) -> None:
+        self._election = election
+        self._wake = wake
+        self._queues: dict[str, collections.deque[Run]] = {}
+        # Weakly: a run that its executor drops without an event ends as interrupted.
+        self._submitted: weakref.WeakValueDictionary[tuple[str, datetime], Call]
+        self._submitted = weakref.WeakValueDictionary()
+        self._catching_up = CatchUp()
+        self._unrecorded: set[str] = set()  # the ids of jobs that were logged as such
+        self._manual: collections.deque[tuple[RunRequest, Run]] = collections.deque()
+        self._interrupted: collections.deque[Run] = collections.deque()  # any thread adds
+        self._attempts: dict[str, tuple[int, int]] = {}  # the last one run or watched, by job id
+        self._records: dict[str, JobRecord] | None = None  # until the next `advance`
+        self._lock = threading.Lock()
+        self._listened: collections.deque[Pending] = collections.deque()
+        self._is_listening = False
+
+    def add(self, run: Run) -> None:
+        queue = self._queues.setdefault(run.job.id, collections.deque())
+        if run.job.coalesce:
+            self._coalesce(queue, run)
+        queue.append(run)
+        if run.is_overrun:  # the record of a skipped tick covers the earlier ones
+            for each in queue:
+                each.is_overrun = True
+
+    def add_first(self, run: Run) -> None:
+        queue = self._queues.setdefault(run.job.id, collections.deque())
+        if all(each.once.tick != run.once.tick for each in queue):
+            queue.appendleft(run)
+
+    def is_new_attempt(self, job_id: str, record: JobRecord) -> bool:
+        """Take note of an attempt; return whether this member has neither run nor watched it."""
+        tick, attempt = record.tick or 0, record.attempt
+        last, self._attempts[job_id] = self._attempts.get(job_id), (tick, attempt)
+        calls = (ref() for ref in self._submitted.valuerefs())
+        return last != (tick, attempt) and not any(
+            call and (call.once.job, call.once.tick) == (record.job, tick) for call in calls
+        )
+
+    def forget_attempts(self) -> None:
+        """Let a new leader ask again, since a request may have expired in an outage."""
+        self._attempts.clear()
+
+    def record_of(self, name: str) -> JobRecord | None:
+        if self._records is None:
+            self._records = {}
+            with contextlib.suppress(InterrexError):  # a run reports the same trouble
+                self._records = {record.job: record for record in records(self._election._life)}
+        return self._records.get(name)
+
+    def add_manual(self, request: RunRequest, run: Run) -> None:
+        self._manual.append((request, run))
+
+    def _coalesce(self, queue: collections.deque[Run], run: Run) -> None:
+        """Let a run stand for those that wait."""
+        record = self.record_of(run.once.job) if queue and run.once.retry else None
+        started = [queue.popleft()] if record and record.tick == queue[0].once.tick else []
+        run.since = min((each.since for each in self._drop_unrecorded(queue)), default=run.since)
+        queue.extendleft(started)  # it may need another attempt
+        if now() - run.since > run.once.grace:
+            text = "%s: %s was not run for %d s: check that there is a leader with this job"
+            LOGGER.warning(text, self._election.name, run.job, now() - run.since)
+            run.since = now()
+
+    def drop(self, job_id: str) -> None:
+        """Withdraw the runs of a job that is gone, unless it only has no further run time."""
+        self._catching_up.discard(job_id)
+        self._unrecorded.discard(job_id)
+        self._attempts.pop(job_id, None)
+        queue = self._queues.get(job_id)
+        if queue and queue[-1].job.trigger.get_next_fire_time(queue[-1].time, queue[-1].time):
+            self._drop_unrecorded(queue)
+
+    def is_behind(self, job_id: str) -> bool:
+        """Whether earlier runs of the job are still waiting, as after a failover."""
+        return job_id in self._queues
+
+    def next_time(self, job: Any) -> datetime:
+        """Return the job's earliest run time that has not been submitted."""
+        queue = self._queues.get(job.id)
+        time: datetime = queue[0].time if queue else job.next_run_time
+        return time
+
+    def is_overrun(self, executor: Any, job: Any) -> bool:
+        """Whether `max_instances` skips a run time. Catching up on a failover costs none."""
+        return is_busy(executor, job) and job.id not in self._catching_up
+
+    def ask(self, run: Run) -> None:
+        wait = self._election._wait
+        once = replace(run.once, overlap=Overlap.PREFER_SKIP) if run.is_overrun else run.once
+        run.call = Call(wait.life, once, self._wake)
+        try:
+            run.pending = wait.ask(run.call.request)
+        except InterrexError as error:
+            run.refusal = error
+            return
+        if isinstance(wait, Threads):
+            self._listen(wait, run.pending)
+
+    def _listen(self, wait: Threads, pending: Pending) -> None:
+        """Have a thread take the election's events, which otherwise nobody may be waiting for."""
+
+        def is_over() -> bool:
+            with self._lock:
+                while self._listened and self._listened[0].settled:
+                    self._listened.popleft()
+                self._is_listening = bool(self._listened)
+                return not self._is_listening
+
+        def listen() -> None:
+            with until_closed(f"{wait.life.name}: waiting for the job ledger"):
+                wait.until(is_over)
+
+        with self._lock:
+            self._listened.append(pending)
+            was_listening, self._is_listening = self._is_listening, True
+        if not was_listening:
+            threading.Thread(target=listen, name="interrex-apscheduler", daemon=True).start()
+
+    def advance(self) -> tuple[list[Run], list[Run]]:
+        """Take each job as far as it can go; return the runs that were submitted, and skipped."""
+        self._records = None
+        while self._interrupted:
+            self.add_first(self._interrupted.popleft())
+        submitted = self._advance_manual()
+        others: list[Run] = []
+        for job_id, queue in list(self._queues.items()):
+            while queue and (_is_superseded(queue) or self._has_joined_late(queue[0])):
+                queue.popleft().withdraw()
+            while queue and self._is_answered(queue[0]):
+                run = queue.popleft()
+                try:
+                    (submitted if self._submit(run) else others).append(run)
+                except Exception:
+                    LOGGER.exception("%s: %s could not be submitted", self._election.name, run.job)
+                    self.ended(job_id, run.time)
+            if not queue:
+                del self._queues[job_id]
+        return submitted, self._skipped([run for run in others if not run.is_recovered])
+
+    def _has_joined_late(self, run: Run) -> bool:
+        """Whether a standby's run at start is about to expire, under a leader that had its own."""
+        if not run.is_at_start or run.is_answered or now() - run.since < run.once.grace * 0.9:
+            return False
+        record, election = self.record_of(run.once.job), self._election
+        return bool(record and record.schedule and election.leader and not election.is_leader())
+
+    def _advance_manual(self) -> list[Run]:
+        submitted = []
+        for _ in range(len(self._manual)):
+            request, run = self._manual.popleft()
+            try:
+                is_dropped = request.is_aborted and not run.is_granted
+                if not is_dropped and not self._is_answered(run):
+                    self._manual.append((request, run))
+                elif not is_dropped and self._submit_manual(request, run):
+                    request.started()
+                    submitted.append(run)
+                else:
+                    run.withdraw()
+                    request.close()
+            except Exception as error:
+                self.ended(run.job.id, run.time)
+                run.withdraw()
+                request.fail(error)
+        return submitted
+
+    def _submit_manual(self, request: RunRequest, run: Run) -> bool:
+        """As `_submit`, but raise why the ledger has refused it."""
+        assert run.call is not None
+        assert run.submit is not None
+        if run.error is not None:
+            raise run.error
+        granted = run.pending and run.call.granted(run.pending)
+        if not granted or not request.commit():
+            return False
+        job = JobView(run.job, self._func(run, granted[0]))
+        job.misfire_grace_time = None  # its caller is told that it runs
+        self._submitted[run.job.id, run.time] = run.call
+        run.submit(job, [run.time])
+        return True
+
+    def _skipped(self, runs: list[Run]) -> list[Run]:
+        """Return those that this member left out because their job was running, here or not."""
+        if not runs or self._election._life.token_in_force() is None:
+            return []
+        known = records(self._election._life)
+        paused = {record.job for record in known if record.paused}
+        last = {record.job: record.skipped_tick or -1 for record in known if record.skips}
+        return [
+            run
+            for run in runs
+            if run.once.job not in paused
+            and (
+                (run.is_overrun and (run.is_unrecorded or not run.error))
+                or (not run.error and last.get(run.once.job, -1) >= run.once.tick)
+            )
+        ]
+
+    def _is_answered(self, run: Run) -> bool:
+        # A tick that is recorded has to start, so it is not asked for until it can, unless the
+        # ledger is to skip it. That grants it after all if the job's function has just returned.
+        is_free = not is_busy(run.executor, run.job)
+        if run.call is None and (is_free or run.is_overrun):
+            self.ask(run)
+        return run.is_answered and (is_free or not run.is_granted)
+
+    def report(self, run: Run) -> None:
+        """Log the error that a run was answered with, if it is news."""
+        if run.error is not None and run.error.code in ("STOPPED", "FORKED"):
+            self._election._life.warn_skipped(run.job)
+        elif run.is_unrecorded:
+            if run.job.id not in self._unrecorded:
+                self._unrecorded.add(run.job.id)
+                text = "%s: %s is run unrecorded: %s. A handover can lose or double a run"
+                LOGGER.error(text, self._election.name, run.job, run.error)
+        elif run.error is not None:
+            LOGGER.warning("%s: %s is not run: %s", self._election.name, run.job, run.error)
+        else:
+            self._unrecorded.discard(run.job.id)
+
+    def _submit(self, run: Run) -> bool:
+        """Hand a run that was answered to its executor, if it is this member's."""
+        assert run.call is not None
+        assert run.submit is not None
+        election = self._election
+        self.report(run)
+        if run.is_unrecorded and election.is_leader() and not run.is_overrun:
+            func = election.leader_only(otherwise=_deposed(election))(_as_job(run))
+        elif run.pending and not run.error and (granted := run.call.granted(run.pending)):
+            func = self._func(run, granted[0])
+            self._submitted[run.job.id, run.time] = run.call
+        else:
+            if run.is_granted:  # to a leadership that is over
+                self._retry(run)
+            return False
+        self._catching_up.started(run.job.id, run.time, run.due, is_late=run.is_late)
+        if run.once.retry:
+            self._attempts[run.job.id] = run.once.tick, run.call.attempt
+        job = JobView(run.job, func, run.lag)
+        if not run.may_misfire:
+            job.misfire_grace_time = None
+        run.submit(job, [run.time])
+        return True
+
+    def _func(self, run: Run, token: Token) -> Callable[..., Any]:
+        election, call, func = self._election, run.call, _as_job(run)
+        assert call is not None
+        call.leadership = election._wait.leadership(token)
+
+        def check() -> None:
+            if election._life.is_over(token):  # it waited for a free thread
+                call.end()
+                self._retry(run)
+                raise _deposed(election)
+
+        async def awaited(*args: Any, **kwargs: Any) -> Any:
+            check()
+            work = functools.partial(func, *args, **kwargs)
+            try:
+                return await election._guard(token, call, lambda: call.await_run(work))
+            finally:
+                self._retry(run)
+
+        def called(*args: Any, **kwargs: Any) -> Any:
+            check()
+            try:
+                return call.run(functools.partial(func, *args, **kwargs))
+            finally:
+                call.end()
+                self._retry(run)
+
+        return awaited if inspect.iscoroutinefunction(func) else called
+
+    def _retry(self, run: Run) -> None:
+        """Ask again for an interrupted tick. Events tell its attempts apart by their times."""
+        if run.once.retry and run.call is not None and run.call.was_interrupted:
+            time = run.time + timedelta.resolution
+            again = Run(run.job, run.once, time, True, 0.0, is_recovered=True)
+            again.executor, again.submit = run.executor, run.submit
+            self._interrupted.append(again)
+            self._wake()
+
+    def ended(self, job_id: str, time: datetime, *, is_misfire: bool = False) -> None:
+        """Take note that an executor is done with a run; one that it did not start has failed."""
+        self._catching_up.ended(job_id, time)
+        call = self._submitted.pop((job_id, time), None)
+        if call is not None:
+            call.outcome = Outcome.FAILED
+            if is_misfire:
+                call.fail(TimeoutError("the run did not start within misfire_grace_time"))
+            call.end()
+        if job_id in self._queues or job_id in self._catching_up or self._manual:
+            self._wake()
+
+    def _drop_unrecorded(self, queue: collections.deque[Run]) -> list[Run]:
+        """Withdraw and return a job's runs, but for one that may be recorded by now."""
+        leads, dropped = self._election.is_leader(), []
+        while queue and (queue[-1].call is None or not (leads or queue[-1].is_answered)):
+            dropped.append(queue.pop())
+            dropped[-1].withdraw()
+        return dropped
+
+    def pause(self) -> None:
+        self._interrupted.clear()
+        self.forget_attempts()
+        for queue in self._queues.values():
+            self._drop_unrecorded(queue)
+
+    def shut_down(self) -> None:
+        for queue in self._queues.values():
+            while queue:
+                queue.pop().withdraw()
+        while self._manual:
+            request, run = self._manual.pop()
+            run.withdraw()
+            request.close()
+
+
+def _is_superseded(queue: collections.deque[Run]) -> bool:
+    """Whether a recovered run would wait for a run that is recorded, and queued behind it."""
+    first = queue[0]
+    return first.is_recovered and any(each.is_granted for each in queue) and not first.is_granted
+
+
+def _as_job(run: Run) -> Callable[..., Any]:
+    """Wrap a job's function, as a coroutine function exactly if its executor would await it."""
+    func = run.job.func
+
+    async def awaited(*args: Any, **kwargs: Any) -> Any:
+        with db_connections.checked_async():
+            return await func(*args, **kwargs)
+
+    def called(*args: Any, **kwargs: Any) -> Any:
+        with db_connections.released():
+            return refuse_unstarted(func, func(*args, **kwargs))
+
+    has_loop = type(run.executor) not in (ThreadPoolExecutor, DebugExecutor)  # a subclass may
+    return awaited if has_loop and iscoroutinefunction_partial(func) else called
+
+
+def _deposed(election: BaseElection) -> NotLeaderError:
+    return NotLeaderError(
+        f"{election.name}: not run, this member is no longer the leader", "NOT_LEADER"
+    )
+
+
+def is_busy(executor: Any, job: Any) -> bool:
+    return bool(executor._instances.get(job.id, 0) >= job.max_instances)

@@ -1,0 +1,132 @@
+"""What a beat that stands by tells the job ledger, so that no entry waits for a leader without it.
+
+It declares its entries, and asks for one that is due unless the leader is a beat that has it. The
+core then moves the leadership here or reports a conflict. Such a tick is recorded as soon as this
+beat is elected, before it has reached its broker: so none is asked for in an ordinary failover.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from datetime import UTC, datetime
+from typing import Any
+
+from celery import beat
+
+from interrex._celery.ledger import Claim, counts_from, goes_by_app, name_of, schedule_of
+from interrex._celery.queues import is_of_a_beat
+from interrex._election import Election
+from interrex._errors import InterrexError
+from interrex._jobs.once import Call, Once, fit, records
+from interrex._member.requests import Pending
+from interrex._once import JobRecord, Mode
+from interrex._types import Leader
+
+_GRACE_S = 60.0
+_READ_WITHIN_S = 0.5  # else it is looked at next time
+_CLAIMS_MAX = 8  # one moves the leadership; a few more make a conflict's message complete
+
+
+class Standby:
+    """The requests of one beat while another member leads."""
+
+    def __init__(self, app: Any, election: Election, scheduler: type) -> None:
+        self._app = app
+        self._election = election
+        self._scheduler = scheduler
+        self._entries: dict[str, Any] | None = None
+        self._check_at: dict[str, int] = {}  # before which an entry cannot be due
+        self._claims: dict[str, Claim] = {}
+        self._reading: tuple[Call, Pending] | None = None
+
+    def _now_ms(self) -> int:
+        return math.ceil(float(self._app.now().timestamp()) * 1000)
+
+    def look(self, leader: Leader) -> None:
+        """Ask for what is due."""
+        with contextlib.suppress(InterrexError):  # the election logs its own trouble
+            if not self._has_read():
+                return
+            for name, claim in list(self._claims.items()):
+                if claim.pending.settled and not claim.pending.settled.token:
+                    self._claims.pop(name).call.end()
+            # Only the leader opens any other scheduler, whose entries all beats share.
+            if self._scheduler in (beat.Scheduler, beat.PersistentScheduler):
+                self._look_at_entries(leader)
+            else:
+                self._look_for_beat(leader)
+
+    def hand_over(self) -> dict[str, Claim]:
+        """Return the open requests, which the caller has to end."""
+        claims, self._claims = self._claims, {}
+        return claims
+
+    def _has_read(self) -> bool:
+        settled = self._reading[1].settled if self._reading else None
+        if self._reading is None or (settled and settled.error):
+            read = Call(self._election._life, Once("", mode=Mode.READ))
+            pending = self._election._wait.ask(read.request)
+            self._reading = read, pending
+            settled = self._election._wait.until(lambda: pending.settled, _READ_WITHIN_S)
+        return settled is not None and settled.error is None
+
+    def _is_beat(self, leader: Leader) -> bool:
+        """Older beats have no metadata, but publish their entries' last runs."""
+        if is_of_a_beat(leader.meta):
+            return True
+        published, notes = self._election._handle.value(), self._notes()
+        return bool(published and published[0][0] == leader.term and notes)
+
+    def _notes(self) -> dict[str, Any]:
+        value = self._election.value
+        is_notes = isinstance(value, dict) and all(isinstance(at, float) for at in value.values())
+        return value if is_notes else {}
+
+    def _look_for_beat(self, leader: Leader) -> None:
+        name = fit(f"celery beat ({self._scheduler.__name__})")
+        if not self._is_beat(leader):
+            self._ask(Once(name, self._now_ms(), _GRACE_S), None)
+        elif claim := self._claims.pop(name, None):
+            claim.call.end()
+            Once(name, mode=Mode.WITHDRAW).send(self._election._life)
+
+    def _declared(self) -> dict[str, Any]:
+        if self._entries is None:
+            entries = {name_of(each): each for each in beat.Scheduler(self._app).schedule.values()}
+            for name, entry in entries.items():
+                once = Once(name, mode=Mode.ANNOUNCE, schedule=schedule_of(entry))
+                once.send(self._election._life)
+            self._entries = entries
+        return self._entries
+
+    def _look_at_entries(self, leader: Leader) -> None:
+        now_ms, entries = self._now_ms(), self._declared()
+        names = [name for name in entries if self._check_at.get(name, 0) <= now_ms]
+        known = {record.job: record for record in records(self._election._life)} if names else {}
+        is_beat, notes = self._is_beat(leader), self._notes()
+        for name in names:
+            entry, record = entries[name], known.get(name)
+            # A leading beat deletes the records and notes of the entries that it lacks.
+            if is_beat and ((record and record.schedule) or str(entry.name) in notes):
+                continue
+            if goes_by_app(entry, self._app):
+                self._look_at(name, entry, record, now_ms)
+
+    def _look_at(self, name: str, entry: Any, record: JobRecord | None, now_ms: int) -> None:
+        since = round(entry.last_run_at.timestamp() * 1000)
+        record = record or JobRecord(name, None, "none", 0, None, None, None, since, None, None)
+        last = counts_from(record) or since
+        at = datetime.fromtimestamp(last / 1000, UTC).astimezone(self._app.timezone)
+        is_due, seconds = entry.schedule.is_due(at)
+        following = now_ms + math.ceil(seconds * 1000)
+        if not is_due:
+            self._check_at[name] = following
+        elif last < now_ms:
+            rest: dict[str, Any] = {"next": following, "schedule": schedule_of(entry)}
+            self._ask(Once(name, now_ms, _GRACE_S, window=now_ms - last - 1, **rest), record)
+
+    def _ask(self, once: Once, record: JobRecord | None) -> None:
+        if once.job not in self._claims and len(self._claims) < _CLAIMS_MAX:
+            call = Call(self._election._life, once)
+            self._claims[once.job] = Claim(call, self._election._wait.ask(call.request), record)

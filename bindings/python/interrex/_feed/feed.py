@@ -1,0 +1,73 @@
+"""A feed as the application and the command see it. `runner` runs its source."""
+
+from __future__ import annotations
+
+from interrex._errors import InterrexError
+from interrex._feed import FeedStatus
+from interrex._feed.position import Position, decode, encode, from_json, to_json
+from interrex._feed.runner import Plan, Runner
+from interrex._feed.store import Store
+from interrex._types import Json
+from interrex.aio import Call, Election
+
+
+class Feed:
+    """What `feed_queue` returns. Its methods work on any instance that has the feed."""
+
+    def __init__(
+        self, plan: Plan, store: Store, parent: Election, election_name: str, candidate: object
+    ) -> None:
+        self.name = plan.name
+        self._store = store
+        self._dependents = parent._dependents
+        self._election = self._dependents.open(plan.title, election_name, candidate, self._run)
+        self._runner = Runner(plan, store, self._election, parent._wait)
+        try:  # for the command, which has no client of the queue
+            self._election.handle("position", self._answer_position)
+            self._election.handle("seek", self._answer_seek)
+        except InterrexError as error:
+            if error.code != "UNSUPPORTED":
+                raise
+        self._dependents.start()
+
+    def __repr__(self) -> str:
+        return f"<Feed {self._election.name!r} {self._election._life.describe()}>"
+
+    async def position(self) -> Position | None:
+        """Read the stored position from the queue's Redis; None before the first item."""
+        return decode((await self._store.read()).position)
+
+    async def seek(self, position: Position | None) -> None:
+        """Set the position; None starts over. Nothing that was read earlier is added afterwards."""
+        like = (await self._store.read()).position if isinstance(position, int) else ""
+        await self._runner.seek("" if position is None else encode(position, like))
+
+    def status(self) -> FeedStatus:
+        """Return what is known here; on a standby it is up to a second old."""
+        state = self._runner.report.state
+        return FeedStatus(
+            name=self.name,
+            owner=self._election.leader,
+            is_owner=self._election.token is not None,
+            position=decode(state.position),
+            progress_at=state.progress_ms and state.progress_ms / 1000,
+            last_error=state.error,
+            last_error_at=state.error_ms and state.error_ms / 1000,
+            is_failing=state.is_failing,
+            is_full=state.is_full,
+        )
+
+    async def stop(self) -> None:
+        """Hand the feed over for good. Stopping the election does that until its next start."""
+        await self._dependents.close(self._election)
+
+    async def _run(self) -> None:
+        await self._runner.run()
+
+    async def _answer_position(self, payload: Json, call: Call) -> Json:
+        return to_json((await self._store.read()).position)
+
+    async def _answer_seek(self, payload: Json, call: Call) -> None:
+        if not isinstance(payload, dict) or "position" not in payload:
+            raise TypeError('seek takes {"position": …}')
+        await self._runner.seek(from_json(payload["position"]))

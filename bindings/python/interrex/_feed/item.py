@@ -1,0 +1,84 @@
+"""Refuses an item that would lose or repeat a job, before any of it is sent."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any, TypedDict
+
+from interrex._feed.position import Position, describe
+
+Jobs = Sequence[Mapping[str, Any]]
+
+_JOBS_MAX = 5000  # an item is never split, and Redis serves nobody while it is written
+_PRIORITY_MAX = 2**21
+
+
+class FeedItem(TypedDict):
+    """One event of a feed's source."""
+
+    position: Position
+    jobs: Jobs
+    """As ``addBulk`` takes them; empty for an event that needs no job."""
+
+
+def check_item(
+    position: Position, jobs: object, previous: Position | None, first: Position | None
+) -> None:
+    if not isinstance(jobs, list | tuple):
+        raise _wrong_type("jobs", jobs, "a list, which may be empty")
+    if len(jobs) > _JOBS_MAX:
+        raise ValueError(f"it has {len(jobs)} jobs: it must have at most {_JOBS_MAX}")
+    for job in jobs:
+        _check_job(job)
+    goes_back = isinstance(position, int) and isinstance(previous, int) and position < previous
+    goes_back = goes_back or position == first != previous
+    if goes_back or (jobs and previous is not None and str(position) == str(previous)):
+        raise ValueError(
+            f"it does not follow {describe(previous)}. Yield only what comes after the source's "
+            "argument, and give each item a position of its own"
+        )
+
+
+def _wrong_type(what: str, value: object, rule: str) -> TypeError:
+    """Name only the type, because the message is published and the value may be private."""
+    return TypeError(f"{what} is of type {type(value).__name__}: it must be {rule}")
+
+
+def _check_job(job: object) -> None:
+    if not isinstance(job, Mapping):
+        raise _wrong_type("a job", job, "a dict of name, data and opts")
+    for key in job:
+        if key not in ("name", "data", "opts"):
+            raise TypeError(f"a job has no key {key!r:.60}: its keys are name, data and opts")
+    if not isinstance(job.get("name"), str):
+        raise _wrong_type("a job's name", job.get("name"), "a str")
+    if job.get("opts") is not None:
+        _check_options(job["opts"])
+
+
+def _check_options(opts: object) -> None:
+    """Check also what BullMQ checks only in Node; its script would fail halfway or drop the job."""
+    if not isinstance(opts, Mapping):
+        raise _wrong_type("a job's opts", opts, "a dict")
+    if opts.get("repeat"):
+        raise ValueError("a feed cannot add a repeatable job")
+    for name in ("delay", "priority", "timestamp"):
+        value = opts.get(name, 0)
+        if value is None and name != "timestamp":
+            continue
+        if (
+            isinstance(value, bool)
+            or not isinstance(value, int | float)
+            or not math.isfinite(value)
+        ):
+            raise ValueError(f"a job's {name} is {value!r:.60}: it must be a finite number")
+    if not 0 <= (opts.get("priority") or 0) <= _PRIORITY_MAX:
+        raise ValueError(f"a job's priority must be from 0 to {_PRIORITY_MAX}")
+    job_id = opts.get("jobId")
+    if job_id is not None and (not isinstance(job_id, str) or re.fullmatch(r"0|[1-9]\d*", job_id)):
+        raise ValueError(
+            f"a job's jobId is {job_id!r:.60}: it must be a str that is not a number, because "
+            "BullMQ numbers other jobs itself"
+        )

@@ -1,0 +1,59 @@
+"""A feed's options, with the defaults and limits that they have in Node."""
+
+from __future__ import annotations
+
+import contextlib
+
+from interrex._common.option_values import is_whole, refusal
+from interrex._supervision.supervisor import Policy, is_duration
+
+Seconds = float | str
+Count = int | str | None
+
+
+def read_name(name: object) -> str:
+    if not isinstance(name, str) or not name or name != name.strip():
+        rule = "it must be a str without spaces at its ends: the position is stored under it"
+        raise refusal("name", name, rule)
+    return name
+
+
+def read_count(option: str, given: Count) -> int | None:
+    with contextlib.suppress(ValueError):
+        count = int(given) if isinstance(given, str) else given
+        if count is None or (is_whole(count) and count >= 1):
+            return count
+    raise refusal(option, given, "it must be a whole number above 0, or None for no limit")
+
+
+def _read_seconds(option: str, given: Seconds) -> float:
+    with contextlib.suppress(ValueError):
+        seconds = float(given) if isinstance(given, str) else given
+        if is_duration(seconds):
+            return seconds
+    raise refusal(option, given, "it must be a number of seconds above 0")
+
+
+def _read_optional(option: str, given: Seconds | None) -> float | None:
+    return None if given is None else _read_seconds(option, given)
+
+
+def read_policy(
+    restart_delay: Seconds | None,
+    max_restart_delay: Seconds | None,
+    resign_after: Count,
+    reset_after: Seconds,
+    progress_timeout: Seconds | None,
+) -> Policy:
+    longest = _read_optional("max_restart_delay", max_restart_delay)
+    first = _read_optional("restart_delay", restart_delay) or min(0.25, longest or 0.25)
+    if longest is not None and longest < first:
+        raise refusal("max_restart_delay", max_restart_delay, "it must be at least restart_delay")
+    return Policy(
+        restart_delay=first,
+        max_restart_delay=longest or max(10.0, first),
+        resign_after=read_count("resign_after", resign_after),
+        reset_after=_read_seconds("reset_after", reset_after),
+        progress_timeout=_read_optional("progress_timeout", progress_timeout),
+        patience=5.0,
+    )

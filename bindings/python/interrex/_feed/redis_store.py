@@ -1,0 +1,132 @@
+"""Sends a feed's jobs and position as one call of core/fence/feed.lua.
+
+The queue's own ``addBulk`` builds each job, with its defaults, on a backend that only records the
+calls of scripts. The queue itself is left as it is. Keys and arguments are those of Node's feeds.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import copy
+import functools
+import uuid
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+from interrex import _interrex, fence
+from interrex._errors import ConfigError, ElectionTimeout
+from interrex._feed.item import Jobs
+from interrex._feed.store import Entry, Stored
+from interrex._queue.gate import _encoded, _refusing
+from interrex._types import Token
+
+_ANSWER_S = 30.0  # the client retries for minutes, and another instance may reach the server
+
+
+class _Call(NamedTuple):
+    script: str
+    keys: Sequence[str]
+    args: Sequence[Any]
+
+
+async def _record(script: str, keys: Sequence[str], args: Sequence[Any], client: object) -> _Call:
+    return _Call(script, keys, args)
+
+
+class _RecordingBackend:
+    """It has no connection. Each call comes back as the id of its job."""
+
+    def __init__(self, scripts: Any) -> None:
+        self._scripts = copy.copy(scripts)
+        self._scripts.redisClient = self._scripts.redisConnection = None
+        self._scripts.commands = {it: functools.partial(_record, it) for it in scripts.commands}
+
+    async def addJobs(self, jobs: Sequence[Any]) -> list[Any]:
+        for job in jobs:
+            job.id = await self._scripts.addJob(job)
+        return [job.id for job in jobs]
+
+
+def _pooled(client: Any) -> Any:
+    """Avoid BullMQ's single connection, on which a source's blocking read would hold writes up."""
+    from redis.asyncio import Redis  # it comes with BullMQ, which is optional
+
+    is_single = getattr(client, "single_connection_client", False)
+    return Redis(connection_pool=client.connection_pool) if is_single else client
+
+
+class RedisStore:
+    def __init__(self, queue: Any, commands: Mapping[str, Any], name: str, election: str) -> None:
+        self.key: str = queue.toKey(f"interrex:feed:{_encoded(name)}:position")
+        self._keys = [self.key, *map(queue.toKey, ("wait", "paused", "prioritized"))]
+        self._register = f"{self.key}:fence:{_encoded(election)}"
+        self._election = election
+        self._commands = commands
+        self._client = _pooled(queue.backend.connection.conn)
+        self._scripts: dict[tuple[object, ...], Any] = {}
+        recording = copy.copy(queue)
+        recording.backend = _RecordingBackend(queue.backend.scripts)
+        recording.client = recording.scripts = recording.redisConnection = None
+        # The class's, because fenced_queue() may have tied the queue's own to another election.
+        self._add_bulk = functools.partial(type(queue).addBulk, recording)
+
+    async def prepare(self, position: str, jobs: Jobs, token: Token) -> Entry:
+        origin = {"election": self._election, "term": token.term, "incarnation": token.incarnation}
+        signed = [{**job, "opts": {**(job.get("opts") or {}), "interrex": origin}} for job in jobs]
+        calls = [job.id for job in await self._add_bulk(signed) if isinstance(job.id, _Call)]
+        if len(calls) != len(jobs):
+            raise ConfigError("this version of the queue adds jobs in an unsupported way", "CONFIG")
+        size = sum(len(it) for call in calls for it in call.args if isinstance(it, str | bytes))
+        return Entry(position, calls, size)
+
+    async def read(self, token: Token | None = None) -> Stored:
+        return await self._send(["read"], token, {})
+
+    async def create(self, token: Token) -> Stored:
+        return await self._send(["create", self._election, str(uuid.uuid4())], token, {})
+
+    async def seek(self, position: str, expected: int) -> Stored:
+        return await self._send(
+            ["seek", self._election, str(uuid.uuid4()), position, str(expected)], None, {}
+        )
+
+    async def write(
+        self, entries: Sequence[Entry], stamp: str, expected: str, token: Token
+    ) -> Stored:
+        words: list[object] = ["write", self._election, stamp, expected]
+        adders: dict[str, Sequence[str]] = {}  # a script's keys depend only on the queue
+        for entry in entries:
+            words += (entry.position, len(entry.jobs))
+            for script, keys, args in entry.jobs:
+                adders.setdefault(script, keys)
+                words += (list(adders).index(script) + 1, len(args), *args)
+        return await self._send(words, token, adders)
+
+    async def _send(
+        self, words: list[object], token: Token | None, adders: Mapping[str, Sequence[str]]
+    ) -> Stored:
+        """Run the script. A write that lands after it was given up shows as a foreign stamp."""
+        keys = [*self._keys, *(key for its in adders.values() for key in its)]
+        if token is not None:
+            keys.append(self._register)
+            words.append(fence.print(token))
+        script = self._script(adders, is_fenced=token is not None)
+        try:
+            async with asyncio.timeout(_ANSWER_S):
+                waiting, *texts = await _refusing(script(keys, words))
+        except TimeoutError:
+            text = f"the queue's Redis did not answer for {_ANSWER_S:g} s"
+            raise ElectionTimeout(text, "TIMEOUT") from None
+        return Stored(waiting, *(it.decode() if isinstance(it, bytes) else it for it in texts))
+
+    def _script(self, adders: Mapping[str, Sequence[str]], *, is_fenced: bool) -> Any:
+        parts = (is_fenced, *adders)
+        if parts not in self._scripts:
+            functions = ",".join(
+                f"{{{len(keys)}, function(KEYS, ARGV)\n{self._commands[name].script}\nend}}"
+                for name, keys in adders.items()
+            )
+            text = f"local ADDERS = {{{functions}}}\n{_interrex.fence('feed')}"
+            lua = fence.redis.before(text) if is_fenced else text
+            self._scripts[parts] = self._client.register_script(lua)
+        return self._scripts[parts]

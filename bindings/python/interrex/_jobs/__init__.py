@@ -1,0 +1,1 @@
+"""Jobs that run once per tick, through the core's job ledger."""

@@ -1,0 +1,238 @@
+"""`every`, for threads and asyncio: one thread or task keeps the time, and each run has its own."""
+
+from __future__ import annotations
+
+import contextlib
+import contextvars
+import functools
+import inspect
+import threading
+from collections.abc import Awaitable, Callable
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, Literal
+
+from interrex._common import db_connections
+from interrex._common.background import spawn, until_closed
+from interrex._errors import error_for
+from interrex._jobs.methods import TaskJobs, ThreadJobs, check_function
+from interrex._jobs.once import Once
+from interrex._jobs.period_agenda import Agenda, Turn
+from interrex._jobs.period_plan import Plan
+from interrex._member.lead import Leadership
+from interrex._member.life import Life
+from interrex._member.threads import Threads
+from interrex._once import Overlap
+from interrex._once_calls import JobRun
+
+if TYPE_CHECKING:  # asyncio is loaded by those who use it
+    from interrex._member import lead_aio
+    from interrex._member.tasks import Tasks
+
+
+def _seconds(value: float | timedelta) -> float:
+    return value.total_seconds() if isinstance(value, timedelta) else value
+
+
+def _check_job(fn: Callable[..., object]) -> None:
+    check_function(fn, "every")
+    try:
+        signature = inspect.signature(fn, follow_wrapped=False)  # a decorator may add arguments
+    except (TypeError, ValueError):  # some built-in functions have none
+        return
+    try:
+        signature.bind(None)
+    except TypeError as error:
+        raise TypeError(f"every calls {fn!r} with one argument, the run: {error}") from None
+
+
+def _failing_on_exit(fn: Callable[[Any], object]) -> Callable[[Any], object]:
+    """Turn SystemExit into an error, because it would end only the run's thread, silently."""
+
+    @functools.wraps(fn, updated=())
+    def call(run: object) -> object:
+        try:
+            return fn(run)
+        except SystemExit as error:
+            raise RuntimeError(f"the job called sys.exit({error.code!r})") from error
+
+    return call
+
+
+async def _call(fn: Callable[[Any], object], run: object) -> object:
+    """Only the result tells a plain function from a lambda that returns a coroutine."""
+    result = fn(run)
+    return await result if inspect.isawaitable(result) else result
+
+
+class PeriodicJob:
+    """A job of `every`."""
+
+    def __init__(self, name: str, remove: Callable[[], None]) -> None:
+        self.name = name
+        self._remove = remove
+
+    def stop(self) -> None:
+        """Remove the job from this member. A run in progress continues."""
+        self._remove()
+
+
+class Periods:
+    """The periodic jobs of one election, which outlast a stop."""
+
+    def __init__(self, life: Life, wait: Threads | Tasks) -> None:
+        self._life = life
+        self._wait = wait
+        self._plans: dict[str, Plan] = {}
+        self._added_at_stop: dict[str, int] = {}
+        self._agenda: Agenda | None = None
+        self._lock = threading.RLock()  # a signal handler may stop a job
+
+    def add(self, plan: Plan) -> PeriodicJob:
+        life, job = self._life, plan.once.job
+        life.refuse_fork()
+        if life.partition is not None:
+            raise error_for("CONFIG", "a partition's election has no every(): use run_once()")
+        with self._lock:
+            # After a stop, an application's next startup adds its jobs again.
+            if self._added_at_stop.get(job) == life.stops:
+                advice = "stop it first, or use another name"
+                raise ValueError(f"every() already has a job named {job!r}: {advice}")
+            self._plans[job], self._added_at_stop[job] = plan, life.stops
+        self._changed()
+        return PeriodicJob(job, lambda: self._remove(plan))
+
+    def new_agenda(self) -> Agenda | None:
+        """Return an agenda for the caller to serve, if one is needed and there is none."""
+        if not self._plans or self._life.is_ending():
+            return None
+        with self._lock:
+            if self._agenda is not None and not self._agenda.is_over():
+                return None
+            self._agenda = Agenda(self._life, self._wait, self._plans)
+            return self._agenda
+
+    def _remove(self, plan: Plan) -> None:
+        with self._lock:
+            if self._plans.get(plan.once.job) is plan:
+                del self._plans[plan.once.job], self._added_at_stop[plan.once.job]
+        self._changed()
+
+    def _changed(self) -> None:
+        if self._agenda is not None:
+            self._agenda.has_changed = True
+            self._wait.wake()
+
+
+class ThreadPeriods(ThreadJobs):
+    """The periodic jobs of `interrex.Election`."""
+
+    _periods: Periods
+    _stalls_without_calls: bool
+
+    def every(
+        self,
+        job: str,
+        period: float | timedelta,
+        fn: Callable[[JobRun[Leadership]], object],
+        *,
+        overlap: Literal["allow", "skip", "wait"] = "allow",
+        retry: bool = False,
+        catch_up: bool = False,
+        grace: float | timedelta = 60.0,
+        jitter: float | timedelta = 0.0,
+    ) -> PeriodicJob:
+        """Run a job on the leader once per period, while the election is started.
+
+        Every member makes the same call, which returns at once. ``overlap``, ``retry`` and
+        ``grace`` are as in `run_once`, but ``grace`` may also be a timedelta.
+
+        Parameters
+        ----------
+        job : str
+            Its name, the same on every member.
+        period : float or timedelta
+            Seconds. The job is due at each multiple of it in Unix time.
+        fn : callable
+            Takes a `JobRun`, in a thread of its own. Its exceptions are recorded and logged.
+        catch_up : bool, default False
+            Whether the next leader runs the latest missed tick, however late.
+        jitter : float or timedelta, default 0
+            Delays all ticks by one offset below this many seconds, the same on every member.
+        """
+        once = Once(job, grace=_seconds(grace), retry=retry, overlap=Overlap.named(overlap))
+        _check_job(fn)
+        if inspect.iscoroutinefunction(fn):
+            raise TypeError("every can't await a coroutine here: use interrex.aio")
+        if self._stalls_without_calls:
+            text = f"{self._life.name}: every() cannot be combined with stall_limit, because its "
+            text += "thread hides stalls: use interrex.aio, or remove stall_limit"
+            raise error_for("CONFIG", text, "stall_limit")
+        added = self._periods.add(Plan(self._life.name, once, fn, period, jitter, catch_up))
+        self._start_periods()
+        return added
+
+    def _start_periods(self) -> None:
+        if agenda := self._periods.new_agenda():
+            name = f"interrex-every-{self._life.name}"
+            contextvars.Context().run(spawn, name, self._keep_time, agenda)
+
+    def _keep_time(self, agenda: Agenda) -> None:
+        with until_closed(f"{self._life.name}: scheduling"), contextlib.closing(agenda):
+            while not agenda.is_done():
+                self._wait.until(agenda.has_work, agenda.sleep_s())
+                for turn in agenda.step():
+                    with agenda.reporting(turn):  # the process may be out of threads
+                        spawn(f"interrex-job-{self._life.name}", self._take_turn, agenda, turn)
+
+    def _take_turn(self, agenda: Agenda, turn: Turn) -> None:
+        with agenda.reporting(turn), db_connections.released():
+            self._run_once(turn.call.once, _failing_on_exit(turn.plan.fn), turn)
+
+
+class TaskPeriods(TaskJobs):
+    """The periodic jobs of `interrex.aio.Election`."""
+
+    _periods: Periods
+
+    def every(
+        self,
+        job: str,
+        period: float | timedelta,
+        fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[object]],
+        *,
+        overlap: Literal["allow", "skip", "wait"] = "allow",
+        retry: bool = False,
+        catch_up: bool = False,
+        grace: float | timedelta = 60.0,
+        jitter: float | timedelta = 0.0,
+    ) -> PeriodicJob:
+        """Await ``fn`` on the leader once per ``period``, while the election is started.
+
+        ``job``, ``overlap``, ``retry``, ``catch_up``, ``grace`` and ``jitter`` are as in
+        `interrex.Election.every`. Each run is a task, and is cancelled when the leadership is lost.
+        """
+        once = Once(job, grace=_seconds(grace), retry=retry, overlap=Overlap.named(overlap))
+        _check_job(fn)
+        if not self._life.is_ending():
+            self._wait.bind()
+        added = self._periods.add(Plan(self._life.name, once, fn, period, jitter, catch_up))
+        self._start_periods()
+        return added
+
+    def _start_periods(self) -> None:
+        if agenda := self._periods.new_agenda():
+            # In a new context, because the caller may be inside leader work.
+            name = f"interrex-every-{self._life.name}"
+            contextvars.Context().run(self._wait.spawn, self._keep_time(agenda), name)
+
+    async def _keep_time(self, agenda: Agenda) -> None:
+        with until_closed(f"{self._life.name}: scheduling"), contextlib.closing(agenda):
+            while not agenda.is_done():
+                await self._wait.until(agenda.has_work, agenda.sleep_s())
+                for turn in agenda.step():
+                    name = f"interrex-job-{self._life.name}"
+                    self._wait.spawn(self._take_turn(agenda, turn), name)
+
+    async def _take_turn(self, agenda: Agenda, turn: Turn) -> None:
+        with agenda.reporting(turn):
+            await self._run_once(turn.call.once, functools.partial(_call, turn.plan.fn), turn)

@@ -1,0 +1,328 @@
+"""`run_once`, `jobs` and the changes to a job's record, for threads and for asyncio."""
+
+from __future__ import annotations
+
+import contextlib
+import contextvars
+import inspect
+import threading
+from collections.abc import Awaitable, Callable, Iterator
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Literal, TypeVar
+
+from interrex._common import db_connections
+from interrex._common.wrappers import report_unstarted
+from interrex._errors import InterrexError
+from interrex._jobs.once import Call, Once, end_of_pause, records
+from interrex._jobs.replay import Asked
+from interrex._member.lead import Leadership
+from interrex._member.life import Life
+from interrex._member.process import Waiting
+from interrex._member.requests import Pending
+from interrex._member.threads import Threads
+from interrex._member.work import Work, running_here
+from interrex._once import JobRecord, Mode, Overlap
+from interrex._once_calls import JobRun, Ran
+from interrex._supervision.supervisor import is_interruption
+from interrex._types import Token
+
+if TYPE_CHECKING:  # asyncio is loaded by those who use it
+    from interrex._jobs.period_agenda import Turn
+    from interrex._member import lead_aio
+    from interrex._member.tasks import Tasks
+
+R = TypeVar("R")
+
+_NO_LOOP = "run_once can't await a coroutine here: use interrex.aio"
+_LEDGER_GRACE_S = 30.0
+_READ = Once("", mode=Mode.READ, grace=_LEDGER_GRACE_S)
+
+
+def check_function(fn: object, caller: str = "run_once") -> None:
+    if not callable(fn) or inspect.isgeneratorfunction(fn) or inspect.isasyncgenfunction(fn):
+        raise TypeError(f"{caller} takes a function that does its work when called, not {fn!r}")
+
+
+def _finished(value: R) -> R:
+    """Refuse a coroutine as a result: its tick would be recorded as done before it began."""
+    if inspect.iscoroutine(value):
+        value.close()
+        raise TypeError(_NO_LOOP)
+    return value
+
+
+class _Jobs:
+    _life: Life
+
+    @property
+    def job_conflict(self) -> str | None:
+        """Why work cannot run, while candidates differ in jobs or supervised work; else None."""
+        return self._life.handle.job_conflict()
+
+    def _on_not_leader(self) -> None:
+        """Note that a run may now quit early; the C module calls this from `is_leader`."""
+        for work in running_here():
+            work.note_end_seen()
+
+    def _edit(self, job: str, mode: Mode, until: object = None) -> Call:
+        return Call(self._life, Once(job, end_of_pause(until), _LEDGER_GRACE_S, mode=mode))
+
+    def _ask(self, wait: Waiting, call: Call) -> Pending:
+        replays = self._life.replays()
+        return replays.ask(self._life.index, self, call) if replays else wait.ask(call.request)
+
+    def _start_earlier(self) -> None:
+        """Start the kept calls before this one, so that ticks start oldest first."""
+        if replays := self._life.replays():
+            replays.start_earlier(self._life.index)
+
+    def _keep(self, once: Once, fn: Callable[..., Any]) -> None:
+        if replays := self._life.replays():
+            replays.keep(self._life.index, once, fn)
+
+    @contextlib.contextmanager
+    def _reporting(self, asked: Asked) -> Iterator[None]:
+        """Report a repeated call's error as the group's. The ledger reports an interruption."""
+        try:
+            yield
+        except Exception as error:
+            is_stopped = isinstance(error, InterrexError) and error.code == "STOPPED"
+            is_cut_short = asked.call.was_interrupted and (is_stopped or is_interruption(error))
+            if not is_cut_short and (replays := self._life.replays()):
+                replays.failed(self._life.index, asked.kept.once, error)
+
+
+class ThreadJobs(_Jobs):
+    """The job ledger's calls of `interrex.Election`."""
+
+    _wait: Threads
+
+    def run_once(
+        self,
+        job: str,
+        tick: int,
+        fn: Callable[[JobRun[Leadership]], R],
+        retry: bool = False,
+        grace: float = 60.0,
+        *,
+        next: int = 0,
+        overlap: Literal["allow", "skip", "wait"] = "allow",
+    ) -> Ran[R] | None:
+        """Run one tick of a job once among all members, each of which makes the same call.
+
+        The leader records the tick and calls ``fn`` as leader work. A standby waits until the tick
+        is recorded, and runs it if it is elected first. For a partition that is elsewhere the call
+        returns at once; the tick runs in the background if the partition comes within ``grace``.
+
+        Parameters
+        ----------
+        job : str
+            Its name, the same on every member.
+        tick : int
+            Grows from run to run; normally the scheduled time in Unix milliseconds.
+        fn : callable
+            Takes a `JobRun`. Its exceptions are recorded, and propagate.
+        retry : bool, default False
+            False: the tick starts at most once. True: it is run until an attempt has finished.
+        grace : float, default 60
+            Seconds to wait for any member to run it.
+        next : int, optional
+            The following tick. With it, a gap is reported even if no member was running.
+        overlap : {"allow", "skip", "wait"}, default "allow"
+            What becomes of the tick while the job is running, here or on any other member.
+
+        Returns
+        -------
+        Ran or None
+            None where ``fn`` was not called.
+
+        Raises
+        ------
+        ElectionTimeout
+            No member ran it within ``grace``.
+        InterrexError
+            With the code ``"STOPPED"``, ``"FULL"`` or ``"UNSUPPORTED"``.
+        """
+        once = Once(job, tick, grace, retry, next=next, overlap=Overlap.named(overlap))
+        check_function(fn)
+        if inspect.iscoroutinefunction(fn):
+            raise TypeError(_NO_LOOP)
+        return self._run_once(once, fn)
+
+    def jobs(self) -> list[JobRecord]:
+        """Return the last run of every job in the ledger."""
+        self._wait.request(Call(self._wait.life, _READ).request, None)
+        return records(self._wait.life)
+
+    def reset_job(self, job: str) -> None:
+        """Delete the record of ``job``, so that any tick can run again. Any member may."""
+        self._wait.request(self._edit(job, Mode.RESET).request, None)
+
+    def pause_job(self, job: str, *, until: datetime | float | None = None) -> None:
+        """Let no member start a tick of ``job`` until it is resumed, or until ``until``.
+
+        That is a datetime, or Unix milliseconds. An unknown job raises the code ``"STATE"``.
+        """
+        self._wait.request(self._edit(job, Mode.PAUSE, until).request, None)
+
+    def resume_job(self, job: str) -> None:
+        """End the pause of ``job``. Its ticks are not made up."""
+        self._wait.request(self._edit(job, Mode.RESUME).request, None)
+
+    def _run_once(
+        self, once: Once, fn: Callable[[JobRun[Leadership]], R], asked: Asked | Turn | None = None
+    ) -> Ran[R] | None:
+        while True:
+            call, pending = (asked.call, asked.pending) if asked else (Call(self._life, once), None)
+            asked = None
+            try:
+                ran = self._attempt(call, fn, pending)
+            except Exception as error:
+                if call.is_for_another_owner(error):
+                    self._keep(once, fn)
+                    return None
+                if not (once.retry and call.was_interrupted and call.has_started):
+                    raise
+            else:
+                if not (once.retry and call.was_interrupted):
+                    return ran
+
+    def _replay(self, asked: Asked) -> None:
+        """Run a kept call that the ledger has granted, in a thread."""
+
+        def run() -> None:
+            with self._reporting(asked), db_connections.released():
+                self._run_once(asked.kept.once, asked.kept.fn, asked)
+
+        name, context = f"interrex-job-{self._life.name}", contextvars.copy_context()
+        threading.Thread(target=context.run, args=(run,), name=name, daemon=True).start()
+
+    def _attempt(
+        self, call: Call, fn: Callable[[JobRun[Leadership]], R], asked: Pending | None
+    ) -> Ran[R] | None:
+        try:
+            self._wait.amidst(bool)  # refuses a signal handler before it takes the group's lock
+            pending = asked or self._ask(self._wait, call)
+            self._wait.until(lambda: pending.settled)
+            if asked is None:
+                self._start_earlier()
+            granted = call.granted(pending)
+            if granted is None:
+                return None
+            run = JobRun(
+                Leadership(self._wait, granted[0]), call.once.tick, granted[1], call.last_success
+            )
+            call.leadership = run.leadership
+            with db_connections.checked():
+                value = call.run(lambda: _finished(fn(run)))
+            return Ran(report_unstarted(f"{self._life.name}: the job {call.once.job!r}", fn, value))
+        finally:
+            call.end()
+
+
+class TaskJobs(_Jobs):
+    """The job ledger's calls of `interrex.aio.Election`."""
+
+    _wait: Tasks
+
+    if TYPE_CHECKING:
+
+        async def _guard(
+            self, token: Token, work: Work, make: Callable[[], Awaitable[Any]]
+        ) -> Any: ...
+
+    async def run_once(
+        self,
+        job: str,
+        tick: int,
+        fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[R]],
+        retry: bool = False,
+        grace: float = 60.0,
+        *,
+        next: int = 0,
+        overlap: Literal["allow", "skip", "wait"] = "allow",
+    ) -> Ran[R] | None:
+        """Run one ``tick`` of a ``job`` once among all members, by awaiting ``fn``.
+
+        ``retry``, ``grace``, ``next``, ``overlap`` and the result are as in
+        `interrex.Election.run_once`. A run is cancelled when the leadership is lost. Without
+        ``retry`` that raises LeadershipLost.
+        """
+        once = Once(job, tick, grace, retry, next=next, overlap=Overlap.named(overlap))
+        check_function(fn)
+        return await self._run_once(once, fn)
+
+    async def jobs(self) -> list[JobRecord]:
+        """Return the last run of every job in the ledger."""
+        await self._wait.request(Call(self._wait.life, _READ).request, None)
+        return records(self._wait.life)
+
+    async def reset_job(self, job: str) -> None:
+        """Delete the record of ``job``, so that any tick can run again. Any member may."""
+        await self._wait.request(self._edit(job, Mode.RESET).request, None)
+
+    async def pause_job(self, job: str, *, until: datetime | float | None = None) -> None:
+        """Pause ``job`` on all members. ``until`` is as in `interrex.Election.pause_job`."""
+        await self._wait.request(self._edit(job, Mode.PAUSE, until).request, None)
+
+    async def resume_job(self, job: str) -> None:
+        """End the pause of ``job``. Its ticks are not made up."""
+        await self._wait.request(self._edit(job, Mode.RESUME).request, None)
+
+    async def _run_once(
+        self,
+        once: Once,
+        fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[R]],
+        asked: Asked | Turn | None = None,
+    ) -> Ran[R] | None:
+        while True:
+            call, pending = (asked.call, asked.pending) if asked else (Call(self._life, once), None)
+            asked = None
+            try:
+                ran = await self._attempt(call, fn, pending)
+            except Exception as error:
+                if call.is_for_another_owner(error):
+                    self._keep(once, fn)
+                    return None
+                if not (once.retry and call.was_interrupted and call.has_started):
+                    raise
+            else:
+                if not (once.retry and call.was_interrupted):
+                    return ran
+
+    def _replay(self, asked: Asked) -> None:
+        """Run a kept call that the ledger has granted, in a task."""
+
+        async def run() -> None:
+            with self._reporting(asked):
+                await self._run_once(asked.kept.once, asked.kept.fn, asked)
+
+        self._wait.spawn(run(), f"interrex-job-{self._life.name}")
+
+    async def _attempt(
+        self,
+        call: Call,
+        fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[R]],
+        asked: Pending | None,
+    ) -> Ran[R] | None:
+        from interrex._member.lead_aio import Leadership
+
+        try:
+            self._wait.bind()
+            pending = asked or self._ask(self._wait, call)
+            await self._wait.until(lambda: pending.settled)
+            if asked is None:
+                self._start_earlier()
+                await self._wait.let_spawned_begin()
+            granted = call.granted(pending)
+            if granted is None:
+                return None
+            run = JobRun(
+                Leadership(self._wait, granted[0]), call.once.tick, granted[1], call.last_success
+            )
+            call.leadership = run.leadership
+            with db_connections.checked_async():
+                value = await self._guard(granted[0], call, lambda: call.await_run(lambda: fn(run)))
+            return Ran(value)
+        finally:
+            call.end()

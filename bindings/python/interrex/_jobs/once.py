@@ -1,0 +1,238 @@
+"""One request to the core's job ledger, from its checked arguments to the end of its run.
+
+The core decides who runs a tick, and how a run ended. How one waits is in `methods`.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import json
+import math
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, replace
+from datetime import datetime
+from typing import Any, TypeVar
+
+from interrex._common.option_values import NOT_FOR_C, check_text
+from interrex._errors import ConfigError, InterrexError
+from interrex._member.life import Life
+from interrex._member.requests import Pending, Request
+from interrex._member.work import CurrentWork, Work
+from interrex._once import JobFailure, JobRecord, ManualRun, Mode, Outcome, Overlap, RecentRun
+from interrex._types import Token
+
+R = TypeVar("R")
+
+_TICK_MAX = 2**53 - 1
+_NAME_MAX = 1024  # bytes
+
+
+def records(life: Life) -> list[JobRecord]:
+    """Return the ledger as last received."""
+    return [_record_of(row) for row in json.loads(life.handle.jobs())]
+
+
+def _duration_of(run: dict[str, Any]) -> float | None:
+    return None if run["durationMs"] is None else float(run["durationMs"]) / 1000
+
+
+def _record_of(row: dict[str, Any]) -> JobRecord:
+    record = JobRecord(
+        **{key: row[key] for key in JobRecord._fields if key in row},
+        started_at=row["startedAt"],
+        duration=_duration_of(row),
+    )
+    record.skipped_tick, record.skips = row["skippedTick"], row["skips"]
+    record.unscheduled = row["unscheduled"]
+    record.paused, record.paused_until = row["paused"], row["pausedUntil"]
+    record.last_success = row["lastSuccess"]
+    record.last_failure = row["lastFailure"] and JobFailure(**row["lastFailure"])
+    record.recent = tuple(
+        RecentRun(each["tick"], each["outcome"], _duration_of(each)) for each in row["recent"]
+    )
+    if run := row["manual"]:
+        record.manual = ManualRun(
+            run["outcome"], run["runner"], run["startedAt"], _duration_of(run)
+        )
+    return record
+
+
+def fit(text: str) -> str:
+    """Return a name that the ledger takes, for a scheduler whose names may be anything."""
+    raw = text.encode(errors="backslashreplace")
+    if text and text.isprintable() and len(raw) <= _NAME_MAX:
+        return text
+    head = "".join(each if each.isprintable() else "?" for each in text[:200])
+    return f"{head}#{hashlib.sha256(raw).hexdigest()[:16]}"
+
+
+def _check_tick(name: str, tick: object) -> None:
+    rule = f"{name} is {tick!r}: it must be an int from 0 to 2**53 - 1, such as Unix milliseconds"
+    if not isinstance(tick, int) or isinstance(tick, bool):
+        raise TypeError(rule)
+    if not 0 <= tick <= _TICK_MAX:
+        raise ValueError(rule)
+
+
+def end_of_pause(until: object) -> int:
+    """Return Unix milliseconds, or 0 for no end. The core refuses a time in the past."""
+    rule = f"until is {until!r}: it must be a datetime or Unix milliseconds, in the future"
+    if until is None:
+        return 0
+    ms = math.ceil(until.timestamp() * 1000) if isinstance(until, datetime) else until
+    if not isinstance(ms, (int, float)) or isinstance(ms, bool):
+        raise TypeError(rule)
+    if not 0 < ms <= _TICK_MAX:
+        raise ValueError(rule)
+    return math.ceil(ms)
+
+
+@dataclass(frozen=True)
+class Once:
+    """As irx_once, with ``grace`` in seconds."""
+
+    job: str
+    tick: int = 0
+    grace: float = 60.0
+    retry: bool = False
+    mode: Mode = Mode.RUN
+    next: int = 0
+    schedule: str | None = None
+    window: int = 0
+    trust_leader: bool = False
+    overlap: Overlap = Overlap.ALLOW
+
+    def __post_init__(self) -> None:
+        check_text("job name", self.job)
+        _check_tick("the tick", self.tick)
+        _check_tick("next", self.next)
+        if not isinstance(self.retry, bool):
+            raise TypeError(f"retry is {self.retry!r}: it must be True or False")
+        rule = f"grace is {self.grace!r}: it must be a number of seconds above 0"
+        if not isinstance(self.grace, int | float) or isinstance(self.grace, bool):
+            raise TypeError(rule)
+        if not self.grace > 0:
+            raise ValueError(rule)
+
+    def send(self, life: Life, tickets: list[int] | None = None) -> None:
+        """Hand it to the core. Whoever waits for the answer gives a list for its ticket."""
+        grace_ms = math.ceil(min(self.grace * 1000, _TICK_MAX))
+        rest = (self.retry, self.mode, self.next, self.schedule, self.window, self.trust_leader)
+        try:
+            life.handle.once_begin(self.job, self.tick, grace_ms, *rest, self.overlap, tickets)
+        except ConfigError as error:
+            if error.code == "CONFIG":
+                raise ValueError(str(error)) from None
+            raise
+
+
+class Call(Work):
+    """A request under way, and the run that it may become. The core counts that as leader work."""
+
+    _begun: list[int]  # its ticket, until it has ended
+
+    def __init__(self, life: Life, once: Once, wake: Callable[[], None] | None = None) -> None:
+        super().__init__(life)
+        self.once = once
+        self.key = once.job if once.overlap or once.retry else None
+        self.attempt = 0
+        self.last_success: int | None = None
+        self._failure = ("", "")  # the name and message; the exception would keep its frames alive
+        self.outcome = Outcome.INTERRUPTED
+        self.has_started = False
+        self.was_interrupted = False
+        self._wake = wake
+        self.note_job()
+
+    def is_for_another_owner(self, error: Exception) -> bool:
+        """Whether the error only means that this partition of a running group is not here."""
+        is_stopped = isinstance(error, InterrexError) and error.code == "STOPPED"
+        return is_stopped and not self.has_started and self._life.may_restart()
+
+    @property
+    def request(self) -> Request:
+        return Request(f"{self._life.name}: the job {self.once.job!r}", self._ask, self._wake)
+
+    def __del__(self) -> None:
+        for ticket in getattr(self, "_begun", ()):  # Ctrl-C may have ended __init__
+            self._life.handle.once_end(ticket, self.outcome)
+
+    def _ask(self) -> int:
+        self.once.send(self._life, self._begun)
+        return self._begun[0]
+
+    def granted(self, pending: Pending) -> tuple[Token, int] | None:
+        """Return the token and the attempt if the tick is to be run here and now.
+
+        Raises what the request failed with.
+        """
+        pending.answer(None)
+        assert pending.settled is not None
+        token, attempt = pending.settled.token, pending.settled.attempt
+        if token is None:
+            self._begun.clear()
+        elif self._life.is_over(token):  # this process stood still for longer than it led
+            self.end()
+        else:
+            self.attempt = attempt
+            for ticket in self._begun[:]:
+                self.last_success = self._life.handle.once_last_success(ticket)
+            return token, attempt
+        return None
+
+    def describe(self, outer: CurrentWork | None) -> CurrentWork:
+        assert self.leadership is not None
+        found = super().describe(outer)
+        return replace(
+            found,
+            leadership=self.leadership,
+            tick=self.once.tick,
+            attempt=self.attempt,
+            last_success=self.last_success,
+        )
+
+    def run(self, fn: Callable[[], R]) -> R:
+        """Call the job's function, and note how it ended."""
+        self.has_started = True
+        self.enter()
+        try:
+            value = fn()
+        except Exception as error:
+            self.fail(error)
+            raise
+        self.outcome = Outcome.DONE
+        return value
+
+    async def await_run(self, fn: Callable[[], Awaitable[R]]) -> R:
+        """The same for a coroutine function. One that is cancelled is interrupted."""
+        self.has_started = True
+        try:
+            value = await fn()
+        except Exception as error:
+            self.fail(error)
+            raise
+        self.outcome = Outcome.DONE
+        return value
+
+    def fail(self, error: BaseException) -> None:
+        """Note that the run has failed, and why."""
+        self.outcome, name = Outcome.FAILED, type(error).__name__
+        self._failure = name, ""
+        with contextlib.suppress(Exception):  # __str__ may raise, and the exception may be frozen
+            self._failure = name, NOT_FOR_C.sub("?", str(error))
+            if self.once.schedule is not None:  # a scheduler logs the traceback, with its notes
+                error.add_note(f"in the job {self.once.job!r}, at tick {self.once.tick}")
+
+    def end(self) -> None:
+        """Record ``outcome``, or withdraw the request; once."""
+        for ticket in self._begun[:]:
+            may_have_quit = self.leadership is None or self.leadership._was_consulted
+            is_complete = self.outcome == Outcome.DONE and not may_have_quit
+            if self.outcome == Outcome.FAILED:
+                self.was_interrupted = self._life.handle.once_fail(ticket, *self._failure)
+            else:
+                self.was_interrupted = self._life.handle.once_end(ticket, self.outcome, is_complete)
+            self.is_complete = is_complete and not self.was_interrupted
+            self._begun.clear()
+            self.leave()

@@ -1,0 +1,129 @@
+"""One job of `every`: its checked arguments, and which ticks a member asks the ledger for.
+
+The core computes the ticks, and decides who runs them. Times are Unix milliseconds.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from datetime import timedelta
+from typing import Any
+
+from interrex import _interrex
+from interrex._jobs.once import Once, fit
+from interrex._once import JobRecord, Mode, Overlap
+
+_PERIOD_MIN_MS = 10
+_PERIOD_MAX_MS = 366 * 86_400_000
+
+
+def now_ms() -> int:
+    return int(time.time() * 1000)
+
+
+def _milliseconds(name: str, value: object, least: int, most: int, limit: str) -> int:
+    rule = f"{name} is {value!r}: it must be seconds or a timedelta, {least / 1000:g} s to {limit}"
+    seconds = value.total_seconds() if isinstance(value, timedelta) else value
+    if not isinstance(seconds, int | float) or isinstance(seconds, bool):
+        raise TypeError(rule)
+    if not least <= round(seconds * 1000, 0) <= most:
+        raise ValueError(rule)
+    return round(seconds * 1000)
+
+
+def _unfinished_tick(record: JobRecord | None, latest: int) -> int | None:
+    if record is None or not record.schedule:  # only a scheduler's tick is certain to be a time
+        return None
+    was_paused = (record.paused_until or 0) > (record.started_at or 0)
+    if was_paused and record.outcome == "interrupted" and record.tick != latest:
+        return None  # a pause drops the retry
+    return record.tick if record.outcome in {"running", "interrupted"} else None
+
+
+class Plan:
+    """A job's schedule and options, which outlast a stop of its election."""
+
+    def __init__(
+        self,
+        election: str,
+        once: Once,
+        fn: Callable[..., Any],
+        period: object,
+        jitter: object,
+        catch_up: object,
+    ) -> None:
+        if fit(once.job) != once.job:  # the core would refuse it only at the first tick
+            raise ValueError(f"the job name {once.job[:40]!r} must be 1 to 1024 printable bytes")
+        if not isinstance(catch_up, bool):
+            raise TypeError(f"catch_up is {catch_up!r}: it must be True or False")
+        self.fn = fn
+        self.catch_up = catch_up
+        self.period = _milliseconds("period", period, _PERIOD_MIN_MS, _PERIOD_MAX_MS, "366 days")
+        jitter_ms = _milliseconds("jitter", jitter, 0, self.period, "the period")
+        self._offset = _interrex.jitter_offset(election, once.job, jitter_ms)
+        delay = f" +{self._offset} ms" if self._offset else ""
+        self.once = replace(once, schedule=f"every {self.period} ms{delay}")
+        self.made_at = now_ms()
+
+    def due(self, now: int, since: int | None = None) -> int:
+        """Return the first tick from ``since`` to ``now``, or else the latest."""
+        return _interrex.period_due(self.period, self._offset, now if since is None else since, now)
+
+    def request(self, tick: int, mode: Mode) -> Once:
+        return replace(self.once, tick=tick, next=tick + self.period, mode=mode)
+
+    def manual_request(self) -> Once:
+        overlap = self.once.overlap or (Overlap.PREFER_WAIT if self.once.retry else Overlap.ALLOW)
+        return Once(self.once.job, now_ms(), float("inf"), mode=Mode.MANUAL, overlap=overlap)
+
+
+class Cursor:
+    """How far a job's ticks have been asked for, since its election was started."""
+
+    def __init__(self, plan: Plan, started_at: int) -> None:
+        self._plan = plan
+        self.expected = plan.due(max(plan.made_at, started_at)) + plan.period
+        self.announced_to: int | None = None  # a leader's term
+        self._asked = -1
+        self._own_term: int | None = None  # as leader, when `expected` was set
+
+    def advance(self, now: int, own_term: int | None) -> Iterator[Once]:
+        """Yield the requests for the ticks that have become due, oldest first."""
+        plan = self._plan
+        if self.expected <= now:
+            since = int(max(self.expected, now - plan.once.grace * 1000))
+            queues = plan.once.retry or plan.once.overlap == Overlap.WAIT
+            # A job that blocks its leader for longer than its period would build up a backlog.
+            if not queues and own_term is not None and own_term == self._own_term:
+                since = now
+            for tick in range(plan.due(now, since), now + 1, plan.period):
+                self._asked = tick
+                yield plan.request(tick, Mode.RUN)
+        self.expected = plan.due(now) + plan.period
+        self._own_term = own_term
+
+    def announce(
+        self, now: int, term: int, own_term: int | None, record: JobRecord | None
+    ) -> Iterator[Once]:
+        """Declare the job. A leader also makes up the latest tick, or has it reported."""
+        plan, tick = self._plan, self._plan.due(now)
+        is_recent = now - tick <= plan.once.grace * 1000
+        is_new_standby = self.announced_to is None and own_term is None
+        is_new_leader = self.announced_to is None and own_term is not None
+        self.announced_to = term
+        next_tick = record.next if record and record.schedule == plan.once.schedule else None
+        # After all were down, the tick to catch up must not time out behind an older one.
+        is_replaced = is_new_leader and plan.catch_up and next_tick and next_tick <= now
+        # An unfinished run may be from before this member's start, or from another schedule.
+        unfinished = None if is_replaced else _unfinished_tick(record, tick)
+        if plan.once.retry and unfinished is not None and unfinished <= now:
+            yield replace(plan.request(unfinished, Mode.RUN), next=next_tick or tick + plan.period)
+        # A leader whose clock is behind may stop before ticks that have already passed here.
+        if is_new_standby and is_recent and next_tick:
+            self.expected = min(self.expected, next_tick)
+        yield from self.advance(now, own_term)
+        if not (tick == self._asked and is_recent):
+            makes_up = plan.catch_up or is_recent
+            yield plan.request(tick, Mode.CATCH_UP if makes_up else Mode.ANNOUNCE)

@@ -1,0 +1,176 @@
+"""One request for the lock of a key, from its checked arguments to its release.
+
+The core decides who holds a lock. How one waits is in `threads`.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+import weakref
+from collections.abc import Callable
+from typing import Literal, NamedTuple, TypeVar
+
+from interrex._common.option_values import check_text
+from interrex._errors import ConfigError, InterrexError, LeadershipLost, LockTaken
+from interrex._member.life import Life
+from interrex._member.requests import Pending, Request
+from interrex._member.work import Work
+from interrex._types import LockHolder, Token
+
+_WAIT_MAX_MS = 2**53
+_T = TypeVar("_T")
+
+
+class Arguments(NamedTuple):
+    """What `lock` was called with."""
+
+    key: str
+    timeout: float | None
+    lease: float | None
+    takeover: Literal["fast"] | None
+
+    def checked(self) -> Arguments:
+        check_text("lock's key", self.key)
+        _check_seconds("timeout", self.timeout, allows_zero=True)
+        _check_seconds("lease", self.lease, allows_zero=False)
+        if self.takeover not in ("fast", None):
+            raise ValueError(f"takeover is {self.takeover!r}: it must be 'fast' or None")
+        return self
+
+
+def _check_seconds(name: str, value: float | None, *, allows_zero: bool) -> None:
+    if value is None:
+        return
+    least = "0 or more" if allows_zero else "more than 0"
+    rule = f"{name} is {value!r}: it must be a number of seconds, {least}, or None"
+    if not isinstance(value, int | float) or isinstance(value, bool):
+        raise TypeError(rule)
+    if not (value >= 0 if allows_zero else value > 0):
+        raise ValueError(rule)
+
+
+def _milliseconds(seconds: float) -> int:
+    return math.ceil(min(seconds * 1000, _WAIT_MAX_MS))
+
+
+def _with_value_errors(call: Callable[[], _T]) -> _T:
+    try:
+        return call()
+    except ConfigError as error:
+        if error.code == "CONFIG":
+            text = re.sub(r"(\d+) ms\b", lambda ms: f"{int(ms[1]) / 1000:g} s", str(error))
+            raise ValueError(text) from None
+        raise
+
+
+def holder_request(life: Life, key: str) -> Request:
+    check_text("lock's key", key)
+    what = f"{life.name}: the holder of the lock {key!r}"
+    return Request(what, lambda: _with_value_errors(lambda: life.handle.lock_holder(key)))
+
+
+def holder_of(pending: Pending) -> LockHolder | None:
+    pending.answer(None)
+    assert pending.settled is not None
+    return pending.settled.holder
+
+
+class Lock:
+    """What is known of a request. The application's `Leadership` may keep it after the release."""
+
+    def __init__(self, life: Life, key: str) -> None:
+        self.key = key
+        self.tickets: list[tuple[int, int]] = []  # empty, or those of the open request
+        self.ended: Pending | None = None
+        self.on_ended: Callable[[], None] | None = None
+        self._life: Life = weakref.proxy(life)  # which keeps this: a cycle would delay its close
+        self._stops = life.stops
+
+    def remaining(self) -> float:
+        return sum((self._life.handle.lock_remaining(*each) for each in self.tickets[:]), 0.0)
+
+    def is_draining(self) -> bool:
+        return self._life.stops != self._stops or self._life.is_ending() or not self.remaining()
+
+    def has_ended(self) -> bool:
+        """Whether the core has reported the release or the loss."""
+        return self.ended is None or self.ended.settled is not None
+
+    def tell_ended(self) -> None:
+        self._life.locks.discard(self)
+        if self.on_ended is not None:
+            self.on_ended()
+        if self.ended is not None:
+            self.ended.wake = None  # it refers to this
+
+
+class Hold(Work):
+    """A request under way, and the block that it may become. A handover does not wait for it."""
+
+    is_leader_work = False
+
+    def __init__(self, life: Life, arguments: Arguments) -> None:
+        super().__init__(life)
+        self.lock = Lock(life, arguments.key)
+        self.key = arguments.key
+        self.awaits_release = False
+        self._begun = self.lock.tickets
+        self._arguments = arguments
+
+    def __del__(self) -> None:
+        for tickets in getattr(self, "_begun", ()):  # Ctrl-C may have ended __init__
+            self._life.handle.unlock(*tickets)
+
+    @property
+    def request(self) -> Request:
+        name = f"{self._life.name}: the lock {self.lock.key!r}"
+        if self._arguments.timeout != 0 and self.lock.key in Work.keys_here(self._life):
+            raise InterrexError(
+                f"{name} is held by the calling code, which would wait for itself: locks are not "
+                "re-entrant, so pass the lock on or use interrex.current()"
+            )
+        return Request(name, self._ask)
+
+    def _ask(self) -> int:
+        life, lock = self._life, self.lock
+        key, timeout, lease, takeover = self._arguments
+        wait_ms = -1 if timeout is None else _milliseconds(timeout)
+        lease_ms, is_fast = _milliseconds(lease or 0), takeover == "fast"
+        _with_value_errors(lambda: life.handle.lock(key, wait_ms, lease_ms, is_fast, lock.tickets))
+        taken, ended = lock.tickets[0]
+        lock.ended = life.conversation.requests.begin(Request("", lambda: ended, lock.tell_ended))
+        life.locks.add(lock)
+        return taken
+
+    def granted(self, pending: Pending) -> Token:
+        """Return the lock's token, or raise why the block must not run."""
+        pending.answer(None)
+        assert pending.settled is not None
+        token = pending.settled.token
+        if token is None:
+            raise self._refusal(pending.settled.holder)
+        if not self.lock.remaining():  # this process stood still for longer than the lease
+            raise self.loss(token)
+        return token
+
+    def _refusal(self, holder: LockHolder | None) -> LockTaken:
+        timeout = self._arguments.timeout
+        how_long = f"stayed taken for {timeout} s" if timeout else "is taken"
+        by = f" by {holder.label}" if holder else ""
+        error = LockTaken(f"{self._life.name}: the lock {self.key!r} {how_long}{by}", "TIMEOUT")
+        error.holder = holder
+        return error
+
+    def end(self) -> None:
+        """Release the lock, or withdraw the request; once."""
+        for tickets in self._begun[:]:
+            self.awaits_release = self._life.handle.unlock(*tickets)
+            self._begun.clear()
+            self.leave()
+
+    def loss(self, token: Token) -> LeadershipLost:
+        settled = self.lock.ended and self.lock.ended.settled
+        reason = "forked" if self._life.is_forked() else settled.reason if settled else None
+        name = f"{self._life.name}: the lock {self.lock.key!r}"
+        return LeadershipLost(name, token, reason or "expired", None)

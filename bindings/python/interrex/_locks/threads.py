@@ -1,0 +1,106 @@
+"""`lock` for threads. Python can't interrupt a thread, so a block goes on until it looks."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from interrex._locks.lock import Arguments, Hold, holder_of, holder_request
+from interrex._member.lead import Leadership
+from interrex._member.threads import Threads
+from interrex._member.work import chain
+from interrex._types import LockHolder
+
+
+class Locking:
+    """The context manager that `Election.lock` returns."""
+
+    def __init__(self, wait: Threads, arguments: Arguments) -> None:
+        self._wait = wait
+        self._arguments = arguments
+        self._held: list[tuple[Hold, Leadership]] = []
+
+    def __enter__(self) -> Leadership:
+        hold = Hold(self._wait.life, self._arguments)
+        try:
+            pending = self._wait.ask(hold.request)
+            self._wait.until(lambda: pending.settled)
+            hold.leadership = leadership = Leadership(self._wait, hold.granted(pending), hold.lock)
+            hold.enter()
+            self._held.append((hold, leadership))
+            return leadership
+        except BaseException:
+            hold.end()
+            raise
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        hold, leadership = self._held.pop()
+        try:
+            is_lost = not leadership.check()
+            if is_lost:
+                self._wait.take_ready()  # the event that tells why
+        finally:
+            hold.end()
+        if is_lost and error is None:
+            raise hold.loss(leadership.token)
+        if is_lost and error is not None:
+            chain(error, hold.loss(leadership.token))
+        elif hold.awaits_release and isinstance(error, Exception | None):
+            self._wait.until(hold.lock.has_ended)
+
+
+class ThreadLocks:
+    """The locks of `interrex.Election`."""
+
+    _wait: Threads
+
+    def lock(
+        self,
+        key: str,
+        timeout: float | None = 0.0,
+        *,
+        lease: float | None = None,
+        takeover: Literal["fast"] | None = None,
+    ) -> Locking:
+        """Hold the lock of ``key`` for the length of a ``with`` block.
+
+        Any started member may, whether it leads or not. Threads and tasks of one member exclude
+        each other too. The lock is renewed in the background, and is not re-entrant.
+
+        Parameters
+        ----------
+        key : str
+            Up to 1024 bytes, without control characters.
+        timeout : float or None, default 0.0
+            Seconds to wait while the key is taken; None is no limit.
+        lease : float, optional
+            Seconds that the lock lasts without a renewal, from three heartbeats to 600. On Redis,
+            PostgreSQL and etcd the default is 15, unless the election sets ``timeout``.
+        takeover : "fast", optional
+            End the lock with its holder's connection. A crash then frees it sooner, but a reset
+            can let a second caller in.
+
+        Returns
+        -------
+        Locking
+            A context manager; the block gets a `Leadership` of that key.
+
+        Raises
+        ------
+        LockTaken
+            On entry: the key stayed taken. Its ``holder`` says by whom.
+        ElectionTimeout
+            On entry: the backend did not answer.
+        InterrexError
+            On entry: the election is stopped (code ``"STOPPED"``), the backend has no locks
+            (``"UNSUPPORTED"``), or the calling code holds this key and would wait (``"STATE"``).
+        LeadershipLost
+            The lock was lost before the block was over. An exception of the block wins, with this
+            one at the end of its chain.
+        """
+        return Locking(self._wait, Arguments(key, timeout, lease, takeover).checked())
+
+    def lock_holder(self, key: str) -> LockHolder | None:
+        """Ask the store who holds the lock of ``key``, without taking it; None if nobody does."""
+        pending = self._wait.ask(holder_request(self._wait.life, key))
+        self._wait.until(lambda: pending.settled)
+        return holder_of(pending)

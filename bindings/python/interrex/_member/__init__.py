@@ -1,0 +1,1 @@
+"""One member of an election: its life cycle, its leader work, and how threads and tasks wait."""

@@ -1,0 +1,165 @@
+"""Elections that the library opens beside one of the application's, as for a feed.
+
+Each has its own members and leader, but takes its settings from the parent, and runs only while
+that does. None of them refers to the parent's `Election`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from interrex._common.background import LOGGER
+from interrex._errors import ConfigError, InterrexError
+from interrex._member.tasks import Tasks
+from interrex._member.work import Work
+from interrex._types import Event
+
+if TYPE_CHECKING:
+    from interrex.aio import Election
+
+
+@dataclass(eq=False)
+class Session:
+    """One start of a dependent election, until it has stopped."""
+
+    election: Election
+    is_wanted: bool = True
+    joined: asyncio.Event = field(default_factory=asyncio.Event)  # also set if it never will
+    task: asyncio.Task[None] = field(init=False)
+
+
+class Dependents:
+    is_for_tests = False  # so that a queue may be a mock
+
+    def __init__(self, wait: Tasks, make: Callable[..., Election], options: dict[str, Any]) -> None:
+        self._wait = wait
+        self._make = make
+        self._options = options
+        self._open: dict[Election, Callable[[], Awaitable[None]]] = {}
+        self._sessions: list[Session] = []
+        self._is_eligible = True
+
+    def open(
+        self, title: str, name: str, candidate: object, work: Callable[[], Awaitable[None]]
+    ) -> Election:
+        """Return a new election. After each `start`, ``work`` is awaited until it stops."""
+        life = self._wait.life
+        if any(election.name == name for election in self._open):
+            raise ConfigError(f"{title} exists already in this election", "CONFIG")
+        if life.transport is not None or life.partition is not None:
+            text = f"{title} needs an election of its own, so it cannot use a transport or a group"
+            raise ConfigError(text, "CONFIG")
+        if not life.is_ending():
+            self._wait.bind()
+        # The parent's start may give up, but nobody would start this one again.
+        options = {**self._options, "name": name, "start_timeout": None}
+        if candidate is not None:
+            options["candidate"] = candidate
+        try:
+            election = self._make(**options)
+        except ConfigError as error:
+            raise ConfigError(f"{title} cannot open its election: {error}", "CONFIG") from None
+        self._open[election] = work
+        self.set_eligible(self._is_eligible)
+        return election
+
+    async def close(self, election: Election) -> None:
+        self._open.pop(election, None)
+        self.ask_to_stop(election)
+        await self.until_stopped(election)
+
+    def opened(self) -> set[Election]:
+        return set(self._open)
+
+    def keep_only(self, kept: set[Election]) -> None:
+        """Forget the others, which have stopped, so that their names are free again."""
+        self._open = {election: work for election, work in self._open.items() if election in kept}
+
+    def start(self) -> None:
+        """Start those that do not run, unless the application is starting up or shutting down."""
+        life = self._wait.life
+        if not self._open or life.is_ending() or life.is_retired or life.conversation.is_withheld:
+            return
+        if self._observe not in life.observers:
+            life.observers = [*life.observers, self._observe]
+        for election, work in self._open.items():
+            earlier = self._running(election)
+            if not any(session.is_wanted for session in earlier):
+                session = Session(election)
+                # In a new context, because the caller may be inside the parent's leader work.
+                session.task = asyncio.create_task(
+                    self._live(session, earlier, work),
+                    name=f"interrex-{election.name}",
+                    context=contextvars.Context(),
+                )
+                self._sessions.append(session)
+
+    def ask_to_stop(self, only: Election | None = None) -> None:
+        for session in self._running(only):
+            session.is_wanted = False
+            session.election._life.ask_to_stop()
+
+    async def until_stopped(self, only: Election | None = None) -> None:
+        for session in self._running(only):
+            if not session.is_wanted and not Work.here(session.election._life):
+                await asyncio.wait([session.task])
+
+    def set_priority(self, priority: int) -> None:
+        self._options["priority"] = priority
+        for election in self._candidates():
+            election._handle.set_priority(priority)
+
+    def set_eligible(self, is_eligible: bool) -> None:
+        self._is_eligible = is_eligible
+        for election in self._candidates():
+            election._conversation.withhold_candidacy(not is_eligible)
+
+    async def until_handed_over(self) -> None:
+        for election in self._candidates():
+            if not self._is_eligible:
+                await election._wait.until_over(election._life.token_in_force())
+
+    def _candidates(self) -> list[Election]:
+        return [election for election in self._open if not election._observes]
+
+    def _running(self, only: Election | None = None) -> list[Session]:
+        self._sessions = [
+            it for it in self._sessions if not (it.task.done() or it.task.get_loop().is_closed())
+        ]
+        return [it for it in self._sessions if only in (None, it.election)]
+
+    def _observe(self, event: Event) -> None:
+        if event.kind == "stopped":  # perhaps unasked
+            life = self._wait.life
+            life.observers = [it for it in life.observers if it != self._observe]
+            self.ask_to_stop()
+
+    async def _join(self, election: Election) -> None:
+        await election.start()
+
+    async def _live(
+        self, session: Session, earlier: list[Session], work: Callable[[], Awaitable[None]]
+    ) -> None:
+        election = session.election
+        try:
+            if earlier:
+                await asyncio.wait([it.task for it in earlier])
+            if session.is_wanted:
+                await self._join(election)
+            session.joined.set()
+            if session.is_wanted:
+                await work()
+        except asyncio.CancelledError:  # its loop is ending
+            await election.stop()
+            raise
+        except Exception as error:
+            is_expected = isinstance(error, InterrexError)
+            if session.is_wanted or not is_expected:
+                LOGGER.error("%s has stopped: %s", election.name, error, exc_info=not is_expected)
+        finally:
+            session.joined.set()
+        await election.stop()

@@ -1,0 +1,80 @@
+"""What an exit of the interpreter and a fork mean for all elections of this process."""
+
+from __future__ import annotations
+
+import atexit
+import os
+import weakref
+from typing import TYPE_CHECKING, Protocol
+
+from interrex._common.weak import those_alive
+from interrex._member.life import Life
+from interrex._member.requests import Pending, Request
+from interrex._types import Event, Token
+
+if TYPE_CHECKING:
+    from interrex._member import lead, lead_aio
+
+
+class Waiting(Protocol):
+    """A way to wait for an election: that of threads, or that of an asyncio loop."""
+
+    @property
+    def life(self) -> Life: ...
+
+    def reset(self) -> None:
+        """Make what waiting needs; after a fork anew, for another thread may have held it."""
+
+    def ask(self, request: Request) -> Pending:
+        """Begin a request."""
+
+    def leadership(self, token: Token) -> lead.Leadership | lead_aio.Leadership:
+        """Return that leadership, with this way to wait for its end."""
+
+    def start_now(self) -> None:
+        """Start a partition's election, without waiting."""
+
+    def ask_to_stop(self) -> None:
+        """Begin to stop, without waiting."""
+
+    def take_ready(self) -> None:
+        """Take the events that have come."""
+
+    def wake(self) -> None:
+        """Make everyone who waits look again."""
+
+    def emit(self, event: Event) -> None:
+        """Hand the iterators an event that does not come from the core."""
+
+    def bind(self) -> None:
+        """Refuse to wait where the election can't be waited for."""
+
+
+class Exit:
+    """Whether the interpreter is ending, after which no daemon thread runs Python code again."""
+
+    begun = False
+
+
+_known: weakref.WeakSet[Waiting] = weakref.WeakSet()
+
+
+def register(waiting: Waiting) -> None:
+    _known.add(waiting)
+
+
+def _close_all() -> None:
+    Exit.begun = True
+    for waiting in those_alive(_known):
+        waiting.life.handle.close()
+
+
+def _after_fork_in_child() -> None:
+    for waiting in those_alive(_known):
+        waiting.reset()
+        waiting.life.after_fork_in_child()
+
+
+atexit.register(_close_all)
+if hasattr(os, "register_at_fork"):  # Windows has no fork
+    os.register_at_fork(after_in_child=_after_fork_in_child)

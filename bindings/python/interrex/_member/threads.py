@@ -1,0 +1,244 @@
+"""How threads wait for an election: whoever waits, drains.
+
+An election has one queue of events in the core and any number of threads that wait for something.
+No thread of ours is needed behind them. The first to come (`_pumping`) waits inside the C module
+with the global lock released; the others sleep. The event that it brings is applied, shared out and
+logged, and everyone looks anew at what they wait for, which is read from the core, or from their
+own request, not from the event. When the one that drains goes, another takes its place. If nobody
+waits, the next `is_leader` takes what has come meanwhile.
+
+A signal handler may raise in the main thread at any call of a function, and must not cost others
+what they wait for. So what the C module has taken is in `_taken` at once, and leaves it only when
+it has been applied: at worst an iterator gets an event twice. The turn to drain is given up by an
+assignment, which nothing can interrupt. And who sleeps looks up now and then, lest the one who
+should have woken him was interrupted.
+
+A handler may also call the election that it interrupted. What goes on only after the handler can't
+be waited for there (`amidst`): `stop`, `resign` and `transfer` ask and return, others refuse.
+
+Under gevent threads are greenlets, and who drains waits through its hub (`_common.greenlets`).
+
+A wait must never hold the lock while it waits or logs, and never be longer than a slice without a
+look for signals.
+"""
+
+from __future__ import annotations
+
+import math
+import threading
+from collections import deque
+from collections.abc import Callable
+from typing import TYPE_CHECKING, TypeVar
+
+from interrex import _member
+from interrex._calls import dispatch
+from interrex._common import greenlets
+from interrex._common.background import log_unless_closed, until_closed
+from interrex._errors import InterrexError
+from interrex._interrex import now
+from interrex._member import process
+from interrex._member.conversation import Foreign
+from interrex._member.life import Life
+from interrex._member.requests import Pending, Request
+from interrex._member.work import Work
+from interrex._types import Event, RawEvent, Token, Version
+
+if TYPE_CHECKING:
+    from interrex._member.lead import Leadership
+
+T = TypeVar("T")
+
+_LOOK_UP_S = 0.1
+_SERVED_LOOK_UP_S = 1.0  # a group may have a sleeping thread for each of many partitions
+
+
+def _look_up_after(left: float | None, most: float = _LOOK_UP_S) -> float:
+    """Round up to milliseconds: gevent's loop on Windows warns of shorter timers."""
+    return most if left is None else math.ceil(min(left, most) * 1000) / 1000
+
+
+class Threads:
+    """How any number of threads wait for one election."""
+
+    def __init__(self, life: Life) -> None:
+        self.life = life
+        self._taken: deque[RawEvent] = deque()  # from the core, and not applied yet
+        self.reset()
+        process.register(self)
+
+    def reset(self) -> None:
+        """Make what waiting needs; after a fork anew, for another thread may have held it."""
+        self.lock = threading.RLock()  # a signal handler may come while its thread has it
+        self._amid: set[int] = set()  # threads inside of `amidst`
+        self._sleepers: set[threading.Lock] = set()  # each is held until its thread may wake
+        self._pumping = False  # somebody is taking events from the core
+        self._sequence = 0  # of events applied
+
+    def bind(self) -> None:
+        """Refuse nothing: any thread may wait."""
+
+    def until(self, look: Callable[[], T], timeout: float | None = None) -> T:
+        """Return what ``look`` finds, once it is true or ``timeout`` seconds have passed."""
+        deadline = None if timeout is None else now() + timeout
+        try:
+            while True:
+                seen = self._sequence
+                found = look()
+                left = None if deadline is None else deadline - now()
+                if found or (left is not None and left <= 0.0):
+                    return found
+                self._drain(left, seen)
+        except InterrexError:
+            if process.Exit.begun and threading.current_thread().daemon:
+                threading.Event().wait()  # closed at exit: no daemon thread goes on
+            raise
+
+    def leadership(self, token: Token) -> Leadership:
+        return _member.lead.Leadership(self, token)  # that module imports this one
+
+    def start_now(self) -> None:
+        with self.lock:
+            if self.life.handlers.by_name:
+                dispatch.serve(self)
+            self.life.start()
+
+    def log_start_in_background(self) -> None:
+        """Have a thread take the events of a start that nobody waits for."""
+
+        def take() -> None:
+            with until_closed(f"{self.life.name}: joining"):
+                self.until(lambda: self.life.phase != "starting")
+
+        if self.life.phase == "starting":
+            name = f"interrex-start-{self.life.name}"
+            threading.Thread(target=take, name=name, daemon=True).start()
+
+    def wake(self) -> None:
+        with self.lock:
+            self._sequence += 1
+            self._wake_sleepers()
+
+    def emit(self, event: Event) -> None:
+        with self.lock:
+            self.life.queues.put(event, 0)
+            self.wake()
+
+    def ask_to_stop(self) -> None:
+        with self.lock:
+            self.life.ask_to_stop()
+
+    def until_over(self, token: Token | None) -> None:
+        """Wait for the end of a leadership, but never inside what has to end first."""
+        if token is not None and not Work.here(self.life) and not self.is_amidst():
+            self.until(lambda: self.life.is_over(token))
+
+    def until_stopped(self) -> None:
+        """Wait for the end of a session, and up to the drain limit for the blocks of locks."""
+        life, deadline = self.life, now() + self.life.drain_limit
+        if not Work.here(self.life) and not self.is_amidst():
+            self.until(lambda: life.phase == "stopped")
+            self.until(lambda: not Work.locks_elsewhere(life), max(deadline - now(), 0.0))
+
+    def ask(self, request: Request) -> Pending:
+        """Begin a request."""
+        return self.amidst(lambda: self._begin(request))
+
+    def request(self, request: Request, timeout: float | None) -> Version:
+        """Begin a request, and return once the core has settled it."""
+        pending = self.ask(request)
+        self.until(lambda: pending.settled, timeout)
+        return pending.answer(timeout)
+
+    def take_ready(self) -> None:
+        """Take the events that have come, without waiting for anybody."""
+        try:
+            while not self.is_amidst() and self._drain(0.0, self._sequence):
+                pass
+        except InterrexError as error:  # is_leader says no
+            log_unless_closed(f"{self.life.name}: reading events", error)
+
+    def is_amidst(self) -> bool:
+        """Whether a signal handler asks, in the midst of a call that it interrupted."""
+        return threading.get_ident() in self._amid or greenlets.in_hub()
+
+    def amidst(self, do: Callable[[], T]) -> T:
+        """Return what ``do`` returns; a signal handler that comes meanwhile must not come here."""
+        here = threading.get_ident()
+        if self.is_amidst():
+            raise RuntimeError(
+                f"{self.life.name}: a signal handler cannot wait for the election during the "
+                "call that it interrupted: only stop or resign there, and wait outside the handler"
+            )
+        try:
+            self._amid.add(here)
+            return do()
+        finally:
+            self._amid.discard(here)
+
+    def _begin(self, request: Request) -> Pending:
+        with self.lock:
+            return self.life.conversation.requests.begin(request)
+
+    def _drain(self, left: float | None, seen: int) -> bool:
+        """Take an event as `_take` does, and log it; say whether one was there."""
+        told: list[Event | Foreign | None] = []
+        taken = self.amidst(lambda: self._take(left, seen, told))
+        for event in told:
+            self.life.log(event)
+        return taken
+
+    def _take(self, left: float | None, seen: int, told: list[Event | Foreign | None]) -> bool:
+        """Take an event and apply it; say whether one was there, and add it to ``told``.
+
+        Waits for it up to ``left`` seconds, whoever takes it, and not at all where an event later
+        than ``seen`` was applied already.
+        """
+        mine = taken = False
+        is_served = left != 0.0 and self.life.is_served()
+        sleeper: threading.Lock | None = None
+        try:
+            with self.lock:
+                if self._sequence != seen:
+                    return False
+                if not self._pumping and not is_served:
+                    mine = self._pumping = True
+                elif left != 0.0:
+                    sleeper = threading.Lock()
+                    sleeper.acquire()
+                    self._sleepers.add(sleeper)
+            if sleeper is not None:
+                is_main = threading.current_thread() is threading.main_thread()
+                most = _SERVED_LOOK_UP_S if is_served and not is_main else _LOOK_UP_S
+                sleeper.acquire(timeout=_look_up_after(left, most))
+                self._sleepers.discard(sleeper)
+            if mine:
+                taken = bool(self._taken) or self._wait_for_one(left)
+        finally:
+            if mine:
+                self._pumping = False  # first, and without a call
+                self._share(told)
+        return taken
+
+    def _wait_for_one(self, left: float | None) -> bool:
+        """Take an event into ``_taken``, and say whether one came in time."""
+        handle = self.life.handle
+        if left != 0.0 and greenlets.has_greenlets():
+            greenlets.wait_readable(handle.event_fd(), _look_up_after(left))
+            left = 0.0
+        # `wake` cannot reach a thread inside the C module, so that one looks up as sleepers do.
+        return handle.take(math.ceil(_look_up_after(left) * 1000), self._taken)
+
+    def _share(self, told: list[Event | Foreign | None]) -> None:
+        """Apply what was taken, and wake everybody; interrupted, leave the rest to the next one."""
+        with self.lock:
+            while self._taken:
+                told.append(self.life.apply(self._taken[0]))
+                self._taken.popleft()
+                self._sequence += 1
+            self._wake_sleepers()
+
+    def _wake_sleepers(self) -> None:
+        for sleeper in list(self._sleepers):
+            if sleeper.locked():
+                sleeper.release()
+        self._sleepers.clear()

@@ -1,0 +1,1 @@
+"""Fenced BullMQ queues."""

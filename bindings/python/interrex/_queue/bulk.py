@@ -1,0 +1,80 @@
+"""How a bulk of BullMQ jobs is sent: as one transaction, or in chunks.
+
+Redis serves nobody during a transaction, not even the leader's heartbeat, so a large one is worth a
+warning. A bulk is never split unless the option `chunk` asks for it, and a flow never is.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from typing import Any
+
+from interrex._common.background import LOGGER
+from interrex._errors import ConfigError, InterrexError
+
+Entries = Sequence[Mapping[str, Any]]
+
+# More jobs than this keep Redis busy for a good part of an election's default timeout.
+_LARGE = 5000
+
+
+def _jobs_in(entries: Entries) -> int:
+    return sum(1 + _jobs_in(entry.get("children") or ()) for entry in entries)
+
+
+def _chunks(entries: Entries, limit: int) -> Iterator[Entries]:
+    """Yield consecutive parts of at most `limit` jobs. A flow with more is a part of its own."""
+    start = jobs = 0
+    for index, entry in enumerate(entries):
+        more = _jobs_in([entry])
+        if jobs and jobs + more > limit:
+            yield entries[start:index]
+            start, jobs = index, 0
+        jobs += more
+    yield entries[start:]
+
+
+class Bulks:
+    def __init__(self, election: str, chunk: int | None) -> None:
+        if chunk is not None and (type(chunk) is not int or chunk < 1):
+            error = ConfigError(
+                f"chunk is {chunk!r:.60}: it must be a whole number of jobs, 1 or more", "CONFIG"
+            )
+            error.option = "chunk"
+            raise error
+        self.chunk = chunk
+        self._election = election
+        self._has_warned = False
+
+    async def add(self, entries: Entries, send: Callable[[Entries], Awaitable[Any]]) -> Any:
+        """Add the entries by `send`, which makes one transaction of what it is given."""
+        if self.chunk is None:
+            self._weigh(entries)
+            return await send(entries)
+        added: list[Any] = []
+        try:
+            for part in _chunks(entries, self.chunk):
+                self._weigh(part)
+                jobs = await send(part)
+                if jobs is None:
+                    raise InterrexError("the flow producer is closed")
+                added += jobs
+        except BaseException as error:  # a lost leadership cancels its task
+            error.added = added  # type: ignore[attr-defined]
+            error.add_note(f"addBulk stopped after {len(added)} of {len(entries)}")
+            raise
+        return added
+
+    def _weigh(self, part: Entries) -> None:
+        if self._has_warned or (jobs := _jobs_in(part)) <= _LARGE:
+            return
+        self._has_warned = True
+        LOGGER.warning(
+            "%s: addBulk sends %d jobs in one transaction, which blocks Redis and can cost the "
+            "leadership. %s",
+            self._election,
+            jobs,
+            "A flow is never split, regardless of the chunk option: use smaller flows"
+            if len(part) == 1
+            else "To add them in parts, pass chunk=1000 to fenced_queue",
+        )

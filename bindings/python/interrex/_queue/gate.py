@@ -1,0 +1,183 @@
+"""Who may add to a BullMQ queue: the leader, under the token that it had when the call began.
+
+The names of registers, origins and slots are stored data that Node reads and writes too. They must
+never differ from those of its fenced queues.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import weakref
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from contextvars import ContextVar
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import quote
+
+from interrex import fence
+from interrex._errors import ConfigError, FencedError, NotLeaderError
+from interrex._member.author import Author
+from interrex._member.base import BaseElection
+from interrex._member.leadership import BaseLeadership
+from interrex._queue.bulk import Bulks
+from interrex._types import Token
+
+Add = Callable[..., Awaitable[Any]]
+
+
+@dataclass
+class _Call:
+    """An adding call in progress."""
+
+    gate: Gate
+    token: Token
+    register: str | None = None  # one for all its jobs, so that a flow is refused as a whole
+
+
+LEADERSHIP: ContextVar[BaseLeadership[Any] | None] = ContextVar(
+    "interrex.bullmq.leadership", default=None
+)
+_CALL: ContextVar[_Call | None] = ContextVar("interrex.bullmq.call", default=None)
+
+_HASH_TAG = re.compile(r"[^{}]*\{[^{}]+\}")
+# For a transaction redis-py quotes the reply, inside a message of its own.
+_REFUSAL = re.compile(r"\bFENCED:? (.+ may write no more)")
+
+
+def _encoded(text: str) -> str:
+    """Return what JavaScript's encodeURIComponent does."""
+    return quote(text, safe="!*'()")
+
+
+class Gate:
+    def __init__(
+        self,
+        election: BaseElection,
+        client: Any,
+        prefix: str,
+        bulks: Bulks,
+        slot: Callable[[str, Any], object] | None,
+    ) -> None:
+        self.election = election
+        self.bulks = bulks
+        self.slot = slot
+        self.before_add: Callable[[], None] = lambda: None
+        self._client = client
+        self._prefix = prefix
+        self._turns: weakref.WeakValueDictionary[str, asyncio.Lock] = weakref.WeakValueDictionary()
+        fence.redis.key(self.resource(prefix))  # raises where there can be no register
+
+    def resource(self, key: str) -> str:
+        """Return the name of the register: one per prefix, or per hash tag for Redis Cluster."""
+        tagged = _HASH_TAG.match(key)
+        return f"{tagged[0] if tagged else self._prefix}:{_encoded(self.election.name)}"
+
+    def token(self, expected: Token | None = None) -> Token:
+        """Return this member's token, which has to be the expected one, or the author's."""
+        self.before_add()
+        author = self._author()
+        token, expected, why = self.election.token, expected or author.token, author.abort
+        if token is not None and expected in (None, token) and why is None:
+            return token
+        if expected and why is None:
+            why = f"its leadership of term {expected.term} is over, or belongs to another election"
+        why = why or "it is not the leader"
+        raise NotLeaderError(
+            f'this member of the election "{self.election.name}" cannot add jobs: {why}',
+            "NOT_LEADER",
+        )
+
+    def _author(self) -> Author:
+        return Author(self.election._life, LEADERSHIP.get())
+
+    def turn(self, schedule: str) -> asyncio.Lock:
+        """Return the lock that keeps overlapping calls for one schedule in their order."""
+        return self._turns.setdefault(schedule, asyncio.Lock())
+
+    def stamped(self, token: Token, opts: Mapping[str, Any] | None) -> dict[str, Any]:
+        """Return the options of a job with its origin."""
+        origin = {
+            "election": self.election.name,
+            "term": token.term,
+            "incarnation": token.incarnation,
+        }
+        return {**(opts or {}), "interrex": origin}
+
+    def signed(
+        self, token: Token, name: Any, data: Any, opts: Mapping[str, Any] | None
+    ) -> dict[str, Any]:
+        """Return the options of a job with its origin, and with the id of its slot."""
+        signed = self.stamped(token, opts)
+        slot = self.slot(name, data) if self.slot and signed.get("jobId") is None else None
+        if slot is None:
+            return signed
+        # Other types print differently in Node, or alike for different things.
+        if slot == "" or isinstance(slot, bool) or not isinstance(slot, str | int):
+            raise TypeError(
+                f"the slot of the job {name!r} is {slot!r:.60}: it must be an int or a "
+                "non-empty str"
+            )
+        return {**signed, "jobId": f"{_encoded(self.election.name)}-{_encoded(str(slot))}"}
+
+    def signed_entry(self, token: Token, entry: Mapping[str, Any]) -> dict[str, Any]:
+        """Return a job of a bulk, or a flow with all its children, signed."""
+        opts = self.signed(token, entry.get("name"), entry.get("data"), entry.get("opts"))
+        signed = {**entry, "opts": opts}
+        if entry.get("children"):
+            signed["children"] = [self.signed_entry(token, child) for child in entry["children"]]
+        return signed
+
+    def fenced(self, lua: str) -> Add:
+        """Return what BullMQ calls in place of one of its scripts that add."""
+        script = self._client.register_script(fence.redis.before(lua))
+
+        async def run(keys: Sequence[str], args: Iterable[Any] = (), client: Any = None) -> Any:
+            call = _CALL.get()
+            if call is None or call.gate is not self:  # past the methods of the queue
+                call = _Call(self, self.token())
+            call.register = call.register or fence.redis.key(self.resource(keys[0]))
+            proof = fence.print(call.token)
+            return await _refusing(script([*keys, call.register], [*args, proof], client))
+
+        run.script = lua  # type: ignore[attr-defined]  # as on the original, for feeds
+        return run
+
+    async def run(self, token: Token, add: Add, *args: Any) -> Any:
+        """Await an adding method of BullMQ under this token."""
+        call = _Call(self, token)
+        before = _CALL.set(call)
+        try:
+            added = await _refusing(add(*args))
+        finally:
+            _CALL.reset(before)
+        if added and call.register is None:
+            raise ConfigError(
+                "this queue adds jobs in an unsupported way: a job was added unfenced", "CONFIG"
+            )
+        if added:
+            self._author().note_progress()
+        return added
+
+    async def bulk(self, add: Add, entries: Iterable[Mapping[str, Any]]) -> Any:
+        token: Token | None = None  # all chunks belong to the leadership of the first
+
+        async def send(part: Sequence[Mapping[str, Any]]) -> Any:
+            nonlocal token
+            token = self.token(token)
+            return await self.run(token, add, [self.signed_entry(token, it) for it in part])
+
+        return await self.bulks.add(list(entries), send)
+
+    async def claim(self, token: Token, key: str) -> None:
+        await fence.redis.run(self._client, self.resource(key), token)
+
+
+async def _refusing(answer: Awaitable[Any]) -> Any:
+    try:
+        return await answer
+    except Exception as error:
+        told = _REFUSAL.search(str(error))
+        if told:
+            raise FencedError(told[1]) from error
+        raise

@@ -1,0 +1,1 @@
+"""Restarts and aborts the handlers of supervised work."""

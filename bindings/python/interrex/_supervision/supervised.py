@@ -1,0 +1,168 @@
+"""Connects a supervisor to an election or a partition: the part of a `Host` that never waits."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+from interrex._common.background import LOGGER, until_closed
+from interrex._errors import ElectionTimeout, InterrexError
+from interrex._member.life import Life
+from interrex._member.process import Waiting
+from interrex._member.work import Work, chain, give_up
+from interrex._supervision.supervisor import Cause, Policy, Run
+from interrex._types import Event, Token
+
+if TYPE_CHECKING:
+    from interrex._member.base import BaseElection
+    from interrex._partitions.group import Group
+
+W = TypeVar("W", bound=Waiting)
+
+
+def election_policy(life: Life, base: Policy, progress_timeout: float | None) -> Policy:
+    """Return the policy on a plain election, where an overdue call makes the member resign."""
+    policy = replace(base, progress_timeout=progress_timeout, drain_limit=life.drain_limit)
+    return replace(policy, patience=policy.time_to_return)
+
+
+class Scope:
+    """What supervised work belongs to. This one is a plain election, which resigns to give up."""
+
+    def __init__(self, wait: Waiting, what: str) -> None:
+        self.what = f"{wait.life.name}: {what}"
+        self._wait = wait
+
+    def emit(self, error: InterrexError) -> None:
+        self._wait.emit(Event("error", error=error))
+
+    def log_failure(self, error: InterrexError, delay: float | None) -> None:
+        restart = "" if delay is None else f"; restarting it in {delay:g} s"
+        LOGGER.error("%s%s", error, restart, exc_info=error.__cause__)
+
+    def note_working(self, is_working: bool) -> None:
+        """Do nothing: only a group keeps track of it."""
+
+    def note_early_return(self) -> None:
+        """Do nothing: an election's work may be done before its leadership is."""
+
+    def resign(self, *, after_jobs: bool = False) -> None:
+        give_up(self._wait.life, after_jobs=after_jobs)
+
+
+class PartitionScope(Scope):
+    """A partition, which its group offers to the other members while it is not working."""
+
+    def __init__(
+        self, lent: BaseElection, group: Group[Any], index: int, warn: Callable[[], None]
+    ) -> None:
+        super().__init__(lent._wait, "the handler")
+        self._lent = lent  # while it is held, the next assignment uses the same election
+        self._group = group
+        self._index = index
+        self._warn = warn
+
+    def emit(self, error: InterrexError) -> None:
+        self._group.report("error", error, self._index)
+
+    def note_working(self, is_working: bool) -> None:
+        self._group.note_working(self._index, self, is_working)
+
+    def note_early_return(self) -> None:
+        self._warn()
+
+    def resign(self, *, after_jobs: bool = False) -> None:
+        """Do nothing: the group moves the partition once another member can take it."""
+
+
+class ElectionHost(Generic[W]):
+    """Makes a handler's calls leader work of one election, and acts for their supervisor."""
+
+    def __init__(self, wait: W, scope: Scope, token: Token | None = None) -> None:
+        self.token = token  # of the leadership that the calls belong to
+        self.scope = scope
+        self._wait = wait
+        self._work = Work(wait.life)
+
+    def begin(self) -> bool:
+        """Begin the work of one call, unless the leadership is ending."""
+        self._work = Work(self._wait.life)
+        return self._work.begin() == self.token
+
+    def finish(self) -> None:
+        self._work.end()
+
+    def is_ending(self) -> bool:
+        return self._wait.life.handle.leads() != self.token
+
+    def is_awaited(self) -> bool:
+        return self._wait.life.handle.leads() not in (None, self.token)
+
+    def is_alone(self) -> bool:
+        members = self._wait.life.conversation.members()
+        return not any(member.candidate and not member.is_self for member in members)
+
+    def has_running_jobs(self) -> bool:
+        return self._wait.life.handle.has_running_jobs()
+
+    def report_error(self, error: BaseException, delay: float | None) -> None:
+        self._wait.life.status()  # raises if it is closed, which is not the handler's fault
+        failure = InterrexError(f"{self.scope.what} raised {error!r}", "STATE")
+        failure.__cause__ = error
+        self._report(failure, delay)
+
+    def report_stall(self, timeout: float, delay: float) -> None:
+        text = (
+            f"{self.scope.what} made no progress for {timeout:g} s (progress_timeout), so it is "
+            "aborted, and restarts once it has returned. Work that is only idle must call "
+            "leadership.progress()"
+        )
+        self._report(ElectionTimeout(text, "TIMEOUT"), None)
+
+    def report_overdue(self) -> None:
+        life = self._wait.life
+        earlier = "leadership" if life.partition is None else "assignment"
+        LOGGER.warning("%s: idle until the handler of its previous %s returns", life.name, earlier)
+
+    def note_working(self, is_working: bool) -> None:
+        self.scope.note_working(is_working)
+
+    def give_up(self, cause: Cause) -> None:
+        if cause == "stalled":
+            LOGGER.error("%s has not returned after its abort; giving the work up", self.scope.what)
+            self._work.release()  # it has had its time to drain
+        self._resign()
+
+    def keep_away(self) -> None:
+        self._work.release()
+        if self._wait.life.handle.leads() and not self.is_alone():
+            self._resign()
+
+    def abandon(self, error: BaseException) -> None:
+        """Resign because the application gets this error, or add the loss to its chain."""
+        life = self._wait.life
+        assert self.token is not None
+        if not life.is_over(self.token):
+            self._resign()
+        elif isinstance(error, Exception) and not life.is_forked():
+            self._wait.take_ready()  # the event that tells why
+            chain(error, life.loss(self.token))
+
+    def _resign(self) -> None:
+        # A call that hangs in a job of its own would wait for itself.
+        self.scope.resign(after_jobs=not self._work.is_inside_job())
+
+    def _guarded(self, call: Callable[[], None]) -> None:
+        """Run a timer's function, which has no caller to raise to."""
+        with until_closed(f"{self.scope.what}: supervising it"):
+            call()
+
+    def _returned(self, run: Run) -> None:
+        if not run.is_aborted and not self.is_ending():
+            self.scope.note_early_return()
+
+    def _report(self, error: InterrexError, delay: float | None) -> None:
+        self._wait.life.handle.work_failed()
+        self.scope.log_failure(error, delay)
+        self.scope.emit(error)

@@ -75,6 +75,7 @@ FLOORS = (
     "partitions",
     "medium",
     "runtime",
+    "features",
     "cli",
 )
 # What several wings of the medium's floor share. A wing includes from itself, from these and below.

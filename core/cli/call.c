@@ -2,10 +2,10 @@
 #include "base/json.h"
 #include "base/url_shown.h"
 #include "cli/cli.h"
+#include "features/groups/ownership.h"
 #include "os/clock.h"
 #include "os/signals.h"
 #include "os/terminal.h"
-#include "runtime/ownership.h"
 
 #include <errno.h>
 #include <string.h>

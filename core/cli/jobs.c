@@ -1,5 +1,5 @@
 /* The verb jobs: the last run of each job in an election's ledger, and the changes to a job. */
-#include "runtime/jobs.h"
+#include "features/jobs/jobs.h"
 
 #include "base/utf8.h"
 #include "cli/cli.h"

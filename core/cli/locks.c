@@ -1,6 +1,6 @@
 /* The verb locks: who holds one key of an election, or each of its keys. Like status, it names a holder
  * only after a sign of life. */
-#include "runtime/locks.h"
+#include "features/locks/locks.h"
 
 #include "base/json.h"
 #include "cli/backends.h"

@@ -2,7 +2,7 @@
 #ifndef IRX_CLI_POSITION_H
 #define IRX_CLI_POSITION_H
 
-#include "runtime/feed_report.h"
+#include "features/feeds/feed_report.h"
 
 /* Reads `typed` as a position of that kind; with IRX__POSITION_NONE its spelling decides. The result
  * points into `typed`. False if it does not fit, which was reported. */

@@ -5,11 +5,12 @@
 #include "cli/run.h"
 
 #include "cli/http.h"
+#include "features/jobs/job_order.h"
+#include "features/jobs/jobs.h"
 #include "interrex_engine.h"
 #include "os/clock.h"
 #include "os/service.h"
 #include "os/signals.h"
-#include "runtime/job_order.h"
 #include "runtime/options.h"
 #include "runtime/state.h"
 
@@ -273,7 +274,7 @@ int cli_run(cli_arguments *arguments)
         irx__process_end(&r.keeper);
         return CLI_USAGE;
     }
-    irx__state_ask_once(r.election);
+    irx__jobs_ask_once(r.election);
     if (arguments->given[CLI_TICK]) {
         irx__job_order_announce(r.election, &r.tick.once);
     } else if (arguments->rest[0] && irx_election_work_declare(r.election, NULL, true)) {

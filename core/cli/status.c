@@ -1,9 +1,9 @@
 /* `interrex status`: who leads an election, or who owns which partitions of a group. It never joins. */
 #include "base/json.h"
 #include "cli/cli.h"
+#include "features/groups/ownership.h"
 #include "os/clock.h"
 #include "os/libc.h"
-#include "runtime/ownership.h"
 #include "runtime/state.h"
 #include "runtime/succession.h"
 

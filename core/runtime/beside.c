@@ -6,16 +6,16 @@
 
 #include <stdio.h>
 
-irx_election *irx__election_beside(irx_election *owner, const char *name, size_t page,
+irx_election *irx__election_beside(irx_election *owner, const char *name, size_t part,
                                    irx__lease lease, irx_error *error)
 {
-    irx_election *e = irx__election_allocate();
+    irx_election *e = irx__election_allocate(owner->features.table);
     if (!e) {
         irx__error_set(error, IRX_ENOMEM, "out of memory for an election");
         return NULL;
     }
     e->owner = owner;
-    e->page = page;
+    e->part = part;
     e->loop = owner->loop;
     e->url = owner->url;
     e->class = owner->class;
@@ -39,6 +39,7 @@ irx_election *irx__election_beside(irx_election *owner, const char *name, size_t
         irx__election_release(e, false);
         return NULL;
     }
+    IRX__QUEUE_APPEND(&owner->children, e);
     return e;
 }
 
@@ -54,10 +55,11 @@ bool irx__election_is_at_rest(const irx_election *e)
     return !e || (!e->active && e->pending == 0);
 }
 
-void irx__election_drop(irx_election *e, bool is_forked)
+void irx__election_retire(irx_election *e)
 {
-    if (!is_forked) {
-        irx__election_detach(e);
-    }
-    irx__election_release(e, is_forked);
+    e->features.is_closed = true;
+    e->events.ready = NULL;
+    IRX__QUEUE_REMOVE(&e->owner->children, e);
+    IRX__QUEUE_APPEND(&e->owner->retired, e);
+    irx__feature_wake_by(e->owner, 0);
 }

@@ -15,13 +15,12 @@ static bool knows_leader(const irx_election *e)
     return e->started && !irx_id_none(e->leader.session); /* only this thread writes them */
 }
 
-/* The job ledger's pages are values of their own. A page without a leader is copied by nobody, so
- * waiting for it would never end. */
-static bool has_job_ledger(irx_election *e)
+/* Parts have values of their own. A part without a leader is copied by nobody, so waiting for it would
+ * never end. */
+static bool has_parts(const irx_election *e)
 {
-    const irx_election *page;
-    for (size_t i = 0; (page = irx__jobs_page(e, i, false)); i++) {
-        if (knows_leader(page) && !atomic_load(&page->caught_up.is_so)) {
+    for (const irx_election *child = e->children.first; child; child = child->next) {
+        if (child->part > 0 && knows_leader(child) && !atomic_load(&child->caught_up.is_so)) {
             return false;
         }
     }
@@ -48,7 +47,7 @@ static bool decide(irx_election *e)
         if (progress == IRX__READ_AGAIN) {
             read_soon(e);
         }
-        if (progress != IRX__CAUGHT_UP || (atomic_load(&e->jobs) && !has_job_ledger(e))) {
+        if (progress != IRX__CAUGHT_UP || !has_parts(e)) {
             return false;
         }
     }

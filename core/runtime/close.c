@@ -16,8 +16,8 @@ static void wait_until_quiet(irx_election *e)
 {
     static _Atomic int64_t hurry_until_ns;
     const irx_role role = irx__snapshot_read(&e->snapshot).role;
-    const bool leads =
-        role == IRX_ROLE_LEADER || role == IRX_ROLE_DRAINING || irx__locks_are_in_use(e);
+    const bool leads = role == IRX_ROLE_LEADER || role == IRX_ROLE_DRAINING ||
+                       irx__features_are_busy(e, IRX__WAIT_RELEASE);
     const bool hurries = irx__clock_boot_ns() < atomic_load(&hurry_until_ns);
     struct timespec until =
         irx__clock_wait_until(leads && !hurries ? IRX__RELEASE_LIMIT_MS : IRX__CLOSE_LIMIT_MS);

@@ -25,16 +25,16 @@ static bool note_holder(irx_election *e)
 {
     const bool is_news = irx__exit_watch_has_exited(e->hub->exits, e->holder_process) &&
                          irx__engine_note_death(e->engine, e->holder_process);
-    /* The store may see the exit only after the next holder has left, and a row keeps a lock stored. */
-    if (is_news && e->lock_key) {
+    /* The store may see the exit only after the next holder has left, and a row keeps the election stored. */
+    if (is_news && e->owner && e->options.ephemeral) {
         irx__engine_evict(e->engine, e->holder);
     }
     return is_news;
 }
 
-static bool is_steady_group(const irx_election *e)
+static bool watches_all(const irx_election *e)
 {
-    return e->is_steady && atomic_load(&e->grouping);
+    return e->is_steady && atomic_load(&e->tracks_members);
 }
 
 static void on_process_exit(void *owner)
@@ -42,7 +42,7 @@ static void on_process_exit(void *owner)
     irx__hub *hub = owner;
     irx__hub_begin(hub);
     for (irx_election *e = hub->elections; e; e = e->next_in_hub) {
-        const bool evicts = e->active && is_steady_group(e) && evict_exited(e);
+        const bool evicts = e->active && watches_all(e) && evict_exited(e);
         if (e->active && (note_holder(e) || evicts)) {
             irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
         }
@@ -53,8 +53,8 @@ static void on_process_exit(void *owner)
 void irx__deaths_look(irx_election *e)
 {
     irx__hub *hub = e->hub;
-    /* Under any profile, a leader that has jobs may hold their locks. */
-    const bool matters = e->is_steady || irx__session_is_steady(e->holder) || atomic_load(&e->jobs);
+    const bool matters =
+        e->is_steady || irx__session_is_steady(e->holder) || atomic_load(&e->watches_exits);
     if (!matters || !e->active || e->options.hidden || !e->class->has_steady ||
         hub->access.links == IRX_LINKS_OFF) {
         return;
@@ -66,11 +66,11 @@ void irx__deaths_look(irx_election *e)
         return; /* the lease still runs out */
     }
     irx__exit_watch_offer(hub->exits, irx__own_process(e));
-    for (size_t i = 0; is_steady_group(e) && i < e->seat.member_count; i++) {
+    for (size_t i = 0; watches_all(e) && i < e->seat.member_count; i++) {
         irx__exit_watch_add(hub->exits, e->seat.members[i].process);
     }
     /* An outage may have swallowed the first attempt. */
-    if (is_steady_group(e) && evict_exited(e)) {
+    if (watches_all(e) && evict_exited(e)) {
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
     }
     if (!irx_id_equal(e->holder, e->session)) {

@@ -5,11 +5,8 @@
 
 #include "base/error.h"
 #include "os/clock.h"
-#include "runtime/calls.h"
 #include "runtime/deaths.h"
-#include "runtime/declared_work.h"
 #include "runtime/election.h"
-#include "runtime/grouping.h"
 #include "runtime/inbox.h"
 
 #include <stddef.h>
@@ -101,7 +98,8 @@ static void note(irx_election *e)
  * when they have had their next turn. */
 static uint32_t count_work(irx_election *e)
 {
-    const uint32_t work = e->closing ? irx__jobs_work(e) : atomic_load(&e->work);
+    const uint32_t work =
+        e->closing ? irx__features_are_busy(e, IRX__WAIT_DRAIN) : atomic_load(&e->work);
     if (work > 0 || e->snapshot.last.role != IRX_ROLE_DRAINING || !irx__flow_has_backlog(e)) {
         return work;
     }
@@ -126,7 +124,7 @@ void irx__drive_feed(irx_election *e, irx_input *input)
         carry_out(e, &outputs->list[i], input);
     }
     set_deadline(e, irx__flow_deadline(e, input->now_ns));
-    irx__grouping_wake(e);
+    irx__features_notify(e, IRX__ON_STEP, NULL);
 }
 
 /* ---- what happens ---------------------------------------------------------------------------- */
@@ -177,7 +175,7 @@ void irx__drive_up(irx_election *e, irx_channel channel)
     input.up.generation = at->generation;
     input.up.id = at->id;
     irx__drive_feed(e, &input);
-    irx__calls_wake(e);
+    irx__features_notify(e, IRX__ON_CONNECTION, NULL);
 }
 
 static void measure(irx_election *e, const irx_result *result)
@@ -209,9 +207,8 @@ static void note_record(irx_election *e, const irx_result *result)
             record->beat != e->beat || !irx_id_equal(record->session, e->holder);
         if (has_changed && !irx_id_none(e->holder) && !irx_id_equal(e->holder, e->session) &&
             !irx_id_equal(record->session, e->session)) {
-            const bool is_news = !atomic_exchange(&e->sees_life, true);
-            if (is_news && e->asks_once) {
-                irx__loop_poke(e->loop, e);
+            if (!atomic_exchange(&e->sees_life, true)) {
+                irx__features_notify(e, IRX__ON_LIFE, NULL);
             }
         }
         e->beat = record->beat;
@@ -249,7 +246,7 @@ void irx__drive_result(irx_election *e, const irx_result *result)
     bool changed = irx__roster_look(e);
     if (rows) {
         irx__roster_read(e);
-        irx__calls_wake(e);
+        irx__features_notify(e, IRX__ON_ROWS_READ, NULL);
     }
     irx__value_look(e);
     irx__outbox_result(e, result);
@@ -261,7 +258,6 @@ void irx__drive_result(irx_election *e, const irx_result *result)
     }
     if (changed && e->active) {
         irx__drive_tell(e, &(irx_event){.kind = IRX_MEMBERS});
-        irx__declared_work_wake(e);
     }
     if (rows) {
         irx__inbox_settle(e, result->id);
@@ -274,8 +270,7 @@ void irx__drive_result(irx_election *e, const irx_result *result)
         }
     }
     irx__value_tell(e);
-    irx__locks_note_answer(e);
-    irx__jobs_note_answer(e);
+    irx__features_notify(e, IRX__ON_ANSWER, NULL);
     irx__deaths_look(e);
     if (result->id == renewal_id && result->status == IRX_RESULT_OK) {
         irx__publishes_renewed(e, result->record.value);
@@ -297,8 +292,8 @@ void irx__drive_finish(irx_election *e)
         e->notify = false;
         irx__events_call_ready(&e->events);
     }
-    if (!e->closing || e->active || e->in_flight > 0 || irx__jobs_linger(e) ||
-        irx__locks_linger(e)) {
+    if (!e->closing || e->active || e->in_flight > 0 || e->features.is_closed ||
+        irx__features_are_busy(e, IRX__WAIT_CLOSE)) {
         return;
     }
     pthread_mutex_lock(&e->lock);

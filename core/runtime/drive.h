@@ -23,11 +23,11 @@ void irx__drive_connected(irx_election *election, bool connected);
 
 /* telling.c: carries out an IRX_OUT_EVENT. */
 void irx__drive_event(irx_election *election, const irx_output *output);
-/* Tells IRX_STARTED, which a group delays until it has admitted this member. */
+/* Tells IRX_STARTED, which `tracks_members` leaves to a feature. */
 void irx__drive_started(irx_election *election);
 
-/* Passes on what the application asked for since the last call. */
-void irx__drive_commands(irx_election *election);
+/* turn.c: does what the application and the features have asked for since the last turn. */
+void irx__drive_turn(irx_election *election);
 
 /* Queues an event of the runtime's own. A slot belongs to the queue from here on. */
 void irx__drive_tell(irx_election *election, const irx_event *event);
@@ -38,10 +38,5 @@ void irx__drive_notify(irx_election *election);
 /* At the end of a batch: tells the application if events began to wait, and wakes the thread that
  * closes the handle once nothing is under way any more. */
 void irx__drive_finish(irx_election *election);
-
-/* The links of the loop's inbox. mark: false if it is in there already. unmark: the next one. */
-bool irx__drive_mark(irx_election *election);
-void irx__drive_link(irx_election *election, irx_election *next);
-irx_election *irx__drive_unmark(irx_election *election);
 
 #endif

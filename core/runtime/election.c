@@ -12,11 +12,8 @@
 #include "os/clock.h"
 #include "os/environment.h"
 #include "os/thread.h"
-#include "runtime/calls.h"
-#include "runtime/declared_work.h"
 #include "runtime/drive.h"
 #include "runtime/fork.h"
-#include "runtime/grouping.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -77,15 +74,11 @@ static void free_shared(irx_election *e)
     irx__held_back_free(&e->held_back);
     irx__shared_table_drop(e->roster.table);
     free(e->roster.heard_ns);
-    free(e->routes);
     free(e->value);
     free(e->voters);
     free(e->successions.list);
     irx__saved_free(e);
-    irx__jobs_free(e);
-    irx__declared_work_free(e);
-    irx__locks_free(e);
-    irx__grouping_free(e);
+    irx__features_free(e);
     if (e->value_event) {
         irx_event_free(&e->value_event->event);
     }
@@ -102,12 +95,13 @@ static void make_locks(irx_election *e)
     pthread_mutex_init(&e->lock, NULL);
 }
 
-irx_election *irx__election_allocate(void)
+irx_election *irx__election_allocate(const irx__feature *const *features)
 {
     irx_election *e = calloc(1, sizeof *e);
     if (!e) {
         return NULL;
     }
+    e->features.table = features;
     e->engine = malloc(irx_engine_size());
     if (!e->engine || irx__events_init(&e->events)) {
         free_shared(e);
@@ -120,14 +114,23 @@ irx_election *irx__election_allocate(void)
     return e;
 }
 
+static void drop_all(irx_election *first, bool is_forked)
+{
+    for (irx_election *child = first, *next; child; child = next) {
+        next = child->next;
+        if (!is_forked) {
+            irx__election_detach(child);
+        }
+        irx__election_release(child, is_forked);
+    }
+}
+
 /* In a child, locks and waiters belong to threads that were left in the parent. */
 void irx__election_release(irx_election *e, bool is_forked)
 {
-    irx__calls_free(e, is_forked);
     if (is_forked) {
-        irx__jobs_close(e, true);
-        irx__locks_close(e, true);
-        irx__grouping_close(e, true);
+        drop_all(e->children.first, true);
+        drop_all(e->retired.first, true);
         irx__events_free_forked(&e->events);
         irx__recorder_free_forked(&e->recorder);
     } else {
@@ -140,10 +143,24 @@ void irx__election_release(irx_election *e, bool is_forked)
     free_shared(e);
 }
 
+/* Dropping an election empties the loop's inbox, so it happens here and never within a turn. */
+static void on_feature_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    irx_election *e = timer->data, *retired = e->retired.first;
+    (void)loop;
+    (void)events;
+    e->retired.first = e->retired.last = NULL;
+    e->features.wake_ns = IRX_NEVER;
+    irx__loop_poke(e->loop, e);
+    drop_all(retired, false);
+}
+
 int irx__election_attach(irx_election *e, irx_error *error)
 {
     const char *voters = e->owner ? e->owner->voters : e->voters;
-    e->due.at_ns = IRX_NEVER;
+    ev_init(&e->features.timer, on_feature_timer);
+    e->features.timer.data = e;
+    e->features.wake_ns = e->due.at_ns = IRX_NEVER;
     if (irx__heap_add(&e->loop->deadlines, &e->due)) {
         return irx__error_set(error, IRX_ENOMEM, "out of memory for an election");
     }
@@ -158,11 +175,12 @@ int irx__election_attach(irx_election *e, irx_error *error)
 
 void irx__election_detach(irx_election *e)
 {
-    irx__jobs_close(e, false);
-    irx__locks_close(e, false);
-    irx__grouping_close(e, false);
-    irx__calls_close(e);
-    irx__declared_work_close(e);
+    irx_election *children = e->children.first;
+    e->children.first = e->children.last = NULL;
+    e->features.is_closed = true;
+    ev_timer_stop(e->loop->ev, &e->features.timer);
+    drop_all(children, false);
+    drop_all(e->retired.first, false);
     irx__heap_remove(&e->loop->deadlines, &e->due);
     irx__hub_leave(e);
     irx__loop_empty_inbox(e->loop);
@@ -241,8 +259,8 @@ static int join(irx_election *e, irx_error *error)
     return failed;
 }
 
-int irx_election_open(irx_election **election, const char *url, const irx_options *options,
-                      irx_error *error)
+int irx__election_open(irx_election **election, const char *url, const irx_options *options,
+                       const irx__feature *const *features, irx_error *error)
 {
     if (error) {
         *error = (irx_error){0};
@@ -251,7 +269,7 @@ int irx_election_open(irx_election **election, const char *url, const irx_option
         return irx__error_set(error, IRX_ECONFIG, "the output pointer for the election is null");
     }
     *election = NULL;
-    irx_election *e = irx__election_allocate();
+    irx_election *e = irx__election_allocate(features);
     if (!e) {
         return irx__error_set(error, IRX_ENOMEM, "out of memory for an election");
     }
@@ -285,7 +303,7 @@ static void forget_parent(irx_election *e)
     make_locks(e);
     irx__events_begin_anew(&e->events);
     irx__outbox_begin_anew(&e->outbox);
-    irx__calls_begin_anew(e);
+    irx__features_notify(e, IRX__ON_FORK, NULL);
     irx__recorder_free_forked(&e->recorder);
     irx__recorder_init(&e->recorder);
     e->hub = NULL;

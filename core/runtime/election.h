@@ -5,15 +5,15 @@
 
 #include "interrex.h"
 #include "interrex_engine.h"
+#include "ledger/work_list.h"
 #include "medium/inprocess/messages.h"
 #include "medium/medium.h"
 #include "runtime/caught_up.h"
 #include "runtime/events.h"
+#include "runtime/feature.h"
 #include "runtime/flow.h"
 #include "runtime/held_back.h"
 #include "runtime/hub.h"
-#include "runtime/jobs.h"
-#include "runtime/locks.h"
 #include "runtime/loop.h"
 #include "runtime/options.h"
 #include "runtime/outbox.h"
@@ -51,6 +51,7 @@ typedef struct irx__roster {
     const irx_member *members;       /* its rows, in the order of joining */
     int64_t *heard_ns;               /* of each: its last message, 0: none */
     size_t count;
+    uint64_t version;       /* counts the tables */
     size_t omitted;         /* rows behind the front, which nobody here has asked for */
     int64_t awaited_ns;     /* when a caller began to wait for them; 0: none has */
     int64_t read_ns;        /* the last reading that vouches for the rows */
@@ -78,16 +79,16 @@ struct irx_election {
     irx__events events;
     irx__recorder recorder;
     irx__counters counters;
-    _Atomic(irx__jobs *) jobs;          /* null: nobody has asked for a tick */
-    _Atomic(irx__locks *) locks;        /* null: nobody has asked for a lock */
-    _Atomic(struct irx__calls *) calls; /* null: no call was made, handled or received */
+    irx__features features;        /* in part */
     _Atomic int64_t unmet_need_ms; /* the first `need_ms` that no lease can meet; -1: reported */
-    _Atomic(struct irx__grouping *) grouping; /* null: it is no group of partitions */
     _Atomic bool sees_life;  /* a holder other than this member has renewed, released or claimed */
     _Atomic bool wants_list; /* the application has needed the whole member table */
     _Atomic bool is_asking;  /* the last operation has no result yet */
     _Atomic bool look_asked; /* the record is to be read now */
-    _Atomic(struct irx__declared_work *) declared_work; /* null: none ever was */
+    /* A feature uses the election as a list of live members. It writes this member's row, broadcasts
+     * its signs of life, and decides when it has started. */
+    _Atomic bool tracks_members;
+    _Atomic bool watches_exits; /* of a holder under any profile, whose children may be steady */
 
     /* fixed since open */
     irx__settings settings;
@@ -95,13 +96,11 @@ struct irx_election {
     irx_url url;
     const char *password_oddity; /* of the password in the URL; null: none */
     bool is_steady;              /* see engine/steady.h; set before the engine is prepared */
-    bool asks_once;              /* see irx__tick_facts; set before the first start */
     bool label_assumed;          /* none was given */
     const irx_medium_class *class;
     irx__loop *loop;
-    irx_election *owner; /* whose ledger page or lock this is; null: it is the application's */
-    size_t page;
-    struct irx__lock_key *lock_key; /* null: it is no lock */
+    irx_election *owner; /* whose child this is; null: it is the application's */
+    size_t part; /* of a child that has voters: its index in the saved state, from 1; else 0 */
 
     /* under the runtime's lock */
     irx_election *next_handle;
@@ -111,7 +110,6 @@ struct irx_election {
     pthread_mutex_t lock;
     pthread_cond_t quiet_changed; /* also when the roster becomes complete */
     bool wanted;                  /* the application's last word: started, or not */
-    bool keeps_locks;             /* locks can be taken even while it is not wanted */
     bool wanted_told;             /* what the engine was told last */
     unsigned pending;             /* changes between the two, taken one by one */
     bool give_up_asked;           /* resign or transfer */
@@ -123,7 +121,6 @@ struct irx_election {
     irx_id session;
     irx_leader leader;
     irx__roster roster;
-    struct irx__routes *routes;   /* of that table; null: no key was looked up in it */
     irx_value *value;             /* null: none yet */
     irx__outbox outbox;           /* in part */
     irx__caught_up caught_up;     /* in part */
@@ -137,6 +134,10 @@ struct irx_election {
     irx__hub *hub;
     irx_seat seat;
     char *voters; /* as they were last set, for the child of a fork; null: the URL's */
+    IRX__QUEUE(irx_election) children;
+    IRX__QUEUE(irx_election) retired; /* children that are yet to be dropped */
+    irx_election *next;               /* in one of these queues of its owner */
+    irx_election *previous;
     irx_election *next_in_hub;
     irx_election **link_in_hub;
     bool touched; /* in the batch under way */
@@ -160,12 +161,12 @@ struct irx_election {
     irx__held_back held_back; /* messages that wait for newer rows */
     char meta[IRX_META_MAX];  /* what the seat's points to */
     irx__standing standing;
-    bool stands_down;      /* no candidate, while its stop waits for calls */
-    bool preempts_for_job; /* in place of the standing's preference */
-    irx__saved *saved;     /* null: the application saves nothing */
-    bool drops_jobs;       /* its pages are being closed */
-    uint64_t beat;         /* of the record last received */
-    irx_error story;       /* of the last trouble the medium told */
+    bool stands_down; /* no candidate, while its stop waits for a feature */
+    bool preempts;    /* with the highest priority, in place of the standing's preference */
+    const irx__work_list *listed_work; /* in this member's row; may be null */
+    irx__saved *saved;                 /* null: the application saves nothing */
+    uint64_t beat;                     /* of the record last received */
+    irx_error story;                   /* of the last trouble the medium told */
     struct {
         uint64_t id;
         irx_op_kind kind;
@@ -200,7 +201,7 @@ void irx__roster_heard(irx_election *election, irx_id session);
 void irx__packets_take(irx_election *election);
 void irx__packets_carry(irx_election *election, const char *to, const void *bytes, size_t length);
 
-void irx__packets_carry_page(irx_election *election, size_t page, const irx_event *packet);
+void irx__packets_carry_part(const irx_election *child, const irx_event *packet);
 
 /* value.c, on the loop thread: checks by the first answer of a start that the store still has the
  * value. */
@@ -230,18 +231,30 @@ bool irx__holds(const irx_election *election, irx_token *token);
 int irx__enter(irx_election *election);
 
 /* beside.c, on the loop thread: a stopped election that is held where its owner is, and that no
- * application knows. Null, with *error, where that fails. */
-irx_election *irx__election_beside(irx_election *owner, const char *name, size_t page,
+ * application knows. It ends with its owner at the latest. Null, with *error, where that fails. */
+irx_election *irx__election_beside(irx_election *owner, const char *name, size_t part,
                                    irx__lease lease, irx_error *error);
 /* Makes a stopped one a candidate or a hidden observer. */
 void irx__election_recast(irx_election *election, bool is_candidate, bool overtakes);
 /* Neither started nor about to be, as is a null one. Only the loop thread starts and stops it. */
 bool irx__election_is_at_rest(const irx_election *election);
-/* Frees it without a word to the store. */
-void irx__election_drop(irx_election *election, bool is_forked);
+/* Has a child that is at rest freed after this turn. It calls no hook from here on. */
+void irx__election_retire(irx_election *child);
+
+/* Null if that part is not open. */
+static inline irx_election *irx__election_part(const irx_election *owner, size_t part)
+{
+    irx_election *child = owner->children.first;
+    while (child && child->part != part) {
+        child = child->next;
+    }
+    return child;
+}
 
 /* election.c: what both kinds of election are made of. */
-irx_election *irx__election_allocate(void);
+int irx__election_open(irx_election **election, const char *url, const irx_options *options,
+                       const irx__feature *const *features, irx_error *error);
+irx_election *irx__election_allocate(const irx__feature *const *features);
 void irx__election_release(irx_election *election, bool is_forked);
 void irx__election_prepare(irx_election *election);
 int irx__election_attach(irx_election *election, irx_error *error);

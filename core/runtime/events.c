@@ -188,7 +188,7 @@ static int take_first(irx__events *events, irx_event **event)
 {
     bool report = events->unreported > 0 && !events->overflowing;
     bool as_it_is = !report && events->first->alone;
-    irx_event *copy = as_it_is ? &events->first->event : malloc(sizeof *copy);
+    irx_event *copy = as_it_is ? &events->first->event : calloc(1, sizeof(irx__event_slot));
     if (!copy) {
         return IRX_ENOMEM; /* the event stays */
     }

@@ -20,6 +20,8 @@ typedef struct irx__event_slot {
     irx_event event; /* first: an event that was allocated alone is handed out as it is */
     struct irx__event_slot *next;
     struct irx__event_slot *previous;
+    /* Null, or is called as the application takes the event. False withdraws it. */
+    bool (*claim)(irx_election *election, uint64_t ticket);
     bool alone; /* allocated by irx__event_new, its data behind it; else one of the queue's slots */
 } irx__event_slot;
 

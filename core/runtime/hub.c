@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "medium/seat.h"
 #include "os/clock.h"
-#include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 #include "runtime/inbox.h"
@@ -35,7 +34,7 @@ static void tell_down(irx__hub *hub, irx_channel channel, uint64_t generation, c
         atomic_fetch_add_explicit(&e->counters.reconnects, 1, memory_order_relaxed);
         irx__drive_trouble(e, why);
         irx__drive_feed(e, &input);
-        irx__calls_wake(e);
+        irx__features_notify(e, IRX__ON_CONNECTION, NULL);
     }
 }
 

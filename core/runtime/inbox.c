@@ -5,7 +5,6 @@
 #include "runtime/inbox.h"
 
 #include "engine/member.h"
-#include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
@@ -109,7 +108,7 @@ static void deliver(irx_election *e, const void *bytes, size_t length)
         return;
     }
     if (message.kind == IRX_MESSAGE_FRAME) {
-        irx__calls_receive(e, &message);
+        irx__features_notify(e, IRX__ON_FRAME, &message);
     } else if (message.kind == IRX_MESSAGE_PREDECESSOR) {
         irx__succession_message(e, &message);
     } else if (names_newcomer(e, &message)) {

@@ -218,16 +218,7 @@ static int answer(login_call *call)
     return call->password ? log_in(call) : fail_login(call);
 }
 
-static void answer_beside(irx_election *beside, void *argument)
-{
-    login_call call = *(const login_call *)argument;
-    if (beside->hub != call.election->hub) {
-        call.election = beside;
-        answer(&call);
-    }
-}
-
-/* In a cluster the pages of the job ledger and locks have connections of their own, and the same login. */
+/* In a cluster child elections have connections of their own, and the same login. */
 static int answer_all(void *argument)
 {
     login_call *call = argument;
@@ -235,11 +226,13 @@ static int answer_all(void *argument)
     if (code != 0) {
         return code;
     }
-    irx_election *page;
-    for (size_t i = 0; (page = irx__jobs_page(call->election, i, false)); i++) {
-        answer_beside(page, call);
+    for (irx_election *child = call->election->children.first; child; child = child->next) {
+        if (child->hub != call->election->hub) {
+            login_call own = *call;
+            own.election = child;
+            answer(&own);
+        }
     }
-    irx__locks_each(call->election, answer_beside, call);
     return 0;
 }
 

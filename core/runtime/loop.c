@@ -7,7 +7,7 @@
 #include "os/clock.h"
 #include "os/thread.h"
 #include "runtime/drive.h"
-#include "runtime/hub.h"
+#include "runtime/election.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -26,12 +26,12 @@ struct irx__loop_work {
 
 void irx__loop_poke(irx__loop *loop, irx_election *election)
 {
-    if (!irx__drive_mark(election)) {
+    if (atomic_exchange(&election->marked, true)) {
         return; /* in the inbox already */
     }
     irx_election *head = atomic_load(&loop->inbox);
     do {
-        irx__drive_link(election, head);
+        election->next_marked = head;
     } while (!atomic_compare_exchange_weak(&loop->inbox, &head, election));
     irx__wakeup_signal(&loop->wakeup);
 }
@@ -55,8 +55,9 @@ void irx__loop_empty_inbox(irx__loop *loop)
 {
     irx_election *election = atomic_exchange(&loop->inbox, NULL);
     while (election) {
-        irx_election *next = irx__drive_unmark(election);
-        irx__drive_commands(election);
+        irx_election *next = election->next_marked;
+        atomic_store(&election->marked, false); /* from here on it may be marked again */
+        irx__drive_turn(election);
         election = next;
     }
 }

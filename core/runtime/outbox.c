@@ -4,12 +4,9 @@
 #include "runtime/outbox.h"
 
 #include "base/error.h"
-#include "calls/frame.h"
 #include "os/clock.h"
-#include "runtime/calls.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
-#include "runtime/frame_queue.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -74,12 +71,12 @@ static void settle(irx_election *e, irx__request *request, int code, const char 
     request->settled = true;
     if (request->parts.first) {
         for (const irx__request *part = request->parts.first; part; part = part->next) {
-            irx__calls_sent(e, part->call_id, part->length, code);
+            part->hooks->settle(e, part, code);
         }
         return;
     }
     if (request->is_frame) {
-        irx__calls_sent(e, request->call_id, request->length, code);
+        request->hooks->settle(e, request, code);
         return;
     }
     /* The limit counts requests and their unread events, so one must become the other atomically. */
@@ -165,15 +162,6 @@ static void take_refresh(irx_election *e, irx__request *request)
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
-/* A member may close right after it has broadcast a frame or cancelled a call. */
-static bool may_be_last_frame(const irx__request *request)
-{
-    irx__call_frame frame;
-    return request->is_frame && (irx_id_none(request->to) ||
-                                 (irx__frame_decode(request->data, request->length, &frame) &&
-                                  frame.kind == IRX__FRAME_CANCEL));
-}
-
 static void take_send(irx_election *e, irx__request *request)
 {
     irx_message message = {
@@ -196,10 +184,7 @@ static void take_send(irx_election *e, irx__request *request)
         message.holder =
             e->class->reply_address ? e->class->reply_address(e->hub->medium) : irx__own_process(e);
     }
-    /* A close waits for a last frame, unless its store may be lost without an outcome. */
-    const bool is_awaited = request->told || irx__flow_tracks(e, request) ||
-                            request->call_id != 0 ||
-                            (!e->class->catch_up && may_be_last_frame(request));
+    const bool is_awaited = request->told || request->is_awaited || irx__flow_tracks(e, request);
     const uint64_t ticket = is_awaited ? request->number : 0;
     int failed = request->is_frame ? irx__send_message_to(e, &message, request->process, ticket)
                                    : irx__send_message(e, &message, ticket);
@@ -213,18 +198,13 @@ static void take_send(irx_election *e, irx__request *request)
 void irx__outbox_add_frame(irx_election *e, irx__request *frame, bool overtakes)
 {
     pthread_mutex_lock(&e->lock);
-    frame->life = e->outbox.life;
     frame->number = ++e->outbox.last_number;
-    const bool is_repeat = e->outbox.is_blocked && frame->call_id == 0 &&
-                           irx__frame_queue_has(&e->outbox.asked, frame);
-    if (!overtakes && !is_repeat) {
+    if (!overtakes) {
         IRX__QUEUE_APPEND(&e->outbox.asked, frame);
     }
     pthread_mutex_unlock(&e->lock);
     if (overtakes) {
         take_send(e, frame);
-    } else if (is_repeat) {
-        finish(e, frame, 0, NULL);
     }
 }
 
@@ -321,7 +301,7 @@ static irx__request *next_asked(irx_election *e)
         IRX__QUEUE_REMOVE(&e->outbox.asked, first);
     }
     if (first && irx__flow_batches(e, first)) {
-        first = irx__frame_queue_batch(&e->outbox.asked, first, irx_election_message_max(e));
+        first = first->hooks->batch(&e->outbox.asked, first, irx_election_message_max(e));
     }
     pthread_mutex_unlock(&e->lock);
     return first;

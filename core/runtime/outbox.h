@@ -33,16 +33,18 @@ typedef struct irx__request {
     irx__request_kind kind;
     uint64_t number; /* the ticket, whether anybody holds it or not */
     uint64_t life; /* the start that it belongs to, counted from 1; 0: none was asked for (META) */
-    irx__event_slot *told; /* its IRX_SETTLED; null: nobody waits, or it was told */
-    bool settled;          /* kept only because a medium still reads the data */
-    irx_audience audience; /* SEND */
-    irx_id to;             /* SEND: session; none: everybody */
-    bool yield;            /* SEND: the leader is to give its leadership up, */
-    irx_id successor;      /* to this session; none: to whoever is next */
-    bool is_frame;         /* SEND: of a call; it does not count as under way */
-    irx_id process;        /* of a frame: the presence of `to` */
-    uint64_t call_id;      /* of a frame that is a request; else 0 */
-    irx__requests parts;   /* of a batch of frames, which settle in its place */
+    irx__event_slot *told;                /* its IRX_SETTLED; null: nobody waits, or it was told */
+    bool settled;                         /* kept only because a medium still reads the data */
+    irx_audience audience;                /* SEND */
+    irx_id to;                            /* SEND: session; none: everybody */
+    bool yield;                           /* SEND: the leader is to give its leadership up, */
+    irx_id successor;                     /* to this session; none: to whoever is next */
+    bool is_frame;                        /* SEND: of a feature; it does not count as under way */
+    irx_id process;                       /* of a frame: the presence of `to` */
+    const struct irx__frame_hooks *hooks; /* of a frame */
+    uint64_t cookie;                      /* of a frame, for its hooks */
+    bool is_awaited;     /* of a frame: the store's answer is needed, and a close waits for it */
+    irx__requests parts; /* of a batch of frames, which settle in its place */
     irx_token token;     /* PUBLISH: of the leadership it was asked under; SEND, yield: its term */
     irx_version version; /* PUBLISH of a steady holder, which numbers its values itself */
     int64_t repeats_until_ns; /* it is sent again until then; 0: never */
@@ -54,6 +56,12 @@ typedef struct irx__request {
     size_t length;
     unsigned char data[];
 } irx__request;
+
+typedef struct irx__frame_hooks {
+    void (*settle)(irx_election *election, const irx__request *frame, int code);
+    /* Returns `first`, or a request whose parts are it and frames that were taken from the queue. */
+    irx__request *(*batch)(irx__requests *queue, irx__request *first, size_t room);
+} irx__frame_hooks;
 
 /* Frees one that is in no list, untold. */
 void irx__request_free(irx__request *request);
@@ -86,7 +94,7 @@ typedef struct irx__outbox {
 /* Carries out the requests that came since, in the order of asking. A request that belongs to a
  * start of which the engine has not heard yet waits, and so does one that flow.c blocks. */
 void irx__outbox_take(irx_election *election);
-/* Takes over a frame of a call. One that `overtakes` is sent at once, others by irx__outbox_take. */
+/* Takes over a frame. One that `overtakes` is sent at once, others by irx__outbox_take. */
 void irx__outbox_add_frame(irx_election *election, irx__request *frame, bool overtakes);
 /* Does any request of this start wait? */
 bool irx__outbox_has_asked(irx_election *election);

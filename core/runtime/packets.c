@@ -90,12 +90,11 @@ static int set_voters(const call *asked, const irx__hub *hub)
     free(asked->election->voters);
     asked->election->voters = kept;
     irx__caught_up_reset(asked->election);
-    irx_election *page;
-    for (size_t i = 0; (page = irx__jobs_page(asked->election, i, false)); i++) {
-        irx__hub_begin(page->hub);
-        (void)hub->class->set_voters(page->hub->medium, kept, false, NULL);
-        irx__caught_up_reset(page);
-        irx__hub_end(page->hub);
+    for (irx_election *child = asked->election->children.first; child; child = child->next) {
+        irx__hub_begin(child->hub);
+        (void)hub->class->set_voters(child->hub->medium, kept, false, NULL);
+        irx__caught_up_reset(child);
+        irx__hub_end(child->hub);
     }
     return 0;
 }
@@ -173,19 +172,25 @@ int irx_election_persisted(irx_election *e, const char *failure)
 
 /* ---- on the loop thread ---------------------------------------------------------------------- */
 
-/* A packet of a page of the job ledger begins with this, and with the page's index in one byte. */
+/* A packet of a child begins with this, and with its part less one in one byte. */
 static const char page_mark[] = "irx-page";
 enum { PAGE_HEAD = sizeof page_mark };
 
-/* Every voter keeps the pages, whether its application runs jobs or not. So the first such packet opens
- * the ledger, and is lost as on a network. */
+/* Every voter keeps the parts, whether its application uses them or not. So the first such packet opens
+ * their feature, and is lost as on a network. */
 static void deliver(irx_election *e, const char *from, const unsigned char *bytes, size_t length)
 {
     if (length < PAGE_HEAD || memcmp(bytes, page_mark, PAGE_HEAD - 1) != 0) {
         e->class->receive(e->hub->medium, from, bytes, length);
         return;
     }
-    const irx_election *page = irx__jobs_page(e, bytes[PAGE_HEAD - 1], true);
+    pthread_mutex_lock(&e->lock);
+    const bool is_wanted = e->wanted;
+    pthread_mutex_unlock(&e->lock);
+    if (is_wanted) {
+        irx__features_notify(e, IRX__ON_PART, NULL);
+    }
+    const irx_election *page = irx__election_part(e, bytes[PAGE_HEAD - 1] + 1u);
     if (page) {
         irx__hub_begin(page->hub);
         e->class->receive(page->hub->medium, from, bytes + PAGE_HEAD, length - PAGE_HEAD);
@@ -228,10 +233,10 @@ void irx__packets_carry(irx_election *e, const char *to, const void *bytes, size
     carry(e, to, "", 0, bytes, length);
 }
 
-void irx__packets_carry_page(irx_election *e, size_t page, const irx_event *packet)
+void irx__packets_carry_part(const irx_election *child, const irx_event *packet)
 {
     char head[PAGE_HEAD];
     memcpy(head, page_mark, PAGE_HEAD - 1);
-    head[PAGE_HEAD - 1] = (char)page;
-    carry(e, packet->to, head, PAGE_HEAD, packet->data, packet->length);
+    head[PAGE_HEAD - 1] = (char)(child->part - 1);
+    carry(child->owner, packet->to, head, PAGE_HEAD, packet->data, packet->length);
 }

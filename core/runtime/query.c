@@ -2,6 +2,7 @@
  * what the loop thread said last, and never ask the medium. They stay readable after a stop. */
 #include "os/clock.h"
 #include "runtime/election.h"
+#include "runtime/state.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -115,4 +116,29 @@ int irx_election_metrics(irx_election *e, irx_metrics *metrics)
         irx__metrics_read(e, metrics);
     }
     return failed;
+}
+
+void irx__state_look(irx_election *election)
+{
+    atomic_store(&election->look_asked, true);
+    irx__loop_poke(election->loop, election);
+}
+
+void irx__state_look_again(irx_election *election)
+{
+    if (!atomic_load(&election->is_asking)) {
+        irx__state_look(election);
+    }
+}
+
+bool irx__state_sees_life(const irx_election *election)
+{
+    return atomic_load(&election->sees_life);
+}
+
+bool irx__state_holder_lives(const irx_election *e)
+{
+    const bool is_other = !irx_id_none(e->holder) && !irx_id_equal(e->holder, e->session);
+    return irx__state_sees_life(e) ||
+           (e->options.kernel && is_other && irx__roster_find(e, e->holder));
 }

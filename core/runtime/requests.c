@@ -3,7 +3,6 @@
  * telling the outcome is taken here too, so that a request that was accepted always settles. This
  * file must never touch the loop thread's own fields. */
 #include "runtime/election.h"
-#include "runtime/grouping.h"
 #include "runtime/state.h"
 
 #include <stdlib.h>
@@ -67,8 +66,8 @@ static int address(irx_election *e, irx__request *request, irx_id member)
 static int amend(const irx_election *e, irx__request *request)
 {
     irx__standing next = e->asked;
-    if (atomic_load(&e->grouping) && request->changes != IRX__CHANGES_ELIGIBILITY) {
-        return IRX_ESTATE; /* a group's row holds its card */
+    if (atomic_load(&e->tracks_members) && request->changes != IRX__CHANGES_ELIGIBILITY) {
+        return IRX_ESTATE; /* a feature writes this row */
     }
     switch (request->changes) {
     case IRX__CHANGES_META: next.meta_length = request->length; break;
@@ -178,9 +177,7 @@ int irx_election_set_eligible(irx_election *e, bool is_eligible, uint64_t *ticke
     }
     failed = ask_standing(e, IRX__CHANGES_ELIGIBILITY, (irx__standing){.is_eligible = is_eligible},
                           ticket);
-    if (!failed && is_eligible) {
-        irx__grouping_repeat_share(e);
-    } else if (!failed) {
+    if (!failed && !is_eligible) {
         (void)irx_election_resign(e); /* the engine would, but is_leader must be false on return */
     }
     return failed;

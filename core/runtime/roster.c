@@ -8,10 +8,7 @@
 #include "os/clock.h"
 #include "os/thread.h"
 #include "runtime/election.h"
-#include "runtime/grouping.h"
-#include "runtime/job_takeover.h"
 #include "runtime/state.h"
-#include "ticks/missing_work.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -41,6 +38,32 @@ static void keep_heard(irx__roster *next, const irx__roster *last)
     }
 }
 
+static bool is_highest(const irx__roster *roster, const irx_member *row)
+{
+    const irx__preference preference = irx__preference_of(row, roster->table->metas);
+    return preference.priority == IRX_PRIORITY_MAX && preference.preempts;
+}
+
+/* Behind a pooler no message arrives, and a row without presence preempts nobody: it may be a dead
+ * member's. Only a live member changes its row, so the change itself is the request. */
+static void heed_preemption(irx_election *e, const irx__roster *last)
+{
+    const irx__roster *roster = &e->roster;
+    if (!e->options.has_presence || roster->omitted > 0 || !irx__holds(e, NULL)) {
+        return;
+    }
+    for (size_t i = 0; i < roster->count; i++) {
+        const irx_member *row = &roster->members[i];
+        if (!irx_id_none(row->process) || !is_highest(roster, row)) {
+            continue;
+        }
+        const irx_member *before = irx__member_find(last->members, last->count, row->session);
+        if (before && !is_highest(last, before) && irx_election_transfer(e, row->session) == 0) {
+            return;
+        }
+    }
+}
+
 /* Without memory the application goes on with the table it has. */
 bool irx__roster_look(irx_election *e)
 {
@@ -49,10 +72,7 @@ bool irx__roster_look(irx_election *e)
         return false;
     }
     seat->members_changed = false;
-    irx__grouping *grouping = atomic_load(&e->grouping);
-    if (grouping) {
-        grouping->has_new_rows = true;
-    }
+    irx__features_notify(e, IRX__ON_NEW_ROWS, NULL);
     int64_t *heard_ns = calloc(seat->member_count + 1, sizeof *heard_ns);
     irx__shared_table *table = heard_ns ? irx__seat_hold_members(seat) : NULL;
     if (!table) {
@@ -67,14 +87,13 @@ bool irx__roster_look(irx_election *e)
     e->roster.heard_ns = heard_ns;
     e->roster.omitted = table->omitted;
     keep_heard(&e->roster, &old);
-    free(e->routes);
-    e->routes = NULL;
+    e->roster.version++;
     if (table->omitted == 0 && old.awaited_ns != 0) {
         e->roster.awaited_ns = 0;
         pthread_cond_broadcast(&e->quiet_changed);
     }
     pthread_mutex_unlock(&e->lock);
-    irx__job_takeover_heed(e, &old);
+    heed_preemption(e, &old);
     irx__shared_table_drop(old.table);
     free(old.heard_ns);
     return true;
@@ -90,7 +109,7 @@ bool irx__roster_takes_front(irx_election *e)
         }
     }
     return !atomic_load(&e->wants_list) && !e->owner && !e->options.hidden &&
-           irx__preference_is_default(e->standing.preference) && !e->preempts_for_job &&
+           irx__preference_is_default(e->standing.preference) && !e->preempts &&
            !irx_id_equal(e->holder, e->session);
 }
 
@@ -138,7 +157,8 @@ bool irx__roster_is_urgent(irx_election *e)
     if (e->roster.omitted > 0) {
         return !irx__roster_takes_front(e);
     }
-    if (e->departures == 0 || irx_id_equal(e->holder, e->session) || atomic_load(&e->grouping)) {
+    if (e->departures == 0 || irx_id_equal(e->holder, e->session) ||
+        atomic_load(&e->tracks_members)) {
         return e->departures > 0;
     }
     const irx_member *own = irx__roster_find(e, e->session);

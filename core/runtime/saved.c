@@ -6,13 +6,12 @@
 #include "base/error.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
-#include "runtime/jobs.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 static const char mark[] = "interrex bundle 1\n";
-enum { MARK_BYTES = sizeof mark - 1, LENGTH_BYTES = 4, PARTS_MAX = IRX__PAGES_MAX + 1 };
+enum { MARK_BYTES = sizeof mark - 1, LENGTH_BYTES = 4, PARTS_MAX = UINT8_MAX + 2 };
 
 typedef struct part {
     void *state;
@@ -109,7 +108,7 @@ int irx__saved_restore_page(irx_election *page, irx_error *error)
     if (!saved) {
         return 0;
     }
-    const part *kept = &saved->parts[page->page + 1];
+    const part *kept = &saved->parts[page->part];
     irx__hub_begin(page->hub);
     const int code = page->class->restore(page->hub->medium, kept->state, kept->length, error);
     irx__hub_end(page->hub);
@@ -182,7 +181,7 @@ void irx__saved_answer(irx_election *e, const irx_error *failure)
         return;
     }
     for (size_t i = 0; i < saved->count; i++) {
-        const irx_election *saver = i == 0 ? e : irx__jobs_page(e, i - 1, false);
+        const irx_election *saver = i == 0 ? e : irx__election_part(e, i);
         if (saved->parts[i].is_saving && saver) {
             saved->parts[i].is_saving = false;
             irx__hub_begin(saver->hub);

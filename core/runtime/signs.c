@@ -9,7 +9,6 @@
 #include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
-#include "runtime/grouping.h"
 
 /* The application's tickets count up from 1. */
 #define PROBE_TICKET UINT64_MAX
@@ -27,7 +26,7 @@ static irx__liveness_view view_of(const irx_election *e)
     };
 }
 
-static bool takes_part(const irx_election *e, const irx__liveness_view *view)
+bool irx__signs_can_send(const irx_election *e, const irx__liveness_view *view)
 {
     return e->active && !e->options.hidden && (e->class->send || e->class->send_sign) &&
            !irx_id_none(view->process) &&
@@ -113,7 +112,7 @@ static int64_t check(irx_election *e, const irx__liveness_view *view)
 void irx__signs_answered(irx_election *e)
 {
     const irx__liveness_view view = view_of(e);
-    if (!takes_part(e, &view) || e->class->leases_presence) {
+    if (!irx__signs_can_send(e, &view) || e->class->leases_presence) {
         return;
     }
     if (irx__holds(e, NULL)) {
@@ -121,7 +120,7 @@ void irx__signs_answered(irx_election *e)
             e->signs.checked_ns = view.now_ns;
             check(e, &view);
         }
-    } else if (!atomic_load(&e->grouping) && /* whose members broadcast theirs */
+    } else if (!atomic_load(&e->tracks_members) && /* whose members broadcast theirs */
                irx__session_gives_signs(e->holder) && !irx_id_none(e->holder_process) &&
                !irx_id_equal(e->holder_process, view.process) &&
                irx__liveness_sign_is_due(&e->hub->liveness, &view, e->holder_process)) {
@@ -129,11 +128,9 @@ void irx__signs_answered(irx_election *e)
     }
 }
 
-static irx__liveness_view view_of_group(const irx_election *e)
+irx__liveness_view irx__signs_broadcast_view(const irx_election *e)
 {
     irx__liveness_view view = view_of(e);
-    view.broadcasts = irx__group_has_member;
-    view.argument = &atomic_load(&e->grouping)->group;
     if (e->class->writes_messages && view.heartbeat_ns < view.timeout_ns / 3) {
         view.heartbeat_ns =
             view.timeout_ns / 3; /* each sign takes a round trip from other requests */
@@ -141,29 +138,8 @@ static irx__liveness_view view_of_group(const irx_election *e)
     return view;
 }
 
-bool irx__signs_expect_eviction(irx_election *e)
+int64_t irx__signs_broadcast(irx_election *e, irx__liveness_view view)
 {
-    const irx__liveness_view view = view_of_group(e);
-    return takes_part(e, &view) && irx__liveness_expects_eviction(&e->hub->liveness, &view);
-}
-
-int64_t irx__signs_in_group(irx_election *e)
-{
-    const irx__liveness_view view = view_of_group(e);
-    const irx__group *group = view.argument;
-    if (!takes_part(e, &view) || view.row_count < 2) {
-        return IRX_NEVER;
-    }
-    for (size_t i = 0; i < group->peer_count; i++) {
-        const int64_t timeout_ns = group->peers[i].card.timeout_ms * INT64_C(1000000);
-        const irx_member *row =
-            timeout_ns > view.timeout_ns
-                ? irx__member_find(view.rows, view.row_count, group->peers[i].session)
-                : NULL;
-        if (row) {
-            irx__liveness_allow(&e->hub->liveness, row->process, timeout_ns, view.now_ns);
-        }
-    }
     const int64_t period_ns = irx__liveness_period(&view);
     if (view.now_ns - e->signs.broadcast_ns >= period_ns) {
         e->signs.broadcast_ns = view.now_ns;
@@ -199,7 +175,7 @@ bool irx__signs_take(irx__hub *hub, const irx_seat *seat, const void *bytes, siz
     if (!seat) { /* a probe: an eviction is waiting for it */
         own->signs.checked_ns = 0;
         irx__signs_answered(own);
-        irx__grouping_wake(own);
+        irx__features_notify(own, IRX__ON_STEP, NULL);
     }
     return true;
 }

@@ -14,10 +14,11 @@ typedef struct irx__signs {
 
 /* After an answer of the store: a standby gives its leader a sign, and a leader evicts the silent. */
 void irx__signs_answered(irx_election *election);
-/* The same for any member of a group, at least once per heartbeat. Returns when to call again. */
-int64_t irx__signs_in_group(irx_election *election);
-/* Has a listed member of that group been silent for most of its time? */
-bool irx__signs_expect_eviction(irx_election *election);
+/* With `tracks_members`, all members do both, at least once per heartbeat. The caller adds to the view
+ * who broadcasts, and checks that it can send. Returns when to call again. */
+int64_t irx__signs_broadcast(irx_election *election, irx__liveness_view view);
+irx__liveness_view irx__signs_broadcast_view(const irx_election *election);
+bool irx__signs_can_send(const irx_election *election, const irx__liveness_view *view);
 /* False if these bytes are no sign. `seat` is null unless they were broadcast. */
 bool irx__signs_take(irx__hub *hub, const irx_seat *seat, const void *bytes, size_t length);
 /* Takes the outcome of a probe, and gives a stuck subscription up. False for any other ticket. */

@@ -1,7 +1,6 @@
 /* Hands a member's standing to its seat and its engine. */
 #include "runtime/standing.h"
 
-#include "runtime/declared_work.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
@@ -21,11 +20,10 @@ void irx__standing_apply(irx_election *e)
     const irx__standing *standing = &e->standing;
     const irx__preference highest = {IRX_PRIORITY_MAX, true, standing->preference.is_newest_first};
     const irx__preference preference =
-        e->preempts_for_job && irx__preference_fits(highest, standing->meta_length)
-            ? highest
-            : standing->preference;
-    e->seat.meta_length = irx__work_list_append(irx__declared_work_listed(e), preference, e->meta,
-                                                standing->meta_length);
+        e->preempts && irx__preference_fits(highest, standing->meta_length) ? highest
+                                                                            : standing->preference;
+    e->seat.meta_length =
+        irx__work_list_append(e->listed_work, preference, e->meta, standing->meta_length);
     irx__engine_prefer(e->engine, preference,
                        e->options.candidate && standing->is_eligible && !e->stands_down);
     if (e->active) {

@@ -6,6 +6,8 @@
 
 #include <stdio.h>
 
+void irx__state_id_field(FILE *to, irx_id id);
+void irx__state_leader_fields(FILE *to, const irx_leader *leader);
 /* Its id, label and term; null where nobody leads. */
 void irx__state_leader(FILE *to, const irx_leader *leader);
 /* A priority of 0 is left out. */
@@ -15,9 +17,6 @@ int32_t irx__state_priority(irx_election *election, irx_id session);
 
 /* When the leader was last seen to renew, by the boot clock. It need not have a row for that. */
 int64_t irx__state_renewed_ns(irx_election *election);
-
-/* Before the first start: this member leaves after one tick, so it waits for its turn to lead. */
-void irx__state_ask_once(irx_election *election);
 
 /* Has the record read now, instead of at the next poll. */
 void irx__state_look(irx_election *election);

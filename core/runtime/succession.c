@@ -19,7 +19,7 @@
 /* Nobody reads the leaders of a lock, of a ledger's page or of a group's own election. */
 static bool is_recorded(const irx_election *e)
 {
-    return !e->owner && !atomic_load(&e->grouping);
+    return !e->owner && !atomic_load(&e->tracks_members);
 }
 
 static void set_label(char to[IRX_LABEL_MAX + 1], const char *label)
@@ -181,8 +181,8 @@ static irx_succession_reason explain_vacancy(const irx_election *e, const irx_re
     if (irx_id_none(record->successor) || irx__is_note(record->successor)) {
         return note.reason == IRX_SUCCESSION_UNKNOWN ? IRX_SUCCESSION_RELEASED : note.reason;
     }
-    if (irx_id_equal(record->successor, e->session) && irx__jobs_asked_to_lead(e, record->term)) {
-        return IRX_SUCCESSION_LACKED_JOB;
+    if (irx_id_equal(record->successor, e->session) && e->successions.asked_term == record->term) {
+        return e->successions.asked_reason;
     }
     return is_preemption(e, record->successor) ? IRX_SUCCESSION_PREEMPTED
                                                : IRX_SUCCESSION_TRANSFERRED;

@@ -31,6 +31,8 @@ typedef struct irx__successions {
     irx_succession_reason release; /* for the next RELEASE */
     irx__succession claim;         /* as the last CLAIM noted it */
     int64_t asked_ns;
+    uint64_t asked_term; /* of a leader that a feature has asked to yield to this member; 0: none */
+    irx_succession_reason asked_reason;
 } irx__successions;
 
 /* succession.c, on the loop thread. */

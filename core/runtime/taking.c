@@ -1,6 +1,5 @@
 /* How an application takes its events: by waiting, by a descriptor, or by a poke. Decides nothing;
  * the queue is in events.c. */
-#include "runtime/calls.h"
 #include "runtime/election.h"
 
 #include <stdlib.h>
@@ -11,7 +10,8 @@ int irx_election_next_event(irx_election *e, irx_event **event, int timeout_ms)
     int failed = irx__enter(e);
     while (!failed && !*event) {
         failed = irx__events_take(&e->events, event, timeout_ms);
-        if (!failed && (*event)->kind == IRX_CALL && !irx__calls_claim(e, (*event)->ticket)) {
+        const irx__event_slot *slot = (irx__event_slot *)*event;
+        if (!failed && slot->claim && !slot->claim(e, slot->event.ticket)) {
             irx_event_free(*event);
             *event = NULL;
         }

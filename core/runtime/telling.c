@@ -1,11 +1,8 @@
 /* Turns the engine's events into the application's, and keeps what they say for later queries. */
 #include "base/error.h"
 #include "base/utf8.h"
-#include "runtime/calls.h"
-#include "runtime/declared_work.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
-#include "runtime/grouping.h"
 
 void irx__drive_notify(irx_election *e)
 {
@@ -73,9 +70,7 @@ static void stopped(irx_election *e)
     e->hub->active--;
     e->start_deadline_ns = IRX_NEVER;
     irx__outbox_stopped(e);
-    irx__calls_advance(e);
     irx__caught_up_look(e);
-    irx__jobs_flush(e);
     irx__hub_touch(e);          /* a close may be waiting for this */
     irx__loop_poke(e->loop, e); /* a start may be, too */
 }
@@ -84,19 +79,15 @@ void irx__drive_started(irx_election *e)
 {
     e->started = true;
     e->start_deadline_ns = IRX_NEVER;
-    if (atomic_load(&e->jobs)) {
-        irx__loop_poke(e->loop, e);
-    }
-    irx__calls_wake(e);
-    irx__declared_work_wake(e);
-    irx__drive_tell(e, &(irx_event){.kind = IRX_STARTED});
+    const irx_event event = {.kind = IRX_STARTED};
+    irx__features_notify(e, IRX__ON_EVENT, &event);
+    irx__drive_tell(e, &event);
 }
 
 static void joined(irx_election *e)
 {
-    irx__grouping *grouping = atomic_load(&e->grouping);
-    if (grouping) {
-        grouping->has_joined = true;
+    if (atomic_load(&e->tracks_members)) {
+        irx__features_notify(e, IRX__ON_JOINED, NULL);
     } else {
         irx__drive_started(e);
     }
@@ -140,7 +131,6 @@ void irx__drive_event(irx_election *e, const irx_output *output)
         event.leader = printable(output->event.leader);
         event.has_leader = !irx_id_none(event.leader.session);
         irx__publishes_defeated(e);
-        irx__calls_defeated(e, event.token.term);
         irx__count(&e->counters.defeated);
         irx__count(&e->counters.defeated_by[output->event.reason]);
         break;
@@ -159,11 +149,7 @@ void irx__drive_event(irx_election *e, const irx_output *output)
     default: break; /* its kind says it all, or it is not the engine's */
     }
     irx__succession_event(e, &event);
-    if (atomic_load(&e->jobs)) {
-        irx__loop_poke(e->loop, e);
-    }
-    irx__calls_wake(e);
-    irx__declared_work_wake(e);
+    irx__features_notify(e, IRX__ON_EVENT, &event);
     irx__drive_tell(e, &event);
     if (has_work) {
         suggest_steady(e, event.reason);

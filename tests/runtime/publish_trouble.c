@@ -257,7 +257,7 @@ static void start_before_a_late_reply(irx_election *e)
 {
     late.id = e->last_op.id;
     irx_election_start(e);
-    irx__drive_commands(e);
+    irx__drive_turn(e);
     irx__drive_result(e, &late);
 }
 

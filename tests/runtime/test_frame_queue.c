@@ -1,7 +1,7 @@
 /* Which waiting frames share a message, and in what order they arrive. */
 #include "calls/frame.h"
 #include "cmocka_all.h"
-#include "runtime/frame_queue.h"
+#include "features/calls/frame_queue.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -336,7 +336,7 @@ static void be_asked_to_close(irx_election *e)
     pthread_mutex_lock(&e->lock);
     e->close_asked = true;
     pthread_mutex_unlock(&e->lock);
-    irx__drive_commands(e);
+    irx__drive_turn(e);
 }
 
 /* Its close need not wait until the limit for what is not under way. */

@@ -102,7 +102,7 @@ static void by_its_deadline(irx_election *e)
 static void by_a_wish(irx_election *e)
 {
     atomic_store(&e->wake_asked, true);
-    irx__drive_commands(e);
+    irx__drive_turn(e);
 }
 
 static void (*occasion)(irx_election *e);

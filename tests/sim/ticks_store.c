@@ -128,7 +128,7 @@ void carry(void)
     }
 }
 
-/* As runtime/pages.c does. An owner hears late that it was overtaken. */
+/* As features/jobs/pages.c does. An owner hears late that it was overtaken. */
 void tend_pages(member *m, bool owns)
 {
     assert_true(m->needs.pages <= PAGES);

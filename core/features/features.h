@@ -1,0 +1,24 @@
+/* The features that an election can have. Each keeps its state in the slot of its index. */
+#ifndef IRX_FEATURES_H
+#define IRX_FEATURES_H
+
+#include "runtime/election.h"
+
+/* In the order of a turn. Locks come before jobs, which wait for them. */
+enum {
+    IRX__FEATURE_CALLS,
+    IRX__FEATURE_LOCKS,
+    IRX__FEATURE_LOCK_KEY,
+    IRX__FEATURE_JOBS,
+    IRX__FEATURE_WORK,
+    IRX__FEATURE_GROUP,
+    IRX__FEATURE_ROUTES,
+};
+
+/* From any thread. Null until the feature is opened. */
+static inline void *irx__feature_state(const irx_election *election, size_t index)
+{
+    return atomic_load(&election->features.states[index]);
+}
+
+#endif

@@ -1,0 +1,110 @@
+/* Finds an election's feeds among the handles of this process, for its status page. Looking at a feed
+ * must not count as a sign of life of the thread that runs it. */
+#include "base/url_shown.h"
+#include "features/features.h"
+#include "features/feeds/feed_report.h"
+#include "runtime/fork.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+typedef struct feed {
+    char name[IRX_NAME_MAX + 1];
+    irx_leader owner;
+    irx__feed_report report;
+} feed;
+
+/* Null for a stranger. A feed's own election lists that feed, so that an observer can show it. */
+static const char *name_of(const irx_election *e, const irx_election *parent)
+{
+    if (e == parent) {
+        const char *infix = strstr(e->settings.name, IRX__FEED_INFIX);
+        return infix ? infix + strlen(IRX__FEED_INFIX) : NULL;
+    }
+    const char *name = irx__feed_name_in(e->settings.name, parent->settings.name);
+    const bool is_beside =
+        name && e->class == parent->class &&
+        strcmp(e->settings.namespace_name, parent->settings.namespace_name) == 0 &&
+        memcmp(e->url.target, parent->url.target, IRX_TARGET_MAX) == 0;
+    return is_beside ? name : NULL;
+}
+
+static bool has(const feed *all, size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(all[i].name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool note(irx_election *e, const char *name, feed *f)
+{
+    irx_status status;
+    irx__status_read(e, &status);
+    snprintf(f->name, sizeof f->name, "%s", name);
+    f->owner = status.leader;
+    return status.role != IRX_ROLE_STOPPED && irx__feed_report_read(e, &f->report);
+}
+
+static feed *note_all(const irx_election *parent, size_t *count)
+{
+    irx__runtime *runtime = &irx__runtime_state;
+    pthread_mutex_lock(&runtime->lock);
+    size_t room = 0;
+    for (const irx_election *e = runtime->handles; e; e = e->next_handle) {
+        room += name_of(e, parent) ? 1 : 0;
+    }
+    feed *all = room > 0 ? calloc(room, sizeof *all) : NULL;
+    *count = 0;
+    for (irx_election *e = runtime->handles; all && e; e = e->next_handle) {
+        const char *name = name_of(e, parent);
+        if (name && !has(all, *count, name) && note(e, name, &all[*count])) {
+            ++*count;
+        }
+    }
+    pthread_mutex_unlock(&runtime->lock);
+    return all;
+}
+
+static int failing_first(const void *first, const void *second)
+{
+    const feed *a = first, *b = second;
+    const int order = b->report.is_failing - a->report.is_failing;
+    return order != 0 ? order : strcmp(a->name, b->name);
+}
+
+/* A position can be the URL of a next page, with an access token in it. */
+static void print_masked(FILE *to, const feed *f)
+{
+    char shown[IRX__FEED_TEXT_SIZE];
+    irx__feed_report report = f->report;
+    if (report.position.kind == IRX__POSITION_TEXT) {
+        irx__url_show_within(report.position.text, shown, sizeof shown);
+        report.position.text = shown;
+        report.position.length = strlen(shown);
+    }
+    irx__feed_report_print(to, f->name, &f->owner, &report);
+}
+
+size_t irx__feeds_print(FILE *to, const irx_election *parent, size_t most)
+{
+    size_t count;
+    feed *all = note_all(parent, &count);
+    if (count > 0) {
+        qsort(all, count, sizeof *all, failing_first);
+    }
+    fputc('[', to);
+    for (size_t i = 0; i < count; i++) {
+        if (i < most) {
+            fputs(i == 0 ? "{" : ",{", to);
+            print_masked(to, &all[i]);
+            fputc('}', to);
+        }
+        irx__feed_report_free(&all[i].report);
+    }
+    fputc(']', to);
+    free(all);
+    return count;
+}

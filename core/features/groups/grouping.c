@@ -1,0 +1,414 @@
+/* Runs a group's state machine, and carries out what it decides. */
+#include "features/groups/grouping.h"
+
+#include "base/error.h"
+#include "engine/eviction.h"
+#include "engine/member.h"
+#include "engine/steady.h"
+#include "features/features.h"
+#include "os/clock.h"
+#include "os/memory.h"
+#include "runtime/drive.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static void wake(irx__grouping *g)
+{
+    g->step_at_ns = 0;
+    irx__loop_poke(g->election->loop, g->election);
+}
+
+static void write_card(irx__grouping *g)
+{
+    irx_election *e = g->election;
+    char text[IRX__CARD_MAX];
+    const size_t length = irx__card_print(&g->group.card, &g->list, text);
+    if (length != e->standing.meta_length || memcmp(text, e->meta, length) != 0) {
+        memcpy(e->meta, text, length);
+        e->standing.meta_length = length;
+        irx__standing_apply(e);
+    }
+}
+
+static irx__liveness_view liveness_view(irx__grouping *g)
+{
+    irx__liveness_view view = irx__signs_broadcast_view(g->election);
+    view.broadcasts = irx__group_has_member;
+    view.argument = &g->group;
+    return view;
+}
+
+/* Returns when to call again. */
+static int64_t exchange_signs(irx__grouping *g)
+{
+    irx_election *e = g->election;
+    const irx__group *group = &g->group;
+    const irx__liveness_view view = liveness_view(g);
+    if (!irx__signs_can_send(e, &view) || view.row_count < 2) {
+        return IRX_NEVER;
+    }
+    for (size_t i = 0; i < group->peer_count; i++) {
+        const int64_t timeout_ns = group->peers[i].card.timeout_ms * INT64_C(1000000);
+        const irx_member *row =
+            timeout_ns > view.timeout_ns
+                ? irx__member_find(view.rows, view.row_count, group->peers[i].session)
+                : NULL;
+        if (row) {
+            irx__liveness_allow(&e->hub->liveness, row->process, timeout_ns, view.now_ns);
+        }
+    }
+    return irx__signs_broadcast(e, view);
+}
+
+/* ---- the step -------------------------------------------------------------------------------- */
+
+/* The loop thread runs a C group's elections itself, and needs no response. */
+static void decide(irx__grouping *g, irx__set *leads)
+{
+    irx_election *e = g->election;
+    if (g->has_new_rows) {
+        g->has_new_rows =
+            !irx__group_take(&g->group, e->seat.members, e->seat.member_count, e->seat.metas);
+    }
+    const irx__liveness_view view = liveness_view(g);
+    const bool expects_eviction =
+        irx__signs_can_send(e, &view) && irx__liveness_expects_eviction(&e->hub->liveness, &view);
+    irx_token token;
+    pthread_mutex_lock(&e->lock);
+    if (g->look) {
+        g->look(g->runner, &g->leads);
+    }
+    *leads = g->leads;
+    const irx__set failing = g->failing;
+    const irx__group_facts facts = {
+        .now_ns = irx__clock_boot_ns(),
+        .timeout_ns = e->options.timeout_ns,
+        .reconnect_ns = e->is_steady ? e->options.heartbeat_ns : 0,
+        .read_ns = e->roster.read_ns,
+        .responded_ns = g->follow ? IRX_NEVER : g->responded_ns,
+        .session = e->session,
+        .process = irx__own_process(e),
+        .epoch = e->epoch,
+        .incarnation = irx__engine_incarnation(e->engine),
+        .holder = e->holder,
+        .term = irx__holds(e, &token) ? token.term : 0,
+        .is_holder_alive = atomic_load(&e->sees_life) || e->options.kernel,
+        .is_connected = atomic_load(&e->connected),
+        .was_cut_off = g->was_cut_off,
+        .is_willing = e->options.candidate && e->standing.is_eligible && !e->stands_down &&
+                      !atomic_load(&e->snapshot.stalled),
+        .lacks_handler = g->lacks_handler,
+        .expects_eviction = expects_eviction,
+        .keys = g->keys,
+        .leads = leads,
+        .failing = &failing,
+    };
+    pthread_mutex_unlock(&e->lock);
+    irx__group_advance(&g->group, &facts);
+}
+
+/* Returns when the next step is due at the latest. */
+static int64_t carry_out(irx__grouping *g)
+{
+    irx_election *e = g->election;
+    if (g->group.is_card_due) {
+        write_card(g);
+    }
+    if (g->group.resigns) {
+        irx__drive_feed(e, &(irx_input){.kind = IRX_IN_RESIGN});
+    }
+    for (size_t i = 0; i < g->group.peer_count; i++) {
+        if (g->group.peers[i].is_silent) {
+            irx__engine_evict(e->engine, g->group.peers[i].session);
+        }
+    }
+    const int64_t signs_ns = exchange_signs(g);
+    return signs_ns < g->group.wake_ns ? signs_ns : g->group.wake_ns;
+}
+
+static void refuse(irx__grouping *g)
+{
+    irx_event event = {.kind = IRX_ERROR};
+    irx__error_set(&event.error, IRX_EMISMATCH,
+                   "the running members of \"%s\" have other partitions than these %zu, or another "
+                   "order: stop them all before changing the list, or use another name",
+                   g->election->settings.name, g->list.count);
+    g->has_joined = false;
+    irx_election_stop(g->election);
+    irx__drive_tell(g->election, &event);
+}
+
+static void tell_share(irx__grouping *g, const irx__set *share)
+{
+    irx_election *e = g->election;
+    pthread_mutex_lock(&e->lock);
+    const bool asks = g->group.needs_response;
+    /* irx_election_share hides the share from an ineligible member, even between two steps. */
+    const bool was_hidden = e->standing.is_eligible && g->meta_number != e->outbox.meta_number;
+    const bool is_new = was_hidden || !irx__set_equals(share, &g->share);
+    g->is_asking = g->group.asked_ns != 0;
+    g->group.needs_response = false;
+    g->meta_number = e->outbox.meta_number;
+    g->share = *share;
+    g->unowned = g->group.unowned;
+    g->unworked = g->group.unworked;
+    pthread_mutex_unlock(&e->lock);
+    if (asks && g->follow) {
+        wake(g);
+    }
+    if ((is_new || (asks && !g->follow)) && e->active) {
+        irx__drive_tell(e, &(irx_event){.kind = IRX_MEMBERS});
+    }
+    if (is_new || e->stands_down) {
+        irx__loop_poke(e->loop, e); /* calls may be waiting for it */
+    }
+    if (is_new && g->follow) {
+        g->follow(g->runner, share);
+    }
+}
+
+/* The first member of a large group owns everything until the others start. Its binding then frees
+ * most of those elections, some of them only at a later garbage collection. */
+static void return_memory(irx__grouping *g, const irx__set *leads)
+{
+    enum { WORTH = 128 /* elections */, LATER_S = 60 };
+    const size_t size = irx__set_size(leads, g->list.count);
+    const int64_t now_ns = irx__clock_boot_ns();
+    g->most_led = size > g->most_led ? size : g->most_led;
+    if (size + WORTH > g->most_led) {
+        g->high_ns = now_ns;
+    } else if (now_ns - g->high_ns >= g->election->options.timeout_ns) {
+        g->most_led = size;
+        g->trim_at_ns = now_ns + LATER_S * INT64_C(1000000000);
+        irx__memory_trim();
+    }
+    if (g->trim_at_ns != 0 && now_ns >= g->trim_at_ns) {
+        g->trim_at_ns = 0;
+        irx__memory_trim();
+    }
+}
+
+/* Returns when the next step is due. */
+static int64_t step(irx__grouping *g)
+{
+    static const irx__set NOTHING = {{0}};
+    irx_election *e = g->election;
+    pthread_mutex_lock(&e->lock);
+    const bool is_waiting_to_stop = e->stands_down && e->wanted_told;
+    const bool takes_part =
+        e->active && g->has_joined && ((e->wanted && e->pending == 0) || is_waiting_to_stop);
+    pthread_mutex_unlock(&e->lock);
+    g->was_cut_off |= e->hub->channels[IRX_CHANNEL_COMMAND].attempts > 0;
+    int64_t wake_ns = IRX_NEVER;
+    if (takes_part) {
+        irx__set leads;
+        decide(g, &leads);
+        wake_ns = carry_out(g);
+        return_memory(g, &leads);
+    }
+    if (takes_part && g->group.is_mismatched) {
+        refuse(g);
+    } else if (takes_part && g->group.is_admitted && !e->started) {
+        irx__drive_started(e);
+    }
+    tell_share(g, takes_part ? &g->group.share : &NOTHING);
+    const int64_t now_ns = irx__clock_boot_ns();
+    const int64_t first_ns = now_ns + 1000000, last_ns = now_ns + e->options.heartbeat_ns;
+    return wake_ns < first_ns ? first_ns : wake_ns < last_ns ? wake_ns : last_ns;
+}
+
+/* Each call causes a turn too, so most turns take no step. */
+static void advance(void *state)
+{
+    irx__grouping *g = state;
+    if (irx__clock_boot_ns() >= g->step_at_ns) {
+        g->step_at_ns = IRX_NEVER;
+        const int64_t next_ns = step(g);
+        if (g->election->active && next_ns < g->step_at_ns) {
+            g->step_at_ns = next_ns;
+        }
+    }
+    irx__feature_wake_by(g->election, g->step_at_ns);
+}
+
+/* Writes the first card. */
+static void start(irx__grouping *g)
+{
+    irx_election *e = g->election;
+    irx__group_begin(&g->group, &g->list, g->weight, g->prefers_newest);
+    irx__engine_watch_neighbour(e->engine);
+    /* Admission relies on older members leading first. */
+    e->standing.preference.is_newest_first = false;
+    g->has_joined = g->was_cut_off = false;
+    g->has_new_rows = true;
+    g->group.card.timeout_ms = (uint32_t)(e->options.timeout_ns / 1000000);
+    g->group.card.weight = e->options.candidate && e->standing.is_eligible ? g->weight : 0;
+    atomic_store(&e->sees_life, false);
+    write_card(g);
+}
+
+static void notice(void *state, irx__notice what, const void *data)
+{
+    irx__grouping *g = state;
+    (void)data;
+    switch (what) {
+    case IRX__ON_START: start(g); break;
+    case IRX__ON_JOINED: g->has_joined = true; break;
+    case IRX__ON_NEW_ROWS: g->has_new_rows = true; break;
+    case IRX__ON_STEP: wake(g); break;
+    default: break;
+    }
+}
+
+static bool init(void *state, irx_election *e)
+{
+    *(irx__grouping *)state = (irx__grouping){.election = e, .step_at_ns = IRX_NEVER};
+    return true;
+}
+
+static void destroy(void *state)
+{
+    irx__grouping *g = state;
+    irx__group_free(&g->group);
+    irx__partition_list_free(&g->list);
+}
+
+const irx__feature irx__group_feature = {
+    .size = sizeof(irx__grouping),
+    .init = init,
+    .advance = advance,
+    .notice = notice,
+    .destroy = destroy,
+};
+
+/* ---- the application's calls ----------------------------------------------------------------- */
+
+static int check(const irx_election *e, uint32_t weight, irx_error *error)
+{
+    const irx_medium_class *class = e->class;
+    const irx__settings *settings = &e->settings;
+    if (class->has_voters || !class->has_presence) {
+        return irx__error_set(
+            error, IRX_EUNSUPPORTED,
+            "%s: does not support partitions: use Redis, PostgreSQL, etcd or local:",
+            class->schemes[0]);
+    }
+    if (weight < 1 || weight > IRX_WEIGHT_MAX) {
+        return irx__error_option(error, "weight", NULL, "must be a whole number from 1 to %d",
+                                 IRX_WEIGHT_MAX);
+    }
+    const char *key = settings->hidden          ? "hidden"
+                      : settings->ephemeral     ? "ephemeral"
+                      : settings->priority != 0 ? "priority"
+                      : settings->preempt       ? "preempt"
+                                                : NULL;
+    return key ? irx__error_option(error, key, NULL, "does not apply to partitions: remove it") : 0;
+}
+
+int irx_election_divide(irx_election *e, const char *const *names, size_t count, uint32_t weight,
+                        irx_error *error)
+{
+    int failed = irx__enter(e);
+    if (failed) {
+        return irx__error_set(error, failed, "%s", irx_error_text(failed));
+    }
+    irx__partition_list list;
+    failed = check(e, weight, error);
+    failed =
+        failed ? failed : irx__partition_list_make(&list, e->settings.name, names, count, error);
+    if (failed) {
+        return failed;
+    }
+    pthread_mutex_lock(&e->lock);
+    const bool is_unused = e->outbox.lives == 0 && !irx__grouping_of(e);
+    irx__grouping *g = is_unused ? irx__feature_open(e, IRX__FEATURE_GROUP) : NULL;
+    if (g) {
+        g->list = list;
+        g->weight = weight;
+        g->unowned = count;
+        g->prefers_newest = irx__settings_preference(&e->settings).is_newest_first;
+        e->asked.preference.is_newest_first = false;
+        atomic_store(&e->wants_list, true);
+        atomic_store(&e->tracks_members, true);
+    }
+    pthread_mutex_unlock(&e->lock);
+    if (g) {
+        return 0;
+    }
+    failed = is_unused ? IRX_ENOMEM : IRX_ESTATE;
+    irx__partition_list_free(&list);
+    return irx__error_set(error, failed, "%s", irx_error_text(failed));
+}
+
+static void wake_loop(irx_election *e)
+{
+    atomic_store(&e->wake_asked, true);
+    irx__loop_poke(e->loop, e);
+}
+
+int irx_election_share(irx_election *e, bool *share)
+{
+    const int failed = irx__enter(e);
+    irx__grouping *g = failed ? NULL : irx__grouping_of(e);
+    if (!g) {
+        return failed ? failed : IRX_ESTATE;
+    }
+    pthread_mutex_lock(&e->lock);
+    for (size_t p = 0; p < g->list.count; p++) {
+        share[p] = e->wanted && e->asked.is_eligible && irx__set_has(&g->share, p);
+    }
+    g->responded_ns = irx__clock_boot_ns();
+    const bool is_awaited = g->is_asking;
+    pthread_mutex_unlock(&e->lock);
+    if (is_awaited) {
+        wake_loop(e);
+    }
+    return 0;
+}
+
+void irx_election_note_owned(irx_election *e, size_t partition, bool is_owned)
+{
+    irx__grouping *g = irx__enter(e) ? NULL : irx__grouping_of(e);
+    if (g && partition < g->list.count) {
+        pthread_mutex_lock(&e->lock);
+        irx__set_put(&g->leads, partition, is_owned);
+        pthread_mutex_unlock(&e->lock);
+    }
+    if (g && irx__feature_state(e, IRX__FEATURE_CALLS)) {
+        irx__loop_poke(e->loop, e);
+    }
+}
+
+void irx_election_note_keys(irx_election *e, uint32_t running, uint32_t failing)
+{
+    irx__grouping *g = irx__enter(e) ? NULL : irx__grouping_of(e);
+    if (g) {
+        pthread_mutex_lock(&e->lock);
+        g->keys = (irx__key_counts){true, running, failing};
+        pthread_mutex_unlock(&e->lock);
+    }
+}
+
+void irx_election_note_working(irx_election *e, size_t partition, bool is_working)
+{
+    irx__grouping *g = irx__enter(e) ? NULL : irx__grouping_of(e);
+    if (!g) {
+        return;
+    }
+    pthread_mutex_lock(&e->lock);
+    const bool gains_handler =
+        partition == IRX_GROUP && g->lacks_handler && is_working && e->wanted;
+    if (partition == IRX_GROUP) {
+        g->lacks_handler = !is_working;
+    } else if (partition < g->list.count) {
+        /* The partition's own counter disappears when it moves, mostly before the next scrape. */
+        const bool begins_to_fail = !is_working && !irx__set_has(&g->failing, partition);
+        atomic_fetch_add_explicit(&e->counters.work_failures, begins_to_fail, memory_order_relaxed);
+        irx__set_put(&g->failing, partition, !is_working);
+    }
+    pthread_mutex_unlock(&e->lock);
+    if (gains_handler) {
+        wake_loop(e);
+    }
+}

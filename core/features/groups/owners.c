@@ -1,0 +1,137 @@
+/* Reads the cards of a member table once, when a key is first looked up in it. What this member itself leads
+ * is known without its card. */
+#include "features/groups/owners.h"
+
+#include "features/features.h"
+#include "features/groups/grouping.h"
+#include "medium/seat.h"
+#include "partitions/routes.h"
+
+#include <stdlib.h>
+
+/* Under the election's lock. */
+typedef struct route_cache {
+    irx__routes *routes;
+    uint64_t version; /* of the roster */
+} route_cache;
+
+static void destroy(void *state)
+{
+    free(((route_cache *)state)->routes);
+}
+
+const irx__feature irx__routes_feature = {.size = sizeof(route_cache), .destroy = destroy};
+
+static bool read_card(const irx_election *e, const irx_member *row, irx__card *card)
+{
+    return row && row->meta_length > 0 &&
+           irx__card_read(e->roster.table->metas + row->meta_at, row->meta_length, card);
+}
+
+/* Rows with another list may be left over. As at a join, the group's leader has the valid one. */
+static irx__routes *new_routes(const irx_election *e)
+{
+    const irx__grouping *own = irx__grouping_of(e);
+    if (own) {
+        return irx__routes_new(own->list.count, own->list.digest);
+    }
+    irx__card card;
+    bool is_card = read_card(e, irx__roster_find(e, e->leader.session), &card);
+    for (size_t i = 0; !is_card && i < e->roster.count; i++) {
+        is_card = read_card(e, &e->roster.members[i], &card);
+    }
+    return is_card ? irx__routes_new(card.count, card.digest) : NULL;
+}
+
+/* Under the lock. */
+static irx__route route_of(irx_election *e, const void *key, size_t length)
+{
+    route_cache *cache = irx__feature_open(e, IRX__FEATURE_ROUTES);
+    if (cache && (!cache->routes || cache->version != e->roster.version)) {
+        free(cache->routes);
+        *cache = (route_cache){new_routes(e), e->roster.version};
+        for (size_t i = 0; cache->routes && i < e->roster.count; i++) {
+            const irx_member *row = &e->roster.members[i];
+            irx__card card;
+            if (!irx_id_equal(row->session, e->session) && read_card(e, row, &card)) {
+                irx__routes_add(cache->routes, row->session, &card);
+            }
+        }
+    }
+    return cache && cache->routes
+               ? cache->routes->of[irx_partition_of(key, length, cache->routes->count)]
+               : (irx__route){0};
+}
+
+/* Under the lock. Null if it is no group. */
+static const irx__grouping *current_grouping(irx_election *e)
+{
+    irx__grouping *g = irx__grouping_of(e);
+    if (g && g->look) {
+        g->look(g->runner, &g->leads);
+    }
+    return g;
+}
+
+/* Under the lock. */
+static bool leads(const irx_election *e, const irx__grouping *g, size_t partition,
+                  bool even_draining)
+{
+    return partition < g->list.count && irx__set_has(&g->leads, partition) &&
+           (even_draining || (e->wanted && irx__set_has(&g->share, partition)));
+}
+
+static bool leads_key(irx_election *e, const void *key, size_t length, bool even_draining)
+{
+    const irx__grouping *g = current_grouping(e);
+    return g && leads(e, g, irx_partition_of(key, length, g->list.count), even_draining);
+}
+
+/* Two drains could each wait for a call to the other's next owner. So a call from work that is draining goes
+ * to the present owner, even if that is draining too. No other call does, or its drain might never end. */
+irx_id irx__owners_locate(irx_election *e, irx__call_frame *request)
+{
+    const void *key = request->key;
+    const size_t length = request->key_length, within = request->within_partition - 1;
+    pthread_mutex_lock(&e->lock);
+    const irx__grouping *g = current_grouping(e);
+    request->is_nested = g && within == irx_partition_of(key, length, g->list.count);
+    request->is_from_drain = g && leads(e, g, within, true) && !leads(e, g, within, false);
+    irx_id target = e->session;
+    if (!leads_key(e, key, length, request->is_nested || request->is_from_drain)) {
+        const irx__route route = route_of(e, key, length);
+        target = request->is_from_drain && !irx_id_none(route.owner) ? route.owner : route.target;
+    }
+    pthread_mutex_unlock(&e->lock);
+    return target;
+}
+
+bool irx__owners_is_here(irx_election *e, const irx__call_frame *request, bool is_nested)
+{
+    pthread_mutex_lock(&e->lock);
+    const bool is_here =
+        leads_key(e, request->key, request->key_length, is_nested || request->is_from_drain);
+    pthread_mutex_unlock(&e->lock);
+    return is_here;
+}
+
+bool irx__owners_has_partition(irx_election *e)
+{
+    const irx__grouping *g = current_grouping(e);
+    return g && irx__set_next(&g->leads, 0, g->list.count) < g->list.count;
+}
+
+int irx_election_owner(irx_election *e, const void *key, size_t length, irx_member_info **owner)
+{
+    *owner = NULL;
+    const int failed = irx__enter(e);
+    if (failed) {
+        return failed;
+    }
+    pthread_mutex_lock(&e->lock);
+    const irx_id session = leads_key(e, key, length, true) ? e->session
+                           : e->wanted                     ? route_of(e, key, length).owner
+                                                           : (irx_id){0, 0};
+    pthread_mutex_unlock(&e->lock);
+    return irx_election_member(e, session, owner);
+}

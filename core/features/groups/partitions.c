@@ -1,0 +1,236 @@
+/* A group for C: one election per partition, which the loop thread starts and stops as the share says.
+ * The bindings do the same with elections of their own. */
+#include "base/error.h"
+#include "features/features.h"
+#include "features/groups/grouping.h"
+#include "os/clock.h"
+#include "os/thread.h"
+
+#include <stdlib.h>
+
+struct irx_partitions {
+    size_t count;
+    irx_election **elections; /* the partitions', then the group's own */
+    pthread_mutex_t lock;
+    pthread_cond_t changed;
+    bool is_wanted;
+    size_t next;        /* whose events are looked at first, so that none starves */
+    irx_event *stopped; /* the group's, held back until its partitions have stopped too */
+};
+
+static void look(void *runner, irx__set *leads)
+{
+    const irx_partitions *group = runner;
+    for (size_t p = 0; p < group->count; p++) {
+        irx__set_put(leads, p, irx__holds(group->elections[p], NULL));
+    }
+}
+
+static void follow(void *runner, const irx__set *share)
+{
+    irx_partitions *group = runner;
+    pthread_mutex_lock(&group->lock);
+    for (size_t p = 0; p < group->count; p++) {
+        const bool runs = group->is_wanted && irx__set_has(share, p);
+        (runs ? irx_election_start : irx_election_stop)(group->elections[p]);
+    }
+    pthread_mutex_unlock(&group->lock);
+}
+
+static void note_news(void *argument)
+{
+    irx_partitions *group = argument;
+    pthread_mutex_lock(&group->lock);
+    pthread_cond_broadcast(&group->changed);
+    pthread_mutex_unlock(&group->lock);
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+static int open_partitions(irx_partitions *group, const char *url, const irx_options *options,
+                           irx_error *error)
+{
+    irx__grouping *g = irx__grouping_of(group->elections[group->count]);
+    irx_options own = *options;
+    own.settings.start_timeout_ms = 0;
+    for (size_t p = 0; p < group->count; p++) {
+        irx__partition_election(&g->list, options->settings.name, p, own.settings.name);
+        const int failed = irx_election_open(&group->elections[p], url, &own, error);
+        if (failed) {
+            return failed;
+        }
+        irx_event *repeated; /* the group's election has given the same warnings */
+        while (irx_election_next_event(group->elections[p], &repeated, 0) == 0) {
+            irx_event_free(repeated);
+        }
+    }
+    for (size_t p = 0; p <= group->count; p++) {
+        irx_election_on_ready(group->elections[p], note_news, group);
+    }
+    g->look = look;
+    g->follow = follow;
+    g->runner = group;
+    return 0;
+}
+
+static irx_partitions *allocate(irx_election *election, size_t count)
+{
+    irx_partitions *group = calloc(1, sizeof *group);
+    irx_election **elections = (irx_election **)calloc(count + 1, sizeof(irx_election *));
+    if (!group || !elections) {
+        free(group);
+        free((void *)elections);
+        return NULL;
+    }
+    *group = (irx_partitions){.count = count, .elections = elections};
+    elections[count] = election;
+    pthread_mutex_init(&group->lock, NULL);
+    irx__thread_cond_init(&group->changed);
+    return group;
+}
+
+int irx_partitions_open(irx_partitions **group, const char *url, const irx_options *options,
+                        const char *const *names, size_t count, uint32_t weight, irx_error *error)
+{
+    if (!group) {
+        return irx__error_set(error, IRX_ECONFIG, "the output pointer for the group is null");
+    }
+    *group = NULL;
+    irx_election *election;
+    int failed = irx_election_open(&election, url, options, error);
+    failed = failed ? failed : irx_election_divide(election, names, count, weight, error);
+    irx_partitions *made = failed ? NULL : allocate(election, count);
+    if (!made) {
+        irx_election_close(election);
+        return failed ? failed : irx__error_set(error, IRX_ENOMEM, "out of memory for a group");
+    }
+    failed = open_partitions(made, url, options, error);
+    if (failed) {
+        irx_partitions_close(made);
+        return failed;
+    }
+    *group = made;
+    return 0;
+}
+
+int irx_partitions_start(irx_partitions *group)
+{
+    irx_election *election = irx_partitions_election(group, IRX_GROUP);
+    int failed = irx__enter(election);
+    for (size_t p = 0; !failed && p < group->count; p++) {
+        failed = irx__enter(group->elections[p]); /* after a fork, the loop thread could not */
+    }
+    if (failed) {
+        return failed;
+    }
+    pthread_mutex_lock(&group->lock);
+    group->is_wanted = true;
+    pthread_mutex_unlock(&group->lock);
+    return irx_election_start(election);
+}
+
+int irx_partitions_stop(irx_partitions *group)
+{
+    const int failed = irx_election_stop(irx_partitions_election(group, IRX_GROUP));
+    if (failed) {
+        return failed;
+    }
+    pthread_mutex_lock(&group->lock);
+    group->is_wanted = false;
+    pthread_mutex_unlock(&group->lock);
+    follow(group, &(irx__set){{0}});
+    return 0;
+}
+
+/* The group's election goes first: after that the loop thread leaves the others alone. */
+void irx_partitions_close(irx_partitions *group)
+{
+    if (!group) {
+        return;
+    }
+    const bool is_forked = atomic_load(&group->elections[group->count]->forked);
+    for (size_t left = group->count + 1; left > 0; left--) {
+        irx_election_close(group->elections[left - 1]);
+    }
+    if (!is_forked) {
+        pthread_mutex_destroy(&group->lock);
+        pthread_cond_destroy(&group->changed);
+    }
+    irx_event_free(group->stopped);
+    free((void *)group->elections);
+    free(group);
+}
+
+/* ---- partitions ------------------------------------------------------------------------------ */
+
+irx_election *irx_partitions_election(const irx_partitions *group, size_t partition)
+{
+    if (!group || (partition >= group->count && partition != IRX_GROUP)) {
+        return NULL;
+    }
+    return group->elections[partition == IRX_GROUP ? group->count : partition];
+}
+
+bool irx_partitions_owns(const irx_partitions *group, size_t partition)
+{
+    if (!group || partition >= group->count) {
+        return false;
+    }
+    (void)irx__enter(group->elections[group->count]); /* the group needs the pulse too */
+    return irx_election_is_leader(group->elections[partition]);
+}
+
+/* ---- events ---------------------------------------------------------------------------------- */
+
+/* Under the lock. */
+static bool is_at_rest(const irx_partitions *group)
+{
+    for (size_t p = 0; p < group->count && !group->is_wanted; p++) {
+        if (irx__snapshot_read(&group->elections[p]->snapshot).role != IRX_ROLE_STOPPED) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Under the lock. */
+static irx_event *take(irx_partitions *group, size_t *partition)
+{
+    const bool was_at_rest = is_at_rest(group);
+    irx_event *event = NULL;
+    for (size_t tried = 0; tried <= group->count; tried++) {
+        const size_t p = group->next;
+        group->next = (p + 1) % (group->count + 1);
+        if ((p == group->count && group->stopped) ||
+            irx_election_next_event(group->elections[p], &event, 0) != 0) {
+            continue;
+        }
+        if (p < group->count || event->kind != IRX_STOPPED) {
+            *partition = p < group->count ? p : IRX_GROUP;
+            return event;
+        }
+        group->stopped = event;
+    }
+    event = was_at_rest ? group->stopped : NULL;
+    group->stopped = event ? NULL : group->stopped;
+    *partition = IRX_GROUP;
+    return event;
+}
+
+int irx_partitions_next_event(irx_partitions *group, size_t *partition, irx_event **event,
+                              int timeout_ms)
+{
+    *event = NULL;
+    int failed = irx__enter(irx_partitions_election(group, IRX_GROUP));
+    if (failed) {
+        return failed;
+    }
+    const struct timespec until = irx__clock_wait_until(timeout_ms < 0 ? 0 : timeout_ms);
+    pthread_mutex_lock(&group->lock);
+    while (!failed && !(*event = take(group, partition))) {
+        failed = timeout_ms < 0 ? pthread_cond_wait(&group->changed, &group->lock)
+                                : irx__thread_cond_wait(&group->changed, &group->lock, &until);
+    }
+    pthread_mutex_unlock(&group->lock);
+    return failed ? IRX_ETIMEOUT : 0;
+}

@@ -1,0 +1,206 @@
+/* The application's calls to the job ledger, from any thread. They change it under its lock, and leave
+ * the rest to the loop thread, in jobs.c. */
+#include "base/error.h"
+#include "features/jobs/jobs_state.h"
+#include "features/work/declared_work.h"
+#include "os/clock.h"
+
+#include <stdlib.h>
+
+static int check(irx_election *e, const irx_once *once, irx_overlap overlap, const uint64_t *ticket,
+                 irx_error *error)
+{
+    int failed = irx__enter(e);
+    if (failed) {
+        return irx__error_set(error, failed, "%s", irx_error_text(failed));
+    }
+    failed = irx__once_check(once, error);
+    if (failed) {
+        return failed;
+    }
+    if ((unsigned)overlap > IRX_OVERLAP_PREFER_WAIT) {
+        return irx__error_set(error, IRX_ECONFIG, "overlap is %d: it must be one of irx_overlap",
+                              (int)overlap);
+    }
+    if (once->mode == IRX_ONCE_PAUSE && once->tick > 0 &&
+        once->tick <= irx__clock_wall_ns() / 1000000) {
+        char text[IRX__TICK_TEXT_SIZE];
+        return irx__error_set(error, IRX_ECONFIG,
+                              "the pause is to end at %s: that must be a time in the future (as a "
+                              "number, in Unix milliseconds)",
+                              irx__tick_text(once->tick, text));
+    }
+    if (!ticket && (once->mode <= IRX_ONCE_CATCH_UP || once->mode == IRX_ONCE_MANUAL)) {
+        return irx__error_set(error, IRX_ECONFIG, "a request that may start a run needs a ticket");
+    }
+    if (!e->class->has_value) {
+        return irx__error_set(error, IRX_EUNSUPPORTED,
+                              "%s: does not support a published value, which the job ledger needs",
+                              e->class->schemes[0]);
+    }
+    const bool needs_lock = overlap == IRX_OVERLAP_SKIP || overlap == IRX_OVERLAP_WAIT;
+    return needs_lock ? irx__locks_check_backend(e->class, error) : 0;
+}
+
+int irx_election_once_begin(irx_election *e, const irx_once *once, uint64_t *ticket,
+                            irx_error *error)
+{
+    return irx_election_once_begin_with(e, once, IRX_OVERLAP_ALLOW, ticket, error);
+}
+
+int irx_election_once_begin_with(irx_election *e, const irx_once *once, irx_overlap overlap,
+                                 uint64_t *ticket, irx_error *error)
+{
+    int failed = check(e, once, overlap, ticket, error);
+    if (failed) {
+        return failed;
+    }
+    pthread_mutex_lock(&e->lock);
+    const bool is_wanted = e->wanted;
+    const uint64_t number = ++e->outbox.last_number;
+    irx__jobs *jobs = is_wanted ? irx__feature_open(e, IRX__FEATURE_JOBS) : NULL;
+    pthread_mutex_unlock(&e->lock);
+    if (!is_wanted) {
+        return irx__error_set(error, IRX_ESTOPPED, "the election is stopped: start it first");
+    }
+    irx__event_slot *told = jobs && ticket ? irx__event_new(IRX_SETTLED, NULL, 0) : NULL;
+    if (!jobs || (ticket && !told)) {
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for a tick");
+    }
+    if (ticket) {
+        *ticket = number;
+    }
+    pthread_mutex_lock(&jobs->lock);
+    failed = irx__ticks_begin(jobs->ticks, once, overlap, number, told,
+                              irx__clock_boot_ns() / 1000000, error);
+    pthread_mutex_unlock(&jobs->lock);
+    if (failed) {
+        free(told);
+    } else {
+        irx__loop_poke(e->loop, e);
+    }
+    return failed;
+}
+
+static int end_run(irx_election *e, uint64_t ticket, irx_job_outcome outcome, bool is_complete)
+{
+    int code = irx__enter(e);
+    if (code) {
+        return code;
+    }
+    if (outcome < IRX_JOB_DONE || outcome > IRX_JOB_INTERRUPTED) {
+        return IRX_ECONFIG;
+    }
+    irx__jobs *jobs = irx__feature_state(e, IRX__FEATURE_JOBS);
+    if (!jobs) {
+        return IRX_ESTATE;
+    }
+    const irx__tick_facts facts = irx__jobs_leadership(e);
+    pthread_mutex_lock(&jobs->lock);
+    code = is_complete ? irx__ticks_complete(jobs->ticks, ticket, &facts)
+                       : irx__ticks_end(jobs->ticks, ticket, outcome, &facts);
+    pthread_mutex_unlock(&jobs->lock);
+    irx__loop_poke(e->loop, e);
+    return code;
+}
+
+int irx_election_once_end(irx_election *e, uint64_t ticket, irx_job_outcome outcome)
+{
+    return end_run(e, ticket, outcome, false);
+}
+
+int irx_election_once_complete(irx_election *e, uint64_t ticket)
+{
+    return end_run(e, ticket, IRX_JOB_DONE, true);
+}
+
+int irx_election_once_fail(irx_election *e, uint64_t ticket, const char *name, const char *message)
+{
+    irx__jobs *jobs = irx__enter(e) == 0 ? irx__feature_state(e, IRX__FEATURE_JOBS) : NULL;
+    if (jobs) {
+        pthread_mutex_lock(&jobs->lock);
+        irx__ticks_explain(jobs->ticks, ticket, name,
+                           e->settings.store_job_errors ? message : NULL);
+        pthread_mutex_unlock(&jobs->lock);
+    }
+    return end_run(e, ticket, IRX_JOB_FAILED, false);
+}
+
+int64_t irx_election_once_last_success(irx_election *e, uint64_t ticket)
+{
+    irx__jobs *jobs = irx__enter(e) == 0 ? irx__feature_state(e, IRX__FEATURE_JOBS) : NULL;
+    if (!jobs) {
+        return IRX__NO_TICK;
+    }
+    pthread_mutex_lock(&jobs->lock);
+    const int64_t tick = irx__ticks_last_success(jobs->ticks, ticket);
+    pthread_mutex_unlock(&jobs->lock);
+    return tick;
+}
+
+bool irx_election_has_running_jobs(irx_election *e)
+{
+    irx_token token;
+    irx__jobs *jobs =
+        e && !atomic_load(&e->forked) ? irx__feature_state(e, IRX__FEATURE_JOBS) : NULL;
+    if (!jobs || !irx__holds(e, &token)) {
+        return false;
+    }
+    pthread_mutex_lock(&jobs->lock);
+    const bool has_run = irx__ticks_has_run(jobs->ticks, token.term);
+    pthread_mutex_unlock(&jobs->lock);
+    return has_run;
+}
+
+/* The ledger's lock keeps a run from starting between the check and the resignation. */
+int irx_election_resign_after_jobs(irx_election *e)
+{
+    irx__jobs *jobs = irx__enter(e) == 0 ? irx__feature_state(e, IRX__FEATURE_JOBS) : NULL;
+    if (!jobs) {
+        return irx_election_resign(e);
+    }
+    int failed = 0;
+    pthread_mutex_lock(&jobs->lock);
+    const irx__tick_facts facts = irx__jobs_leadership(e);
+    if (!facts.leads || !irx__ticks_has_run(jobs->ticks, facts.token.term)) {
+        failed = irx_election_resign(e);
+    } else if (jobs->resigning_term != facts.token.term) {
+        jobs->resigning_term = facts.token.term;
+        irx__recorder_add(&e->recorder, facts.wall_ms * 1000000,
+                          "resigning once no job is running");
+    }
+    pthread_mutex_unlock(&jobs->lock);
+    return failed;
+}
+
+bool irx_election_job_conflict(irx_election *e, irx_error *error)
+{
+    irx_error conflict = {0};
+    irx__jobs *jobs =
+        e && !atomic_load(&e->forked) ? irx__feature_state(e, IRX__FEATURE_JOBS) : NULL;
+    if (jobs) {
+        pthread_mutex_lock(&jobs->lock);
+        conflict = jobs->takeover.conflict;
+        pthread_mutex_unlock(&jobs->lock);
+    }
+    if (!conflict.code && e && !atomic_load(&e->forked)) {
+        irx__declared_work_conflict(e, &conflict);
+    }
+    if (error) {
+        *error = conflict;
+    }
+    return conflict.code != 0;
+}
+
+uint64_t irx__jobs_each(irx_election *e, irx__tick_visit *visit, void *argument)
+{
+    irx__jobs *jobs = irx__feature_state(e, IRX__FEATURE_JOBS);
+    if (!jobs) {
+        return 0;
+    }
+    pthread_mutex_lock(&jobs->lock);
+    irx__ticks_each(jobs->ticks, visit, argument);
+    const uint64_t missed = irx__ticks_missed(jobs->ticks);
+    pthread_mutex_unlock(&jobs->lock);
+    return missed;
+}

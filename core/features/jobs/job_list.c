@@ -1,0 +1,162 @@
+/* The job ledger as JSON, the same in every language, on the status page and in the command. */
+#include "base/json.h"
+#include "base/written.h"
+#include "features/features.h"
+#include "features/jobs/jobs.h"
+#include "os/clock.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+bool irx__job_is_paused(const irx__tick_record *record)
+{
+    return irx__pause_is_on(record, irx__clock_wall_ns() / 1000000);
+}
+
+int64_t irx__job_overdue_ms(const irx__tick_record *record)
+{
+    const int64_t wall_ms = irx__clock_wall_ns() / 1000000;
+    const int64_t until_ms = record->pause.until_ms;
+    const int64_t due_ms = record->next > until_ms ? record->next : until_ms;
+    const bool is_due = record->next > 0 && wall_ms > due_ms && !irx__pause_is_on(record, wall_ms);
+    return is_due ? wall_ms - due_ms : 0;
+}
+
+size_t irx__job_recent_failures(const irx__tick_record *record)
+{
+    size_t count = record->outcome >= IRX_JOB_FAILED;
+    for (size_t i = 0; i < record->past_count; i++) {
+        count += record->past[i].outcome >= IRX_JOB_FAILED;
+    }
+    return count;
+}
+
+static void print_number(FILE *to, const char *key, int64_t number, bool is_known)
+{
+    fprintf(to, is_known ? ",\"%s\":%" PRId64 : ",\"%s\":null", key, number);
+}
+
+static void print_text(FILE *to, const char *key, const char *text)
+{
+    fprintf(to, ",\"%s\":", key);
+    if (text && *text) {
+        irx__json_text(to, text, strlen(text));
+    } else {
+        fputs("null", to);
+    }
+}
+
+static void print_manual_run(FILE *to, const irx__manual_run *run)
+{
+    if (run->outcome == IRX_JOB_NONE) {
+        print_text(to, "manual", NULL);
+        return;
+    }
+    fprintf(to, ",\"manual\":{\"outcome\":\"%s\"", irx_job_outcome_text(run->outcome));
+    print_text(to, "runner", run->runner);
+    print_number(to, "startedAt", run->at_ms, true);
+    print_number(to, "durationMs", run->duration_ms, run->duration_ms >= 0);
+    fputc('}', to);
+}
+
+static void print_failure(FILE *to, const irx__failure *failure)
+{
+    if (!failure) {
+        print_text(to, "lastFailure", NULL);
+        return;
+    }
+    fprintf(to, ",\"lastFailure\":{\"tick\":%" PRId64, failure->tick);
+    print_text(to, "runner", failure->runner);
+    print_text(to, "name", failure->name);
+    print_text(to, "message", failure->message);
+    fputc('}', to);
+}
+
+static void print_history(FILE *to, const irx__tick_record *record)
+{
+    irx__past_run runs[IRX__RUNS_KEPT];
+    const int64_t success = irx__last_success(record);
+    print_number(to, "lastSuccess", success, success != IRX__NO_TICK);
+    print_failure(to, record->failure);
+    fputs(",\"recent\":[", to);
+    for (size_t i = irx__recent_runs(record, runs); i-- > 0;) {
+        fprintf(to, "{\"tick\":%" PRId64, runs[i].tick);
+        print_text(to, "outcome", irx_job_outcome_text(runs[i].outcome));
+        print_number(to, "durationMs", runs[i].duration_ms, runs[i].duration_ms >= 0);
+        fputs(i > 0 ? "}," : "}", to);
+    }
+    fputc(']', to);
+}
+
+void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
+{
+    const bool has_run = record->tick != IRX__NO_TICK;
+    fputs("{\"job\":", to);
+    irx__json_text(to, job, strlen(job));
+    print_number(to, "tick", record->tick, has_run);
+    print_text(to, "outcome", irx_job_outcome_text(record->outcome));
+    print_number(to, "attempt", record->attempt, true);
+    print_text(to, "runner", record->runner);
+    print_number(to, "startedAt", record->at_ms, has_run);
+    print_number(to, "durationMs", record->duration_ms, record->duration_ms >= 0);
+    print_number(to, "since", record->at_ms, !has_run && !record->is_brief);
+    print_number(to, "next", record->next, record->next > 0);
+    print_text(to, "schedule", record->schedule);
+    print_number(to, "skippedTick", record->skipped, record->skipped != IRX__NO_TICK);
+    print_number(to, "skips", record->skips, true);
+    fprintf(to, ",\"unscheduled\":%s", record->is_unscheduled ? "true" : "false");
+    fprintf(to, ",\"paused\":%s", irx__job_is_paused(record) ? "true" : "false");
+    print_number(to, "pausedUntil", record->pause.until_ms, record->pause.until_ms > 0);
+    print_manual_run(to, &record->manual);
+    print_history(to, record);
+    fputc('}', to);
+}
+
+typedef struct listing {
+    FILE *to;
+    size_t most;
+    size_t printed;
+    size_t seen;
+    bool all;
+    bool in_trouble; /* which ones, unless all */
+} listing;
+
+static void list_job(void *argument, const char *job, const irx__tick_record *record)
+{
+    listing *list = argument;
+    const bool in_trouble = record->outcome >= IRX_JOB_FAILED || irx__job_is_paused(record) ||
+                            irx__job_overdue_ms(record) > IRX_GRACE_DEFAULT_MS;
+    list->seen++;
+    if (list->printed < list->most && (list->all || in_trouble == list->in_trouble)) {
+        fputs(list->printed++ > 0 ? "," : "", list->to);
+        irx__job_print(list->to, job, record);
+    }
+}
+
+size_t irx__jobs_print(FILE *to, irx_election *election, size_t most)
+{
+    listing list = {.to = to, .most = most, .all = most == SIZE_MAX, .in_trouble = true};
+    fputc('[', to);
+    irx__jobs_each(election, list_job, &list);
+    if (!list.all) {
+        list.seen = 0;
+        list.in_trouble = false;
+        irx__jobs_each(election, list_job, &list);
+    }
+    fputc(']', to);
+    return list.seen;
+}
+
+int irx_election_jobs(irx_election *election, char **json)
+{
+    *json = NULL;
+    int failed = irx__enter(election);
+    irx__written written = {0};
+    FILE *to = failed ? NULL : irx__written_begin(&written);
+    if (to) {
+        irx__jobs_print(to, election, SIZE_MAX);
+        irx__written_end(&written, to);
+        *json = written.text;
+    }
+    return failed || *json ? failed : IRX_ENOMEM;
+}

@@ -1,0 +1,121 @@
+/* A row is {"term":…,"conflict":"…","jobs":[digests],"partial":true}, and counts only under the leader of
+ * its term. Release 0.4 reads the first two fields. ticks/unscheduled.c interprets the lists. */
+#include "features/jobs/job_rows.h"
+
+#include "base/json.h"
+#include "base/written.h"
+#include "engine/session.h"
+#include "features/jobs/jobs_state.h"
+#include "medium/seat.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <yyjson/yyjson.h>
+
+/* A new leader has time to mark its jobs, and then the standbys have time to list the rest. Neither
+ * depends on the timeout, which an observer does not know. */
+enum { LIST_AFTER_MS = 5000, COMPLETE_AFTER_MS = 10000, LIST_EVERY_MS = 1000 };
+
+_Static_assert(IRX__JOB_SET_MAX * 11 + IRX_ERROR_TEXT_MAX * 3 + 100 <= IRX_META_MAX, "a row fits");
+
+static int64_t leader_age_ms(const irx_election *e, const irx__tick_facts *facts)
+{
+    const irx__successions *s = &e->successions;
+    const irx__succession *last = s->count > 0 ? &s->list[s->count - 1] : NULL;
+    const bool is_known = last && last->leader.term == facts->leader_term &&
+                          last->note.since_ms > 0 && last->note.since_ms < facts->wall_ms;
+    return is_known ? facts->wall_ms - last->note.since_ms : 0;
+}
+
+static bool is_due(int64_t at_ms, const irx__tick_facts *facts, irx__tick_needs *needs)
+{
+    if (facts->now_ms < at_ms && at_ms < needs->wake_ms) {
+        needs->wake_ms = at_ms;
+    }
+    return facts->now_ms >= at_ms;
+}
+
+/* Null with nothing to say, or without memory. */
+static char *print_row(const irx__job_rows *rows, const irx_error *conflict)
+{
+    irx__written written = {0};
+    FILE *to = conflict || rows->own.count > 0 ? irx__written_begin(&written) : NULL;
+    if (!to) {
+        return NULL;
+    }
+    fprintf(to, "{\"term\":%" PRIu64, rows->term);
+    if (conflict) {
+        fputs(",\"conflict\":", to);
+        irx__json_text(to, conflict->text, strlen(conflict->text));
+    }
+    fputs(",\"jobs\":[", to);
+    for (size_t i = 0; i < rows->own.count; i++) {
+        fprintf(to, "%s%" PRIu32, i > 0 ? "," : "", rows->own.digests[i]);
+    }
+    fputs(rows->own.is_partial ? "],\"partial\":true}" : "]}", to);
+    irx__written_end(&written, to);
+    if (written.length > IRX_META_MAX) {
+        free(written.text);
+        return NULL;
+    }
+    return written.text;
+}
+
+static bool all_can_list(const irx__roster *roster)
+{
+    for (size_t i = 0; i < roster->count; i++) {
+        if (irx__session_revision(roster->members[i].session) < IRX__REVISION_JOBS) {
+            return false;
+        }
+    }
+    return roster->count > 0 && roster->omitted == 0;
+}
+
+static void read_lists(const irx_seat *seat, uint64_t term, irx__job_set *listed)
+{
+    for (size_t i = 0; i < seat->member_count; i++) {
+        const irx_member *row = &seat->members[i];
+        if (row->candidate || row->meta_length == 0) {
+            continue;
+        }
+        yyjson_doc *document = yyjson_read(seat->metas + row->meta_at, row->meta_length, 0);
+        yyjson_val *root = yyjson_doc_get_root(document);
+        if (yyjson_get_uint(yyjson_obj_get(root, "term")) == term) {
+            yyjson_arr_iter each = yyjson_arr_iter_with(yyjson_obj_get(root, "jobs"));
+            for (yyjson_val *digest; (digest = yyjson_arr_iter_next(&each));) {
+                irx__job_set_add(listed, (uint32_t)yyjson_get_uint(digest));
+            }
+            listed->is_partial = listed->is_partial || yyjson_obj_get(root, "partial");
+        }
+        yyjson_doc_free(document);
+    }
+}
+
+void irx__job_rows_advance(irx__jobs *jobs, const irx__tick_facts *facts, irx__tick_needs *needs)
+{
+    irx__job_rows *rows = &jobs->rows;
+    irx__pages *pages = &jobs->pages;
+    if (rows->term != facts->leader_term) {
+        const int64_t since_ms = facts->now_ms - leader_age_ms(jobs->owner, facts);
+        *rows = (irx__job_rows){.term = facts->leader_term,
+                                .since_ms = since_ms,
+                                .list_at_ms = since_ms + LIST_AFTER_MS};
+    }
+    const bool is_led = rows->term > 0 && !facts->is_stopping && pages->count > 0;
+    if (is_led && !facts->holds && !facts->asks_once && is_due(rows->list_at_ms, facts, needs)) {
+        rows->list_at_ms = facts->now_ms + LIST_EVERY_MS;
+        rows->own = (irx__job_set){0};
+        irx__ticks_list_unmarked(jobs->ticks, &rows->own);
+    }
+    free(pages->report);
+    pages->report = print_row(rows, needs->conflict.code ? &jobs->takeover.conflict : NULL);
+
+    irx__job_set listed = {.is_partial = true};
+    if (is_led && is_due(rows->since_ms + COMPLETE_AFTER_MS, facts, needs) && !facts->trouble &&
+        pages->elections[0]->started && all_can_list(&jobs->owner->roster)) {
+        listed.is_partial = false;
+        read_lists(&pages->elections[0]->seat, rows->term, &listed);
+    }
+    irx__ticks_note_listed(jobs->ticks, &listed);
+}

@@ -1,0 +1,310 @@
+/* Drives the tick ledger of one election. Requests come from job_calls.c, under the ledger's lock; the
+ * loop thread tells the ledger how things stand and carries out what it asks for. The rules are in
+ * ticks/rules.c. */
+#include "features/jobs/jobs.h"
+
+#include "base/error.h"
+#include "engine/session.h"
+#include "engine/tries.h"
+#include "features/jobs/job_order.h"
+#include "features/jobs/jobs_state.h"
+#include "os/clock.h"
+#include "runtime/drive.h"
+
+#include <stdlib.h>
+
+/* The event queue keeps only its newest warnings, so reports wait here until it has room. */
+enum { WARNINGS_QUEUED_MAX = IRX__EVENTS_KIND / 2, REPORTS_MAX = IRX_JOBS_MAX, AGAIN_MS = 100 };
+
+typedef irx__job_report report;
+
+/* ---- what the ledger asks for ---------------------------------------------------------------- */
+
+static irx__page_view look(void *owner, size_t page)
+{
+    return irx__pages_look(&((irx__jobs *)owner)->pages, page);
+}
+
+static void write_page(void *owner, size_t page, const char *text, size_t length)
+{
+    irx__jobs *jobs = owner;
+    irx__pages_write(&jobs->pages, jobs->ticks, page, text, length);
+}
+
+static void release(void *owner, size_t page)
+{
+    irx_election_resign(((irx__jobs *)owner)->pages.elections[page]);
+}
+
+static void settle(void *owner, void *cookie, const irx_event *event)
+{
+    irx__event_slot *slot = cookie;
+    if (slot) {
+        slot->event = *event;
+        irx__drive_hand(((irx__jobs *)owner)->owner, slot);
+    }
+}
+
+static irx__lock_state lock(void *owner, const char *job, void *cookie, void **request,
+                            irx_error *why)
+{
+    return irx__locks_take_for_job(((irx__jobs *)owner)->owner, job, cookie, request, why);
+}
+
+static void unlock(void *owner, void *request)
+{
+    irx__locks_release_for_job(((irx__jobs *)owner)->owner, request);
+}
+
+static void doubt(void *owner, void *request)
+{
+    irx__locks_doubt_for_job(((irx__jobs *)owner)->owner, request);
+}
+
+static int64_t next_waiting(void *owner, const char *job, int64_t after)
+{
+    return irx__job_order_next(((irx__jobs *)owner)->owner, job, after);
+}
+
+static void hand_over(void *owner, const char *job, int64_t tick)
+{
+    irx__jobs *jobs = owner;
+    irx__job_order_hand_over(jobs->owner, job, tick, jobs->handovers++);
+}
+
+static void discard(void *cookie)
+{
+    free(cookie);
+}
+
+static void keep_report(void *owner, const irx_error *what)
+{
+    irx__jobs *jobs = owner;
+    report *kept = jobs->report_count < REPORTS_MAX ? malloc(sizeof *kept) : NULL;
+    if (!kept) {
+        irx__events_miss(&jobs->owner->events);
+        return;
+    }
+    kept->what = *what;
+    IRX__QUEUE_APPEND(&jobs->reports, kept);
+    jobs->report_count++;
+}
+
+static void pass_reports_on(irx__jobs *jobs, bool is_last)
+{
+    irx_election *e = jobs->owner;
+    for (report *first = jobs->reports.first, *next; first; first = next) {
+        next = first->next;
+        if (!is_last && irx__events_count(&e->events, IRX_WARNING) >= WARNINGS_QUEUED_MAX) {
+            return;
+        }
+        irx__drive_tell(e, &(irx_event){.kind = IRX_WARNING, .error = first->what});
+        IRX__QUEUE_REMOVE(&jobs->reports, first);
+        jobs->report_count--;
+        free(first);
+    }
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+static bool init(void *state, irx_election *e)
+{
+    irx__jobs *jobs = state;
+    const irx__tick_port port = {jobs, look,   write_page,   release,   settle, keep_report,
+                                 lock, unlock, next_waiting, hand_over, doubt};
+    jobs->owner = e;
+    jobs->ticks = irx__ticks_new(&port, IRX_VALUE_MAX);
+    atomic_store(&e->watches_exits, true); /* a leader that has jobs may hold their locks */
+    return jobs->ticks && pthread_mutex_init(&jobs->lock, NULL) == 0;
+}
+
+void irx__jobs_ask_once(irx_election *e)
+{
+    irx__jobs *jobs = irx__feature_open(e, IRX__FEATURE_JOBS);
+    if (jobs) {
+        atomic_store(&jobs->asks_once, true);
+    }
+}
+
+static void destroy(void *state)
+{
+    irx__jobs *jobs = state;
+    for (report *at = jobs->reports.first, *next; at; at = next) {
+        next = at->next;
+        free(at);
+    }
+    /* A thread that a fork left behind may have been in the middle of a change. */
+    if (pthread_mutex_trylock(&jobs->lock) == 0) {
+        irx__ticks_free(jobs->ticks, discard);
+        pthread_mutex_unlock(&jobs->lock);
+        pthread_mutex_destroy(&jobs->lock);
+    }
+    free(jobs->pages.report);
+}
+
+static bool is_busy(void *state, irx__wait wait)
+{
+    const irx__jobs *jobs = state;
+    return (wait == IRX__WAIT_DRAIN && jobs->works) ||
+           (wait == IRX__WAIT_CLOSE && irx__pages_act_as(&jobs->pages, IRX__PAGE_OWN));
+}
+
+/* ---- the step -------------------------------------------------------------------------------- */
+
+/* Not by the public calls: these would count as the application's sign of life. */
+irx__tick_facts irx__jobs_leadership(const irx_election *e)
+{
+    const irx__view view = irx__snapshot_read(&e->snapshot);
+    const int64_t now_ns = irx__clock_boot_ns();
+    return (irx__tick_facts){
+        .now_ms = now_ns / 1000000,
+        .wall_ms = irx__clock_wall_ns() / 1000000,
+        .leads = now_ns < view.leader_until_ns,
+        .holds = now_ns < view.valid_until_ns,
+        .token = view.token,
+    };
+}
+
+static irx__tick_facts facts_of(irx__jobs *jobs)
+{
+    irx_election *e = jobs->owner;
+    irx__tick_facts facts = irx__jobs_leadership(e);
+    pthread_mutex_lock(&e->lock);
+    facts.is_closing = e->close_asked;
+    facts.is_stopping = e->close_asked || !e->wanted || (!e->active && e->pending == 0);
+    pthread_mutex_unlock(&e->lock);
+    const bool is_led =
+        !irx_id_none(e->leader.session) && !irx_id_equal(e->leader.session, e->session);
+    facts.leader_term = facts.holds ? facts.token.term : is_led ? e->leader.term : 0;
+    facts.leader_is_silent =
+        is_led && !facts.holds && !irx_id_equal(e->leader.session, jobs->pages.writer);
+    facts.leader_is_old = facts.leader_is_silent && !irx__session_is_marked(e->leader.session);
+    if (is_led && !facts.holds) {
+        jobs->follows_old = facts.leader_is_old;
+    }
+    facts.follows_old = jobs->follows_old;
+    facts.patience_ms = 2 * e->options.timeout_ns / 1000000; /* a dead leader is noticed sooner */
+    facts.asks_once = atomic_load(&jobs->asks_once);
+    irx__job_takeover_facts(e, &facts);
+    facts.label = e->settings.label;
+    const irx_error *trouble = atomic_load(&e->connected) ? &jobs->pages.trouble : &e->story;
+    facts.trouble = trouble->code ? trouble->text : NULL;
+    return facts;
+}
+
+/* A draining leader gives its pages up before its leadership, so that its successor finds them free. */
+static irx__page_role role_for(const irx__tick_facts *facts, const irx__tick_needs *needs)
+{
+    if (facts->leads || (facts->holds && needs->is_busy) || needs->resets) {
+        return IRX__PAGE_OWN;
+    }
+    return facts->is_stopping ? IRX__PAGE_IDLE : IRX__PAGE_WATCH;
+}
+
+static void set_work(irx__jobs *jobs, bool works)
+{
+    irx_election *e = jobs->owner;
+    if (works && !jobs->works) {
+        atomic_fetch_add(&e->work, 1);
+    } else if (!works && jobs->works) {
+        atomic_fetch_sub(&e->work, 1);
+        atomic_store(&e->wake_asked, true);
+    }
+    jobs->works = works;
+}
+
+/* A run watches its leadership alone, and fences its writes with that token. */
+static void end_leadership(irx_election *e, const irx__tick_facts *facts)
+{
+    if (irx_election_resign(e) == 0) {
+        irx__recorder_add(&e->recorder, facts->wall_ms * 1000000,
+                          "a running job has lost its lock: resigning");
+    }
+}
+
+/* Once a steady leader is silent, the locks of its runs are read, so that a successor waits for their
+ * leases and the leader's at the same time. */
+static void note_answer(irx__jobs *jobs)
+{
+    irx_election *e = jobs->owner;
+    const irx__roster *roster = &e->roster;
+    if (e->options.candidate && irx__session_is_steady(roster->holder) &&
+        !irx_id_equal(roster->holder, e->session) &&
+        jobs->silent_since_ns != roster->holder_news_ns && irx__engine_sees_silence(e->engine)) {
+        jobs->silent_since_ns = roster->holder_news_ns;
+        jobs->reads_locks = true;
+        irx__loop_poke(e->loop, e);
+    }
+}
+
+static void notice(void *state, irx__notice what, const void *data)
+{
+    if (what == IRX__ON_ANSWER) {
+        note_answer(state);
+    } else if (what == IRX__ON_EVENT && ((const irx_event *)data)->kind == IRX_STOPPED) {
+        pass_reports_on(state, true); /* none is heard after a stop */
+    }
+}
+
+static void read_lock(void *owner, const char *job)
+{
+    irx__locks_read_for_job(((irx__jobs *)owner)->owner, job);
+}
+
+static void advance(void *state)
+{
+    irx__jobs *jobs = state;
+    irx_election *e = jobs->owner;
+    pthread_mutex_lock(&jobs->lock);
+    irx__pages_listen(e, &jobs->pages, jobs->ticks);
+    for (void *cookie; (cookie = irx__locks_next_changed(e));) {
+        irx__ticks_lock_changed(jobs->ticks, cookie);
+    }
+    const irx__tick_facts facts = facts_of(jobs);
+    irx__tick_needs needs = irx__ticks_advance(jobs->ticks, &facts);
+    if (jobs->reads_locks) {
+        jobs->reads_locks = false;
+        irx__ticks_each_running(jobs->ticks, read_lock);
+    }
+    /* Still under the lock: a caller that was just answered may ask for the conflict next. */
+    irx__job_takeover_note_conflict(e, &jobs->takeover, &jobs->pages, &facts, &needs);
+    irx__job_rows_advance(jobs, &facts, &needs);
+    if (facts.leads && jobs->resigning_term == facts.token.term &&
+        !irx__ticks_has_run(jobs->ticks, facts.token.term)) {
+        (void)irx_election_resign(e);
+    }
+    pthread_mutex_unlock(&jobs->lock);
+
+    if (needs.has_lost_lock) {
+        end_leadership(e, &facts);
+    }
+    irx__job_takeover_seek(e, &jobs->takeover, &facts, &needs);
+    const bool is_steered =
+        irx__pages_steer(e, &jobs->pages, needs.pages, role_for(&facts, &needs));
+    set_work(jobs,
+             facts.holds && (needs.is_busy || irx__pages_act_as(&jobs->pages, IRX__PAGE_OWN)));
+    pass_reports_on(jobs, facts.is_stopping && !facts.holds);
+    const bool asks = needs.resets && !facts.holds;
+    if (asks && facts.now_ms >= jobs->ask_at_ms) {
+        jobs->ask_at_ms = facts.now_ms + AGAIN_MS;
+        irx__pages_ask(&jobs->pages);
+    }
+    if ((!is_steered || asks || jobs->reports.first) && needs.wake_ms > facts.now_ms + AGAIN_MS) {
+        needs.wake_ms = facts.now_ms + AGAIN_MS;
+    }
+    if (needs.wake_ms < IRX_NEVER / 1000000) {
+        irx__feature_wake_by(e, needs.wake_ms * 1000000);
+    }
+    irx__hub_touch(e); /* a close may be waiting for the pages */
+}
+
+const irx__feature irx__jobs_feature = {
+    .size = sizeof(irx__jobs),
+    .opens_on = IRX__ON_PART,
+    .wakes_on = IRX__ON_EVENT | IRX__ON_LIFE,
+    .init = init,
+    .advance = advance,
+    .notice = notice,
+    .is_busy = is_busy,
+    .destroy = destroy,
+};

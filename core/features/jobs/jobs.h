@@ -1,0 +1,29 @@
+/* An election's job ledger: the tick ledger's state machine, joined to its pages and to the application.
+ * It exists from the first request on. */
+#ifndef IRX_JOBS_H
+#define IRX_JOBS_H
+
+#include "interrex.h"
+#include "ticks/ticks.h"
+
+#include <stdio.h>
+
+typedef struct irx__jobs irx__jobs;
+
+/* Before the first start: this member leaves after one tick, so it waits for its turn to lead. */
+void irx__jobs_ask_once(irx_election *election);
+
+/* From any thread. Visits the jobs as last received; returns how many ticks this member reported. */
+uint64_t irx__jobs_each(irx_election *election, irx__tick_visit *visit, void *argument);
+
+/* job_list.c, from any thread. */
+void irx__job_print(FILE *to, const char *job, const irx__tick_record *record);
+/* A JSON array of up to `most` jobs, those in trouble first; returns how many there are in all. */
+size_t irx__jobs_print(FILE *to, irx_election *election, size_t most);
+bool irx__job_is_paused(const irx__tick_record *record);
+/* For how long the job has been due without a run or a pause; 0 if it is not, or has no schedule. */
+int64_t irx__job_overdue_ms(const irx__tick_record *record);
+/* How many of its recent runs failed or were interrupted. */
+size_t irx__job_recent_failures(const irx__tick_record *record);
+
+#endif

@@ -1,0 +1,137 @@
+/* Says who holds a lock. A query reads the key's record as a hidden observer, so it never takes the
+ * lock or delays a waiter. A dead holder's record stays, so it names a holder only with a sign of life. */
+#include "base/error.h"
+#include "engine/tries.h"
+#include "features/locks/lock_table.h"
+#include "os/clock.h"
+#include "runtime/drive.h"
+#include "runtime/state.h"
+
+/* Queries share their owner's connection, so a burst of them must not delay its renewals. */
+enum { READING_MAX = 32, TURN_NS = 5000000, ANSWER_TIMEOUTS = 4, READS_PER_HEARTBEAT = 4 };
+
+irx_leader irx__lock_holder(const irx__lock_key *key)
+{
+    return key->election ? key->election->leader : (irx_leader){0};
+}
+
+static void begin_reading(irx__lock_key *key)
+{
+    irx_election *owner = key->locks->owner;
+    const irx__lease lease = {owner->options.timeout_ns, false};
+    irx_election *e = irx__lock_key_open(key, lease);
+    if (e) {
+        key->locks->reading_count++;
+        irx__election_recast(e, false, false);
+        irx_election_start(e);
+    }
+}
+
+static void take_events(irx__lock_key *key)
+{
+    irx_event *event;
+    while (key->election && irx_election_next_event(key->election, &event, 0) == 0) {
+        if (event->kind == IRX_LOGIN) {
+            irx__drive_tell(key->locks->owner, event);
+        } else if (event->kind == IRX_ERROR && irx__lock_is_refusal(event->error.code)) {
+            key->refusal = event->error;
+        }
+        irx_event_free(event);
+    }
+}
+
+static bool holder_lives(const irx_election *e)
+{
+    return irx__engine_sees_recent_beat(e->engine) || irx__state_holder_lives(e);
+}
+
+static bool seems_free(const irx__lock_key *key, int64_t now_ns)
+{
+    const irx_election *e = key->election;
+    const bool is_silent = now_ns >= key->first_read_ns + e->options.timeout_ns;
+    return e->options.kernel || irx_id_none(e->holder) || (is_silent && atomic_load(&e->connected));
+}
+
+/* Fills in the query's event. False while it has to wait. */
+static bool find_answer(const irx__lock *query, bool is_closing, int64_t now_ns)
+{
+    const irx__lock_key *key = query->key;
+    const irx_election *e = key->election;
+    irx_event *answer = &query->taken->event;
+    if (e && e->started && (holder_lives(e) || seems_free(key, now_ns))) {
+        answer->leader = holder_lives(e) ? e->leader : (irx_leader){0};
+    } else if (key->refusal.code) {
+        answer->error = key->refusal;
+    } else if (is_closing || key->locks->was_stopping) {
+        irx__error_set(&answer->error, IRX_ESTOPPED, "the election was stopped");
+    } else if (now_ns >= query->deadline_ns) {
+        const irx_error *why = &(key->election ? key->election : key->locks->owner)->story;
+        irx__error_set(&answer->error, IRX_ETIMEOUT,
+                       "the store did not say who holds the lock %s%s%s", key->name,
+                       why->code ? ": " : "", why->code ? why->text : "");
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* A query without a ticket answers nobody, and ends with its first reading. False while it has to wait. */
+static bool take_sight(const irx__lock *query, bool is_closing, int64_t now_ns)
+{
+    const irx__lock_key *key = query->key;
+    if (key->election && key->election->started) {
+        irx__engine_save_sight(key->election->engine, irx__lock_sight(key));
+        return true;
+    }
+    return key->refusal.code || is_closing || key->locks->was_stopping ||
+           now_ns >= query->deadline_ns;
+}
+
+static void advance(irx__lock *query, bool is_closing)
+{
+    irx__lock_key *key = query->key;
+    irx__locks *locks = key->locks;
+    const int64_t now_ns = irx__clock_boot_ns();
+    if (query->deadline_ns == IRX_NEVER) {
+        query->deadline_ns = now_ns + ANSWER_TIMEOUTS * locks->owner->options.timeout_ns;
+    }
+    if (key->election && key->election->started && key->first_read_ns == 0) {
+        key->first_read_ns = now_ns;
+    }
+    if (query->taken ? find_answer(query, is_closing, now_ns)
+                     : take_sight(query, is_closing, now_ns)) {
+        if (query->taken) {
+            irx__drive_hand(locks->owner, query->taken);
+        }
+        query->taken = NULL;
+        irx__lock_remove(query);
+        if (key->election) {
+            locks->reading_count--;
+            irx_election_stop(key->election);
+        }
+        return;
+    }
+    if (!key->election && locks->reading_count < READING_MAX) {
+        begin_reading(key);
+    }
+    int64_t wake_ns = key->election ? query->deadline_ns : now_ns + TURN_NS;
+    if (key->election && key->election->started) {
+        if (now_ns >= key->read_at_ns) {
+            key->read_at_ns = now_ns + key->election->options.heartbeat_ns / READS_PER_HEARTBEAT;
+            irx__state_look_again(key->election);
+        }
+        wake_ns = key->read_at_ns;
+    }
+    locks->wake_ns = wake_ns < locks->wake_ns ? wake_ns : locks->wake_ns;
+}
+
+void irx__lock_query_advance(irx__lock_key *key, bool is_closing)
+{
+    take_events(key);
+    if (key->requests.first) {
+        advance(key->requests.first, is_closing);
+    }
+    if (!key->requests.first && irx__election_is_at_rest(key->election)) {
+        irx__lock_key_retire(key);
+    }
+}

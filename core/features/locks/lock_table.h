@@ -1,0 +1,115 @@
+/* What the files of the locks share. Everything here is guarded by irx__locks.mutex. */
+#ifndef IRX_LOCK_TABLE_H
+#define IRX_LOCK_TABLE_H
+
+#include "base/queue.h"
+#include "engine/tries.h"
+#include "features/features.h"
+#include "features/locks/locks.h"
+
+enum { IRX__LOCK_BUCKETS = 1024, IRX__LOCK_SIGHTS = 256 };
+
+typedef struct irx__lock_key irx__lock_key;
+
+/* One request for a key: the application's, or with a cookie a job's. */
+struct irx__lock {
+    irx__lock *next; /* of its key, in the order of asking */
+    irx__lock *previous;
+    irx__lock *next_in_bucket; /* by ticket; a job's: among the changed */
+    irx__lock_key *key;
+    uint64_t ticket;
+    int64_t deadline_ns;
+    irx__lease lease;
+    irx__event_slot *taken; /* the two answers; null once given */
+    irx__event_slot *ended;
+    uint64_t term; /* under which it was granted; 0: it waits */
+    bool is_unlocked;
+    void *cookie;
+    irx__lock_state state; /* a job's, as last noted */
+    bool is_changed;
+};
+
+struct irx__lock_key {
+    irx__lock_key *next;
+    irx__lock_key *previous;
+    irx__lock_key *next_in_bucket;
+    irx__lock_key *next_due;
+    bool is_due;
+    int64_t first_read_ns; /* of a query; 0: it has no answer yet */
+    int64_t read_at_ns;    /* when a query reads again */
+    bool is_query;         /* its one request only asks who holds it; it is not found by name */
+    irx__locks *locks;
+    IRX__QUEUE(irx__lock) requests;
+    irx_election *election; /* null: not opened yet */
+    irx__contender contender;
+    irx__event_slot *released; /* an `ended` that waits for the store to confirm the release */
+    bool is_for_application;   /* and not for jobs alone, which are few */
+    irx_error refusal;         /* why the lock cannot be had at all; code 0: none */
+    int64_t opens_until_ns;    /* it counts among the opening keys until then; 0: it does not */
+    irx__lock_key *next_queued;
+    bool is_queued; /* it waits for its turn to open */
+    char name[IRX_NAME_MAX + 1];
+};
+
+struct irx__locks {
+    irx_election *owner;
+    pthread_mutex_t mutex;
+    IRX__QUEUE(irx__lock_key) keys;
+    irx__lock_key *by_name[IRX__LOCK_BUCKETS];
+    irx__lock *by_ticket[IRX__LOCK_BUCKETS];
+    irx__lock_key *due; /* to be looked at */
+    irx__lock *changed;
+    size_t request_count;
+    _Atomic size_t key_count;
+    _Atomic bool outlasts_stop; /* locks can be taken even while the election is stopped */
+
+    /* the loop thread's own */
+    bool was_stopping;
+    bool has_warned; /* that released locks cannot be deleted */
+    size_t opening_count;
+    size_t reading_count; /* queries that wait for the store */
+    irx__lock_key *first_queued;
+    irx__lock_key *last_queued;
+    irx__sight sights[IRX__LOCK_SIGHTS]; /* of keys that stayed taken, by the hash of the name */
+    int64_t wake_ns;
+};
+
+/* lock_table.c */
+
+/* Appends a request, which the caller completes. Null, with *error, beyond the limit or memory. */
+irx__lock *irx__lock_add(irx__locks *locks, const char *key, uint64_t ticket, bool is_query,
+                         irx_error *error);
+irx__lock *irx__lock_find(const irx__locks *locks, uint64_t ticket);
+void irx__lock_remove(irx__lock *lock);
+void irx__lock_key_mark(irx__lock_key *key);
+/* Frees a key without requests. */
+void irx__lock_key_retire(irx__lock_key *key);
+
+/* lock_key.c, on the loop thread: does what is due for one key, which it may retire. */
+void irx__lock_key_advance(irx__lock_key *key, bool is_closing);
+/* Opens the key's election, whose news mark the key. Null, with its `refusal`, where that fails. */
+irx_election *irx__lock_key_open(irx__lock_key *key, irx__lease lease);
+/* Marks the key whose turn it is to open. False if there is none. */
+bool irx__lock_key_admit(irx__locks *locks);
+/* Where the sight of this key's holder is kept between requests. */
+irx__sight *irx__lock_sight(const irx__lock_key *key);
+/* Is this an error that waiting does not cure? */
+bool irx__lock_is_refusal(int code);
+
+/* lock_lease.c */
+
+int irx__lock_check_options(const irx_election *owner, irx_lock_options options, irx_error *error);
+irx__lease irx__lock_lease(const irx_election *owner, irx_lock_options options);
+/* Does the key's election have this request's lease? Only then may the request be granted. */
+bool irx__lock_has_lease(const irx__lock *lock);
+/* Gives that lease to the key's election, which is at rest. */
+void irx__lock_apply_lease(const irx__lock *lock);
+
+/* lock_holder.c, on the loop thread. */
+
+/* Whom a refusal names. */
+irx_leader irx__lock_holder(const irx__lock_key *key);
+/* As irx__lock_key_advance, for a query. */
+void irx__lock_query_advance(irx__lock_key *key, bool is_closing);
+
+#endif

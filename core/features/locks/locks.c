@@ -1,0 +1,94 @@
+/* Steps the keys of an election's locks when they are due, and frees those that nobody asks for. */
+#include "features/locks/locks.h"
+
+#include "features/locks/lock_table.h"
+#include "os/clock.h"
+
+#include <stdlib.h>
+
+static void mark_all(irx__locks *locks)
+{
+    for (irx__lock_key *key = locks->keys.first; key; key = key->next) {
+        irx__lock_key_mark(key);
+    }
+}
+
+static bool init(void *state, irx_election *e)
+{
+    irx__locks *locks = state;
+    locks->owner = e;
+    locks->wake_ns = IRX_NEVER;
+    return pthread_mutex_init(&locks->mutex, NULL) == 0;
+}
+
+static void advance(void *state)
+{
+    irx__locks *locks = state;
+    irx_election *e = locks->owner;
+    pthread_mutex_lock(&e->lock);
+    const bool is_closing = e->close_asked;
+    const bool is_stopping = is_closing || !(e->wanted || atomic_load(&locks->outlasts_stop));
+    pthread_mutex_unlock(&e->lock);
+    pthread_mutex_lock(&locks->mutex);
+    if (is_stopping != locks->was_stopping || is_closing ||
+        irx__clock_boot_ns() >= locks->wake_ns) {
+        locks->wake_ns = IRX_NEVER;
+        locks->was_stopping = is_stopping;
+        mark_all(locks);
+    }
+    while (locks->due || irx__lock_key_admit(locks)) {
+        irx__lock_key *key = locks->due;
+        locks->due = key->next_due;
+        key->is_due = false;
+        if (key->is_query) {
+            irx__lock_query_advance(key, is_closing);
+        } else {
+            irx__lock_key_advance(key, is_closing);
+        }
+    }
+    irx__feature_wake_by(e, locks->wake_ns);
+    pthread_mutex_unlock(&locks->mutex);
+    irx__hub_touch(e); /* a close may be waiting for the keys */
+}
+
+static bool is_busy(void *state, irx__wait wait)
+{
+    irx__locks *locks = state;
+    if (wait != IRX__WAIT_CLOSE) {
+        return wait == IRX__WAIT_RELEASE && atomic_load(&locks->key_count) > 0;
+    }
+    pthread_mutex_lock(&locks->mutex);
+    const irx__lock_key *key = locks->keys.first;
+    while (key && irx__election_is_at_rest(key->election)) {
+        key = key->next;
+    }
+    pthread_mutex_unlock(&locks->mutex);
+    return key;
+}
+
+static void destroy(void *state)
+{
+    irx__locks *locks = state;
+    if (pthread_mutex_trylock(&locks->mutex) != 0) {
+        return; /* a thread that a fork left behind was in the middle of a change */
+    }
+    for (irx__lock_key *key = locks->keys.first, *next; key; key = next) {
+        next = key->next;
+        for (irx__lock *lock = key->requests.first, *later; lock; lock = later) {
+            later = lock->next;
+            irx__lock_remove(lock);
+        }
+        free(key->released);
+        free(key);
+    }
+    pthread_mutex_unlock(&locks->mutex);
+    pthread_mutex_destroy(&locks->mutex);
+}
+
+const irx__feature irx__locks_feature = {
+    .size = sizeof(irx__locks),
+    .init = init,
+    .advance = advance,
+    .is_busy = is_busy,
+    .destroy = destroy,
+};

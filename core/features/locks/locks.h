@@ -1,0 +1,32 @@
+/* Locks by key. Each key that this member holds or waits for is an ephemeral election beside the
+ * application's. The member's own requests for a key queue here, and only the first takes part. */
+#ifndef IRX_LOCKS_H
+#define IRX_LOCKS_H
+
+#include "interrex.h"
+#include "medium/medium.h"
+#include "ticks/ticks.h"
+
+typedef struct irx__locks irx__locks;
+typedef struct irx__lock irx__lock;
+
+/* From any thread. */
+
+/* IRX_EUNSUPPORTED, naming the backend, unless it has locks. */
+int irx__locks_check_backend(const irx_medium_class *class, irx_error *error);
+/* The name of the election that is the lock of `key`, beside the election `owner`. */
+void irx__lock_name(const char *owner, const char *key, char name[IRX_NAME_MAX + 1]);
+
+/* On the loop thread. */
+
+/* A job's lock, as irx__tick_port defines it. */
+irx__lock_state irx__locks_take_for_job(irx_election *election, const char *job, void *cookie,
+                                        void **lock, irx_error *why);
+void irx__locks_doubt_for_job(irx_election *election, void *handle);
+/* Reads the job's lock once. A later request that finds it unchanged counts its wait from that reading. */
+void irx__locks_read_for_job(irx_election *election, const char *job);
+void irx__locks_release_for_job(irx_election *election, void *lock);
+/* The cookie of a job's lock whose state may have changed; null after the last. */
+void *irx__locks_next_changed(irx_election *election);
+
+#endif

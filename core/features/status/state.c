@@ -1,0 +1,141 @@
+/* What the status page shows: an election as one of its members sees it, as JSON, the same in every
+ * language. The fencing token is not among it: a resource would take it for the leader's word. */
+#include "runtime/state.h"
+
+#include "base/json.h"
+#include "base/written.h"
+#include "features/features.h"
+#include "features/feeds/feed_report.h"
+#include "features/groups/ownership.h"
+#include "features/jobs/jobs.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+enum { MEMBERS_MAX = 100, JOBS_MAX = 100, FEEDS_MAX = 100, LINES_MAX = 40 };
+
+typedef struct state {
+    irx_election *election;
+    const char *name;
+    irx_status status;
+    irx_member_info *members;
+    size_t member_count;
+    irx__ownership ownership;
+    char *history;
+} state;
+
+static void write_leader_and_meta(FILE *to, const state *s)
+{
+    const irx_leader *leader = &s->status.leader;
+    if (irx_id_none(leader->session)) {
+        fputs("null", to);
+        return;
+    }
+    irx_member_info row = {0};
+    for (size_t i = 0; i < s->member_count; i++) {
+        row = irx_id_equal(s->members[i].session, leader->session) ? s->members[i] : row;
+    }
+    fputc('{', to);
+    irx__state_leader_fields(to, leader);
+    fputs(",\"meta\":", to);
+    irx__json_any(to, row.meta, row.meta_length);
+    fputc('}', to);
+}
+
+static void write_history(FILE *to, const char *history)
+{
+    const char *from = history + strlen(history);
+    for (int lines = 0; from > history; from--) {
+        if (from[-1] == '\n' && lines++ == LINES_MAX) {
+            break;
+        }
+    }
+    for (const char *line = from; *line; line += strcspn(line, "\n") + 1) {
+        fputs(line == from ? "" : ",", to);
+        irx__json_text(to, line, strcspn(line, "\n"));
+    }
+}
+
+static void write_state(FILE *to, const state *s)
+{
+    const irx_status *status = &s->status;
+    fputs("{\"name\":", to);
+    irx__json_text(to, s->name, strlen(s->name));
+    fputc(',', to);
+    if (irx_id_none(status->session)) {
+        fputs("\"id\":null", to);
+    } else {
+        irx__state_id_field(to, status->session);
+    }
+    fputs(",\"leader\":", to);
+    write_leader_and_meta(to, s);
+    fprintf(to, ",\"connected\":%s,\"guarantee\":\"%s\",\"remainingMs\":",
+            status->connected ? "true" : "false", irx_guarantee_text(status->guarantee));
+    if (status->remaining_ms > 0 && status->remaining_ms < INT64_MAX) {
+        fprintf(to, "%" PRId64, status->remaining_ms);
+    } else {
+        fputs("null", to);
+    }
+    fprintf(to, ",\"memberCount\":%zu,\"members\":[", s->member_count);
+    for (size_t i = 0; i < s->member_count && i < MEMBERS_MAX; i++) {
+        fputs(i == 0 ? "" : ",", to);
+        irx__state_member(to, &s->members[i],
+                          irx__state_priority(s->election, s->members[i].session));
+    }
+    fputs("],\"successions\":", to);
+    irx__successions_print(to, s->election);
+    fputs(",\"history\":[", to);
+    write_history(to, s->history);
+    irx_error conflict;
+    fputs("],\"jobConflict\":", to);
+    if (irx_election_job_conflict(s->election, &conflict)) {
+        irx__json_text(to, conflict.text, strlen(conflict.text));
+    } else {
+        fputs("null", to);
+    }
+    fputs(",\"feeds\":", to);
+    fprintf(to, ",\"feedCount\":%zu", irx__feeds_print(to, s->election, FEEDS_MAX));
+    fputs(",\"jobs\":", to);
+    fprintf(to, ",\"jobCount\":%zu,\"partitions\":", irx__jobs_print(to, s->election, JOBS_MAX));
+    irx__ownership_print(to, &s->ownership, MEMBERS_MAX);
+    fputc('}', to);
+}
+
+/* `partitions` says what the cards do, and they can take 4 KB each. */
+static void drop_cards(state *s)
+{
+    for (size_t i = 0; i < s->ownership.owner_count; i++) {
+        irx_member_info *member = &s->members[s->ownership.owners[i].member - s->members];
+        member->meta = NULL;
+        member->meta_length = 0;
+    }
+}
+
+int irx_election_state(irx_election *election, char **json)
+{
+    *json = NULL;
+    state s = {.election = election};
+    int failed = irx_election_status(election, &s.status);
+    if (!failed) {
+        failed = irx_election_members(election, &s.members, &s.member_count);
+    }
+    if (!failed) {
+        failed = irx__ownership_read(&s.ownership, election, s.members, s.member_count);
+        drop_cards(&s);
+    }
+    if (!failed) {
+        failed = irx_election_history(election, &s.history);
+    }
+    irx__written written = {0};
+    FILE *to = failed ? NULL : irx__written_begin(&written);
+    if (to) {
+        s.name = election->settings.name;
+        write_state(to, &s);
+        irx__written_end(&written, to);
+        *json = written.text;
+    }
+    irx__ownership_free(&s.ownership);
+    irx_members_free(s.members);
+    irx_text_free(s.history);
+    return failed || *json ? failed : IRX_ENOMEM;
+}

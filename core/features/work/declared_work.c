@@ -1,0 +1,253 @@
+/* Lists a leader's supervised work in its row, and compares a standby's with that list. It only reports,
+ * and never moves the leadership: that would abort whatever the leader does run. */
+#include "features/work/declared_work.h"
+
+#include "base/error.h"
+#include "base/utf8.h"
+#include "features/features.h"
+#include "medium/seat.h"
+#include "os/clock.h"
+#include "runtime/drive.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { MILLISECOND_NS = 1000000, NAME_SHOWN_MAX = 80 };
+
+typedef struct declaration {
+    struct declaration *next;
+    uint32_t digest;
+    size_t count;
+    uint64_t done_term; /* the leadership in which it was withdrawn, which still lists it */
+    char name[];
+} declaration;
+
+typedef struct irx__declared_work {
+    irx_election *election;
+
+    /* under the election's lock */
+    declaration *first;
+    irx_error conflict;
+
+    /* the loop thread's own */
+    irx__work_list listed;
+    uint64_t led_term;
+    int64_t list_at_ms;
+    irx__missing_work missing;
+} declared_work;
+
+static bool init(void *state, irx_election *e)
+{
+    ((declared_work *)state)->election = e;
+    return true;
+}
+
+static uint64_t held_term(const irx_election *e)
+{
+    irx_token token;
+    return irx__holds(e, &token) ? token.term : 0;
+}
+
+/* ---- the application's calls ----------------------------------------------------------------- */
+
+/* The link to the declaration of this name, or else the last link. */
+static declaration **find(declared_work *work, const char *name)
+{
+    declaration **link = &work->first;
+    while (*link && strcmp((*link)->name, name) != 0) {
+        link = &(*link)->next;
+    }
+    return link;
+}
+
+static int add(irx_election *e, const char *name)
+{
+    declared_work *work = irx__feature_open(e, IRX__FEATURE_WORK);
+    if (!work) {
+        return IRX_ENOMEM;
+    }
+    declaration **link = find(work, name);
+    if (!*link) {
+        const size_t size = strlen(name) + 1;
+        declaration *added = calloc(1, sizeof *added + size);
+        if (!added) {
+            return IRX_ENOMEM;
+        }
+        memcpy(added->name, name, size);
+        added->digest = irx__work_digest(name);
+        *link = added;
+    }
+    (*link)->count++;
+    return 0;
+}
+
+static int withdraw(irx_election *e, const char *name)
+{
+    declared_work *work = irx__feature_state(e, IRX__FEATURE_WORK);
+    declaration *found = work ? *find(work, name) : NULL;
+    if (!found || found->count == 0) {
+        return IRX_ESTATE;
+    }
+    found->count--;
+    found->done_term = held_term(e);
+    return 0;
+}
+
+int irx_election_work_declare(irx_election *e, const char *name, bool has_work)
+{
+    int failed = irx__enter(e);
+    if (failed) {
+        return failed;
+    }
+    pthread_mutex_lock(&e->lock);
+    failed = (has_work ? add : withdraw)(e, name ? name : "");
+    const bool is_started = e->wanted;
+    pthread_mutex_unlock(&e->lock);
+    if (is_started) {
+        irx__loop_poke(e->loop, e);
+    }
+    return failed;
+}
+
+void irx__declared_work_conflict(irx_election *e, irx_error *error)
+{
+    const declared_work *work = irx__feature_state(e, IRX__FEATURE_WORK);
+    if (work) {
+        pthread_mutex_lock(&e->lock);
+        *error = e->wanted ? work->conflict : (irx_error){0};
+        pthread_mutex_unlock(&e->lock);
+    }
+}
+
+/* ---- the step -------------------------------------------------------------------------------- */
+
+static void forget_withdrawn(declared_work *work, uint64_t term)
+{
+    for (declaration **link = &work->first; *link;) {
+        declaration *at = *link;
+        if (at->count == 0 && (term == 0 || at->done_term != term)) {
+            *link = at->next;
+            free(at);
+        } else {
+            link = &at->next;
+        }
+    }
+}
+
+/* True if the row is to be written. */
+static bool update_list(declared_work *work)
+{
+    irx__work_list *list = &work->listed;
+    bool has_changed = false;
+    size_t count = 0;
+    for (const declaration *at = work->first; at; at = at->next, count++) {
+        if (count < IRX__WORK_LISTED_MAX && list->digests[count] != at->digest) {
+            list->digests[count] = at->digest;
+            has_changed = true;
+        }
+    }
+    has_changed = has_changed || count != list->count;
+    list->count = count;
+    return has_changed;
+}
+
+/* A leader that is no candidate any more is handing over. */
+static const declaration *first_lacking(const irx_election *e, const declared_work *work)
+{
+    const bool stands_by = e->wanted && e->started && e->options.candidate &&
+                           e->standing.is_eligible && !irx_id_equal(e->leader.session, e->session);
+    const irx_member *row = stands_by ? irx__roster_find(e, e->leader.session) : NULL;
+    if (!row || !row->candidate) {
+        return NULL;
+    }
+    const irx__work_list list = irx__work_list_of(row, e->roster.table->metas);
+    const declaration *at = work->first;
+    while (at && !irx__work_list_lacks(&list, at->digest)) {
+        at = at->next;
+    }
+    return at;
+}
+
+static void describe(const irx_election *e, const declaration *lacking, irx_error *conflict)
+{
+    char name[NAME_SHOWN_MAX + sizeof " ()"] = "";
+    if (lacking->name[0]) {
+        snprintf(name, sizeof name, " (%.*s)", (int)NAME_SHOWN_MAX, lacking->name);
+    }
+    irx__error_set(conflict, IRX_ECONFLICT,
+                   "the leader %.64s lacks this standby's supervised work%s, so nobody runs it. If "
+                   "the leader only locks, calls or watches, set its option candidate to false; "
+                   "otherwise give it that work too, or give the work its own election",
+                   e->leader.label, name);
+    irx__make_printable(conflict->text);
+}
+
+/* True if the member table is to be read. */
+static bool compare(const irx_election *e, declared_work *work, int64_t now_ms)
+{
+    const declaration *lacking = first_lacking(e, work);
+    const irx__missing_facts facts = {
+        .now_ms = now_ms,
+        .lacking_term = lacking ? e->leader.term : 0,
+        /* The holder of a kernel lock does not renew, and is alive for as long as it holds it. */
+        .renewed_ms = e->options.kernel ? now_ms : e->roster.holder_news_ns / MILLISECOND_NS,
+        .read_ms = e->roster.read_ns / MILLISECOND_NS,
+    };
+    const bool reads = irx__missing_work_advance(&work->missing, &facts);
+    if (lacking && work->missing.is_confirmed) {
+        describe(e, lacking, &work->conflict);
+    } else {
+        work->conflict = (irx_error){0};
+    }
+    return reads;
+}
+
+static void advance(void *state)
+{
+    declared_work *work = state;
+    irx_election *e = work->election;
+    const int64_t now_ms = irx__clock_boot_ns() / MILLISECOND_NS;
+    const uint64_t term = held_term(e);
+    if (term != work->led_term) {
+        work->led_term = term;
+        work->list_at_ms = now_ms + IRX__WORK_LIST_AFTER_MS;
+    }
+    const bool was_confirmed = work->missing.is_confirmed;
+    pthread_mutex_lock(&e->lock);
+    forget_withdrawn(work, term);
+    const bool writes = term > 0 && now_ms >= work->list_at_ms && update_list(work);
+    const bool reads = compare(e, work, now_ms);
+    pthread_mutex_unlock(&e->lock);
+
+    if (work->missing.is_confirmed && !was_confirmed) {
+        irx__drive_tell(e, &(irx_event){.kind = IRX_WARNING, .error = work->conflict});
+    }
+    if (writes) {
+        e->listed_work = &work->listed;
+        irx__standing_apply(e);
+    }
+    if (reads && atomic_load(&e->connected)) {
+        irx__drive_feed(e, &(irx_input){.kind = IRX_IN_HINT});
+    }
+    const int64_t wake_ms = term > 0 ? work->list_at_ms : work->missing.wake_ms;
+    if (wake_ms > now_ms) {
+        irx__feature_wake_by(e, wake_ms * MILLISECOND_NS);
+    }
+}
+
+static void destroy(void *state)
+{
+    for (declaration *at = ((declared_work *)state)->first, *next; at; at = next) {
+        next = at->next;
+        free(at);
+    }
+}
+
+const irx__feature irx__work_feature = {
+    .size = sizeof(declared_work),
+    .wakes_on = IRX__ON_EVENT | IRX__ON_NEW_ROWS,
+    .init = init,
+    .advance = advance,
+    .destroy = destroy,
+};

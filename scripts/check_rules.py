@@ -78,6 +78,16 @@ FLOORS = (
     "features",
     "cli",
 )
+# The folders of core/features, and those among them that each may use.
+FEATURES = {
+    "locks": (),
+    "work": (),
+    "feeds": (),
+    "jobs": ("locks", "work"),
+    "groups": ("jobs",),
+    "calls": ("groups",),
+    "status": ("feeds", "jobs", "groups"),
+}
 # What several wings of the medium's floor share. A wing includes from itself, from these and below.
 GROUND_OF_MEDIA = ("server", "inprocess")
 SHARED_BY_MEDIA = (*GROUND_OF_MEDIA, "majority", "http", "document")  # which stand on that ground
@@ -127,8 +137,26 @@ def floor_rules() -> Iterator[Rule]:
     )
 
 
+def feature_rules() -> Iterator[Rule]:
+    why = "The runtime reaches a feature only through runtime/feature.h."
+    runtime = ("core/runtime/*.[ch]",)
+    rules = r'"(locks|ticks|calls|partitions)/'
+    yield Rule("the election knows no feature", why, runtime, rules, within="includes")
+    names = r"\b(irx__(job|tick|lock|call|group|partition|feed)|IRX__FEATURE_)"
+    yield Rule("the election names no feature", why, runtime, names)
+    for name, used in FEATURES.items():
+        yield Rule(
+            f"features: {name}",
+            f"Of the other features, {name} may use {', '.join(used) or 'none'}.",
+            where=(f"core/features/{name}/*.[ch]",),
+            within="includes",
+            forbidden=rf'"features/(?!({"|".join((name, *used))})/)\w+/',
+        )
+
+
 RULES = [
     *floor_rules(),
+    *feature_rules(),
     Rule(
         "one OS layer: conditions",
         "Only core/os asks which platform this is. Put the difference behind one of its headers.",

@@ -20,6 +20,8 @@
 
 enum { PENDING_MAX = 64 };
 
+static int begin_anew(irx_election *e);
+
 /* ---- open ------------------------------------------------------------------------------------ */
 
 /* No URL: $INTERREX_URL, else this host's directory, which is worth a warning. */
@@ -102,6 +104,7 @@ irx_election *irx__election_allocate(const irx__feature *const *features)
         return NULL;
     }
     e->features.table = features;
+    e->begin_anew = begin_anew;
     e->engine = malloc(irx_engine_size());
     if (!e->engine || irx__events_init(&e->events)) {
         free_shared(e);
@@ -315,7 +318,7 @@ static void forget_parent(irx_election *e)
     atomic_store(&e->wake_asked, false);
 }
 
-int irx__begin_anew(irx_election *e)
+static int begin_anew(irx_election *e)
 {
     irx__runtime *runtime = &irx__runtime_state;
     pthread_mutex_lock(&runtime->anew);

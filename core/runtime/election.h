@@ -99,6 +99,9 @@ struct irx_election {
     bool label_assumed;          /* none was given */
     const irx_medium_class *class;
     irx__loop *loop;
+    /* In the child of a fork: has a handle that was never started go on as if it had been opened
+     * here; IRX_EFORKED for any other. */
+    int (*begin_anew)(irx_election *election);
     irx_election *owner; /* whose child this is; null: it is the application's */
     size_t part; /* of a child that has voters: its index in the saved state, from 1; else 0 */
 
@@ -259,9 +262,5 @@ void irx__election_release(irx_election *election, bool is_forked);
 void irx__election_prepare(irx_election *election);
 int irx__election_attach(irx_election *election, irx_error *error);
 void irx__election_detach(irx_election *election);
-
-/* election.c, in the child of a fork: has a handle that was never started go on as if it had been
- * opened here; IRX_EFORKED for any other. */
-int irx__begin_anew(irx_election *election);
 
 #endif

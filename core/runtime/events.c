@@ -295,3 +295,8 @@ void irx__events_call_ready(irx__events *events)
     }
     pthread_mutex_unlock(&events->ready_lock);
 }
+
+void irx_event_free(irx_event *event)
+{
+    free(event);
+}

@@ -141,13 +141,30 @@ static void send_op(irx_election *e, const irx_op *op)
     e->seat.patience_ns = patience_ns(e, op);
     e->flow.queued_until_ns =
         e->seat.patience_ns > 0 ? irx__clock_boot_ns() + e->seat.patience_ns : 0;
-    irx__hub_submit(e->hub, e, op);
+    submit(e, op);
 }
 
 void irx__flow_publish(irx_election *e, const irx_op *op)
 {
     e->seat.patience_ns = PUBLISH_TIMEOUTS * e->options.timeout_ns;
-    irx__hub_submit(e->hub, e, op);
+    submit(e, op);
+}
+
+static void submit(irx_election *e, const irx_op *op)
+{
+    irx__hub *hub = e->hub;
+    irx__hub_channel *at = &hub->channels[IRX_CHANNEL_COMMAND];
+    if (at->state != IRX__HUB_UP || at->generation != op->generation) {
+        return; /* the engine is about to hear that this connection is gone */
+    }
+    e->in_flight++;
+    hub->in_flight++;
+    irx_op stamped = *op;
+    stamped.successor = irx__succession_stamp(e, op);
+    if (hub->may_roll_back && (op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE)) {
+        stamped.first_term = true;
+    }
+    hub->class->submit(hub->medium, &e->seat, &stamped);
 }
 
 void irx__flow_submit(irx_election *e, const irx_op *op)

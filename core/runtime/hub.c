@@ -13,9 +13,6 @@
 #include "runtime/login.h"
 #include "runtime/signs.h"
 
-#undef NDEBUG
-#include <assert.h>
-
 /* ---- fanning out ----------------------------------------------------------------------------- */
 
 /* Tells every election that takes part. */
@@ -321,32 +318,6 @@ void irx__hub_disconnect(irx__hub *hub, irx_channel channel, uint64_t generation
     set_closed(hub, channel);
 }
 
-void irx__hub_submit(irx__hub *hub, irx_election *election, const irx_op *op)
-{
-    irx__hub_channel *at = &hub->channels[IRX_CHANNEL_COMMAND];
-    if (at->state != IRX__HUB_UP || at->generation != op->generation) {
-        return; /* the engine is about to hear that this connection is gone */
-    }
-    election->in_flight++;
-    hub->in_flight++;
-    irx_op stamped = *op;
-    stamped.successor = irx__succession_stamp(election, op);
-    if (hub->may_roll_back && (op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE)) {
-        stamped.first_term = true;
-    }
-    hub->class->submit(hub->medium, &election->seat, &stamped);
-}
-
-void irx__hub_send(irx__hub *hub, irx_election *election, irx_id to, irx_id process,
-                   uint64_t ticket, const void *bytes, size_t length)
-{
-    if (ticket) {
-        election->in_flight++;
-        hub->in_flight++;
-    }
-    hub->class->send(hub->medium, &election->seat, to, process, ticket, bytes, length);
-}
-
 /* ---- batches --------------------------------------------------------------------------------- */
 
 static void close_unneeded(irx__hub *hub)
@@ -388,16 +359,6 @@ static void settle(irx__hub *hub)
 void irx__hub_begin(irx__hub *hub)
 {
     hub->batches++;
-}
-
-void irx__hub_touch(irx_election *e)
-{
-    assert(e->hub->batches > 0); /* else its application would hear only after the next batch */
-    if (!e->touched) {
-        e->touched = true;
-        e->next_touched = e->hub->touched;
-        e->hub->touched = e;
-    }
 }
 
 void irx__hub_end(irx__hub *hub)

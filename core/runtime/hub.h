@@ -87,9 +87,5 @@ void irx__hub_touch(irx_election *election);
 
 void irx__hub_connect(irx__hub *hub, irx_channel channel);
 void irx__hub_disconnect(irx__hub *hub, irx_channel channel, uint64_t generation);
-void irx__hub_submit(irx__hub *hub, irx_election *election, const irx_op *op);
-/* An encoded message, while the command channel is up; `to` and `process` none: to everybody. */
-void irx__hub_send(irx__hub *hub, irx_election *election, irx_id to, irx_id process,
-                   uint64_t ticket, const void *bytes, size_t length);
 
 #endif

@@ -35,7 +35,7 @@ int irx__enter(irx_election *e)
     if (!e) {
         return IRX_ESTATE;
     }
-    int failed = atomic_load(&e->forked) ? irx__begin_anew(e) : 0;
+    int failed = atomic_load(&e->forked) ? e->begin_anew(e) : 0;
     if (failed) {
         return failed;
     }

@@ -13,42 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct irx__loop_work {
-    irx__loop_work *next;
-    irx__loop_work *previous;
-    int (*work)(void *argument);
-    void *argument;
-    int result;
-    bool done;
-};
-
-/* ---- asking the loop thread ------------------------------------------------------------------ */
-
-void irx__loop_poke(irx__loop *loop, irx_election *election)
-{
-    if (atomic_exchange(&election->marked, true)) {
-        return; /* in the inbox already */
-    }
-    irx_election *head = atomic_load(&loop->inbox);
-    do {
-        election->next_marked = head;
-    } while (!atomic_compare_exchange_weak(&loop->inbox, &head, election));
-    irx__wakeup_signal(&loop->wakeup);
-}
-
-int irx__loop_call(irx__loop *loop, int (*work)(void *argument), void *argument)
-{
-    irx__loop_work call = {.work = work, .argument = argument};
-    pthread_mutex_lock(&loop->calls_lock);
-    IRX__QUEUE_APPEND(&loop->calls, &call);
-    irx__wakeup_signal(&loop->wakeup);
-    while (!call.done) {
-        pthread_cond_wait(&loop->called, &loop->calls_lock);
-    }
-    pthread_mutex_unlock(&loop->calls_lock);
-    return call.result;
-}
-
 /* ---- on the loop thread ---------------------------------------------------------------------- */
 
 void irx__loop_empty_inbox(irx__loop *loop)

@@ -18,6 +18,15 @@ struct irx__hub;
 typedef struct irx__loop_work irx__loop_work; /* a call that waits for the loop thread */
 typedef IRX__QUEUE(irx__loop_work) irx__loop_calls;
 
+struct irx__loop_work {
+    irx__loop_work *next;
+    irx__loop_work *previous;
+    int (*work)(void *argument);
+    void *argument;
+    int result;
+    bool done;
+};
+
 typedef struct irx__loop {
     struct ev_loop *ev;
     pthread_t thread;

@@ -75,6 +75,10 @@ int irx__send_message_to(irx_election *e, const irx_message *message, irx_id pro
         return IRX_ETOOLARGE;
     }
     atomic_fetch_add_explicit(&e->counters.messages_sent, 1, memory_order_relaxed);
-    irx__hub_send(hub, e, message->to, process, ticket, bytes, length);
+    if (ticket) {
+        e->in_flight++;
+        hub->in_flight++;
+    }
+    hub->class->send(hub->medium, &e->seat, message->to, process, ticket, bytes, length);
     return 0;
 }

@@ -2,8 +2,6 @@
  * the queue is in events.c. */
 #include "runtime/election.h"
 
-#include <stdlib.h>
-
 int irx_election_next_event(irx_election *e, irx_event **event, int timeout_ms)
 {
     *event = NULL;
@@ -17,11 +15,6 @@ int irx_election_next_event(irx_election *e, irx_event **event, int timeout_ms)
         }
     }
     return failed;
-}
-
-void irx_event_free(irx_event *event)
-{
-    free(event);
 }
 
 int irx_election_event_fd(irx_election *e)

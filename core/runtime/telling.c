@@ -4,27 +4,6 @@
 #include "runtime/drive.h"
 #include "runtime/election.h"
 
-void irx__drive_notify(irx_election *e)
-{
-    e->notify = true;
-    irx__hub_touch(e);
-}
-
-void irx__drive_tell(irx_election *e, const irx_event *event)
-{
-    irx__hub_touch(e); /* it may have caught up, or fallen behind */
-    if (irx__events_push(&e->events, event)) {
-        irx__drive_notify(e);
-    }
-}
-
-void irx__drive_hand(irx_election *e, irx__event_slot *slot)
-{
-    if (irx__events_push_slot(&e->events, slot)) {
-        irx__drive_notify(e);
-    }
-}
-
 /* The engine knows only codes. The medium told the story behind its last error. */
 static void tell_story(const irx_election *e, irx_event *event, int code)
 {

@@ -7,7 +7,7 @@ import json
 import pytest
 from pages import ROOT
 
-from interrex import LeadershipLost, NotLeaderError, Token
+from interrex import InterrexError, LeadershipLost, NotLeaderError, Token
 from interrex._supervision import supervisor as _supervisor
 from interrex._supervision import tasks as _supervise_aio
 from interrex._supervision import threads as _supervise
@@ -30,6 +30,7 @@ ERRORS = {
     "abort": asyncio.CancelledError,
     "reason": lambda: LeadershipLost("table", Token(1, "a"), "expired", None),
     "NOT_LEADER": lambda: NotLeaderError("refused", "NOT_LEADER"),
+    "STOPPED": lambda: InterrexError("stopped", "STOPPED"),
     "FENCED": lambda: FencedError("refused"),
 }
 

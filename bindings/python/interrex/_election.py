@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Awaitable, Callable, Iterator
-from types import TracebackType
 from typing import Any, Self, TypeVar
 
+from interrex._calls import dispatch
 from interrex._calls.methods import ThreadCalls
 from interrex._common import db_connections, option_values
 from interrex._common.wrappers import name_of, report_unstarted
@@ -18,10 +18,8 @@ from interrex._jobs.every import Periods, ThreadPeriods
 from interrex._locks.threads import ThreadLocks
 from interrex._member.author import Author
 from interrex._member.base import BaseElection
-from interrex._member.caught_up import ThreadCaughtUp
 from interrex._member.event_queue import EventQueue
 from interrex._member.lead import Draining, Lead, Leadership, begin, publish
-from interrex._member.preference import ThreadPreference
 from interrex._member.threads import Threads
 from interrex._member.work import Work, chain, declared
 from interrex._supervision.threads import run_with_timeout
@@ -54,9 +52,7 @@ class Events(Iterator[Event]):
         return event
 
 
-class Election(
-    ThreadCalls, ThreadPeriods, ThreadLocks, ThreadCaughtUp, ThreadPreference, BaseElection
-):
+class Election(ThreadCalls, ThreadPeriods, ThreadLocks, BaseElection):
     """One member of an election, in which the members with the same name elect a leader.
 
     Parameters
@@ -154,12 +150,7 @@ class Election(
         self.start()
         return self
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> None:
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         if not self._life.is_forked():
             self.stop()
 
@@ -301,13 +292,27 @@ class Election(
     def publish(self, value: Json, timeout: float | None = None) -> Version:
         return publish(self._wait, Author(self._life), value, timeout)
 
+    def set_priority(self, priority: int, timeout: float | None = None) -> None:
+        self._wait.request(self._life.conversation.set_priority(priority), timeout)
+
+    def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
+        token = self._life.token_in_force()
+        self._wait.request(self._life.conversation.set_eligible(eligible), timeout)
+        self._wait.until_over(None if eligible else token)
+
+    def wait_caught_up(self, timeout: float | None = None) -> None:
+        if not self.is_caught_up():
+            pending = self._wait.ask(self._catch_up_request())
+            self._wait.until(lambda: pending.settled, timeout)
+            self._check_caught_up(pending, timeout)
+
     def _begin_to_wait(self, stall_limit: float) -> None:
         if self._login is not None and stall_limit > 0.0:
             rule = "it cannot be combined with credentials, whose refresh thread hides stalls: "
             rule += "use interrex.aio, or remove stall_limit"
             raise option_values.refusal("stall_limit", stall_limit, rule)
         self._stalls_without_calls = stall_limit > 0.0 and not self._pulses_itself
-        self._wait = Threads(self._life)
+        self._wait = Threads(self._life, Leadership, dispatch.serve)
         self._periods = Periods(self._life, self._wait)
 
     def _on_ready(self) -> None:

@@ -9,10 +9,9 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import AsyncIterator, Awaitable, Callable
-from types import TracebackType
 from typing import Any, ClassVar, Self, TypeVar
 
-from interrex._calls.dispatch_aio import Aborted, Call
+from interrex._calls.dispatch_aio import Aborted, Call, start_arrived
 from interrex._calls.methods import TaskCalls
 from interrex._common import db_connections
 from interrex._common.wrappers import name_of
@@ -21,11 +20,9 @@ from interrex._jobs.every import Periods, TaskPeriods
 from interrex._locks.tasks import TaskLocks
 from interrex._member.author import Author
 from interrex._member.base import BaseElection
-from interrex._member.caught_up import TaskCaughtUp
 from interrex._member.dependents import Dependents
 from interrex._member.event_queue import EventQueue
 from interrex._member.lead_aio import Body, Draining, Lead, Leadership, begin, publish
-from interrex._member.preference import TaskPreference
 from interrex._member.tasks import Tasks
 from interrex._member.work import Work, declared
 from interrex._partitions.base import refuse_own_life
@@ -58,7 +55,7 @@ class Events(AsyncIterator[Event]):
         return event
 
 
-class Election(TaskCalls, TaskPeriods, TaskLocks, TaskCaughtUp, TaskPreference, BaseElection):
+class Election(TaskCalls, TaskPeriods, TaskLocks, BaseElection):
     """One member of an election, for asyncio; options as `interrex.Election`.
 
     Only ``stall_limit`` differs: 30 s by default. If its event loop is blocked for that long, or is
@@ -72,17 +69,13 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, TaskCaughtUp, TaskPreference, 
     _default_stall_limit: ClassVar[float | None] = 30.0
     _pulses_itself: ClassVar[bool] = True
     _wait: Tasks
+    _dependents: Dependents[Election]
 
     async def __aenter__(self) -> Self:
         await self.start()
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         if not self._life.is_forked():
             await self.stop()
 
@@ -256,8 +249,30 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, TaskCaughtUp, TaskPreference, 
     async def publish(self, value: Json, timeout: float | None = None) -> Version:
         return await publish(self._wait, Author(self._life), value, timeout)
 
+    async def set_priority(self, priority: int, timeout: float | None = None) -> None:
+        request = self._life.conversation.set_priority(priority)
+        self._wait.bind()
+        self._dependents.set_priority(priority)
+        await self._wait.request(request, timeout)
+
+    async def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
+        token = self._life.token_in_force()
+        request = self._life.conversation.set_eligible(eligible)
+        self._wait.bind()
+        self._dependents.set_eligible(eligible)
+        await self._wait.request(request, timeout)
+        await self._dependents.until_handed_over()
+        await self._wait.until_over(None if eligible else token)
+
+    async def wait_caught_up(self, timeout: float | None = None) -> None:
+        self._wait.bind()
+        if not self.is_caught_up():
+            pending = self._wait.ask(self._catch_up_request())
+            await self._wait.until(lambda: pending.settled, timeout)
+            self._check_caught_up(pending, timeout)
+
     def _begin_to_wait(self, stall_limit: float) -> None:
-        self._wait = Tasks(self._life, stall_limit, self._login)
+        self._wait = Tasks(self._life, stall_limit, self._login, Leadership, start_arrived)
         self._periods = Periods(self._life, self._wait)
 
     def _keep_arguments(self, arguments: dict[str, Any]) -> None:
@@ -297,7 +312,7 @@ class PartitionElection(Election):
         raise refuse_own_life(self)
 
 
-class Partitions(TaskPartitions):
+class Partitions(TaskPartitions[Election]):
     """One member of a group that shares partitions, for asyncio; see `interrex.Partitions`.
 
     ``stall_limit`` is 30 s by default: if its event loop is blocked for that long, the member gives

@@ -10,9 +10,8 @@ PyObject *irx__py_ask(PyObject *object, PyObject *args)
     long long timeout_ms;
     unsigned long long within; /* a term, or with a key irx_call's within_partition */
     PyObject *tickets;
-    const bool is_parsed = PyArg_ParseTuple(args, "sy#LzKO:ask", &name, &data, &length, &timeout_ms,
-                                            &key, &within, &tickets);
-    irx_election *election = is_parsed ? irx__py_opened(object) : NULL;
+    irx_election *election = irx__py_parsed(object, args, "sy#LzKO:ask", &name, &data, &length,
+                                            &timeout_ms, &key, &within, &tickets);
     if (!election) {
         return NULL;
     }

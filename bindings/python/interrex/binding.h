@@ -43,59 +43,60 @@ PyObject *irx__py_owner_type(PyObject *module);
 /* Whether the object is a `Handle`, a type that has no others derived from it. */
 bool irx__py_is_handle(PyObject *object);
 
-/* The handle's methods: those of asking.c, of calls.c, of exchange.c, of group.c, of lock.c, of
- * once.c and of wait.c. */
-extern PyMethodDef irx__py_methods[];
-PyObject *irx__py_refresh_members(PyObject *object, PyObject *unused);
-PyObject *irx__py_is_caught_up(PyObject *object, PyObject *unused);
-PyObject *irx__py_when_caught_up(PyObject *object, PyObject *unused);
-PyObject *irx__py_set_meta(PyObject *object, PyObject *meta);
-PyObject *irx__py_send(PyObject *object, PyObject *args);
-PyObject *irx__py_publish(PyObject *object, PyObject *args);
-PyObject *irx__py_receive(PyObject *object, PyObject *args);
-PyObject *irx__py_add_voter(PyObject *object, PyObject *args);
-PyObject *irx__py_remove_voter(PyObject *object, PyObject *args);
-PyObject *irx__py_restore(PyObject *object, PyObject *args);
-PyObject *irx__py_persisted(PyObject *object, PyObject *args);
-PyObject *irx__py_set_voters(PyObject *object, PyObject *args);
-PyObject *irx__py_value(PyObject *object, PyObject *unused);
-PyObject *irx__py_once_begin(PyObject *object, PyObject *args);
-PyObject *irx__py_once_end(PyObject *object, PyObject *args);
-PyObject *irx__py_once_fail(PyObject *object, PyObject *args);
-PyObject *irx__py_once_last_success(PyObject *object, PyObject *args);
-PyObject *irx__py_has_running_jobs(PyObject *object, PyObject *unused);
-PyObject *irx__py_resign_after_jobs(PyObject *object, PyObject *unused);
-PyObject *irx__py_work_declare(PyObject *object, PyObject *arguments);
-PyObject *irx__py_job_conflict(PyObject *object, PyObject *unused);
-PyObject *irx__py_lock(PyObject *object, PyObject *args);
-PyObject *irx__py_lock_remaining(PyObject *object, PyObject *args);
-PyObject *irx__py_lock_holder(PyObject *object, PyObject *args);
-PyObject *irx__py_unlock(PyObject *object, PyObject *args);
-PyObject *irx__py_ask(PyObject *object, PyObject *args);
-PyObject *irx__py_cancel(PyObject *object, PyObject *args);
-PyObject *irx__py_set_handled(PyObject *object, PyObject *args);
-PyObject *irx__py_answer(PyObject *object, PyObject *args);
-PyObject *irx__py_call_max(PyObject *object, PyObject *unused);
-PyObject *irx__py_set_priority(PyObject *object, PyObject *args);
-PyObject *irx__py_set_eligible(PyObject *object, PyObject *flag);
-PyObject *irx__py_divide(PyObject *object, PyObject *args);
-PyObject *irx__py_share(PyObject *object, PyObject *unused);
-PyObject *irx__py_note_owned(PyObject *object, PyObject *args);
-PyObject *irx__py_note_working(PyObject *object, PyObject *args);
-PyObject *irx__py_note_keys(PyObject *object, PyObject *args);
-PyObject *irx__py_owner(PyObject *object, PyObject *args);
-PyObject *irx__py_has_events(PyObject *object, PyObject *unused);
-PyObject *irx__py_bell_fd(PyObject *object, PyObject *unused);
-PyObject *irx__py_ring(PyObject *object, PyObject *flag);
-PyObject *irx__py_join_group(PyObject *object, PyObject *group);
+/* The handle's methods outside calls.c that run alone: name, function and calling convention. */
+#define IRX_PY_METHODS(_)                                                                          \
+    _(set_meta, irx__py_set_meta, METH_O)                                                          \
+    _(send, irx__py_send, METH_VARARGS)                                                            \
+    _(publish, irx__py_publish, METH_VARARGS)                                                      \
+    _(receive, irx__py_receive, METH_VARARGS)                                                      \
+    _(add_voter, irx__py_add_voter, METH_VARARGS)                                                  \
+    _(remove_voter, irx__py_remove_voter, METH_VARARGS)                                            \
+    _(restore, irx__py_restore, METH_VARARGS)                                                      \
+    _(persisted, irx__py_persisted, METH_VARARGS)                                                  \
+    _(set_voters, irx__py_set_voters, METH_VARARGS)                                                \
+    _(once_begin, irx__py_once_begin, METH_VARARGS)                                                \
+    _(once_fail, irx__py_once_fail, METH_VARARGS)                                                  \
+    _(once_last_success, irx__py_once_last_success, METH_VARARGS)                                  \
+    _(once_end, irx__py_once_end, METH_VARARGS)                                                    \
+    _(has_running_jobs, irx__py_has_running_jobs, METH_NOARGS)                                     \
+    _(work_declare, irx__py_work_declare, METH_VARARGS)                                            \
+    _(job_conflict, irx__py_job_conflict, METH_NOARGS)                                             \
+    _(lock, irx__py_lock, METH_VARARGS)                                                            \
+    _(lock_holder, irx__py_lock_holder, METH_VARARGS)                                              \
+    _(lock_remaining, irx__py_lock_remaining, METH_VARARGS)                                        \
+    _(unlock, irx__py_unlock, METH_VARARGS)                                                        \
+    _(ask, irx__py_ask, METH_VARARGS)                                                              \
+    _(cancel, irx__py_cancel, METH_VARARGS)                                                        \
+    _(set_handled, irx__py_set_handled, METH_VARARGS)                                              \
+    _(answer, irx__py_answer, METH_VARARGS)                                                        \
+    _(call_max, irx__py_call_max, METH_NOARGS)                                                     \
+    _(set_priority, irx__py_set_priority, METH_VARARGS)                                            \
+    _(set_eligible, irx__py_set_eligible, METH_O)                                                  \
+    _(divide, irx__py_divide, METH_VARARGS)                                                        \
+    _(share, irx__py_share, METH_NOARGS)                                                           \
+    _(note_working, irx__py_note_working, METH_VARARGS)                                            \
+    _(note_keys, irx__py_note_keys, METH_VARARGS)                                                  \
+    _(owner, irx__py_owner, METH_VARARGS)                                                          \
+    _(note_owned, irx__py_note_owned, METH_VARARGS)                                                \
+    _(has_events, irx__py_has_events, METH_NOARGS)                                                 \
+    _(bell_fd, irx__py_bell_fd, METH_NOARGS)                                                       \
+    _(ring, irx__py_ring, METH_O)                                                                  \
+    _(join_group, irx__py_join_group, METH_O)                                                      \
+    _(close, irx__py_close, METH_NOARGS)
+
+#define IRX_PY_DECLARE(name, function, flags) PyObject *function(PyObject *, PyObject *);
+IRX_PY_METHODS(IRX_PY_DECLARE)
 PyObject *irx__py_take(PyObject *object, PyObject *args);
-PyObject *irx__py_close(PyObject *object, PyObject *unused);
+extern PyMethodDef irx__py_methods[];
 
 /* Makes the bell readable, if the handle has one. From any thread. */
 void irx__py_ring_bell(irx__py_handle *self);
 
 /* The election of an open handle, or null with an exception. */
 irx_election *irx__py_opened(PyObject *object);
+
+/* The same, after PyArg_ParseTuple, which may let another thread in that closes the handle. */
+irx_election *irx__py_parsed(PyObject *object, PyObject *args, const char *format, ...);
 
 /* Reads a number of seconds, rounded up to whole milliseconds; false with an exception. */
 bool irx__py_need_ms(PyObject *value, int64_t *need_ms);

@@ -5,6 +5,7 @@
 #include "binding.h"
 
 #include <math.h>
+#include <stdarg.h>
 
 irx_election *irx__py_opened(PyObject *object)
 {
@@ -13,6 +14,15 @@ irx_election *irx__py_opened(PyObject *object)
         irx__py_raise(IRX_ESTOPPED, "the election is closed");
     }
     return self->election;
+}
+
+irx_election *irx__py_parsed(PyObject *object, PyObject *args, const char *format, ...)
+{
+    va_list targets;
+    va_start(targets, format);
+    const bool is_parsed = PyArg_VaParse(args, format, targets);
+    va_end(targets);
+    return is_parsed ? irx__py_opened(object) : NULL;
 }
 
 static PyObject *answer(int code)
@@ -144,13 +154,6 @@ static PyObject *handle_pulse(PyObject *object, PyObject *unused)
     return Py_NewRef(Py_None);
 }
 
-static PyObject *handle_start(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    return election ? answer(irx_election_start(election)) : NULL;
-}
-
 /* (username or None, password, lifetime in milliseconds) */
 static PyObject *handle_log_in(PyObject *object, PyObject *arguments)
 {
@@ -171,24 +174,9 @@ static PyObject *handle_login_failed(PyObject *object, PyObject *why)
     return text ? answer(irx_election_login_failed(election, text)) : NULL;
 }
 
-static PyObject *handle_stop(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    return election ? answer(irx_election_stop(election)) : NULL;
-}
-
-static PyObject *handle_resign(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    return election ? answer(irx_election_resign(election)) : NULL;
-}
-
 static PyObject *handle_transfer(PyObject *object, PyObject *session)
 {
-    irx_election *election = irx__py_opened(object);
-    if (!election) {
+    if (!irx__py_opened(object)) {
         return NULL;
     }
     if (!PyUnicode_Check(session)) {
@@ -204,29 +192,19 @@ static PyObject *handle_transfer(PyObject *object, PyObject *session)
         return irx__py_raise(IRX_ENOMEMBER,
                              "id: a member's id has 32 hexadecimal digits, see members()");
     }
-    election = irx__py_opened(object); /* reading a text may have let others in */
+    irx_election *election = irx__py_opened(object); /* reading a text may have let others in */
     return election ? answer(irx_election_transfer(election, id)) : NULL;
 }
 
-static PyObject *handle_status(PyObject *object, PyObject *unused)
+static PyObject *handle_status(irx_election *election)
 {
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    if (!election) {
-        return NULL;
-    }
     irx_status status;
     int code = irx_election_status(election, &status);
     return code == 0 ? irx__py_status(&status) : irx__py_raise(code, NULL);
 }
 
-static PyObject *handle_members(PyObject *object, PyObject *unused)
+static PyObject *handle_members(irx_election *election)
 {
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    if (!election) {
-        return NULL;
-    }
     irx_member_info *members = NULL;
     size_t count = 0;
     int code = irx_election_members(election, &members, &count);
@@ -264,24 +242,15 @@ static PyObject *handle_meta_of(PyObject *object, PyObject *session)
     return meta;
 }
 
-static PyObject *handle_metrics(PyObject *object, PyObject *unused)
+static PyObject *handle_metrics(irx_election *election)
 {
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    if (!election) {
-        return NULL;
-    }
     irx_metrics metrics;
     int code = irx_election_metrics(election, &metrics);
     return code == 0 ? irx__py_metrics(&metrics) : irx__py_raise(code, NULL);
 }
 
-static PyObject *text_of(PyObject *object, int (*read)(irx_election *, char **))
+static PyObject *text_of(irx_election *election, int (*read)(irx_election *, char **))
 {
-    irx_election *election = irx__py_opened(object);
-    if (!election) {
-        return NULL;
-    }
     char *text = NULL;
     int code = read(election, &text);
     if (code != 0) {
@@ -292,29 +261,51 @@ static PyObject *text_of(PyObject *object, int (*read)(irx_election *, char **))
     return result;
 }
 
-#define DEFINE_TEXT(name)                                                                          \
-    static PyObject *handle_##name(PyObject *object, PyObject *unused)                             \
-    {                                                                                              \
-        (void)unused;                                                                              \
-        return text_of(object, irx_election_##name);                                               \
-    }
-DEFINE_TEXT(history)
-DEFINE_TEXT(successions)
-DEFINE_TEXT(state)
-DEFINE_TEXT(jobs)
-
-static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
+static PyObject *ticket_of(irx_election *election, int (*request)(irx_election *, uint64_t *))
 {
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    if (!election) {
-        return NULL;
+    uint64_t ticket = 0;
+    int code = request(election, &ticket);
+    return code == 0 ? PyLong_FromUnsignedLongLong(ticket) : irx__py_raise(code, NULL);
+}
+
+static PyObject *handle_value(irx_election *election)
+{
+    irx_value *value = NULL;
+    int code = irx_election_value(election, &value);
+    if (code != 0) {
+        return irx__py_raise(code, NULL);
     }
+    PyObject *result = irx__py_published(value);
+    irx_value_free(value);
+    return result;
+}
+
+static PyObject *handle_event_fd(irx_election *election)
+{
     int fd = irx_election_event_fd(election);
     return fd >= 0 ? PyLong_FromLong(fd) : irx__py_raise(fd, NULL);
 }
 
-/* The methods that run alone, but for `take`, which waits and lets signal handlers run. */
+/* The methods that take no argument and need an open `election`, each with its result. */
+#define PLAIN_METHODS(_)                                                                           \
+    _(start, answer(irx_election_start(election)))                                                 \
+    _(stop, answer(irx_election_stop(election)))                                                   \
+    _(resign, answer(irx_election_resign(election)))                                               \
+    _(resign_after_jobs, answer(irx_election_resign_after_jobs(election)))                         \
+    _(refresh_members, ticket_of(election, irx_election_refresh_members))                          \
+    _(when_caught_up, ticket_of(election, irx_election_when_caught_up))                            \
+    _(is_caught_up, PyBool_FromLong(irx_election_is_caught_up(election)))                          \
+    _(jobs, text_of(election, irx_election_jobs))                                                  \
+    _(history, text_of(election, irx_election_history))                                            \
+    _(successions, text_of(election, irx_election_successions))                                    \
+    _(state, text_of(election, irx_election_state))                                                \
+    _(status, handle_status(election))                                                             \
+    _(members, handle_members(election))                                                           \
+    _(metrics, handle_metrics(election))                                                           \
+    _(value, handle_value(election))                                                               \
+    _(event_fd, handle_event_fd(election))
+
+/* The other methods that run alone: all but `take`, which waits and lets signal handlers run. */
 #define METHODS(_)                                                                                 \
     _(check, handle_check, METH_O)                                                                 \
     _(leads, handle_leads, METH_NOARGS)                                                            \
@@ -322,64 +313,11 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     _(work_end, handle_work_end, METH_O)                                                           \
     _(work_failed, handle_work_failed, METH_NOARGS)                                                \
     _(pulse, handle_pulse, METH_NOARGS)                                                            \
-    _(start, handle_start, METH_NOARGS)                                                            \
     _(log_in, handle_log_in, METH_VARARGS)                                                         \
     _(login_failed, handle_login_failed, METH_O)                                                   \
-    _(stop, handle_stop, METH_NOARGS)                                                              \
-    _(resign, handle_resign, METH_NOARGS)                                                          \
     _(transfer, handle_transfer, METH_O)                                                           \
-    _(status, handle_status, METH_NOARGS)                                                          \
-    _(members, handle_members, METH_NOARGS)                                                        \
     _(meta_of, handle_meta_of, METH_O)                                                             \
-    _(refresh_members, irx__py_refresh_members, METH_NOARGS)                                       \
-    _(is_caught_up, irx__py_is_caught_up, METH_NOARGS)                                             \
-    _(when_caught_up, irx__py_when_caught_up, METH_NOARGS)                                         \
-    _(set_meta, irx__py_set_meta, METH_O)                                                          \
-    _(send, irx__py_send, METH_VARARGS)                                                            \
-    _(publish, irx__py_publish, METH_VARARGS)                                                      \
-    _(receive, irx__py_receive, METH_VARARGS)                                                      \
-    _(add_voter, irx__py_add_voter, METH_VARARGS)                                                  \
-    _(remove_voter, irx__py_remove_voter, METH_VARARGS)                                            \
-    _(restore, irx__py_restore, METH_VARARGS)                                                      \
-    _(persisted, irx__py_persisted, METH_VARARGS)                                                  \
-    _(set_voters, irx__py_set_voters, METH_VARARGS)                                                \
-    _(value, irx__py_value, METH_NOARGS)                                                           \
-    _(once_begin, irx__py_once_begin, METH_VARARGS)                                                \
-    _(once_fail, irx__py_once_fail, METH_VARARGS)                                                  \
-    _(once_last_success, irx__py_once_last_success, METH_VARARGS)                                  \
-    _(once_end, irx__py_once_end, METH_VARARGS)                                                    \
-    _(has_running_jobs, irx__py_has_running_jobs, METH_NOARGS)                                     \
-    _(resign_after_jobs, irx__py_resign_after_jobs, METH_NOARGS)                                   \
-    _(work_declare, irx__py_work_declare, METH_VARARGS)                                            \
-    _(job_conflict, irx__py_job_conflict, METH_NOARGS)                                             \
-    _(lock, irx__py_lock, METH_VARARGS)                                                            \
-    _(lock_holder, irx__py_lock_holder, METH_VARARGS)                                              \
-    _(lock_remaining, irx__py_lock_remaining, METH_VARARGS)                                        \
-    _(unlock, irx__py_unlock, METH_VARARGS)                                                        \
-    _(ask, irx__py_ask, METH_VARARGS)                                                              \
-    _(cancel, irx__py_cancel, METH_VARARGS)                                                        \
-    _(set_handled, irx__py_set_handled, METH_VARARGS)                                              \
-    _(answer, irx__py_answer, METH_VARARGS)                                                        \
-    _(call_max, irx__py_call_max, METH_NOARGS)                                                     \
-    _(set_priority, irx__py_set_priority, METH_VARARGS)                                            \
-    _(set_eligible, irx__py_set_eligible, METH_O)                                                  \
-    _(divide, irx__py_divide, METH_VARARGS)                                                        \
-    _(share, irx__py_share, METH_NOARGS)                                                           \
-    _(note_working, irx__py_note_working, METH_VARARGS)                                            \
-    _(note_keys, irx__py_note_keys, METH_VARARGS)                                                  \
-    _(owner, irx__py_owner, METH_VARARGS)                                                          \
-    _(note_owned, irx__py_note_owned, METH_VARARGS)                                                \
-    _(has_events, irx__py_has_events, METH_NOARGS)                                                 \
-    _(bell_fd, irx__py_bell_fd, METH_NOARGS)                                                       \
-    _(ring, irx__py_ring, METH_O)                                                                  \
-    _(join_group, irx__py_join_group, METH_O)                                                      \
-    _(jobs, handle_jobs, METH_NOARGS)                                                              \
-    _(metrics, handle_metrics, METH_NOARGS)                                                        \
-    _(history, handle_history, METH_NOARGS)                                                        \
-    _(successions, handle_successions, METH_NOARGS)                                                \
-    _(state, handle_state, METH_NOARGS)                                                            \
-    _(event_fd, handle_event_fd, METH_NOARGS)                                                      \
-    _(close, irx__py_close, METH_NOARGS)
+    IRX_PY_METHODS(_)
 
 #define DEFINE_ALONE(name, function, flags)                                                        \
     static PyObject *alone_##name(PyObject *object, PyObject *argument)                            \
@@ -392,12 +330,23 @@ static PyObject *handle_event_fd(PyObject *object, PyObject *unused)
     }
 METHODS(DEFINE_ALONE)
 
+#define DEFINE_PLAIN(name, result)                                                                 \
+    static PyObject *plain_##name(PyObject *object, PyObject *unused)                              \
+    {                                                                                              \
+        (void)unused;                                                                              \
+        irx_election *election = irx__py_opened(object);                                           \
+        return election ? (result) : NULL;                                                         \
+    }                                                                                              \
+    DEFINE_ALONE(name, plain_##name, METH_NOARGS)
+PLAIN_METHODS(DEFINE_PLAIN)
+
 #define ROW(name, function, flags)                                                                 \
     ,                                                                                              \
     {                                                                                              \
         #name, alone_##name, flags, NULL                                                           \
     }
+#define PLAIN_ROW(name, result) ROW(name, plain_##name, METH_NOARGS)
 PyMethodDef irx__py_methods[] = {
-    {"take", irx__py_take, METH_VARARGS, NULL} METHODS(ROW),
+    {"take", irx__py_take, METH_VARARGS, NULL} METHODS(ROW) PLAIN_METHODS(PLAIN_ROW),
     {NULL, NULL, 0, NULL},
 };

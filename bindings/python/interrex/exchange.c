@@ -29,37 +29,6 @@ static const char *size_text(int code, const char *what, size_t length, size_t l
     return NULL;
 }
 
-PyObject *irx__py_refresh_members(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    if (!election) {
-        return NULL;
-    }
-    uint64_t ticket = 0;
-    int code = irx_election_refresh_members(election, &ticket);
-    return ticket_or(code, ticket, NULL);
-}
-
-PyObject *irx__py_is_caught_up(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    return election ? PyBool_FromLong(irx_election_is_caught_up(election)) : NULL;
-}
-
-PyObject *irx__py_when_caught_up(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    if (!election) {
-        return NULL;
-    }
-    uint64_t ticket = 0;
-    int code = irx_election_when_caught_up(election, &ticket);
-    return ticket_or(code, ticket, NULL);
-}
-
 PyObject *irx__py_set_meta(PyObject *object, PyObject *meta)
 {
     irx_election *election = irx__py_opened(object);
@@ -145,8 +114,7 @@ PyObject *irx__py_publish(PyObject *object, PyObject *args)
     const char *data;
     Py_ssize_t length;
     unsigned long long term = 0;
-    const bool is_parsed = PyArg_ParseTuple(args, "y#|K:publish", &data, &length, &term);
-    irx_election *election = is_parsed ? irx__py_opened(object) : NULL;
+    irx_election *election = irx__py_parsed(object, args, "y#|K:publish", &data, &length, &term);
     if (!election) {
         return NULL;
     }
@@ -162,10 +130,7 @@ PyObject *irx__py_receive(PyObject *object, PyObject *args)
     const char *from;
     const char *data;
     Py_ssize_t length;
-    if (!irx__py_opened(object) || !PyArg_ParseTuple(args, "sy#:receive", &from, &data, &length)) {
-        return NULL;
-    }
-    irx_election *election = irx__py_opened(object);
+    irx_election *election = irx__py_parsed(object, args, "sy#:receive", &from, &data, &length);
     if (!election) {
         return NULL;
     }
@@ -178,10 +143,7 @@ static PyObject *change_voters(PyObject *object, PyObject *args,
 {
     const char *voters;
     irx_error error;
-    if (!irx__py_opened(object) || !PyArg_ParseTuple(args, "s", &voters)) {
-        return NULL;
-    }
-    irx_election *election = irx__py_opened(object);
+    irx_election *election = irx__py_parsed(object, args, "s", &voters);
     if (!election) {
         return NULL;
     }
@@ -209,10 +171,7 @@ PyObject *irx__py_restore(PyObject *object, PyObject *args)
     const char *state;
     Py_ssize_t length;
     irx_error error;
-    if (!irx__py_opened(object) || !PyArg_ParseTuple(args, "y#:restore", &state, &length)) {
-        return NULL;
-    }
-    irx_election *election = irx__py_opened(object);
+    irx_election *election = irx__py_parsed(object, args, "y#:restore", &state, &length);
     if (!election) {
         return NULL;
     }
@@ -229,21 +188,4 @@ PyObject *irx__py_persisted(PyObject *object, PyObject *args)
     }
     int code = irx_election_persisted(election, failure);
     return code == 0 ? Py_NewRef(Py_None) : irx__py_raise(code, NULL);
-}
-
-PyObject *irx__py_value(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    if (!election) {
-        return NULL;
-    }
-    irx_value *value = NULL;
-    int code = irx_election_value(election, &value);
-    if (code != 0) {
-        return irx__py_raise(code, NULL);
-    }
-    PyObject *result = irx__py_published(value);
-    irx_value_free(value);
-    return result;
 }

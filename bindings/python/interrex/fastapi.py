@@ -17,8 +17,8 @@ from interrex._common.background import LOGGER
 from interrex._common.wrappers import name_of
 from interrex._errors import InterrexError
 from interrex._interrex import now
-from interrex._member.membership import Membership
 from interrex._member.work import Work, declared
+from interrex._membership import Membership
 from interrex._supervision.supervised import Scope, election_policy
 from interrex._supervision.supervisor import Policy, Supervisor
 from interrex._supervision.tasks import TaskHost, supervise

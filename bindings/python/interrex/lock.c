@@ -9,10 +9,8 @@ PyObject *irx__py_lock(PyObject *object, PyObject *args)
     long long wait_ms, lease_ms;
     int is_fast;
     PyObject *requests;
-    if (!PyArg_ParseTuple(args, "sLLpO:lock", &key, &wait_ms, &lease_ms, &is_fast, &requests)) {
-        return NULL;
-    }
-    irx_election *election = irx__py_opened(object);
+    irx_election *election =
+        irx__py_parsed(object, args, "sLLpO:lock", &key, &wait_ms, &lease_ms, &is_fast, &requests);
     if (!election) {
         return NULL;
     }
@@ -37,10 +35,7 @@ PyObject *irx__py_lock(PyObject *object, PyObject *args)
 PyObject *irx__py_lock_holder(PyObject *object, PyObject *args)
 {
     const char *key;
-    if (!PyArg_ParseTuple(args, "s:lock_holder", &key)) {
-        return NULL;
-    }
-    irx_election *election = irx__py_opened(object);
+    irx_election *election = irx__py_parsed(object, args, "s:lock_holder", &key);
     if (!election) {
         return NULL;
     }

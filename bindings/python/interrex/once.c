@@ -9,12 +9,9 @@ PyObject *irx__py_once_begin(PyObject *object, PyObject *args)
     long long tick, grace_ms, next, window;
     int retry, mode, trust_leader, overlap;
     PyObject *tickets;
-    if (!PyArg_ParseTuple(args, "sLLpiLzLpiO:once_begin", &once.job, &tick, &grace_ms, &retry,
-                          &mode, &next, &once.schedule, &window, &trust_leader, &overlap,
-                          &tickets)) {
-        return NULL;
-    }
-    irx_election *election = irx__py_opened(object);
+    irx_election *election =
+        irx__py_parsed(object, args, "sLLpiLzLpiO:once_begin", &once.job, &tick, &grace_ms, &retry,
+                       &mode, &next, &once.schedule, &window, &trust_leader, &overlap, &tickets);
     if (!election) {
         return NULL;
     }
@@ -90,17 +87,6 @@ PyObject *irx__py_has_running_jobs(PyObject *object, PyObject *unused)
 {
     (void)unused;
     return PyBool_FromLong(irx_election_has_running_jobs(((irx__py_handle *)object)->election));
-}
-
-PyObject *irx__py_resign_after_jobs(PyObject *object, PyObject *unused)
-{
-    (void)unused;
-    irx_election *election = irx__py_opened(object);
-    if (!election) {
-        return NULL;
-    }
-    const int code = irx_election_resign_after_jobs(election);
-    return code ? irx__py_raise(code, NULL) : Py_NewRef(Py_None);
 }
 
 /* On a closed or forked election, the work itself reports that. */

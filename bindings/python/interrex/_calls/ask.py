@@ -9,8 +9,8 @@ import math
 from typing import TYPE_CHECKING
 
 from interrex._common.call_data import decode_failure, decode_value, encode_value
-from interrex._common.option_values import check_text
-from interrex._errors import ConfigError, HandlerError
+from interrex._common.option_values import check_text, checked_number, with_value_errors
+from interrex._errors import HandlerError
 from interrex._member.author import Author
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request, call_ticket
@@ -25,10 +25,7 @@ _TIMEOUT_MAX_MS = 2**31 - 1
 
 def _milliseconds(timeout: float) -> int:
     rule = f"timeout is {timeout!r}: it must be a number of seconds above 0"
-    if not isinstance(timeout, int | float) or isinstance(timeout, bool):
-        raise TypeError(rule)
-    if not timeout > 0:
-        raise ValueError(rule)
+    checked_number(timeout, lambda it: it > 0, rule)
     return math.ceil(min(timeout * 1000, _TIMEOUT_MAX_MS))
 
 
@@ -72,14 +69,9 @@ class Outgoing:
         return self._answer(pending)
 
     def _begin(self) -> int:
-        handle, tickets = self._life.handle, self._tickets
-        try:
-            handle.ask(self._name, self._data, self._timeout_ms, self._key, self.within, tickets)
-        except ConfigError as error:
-            if error.code == "CONFIG":
-                raise ValueError(str(error)) from None
-            raise
-        return call_ticket(tickets[0])
+        call = self._name, self._data, self._timeout_ms, self._key, self.within
+        with_value_errors(self._life.handle.ask, *call, self._tickets)
+        return call_ticket(self._tickets[0])
 
     def _cancel(self) -> None:
         for ticket in self._tickets:
@@ -89,5 +81,4 @@ class Outgoing:
         assert pending.settled is not None
         if isinstance(pending.settled.error, HandlerError):
             raise decode_failure(self._name, pending.settled.data)
-        pending.answer(None)
-        return decode_value("the answer", pending.settled.data)
+        return decode_value("the answer", pending.answer(None).data)

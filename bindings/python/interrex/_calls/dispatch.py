@@ -7,26 +7,22 @@ they would hold up its waits and be interrupted by its signal handlers.
 from __future__ import annotations
 
 import contextvars
-import inspect
-import threading
 import weakref
-from typing import TYPE_CHECKING, Any
 
 from interrex._calls.answering import BaseAborted, BaseCall, answering_failure, may_start, succeed
 from interrex._common import db_connections, greenlets
-from interrex._common.background import LOGGER, until_closed
+from interrex._common.background import LOGGER, spawn, until_closed
 from interrex._common.call_data import decode_value
+from interrex._common.wrappers import finished
 from interrex._member.handlers import Incoming
-
-if TYPE_CHECKING:
-    from interrex._member.lead import Leadership  # noqa: F401 - a base class names it
-    from interrex._member.threads import Threads
+from interrex._member.lead import Leadership
+from interrex._member.threads import Threads
 
 NO_LOOP = "handle() cannot await a coroutine: use interrex.aio.Election"
 _HOLD_S = 0.25  # for so long the dispatcher may keep an election open that nobody else refers to
 
 
-class Aborted(BaseAborted["Threads"]):
+class Aborted(BaseAborted[Threads]):
     """Whether a call was aborted: a truth value that can be waited for."""
 
     def wait(self, timeout: float | None = None) -> bool:
@@ -34,7 +30,7 @@ class Aborted(BaseAborted["Threads"]):
         return self._wait.until(self.is_set, timeout)
 
 
-class Call(BaseCall["Threads", "Leadership"]):
+class Call(BaseCall[Threads, Leadership]):
     """The second argument of a handler of `Election.handle`."""
 
     @property
@@ -47,9 +43,7 @@ def serve(wait: Threads) -> None:
     """Have a thread dispatch calls until the election has stopped; under the lock of ``wait``."""
     handlers = wait.life.handlers
     if not handlers.has_dispatcher:
-        name = f"interrex-calls-{wait.life.name}"
-        arguments = (weakref.ref(wait), wait.life.name)
-        threading.Thread(target=_dispatch_all, args=arguments, name=name, daemon=True).start()
+        spawn(f"interrex-calls-{wait.life.name}", _dispatch_all, weakref.ref(wait), wait.life.name)
         handlers.has_dispatcher = True  # last: a second one does no harm, but none would
 
 
@@ -81,9 +75,8 @@ def _dispatch_next(wait: Threads | None) -> bool:
 
 
 def _start(wait: Threads, call: Incoming) -> None:
-    name, run = f"interrex-call-{wait.life.name}", contextvars.Context().run
     try:
-        threading.Thread(target=run, args=(_run, wait, call), name=name, daemon=True).start()
+        spawn(f"interrex-call-{wait.life.name}", contextvars.Context().run, _run, wait, call)
     except RuntimeError as error:
         wait.life.handlers.close(call)
         LOGGER.error('%s: the call "%s" is postponed: %s', wait.life.name, call.name, error)
@@ -101,15 +94,8 @@ def _run(wait: Threads, call: Incoming) -> None:
                 payload = decode_value("the payload", call.data)
                 with db_connections.released():
                     value = handler.fn(payload, Call(wait, call, work.leadership))
-                succeed(call, _finished(value))
+                succeed(call, finished(value, NO_LOOP))
     finally:
         life.handlers.close(call)
         if work:
             work.end()
-
-
-def _finished(value: Any) -> Any:
-    if inspect.iscoroutine(value):
-        value.close()
-        raise TypeError(NO_LOOP)
-    return value

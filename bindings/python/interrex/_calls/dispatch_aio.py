@@ -4,20 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
-import inspect
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from interrex._calls.answering import BaseAborted, BaseCall, answering_failure, may_start, succeed
 from interrex._common import db_connections
 from interrex._common.call_data import decode_value
+from interrex._common.wrappers import awaited
 from interrex._member.handlers import Incoming
-
-if TYPE_CHECKING:
-    from interrex._member.lead_aio import Leadership  # noqa: F401 - a base class names it
-    from interrex._member.tasks import Tasks
+from interrex._member.lead_aio import Leadership
+from interrex._member.tasks import Tasks
 
 
-class Aborted(BaseAborted["Tasks"]):
+class Aborted(BaseAborted[Tasks]):
     """Whether a call was aborted: a truth value that can be awaited."""
 
     async def wait(self) -> None:
@@ -25,13 +23,17 @@ class Aborted(BaseAborted["Tasks"]):
         await self._wait.until(self.is_set)
 
 
-class Call(BaseCall["Tasks", "Leadership"]):
+class Call(BaseCall[Tasks, Leadership]):
     """The second argument of a handler of `Election.handle`."""
 
     @property
     def aborted(self) -> Aborted:
         """True once nobody gets the answer; the handler's task is then cancelled."""
         return Aborted(self._wait, self._call)
+
+
+def start_arrived(wait: Tasks) -> None:
+    wait.life.handlers.dispatch(lambda call: start(wait, call))
 
 
 def start(wait: Tasks, call: Incoming) -> None:
@@ -54,13 +56,13 @@ async def _run(wait: Tasks, call: Incoming) -> None:
     life, work = wait.life, None
     try:
         handler = life.handlers.by_name.get(call.name)
-        work = await _result(handler.begin(wait, call)) if handler else None
+        work = await awaited(handler.begin(wait, call)) if handler else None
         call.on_abort = lambda: _cancel_soon(task, call)
         if handler and work and may_start(call, work):
             with answering_failure(life, call), db_connections.checked_async():
                 payload = decode_value("the payload", call.data)
                 try:
-                    value = await _result(handler.fn(payload, Call(wait, call, work.leadership)))
+                    value = await awaited(handler.fn(payload, Call(wait, call, work.leadership)))
                 except asyncio.CancelledError:
                     if task.cancelling():  # else the handler awaited something that was cancelled
                         call.release()
@@ -70,10 +72,6 @@ async def _run(wait: Tasks, call: Incoming) -> None:
         life.handlers.close(call)
         if work:
             work.end()
-
-
-async def _result(value: Any) -> Any:
-    return await value if inspect.isawaitable(value) else value
 
 
 def _cancel_soon(task: asyncio.Task[Any], call: Incoming) -> None:

@@ -12,11 +12,13 @@ import math
 import os
 import re
 from collections.abc import Callable, Mapping
-from typing import Any, Final, Literal, NamedTuple, TypeGuard, cast
+from typing import Any, Final, Literal, NamedTuple, TypeGuard, TypeVar, cast
 
 from interrex import _interrex
 from interrex._common import json_values
 from interrex._errors import ConfigError, InterrexError
+
+T = TypeVar("T")
 
 ABSENT: Final = "<$INTERREX_URL, else local:>"
 """The default of ``url``, told apart from every given text by identity."""
@@ -59,6 +61,29 @@ def check_text(what: str, text: object) -> None:
 
 def is_whole(value: object) -> TypeGuard[int]:
     return isinstance(value, int) and not isinstance(value, bool)
+
+
+def is_number(value: object) -> TypeGuard[float]:
+    return isinstance(value, int | float) and not isinstance(value, bool)
+
+
+def checked_number(value: object, is_allowed: Callable[[float], bool], rule: str) -> float:
+    """Return a method's argument, or raise ``rule`` as a TypeError or a ValueError."""
+    if not is_number(value):
+        raise TypeError(rule)
+    if not is_allowed(value):
+        raise ValueError(rule)
+    return value
+
+
+def with_value_errors(call: Callable[..., T], *arguments: object) -> T:
+    """Call the core, and raise its refusal of an argument as a ValueError."""
+    try:
+        return call(*arguments)
+    except ConfigError as error:
+        if error.code == "CONFIG":
+            raise ValueError(str(error)) from None
+        raise
 
 
 def url_text(url: object) -> str | None:
@@ -145,7 +170,7 @@ def _written(option: Option, given: object, value: str) -> str:
 
 def _milliseconds(name: str, value: object) -> str:
     """Return seconds as the text of whole milliseconds."""
-    if isinstance(value, bool) or not isinstance(value, int | float) or not math.isfinite(value):
+    if not is_number(value) or not math.isfinite(value):
         raise refusal(name, value, "it must be a number of seconds")
     if 0 < abs(value) < 0.001:
         raise refusal(name, value, "it must be 0 or at least a millisecond")
@@ -153,7 +178,7 @@ def _milliseconds(name: str, value: object) -> str:
 
 
 def _number(name: str, value: object) -> str:
-    if isinstance(value, bool) or not isinstance(value, int | float):
+    if not is_number(value):
         raise refusal(name, value, "it must be a number")
     if not isinstance(value, float):
         return str(value)

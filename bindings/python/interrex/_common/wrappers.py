@@ -91,3 +91,16 @@ def report_bypassed(election: str, call: str, function: Callable[..., Any]) -> N
 
 def _is_leader_only(function: object) -> bool:
     return getattr(function, "__globals__", {}).get("__name__") == "interrex._member.leader_only"
+
+
+def finished(value: R, advice: str) -> R:
+    """Refuse a coroutine as a thread's result: the work would count as done before it began."""
+    if inspect.iscoroutine(value):
+        value.close()
+        raise TypeError(advice)
+    return value
+
+
+async def awaited(result: Any) -> Any:
+    """Only the result tells a plain function from a lambda that returns a coroutine."""
+    return await result if inspect.isawaitable(result) else result

@@ -7,6 +7,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any, TypedDict
 
+from interrex._common.option_values import is_number
 from interrex._feed.position import Position, describe
 
 Jobs = Sequence[Mapping[str, Any]]
@@ -68,11 +69,7 @@ def _check_options(opts: object) -> None:
         value = opts.get(name, 0)
         if value is None and name != "timestamp":
             continue
-        if (
-            isinstance(value, bool)
-            or not isinstance(value, int | float)
-            or not math.isfinite(value)
-        ):
+        if not is_number(value) or not math.isfinite(value):
             raise ValueError(f"a job's {name} is {value!r:.60}: it must be a finite number")
     if not 0 <= (opts.get("priority") or 0) <= _PRIORITY_MAX:
         raise ValueError(f"a job's priority must be from 0 to {_PRIORITY_MAX}")

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from interrex._common import db_connections
 from interrex._common.background import spawn, until_closed
+from interrex._common.wrappers import awaited
 from interrex._errors import error_for
 from interrex._jobs.methods import TaskJobs, ThreadJobs, check_function
 from interrex._jobs.once import Once
@@ -56,12 +57,6 @@ def _failing_on_exit(fn: Callable[[Any], object]) -> Callable[[Any], object]:
             raise RuntimeError(f"the job called sys.exit({error.code!r})") from error
 
     return call
-
-
-async def _call(fn: Callable[[Any], object], run: object) -> object:
-    """Only the result tells a plain function from a lambda that returns a coroutine."""
-    result = fn(run)
-    return await result if inspect.isawaitable(result) else result
 
 
 class PeriodicJob:
@@ -235,4 +230,4 @@ class TaskPeriods(TaskJobs):
 
     async def _take_turn(self, agenda: Agenda, turn: Turn) -> None:
         with agenda.reporting(turn):
-            await self._run_once(turn.call.once, functools.partial(_call, turn.plan.fn), turn)
+            await self._run_once(turn.call.once, lambda run: awaited(turn.plan.fn(run)), turn)

@@ -11,8 +11,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from interrex._common import db_connections
-from interrex._common.wrappers import report_unstarted
-from interrex._errors import InterrexError
+from interrex._common.wrappers import finished, report_unstarted
 from interrex._jobs.once import Call, Once, end_of_pause, records
 from interrex._jobs.replay import Asked
 from interrex._member.lead import Leadership
@@ -41,14 +40,6 @@ _READ = Once("", mode=Mode.READ, grace=_LEDGER_GRACE_S)
 def check_function(fn: object, caller: str = "run_once") -> None:
     if not callable(fn) or inspect.isgeneratorfunction(fn) or inspect.isasyncgenfunction(fn):
         raise TypeError(f"{caller} takes a function that does its work when called, not {fn!r}")
-
-
-def _finished(value: R) -> R:
-    """Refuse a coroutine as a result: its tick would be recorded as done before it began."""
-    if inspect.iscoroutine(value):
-        value.close()
-        raise TypeError(_NO_LOOP)
-    return value
 
 
 class _Jobs:
@@ -86,8 +77,7 @@ class _Jobs:
         try:
             yield
         except Exception as error:
-            is_stopped = isinstance(error, InterrexError) and error.code == "STOPPED"
-            is_cut_short = asked.call.was_interrupted and (is_stopped or is_interruption(error))
+            is_cut_short = asked.call.was_interrupted and is_interruption(error)
             if not is_cut_short and (replays := self._life.replays()):
                 replays.failed(self._life.index, asked.kept.once, error)
 
@@ -210,11 +200,11 @@ class ThreadJobs(_Jobs):
             if granted is None:
                 return None
             run = JobRun(
-                Leadership(self._wait, granted[0]), call.once.tick, granted[1], call.last_success
+                self._wait.leadership(granted[0]), call.once.tick, granted[1], call.last_success
             )
             call.leadership = run.leadership
             with db_connections.checked():
-                value = call.run(lambda: _finished(fn(run)))
+                value = call.run(lambda: finished(fn(run), _NO_LOOP))
             return Ran(report_unstarted(f"{self._life.name}: the job {call.once.job!r}", fn, value))
         finally:
             call.end()
@@ -305,8 +295,6 @@ class TaskJobs(_Jobs):
         fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[R]],
         asked: Pending | None,
     ) -> Ran[R] | None:
-        from interrex._member.lead_aio import Leadership
-
         try:
             self._wait.bind()
             pending = asked or self._ask(self._wait, call)
@@ -318,7 +306,7 @@ class TaskJobs(_Jobs):
             if granted is None:
                 return None
             run = JobRun(
-                Leadership(self._wait, granted[0]), call.once.tick, granted[1], call.last_success
+                self._wait.leadership(granted[0]), call.once.tick, granted[1], call.last_success
             )
             call.leadership = run.leadership
             with db_connections.checked_async():

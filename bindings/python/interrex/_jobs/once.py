@@ -14,8 +14,13 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any, TypeVar
 
-from interrex._common.option_values import NOT_FOR_C, check_text
-from interrex._errors import ConfigError, InterrexError
+from interrex._common.option_values import (
+    NOT_FOR_C,
+    check_text,
+    checked_number,
+    with_value_errors,
+)
+from interrex._errors import InterrexError
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
 from interrex._member.work import CurrentWork, Work
@@ -81,11 +86,7 @@ def end_of_pause(until: object) -> int:
     if until is None:
         return 0
     ms = math.ceil(until.timestamp() * 1000) if isinstance(until, datetime) else until
-    if not isinstance(ms, (int, float)) or isinstance(ms, bool):
-        raise TypeError(rule)
-    if not 0 < ms <= _TICK_MAX:
-        raise ValueError(rule)
-    return math.ceil(ms)
+    return math.ceil(checked_number(ms, lambda it: 0 < it <= _TICK_MAX, rule))
 
 
 @dataclass(frozen=True)
@@ -110,21 +111,14 @@ class Once:
         if not isinstance(self.retry, bool):
             raise TypeError(f"retry is {self.retry!r}: it must be True or False")
         rule = f"grace is {self.grace!r}: it must be a number of seconds above 0"
-        if not isinstance(self.grace, int | float) or isinstance(self.grace, bool):
-            raise TypeError(rule)
-        if not self.grace > 0:
-            raise ValueError(rule)
+        checked_number(self.grace, lambda it: it > 0, rule)
 
     def send(self, life: Life, tickets: list[int] | None = None) -> None:
         """Hand it to the core. Whoever waits for the answer gives a list for its ticket."""
         grace_ms = math.ceil(min(self.grace * 1000, _TICK_MAX))
         rest = (self.retry, self.mode, self.next, self.schedule, self.window, self.trust_leader)
-        try:
-            life.handle.once_begin(self.job, self.tick, grace_ms, *rest, self.overlap, tickets)
-        except ConfigError as error:
-            if error.code == "CONFIG":
-                raise ValueError(str(error)) from None
-            raise
+        begin = life.handle.once_begin
+        with_value_errors(begin, self.job, self.tick, grace_ms, *rest, self.overlap, tickets)
 
 
 class Call(Work):
@@ -167,9 +161,8 @@ class Call(Work):
 
         Raises what the request failed with.
         """
-        pending.answer(None)
-        assert pending.settled is not None
-        token, attempt = pending.settled.token, pending.settled.attempt
+        settled = pending.answer(None)
+        token, attempt = settled.token, settled.attempt
         if token is None:
             self._begun.clear()
         elif self._life.is_over(token):  # this process stood still for longer than it led

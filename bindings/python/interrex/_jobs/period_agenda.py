@@ -107,8 +107,7 @@ class Agenda:
         try:
             yield
         except Exception as error:
-            is_stopped = isinstance(error, InterrexError) and error.code == "STOPPED"
-            if not (turn.call.was_interrupted and (is_stopped or is_interruption(error))):
+            if not (turn.call.was_interrupted and is_interruption(error)):
                 once = turn.call.once
                 tick = datetime.fromtimestamp(once.tick / 1000, UTC).isoformat()
                 LOGGER.exception('%s: job "%s" failed at tick %s', self._life.name, once.job, tick)

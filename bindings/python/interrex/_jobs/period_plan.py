@@ -12,6 +12,7 @@ from datetime import timedelta
 from typing import Any
 
 from interrex import _interrex
+from interrex._common.option_values import checked_number
 from interrex._jobs.once import Once, fit
 from interrex._once import JobRecord, Mode, Overlap
 
@@ -26,10 +27,7 @@ def now_ms() -> int:
 def _milliseconds(name: str, value: object, least: int, most: int, limit: str) -> int:
     rule = f"{name} is {value!r}: it must be seconds or a timedelta, {least / 1000:g} s to {limit}"
     seconds = value.total_seconds() if isinstance(value, timedelta) else value
-    if not isinstance(seconds, int | float) or isinstance(seconds, bool):
-        raise TypeError(rule)
-    if not least <= round(seconds * 1000, 0) <= most:
-        raise ValueError(rule)
+    seconds = checked_number(seconds, lambda it: least <= round(it * 1000, 0) <= most, rule)
     return round(seconds * 1000)
 
 

@@ -114,8 +114,8 @@ class Runner:
 
     def __init__(
         self,
-        group: Group[Any],
         bell: Bell,
+        group: Group[Any],
         fn: Callable[[Any, Any], Any],
         keys: Callable[[], Any],
         refresh: float,

@@ -94,7 +94,7 @@ class KeyTask(ElectionHost[W]):
     """The states are: wanted, waiting for calls of `handle`, draining, and over."""
 
     scope: _KeyScope
-    bell: Bell  # rung at each change that the key's function or its restart waits for
+    bell_class: type[Bell]
     is_wanted = True
     is_draining = False
     has_started = False
@@ -117,6 +117,7 @@ class KeyTask(ElectionHost[W]):
         wait: Any = shard.election._wait
         super().__init__(wait, _KeyScope(runner, shard, key), shard.token)
         self.key = key
+        self.bell = self.bell_class()  # rung at each change that its function or restart waits for
         self._text = text
         self._runner = runner
         self._shard = shard

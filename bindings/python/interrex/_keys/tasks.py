@@ -4,24 +4,22 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import inspect
 import itertools
 from collections.abc import AsyncIterable, Callable, Collection
 from typing import Any
 
 from interrex._common import db_connections
 from interrex._common.background import log_unless_closed, until_closed
+from interrex._common.wrappers import awaited
 from interrex._errors import InterrexError
 from interrex._keys.calls import OwnerWork
 from interrex._keys.listing import Done, iterate
-from interrex._keys.runner import Runner, Shard
+from interrex._keys.runner import Runner
 from interrex._keys.task import KeyTask
 from interrex._member.lead_aio import Body
 from interrex._member.tasks import Tasks
-from interrex._partitions.group import Group
 from interrex._supervision.supervisor import Run
 from interrex._supervision.tasks import supervise
-from interrex._types import Key
 
 _ITEMS_PER_SLICE = 1000
 
@@ -61,11 +59,8 @@ def _release(waiter: asyncio.Future[None]) -> None:
 
 class _AioKeyTask(KeyTask[Tasks]):
     bell: _Bell
+    bell_class = _Bell
     _body: Body | None = None
-
-    def __init__(self, runner: Runner, shard: Shard, text: str, key: Key) -> None:
-        super().__init__(runner, shard, text, key)
-        self.bell = _Bell()
 
     def spawn(self) -> None:
         name = f"interrex-key-{self._wait.life.name}"
@@ -106,10 +101,10 @@ class TaskRunner(Runner):
     keys_max = 1_000_000
     task_class = _AioKeyTask
 
-    def __init__(self, group: Group[Any], *settings: Any) -> None:
+    def __init__(self, *settings: Any) -> None:
         self._bell = _Bell()
         self._fetching: asyncio.Task[None] | None = None
-        super().__init__(group, self._bell, *settings)
+        super().__init__(self._bell, *settings)
 
     async def run(self, wait: Tasks) -> None:
         self.open()
@@ -133,8 +128,7 @@ class TaskRunner(Runner):
     async def _fetch(self, done: Done) -> None:
         try:
             with db_connections.checked_async():
-                result = self.keys()
-                done(await self._collect(await result if inspect.isawaitable(result) else result))
+                done(await self._collect(await awaited(self.keys())))
         except (Exception, asyncio.CancelledError) as error:  # ignored if it was abandoned
             done(error)
 

@@ -14,14 +14,12 @@ from interrex._common.background import spawn, until_closed
 from interrex._common.wrappers import refuse_unstarted
 from interrex._keys.calls import OwnerWork
 from interrex._keys.listing import Done, iterate
-from interrex._keys.runner import Runner, Shard
+from interrex._keys.runner import Runner
 from interrex._keys.task import KeyTask
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
-from interrex._partitions.group import Group
 from interrex._supervision.supervisor import Run
 from interrex._supervision.threads import supervise
-from interrex._types import Key
 
 _BETWEEN_SLICES_S = 0.0002  # lets others have the lock, also under gevent
 
@@ -42,10 +40,7 @@ class _Bell:
 
 class _KeyThread(KeyTask[Threads]):
     bell: _Bell
-
-    def __init__(self, runner: Runner, shard: Shard, text: str, key: Key) -> None:
-        super().__init__(runner, shard, text, key)
-        self.bell = _Bell()
+    bell_class = _Bell
 
     def spawn(self) -> None:
         spawn(f"interrex-key-{self._wait.life.name}", self._supervise)
@@ -75,10 +70,10 @@ class ThreadRunner(Runner):
     keys_max = 5000
     task_class = _KeyThread
 
-    def __init__(self, group: Group[Any], *settings: Any) -> None:
+    def __init__(self, *settings: Any) -> None:
         self._bell = _Bell()
         self._fetches: queue.SimpleQueue[Done | None] | None = None
-        super().__init__(group, self._bell, *settings)
+        super().__init__(self._bell, *settings)
         if inspect.iscoroutinefunction(self.fn) or inspect.iscoroutinefunction(self.keys):
             text = "run_keys() cannot await a coroutine function: use interrex.aio.Partitions"
             raise TypeError(text)

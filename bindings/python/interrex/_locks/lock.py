@@ -11,7 +11,7 @@ import weakref
 from collections.abc import Callable
 from typing import Literal, NamedTuple, TypeVar
 
-from interrex._common.option_values import check_text
+from interrex._common.option_values import check_text, checked_number
 from interrex._errors import ConfigError, InterrexError, LeadershipLost, LockTaken
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
@@ -44,10 +44,7 @@ def _check_seconds(name: str, value: float | None, *, allows_zero: bool) -> None
         return
     least = "0 or more" if allows_zero else "more than 0"
     rule = f"{name} is {value!r}: it must be a number of seconds, {least}, or None"
-    if not isinstance(value, int | float) or isinstance(value, bool):
-        raise TypeError(rule)
-    if not (value >= 0 if allows_zero else value > 0):
-        raise ValueError(rule)
+    checked_number(value, lambda it: it >= 0 if allows_zero else it > 0, rule)
 
 
 def _milliseconds(seconds: float) -> int:
@@ -68,12 +65,6 @@ def holder_request(life: Life, key: str) -> Request:
     check_text("lock's key", key)
     what = f"{life.name}: the holder of the lock {key!r}"
     return Request(what, lambda: _with_value_errors(lambda: life.handle.lock_holder(key)))
-
-
-def holder_of(pending: Pending) -> LockHolder | None:
-    pending.answer(None)
-    assert pending.settled is not None
-    return pending.settled.holder
 
 
 class Lock:
@@ -145,11 +136,10 @@ class Hold(Work):
 
     def granted(self, pending: Pending) -> Token:
         """Return the lock's token, or raise why the block must not run."""
-        pending.answer(None)
-        assert pending.settled is not None
-        token = pending.settled.token
+        settled = pending.answer(None)
+        token = settled.token
         if token is None:
-            raise self._refusal(pending.settled.holder)
+            raise self._refusal(settled.holder)
         if not self.lock.remaining():  # this process stood still for longer than the lease
             raise self.loss(token)
         return token

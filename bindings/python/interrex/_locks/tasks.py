@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Literal
 
 from interrex._errors import LeadershipLost
-from interrex._locks.lock import Arguments, Hold, holder_of, holder_request
+from interrex._locks.lock import Arguments, Hold, holder_request
 from interrex._member.lead_aio import Body, Leadership
 from interrex._member.tasks import Tasks
 from interrex._types import LockHolder, Token
@@ -84,6 +84,4 @@ class TaskLocks:
         """Ask the store who holds the lock of ``key``, without taking it; None if nobody does."""
         self._wait.bind()
         await self._wait.join_on_demand()
-        pending = self._wait.ask(holder_request(self._wait.life, key))
-        await self._wait.until(lambda: pending.settled)
-        return holder_of(pending)
+        return (await self._wait.request(holder_request(self._wait.life, key), None)).holder

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal
 
-from interrex._locks.lock import Arguments, Hold, holder_of, holder_request
+from interrex._locks.lock import Arguments, Hold, holder_request
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
 from interrex._member.work import chain
@@ -101,6 +101,4 @@ class ThreadLocks:
 
     def lock_holder(self, key: str) -> LockHolder | None:
         """Ask the store who holds the lock of ``key``, without taking it; None if nobody does."""
-        pending = self._wait.ask(holder_request(self._wait.life, key))
-        self._wait.until(lambda: pending.settled)
-        return holder_of(pending)
+        return self._wait.request(holder_request(self._wait.life, key), None).holder

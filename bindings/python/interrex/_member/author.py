@@ -16,7 +16,6 @@ from interrex._types import Json, Token
 
 if TYPE_CHECKING:
     from interrex._member.leadership import BaseLeadership
-    from interrex._supervision.supervisor import Run
 
 
 class Author:
@@ -35,7 +34,7 @@ class Author:
         self._life = life
         self.token: Token | None = found[-1]._token if found else None  # None: the present one
         # Work that a supervised call has begun under the same leadership is part of that call.
-        self._runs: list[Run] = [it._run for it in found if it._run and it._token == self.token]
+        self._runs = [it._run for it in found if it._run and it._token == self.token]
 
     @property
     def abort(self) -> str | None:

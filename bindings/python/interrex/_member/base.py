@@ -12,8 +12,8 @@ from collections.abc import Awaitable, Callable
 from typing import Any, ClassVar, Literal, Never, TypeVar, overload
 
 from interrex import _interrex, _load
-from interrex._common import option_values
-from interrex._errors import ConfigError
+from interrex._common import option_values as _options  # API listings show `_options.ABSENT`
+from interrex._errors import ConfigError, ElectionTimeout
 from interrex._interrex import Handle
 from interrex._member.conversation import Conversation
 from interrex._member.host import HostCalls, with_voters
@@ -21,6 +21,7 @@ from interrex._member.leader_only import LeaderOnly, leader_only
 from interrex._member.life import Life
 from interrex._member.login import Ask, Login
 from interrex._member.process import Waiting
+from interrex._member.requests import Pending, Request
 from interrex._member.transport import Send, Sender, transport_of
 from interrex._member.work import Work
 from interrex._succession import Succession, read_successions
@@ -50,7 +51,7 @@ class BaseElection(HostCalls):
         self,
         name: str,
         *,
-        url: str = option_values.ABSENT,
+        url: str = _options.ABSENT,
         namespace: str | None = None,
         protocol: Literal["lease", "quorum"] | None = None,
         profile: Literal["default", "swift", "wide", "steady"] | None = None,
@@ -92,21 +93,21 @@ class BaseElection(HostCalls):
             stall_limit = self._default_stall_limit
         if credentials is not None and not callable(credentials):
             rule = "it must be a function that returns the credentials"
-            raise option_values.refusal("credentials", type(credentials), rule)
-        given = option_values.converted(locals())  # by name, as the core's table has them
+            raise _options.refusal("credentials", type(credentials), rule)
+        given = _options.converted(locals())  # by name, as the core's table has them
         name = given["name"]
         given["credentials"] = None if credentials is None else True
-        place = with_voters(option_values.url_text(url), voters, given["label"])
-        carrier = transport_of(transport, place or option_values.inherited_url())
-        options = option_values.texts(given)
+        place = with_voters(_options.url_text(url), voters, given["label"])
+        carrier = transport_of(transport, place or _options.inherited_url())
+        options = _options.texts(given)
         if self._pulses_itself:
             options["pulse_on_call"] = "false"
         try:
             handle = handle_class(place, options)
         except ConfigError as error:
-            raise option_values.retold(error, given) from None
+            raise _options.retold(error, given) from None
         super().__init__(handle)
-        self._where = _interrex.shown(place or option_values.inherited_url() or "local:")
+        self._where = _interrex.shown(place or _options.inherited_url() or "local:")
         self._observes = given["candidate"] is False or given["hidden"] is True
         self._conversation = Conversation(name, handle, options.get("meta", "").encode())
         self._life = Life(name, handle, self._conversation)
@@ -115,7 +116,7 @@ class BaseElection(HostCalls):
             self._life.drain_limit = given["drain_limit"]
         self._login = None if credentials is None else Login(credentials, handle)
         self._begin_to_wait(given["stall_limit"] or 0.0)
-        self._keep_arguments({**arguments, "url": place or option_values.inherited_url() or url})
+        self._keep_arguments({**arguments, "url": place or _options.inherited_url() or url})
 
     def __repr__(self) -> str:
         kind = f"{type(self).__module__.removesuffix('._election')}.{type(self).__name__}"
@@ -200,6 +201,14 @@ class BaseElection(HostCalls):
     def successions(self) -> list[Succession]:
         """Return the last 20 changes of leader that this member knows of, oldest first."""
         return read_successions(self._handle)
+
+    def is_caught_up(self) -> bool:
+        """Return whether this member is connected, knows the leader and has the published value.
+
+        A voter of ``peers://`` or ``host:`` must also hold both in its own store. When every voter
+        has caught up, any one of them may restart. The answer can turn false again.
+        """
+        return self._life.handle.is_caught_up()
 
     # Leader work.
 
@@ -378,6 +387,71 @@ class BaseElection(HostCalls):
         MediumError
             It may have been published: check `value`.
         """
+
+    def set_priority(self, priority: int, timeout: float | None = None) -> Any:
+        """Change the option ``priority``; return once it is written. Allowed at any time.
+
+        Parameters
+        ----------
+        priority : int
+            From -1,000,000 to 1,000,000; higher is elected first.
+        timeout : float, optional
+            Seconds to wait; no limit by default.
+
+        Raises
+        ------
+        ConfigError
+            It is not a whole number in that range.
+        ElectionTimeout
+            It was not confirmed in time; it may still complete.
+        """
+
+    def set_eligible(self, eligible: bool, timeout: float | None = None) -> Any:
+        """Say whether this member may lead. Allowed at any time, and kept across starts.
+
+        Returns once the change is written and any leadership that it ends has drained; inside
+        leader work, it does not wait for the drain.
+
+        Parameters
+        ----------
+        eligible : bool
+            False: drain, resign and remain a member without competing, until a call with True.
+        timeout : float, optional
+            Seconds to wait for the write; no limit by default.
+
+        Raises
+        ------
+        ElectionTimeout
+            It was not confirmed in time; it may still complete.
+        InterrexError
+            This member only observes (code ``"STATE"``).
+        """
+
+    def wait_caught_up(self, timeout: float | None = None) -> Any:
+        """Wait until `is_caught_up` is true; after a change of voters, until that is complete.
+
+        Parameters
+        ----------
+        timeout : float, optional
+            Seconds to wait; no limit by default.
+
+        Raises
+        ------
+        ElectionTimeout
+            It has not caught up in time.
+        InterrexError
+            The election is stopped (code ``"STOPPED"``).
+        """
+
+    def _catch_up_request(self) -> Request:
+        if self._life.is_ending():
+            raise self._life.why_stopped()
+        return Request(f"{self._life.name}: catching up", self._life.handle.when_caught_up)
+
+    def _check_caught_up(self, pending: Pending, timeout: float | None) -> None:
+        if pending.settled is None:
+            raise ElectionTimeout(f"{self._life.name}: not caught up within {timeout} s", "TIMEOUT")
+        pending.answer(timeout)
 
     # What each surface is made of.
 

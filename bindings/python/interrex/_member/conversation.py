@@ -8,14 +8,25 @@ publish is the core's to say.
 from __future__ import annotations
 
 from collections import OrderedDict
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from interrex._common import json_values, option_values
 from interrex._common.background import LOGGER
 from interrex._errors import error_for
 from interrex._interrex import Handle
 from interrex._member.requests import Request, Requests
-from interrex._types import Event, Json, Leader, Member, RawEvent, RawLeader, Role, Token, Version
+from interrex._types import (
+    Event,
+    EventKind,
+    Json,
+    Leader,
+    Member,
+    RawEvent,
+    RawLeader,
+    Role,
+    Token,
+    Version,
+)
 
 _COMPLAINTS_KEPT = 64
 _PRIORITY_MAX = 1_000_000
@@ -130,15 +141,8 @@ class Conversation:
                 whose = f"version {version.term}.{version.index}"
                 return Foreign("published value", whose, str(why))
             return Event(kind, version=version, value=data)
-        assert kind != "settled"
-        assert kind != "login"
-        assert kind != "packet"
-        assert kind != "persist"
-        assert kind != "call"
-        assert kind != "aborted"
-        assert kind != "answered"
         return Event(
-            kind=kind,
+            kind=cast(EventKind, kind),  # `Life.apply` has taken the others
             token=Token(*token) if token else None,
             reason=reason,
             role=role,

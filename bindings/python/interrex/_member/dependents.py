@@ -10,42 +10,42 @@ import asyncio
 import contextvars
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any, Generic, TypeVar
 
 from interrex._common.background import LOGGER
 from interrex._errors import ConfigError, InterrexError
+from interrex._member.base import BaseElection
 from interrex._member.tasks import Tasks
 from interrex._member.work import Work
 from interrex._types import Event
 
-if TYPE_CHECKING:
-    from interrex.aio import Election
+E = TypeVar("E", bound=BaseElection)
 
 
 @dataclass(eq=False)
-class Session:
+class Session(Generic[E]):
     """One start of a dependent election, until it has stopped."""
 
-    election: Election
+    election: E
     is_wanted: bool = True
     joined: asyncio.Event = field(default_factory=asyncio.Event)  # also set if it never will
     task: asyncio.Task[None] = field(init=False)
 
 
-class Dependents:
+class Dependents(Generic[E]):
     is_for_tests = False  # so that a queue may be a mock
 
-    def __init__(self, wait: Tasks, make: Callable[..., Election], options: dict[str, Any]) -> None:
+    def __init__(self, wait: Tasks, make: Callable[..., E], options: dict[str, Any]) -> None:
         self._wait = wait
         self._make = make
         self._options = options
-        self._open: dict[Election, Callable[[], Awaitable[None]]] = {}
-        self._sessions: list[Session] = []
+        self._open: dict[E, Callable[[], Awaitable[None]]] = {}
+        self._sessions: list[Session[E]] = []
         self._is_eligible = True
 
     def open(
         self, title: str, name: str, candidate: object, work: Callable[[], Awaitable[None]]
-    ) -> Election:
+    ) -> E:
         """Return a new election. After each `start`, ``work`` is awaited until it stops."""
         life = self._wait.life
         if any(election.name == name for election in self._open):
@@ -67,15 +67,15 @@ class Dependents:
         self.set_eligible(self._is_eligible)
         return election
 
-    async def close(self, election: Election) -> None:
+    async def close(self, election: E) -> None:
         self._open.pop(election, None)
         self.ask_to_stop(election)
         await self.until_stopped(election)
 
-    def opened(self) -> set[Election]:
+    def opened(self) -> set[E]:
         return set(self._open)
 
-    def keep_only(self, kept: set[Election]) -> None:
+    def keep_only(self, kept: set[E]) -> None:
         """Forget the others, which have stopped, so that their names are free again."""
         self._open = {election: work for election, work in self._open.items() if election in kept}
 
@@ -98,12 +98,12 @@ class Dependents:
                 )
                 self._sessions.append(session)
 
-    def ask_to_stop(self, only: Election | None = None) -> None:
+    def ask_to_stop(self, only: E | None = None) -> None:
         for session in self._running(only):
             session.is_wanted = False
             session.election._life.ask_to_stop()
 
-    async def until_stopped(self, only: Election | None = None) -> None:
+    async def until_stopped(self, only: E | None = None) -> None:
         for session in self._running(only):
             if not session.is_wanted and not Work.here(session.election._life):
                 await asyncio.wait([session.task])
@@ -123,10 +123,10 @@ class Dependents:
             if not self._is_eligible:
                 await election._wait.until_over(election._life.token_in_force())
 
-    def _candidates(self) -> list[Election]:
+    def _candidates(self) -> list[E]:
         return [election for election in self._open if not election._observes]
 
-    def _running(self, only: Election | None = None) -> list[Session]:
+    def _running(self, only: E | None = None) -> list[Session[E]]:
         self._sessions = [
             it for it in self._sessions if not (it.task.done() or it.task.get_loop().is_closed())
         ]
@@ -138,11 +138,11 @@ class Dependents:
             life.observers = [it for it in life.observers if it != self._observe]
             self.ask_to_stop()
 
-    async def _join(self, election: Election) -> None:
+    async def _join(self, election: E) -> None:
         await election.start()
 
     async def _live(
-        self, session: Session, earlier: list[Session], work: Callable[[], Awaitable[None]]
+        self, session: Session[E], earlier: list[Session[E]], work: Callable[[], Awaitable[None]]
     ) -> None:
         election = session.election
         try:

@@ -6,8 +6,6 @@ is still in force. Python can't interrupt a thread, so a block goes on until it 
 
 from __future__ import annotations
 
-from types import TracebackType
-
 from interrex._errors import LeadershipLost
 from interrex._member.author import Author
 from interrex._member.leadership import BaseDraining, BaseLeadership
@@ -43,9 +41,9 @@ class Leadership(BaseLeadership[Threads]):
 
 
 def publish(wait: Threads, author: Author, value: Json, timeout: float | None) -> Version:
-    version = wait.request(author.publish(value), timeout)
+    settled = wait.request(author.publish(value), timeout)
     author.note_progress()
-    return version
+    return settled.version
 
 
 class Piece:
@@ -103,12 +101,7 @@ class Lead:
         self._pieces.append(piece)
         return piece.leadership
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> None:
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         loss = self._pieces.pop().end(patient=error is None)
         if loss is None:
             return

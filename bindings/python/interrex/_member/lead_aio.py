@@ -8,12 +8,11 @@ once; only what has to be awaited after that needs the election's loop.
 from __future__ import annotations
 
 import asyncio
-from types import TracebackType
 
 from interrex._errors import LeadershipLost
-from interrex._locks.lock import Lock
 from interrex._member.author import Author
 from interrex._member.leadership import BaseDraining, BaseLeadership
+from interrex._member.scopes import HeldLock
 from interrex._member.tasks import Tasks
 from interrex._member.work import Work, awaiting_leadership, chain, give_up
 from interrex._types import Json, Token, Version
@@ -46,15 +45,15 @@ class Leadership(BaseLeadership[Tasks]):
 
 
 async def publish(wait: Tasks, author: Author, value: Json, timeout: float | None) -> Version:
-    version = await wait.request(author.publish(value), timeout)
+    settled = await wait.request(author.publish(value), timeout)
     author.note_progress()
-    return version
+    return settled.version
 
 
 class Body:
     """A piece of leader work of the running task, which ends with the leadership."""
 
-    def __init__(self, wait: Tasks, token: Token, work: Work, lock: Lock | None = None) -> None:
+    def __init__(self, wait: Tasks, token: Token, work: Work, lock: HeldLock | None = None) -> None:
         self.leadership = Leadership(wait, token, lock)
         work.leadership = work.leadership or self.leadership
         self._wait = wait
@@ -156,10 +155,5 @@ class Lead:
         self._bodies.append(body)
         return body.leadership
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         await self._bodies.pop().leave(error)

@@ -5,18 +5,14 @@ It never remembers an answer: what was true a moment ago says nothing about now.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
+from typing import Any, Generic, TypeVar, cast
 
 from interrex._errors import InterrexError
 from interrex._member.author import Author
 from interrex._member.process import Waiting
+from interrex._member.scopes import HeldLock, OwnedKey, SupervisedCall
 from interrex._member.work import running_here
 from interrex._types import Token
-
-if TYPE_CHECKING:
-    from interrex._keys.task import KeyTask
-    from interrex._locks.lock import Lock
-    from interrex._supervision.supervisor import Run
 
 W = TypeVar("W", bound=Waiting)
 
@@ -25,7 +21,11 @@ class BaseDraining(Generic[W]):
     """Whether a leadership is draining: a truth value that can be waited for."""
 
     def __init__(
-        self, wait: W, token: Token, lock: Lock | None = None, of: BaseLeadership[W] | None = None
+        self,
+        wait: W,
+        token: Token,
+        lock: HeldLock | None = None,
+        of: BaseLeadership[W] | None = None,
     ) -> None:
         self._wait = wait
         self._token = token
@@ -57,10 +57,10 @@ class BaseLeadership(Generic[W]):
     """One leadership of one member, from `elected` to `defeated`; or of the key of a lock."""
 
     _was_consulted = False  # so work that returns may have done so because it saw the end
-    _run: Run | None = None  # the supervised call that it was given to
-    _task: KeyTask[Any] | None = None  # the key that this call is for
+    _run: SupervisedCall | None = None  # the supervised call that it was given to
+    _task: OwnedKey | None = None  # the key that this call is for
 
-    def __init__(self, wait: W, token: Token, lock: Lock | None = None) -> None:
+    def __init__(self, wait: W, token: Token, lock: HeldLock | None = None) -> None:
         self._wait = wait
         self._token = token
         self._lock = lock

@@ -21,13 +21,13 @@ from interrex._member.conversation import Conversation, Foreign
 from interrex._member.event_queue import EventQueues
 from interrex._member.handlers import Handlers
 from interrex._member.persister import Persister
+from interrex._member.scopes import HeldLock
 from interrex._member.transport import Transport
 from interrex._succession import whom_it_replaced
 from interrex._types import Event, Leader, Partition, RawEvent, RawToken, Reason, Status, Token
 
 if TYPE_CHECKING:
     from interrex._jobs.replay import Replays
-    from interrex._locks.lock import Lock
 
 _DEFEATS_KEPT = 64
 DRAIN_LIMIT_S = 5.0  # the core's default
@@ -52,7 +52,7 @@ class Life:
         self.transport: Transport | None = None
         self.stops = 0  # counted, so that a start that waits for its state notices one
         self.observers: list[Callable[[Event], None]] = []  # get every event; they must not wait
-        self.locks: set[Lock] = set()  # held or asked for
+        self.locks: set[HeldLock] = set()  # held or asked for
         self.drain_limit = DRAIN_LIMIT_S
         self.is_retired = False  # its application is shutting down, so nothing waits to lead
         # Set by a group of partitions for its elections.

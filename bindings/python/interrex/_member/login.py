@@ -6,12 +6,11 @@ When it is asked, and what comes of no answer, is the core's to say.
 from __future__ import annotations
 
 import re
-import threading
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Any
 
 from interrex._common import db_connections
-from interrex._common.background import until_closed
+from interrex._common.background import spawn, until_closed
 from interrex._credentials import Credentials
 
 if TYPE_CHECKING:
@@ -46,7 +45,7 @@ class Login:
         if not self._served:
             self._served = True
             name = f"interrex-credentials-{wait.life.name}"
-            threading.Thread(target=self._answer_all, args=(wait,), name=name, daemon=True).start()
+            spawn(name, self._answer_all, wait)
 
     def _answer_all(self, wait: Threads) -> None:
         life = wait.life

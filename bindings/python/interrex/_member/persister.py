@@ -5,12 +5,11 @@ The core asks for one write at a time, and must never be told of a success that 
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 
 from interrex._common import db_connections, option_values
-from interrex._common.background import until_closed
+from interrex._common.background import spawn, until_closed
 from interrex._interrex import Handle
 
 if TYPE_CHECKING:
@@ -43,7 +42,7 @@ class Persister:
         state = self.waiting
         if state is not None:
             self.waiting = None
-            threading.Thread(target=self._save, args=(state,), name=name, daemon=True).start()
+            spawn(name, self._save, state)
 
     def save_on_loop(self) -> None:
         state, self.waiting = self.waiting, None

@@ -5,7 +5,7 @@ from __future__ import annotations
 import atexit
 import os
 import weakref
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from interrex._common.weak import those_alive
 from interrex._member.life import Life
@@ -36,6 +36,9 @@ class Waiting(Protocol):
 
     def ask_to_stop(self) -> None:
         """Begin to stop, without waiting."""
+
+    def until_over(self, token: Token | None) -> Any:
+        """Wait for the end of a leadership; a task awaits the result."""
 
     def take_ready(self) -> None:
         """Take the events that have come."""

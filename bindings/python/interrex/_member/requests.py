@@ -48,8 +48,8 @@ class Pending:
         self.wake = wake
         self.settled: Settled | None = None
 
-    def answer(self, timeout: float | None) -> Version:
-        """Return the version of what was waited for, or raise what became of it."""
+    def answer(self, timeout: float | None) -> Settled:
+        """Return the result of what was waited for, or raise what became of it."""
         if self.settled is None:
             raise ElectionTimeout(
                 f"{self._what} was not confirmed within {timeout} s; it may still complete",
@@ -57,7 +57,7 @@ class Pending:
             )
         if self.settled.error is not None:
             raise self.settled.error
-        return self.settled.version
+        return self.settled
 
 
 class Requests:

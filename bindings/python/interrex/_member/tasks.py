@@ -22,8 +22,6 @@ from collections import deque
 from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
-from interrex import _member
-from interrex._calls import dispatch_aio
 from interrex._common.background import LOGGER, log_unless_closed
 from interrex._common.watching import watch
 from interrex._errors import InterrexError
@@ -31,13 +29,12 @@ from interrex._interrex import now
 from interrex._member import process
 from interrex._member.life import Life
 from interrex._member.login import Login
-from interrex._member.requests import Pending, Request
+from interrex._member.requests import Pending, Request, Settled
 from interrex._member.work import Work
-from interrex._types import Event, RawEvent, Token, Version
+from interrex._types import Event, RawEvent, Token
 
 if TYPE_CHECKING:
     from interrex._member.lead_aio import Leadership
-    from interrex._member.membership import Membership
 
 T = TypeVar("T")
 
@@ -48,6 +45,11 @@ class Body(Protocol):
     def leadership_over(self, token: Token) -> None: ...
 
     def end_if_abandoned(self) -> None: ...
+
+
+class Membership(Protocol):
+    async def join(self) -> None: ...
+    def refuse_deadlock(self) -> None: ...
 
 
 class Reader:
@@ -68,8 +70,17 @@ class Reader:
 class Tasks:
     """How the tasks of an asyncio loop wait for one election."""
 
-    def __init__(self, life: Life, stall_limit: float, login: Login | None) -> None:
+    def __init__(
+        self,
+        life: Life,
+        stall_limit: float,
+        login: Login | None,
+        lend: Callable[[Tasks, Token], Leadership],
+        start_calls: Callable[[Tasks], None],
+    ) -> None:
         self.life = life
+        self._lend = lend
+        self._start_calls = start_calls
         self.membership: Membership | None = None  # while its application starts up or shuts down
         self._login = login
         self._answer: asyncio.Task[None] | None = None  # to who connects; nobody else keeps it
@@ -125,7 +136,7 @@ class Tasks:
             await self.until(lambda: not Work.locks_elsewhere(life), max(deadline - now(), 0.0))
 
     def leadership(self, token: Token) -> Leadership:
-        return _member.lead_aio.Leadership(self, token)  # that module imports this one
+        return self._lend(self, token)
 
     async def join_on_demand(self) -> None:
         if self.membership is not None:
@@ -143,7 +154,7 @@ class Tasks:
         with self._asking:
             return self.life.conversation.requests.begin(request)
 
-    async def request(self, request: Request, timeout: float | None) -> Version:
+    async def request(self, request: Request, timeout: float | None) -> Settled:
         """Begin a request, and return once the core has settled it."""
         self.bind()
         pending = self.ask(request)
@@ -271,7 +282,7 @@ class Tasks:
                 if isinstance(event, Event) and event.kind == "defeated" and event.token:
                     for body in list(self.bodies):
                         body.leadership_over(event.token)
-            self.life.handlers.dispatch(lambda call: dispatch_aio.start(self, call))
+            self._start_calls(self)
         except InterrexError as error:
             log_unless_closed(f"{self.life.name}: reading events", error)
             self._detach()

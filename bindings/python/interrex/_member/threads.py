@@ -30,18 +30,16 @@ from collections import deque
 from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeVar
 
-from interrex import _member
-from interrex._calls import dispatch
 from interrex._common import greenlets
-from interrex._common.background import log_unless_closed, until_closed
+from interrex._common.background import log_unless_closed, spawn, until_closed
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._member import process
 from interrex._member.conversation import Foreign
 from interrex._member.life import Life
-from interrex._member.requests import Pending, Request
+from interrex._member.requests import Pending, Request, Settled
 from interrex._member.work import Work
-from interrex._types import Event, RawEvent, Token, Version
+from interrex._types import Event, RawEvent, Token
 
 if TYPE_CHECKING:
     from interrex._member.lead import Leadership
@@ -60,8 +58,15 @@ def _look_up_after(left: float | None, most: float = _LOOK_UP_S) -> float:
 class Threads:
     """How any number of threads wait for one election."""
 
-    def __init__(self, life: Life) -> None:
+    def __init__(
+        self,
+        life: Life,
+        lend: Callable[[Threads, Token], Leadership],
+        serve_calls: Callable[[Threads], None],
+    ) -> None:
         self.life = life
+        self._lend = lend
+        self._serve_calls = serve_calls
         self._taken: deque[RawEvent] = deque()  # from the core, and not applied yet
         self.reset()
         process.register(self)
@@ -94,12 +99,12 @@ class Threads:
             raise
 
     def leadership(self, token: Token) -> Leadership:
-        return _member.lead.Leadership(self, token)  # that module imports this one
+        return self._lend(self, token)
 
     def start_now(self) -> None:
         with self.lock:
             if self.life.handlers.by_name:
-                dispatch.serve(self)
+                self._serve_calls(self)
             self.life.start()
 
     def log_start_in_background(self) -> None:
@@ -110,8 +115,7 @@ class Threads:
                 self.until(lambda: self.life.phase != "starting")
 
         if self.life.phase == "starting":
-            name = f"interrex-start-{self.life.name}"
-            threading.Thread(target=take, name=name, daemon=True).start()
+            spawn(f"interrex-start-{self.life.name}", take)
 
     def wake(self) -> None:
         with self.lock:
@@ -143,7 +147,7 @@ class Threads:
         """Begin a request."""
         return self.amidst(lambda: self._begin(request))
 
-    def request(self, request: Request, timeout: float | None) -> Version:
+    def request(self, request: Request, timeout: float | None) -> Settled:
         """Begin a request, and return once the core has settled it."""
         pending = self.ask(request)
         self.until(lambda: pending.settled, timeout)

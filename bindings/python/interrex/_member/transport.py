@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Protocol
 
 from interrex._common import db_connections, option_values
-from interrex._common.background import LOGGER, until_closed
+from interrex._common.background import LOGGER, spawn, until_closed
 from interrex._interrex import now
 from interrex._member.persister import Persister, persister_of
 
@@ -92,7 +92,7 @@ class Transport:
         if not self._served:
             self._served = True
             name = f"interrex-transport-{wait.life.name}"
-            threading.Thread(target=self._serve, args=(wait, name), name=name, daemon=True).start()
+            spawn(name, self._serve, wait, name)
 
     def _note(self, error: BaseException | None) -> None:
         """Take the outcome of a send: one that failed is lost on its way."""

@@ -18,7 +18,7 @@ from interrex._member.base import BaseElection
 from interrex._member.login import Login
 from interrex._member.work import Work
 from interrex._partitions.group import Group
-from interrex._supervision.supervised import PartitionScope
+from interrex._partitions.scope import PartitionScope
 from interrex._supervision.supervisor import Host, Policy, Supervisor
 from interrex._types import Member, Partition, Token
 

@@ -7,8 +7,7 @@ import contextlib
 import functools
 import weakref
 from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Sequence
-from types import TracebackType
-from typing import TYPE_CHECKING, Any, Self, overload
+from typing import Any, Self, cast, overload
 
 from interrex._calls.methods import A, TaskHandler
 from interrex._common.background import log_unless_closed, until_closed
@@ -19,14 +18,12 @@ from interrex._keys.runner import REFRESH
 from interrex._keys.tasks import TaskRunner, admit
 from interrex._member import process
 from interrex._member.lead_aio import Leadership
-from interrex._partitions.base import BasePartitions, Calls, wanted_login
+from interrex._member.tasks import Tasks
+from interrex._partitions.base import BasePartitions, Calls, E, wanted_login
 from interrex._partitions.group import TICK_S, Group
 from interrex._supervision.supervisor import Supervisor
 from interrex._supervision.tasks import TaskHost, supervise
 from interrex._types import Json, Key
-
-if TYPE_CHECKING:
-    from interrex.aio import Election
 
 Handler = Callable[[Any, Leadership], Awaitable[object]]
 Listed = Iterable[Key] | AsyncIterable[Key]
@@ -35,7 +32,7 @@ Listed = Iterable[Key] | AsyncIterable[Key]
 class _Server:
     """Steps a group and sends its pulses. Only the loop keeps it, so it notices a closed one."""
 
-    def __init__(self, group: Group[Election], stall_limit: float) -> None:
+    def __init__(self, group: Group[Any], stall_limit: float) -> None:
         self._group = group
         self._tick_s = min(stall_limit / 4, TICK_S) or TICK_S
         self._logins: set[asyncio.Task[None]] = set()
@@ -80,14 +77,14 @@ def _tick(known: weakref.ref[_Server]) -> None:
         server._tick()
 
 
-class TaskPartitions(BasePartitions["Election"]):
+class TaskPartitions(BasePartitions[E]):
     """The calls of `interrex.aio.Partitions`."""
 
     def __init__(
         self, name: str, *, partitions: int | Sequence[str], weight: int = 1, **options: Any
     ) -> None:
         super().__init__(name, partitions=partitions, weight=weight, **options)
-        self._wait = self._group.own._wait
+        self._wait = cast(Tasks, self._group.own._wait)
         self._stall_limit = self._wait.stall_limit
         self._server: Callable[[], _Server | None] = lambda: None
 
@@ -95,12 +92,7 @@ class TaskPartitions(BasePartitions["Election"]):
         await self.start()
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         if not self._wait.life.is_forked():
             await self.stop()
 

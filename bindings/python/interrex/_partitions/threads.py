@@ -6,7 +6,6 @@ import functools
 import inspect
 import selectors
 from collections.abc import Callable, Iterable, Sequence
-from types import TracebackType
 from typing import Any, Self, overload
 
 from interrex._calls.methods import T, ThreadHandler
@@ -100,12 +99,7 @@ class Partitions(BasePartitions[Election]):
         self.start()
         return self
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> None:
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
         if not self._wait.life.is_forked():
             self.stop()
 

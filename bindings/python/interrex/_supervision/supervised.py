@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import Generic, TypeVar
 
 from interrex._common.background import LOGGER, until_closed
 from interrex._errors import ElectionTimeout, InterrexError
@@ -13,10 +13,6 @@ from interrex._member.process import Waiting
 from interrex._member.work import Work, chain, give_up
 from interrex._supervision.supervisor import Cause, Policy, Run
 from interrex._types import Event, Token
-
-if TYPE_CHECKING:
-    from interrex._member.base import BaseElection
-    from interrex._partitions.group import Group
 
 W = TypeVar("W", bound=Waiting)
 
@@ -49,31 +45,6 @@ class Scope:
 
     def resign(self, *, after_jobs: bool = False) -> None:
         give_up(self._wait.life, after_jobs=after_jobs)
-
-
-class PartitionScope(Scope):
-    """A partition, which its group offers to the other members while it is not working."""
-
-    def __init__(
-        self, lent: BaseElection, group: Group[Any], index: int, warn: Callable[[], None]
-    ) -> None:
-        super().__init__(lent._wait, "the handler")
-        self._lent = lent  # while it is held, the next assignment uses the same election
-        self._group = group
-        self._index = index
-        self._warn = warn
-
-    def emit(self, error: InterrexError) -> None:
-        self._group.report("error", error, self._index)
-
-    def note_working(self, is_working: bool) -> None:
-        self._group.note_working(self._index, self, is_working)
-
-    def note_early_return(self) -> None:
-        self._warn()
-
-    def resign(self, *, after_jobs: bool = False) -> None:
-        """Do nothing: the group moves the partition once another member can take it."""
 
 
 class ElectionHost(Generic[W]):

@@ -21,7 +21,7 @@ Cause = Literal["failures", "stalled"]
 
 _POLL_S = 0.25  # while a call that should have returned is still running
 _LONGEST_TIMER_S = 3600.0  # platforms limit the length of one wait
-_INTERRUPTIONS = ("LOST", "NOT_LEADER", "FENCED")
+_LOSSES = ("LOST", "NOT_LEADER", "FENCED")
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +53,7 @@ class Policy:
 
 
 def is_duration(value: object) -> bool:
-    return isinstance(value, int | float) and not isinstance(value, bool) and 0 < value < math.inf
+    return option_values.is_number(value) and 0 < value < math.inf
 
 
 class Host(Protocol):
@@ -116,12 +116,12 @@ class Run:
             supervisor.note_report(self)
 
 
-def is_interruption(error: BaseException) -> bool:
-    """Whether the error only says that the work was told to end."""
+def is_interruption(error: BaseException, has_caller: bool = False) -> bool:
+    """Whether the error only says that the work was told to end. A caller gets ``STOPPED``."""
     if isinstance(error, BaseExceptionGroup):
-        return all(map(is_interruption, error.exceptions))
+        return all(is_interruption(it, has_caller) for it in error.exceptions)
     if isinstance(error, InterrexError):
-        return error.code in _INTERRUPTIONS
+        return error.code in _LOSSES or (error.code == "STOPPED" and not has_caller)
     return type(error).__name__ == "CancelledError"  # asyncio's, without importing it
 
 
@@ -176,9 +176,10 @@ class Supervisor:
             self._forget_run()
             is_ending = is_cancelled or self._host.is_ending()
             was_told_to_end = is_ending or run.is_aborted
-            if error is not None and not (was_told_to_end and is_interruption(error)):
+            has_caller = not self.policy.restarts_errors
+            if error is not None and not (was_told_to_end and is_interruption(error, has_caller)):
                 follows_abort = run.is_aborted and isinstance(error, Exception)
-                if not self.policy.restarts_errors and not follows_abort:
+                if has_caller and not follows_abort:
                     raise error
                 if not was_told_to_end:
                     return self._failed(run, error)

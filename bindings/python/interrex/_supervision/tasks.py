@@ -18,7 +18,7 @@ R_co = TypeVar("R_co", covariant=True)
 
 
 class Handler(Protocol[R_co]):
-    """As `_supervise.Handler`. A call withdraws its own cancellations before it ends."""
+    """As `threads.Handler`. A call withdraws its own cancellations before it ends."""
 
     def begin(self) -> bool: ...
 

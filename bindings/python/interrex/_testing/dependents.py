@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any
 
 from interrex._member.dependents import Dependents
 from interrex._member.tasks import Tasks
 from interrex.aio import Election
 
-if TYPE_CHECKING:
-    from interrex.testing import AioTestElection, Loss
 
-
-class DecidedDependents(Dependents):
+class DecidedDependents(Dependents[Any]):
     is_for_tests = True
 
-    def __init__(self, wait: Tasks, kind: type[AioTestElection], options: dict[str, Any]) -> None:
+    def __init__(self, wait: Tasks, kind: type[Election], options: dict[str, Any]) -> None:
         def make(name: str, candidate: object = True, **rest: Any) -> Election:
             election = kind(name, label=rest.get("label"), drain_limit=rest.get("drain_limit"))
             election._observes = str(candidate).lower() == "false"
@@ -29,16 +26,16 @@ class DecidedDependents(Dependents):
             if session.is_wanted:
                 await self._elect(session.election)
 
-    async def depose(self, reason: Loss) -> None:
+    async def depose(self, reason: str) -> None:
         for session in self._running():
             await session.joined.wait()
             if session.is_wanted:
-                await cast("AioTestElection", session.election).depose(reason)
+                await session.election.depose(reason)
 
-    async def _join(self, election: Election) -> None:
+    async def _join(self, election: Any) -> None:
         await election.start()
         await self._elect(election)
 
-    async def _elect(self, election: Election) -> None:
+    async def _elect(self, election: Any) -> None:
         if self._wait.life.handle.leads() and not election._observes and not election.is_leader():
-            await cast("AioTestElection", election).elect()
+            await election.elect()

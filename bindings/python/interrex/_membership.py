@@ -9,14 +9,12 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import TYPE_CHECKING, Self
+from typing import Self
 
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._member.work import Work
-
-if TYPE_CHECKING:
-    from interrex.aio import Election
+from interrex.aio import Election
 
 
 class Membership:

@@ -1,0 +1,34 @@
+"""Connects the supervisor of a partition's handler to the group."""
+
+from collections.abc import Callable
+from typing import Any
+
+from interrex._errors import InterrexError
+from interrex._member.base import BaseElection
+from interrex._partitions.group import Group
+from interrex._supervision.supervised import Scope
+
+
+class PartitionScope(Scope):
+    """A partition, which its group offers to the other members while it is not working."""
+
+    def __init__(
+        self, lent: BaseElection, group: Group[Any], index: int, warn: Callable[[], None]
+    ) -> None:
+        super().__init__(lent._wait, "the handler")
+        self._lent = lent  # while it is held, the next assignment uses the same election
+        self._group = group
+        self._index = index
+        self._warn = warn
+
+    def emit(self, error: InterrexError) -> None:
+        self._group.report("error", error, self._index)
+
+    def note_working(self, is_working: bool) -> None:
+        self._group.note_working(self._index, self, is_working)
+
+    def note_early_return(self) -> None:
+        self._warn()
+
+    def resign(self, *, after_jobs: bool = False) -> None:
+        """Do nothing: the group moves the partition once another member can take it."""

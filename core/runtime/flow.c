@@ -136,20 +136,6 @@ static int64_t patience_ns(const irx_election *e, const irx_op *op)
     return e->options.timeout_ns / (irx__holds(e, NULL) ? 6 : 2);
 }
 
-static void send_op(irx_election *e, const irx_op *op)
-{
-    e->seat.patience_ns = patience_ns(e, op);
-    e->flow.queued_until_ns =
-        e->seat.patience_ns > 0 ? irx__clock_boot_ns() + e->seat.patience_ns : 0;
-    submit(e, op);
-}
-
-void irx__flow_publish(irx_election *e, const irx_op *op)
-{
-    e->seat.patience_ns = PUBLISH_TIMEOUTS * e->options.timeout_ns;
-    submit(e, op);
-}
-
 static void submit(irx_election *e, const irx_op *op)
 {
     irx__hub *hub = e->hub;
@@ -165,6 +151,20 @@ static void submit(irx_election *e, const irx_op *op)
         stamped.first_term = true;
     }
     hub->class->submit(hub->medium, &e->seat, &stamped);
+}
+
+static void send_op(irx_election *e, const irx_op *op)
+{
+    e->seat.patience_ns = patience_ns(e, op);
+    e->flow.queued_until_ns =
+        e->seat.patience_ns > 0 ? irx__clock_boot_ns() + e->seat.patience_ns : 0;
+    submit(e, op);
+}
+
+void irx__flow_publish(irx_election *e, const irx_op *op)
+{
+    e->seat.patience_ns = PUBLISH_TIMEOUTS * e->options.timeout_ns;
+    submit(e, op);
 }
 
 void irx__flow_submit(irx_election *e, const irx_op *op)

@@ -191,7 +191,6 @@ RULES = [
             *STAND_INS,
             "bindings/node/feed/report.js",  # the times that a status shows
             "bindings/node/partitions/reports.js",  # when a repeated error is news again
-            "bindings/node/partitions/once.js",  # when a remembered call's grace ends
             "nestjs-module/src/compat/fxdigital/service.ts",  # answers with dates, as the old one
             "nestjs-module/src/cron-job.ts",  # ticks go by the clock of the package cron
             "nestjs-module/src/schedule.ts",

@@ -32,6 +32,7 @@ const MODES = [
   'resume',
   'manual',
   'omit',
+  'keep',
 ];
 const OVERLAPS = ['allow', 'skip', 'wait', 'prefer-skip', 'prefer-wait'];
 const PUBLIC_OVERLAPS = OVERLAPS.slice(0, 3);
@@ -166,13 +167,14 @@ class Jobs {
     const ticket = withTypedErrors(() => this.#handle.onceBegin({ ...request, mode, overlap }));
     const withdraw = () => this.#handle.onceEnd(ticket, INTERRUPTED);
     signal?.addEventListener('abort', withdraw, { once: true });
+    const shape = (/** @type {Answer} */ event) => ({
+      ticket,
+      attempt: event.attempt,
+      // Now, in the order of events: by the next turn its end may have been announced.
+      leadership: event.attempt > 0 ? this.#leaderships.of(event.token) : null,
+    });
     try {
-      const answer = await this.#requests.wait(ticket, (/** @type {Answer} */ event) => ({
-        ticket,
-        attempt: event.attempt,
-        // Now, in the order of events: by the next turn its end may have been announced.
-        leadership: event.attempt > 0 ? this.#leaderships.of(event.token) : null,
-      }));
+      const answer = await this.#requests.wait(ticket, shape, request.mode === 'keep');
       signal?.throwIfAborted();
       return answer;
     } catch (error) {

@@ -1,6 +1,6 @@
 'use strict';
 // What was asked of the core and takes time: a ticket goes out, a settled event comes back, and a promise stands
-// between the two. Each promise settles once, at the latest when the election has stopped. Nothing is asked twice.
+// between the two. Each promise settles once, by the election's stop unless it is a kept tick. Nothing is asked twice.
 
 class Requests {
   #waiting = new Map(); // by ticket
@@ -27,9 +27,13 @@ class Requests {
   }
 
   /** For a request that the caller has made itself. */
-  wait(ticket, shape) {
+  wait(ticket, shape, outlastsStop = false) {
     return new Promise((resolve, reject) => {
-      this.#waiting.set(ticket, { resolve: (event) => resolve(shape(event)), reject });
+      this.#waiting.set(ticket, {
+        resolve: (event) => resolve(shape(event)),
+        reject,
+        outlastsStop,
+      });
     });
   }
 
@@ -42,8 +46,8 @@ class Requests {
 
   /** The election has stopped: whatever is left is told so. */
   end(error) {
-    for (const { reject } of this.#waiting.values()) reject(error);
-    this.#waiting.clear();
+    for (const [ticket, { outlastsStop }] of this.#waiting)
+      if (!outlastsStop) this.settle({ ticket, error });
   }
 }
 

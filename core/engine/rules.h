@@ -252,6 +252,13 @@
     X(TICK_WORK_OLD, "nor is one of a release that writes none")                                   \
     X(TICK_WORK_ROOM, "or one whose meta leaves no room for it")                                   \
     X(TICK_WORK_READS, "a standby that misses work in the list does not wait for its poll")        \
+    X(TICK_KEPT, "a tick of a partition that is elsewhere waits for it")                           \
+    X(TICK_KEPT_AGAIN, "also if the partition comes and leaves again")                             \
+    X(TICK_KEPT_ONCE, "a repeated request for that tick replaces the earlier one")                 \
+    X(TICK_KEPT_GRACE, "its grace period begins again when the partition comes")                   \
+    X(TICK_KEPT_RETRY, "with retry it is kept beyond its grace period")                            \
+    X(TICK_KEPT_LATEST, "until a later tick of its job has expired too")                           \
+    X(TICK_KEPT_LATE, "and then gets no first attempt")                                            \
     X(TICK_AHEAD, "a recorded tick far in the future does not cover the present one")              \
     X(TICK_BEFORE_JUMP, "but the ticks from before it stay covered")
 

@@ -496,7 +496,11 @@ typedef enum irx_once_mode {
      * never repeated. Settles as a tick does, or with IRX_ESKIPPED or IRX_ENOTLEADER. */
     IRX_ONCE_MANUAL,
     /* On the leader, records the tick as skipped, so that no successor runs it. */
-    IRX_ONCE_OMIT
+    IRX_ONCE_OMIT,
+    /* IRX_ONCE_RUN for a partition that is elsewhere: it waits while the election is stopped, and
+     * settles with nothing to do after `grace_ms`. With `retry`, a job's latest such request stays,
+     * but only to repeat an interrupted run. */
+    IRX_ONCE_KEEP
 } irx_once_mode;
 
 /* What becomes of a tick while the job is running, here or on any other member. All but ALLOW run the

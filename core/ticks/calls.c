@@ -20,7 +20,7 @@ static void settle(irx__ticks *ticks, irx__call *call, const irx_error *error)
     }
 }
 
-static void finish(irx__ticks *ticks, irx__call *call, const irx_error *error)
+void irx__call_finish(irx__ticks *ticks, irx__call *call, const irx_error *error)
 {
     settle(ticks, call, error);
     irx__call_free(ticks, call);
@@ -30,7 +30,7 @@ static void fail(irx__ticks *ticks, irx__call *call, int code, const char *text)
 {
     irx_error error;
     irx__error_set(&error, code, "%s", text);
-    finish(ticks, call, &error);
+    irx__call_finish(ticks, call, &error);
 }
 
 static void set_state(irx__ticks *ticks, irx__call *call, irx__call_state state)
@@ -60,7 +60,7 @@ static void record_call(irx__ticks *ticks, irx__call *call, irx__verdict verdict
 {
     irx_error error;
     if (irx__record_verdict(ticks, call, verdict, &error) != 0) {
-        finish(ticks, call, &error);
+        irx__call_finish(ticks, call, &error);
     }
 }
 
@@ -114,7 +114,7 @@ static void try_to_start(irx__ticks *ticks, irx__call *call)
     if (verdict == IRX__START) {
         record_call(ticks, call, verdict);
     } else if (verdict == IRX__REFUSE) {
-        finish(ticks, call, &why);
+        irx__call_finish(ticks, call, &why);
     } else if (verdict == IRX__OCCUPIED && irx__overlap_skips(ticks, call)) {
         record_call(ticks, call, IRX__PASS);
     } else if (verdict == IRX__OCCUPIED || verdict == IRX__OUTWAIT) {
@@ -133,8 +133,14 @@ static void advance_tickless(irx__ticks *ticks, irx__call *call)
                            ? irx__manual_advance(ticks, call, &error)
                            : irx__pause_record(ticks, call, &is_done, &error);
     if (failed || is_done) {
-        finish(ticks, call, failed ? &error : NULL);
+        irx__call_finish(ticks, call, failed ? &error : NULL);
     }
+}
+
+/* A tick that was kept beyond its grace period can only get another attempt. */
+static bool is_obsolete(const irx__call *call)
+{
+    return call->is_late && call->job->record.tick != call->once.tick && IRX__RULE(TICK_KEPT_LATE);
 }
 
 /* True if later calls of the job have to wait for this one. */
@@ -149,14 +155,14 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
     }
     if (call->once.mode == IRX_ONCE_READ) {
         if (irx__pages_are_known(ticks, facts->leads)) {
-            finish(ticks, call, NULL);
+            irx__call_finish(ticks, call, NULL);
         }
         return false;
     }
     if (call->once.mode == IRX_ONCE_RESET || call->once.mode == IRX_ONCE_WITHDRAW) {
         const bool resets = call->once.mode == IRX_ONCE_RESET;
         if (resets ? irx__record_reset(ticks, call) : irx__record_withdraw(ticks, call)) {
-            finish(ticks, call, NULL);
+            irx__call_finish(ticks, call, NULL);
             return false;
         }
         return true;
@@ -171,6 +177,12 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
     if (is_unknown || (job->page && facts->leads && job->page->term == 0)) {
         return true;
     }
+    if (is_obsolete(call)) {
+        if (facts->leads) { /* a standby's record may be from before its start */
+            irx__call_finish(ticks, call, NULL);
+        }
+        return false;
+    }
     if (call->leader_term != facts->leader_term) {
         call->leader_term = facts->leader_term;
         call->leaves_ms = irx__scheduled_wait_ends(job, facts);
@@ -181,12 +193,12 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
     set_watching(ticks, call, verdict == IRX__WATCH || irx__overlap_is_queued(call, facts));
     if (verdict == IRX__SKIP) {
         irx__report_overtaken(ticks, call, &job->record);
-        finish(ticks, call, NULL);
+        irx__call_finish(ticks, call, NULL);
         return false;
     }
     if (verdict == IRX__LEAVE) {
         irx__report_left(ticks, call);
-        finish(ticks, call, NULL);
+        irx__call_finish(ticks, call, NULL);
         return false;
     }
     if (call->once.trust_leader && facts->leader_is_silent && facts->now_ms < call->leaves_ms) {
@@ -219,7 +231,8 @@ static void expire(irx__ticks *ticks, irx__job *job)
         next = call->next;
         const bool waits = call->state == IRX__CALL_WAITING;
         irx_error error;
-        if (call->is_written || call->state == IRX__CALL_RUNNING) {
+        const bool is_kept = waits && call->once.mode == IRX_ONCE_KEEP && IRX__RULE(TICK_KEPT);
+        if (is_kept || call->is_written || call->state == IRX__CALL_RUNNING) {
             continue;
         }
         const bool may_record = facts->holds || (call->is_finished && !facts->is_closing);
@@ -229,11 +242,12 @@ static void expire(irx__ticks *ticks, irx__job *job)
             continue;
         } else if (facts->now_ms < call->deadline_ms) {
             irx__ticks_wake_by(ticks, call->deadline_ms);
-        } else if (waits && !is_paused(ticks, call) && !irx__differing_explains(ticks, call)) {
+        } else if (waits && !is_obsolete(call) && !is_paused(ticks, call) &&
+                   !irx__differing_explains(ticks, call)) {
             irx__report_timeout(ticks, call, &error);
-            finish(ticks, call, &error);
+            irx__call_finish(ticks, call, &error);
         } else {
-            finish(ticks, call, NULL);
+            irx__call_finish(ticks, call, NULL);
         }
     }
 }
@@ -269,6 +283,7 @@ static bool awaits_attempt(irx__ticks *ticks, const irx__job *job)
 
 void irx__job_advance(irx__ticks *ticks, irx__job *job)
 {
+    irx__kept_advance(ticks, job);
     bool is_behind = awaits_attempt(ticks, job);
     if (!job->page || (!job->page->is_writing && job->page->is_loaded)) {
         irx__runs_mark_interrupted(ticks, job);
@@ -281,7 +296,7 @@ void irx__job_advance(irx__ticks *ticks, irx__job *job)
                 irx__call_needs_pages(
                     ticks, call, call->needs_pages || (call->is_finished && !ticks->facts.holds));
                 if (!irx__runs_record_end(ticks, call)) {
-                    finish(ticks, call, NULL);
+                    irx__call_finish(ticks, call, NULL);
                 }
             } else if (call->state == IRX__CALL_WAITING && !ticks->facts.is_stopping) {
                 const size_t calls = ticks->call_count;
@@ -315,7 +330,7 @@ static void confirm(irx__ticks *ticks, irx__call *call)
         return; /* cancelled while its start was written */
     }
     if (call->state == IRX__CALL_ENDING || !is_start) {
-        finish(ticks, call, NULL);
+        irx__call_finish(ticks, call, NULL);
     } else if ((holds(&ticks->facts, call->token) || IRX__LEFT_OUT(TICK_STILL_LEADS)) &&
                !irx__overlap_has_lapsed(ticks, call)) {
         set_state(ticks, call, IRX__CALL_RUNNING);

@@ -47,6 +47,8 @@ typedef struct irx__call {
     int64_t duration_ms;
     irx_job_outcome outcome;
     int64_t deadline_ms;
+    int64_t kept_until_ms;   /* the end of the first grace period of IRX_ONCE_KEEP; else 0 */
+    bool is_late;            /* its election was started after that */
     uint64_t leader_term;    /* under which it was last judged */
     uint64_t lacking_term;   /* of the leader that lacked its job while it waited; 0: none */
     int64_t lacking_tick;    /* the last one that was started or skipped by then */
@@ -353,8 +355,14 @@ int irx__record_stage(irx__ticks *ticks, irx__call *call, irx_error *error);
 bool irx__record_reset(irx__ticks *ticks, irx__call *call);
 bool irx__record_withdraw(irx__ticks *ticks, irx__call *call);
 
+/* kept.c */
+
+void irx__kept_advance(irx__ticks *ticks, irx__job *job);
+
 /* calls.c */
 
+/* Settles and frees it. */
+void irx__call_finish(irx__ticks *ticks, irx__call *call, const irx_error *error);
 void irx__job_advance(irx__ticks *ticks, irx__job *job);
 /* The write that carried these jobs' changes has ended. */
 void irx__jobs_written(irx__ticks *ticks, const irx__job_list *jobs, bool confirmed);

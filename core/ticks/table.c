@@ -153,7 +153,8 @@ static void drop_tick(irx__call *call)
 int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, irx_overlap overlap, uint64_t ticket,
                      void *cookie, int64_t now_ms, irx_error *error)
 {
-    if (ticks->call_count >= CALLS_MAX) {
+    /* A binding withdraws kept requests at the same limit, which takes effect only at the next step. */
+    if (ticks->call_count >= (once->mode == IRX_ONCE_KEEP ? 2 * CALLS_MAX : CALLS_MAX)) {
         return irx__error_set(error, IRX_EFULL, "%d ticks are waiting or running already",
                               CALLS_MAX);
     }
@@ -173,6 +174,7 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, irx_overlap overla
     call->ticket = ticket;
     call->cookie = cookie;
     call->deadline_ms = now_ms + call->once.grace_ms;
+    call->kept_until_ms = once->mode == IRX_ONCE_KEEP ? call->deadline_ms : 0;
     if (once->mode >= IRX_ONCE_PAUSE && once->mode <= IRX_ONCE_MANUAL) {
         drop_tick(call);
     } else if (once->tick == job->awaited_tick) {

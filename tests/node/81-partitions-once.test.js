@@ -5,7 +5,7 @@ const assert = require('node:assert/strict');
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { describe, it } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { Backlog } = require('../../bindings/node/partitions/once.js');
+const { KeptCalls } = require('../../bindings/node/partitions/kept.js');
 const { freshName, until } = require('./support/elections.js');
 const { drained, joined } = require('./support/groups.js');
 
@@ -71,18 +71,31 @@ describe('runOnce in a partition', { concurrency: true }, () => {
     assert.deepEqual([runs, partition, `${cause}`], [[3], 0, 'RangeError: boom']);
   });
 
+  it('forgets its calls when the group stops', async (t) => {
+    const { owner, standby, call } = await pair(t);
+    const runs = [];
+    await call(standby, 1, () => runs.push(1));
+    await standby.stop();
+    await owner.stop();
+    await standby.start();
+    await standby.election(0).whenLeader();
+    await call(standby, 2, () => runs.push(2));
+    assert.deepEqual([runs, standby.problems], [[2], []]);
+  });
+
   it('refuses bad arguments although the partition is elsewhere', async (t) => {
     const { standby, call } = await pair(t);
     await assert.rejects(call(standby, -1, assert.fail), /the tick/);
     await assert.rejects(call(standby, 1, assert.fail, { grace: 0 }), /grace/);
   });
 
-  it('remembers a limited number of calls, and says when it drops one', () => {
+  it('remembers a limited number of calls, and says when it drops one', async (t) => {
     const [warnings, repeated] = [[], []];
-    const backlog = new Backlog({ ofPartition: (_, { code }) => warnings.push(code) }, 2);
-    for (const tick of [1, 2, 3]) backlog.remember(0, 'job', tick, assert.fail);
-    backlog.replay(0, { runOnce: (_, tick) => repeated.push(tick) });
-    backlog.clear();
+    const { owner, standby } = await pair(t);
+    const kept = new KeptCalls({ ofPartition: (_, { code }) => warnings.push(code) }, 2);
+    const slot = { partition: 0, election: standby.election(0), handle: { onReady() {} } };
+    const calls = [1, 2, 3].map((tick) => kept.keep(slot, 'job', tick, () => repeated.push(tick)));
+    await Promise.all([owner.stop(), ...calls]);
     assert.deepEqual([warnings, repeated], [['FULL'], [2, 3]]);
   });
 });

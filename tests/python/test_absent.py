@@ -91,6 +91,14 @@ def test_the_tests_of_test_elections_pass(bare):
     assert output(code, bare) == ["None True"]
 
 
+def test_a_moved_partition_keeps_its_ticks(bare):
+    code = """if True:
+        import asyncio, test_partitions_once as it
+        asyncio.run(it.test_a_tick_that_a_move_cut_short_is_retried_when_the_partition_returns())
+    """
+    output(code, bare)
+
+
 def test_failed_work_spares_a_running_job(bare):
     output("import test_unrelated_work as it; it.test_a_test_election_does_the_same()", bare)
 

@@ -2,12 +2,13 @@
 
 import asyncio
 import threading
+import time
 
 from conftest import LASTING, LIMIT, eventually
 from test_partitions_aio import until
 
 from interrex import Partitions, aio, current
-from interrex._jobs import replay as _replay
+from interrex._jobs import kept
 from interrex.testing import AioTestPartitions, TestPartitions
 
 
@@ -78,9 +79,7 @@ async def test_a_tick_that_a_move_cut_short_is_retried_when_the_partition_return
 
 
 def test_late_errors_are_the_groups_and_calls_are_kept_within_limits(monkeypatch):
-    monkeypatch.setattr(_replay, "KEPT_MAX", 3)
-    moment = 0.0
-    monkeypatch.setattr(_replay, "now", lambda: moment)
+    monkeypatch.setattr(kept, "KEPT_MAX", 3)
     ran = []
 
     def fail(run):
@@ -90,9 +89,9 @@ def test_late_errors_are_the_groups_and_calls_are_kept_within_limits(monkeypatch
         events, election = group.events(LIMIT), group.election(0)
         for job in ("dropped", "dropped too", "kept"):
             election.run_once(job, 1, lambda _, job=job: ran.append(job))
-        election.run_once("expired", 1, ran.append, grace=30)
         election.run_once("failing", 1, fail)
-        moment = 31.0
+        election.run_once("expired", 1, ran.append, grace=0.001)
+        time.sleep(0.005)
         group.assign()
         problems = (event for event in events if event.error)
         warning, error = next(problems), next(problems)

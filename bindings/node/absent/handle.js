@@ -8,7 +8,7 @@ const { clearTimeout, setTimeout } = require('node:timers'); // taken now, befor
 const { MessageChannel } = require('node:worker_threads');
 const { InterrexError } = require('../error.js');
 const { Calls } = require('./calls.js');
-const { FAILED, Ticks } = require('./ticks.js');
+const { FAILED, KEEP, Ticks } = require('./ticks.js');
 
 /** @import { Token } from '../index.js' */
 /** @import { Request } from './ticks.js' */
@@ -358,8 +358,8 @@ class StandIn {
 
   /** @param {Request} request */
   onceBegin(request) {
-    if (this.#isStopping) throw new InterrexError('the election is stopped', 'STOPPED');
-    this.#needToRun();
+    if (request.mode !== KEEP && (this.#isStopping || this.#role === 'stopped'))
+      throw new InterrexError('the election is stopped', 'STOPPED');
     const ticket = ++this.#tickets;
     this.#ticks.begin(ticket, request);
     this.#ticks.advance(this.#draining ? null : this.#token);

@@ -14,7 +14,7 @@ const { InterrexError } = require('../error.js');
 
 // As irx_once_mode, irx_overlap and irx_job_outcome number them.
 const [ALLOW, SKIP, PREFER_SKIP] = [0, 1, 3];
-const [RUN, RESET, PAUSE, RESUME, MANUAL] = [0, 3, 6, 7, 8];
+const [RUN, RESET, PAUSE, RESUME, MANUAL, KEEP] = [0, 3, 6, 7, 8, 10];
 /** @type {Record<number, JobOutcome>} */
 const OUTCOMES = { 2: 'done', 3: 'failed', 4: 'interrupted' };
 const FAILED = 3;
@@ -80,18 +80,23 @@ class Ticks {
     if (request.mode === RESET) this.#records.delete(request.job);
     if (request.mode === PAUSE || request.mode === RESUME) return this.#pause(ticket, request);
     if (request.mode < RESET) this.#scheduled.add(request.job);
-    if (request.mode !== RUN && request.mode !== MANUAL) return this.#settle(ticket);
+    if (![RUN, MANUAL, KEEP].includes(request.mode)) return this.#settle(ticket);
     const { job, tick } = request;
     const grace = request.grace || GRACE_MS;
     const story = `job "${job}": tick ${tick} was not run within ${grace} ms: the leader did not start it`;
-    const expire = () => this.#answer(ticket, { error: new InterrexError(story, 'TIMEOUT') });
+    const expire = () => {
+      if (request.mode !== KEEP)
+        this.#answer(ticket, { error: new InterrexError(story, 'TIMEOUT') });
+      else if (this.#records.get(job)?.tick !== tick) this.#answer(ticket);
+    };
     const timer = setTimeout(expire, Math.min(grace, TIMER_MAX_MS)).unref();
     this.#waiting.set(ticket, { request, timer });
   }
 
   /** @param {Token | null} token - of this member's leadership, if it takes new work */
   advance(token) {
-    for (const [ticket, { request }] of this.#waiting) {
+    const byTick = [...this.#waiting].sort(([, a], [, b]) => a.request.tick - b.request.tick);
+    for (const [ticket, { request }] of byTick) {
       const last = this.#records.get(request.job);
       if (request.mode === MANUAL) {
         this.#runManually(ticket, request, token);
@@ -149,8 +154,9 @@ class Ticks {
   }
 
   stop() {
-    for (const ticket of this.#waiting.keys())
-      this.#answer(ticket, { error: new InterrexError('the election was stopped', 'STOPPED') });
+    for (const [ticket, { request }] of this.#waiting)
+      if (request.mode !== KEEP)
+        this.#answer(ticket, { error: new InterrexError('the election was stopped', 'STOPPED') });
   }
 
   /** @param {number} ticket @param {Request} request */
@@ -223,4 +229,4 @@ class Ticks {
   }
 }
 
-module.exports = { FAILED, Ticks };
+module.exports = { FAILED, KEEP, Ticks };

@@ -19,8 +19,8 @@ const { shown } = require('../values.js');
 const { deferred } = require('../waiters.js');
 const { Ability } = require('./ability.js');
 const { askOwner, beginCall } = require('./calls.js');
+const { KeptCalls } = require('./kept.js');
 const { List, bytesOf } = require('./list.js');
-const { Backlog } = require('./once.js');
 const { Reports } = require('./reports.js');
 const { Runners } = require('./runners.js');
 const { Slot } = require('./slot.js');
@@ -57,7 +57,7 @@ class Partitions extends EventEmitter {
   #pulse;
   #PartitionHandle;
   #ability;
-  #backlog;
+  #kept;
   #source = randomUUID();
   #runners;
   #keys;
@@ -119,7 +119,7 @@ class Partitions extends EventEmitter {
     this.#PartitionHandle = PartitionHandle;
     this.#reports = new Reports(this, this.#shaped.name);
     this.#ability = new Ability(this, this.#handle, this.#reports, shaped.mayLead);
-    this.#backlog = new Backlog(this.#reports);
+    this.#kept = new KeptCalls(this.#reports);
     const parts = {
       ...{ list, slots: this.#slots, ability: this.#ability, reports: this.#reports },
       ...{ election: this.#election, handle: this.#handle, drainLimit: shaped.drainLimitMs },
@@ -174,11 +174,11 @@ class Partitions extends EventEmitter {
     this.#ability.stopped();
     this.#runners.stopped();
     this.#keys.stopped();
-    this.#backlog.clear();
     const left = this.#election.stop();
     this.#follow();
     for (const slot of this.#slots.values()) slot.groupStopped();
-    const stopping = Promise.all([this.#stopping, left, this.#drained()]).then(() => {
+    const drained = this.#kept.withdrawAfter(this.#drained());
+    const stopping = Promise.all([this.#stopping, left, drained]).then(() => {
       if (this.#stopping === stopping) this.#stopping = null;
       if (this.#session === null) over(this);
     });
@@ -411,7 +411,7 @@ class Partitions extends EventEmitter {
     const pairs = [...this.#shaped.pairs, 'name', name];
     if (pairs.includes('start_timeout_ms')) pairs.push('start_timeout_ms', '0');
     const source = `${this.#source}/${index}`;
-    const slot = new Slot({
+    const slot = new Slot(partition, {
       election: this.#election,
       options: this.#options,
       Handle: this.#PartitionHandle,
@@ -419,8 +419,7 @@ class Partitions extends EventEmitter {
       isRunning: () => this.#session !== null,
       onFailure: () => this.#retryLater(),
       keep: (observed) => this.#slots.set(index, observed),
-      remember: (...call) => this.#shaped.mayLead && this.#backlog.remember(partition, ...call),
-      replay: (wanted) => this.#backlog.replay(partition, wanted),
+      kept: this.#shaped.mayLead ? this.#kept : null,
     });
     slot.election
       .on('warning', (warning) => this.#reports.ofPartition('warning', warning, partition))

@@ -9,6 +9,7 @@ const { stopped } = require('../life.js');
 const { Waiters } = require('../waiters.js');
 
 /** @import { Leadership } from '../index.js' */
+/** @import { KeptCalls } from './kept.js' */
 /**
  * @typedef {object} Group
  * @property {Election} election - the group's own
@@ -18,8 +19,7 @@ const { Waiters } = require('../waiters.js');
  * @property {() => boolean} isRunning
  * @property {() => void} onFailure - the election may have ended although it is wanted
  * @property {(slot: Slot) => void} keep
- * @property {(...call: Parameters<Election['runOnce']>) => void} remember - a call that found the partition elsewhere
- * @property {(slot: Slot) => Promise<void> | undefined} replay - repeats those calls
+ * @property {KeptCalls | null} kept - null in an observer
  */
 
 /** @param {unknown} error */
@@ -33,12 +33,14 @@ function refuse(method) {
 
 class PartitionElection extends Election {
   #slot;
+  #group;
 
   /** @param {Slot} slot @param {Group} group @param {any} Handle */
-  constructor(slot, { election, options, within }, Handle) {
-    super(options, Handle, within);
+  constructor(slot, group, Handle) {
+    super(group.options, Handle, group.within);
+    this.#group = group;
     this.#slot = slot;
-    Object.defineProperty(this, Symbol.for('interrex.group'), { value: election }); // for fenced queues
+    Object.defineProperty(this, Symbol.for('interrex.group'), { value: group.election }); // for fenced queues
     super.unref(); // the group's election keeps the process alive
   }
 
@@ -72,13 +74,11 @@ class PartitionElection extends Election {
 
   /** @override @param {Parameters<Election['runOnce']>} call */
   async runOnce(...call) {
-    const earlierTicks = this.#slot.replay();
-    if (earlierTicks) await earlierTicks;
     try {
       return await super.runOnce(...call);
     } catch (error) {
-      if (!this.#slot.isElsewhere(error)) throw error;
-      this.#slot.remember(...call);
+      if (!isStopped(error) || this.isLeader() || !this.#group.isRunning()) throw error;
+      void this.#group.kept?.keep(this.#slot, ...call);
       return null; // the tick is left to the partition's owner, which this member may become
     }
   }
@@ -88,8 +88,7 @@ class Slot {
   /** @type {any} */
   handle;
   election;
-  isGroupRunning;
-  remember;
+  partition;
   /** The application has listened to the election or waited for it, perhaps without keeping a reference. */
   isObserved = false;
   isWanted = false;
@@ -99,19 +98,14 @@ class Slot {
   leaving = null;
   /** @type {Promise<void> | null} The start that is in force. */
   #joining = null;
-  #onFailure;
-  #keep;
-  #replay;
+  #group;
   #waiters = new Waiters();
 
-  /** @param {Group} group */
-  constructor(group) {
+  /** @param {number | string} partition @param {Group} group */
+  constructor(partition, group) {
     const slot = this;
-    this.isGroupRunning = group.isRunning;
-    this.#onFailure = group.onFailure;
-    this.#keep = group.keep;
-    this.remember = group.remember;
-    this.#replay = group.replay;
+    this.partition = partition;
+    this.#group = group;
     /** @param {unknown[]} core */
     function open(...core) {
       slot.handle = new group.Handle(...core);
@@ -128,10 +122,7 @@ class Slot {
     const joining = Election.prototype.start.call(this.election);
     if (joining === this.#joining) return;
     this.#joining = joining;
-    joining.then(
-      () => this.replay(),
-      () => this.#failed(),
-    );
+    joining.catch(() => this.#failed());
     this.#waiters.resolve();
   }
 
@@ -145,28 +136,14 @@ class Slot {
     return leaving;
   }
 
-  replay() {
-    return this.isWanted ? this.#replay(this) : undefined;
-  }
-
-  /** As on a plain election: it rejects if the partition is elsewhere. @param {Parameters<Election['runOnce']>} call */
-  runOnce(...call) {
-    return Election.prototype.runOnce.apply(this.election, call);
-  }
-
-  /** Whether a call failed only because the partition is not assigned here. @param {unknown} error */
-  isElsewhere(error) {
-    return isStopped(error) && !this.election.isLeader() && this.isGroupRunning();
-  }
-
   observe() {
     this.isObserved = true;
-    this.#keep(this);
+    this.#group.keep(this);
   }
 
   /** Resolves when the election is next started. @param {AbortSignal} [signal] */
   async whenJoining(signal) {
-    if (!this.isGroupRunning()) throw stopped('the group is stopped');
+    if (!this.#group.isRunning()) throw stopped('the group is stopped');
     this.observe();
     if (!this.election[IS_STARTED]) await this.#waiters.wait(signal);
   }
@@ -176,7 +153,7 @@ class Slot {
   }
 
   #failed() {
-    if (this.isWanted) this.#onFailure();
+    if (this.isWanted) this.#group.onFailure();
   }
 }
 

@@ -18,6 +18,7 @@ class Mode(enum.IntEnum):
     PAUSE = 6
     RESUME = 7
     MANUAL = 8
+    KEEP = 10
 
 
 class Overlap(enum.IntEnum):

@@ -30,7 +30,8 @@ static int check(irx_election *e, const irx_once *once, irx_overlap overlap, con
                               "number, in Unix milliseconds)",
                               irx__tick_text(once->tick, text));
     }
-    if (!ticket && (once->mode <= IRX_ONCE_CATCH_UP || once->mode == IRX_ONCE_MANUAL)) {
+    if (!ticket && (once->mode <= IRX_ONCE_CATCH_UP || once->mode == IRX_ONCE_MANUAL ||
+                    once->mode == IRX_ONCE_KEEP)) {
         return irx__error_set(error, IRX_ECONFIG, "a request that may start a run needs a ticket");
     }
     if (!e->class->has_value) {
@@ -56,7 +57,7 @@ int irx_election_once_begin_with(irx_election *e, const irx_once *once, irx_over
         return failed;
     }
     pthread_mutex_lock(&e->lock);
-    const bool is_wanted = e->wanted;
+    const bool is_wanted = e->wanted || once->mode == IRX_ONCE_KEEP;
     const uint64_t number = ++e->outbox.last_number;
     irx__jobs *jobs = is_wanted ? irx__feature_open(e, IRX__FEATURE_JOBS) : NULL;
     pthread_mutex_unlock(&e->lock);

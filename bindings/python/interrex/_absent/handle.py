@@ -89,7 +89,7 @@ class StandIn(Calling):
             if self._role == "stopped":
                 return
             self._is_stopping = True
-            for ticket in list(self._ticks.waiting):
+            for ticket in [at for at, it in self._ticks.waiting.items() if it.mode != Mode.KEEP]:
                 self._ticks.dismiss(ticket, ("STOPPED", "the election was stopped", None, "", None))
             if self._role == "leader":
                 self._drain("stopped")
@@ -318,22 +318,23 @@ class StandIn(Calling):
     ) -> None:
         next_tick, schedule, _window, _trust_leader, overlap, tickets = rest
         with self._lock:
-            if self._is_stopping:
+            if mode != Mode.KEEP and (self._is_stopping or self._role == "stopped"):
                 raise error_for("STOPPED", "the election is stopped")
-            self._need_to_run()
             self._ticks.edit(job, mode, tick)
             if tickets is None:
                 return
-            if mode not in (Mode.RUN, Mode.MANUAL):
+            if mode not in (Mode.RUN, Mode.MANUAL, Mode.KEEP):
                 tickets.append(self._done())
                 return
             ticket = self._tickets = self._tickets + 1
             tickets.append(ticket)
             self._ticks.waiting[ticket] = Tick(job, tick, retry, next_tick, schedule, overlap, mode)
             self._ticks.advance(self.leads())
-            if ticket in self._ticks.waiting and not (overlap == Overlap.WAIT and self.leads()):
+            has_started = self._ticks.records.get(job, {}).get("tick") == tick
+            stays = has_started if mode == Mode.KEEP else overlap == Overlap.WAIT and self.leads()
+            if ticket in self._ticks.waiting and not stays:
                 story = f'job "{job}": tick {tick} was not run within {grace_ms} ms'
-                late: RawError = ("TIMEOUT", story, None, "", None)
+                late = None if mode == Mode.KEEP else ("TIMEOUT", story, None, "", None)
                 timer = self._later(grace_ms, lambda: self._ticks.dismiss(ticket, late))
                 self._graces[ticket] = timer
 

@@ -81,7 +81,7 @@ class Ticks:
 
     def advance(self, token: RawToken | None) -> None:
         """Answer what can be; ``token`` is this member's leadership, if it takes new work."""
-        for ticket, asked in list(self.waiting.items()):
+        for ticket, asked in sorted(self.waiting.items(), key=lambda it: it[1].tick):
             last = self.records.get(asked.job) or _new_record(asked.job)
             is_running = any(run["job"] == asked.job for run, _ in self.running.values())
             if asked.mode == Mode.MANUAL:

@@ -12,11 +12,10 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from interrex._common import db_connections
 from interrex._common.wrappers import finished, report_unstarted
+from interrex._jobs.kept import Kept
 from interrex._jobs.once import Call, Once, end_of_pause, records
-from interrex._jobs.replay import Asked
 from interrex._member.lead import Leadership
 from interrex._member.life import Life
-from interrex._member.process import Waiting
 from interrex._member.requests import Pending
 from interrex._member.threads import Threads
 from interrex._member.work import Work, running_here
@@ -58,28 +57,24 @@ class _Jobs:
     def _edit(self, job: str, mode: Mode, until: object = None) -> Call:
         return Call(self._life, Once(job, end_of_pause(until), _LEDGER_GRACE_S, mode=mode))
 
-    def _ask(self, wait: Waiting, call: Call) -> Pending:
-        replays = self._life.replays()
-        return replays.ask(self._life.index, self, call) if replays else wait.ask(call.request)
-
     def _start_earlier(self) -> None:
         """Start the kept calls before this one, so that ticks start oldest first."""
-        if replays := self._life.replays():
-            replays.start_earlier(self._life.index)
+        if kept_calls := self._life.kept_calls():
+            kept_calls.start_granted()
 
     def _keep(self, once: Once, fn: Callable[..., Any]) -> None:
-        if replays := self._life.replays():
-            replays.keep(self._life.index, once, fn)
+        if kept_calls := self._life.kept_calls():
+            kept_calls.keep(self, once, fn)
 
     @contextlib.contextmanager
-    def _reporting(self, asked: Asked) -> Iterator[None]:
-        """Report a repeated call's error as the group's. The ledger reports an interruption."""
+    def _reporting(self, asked: Kept) -> Iterator[None]:
+        """Report a kept call's error as the group's. The ledger reports an interruption."""
         try:
             yield
         except Exception as error:
             is_cut_short = asked.call.was_interrupted and is_interruption(error)
-            if not is_cut_short and (replays := self._life.replays()):
-                replays.failed(self._life.index, asked.kept.once, error)
+            if not is_cut_short and (kept_calls := self._life.kept_calls()):
+                kept_calls.failed(self._life.index, asked.once, error)
 
 
 class ThreadJobs(_Jobs):
@@ -160,7 +155,7 @@ class ThreadJobs(_Jobs):
         self._wait.request(self._edit(job, Mode.RESUME).request, None)
 
     def _run_once(
-        self, once: Once, fn: Callable[[JobRun[Leadership]], R], asked: Asked | Turn | None = None
+        self, once: Once, fn: Callable[[JobRun[Leadership]], R], asked: Kept | Turn | None = None
     ) -> Ran[R] | None:
         while True:
             call, pending = (asked.call, asked.pending) if asked else (Call(self._life, once), None)
@@ -177,12 +172,12 @@ class ThreadJobs(_Jobs):
                 if not (once.retry and call.was_interrupted):
                     return ran
 
-    def _replay(self, asked: Asked) -> None:
-        """Run a kept call that the ledger has granted, in a thread."""
+    def _run_kept(self, asked: Kept) -> None:
+        """Run a kept call that the ledger has answered, in a thread."""
 
         def run() -> None:
             with self._reporting(asked), db_connections.released():
-                self._run_once(asked.kept.once, asked.kept.fn, asked)
+                self._run_once(asked.once, asked.fn, asked)
 
         name, context = f"interrex-job-{self._life.name}", contextvars.copy_context()
         threading.Thread(target=context.run, args=(run,), name=name, daemon=True).start()
@@ -191,8 +186,7 @@ class ThreadJobs(_Jobs):
         self, call: Call, fn: Callable[[JobRun[Leadership]], R], asked: Pending | None
     ) -> Ran[R] | None:
         try:
-            self._wait.amidst(bool)  # refuses a signal handler before it takes the group's lock
-            pending = asked or self._ask(self._wait, call)
+            pending = asked or self._wait.ask(call.request)
             self._wait.until(lambda: pending.settled)
             if asked is None:
                 self._start_earlier()
@@ -263,7 +257,7 @@ class TaskJobs(_Jobs):
         self,
         once: Once,
         fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[R]],
-        asked: Asked | Turn | None = None,
+        asked: Kept | Turn | None = None,
     ) -> Ran[R] | None:
         while True:
             call, pending = (asked.call, asked.pending) if asked else (Call(self._life, once), None)
@@ -280,12 +274,12 @@ class TaskJobs(_Jobs):
                 if not (once.retry and call.was_interrupted):
                     return ran
 
-    def _replay(self, asked: Asked) -> None:
-        """Run a kept call that the ledger has granted, in a task."""
+    def _run_kept(self, asked: Kept) -> None:
+        """Run a kept call that the ledger has answered, in a task."""
 
         async def run() -> None:
             with self._reporting(asked):
-                await self._run_once(asked.kept.once, asked.kept.fn, asked)
+                await self._run_once(asked.once, asked.fn, asked)
 
         self._wait.spawn(run(), f"interrex-job-{self._life.name}")
 
@@ -297,7 +291,7 @@ class TaskJobs(_Jobs):
     ) -> Ran[R] | None:
         try:
             self._wait.bind()
-            pending = asked or self._ask(self._wait, call)
+            pending = asked or self._wait.ask(call.request)
             await self._wait.until(lambda: pending.settled)
             if asked is None:
                 self._start_earlier()

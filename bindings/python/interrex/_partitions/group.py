@@ -19,7 +19,7 @@ from typing import Generic, Literal, TypeVar
 from interrex._common.background import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
-from interrex._jobs.replay import Replays
+from interrex._jobs.kept import KeptCalls
 from interrex._keys.runner import Keys
 from interrex._member.base import BaseElection
 from interrex._member.event_queue import EventQueue, EventQueues
@@ -49,7 +49,7 @@ class Group(Generic[E]):
         self.is_active = False  # from a start until every election has stopped
         self.lives = 0  # the number of starts
         self.share: Callable[[], Iterable[int]] = functools.partial(_share_of, own)
-        self.replays = Replays(self)
+        self.kept_calls = KeptCalls(self)
         self.keys = Keys(own._handle)
         self._make = make
         self._is_handled = False  # the application has a way to learn what it owns
@@ -199,9 +199,9 @@ class Group(Generic[E]):
                 self._tell(*self._news.popleft(), logged)
             if has_news or self._retry_at or not self.is_running():
                 self._follow()  # its call of share() tells the core that the application responds
-            self.replays.advance()
+            self.kept_calls.start_granted()
             self._warn_if_unhandled()
-            if was_active and not self._news and self._is_at_rest():
+            if was_active and not self._news and self._is_at_rest() and self.kept_calls.withdraw():
                 self.is_active = False
                 self.queues.put(Event("stopped"), 0)
         for event in logged:
@@ -254,7 +254,7 @@ class Group(Generic[E]):
         else:
             life.unlogged = frozenset({"warning", "error"})
             life.partition, life.index = self.partitions[index], index
-            life.replays = lambda: None if (group := known()) is None else group.replays
+            life.kept_calls = lambda: None if (group := known()) is None else group.kept_calls
             life.group_election = weakref.ref(self.own)
             life.may_restart = lambda: (group := known()) is not None and group.is_running()
 

@@ -1,0 +1,68 @@
+/* Requests of IRX_ONCE_KEEP, which wait while a partition is elsewhere and its election is stopped here.
+ * They have that mode only meanwhile. After a start they are ordinary requests, in the order of their
+ * ticks, so the ledger drops those that the last owner has run. */
+#include "ticks/internal.h"
+
+enum {
+    SWEEP_MS = 1000, /* expired requests are dropped in batches */
+    SUPERSEDED_MS =
+        10000 /* how long one with `retry` outlasts its grace, unless it is the latest */
+};
+
+/* The grace period begins again, or a tick that has long run could time out while the ledger opens. */
+static void resume(irx__ticks *ticks, irx__call *call)
+{
+    call->is_late = ticks->facts.now_ms >= call->kept_until_ms;
+    call->once.mode = IRX_ONCE_RUN;
+    call->once.grace_ms = call->is_late ? IRX_GRACE_DEFAULT_MS : call->once.grace_ms;
+    if (IRX__RULE(TICK_KEPT_GRACE)) {
+        call->deadline_ms = ticks->facts.now_ms + call->once.grace_ms;
+    }
+    irx__overlap_admit(ticks, call);
+    irx__scheduled_admit(ticks, call);
+}
+
+static bool is_repeated(const irx__call *call)
+{
+    const irx__call *next = call->next;
+    return next && next->state == IRX__CALL_WAITING && next->once.tick == call->once.tick &&
+           next->kept_until_ms >= call->kept_until_ms && next->once.retry == call->once.retry &&
+           call->token.term == 0 && IRX__RULE(TICK_KEPT_ONCE);
+}
+
+/* A run may outlast its grace period and then be interrupted, which a stopped member cannot see. */
+static int64_t expires_at(const irx__call *call, int64_t now_ms, bool *has_later)
+{
+    if (now_ms < call->kept_until_ms || !call->once.retry || IRX__LEFT_OUT(TICK_KEPT_RETRY)) {
+        return call->kept_until_ms;
+    }
+    const bool is_superseded = *has_later && IRX__RULE(TICK_KEPT_LATEST);
+    *has_later = true;
+    return is_superseded ? call->kept_until_ms + SUPERSEDED_MS : INT64_MAX;
+}
+
+void irx__kept_advance(irx__ticks *ticks, irx__job *job)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    bool has_later = false;
+    for (irx__call *call = job->calls.last, *previous; call; call = previous) {
+        previous = call->previous;
+        if (call->kept_until_ms == 0 || call->state != IRX__CALL_WAITING || call->is_written) {
+            continue;
+        }
+        if (facts->is_stopping && IRX__RULE(TICK_KEPT_AGAIN)) {
+            call->once.mode = IRX_ONCE_KEEP;
+        }
+        if (call->once.mode != IRX_ONCE_KEEP) {
+            continue;
+        }
+        const int64_t until_ms = expires_at(call, facts->now_ms, &has_later);
+        if (facts->now_ms >= until_ms || facts->is_closing || is_repeated(call)) {
+            irx__call_finish(ticks, call, NULL);
+        } else if (!facts->is_stopping) {
+            resume(ticks, call);
+        } else if (until_ms != INT64_MAX) {
+            irx__ticks_wake_by(ticks, (until_ms / SWEEP_MS + 1) * SWEEP_MS);
+        }
+    }
+}

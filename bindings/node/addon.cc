@@ -81,6 +81,14 @@ static Napi::Value PartitionOf(const Napi::CallbackInfo &info)
                              Number(irx_partition_of(key.Data(), key.ByteLength(), count)));
 }
 
+// drainAdmit(key, isNested, hasWaited, hasCalls): as irx_drain_admit.
+static Napi::Value DrainAdmit(const Napi::CallbackInfo &info)
+{
+    const auto key = static_cast<irx_key_state>(info[0].As<Napi::Number>().Int32Value());
+    return Napi::Number::New(info.Env(), irx_drain_admit(key, info[1].ToBoolean(),
+                                                         info[2].ToBoolean(), info[3].ToBoolean()));
+}
+
 // jitterOffset(election, job, jitter): as irx_jitter_offset.
 static Napi::Value JitterOffset(const Napi::CallbackInfo &info)
 {
@@ -178,6 +186,7 @@ static Napi::Object Init(Napi::Env env, Napi::Object exports)
     exports.Set("nearest", Napi::Function::New<Nearest>(env, "nearest"));
     exports.Set("trim", Napi::Function::New<Trim>(env, "trim"));
     exports.Set("partitionOf", Napi::Function::New<PartitionOf>(env, "partitionOf"));
+    exports.Set("drainAdmit", Napi::Function::New<DrainAdmit>(env, "drainAdmit"));
     exports.Set("jitterOffset", Napi::Function::New<JitterOffset>(env, "jitterOffset"));
     exports.Set("periodDue", Napi::Function::New<PeriodDue>(env, "periodDue"));
     exports.Set("closeAll", Napi::Function::New<CloseAll>(env, "closeAll"));

@@ -157,7 +157,8 @@ Napi::Value Handle::Check(const Napi::CallbackInfo &info)
 Napi::Value Handle::WorkBegin(const Napi::CallbackInfo &info)
 {
     irx_token token{};
-    int code = election_ == nullptr ? IRX_ENOTLEADER : irx_election_work_begin(election_, &token);
+    const auto begin = info[0].ToBoolean() ? irx_election_work_join : irx_election_work_begin;
+    int code = election_ == nullptr ? IRX_ENOTLEADER : begin(election_, &token);
     if (code == IRX_ENOTLEADER || code == IRX_ESTOPPED) {
         return info.Env().Null();
     }

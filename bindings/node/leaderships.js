@@ -26,8 +26,8 @@ class Leaderships {
   }
 
   /** Begins a piece of leader work: its leadership, or null. */
-  beginWork() {
-    const token = this.#handle.workBegin();
+  beginWork(joinsDrain = false) {
+    const token = this.#handle.workBegin(joinsDrain);
     return token === null ? null : this.of(token);
   }
 

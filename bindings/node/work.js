@@ -62,9 +62,9 @@ class Work {
     this.#handle.workFailed();
   }
 
-  /** @type {Task['hold']} */
-  hold(leadership) {
-    const now = this.begin();
+  /** Makes a drain wait until the result is called. @param {Leadership} leadership */
+  hold(leadership, joinsDrain = false) {
+    const now = this.#leaderships.beginWork(joinsDrain);
     if (now === leadership) return () => this.end();
     // A newer leadership may have begun before its event arrived. That event starts its own call.
     if (now !== null) this.end();

@@ -133,6 +133,14 @@
     X(SHARE_COVERS_OLD, "the partitions of earlier releases' members have a standby")              \
     X(SHARE_BEATS, "without presence, cards carry the signs of life")                              \
     X(SHARE_WATCHES, "each member of a group watches the presence of the one before it")           \
+    X(ADMIT_FROM_DRAIN, "a draining partition takes calls from work that is draining too")         \
+    X(ADMIT_NO_OTHERS, "and no others")                                                            \
+    X(ADMIT_NO_WAITERS, "nor those that were waiting when its drain began")                        \
+    X(ADMIT_WHILE_OPEN, "it takes them only while earlier calls keep its tasks running")           \
+    X(ADMIT_KNOWN_KEY, "a call for an unlisted key goes to the next owner, which lists afresh")    \
+    X(ADMIT_NESTED, "a call from the partition's own work never waits for the next owner")         \
+    X(ADMIT_STARTS_TASK, "a call can start its key's task during a drain")                         \
+    X(ADMIT_NEEDS_TASK, "and does not run without that task")                                      \
     X(ALIVE_BY_SIGNS, "a member without signs of life is evicted")                                 \
     X(ALIVE_IF_OLD, "unless its release gives none")                                               \
     X(ALIVE_UNLESS_HEARING, "and only by a member that hears its own signs")                       \

@@ -804,10 +804,30 @@ IRX_API void irx_election_note_keys(irx_election *election, uint32_t running, ui
  * `election` is the group's, or a hidden observer of it. IRX_ENOMEMBER: none is known.
  *
  * irx_election_ask with a key reaches that member. Its IRX_CALL event comes from the group's election and has
- * no token. Run it as work of the partition's election. If that is draining, decline it, unless another of
- * its calls is still running or from_leader says that its own work has made this one. */
+ * no token. Run it as work of the partition's election. If that is draining, ask irx_drain_admit. */
 IRX_API int irx_election_owner(irx_election *election, const void *key, size_t length,
                                irx_member_info **owner);
+
+typedef enum irx_key_state {
+    IRX_KEY_READY,    /* a call has nothing to wait for, as in a group without tasks for keys */
+    IRX_KEY_STARTING, /* its task can still start */
+    IRX_KEY_STOPPED,  /* it is listed, but its task cannot start */
+    IRX_KEY_UNKNOWN   /* it is not in the last listing */
+} irx_key_state;
+
+typedef enum irx_admission {
+    IRX_ADMIT_RUN,     /* under irx_election_work_join */
+    IRX_ADMIT_WAIT,    /* start the key's task likewise, and then ask again */
+    IRX_ADMIT_DECLINE, /* answer with IRX_CALL_DECLINED */
+    IRX_ADMIT_REFUSE   /* answer with IRX_CALL_UNAVAILABLE */
+} irx_admission;
+
+/* What to do with a call for a draining partition. `is_nested` is its event's from_leader. `has_waited`:
+ * it arrived before the drain. `has_calls`: other calls have been running since the drain began. */
+IRX_API irx_admission irx_drain_admit(irx_key_state key, bool is_nested, bool has_waited,
+                                      bool has_calls);
+/* irx_election_work_begin that also succeeds during a drain, for work that running work depends on. */
+IRX_API int irx_election_work_join(irx_election *election, irx_token *token);
 
 /* The next three are for bindings, which run the partitions' elections themselves. */
 

@@ -22,4 +22,7 @@ irx__routes *irx__routes_new(size_t count, uint64_t digest);
 /* In the order of joining. A card with another list is ignored. */
 void irx__routes_add(irx__routes *routes, irx_id session, const irx__card *card);
 
+/* drain.c: does this call go to a partition's present owner even if that is draining? */
+bool irx__drain_is_reached(bool is_nested, bool is_from_drain);
+
 #endif

@@ -142,18 +142,28 @@ static void wake_if_draining(irx_election *e)
 
 /* This thread counts its work and then looks at the snapshot; the loop publishes the snapshot and
  * then counts the work. So one of the two sees the other. */
-int irx_election_work_begin(irx_election *e, irx_token *token)
+static int begin_work(irx_election *e, bool draining_too, irx_token *token)
 {
     int failed = irx__enter(e);
     if (failed) {
         return failed;
     }
     atomic_fetch_add(&e->work, 1);
-    if (answer(e, false, 0, token)) {
+    if (answer(e, draining_too, 0, token)) {
         return 0;
     }
     irx_election_work_end(e);
     return IRX_ENOTLEADER;
+}
+
+int irx_election_work_begin(irx_election *e, irx_token *token)
+{
+    return begin_work(e, false, token);
+}
+
+int irx_election_work_join(irx_election *e, irx_token *token)
+{
+    return begin_work(e, true, token);
 }
 
 void irx_election_work_end(irx_election *e)

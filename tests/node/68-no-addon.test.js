@@ -126,3 +126,10 @@ it('a test election binds a publish to its leadership, and restarts stalled work
     await election.stop();`;
   assert.deepEqual(await inProject(t, 'bound.mjs', program), ['NOT_LEADER', 'TIMEOUT', 'first']);
 });
+
+it('calls are admitted in a drain as by the core', () => {
+  for (let bits = 0; bits < 32; bits++) {
+    const facts = [bits >> 3, ...[1, 2, 4].map((bit) => Boolean(bits & bit))];
+    assert.equal(absentAddon('').drainAdmit(...facts), native.drainAdmit(...facts), `${facts}`);
+  }
+});

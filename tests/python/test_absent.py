@@ -1,5 +1,6 @@
 """Without its compiled part the package imports, and test elections work."""
 
+import itertools
 import os
 import pathlib
 import shutil
@@ -109,3 +110,8 @@ def test_the_constants_that_stand_in_for_the_core_are_the_same():
     for text in ("a", " a \r\n", '\ufeff"5"', "' true '", '"a', '\n"a" '):
         for is_name in (False, True):
             assert _absent.trim(text, is_name) == _interrex.trim(text, is_name)
+
+
+def test_calls_are_admitted_in_a_drain_as_by_the_core():
+    for facts in itertools.product(range(4), *[(False, True)] * 3):
+        assert _absent.drain_admit(*facts) == _interrex.drain_admit(*facts), facts

@@ -42,6 +42,13 @@ function periodDue(period, offset, from, now) {
   return latest - period * Math.min(earlier, BACKLOG_MAX - 1);
 }
 
+/** The answers of irx_drain_admit, by the key's state. @param {number} key @param {boolean[]} facts */
+function drainAdmit(key, ...[isNested, hasWaited, hasCalls]) {
+  const [RUN, WAIT, DECLINE, REFUSE] = [0, 1, 2, 3];
+  if (isNested) return [RUN, hasCalls ? WAIT : REFUSE, REFUSE, RUN][key];
+  return hasCalls && !hasWaited ? [RUN, WAIT, DECLINE, DECLINE][key] : DECLINE;
+}
+
 /** @param {string} reason - what is wrong, and what to do @param {string} [version] - unknown in a bundle */
 function absentAddon(reason, version = '') {
   const refuse = () => {
@@ -58,6 +65,7 @@ function absentAddon(reason, version = '') {
     partitionOf: (key, count) => crc32(key) % count,
     jitterOffset,
     periodDue,
+    drainAdmit,
     nearest: () => null,
     /** @param {string} name */
     componentVersion: (name) => (['libpq', 'openssl'].includes(name) ? null : ''),

@@ -193,8 +193,8 @@ class StandIn {
     return this.#token?.term === term && needMs <= REMAINING_MS;
   }
 
-  workBegin() {
-    if (this.#role !== 'leader') return null;
+  workBegin(joinsDrain = false) {
+    if (joinsDrain ? !this.#token : this.#role !== 'leader') return null;
     this.#work++;
     return { ...this.#token };
   }

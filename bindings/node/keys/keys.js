@@ -30,6 +30,7 @@ const { Slices } = require('./slices.js');
 
 /** A message to all members. Python and @interrex/nestjs send it too. */
 const REFRESH = 'interrex:refresh-keys';
+const [READY, STARTING, STOPPED, UNKNOWN] = [0, 1, 2, 3]; // irx_key_state
 
 class Keys {
   #group;
@@ -99,9 +100,13 @@ class Keys {
     return [...this.#runners.keys()].flatMap((runner) => runner.taskOf(index, text) ?? []);
   }
 
-  /** @param {number} index @param {string} text */
-  lacksTask(index, text) {
-    return [...this.#runners.keys()].some((runner) => runner.lacksTask(index, text));
+  /** For the core, which admits calls during a drain. @param {number} index @param {string} text */
+  stateOf(index, text) {
+    const tasks = this.tasksOf(index, text);
+    if (tasks.some((task) => task.refusal)) return READY; // the call fails at once
+    if (tasks.some((task) => !task.hasStarted)) return STARTING;
+    if ([...this.#runners.keys()].some((runner) => runner.lacksTask(index, text))) return STOPPED;
+    return this.isUnknown(index, text) ? UNKNOWN : READY;
   }
 
   /** Whether only a new listing can show that the key needs no task. @param {number} index @param {string} text */
@@ -133,7 +138,7 @@ class Keys {
 
   /** As whenStarted(), in a drain, where no listing adds a task. @param {number} index @param {string} text @param {AbortSignal} signal */
   whenStartedInDrain(index, text, signal) {
-    return this.lacksTask(index, text) ? this.#wait(index, text, [signal], []) : undefined;
+    return this.#wait(index, text, [signal], []);
   }
 
   /** @param {number} index @param {string} text @param {AbortSignal[]} signals @param {KeyRunner[]} listers */

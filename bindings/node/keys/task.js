@@ -151,7 +151,7 @@ class KeyTask {
   hold(leadership) {
     const run = this.#wanted(leadership);
     if (!run) return null;
-    run.held = run.work.hold(run.within) ?? (this.#waiters && OpenCalls.of(run.within).share());
+    run.held = run.work.hold(run.within, this.#waiters !== null && OpenCalls.of(run.within).isOpen);
     if (run.held) return () => run.release();
     run.isParked = true;
     this.#endStart(run);

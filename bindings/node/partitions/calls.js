@@ -1,6 +1,7 @@
 'use strict';
 // Calls to a key's owner. The core routes them over the group's election; here each becomes work of its partition.
 
+const native = require('../native.js');
 const { argumentError, checkName } = require('../arguments.js');
 const { ASK_OWNER } = require('../ask.js');
 const { SOURCE, openFrames } = require('../current.js');
@@ -16,6 +17,8 @@ const { OpenCalls } = require('./open-calls.js');
 /** @import { List } from './list.js' */
 /** @import { Slot } from './slot.js' */
 /** @typedef {{ list: List, slots: Map<number, Slot>, keys: Keys, election: Election }} Group */
+
+const [RUN, WAIT, DECLINE, REFUSE] = [0, 1, 2, 3]; // irx_admission
 
 /** @param {Group} group @param {unknown} key @param {string} name @param {unknown} payload @param {AskOptions} options */
 async function askOwner({ slots, election }, key, name, payload, options) {
@@ -39,32 +42,38 @@ function withinOf(slots) {
 }
 
 /** Null if the call is for the partition's next owner. @param {Group} group @param {Call} call @param {AbortController} controller @returns {Promise<Work | null>} */
-async function beginCall({ list, slots, keys }, { key, isNested }, { signal }) {
+async function beginCall({ list, slots, keys }, call, { signal }) {
+  const { key, isNested } = call;
   const index = list.indexOfKey(key);
   const slot = slots.get(index);
   const leadership = slot?.leadership;
   if (!leadership) return null;
   const { draining } = leadership;
-  const release = Reflect.get(slot.election, WORK).hold(leadership);
+  const work = Reflect.get(slot.election, WORK);
+  const release = work.hold(leadership);
   const starting = release && keys.whenStarted(index, key, [signal, draining]);
   if (starting) await starting;
   const open = OpenCalls.of(leadership);
   const isDraining = !release || draining.aborted;
-  const mayJoin = () => open.isOpen && (isNested || !starting);
-  const startingLate = isDraining && mayJoin() && keys.whenStartedInDrain(index, key, signal);
-  if (startingLate) await startingLate;
+  const admit = () => native.drainAdmit(keys.stateOf(index, key), isNested, !!release, open.isOpen);
+  let verdict = RUN;
+  while (isDraining && (verdict = signal.aborted ? DECLINE : admit()) === WAIT)
+    await keys.whenStartedInDrain(index, key, signal);
+  if (verdict === DECLINE) return (release?.(), null);
   let refusal = keys.refusalOf(index, key);
-  const lacksTask = isDraining && !refusal && keys.lacksTask(index, key);
-  const movesOn = isDraining && (lacksTask || !mayJoin() || keys.isUnknown(index, key));
-  // A drain waits for the work that has made a nested call, so that call cannot wait for the next owner.
-  if (movesOn && !isNested) return (release?.(), null);
-  if (lacksTask)
-    refusal = `the task of key ${shown(key)} is not running, and its partition is draining`;
+  if (verdict === REFUSE)
+    refusal ??= `the task of key ${shown(key)} is not running, and its partition is draining`;
   if (refusal) return { leadership, refusal, end: () => release?.() };
   const tasks = keys.tasksOf(index, key);
-  const ends = [...tasks.map((task) => task.use()), open.add(release)];
+  const ends = [...tasks.map((task) => task.use()), release ?? work.hold(leadership, true)];
+  if (!isDraining || open.isOpen) ends.push(open.add(call));
   const details = { key, partition: list.at(index) };
-  return { leadership, details, listedKey: tasks[0]?.key, end: () => ends.forEach((end) => end()) };
+  return {
+    leadership,
+    details,
+    listedKey: tasks[0]?.key,
+    end: () => ends.forEach((end) => end?.()),
+  };
 }
 
 module.exports = { askOwner, beginCall };

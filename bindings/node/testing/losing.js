@@ -61,8 +61,8 @@ class LosingHandle extends Handle {
     return super.onceFail(ticket, name, message);
   }
 
-  workBegin() {
-    const token = super.workBegin();
+  workBegin(joinsDrain = false) {
+    const token = joinsDrain && this.#loss ? null : super.workBegin(joinsDrain);
     if (token !== null) this.#running++;
     return token;
   }

@@ -139,6 +139,16 @@ static PyObject *period_due(PyObject *module, PyObject *args)
     return PyLong_FromLongLong(irx_period_due(ms[0], ms[1], ms[2], ms[3]));
 }
 
+static PyObject *drain_admit(PyObject *module, PyObject *args)
+{
+    int key, is_nested, has_waited, has_calls;
+    (void)module;
+    if (!PyArg_ParseTuple(args, "ippp", &key, &is_nested, &has_waited, &has_calls)) {
+        return NULL;
+    }
+    return PyLong_FromLong(irx_drain_admit((irx_key_state)key, is_nested, has_waited, has_calls));
+}
+
 /* The SQL, or None where PostgreSQL can't have such names. */
 static PyObject *schema(PyObject *module, PyObject *args)
 {
@@ -220,6 +230,7 @@ static PyMethodDef functions[] = {
     {"component_version", component_version, METH_O,
      "Of hiredis, libev, llhttp, yyjson, libyaml, libpq or openssl, or None."},
     {"jitter_offset", jitter_offset, METH_VARARGS, "As irx_jitter_offset."},
+    {"drain_admit", drain_admit, METH_VARARGS, "As irx_drain_admit."},
     {"period_due", period_due, METH_VARARGS, "As irx_period_due."},
     {"fence", fence, METH_O, "The fencing script for a resource, or None."},
     {"status_page", status_page, METH_NOARGS, "The HTML of the status page."},

@@ -94,14 +94,16 @@ static void end_piece(PyObject *piece)
 /* Begins a piece of leader work, and returns its token; or None. The piece is an object that ends
  * with its last reference. It is in the list `begun` before any signal handler can run: so a caller
  * who is interrupted can end it, and one who forgets it has done so. */
-static PyObject *handle_work_begin(PyObject *object, PyObject *begun)
+static PyObject *handle_work_begin(PyObject *object, PyObject *args)
 {
-    irx_election *election = irx__py_opened(object);
+    PyObject *begun;
+    int joins_drain = 0;
+    irx_election *election = irx__py_parsed(object, args, "O|p", &begun, &joins_drain);
     if (!election) {
         return NULL;
     }
     irx_token token;
-    int code = irx_election_work_begin(election, &token);
+    int code = (joins_drain ? irx_election_work_join : irx_election_work_begin)(election, &token);
     if (code == IRX_ENOTLEADER) {
         return Py_NewRef(Py_None);
     }
@@ -309,7 +311,7 @@ static PyObject *handle_event_fd(irx_election *election)
 #define METHODS(_)                                                                                 \
     _(check, handle_check, METH_O)                                                                 \
     _(leads, handle_leads, METH_NOARGS)                                                            \
-    _(work_begin, handle_work_begin, METH_O)                                                       \
+    _(work_begin, handle_work_begin, METH_VARARGS)                                                 \
     _(work_end, handle_work_end, METH_O)                                                           \
     _(work_failed, handle_work_failed, METH_NOARGS)                                                \
     _(pulse, handle_pulse, METH_NOARGS)                                                            \

@@ -87,9 +87,9 @@ class _Handle:
     def __getattr__(self, name: str) -> Any:
         return getattr(self._handle, name)
 
-    def work_begin(self, begun: list[object]) -> RawToken | None:
+    def work_begin(self, begun: list[object], joins_drain: bool = False) -> RawToken | None:
         self._begun.append(begun)
-        return self._handle.work_begin(begun)
+        return self._handle.work_begin(begun, joins_drain)
 
     def forget_work(self) -> None:
         while self._begun:

@@ -87,8 +87,6 @@ static bool leads_key(irx_election *e, const void *key, size_t length, bool even
     return g && leads(e, g, irx_partition_of(key, length, g->list.count), even_draining);
 }
 
-/* Two drains could each wait for a call to the other's next owner. So a call from work that is draining goes
- * to the present owner, even if that is draining too. No other call does, or its drain might never end. */
 irx_id irx__owners_locate(irx_election *e, irx__call_frame *request)
 {
     const void *key = request->key;
@@ -98,7 +96,8 @@ irx_id irx__owners_locate(irx_election *e, irx__call_frame *request)
     request->is_nested = g && within == irx_partition_of(key, length, g->list.count);
     request->is_from_drain = g && leads(e, g, within, true) && !leads(e, g, within, false);
     irx_id target = e->session;
-    if (!leads_key(e, key, length, request->is_nested || request->is_from_drain)) {
+    if (!leads_key(e, key, length,
+                   irx__drain_is_reached(request->is_nested, request->is_from_drain))) {
         const irx__route route = route_of(e, key, length);
         target = request->is_from_drain && !irx_id_none(route.owner) ? route.owner : route.target;
     }
@@ -109,8 +108,8 @@ irx_id irx__owners_locate(irx_election *e, irx__call_frame *request)
 bool irx__owners_is_here(irx_election *e, const irx__call_frame *request, bool is_nested)
 {
     pthread_mutex_lock(&e->lock);
-    const bool is_here =
-        leads_key(e, request->key, request->key_length, is_nested || request->is_from_drain);
+    const bool is_here = leads_key(e, request->key, request->key_length,
+                                   irx__drain_is_reached(is_nested, request->is_from_drain));
     pthread_mutex_unlock(&e->lock);
     return is_here;
 }

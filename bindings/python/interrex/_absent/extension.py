@@ -96,6 +96,13 @@ def period_due(period: int, offset: int, since: int, now: int) -> int:
     return latest - period * min(max((latest - since) // period, 0), _BACKLOG_MAX - 1)
 
 
+def drain_admit(key: int, is_nested: bool, has_waited: bool, has_calls: bool) -> int:
+    run, wait, decline, refuse = range(4)
+    if is_nested:
+        return (run, wait if has_calls else refuse, refuse, run)[key]
+    return (run, wait, decline, decline)[key] if has_calls and not has_waited else decline
+
+
 def status_page() -> str:
     return "The status page needs the extension module of interrex, which is not loaded."
 

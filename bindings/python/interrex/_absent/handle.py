@@ -149,9 +149,9 @@ class StandIn(Calling):
         with self._lock:
             return self._token if need <= _REMAINING_S else None
 
-    def work_begin(self, begun: list[object]) -> RawToken | None:
+    def work_begin(self, begun: list[object], joins_drain: bool = False) -> RawToken | None:
         with self._lock:
-            if token := self.leads():
+            if token := self._token if joins_drain else self.leads():
                 begun.append(object())
                 self._work.add(begun[-1])
             return token

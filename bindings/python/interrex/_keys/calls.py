@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from interrex._calls.ask import Outgoing
 from interrex._common.call_data import CallOutcome
+from interrex._interrex import drain_admit
 from interrex._keys.listing import index_of, text_of
 from interrex._keys.open_calls import OpenCalls
 from interrex._keys.runner import Runner
@@ -16,11 +17,14 @@ from interrex._keys.task import KeyTask, KeyWork
 from interrex._member.handlers import Incoming
 from interrex._member.process import Waiting
 from interrex._member.work import running_here
-from interrex._types import Json, Key, Token
+from interrex._types import Json, Key
 
 if TYPE_CHECKING:
     from interrex._member.base import BaseElection
     from interrex._partitions.group import Group
+
+_READY, _STARTING, _STOPPED, _UNKNOWN = range(4)  # irx_key_state
+_RUN, _WAIT, _DECLINE, _REFUSE = range(4)  # irx_admission
 
 
 def outgoing(group: Group[Any], key: Key, name: str, payload: Json, timeout: float) -> Outgoing:
@@ -52,12 +56,6 @@ def beginner(
     return begin
 
 
-def _refusal_of(tasks: list[KeyTask[Any]], runners: list[Runner]) -> str | None:
-    """Say why a call fails at once. Waiting calls would use up the limit of all keys."""
-    reasons = [task.refusal for task in tasks] or [runner.listing.refusal for runner in runners]
-    return next(filter(None, reasons), None)
-
-
 class OwnerWork(KeyWork):
     """One call. It delays the drain of its partition and, once admitted, of its key's tasks."""
 
@@ -77,37 +75,39 @@ class OwnerWork(KeyWork):
     def decide(self) -> bool:
         """Admit or decline the call, unless it has to wait; return whether it is decided."""
         call, life = self._call, self._life
-        leads = self._token is not None and life.handle.leads() == self._token
-        token = self._token if leads else life.token_in_force()
+        token = life.token_in_force()
         if token is None or call.reason is not None:
             return True
         with self._keys.lock:
+            leads = life.handle.leads() == self._token == token
             runners = self._keys.open_runners()
             tasks = [
                 task for it in self._keys.runners if (task := it.task_of(life.index, call.key))
             ]
-            calls = self._keys.calls_of(life, Token(*token))
-            is_unknown = bool(self._keys.runners) and not tasks  # it may have just been added
-            may_join = calls.is_open and self._token is None and not is_unknown
+            calls = self._keys.calls_of(life, token)
             has_ended = not runners and self._keys.last_life == self._group_life
-            # A drain waits for the work that has made a nested call, so that call cannot move on.
-            if (has_ended or not (leads or may_join)) and not call.is_nested:
+            verdict = _RUN
+            if has_ended or not leads:
+                state, has_waited = self._state_of(tasks, calls), self._token is not None
+                verdict = drain_admit(
+                    state, call.is_nested, has_waited, calls.is_open and not has_ended
+                )
+            if verdict == _WAIT:
+                for task in (it for it in tasks if not it.has_started):
+                    task.start_in_drain(calls)
+                return False
+            if verdict == _DECLINE or self._refuses(verdict, tasks, runners):
                 return True
-            if refusal := _refusal_of(tasks, runners):
-                self._refuse(refusal)
-                return True
-            if not leads and any(it.lacks_task(life.index, call.key) for it in runners):
-                return self._decide_unstarted(tasks, calls)
             if leads and not self._are_ready(runners, bool(tasks)):
                 return False
-            if leads and not calls.is_open and not calls.hold():
-                return not call.is_nested or self.decide()  # its drain has just begun
             self._used, self._open = tasks, calls
-            calls.add(1)
+            if leads or calls.is_open:
+                calls.running.add(self)
             for task in tasks:
                 task.add_calls(1)
-        self.begin_uncounted()
-        self.leadership = self._election._wait.leadership(Token(*token))
+        if self._token != token:
+            self.begin(joins_drain=True)
+        self.leadership = self._election._wait.leadership(token)
         call.partition = life.partition
         call.listed_key = self._used[0].key if self._used else call.key
         self.is_admitted = True
@@ -118,22 +118,26 @@ class OwnerWork(KeyWork):
         with self._keys.lock:
             while self._used:
                 self._used.pop().add_calls(-1)
-            calls, self._open = self._open, None
-            if calls:
-                calls.add(-1)
+            if self._open:
+                self._open.remove(self)
 
-    def _decide_unstarted(self, tasks: list[KeyTask[Any]], calls: OpenCalls) -> bool:
-        """In a drain, wait for the key's tasks only if they can still start."""
-        unstarted = [task for task in tasks if not task.has_started]
-        if unstarted and calls.is_open and all(task.start_in_drain(calls) for task in unstarted):
-            return False
-        if unstarted or self._call.is_nested:
+    def _state_of(self, tasks: list[KeyTask[Any]], calls: OpenCalls) -> int:
+        if any(task.refusal for task in tasks):
+            return _READY  # the call fails at once
+        if any(it.lacks_task(self._life.index, self._text) for it in self._keys.open_runners()):
+            can_start = {task.can_start(calls) for task in tasks if not task.has_started}
+            return _STARTING if can_start == {True} else _STOPPED
+        return _UNKNOWN if self._keys.runners and not tasks else _READY
+
+    def _refuses(self, verdict: int, tasks: list[KeyTask[Any]], runners: list[Runner]) -> bool:
+        """Fail the call if its task will not start. Waiting calls use up the limit of all keys."""
+        reasons = [task.refusal for task in tasks] or [it.listing.refusal for it in runners]
+        if verdict == _REFUSE:
             key = reprlib.repr(self._text)
-            self._refuse(f"the task of key {key} is not running, and its partition is draining")
-        return True
-
-    def _refuse(self, why: str) -> None:
-        self._call.answer(CallOutcome.UNAVAILABLE, why.encode(errors="replace"))
+            reasons.append(f"the task of key {key} is not running, and its partition is draining")
+        if why := next(filter(None, reasons), None):
+            self._call.answer(CallOutcome.UNAVAILABLE, why.encode(errors="replace"))
+        return bool(why)
 
     def _are_ready(self, runners: list[Runner], has_task: bool) -> bool:
         if sum(not self._is_ready(it, has_task) for it in runners):  # hurries each

@@ -66,7 +66,7 @@ class Keys:
         if calls is None or calls.token != token:
             if calls is not None:
                 calls.close()
-            calls = self._calls[life.index] = OpenCalls(life, token)
+            calls = self._calls[life.index] = OpenCalls(token)
         return calls
 
     def observe_group(self, event: Event) -> None:

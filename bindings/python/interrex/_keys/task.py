@@ -42,12 +42,6 @@ class KeyWork(Work):
         super().__init__(life)
         self._text = text
 
-    def begin_uncounted(self) -> None:
-        """Begin during a drain, which other work holds for it."""
-        if not self._begun:
-            self._begun.append(None)
-            self.enter()
-
     def describe(self, outer: CurrentWork | None) -> CurrentWork:
         return replace(super().describe(outer), key=self._text)
 
@@ -106,7 +100,6 @@ class KeyTask(ElectionHost[W]):
     _has_exited = False
     _is_parked = False  # its turn came during the drain, so it starts only if a call needs it
     _needed_by: OpenCalls | None = None  # during the drain
-    _shared: OpenCalls | None = None  # whose hold it runs under
     _is_working = True
     _calls = 0  # of `handle`, in progress
     _counted: Count | None = None
@@ -169,7 +162,6 @@ class KeyTask(ElectionHost[W]):
         self._after(None)
         self._shard.leaving.discard(self)
         self._work.release()
-        self._unshare()
         self._revoke("the task of its key has ended")
         self.abort()
 
@@ -177,16 +169,15 @@ class KeyTask(ElectionHost[W]):
         self.is_awaited_by_call = True
         self._runner.pacer.hurry(self)
 
-    def start_in_drain(self, calls: OpenCalls) -> bool:
-        """Have it start under the hold of these calls; return whether it can."""
-        if calls.token != self.token or (self._has_exited and not self._is_parked):
-            return False
+    def can_start(self, calls: OpenCalls) -> bool:
+        return calls.token == self.token and (self._is_parked or not self._has_exited)
+
+    def start_in_drain(self, calls: OpenCalls) -> None:
         self._needed_by = calls
         self.hurry()
         if self._has_exited:
             self._has_exited = False
             self.start()
-        return True
 
     def add_calls(self, count: int) -> None:
         self._calls += count
@@ -200,12 +191,8 @@ class KeyTask(ElectionHost[W]):
             work = self._work = KeyWork(self._wait.life, self._text)
             if not self.is_wanted:
                 return False
-            self._is_parked = work.begin() != self.token
-            calls = self._needed_by if self._is_parked else None
-            if calls and calls.is_open and not self._wait.life.is_over(calls.token):
-                calls.share()
-                work.begin_uncounted()
-                self._shared, self._is_parked = calls, False
+            is_needed = self._needed_by is not None and self._needed_by.is_open
+            self._is_parked = work.begin(joins_drain=is_needed) != self.token
             return not self._is_parked
 
     def attach(self, run: Run, leadership: Any) -> None:
@@ -222,7 +209,6 @@ class KeyTask(ElectionHost[W]):
     def finish(self) -> None:
         with self._lock:
             super().finish()
-            self._unshare()
             self._is_called = False
             self._count()
 
@@ -343,11 +329,6 @@ class KeyTask(ElectionHost[W]):
             self.bell.ring()
         else:
             self.end()
-
-    def _unshare(self) -> None:
-        calls, self._shared = self._shared, None
-        if calls:
-            calls.unshare()
 
     def _end_start(self) -> None:
         self._after(None)

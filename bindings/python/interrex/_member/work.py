@@ -67,9 +67,9 @@ class Work:
         self._life = life
         self._begun: list[Any] = []  # empty, or what the core counts until it is let go
 
-    def begin(self) -> RawToken | None:
+    def begin(self, joins_drain: bool = False) -> RawToken | None:
         """Begin if this member leads, and return the token of its leadership."""
-        token = self._life.handle.work_begin(self._begun)
+        token = self._life.handle.work_begin(self._begun, joins_drain)
         if token is not None:
             self.enter()
         return token

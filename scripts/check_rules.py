@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from check_links import files
+from python_imports import python_cycles
 
 C_LIKE = {".c", ".h", ".cc", ".js", ".mjs", ".cjs", ".ts", ".mts"}
 C_TOKENS = re.compile(
@@ -432,7 +433,7 @@ def long_files(root: pathlib.Path) -> Iterator[str]:
 
 
 def main(root: pathlib.Path) -> int:
-    checks = (violations, engine_order, paths_told, files_named, streams)
+    checks = (violations, engine_order, paths_told, files_named, streams, python_cycles)
     found = [violation for check in checks for violation in check(root)]
     rules = len(RULES) + len(checks) - 1
     print(*long_files(root), *(found or [f"{rules} rules, no violation"]), sep="\n")

@@ -44,6 +44,18 @@ for file in bindings/node/testing.js core/base/long.h; do
     echo '// 401' >>"$work/tree/$file"
     claim "a warning: $file of 401 lines" warnings 1 "$file:401: warning: long file: it has 401 lines"
 done
+rm -rf "$work/tree"
+package=$work/tree/bindings/python/interrex
+mkdir -p "$package"/{_locks,_member}
+echo 'from interrex._locks.lock import Lock' >"$package/__init__.py"
+echo 'from interrex._member.life import Life' >"$package/_locks/lock.py"
+echo 'from interrex._member import work' >"$package/_member/life.py"
+claim 'harmless: Python imports in one direction' scripts/check_rules.py "$work/tree"
+for text in 'from interrex._locks.other import Hold' 'def f(): import interrex._locks.lock' 'from .. import _locks' \
+    'from interrex import Lock' 'if TYPE_CHECKING: from interrex import _locks'; do
+    echo "$text" >"$package/_member/work.py"
+    refused "Python without a cycle: $text" 'work.py:1: Python without a cycle: ' scripts/check_rules.py "$work/tree"
+done
 planted 'floors: include' core/include/interrex.h '#include "base/url.h"'
 planted 'floors: os' core/os/job.c '#include "base/error.h"'
 planted 'floors: base' core/base/url.c '#include "medium/medium.h"'

@@ -51,10 +51,9 @@ static PyObject *now(PyObject *module, PyObject *unused)
 /* Adds a row to the list, or ends it; the row is the list's then. Either may be null already. */
 static void append(PyObject **rows, PyObject *row)
 {
-    if (!row || PyList_Append(*rows, row) != 0) {
+    if (!irx__py_append(*rows, row)) {
         Py_CLEAR(*rows);
     }
-    Py_XDECREF(row);
 }
 
 /* The core's table of options. */
@@ -110,11 +109,7 @@ static PyObject *component_version(PyObject *module, PyObject *name)
 {
     (void)module;
     const char *text = PyUnicode_AsUTF8AndSize(name, NULL);
-    if (!text) {
-        return NULL;
-    }
-    const char *version = irx_component_version(text);
-    return version ? PyUnicode_FromString(version) : Py_NewRef(Py_None);
+    return text ? Py_BuildValue("z", irx_component_version(text)) : NULL;
 }
 
 static PyObject *jitter_offset(PyObject *module, PyObject *args)
@@ -178,11 +173,7 @@ static PyObject *fence(PyObject *module, PyObject *store)
 {
     (void)module;
     const char *name = PyUnicode_AsUTF8AndSize(store, NULL);
-    if (!name) {
-        return NULL;
-    }
-    const char *text = irx_fence(name);
-    return text ? PyUnicode_FromString(text) : Py_NewRef(Py_None);
+    return name ? Py_BuildValue("z", irx_fence(name)) : NULL;
 }
 
 /* The HTML of the status page. */

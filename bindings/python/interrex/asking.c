@@ -27,10 +27,7 @@ PyObject *irx__py_ask(PyObject *object, PyObject *args)
     if (irx_election_ask(election, &call, &ticket, &error) != 0) {
         return irx__py_raise_error(&error);
     }
-    PyObject *number = PyLong_FromUnsignedLongLong(ticket);
-    const bool is_kept = number && PyList_Append(tickets, number) == 0;
-    Py_XDECREF(number);
-    if (!is_kept) {
+    if (!irx__py_append(tickets, PyLong_FromUnsignedLongLong(ticket))) {
         (void)irx_election_cancel(election, ticket);
         return NULL;
     }

@@ -109,7 +109,11 @@ void irx__py_shut(irx__py_handle *self);
 PyObject *irx__py_raise_error(const irx_error *error);
 PyObject *irx__py_raise(int code, const char *text);
 
+/* Takes over `item`, which may be null with an exception; false with an exception. */
+bool irx__py_append(PyObject *list, PyObject *item);
+
 /* New references, or null with an exception. */
+PyObject *irx__py_ticket_or(int code, uint64_t ticket, const char *text);
 PyObject *irx__py_token(irx_token token); /* (term, incarnation), or None for term 0 */
 PyObject *irx__py_option(const irx_option *option);
 PyObject *irx__py_status(const irx_status *status);

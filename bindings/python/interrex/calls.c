@@ -116,9 +116,7 @@ static PyObject *handle_work_begin(PyObject *object, PyObject *args)
         return NULL;
     }
     Py_INCREF(object);
-    int failed = PyList_Append(begun, piece);
-    Py_DECREF(piece);
-    return failed ? NULL : irx__py_token(token);
+    return irx__py_append(begun, piece) ? irx__py_token(token) : NULL;
 }
 
 /* Ends the pieces in `begun` and empties it. To empty it is not enough: a free-threaded Python may
@@ -267,7 +265,7 @@ static PyObject *ticket_of(irx_election *election, int (*request)(irx_election *
 {
     uint64_t ticket = 0;
     int code = request(election, &ticket);
-    return code == 0 ? PyLong_FromUnsignedLongLong(ticket) : irx__py_raise(code, NULL);
+    return irx__py_ticket_or(code, ticket, NULL);
 }
 
 static PyObject *handle_value(irx_election *election)

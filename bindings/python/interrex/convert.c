@@ -76,15 +76,25 @@ PyObject *irx__py_raise(int code, const char *text)
     return irx__py_raise_error(&error);
 }
 
+PyObject *irx__py_ticket_or(int code, uint64_t ticket, const char *text)
+{
+    return code == 0 ? PyLong_FromUnsignedLongLong(ticket) : irx__py_raise(code, text);
+}
+
+bool irx__py_append(PyObject *list, PyObject *item)
+{
+    const bool is_added = item && PyList_Append(list, item) == 0;
+    Py_XDECREF(item);
+    return is_added;
+}
+
 PyObject *irx__py_option(const irx_option *option)
 {
     PyObject *words = PyList_New(0);
     for (size_t i = 0; words && irx_option_word(option, i); i++) {
-        PyObject *word = PyUnicode_FromString(irx_option_word(option, i));
-        if (!word || PyList_Append(words, word) != 0) {
+        if (!irx__py_append(words, PyUnicode_FromString(irx_option_word(option, i)))) {
             Py_CLEAR(words);
         }
-        Py_XDECREF(word);
     }
     return Py_BuildValue("(sssLLN)", option->key, option->name, irx_option_kind_text(option->kind),
                          (long long)option->least, (long long)option->most, words);

@@ -7,11 +7,6 @@
 
 #include <stdio.h>
 
-static PyObject *ticket_or(int code, uint64_t ticket, const char *text)
-{
-    return code == 0 ? PyLong_FromUnsignedLongLong(ticket) : irx__py_raise(code, text);
-}
-
 /* The words for a refusal that depends on nothing but the size, or null: the core's own will do. */
 static const char *size_text(int code, const char *what, size_t length, size_t limit, char *text,
                              size_t room)
@@ -40,8 +35,8 @@ PyObject *irx__py_set_meta(PyObject *object, PyObject *meta)
     uint64_t ticket = 0;
     char text[IRX_ERROR_TEXT_MAX];
     int code = irx_election_set_meta(election, data, (size_t)length, &ticket);
-    return ticket_or(code, ticket,
-                     size_text(code, "a meta", (size_t)length, IRX_META_MAX, text, sizeof text));
+    return irx__py_ticket_or(
+        code, ticket, size_text(code, "a meta", (size_t)length, IRX_META_MAX, text, sizeof text));
 }
 
 /* 'leader', 'followers', 'all' or 32 hexadecimal digits. */
@@ -105,7 +100,7 @@ PyObject *irx__py_send(PyObject *object, PyObject *args)
     int code = irx_election_send(election, audience, member, data, (size_t)length, &ticket);
     const char *story = size_text(code, "a message", (size_t)length,
                                   irx_election_message_max(election), text, sizeof text);
-    return ticket_or(code, ticket, story ? story : send_text(code, audience));
+    return irx__py_ticket_or(code, ticket, story ? story : send_text(code, audience));
 }
 
 /* (value, the term of the leadership that publishes it; by default the present one) */
@@ -121,8 +116,8 @@ PyObject *irx__py_publish(PyObject *object, PyObject *args)
     uint64_t ticket = 0;
     char text[IRX_ERROR_TEXT_MAX];
     int code = irx_election_publish_as(election, term, data, (size_t)length, &ticket);
-    return ticket_or(code, ticket,
-                     size_text(code, "a value", (size_t)length, IRX_VALUE_MAX, text, sizeof text));
+    return irx__py_ticket_or(
+        code, ticket, size_text(code, "a value", (size_t)length, IRX_VALUE_MAX, text, sizeof text));
 }
 
 PyObject *irx__py_receive(PyObject *object, PyObject *args)

@@ -5,11 +5,6 @@
 
 #include <errno.h>
 
-static PyObject *ticket_or(int code, uint64_t ticket, const char *text)
-{
-    return code == 0 ? PyLong_FromUnsignedLongLong(ticket) : irx__py_raise(code, text);
-}
-
 PyObject *irx__py_set_priority(PyObject *object, PyObject *args)
 {
     int priority;
@@ -20,7 +15,7 @@ PyObject *irx__py_set_priority(PyObject *object, PyObject *args)
     uint64_t ticket = 0;
     const int code = irx_election_set_priority(election, priority, &ticket);
     const char *text = "the meta is too large: a priority needs 32 of its 4096 bytes";
-    return ticket_or(code, ticket, code == IRX_ETOOLARGE ? text : NULL);
+    return irx__py_ticket_or(code, ticket, code == IRX_ETOOLARGE ? text : NULL);
 }
 
 PyObject *irx__py_set_eligible(PyObject *object, PyObject *flag)
@@ -32,7 +27,7 @@ PyObject *irx__py_set_eligible(PyObject *object, PyObject *flag)
     uint64_t ticket = 0;
     const int code = irx_election_set_eligible(election, flag == Py_True, &ticket);
     const char *text = "this member only observes (candidate=False or hidden=True)";
-    return ticket_or(code, ticket, code == IRX_ESTATE ? text : NULL);
+    return irx__py_ticket_or(code, ticket, code == IRX_ESTATE ? text : NULL);
 }
 
 /* The texts of a tuple of str, which keeps them alive; null with an exception. */

@@ -20,11 +20,8 @@ PyObject *irx__py_lock(PyObject *object, PyObject *args)
     if (irx_election_lock_with(election, key, options, &lock, &error) != 0) {
         return irx__py_raise_error(&error);
     }
-    PyObject *tickets =
-        Py_BuildValue("(KK)", (unsigned long long)lock.taken, (unsigned long long)lock.ended);
-    const bool is_kept = tickets && PyList_Append(requests, tickets) == 0;
-    Py_XDECREF(tickets);
-    if (!is_kept) {
+    if (!irx__py_append(requests, Py_BuildValue("(KK)", (unsigned long long)lock.taken,
+                                                (unsigned long long)lock.ended))) {
         irx_election_unlock(election, lock);
         return NULL;
     }

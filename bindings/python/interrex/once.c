@@ -33,10 +33,7 @@ PyObject *irx__py_once_begin(PyObject *object, PyObject *args)
         return Py_NewRef(Py_None);
     }
     atomic_store(&((irx__py_handle *)object)->has_jobs, true);
-    PyObject *number = PyLong_FromUnsignedLongLong(ticket);
-    const bool is_kept = number && PyList_Append(tickets, number) == 0;
-    Py_XDECREF(number);
-    if (!is_kept) {
+    if (!irx__py_append(tickets, PyLong_FromUnsignedLongLong(ticket))) {
         irx_election_once_end(election, ticket, IRX_JOB_INTERRUPTED);
         return NULL;
     }

@@ -184,7 +184,7 @@ class KeyRunner {
       if (!isCurrent()) return;
       const task = tasks.get(text) ?? new KeyTask(key, shard, this.#host);
       tasks.set(text, task);
-      yield task.start(assignment.leadership, assignment.work);
+      yield task.start(key, assignment.leadership, assignment.work);
     }
     assignment.isReconciled = true;
     shard.waiters.resolve();

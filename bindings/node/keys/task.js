@@ -77,10 +77,12 @@ class KeyTask {
     return this.#run?.hasStarted ?? false;
   }
 
-  /** @param {Leadership} whole @param {Work} work */
-  start(whole, work) {
+  /** @param {Key} key - in the form that is listed now @param {Leadership} whole @param {Work} work */
+  start(key, whole, work) {
     if (this.isWanted) return;
+    this.key = key;
     this.#run = new Run(whole, work);
+    this.#count();
     void this.#supervisor.supervise(/** @type {any} */ (this.#run));
   }
 
@@ -174,7 +176,8 @@ class KeyTask {
         await enter(work, () => Promise.resolve(handler.call(key, leadership)), onProgress),
       );
       run.hasReturnedEarly = !isEnding(leadership);
-      if (run.hasReturnedEarly) this.#host.returnedEarly(key);
+      if (!run.hasReturnedEarly) return;
+      this.#host.returnedEarly(key);
       this.#started(run);
     } catch (error) {
       this.#failed(run);

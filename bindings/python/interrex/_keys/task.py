@@ -281,6 +281,7 @@ class KeyTask(ElectionHost[W]):
         if successor := self._successor():
             successor.note_working(False)
             if successor.refusal is None:
+                self.report_overdue()
                 successor._refuse_calls(_HUNG)
 
     def _report(self, error: InterrexError, delay: float | None) -> None:

@@ -23,6 +23,7 @@ if(INTERREX_NODE_HEADERS)
   # Most of the time goes into napi.h, which one translation unit reads once.
   set_target_properties(interrex_node PROPERTIES UNITY_BUILD ON)
   target_include_directories(interrex_node SYSTEM PRIVATE "${INTERREX_NODE_HEADERS}" third_party/node-addon-api)
+  target_include_directories(interrex_node PRIVATE core)
   target_compile_definitions(interrex_node PRIVATE NAPI_VERSION=8 NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS)
   target_compile_options(interrex_node PRIVATE ${flags} -std=c++17 -Wall -Wextra
                                                $<$<BOOL:${INTERREX_WERROR}>:-Werror>)

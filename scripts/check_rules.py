@@ -199,11 +199,10 @@ RULES = [
             "bindings/node/keys/slices.js",  # how long it has held the event loop
             "bindings/python/interrex/_apscheduler/*",
             "bindings/python/interrex/_feed/report.py",  # the times that a status shows
-            "bindings/node/periodic.js",  # their ticks are times of the wall clock
+            "bindings/node/schedule/*",  # their ticks are times of the wall clock
             "bindings/python/interrex/_jobs/period_plan.py",
             "nestjs-module/src/cron-jitter.ts",
             "nestjs-module/src/job-decorator.ts",
-            "nestjs-module/src/period-timer.ts",
         ),
         forbidden=r"\b(clock_gettime|gettimeofday|timespec_get|ftime|ev_now|ev_time)\s*\("
         r"|(?<![\w.>])time\s*\(\s*(NULL|nullptr|0|&)"
@@ -262,7 +261,7 @@ RULES = [
             "bindings/*/*/status.py",
             "bindings/*/once.*",  # they pass the job ledger's option `retry` on
             "bindings/node/every.js",
-            "bindings/node/periodic.js",
+            "bindings/node/schedule/planner.js",
             "bindings/python/interrex/_jobs/every.py",
             "bindings/python/interrex/_jobs/period_*.py",
             "bindings/python/interrex/_jobs/once.py",
@@ -277,6 +276,14 @@ RULES = [
             "nestjs-module/src/schedule.ts",
         ),
         forbidden=r"(?i:\bretr(y|ies)|back_?off)|\bsleep\s*\(",
+    ),
+    Rule(
+        "one entry for Nest",
+        "The Nest module takes private parts and the core's constants from interrex/internal.",
+        where=("nestjs-module/src/**/*.ts",),
+        within="strings",
+        forbidden=r"Symbol\.for\((?!'interrex:|`@interrex/nestjs )|bindings/node|10b51ed6|\bIRX_"
+        r"|Reflect\.get\([\w.]*\b([eE]lection|observer|group|partitions|current),",
     ),
     Rule(
         "one null test",

@@ -1,6 +1,9 @@
 // The Node addon: the module that JavaScript loads, once per environment.
+#include "engine/session.h"
 #include "handle.h"
 
+#include <cinttypes>
+#include <cstdio>
 #include <memory>
 #include <string>
 #include <vector>
@@ -177,7 +180,15 @@ static Napi::Object Init(Napi::Env env, Napi::Object exports)
     limits.Set("message", static_cast<double>(IRX_MESSAGE_MAX));
     limits.Set("value", static_cast<double>(IRX_VALUE_MAX));
     limits.Set("priority", static_cast<double>(IRX_PRIORITY_MAX));
+    limits.Set("jobName", static_cast<double>(IRX_JOB_NAME_MAX));
     exports.Set("limits", limits);
+    Napi::Object defaults = Napi::Object::New(env);
+    defaults.Set("grace", static_cast<double>(IRX_GRACE_DEFAULT_MS));
+    defaults.Set("callTimeout", static_cast<double>(IRX_CALL_DEFAULT_MS));
+    exports.Set("defaults", defaults);
+    char mark[9];
+    snprintf(mark, sizeof mark, "%08" PRIx32, IRX__SESSION_MARK);
+    exports.Set("sessionMark", mark);
     Napi::Array options = Napi::Array::New(env);
     for (uint32_t i = 0; irx_option_at(i) != nullptr; i++) {
         options.Set(i, Option(env, *irx_option_at(i)));

@@ -81,4 +81,4 @@ function decodeFailure(call, bytes) {
   return Object.assign(new InterrexError(story, 'HANDLER_FAILED'), { cause });
 }
 
-module.exports = { NOTHING, decodeFailure, decodeValue, encodeFailure, encodeValue };
+module.exports = { DETAILS, NOTHING, decodeFailure, decodeValue, encodeFailure, encodeValue };

@@ -152,9 +152,6 @@ function enter(work, fn, onProgress) {
   }
 }
 
-// For @interrex/nestjs, which starts some work itself.
-Object.defineProperty(current, Symbol.for('interrex.enter'), { value: enter });
-
 module.exports = {
   SOURCE,
   WRITE,

@@ -34,7 +34,8 @@ const { Standing } = require('./standing.js');
 const { Waiters } = require('./waiters.js');
 const { WORK, Work } = require('./work.js');
 
-const IS_STARTED = Symbol.for('interrex.isStarted'); // @interrex/nestjs uses it too
+const IS_STARTED = Symbol.for('interrex.isStarted');
+const JITTER_OFFSET = Symbol.for('interrex.jitterOffset');
 
 class Election extends EventEmitter {
   #handle;
@@ -199,8 +200,7 @@ class Election extends EventEmitter {
     return this.#periods.add(job, period, fn, options);
   }
 
-  /** For @interrex/nestjs. */
-  [Symbol.for('interrex.jitterOffset')](job, jitter) {
+  [JITTER_OFFSET](job, jitter) {
     return native.jitterOffset(this.#name, job, jitter);
   }
 
@@ -488,4 +488,4 @@ class Election extends EventEmitter {
   }
 }
 
-module.exports = { Election, IS_STARTED };
+module.exports = { Election, IS_STARTED, JITTER_OFFSET };

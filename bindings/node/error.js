@@ -29,6 +29,11 @@ function configError(message, option) {
   return option === undefined ? error : Object.assign(error, { option });
 }
 
+/** @param {unknown} error @param {string[]} codes */
+function hasCode(error, ...codes) {
+  return error instanceof InterrexError && codes.includes(error.code);
+}
+
 /** As a warning of the process, which takes no Error of another context. */
 function warn({ message, name, code }) {
   process.emitWarning(message, { type: name, code });
@@ -40,4 +45,4 @@ function tell(emitter, event, error) {
   else warn(error);
 }
 
-module.exports = { InterrexError, configError, tell, warn };
+module.exports = { InterrexError, configError, hasCode, tell, warn };

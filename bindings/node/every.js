@@ -2,20 +2,23 @@
 // every(): checks its arguments, and keeps the periodic jobs of one election, whose timers run while it is started.
 
 const { argumentError, checkOptions, refusal } = require('./arguments.js');
+const { outsideWork } = require('./current.js');
+const { InterrexError, tell } = require('./error.js');
+const { failure } = require('./interruption.js');
 const { checkFunction } = require('./lead.js');
 const native = require('./native.js');
 const { readOptions } = require('./once.js');
-const { Periodic } = require('./periodic.js');
-const { offerJobs } = require('./run-now.js');
+const { Period } = require('./schedule/period.js');
+const { TickPlanner } = require('./schedule/planner.js');
+const { ScheduleTable } = require('./schedule/table.js');
 const { asBoolean, asNumber } = require('./settings.js');
 const { shown } = require('./values.js');
 
-/** @import { Election, EveryOptions, JobRecord, JobRun, PeriodicJob } from './index.js' */
+/** @import { Election, EveryOptions, JobRun, Overlap, PeriodicJob } from './index.js' */
+/** @import { ScheduledJob } from './internal.js' */
 
 const OPTIONS = ['overlap', 'retry', 'catchUp', 'grace', 'jitter'];
-const NAME_MAX_BYTES = 1024;
-const [PERIOD_MIN_MS, PERIOD_MAX_MS] = [10, 366 * 86_400_000];
-const GRACE_MS = 60_000;
+const JOB_NAME_RULE = `a string of 1 to ${native.limits.jobName} bytes, without control characters`;
 
 /** @param {string} name @param {unknown} value @param {number} least @param {number} most @param {string} limit - `most` in words */
 function milliseconds(name, value, least, most, limit) {
@@ -25,20 +28,15 @@ function milliseconds(name, value, least, most, limit) {
 }
 
 /** The core would refuse a bad name only at the first tick. @param {unknown} job */
-function checkJobName(job) {
+function isJobName(job) {
   const isText = typeof job === 'string' && /^[^\p{Cc}\p{Surrogate}]+$/u.test(job);
-  if (isText && Buffer.byteLength(job) <= NAME_MAX_BYTES) return;
-  const rule = `a string of 1 to ${NAME_MAX_BYTES} bytes, without control characters`;
-  throw refusal('the job name', job, rule, 'string');
+  return isText && Buffer.byteLength(job) <= native.limits.jobName;
 }
 
 class Periods {
-  /** @type {Map<string, Periodic>} */
-  #jobs = new Map();
-  /** @type {Promise<JobRecord[]> | undefined} */
-  #reading;
+  /** @type {ScheduleTable<{ period: Period, ticks: TickPlanner, start(): void }> | undefined} From the first job on. */
+  #table;
   #isStarted = false;
-  #isOffered = false;
   #election;
   #name;
 
@@ -48,45 +46,57 @@ class Periods {
     this.#name = name;
   }
 
-  /** @param {string} job @param {unknown} period @param {(run: JobRun) => unknown} fn @param {EveryOptions} options @returns {PeriodicJob} */
-  add(job, period, fn, options) {
-    const plan = this.#plan(job, period, options);
+  /** @param {string} job @param {unknown} ms @param {(run: JobRun) => unknown} fn @param {EveryOptions} options @returns {PeriodicJob} */
+  add(job, ms, fn, options) {
+    const { period, ...policy } = this.#plan(job, ms, options);
     checkFunction(fn, 'every');
-    if (this.#jobs.has(job)) {
+    const { jobs } = (this.#table ??= new ScheduleTable(this.#election));
+    if (jobs.has(job)) {
       const message = `every() already has a job named ${shown(job)}: stop it first, or use another name`;
       throw argumentError(message, 'ERR_INVALID_ARG_VALUE');
     }
-    this.#offer();
-    const periodic = new Periodic(this.#election, plan, fn, () => this.#records());
-    this.#jobs.set(job, periodic);
-    if (this.#isStarted) periodic.start();
+    /** @type {ScheduledJob} */
+    const scheduled = {
+      name: job,
+      calendar: () => (period.isActive ? period : undefined),
+      run: (run) => fn(run),
+      failed: (story, error) =>
+        tell(this.#election, 'error', failure(story, error, 'HANDLER_FAILED')),
+      refused: (error) => this.#report(job, error),
+    };
+    const ticks = new TickPlanner(this.#table, scheduled, policy);
+    const start = () =>
+      ticks.restart(period.start((due) => ticks.fire(period, due).catch(scheduled.refused)));
+    jobs.set(job, { period, ticks, start });
+    if (this.#isStarted) outsideWork(start);
     const stop = () => {
-      if (this.#jobs.get(job) !== periodic) return;
-      this.#jobs.delete(job);
-      periodic.withdraw();
+      if (jobs.get(job)?.ticks !== ticks) return;
+      jobs.delete(job);
+      period.stop();
+      ticks.withdraw();
     };
     return { name: job, stop };
   }
 
   start() {
     this.#isStarted = true;
-    for (const job of this.#jobs.values()) job.start();
+    this.#table?.jobs.forEach(({ start }) => outsideWork(start));
   }
 
   /** The jobs are not withdrawn: the next leader needs their schedules to find missed ticks. */
   stop() {
     this.#isStarted = false;
-    for (const job of this.#jobs.values()) job.suspend();
+    this.#table?.jobs.forEach(({ period }) => period.stop());
   }
 
   leaderChanged() {
-    for (const job of this.#jobs.values()) job.announce();
+    this.#table?.leaderChanged();
   }
 
   /** @param {string} job @param {unknown} given @param {EveryOptions} options */
   #plan(job, given, options) {
-    checkJobName(job);
-    const period = milliseconds('the period', given, PERIOD_MIN_MS, PERIOD_MAX_MS, '366 days');
+    if (!isJobName(job)) throw refusal('the job name', job, JOB_NAME_RULE, 'string');
+    const period = milliseconds('the period', given, Period.MIN_MS, Period.MAX_MS, '366 days');
     checkOptions(options, 'every', OPTIONS);
     const { catchUp: givenCatchUp, jitter: givenJitter, ...others } = options;
     const jitter = milliseconds('jitter', asNumber(givenJitter) ?? 0, 0, period, 'the period');
@@ -94,25 +104,21 @@ class Periods {
     if (typeof catchUp !== 'boolean') throw refusal('catchUp', catchUp, 'true or false', 'boolean');
     const { retry = false, overlap, grace } = readOptions(others);
     const offset = native.jitterOffset(this.#name, job, jitter);
-    return { job, period, offset, catchUp, retry, overlap, grace: grace || GRACE_MS };
+    return {
+      period: new Period(period, offset),
+      catchUp,
+      retry,
+      overlap: /** @type {Overlap} */ (overlap),
+      grace,
+    };
   }
 
-  #offer() {
-    if (this.#isOffered) return;
-    this.#isOffered = true;
-    offerJobs(this.#election, (name) => {
-      const job = this.#jobs.get(name);
-      return job?.runManually.bind(job);
-    });
-  }
-
-  /** Jobs that ask at the same time share one read. */
-  #records() {
-    return (this.#reading ??= this.#election
-      .jobs()
-      .catch(() => []) // the next request has the same trouble, and reports it
-      .finally(() => (this.#reading = undefined)));
+  /** @param {string} job @param {any} error */
+  #report(job, error) {
+    const code = error instanceof InterrexError ? error.code : 'SYSTEM';
+    const story = `job ${shown(job)} cannot run`;
+    tell(this.#election, 'error', code === 'TIMEOUT' ? error : failure(story, error, code));
   }
 }
 
-module.exports = { Periods };
+module.exports = { JOB_NAME_RULE, Periods, isJobName };

@@ -146,4 +146,4 @@ class Handlers {
   }
 }
 
-module.exports = { Handlers, INTERRUPTED };
+module.exports = { IS_LISTED, Handlers, INTERRUPTED };

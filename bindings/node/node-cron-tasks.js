@@ -5,6 +5,7 @@
 const { setMaxListeners } = require('node:events');
 const { clearInterval, setInterval } = require('node:timers'); // taken now, before a test fakes them
 const { InterrexError, tell } = require('./error.js');
+const native = require('./native.js');
 const { SCHEDULER } = require('./once.js');
 const { OFFER_JOBS } = require('./run-now.js');
 const { shown } = require('./values.js');
@@ -14,7 +15,7 @@ const { shown } = require('./values.js');
 // The registry has no events.
 const LOOK_EVERY_MS = 1000;
 // A more recent tick is not announced as missed, because a standby may still be waiting to run it.
-const GRACE_MS = 60_000;
+const GRACE_MS = native.defaults.grace;
 
 /** @type {Set<{ getTasks?(): Map<string, any> }>} Its CommonJS and ES module builds have a registry each. */
 const builds = new Set();

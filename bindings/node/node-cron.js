@@ -6,7 +6,7 @@ const { reserveFrame } = require('./current.js');
 const { configError, tell } = require('./error.js');
 const { failure } = require('./interruption.js');
 const { Tasks } = require('./node-cron-tasks.js');
-const { SCHEDULER } = require('./once.js');
+const { SCHEDULER, failedAt } = require('./once.js');
 const { shown } = require('./values.js');
 
 const AS_SCHEDULER = { [SCHEDULER]: { trustLeader: true } };
@@ -56,8 +56,7 @@ const UNEXPLAINED = new Error('the task was stopped, or its process died');
 /** node-cron's own log of a task's error names neither the task nor the tick. */
 function reportFailure(election, { job, tick }, error) {
   if (error === UNEXPLAINED) return;
-  const story = `job ${shown(job)} failed at tick ${new Date(tick).toISOString()}`;
-  queueMicrotask(() => tell(election, 'warning', failure(story, error, 'STATE')));
+  queueMicrotask(() => tell(election, 'warning', failure(failedAt(job, tick), error, 'STATE')));
 }
 
 function runCoordinator(election) {

@@ -78,6 +78,11 @@ function endOfPause(until) {
   );
 }
 
+/** @param {string} job @param {number} [tick] - a time; a manual run has none */
+function failedAt(job, tick) {
+  return `job ${shown(job)} failed${tick === undefined ? '' : ` at tick ${new Date(tick).toISOString()}`}`;
+}
+
 /** @type {Set<Frame>} The running jobs that other leader work has started. */
 const nestedRuns = new Set();
 
@@ -186,4 +191,4 @@ class Jobs {
   }
 }
 
-module.exports = { Jobs, SCHEDULER, INTERRUPTED, isInsideJob, readOptions };
+module.exports = { Jobs, SCHEDULER, INTERRUPTED, failedAt, isInsideJob, readOptions };

@@ -3,7 +3,6 @@
 
 const { supervisedFrame } = require('./current.js');
 const { InterrexError } = require('./error.js');
-const { isInterruption } = require('./interruption.js');
 const { settle } = require('./lead.js');
 const { isInsideJob } = require('./once.js');
 const { DEFAULTS, Supervisor } = require('./supervisor.js');
@@ -32,7 +31,6 @@ class Work {
   #handle;
   #leaderships;
   #drainLimit;
-  isInterruption = isInterruption;
 
   /** @param {Handle} handle @param {Leaderships} leaderships @param {number} drainLimit */
   constructor(handle, leaderships, drainLimit) {

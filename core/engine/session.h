@@ -5,6 +5,8 @@
 
 #include "interrex_types.h"
 
+#include <assert.h>
+
 /* The last 32 bits of the id. Those of 504ac8a and earlier releases are random. */
 #define IRX__SESSION_MARK UINT32_C(0x10b51ed6)
 /* The second 32 bits, whose last byte is the revision. Those of 532043b and earlier are random. */
@@ -21,7 +23,7 @@ enum {
 
 /* Set in the revision's byte, where 0.4 takes it for a later revision. The stores' scripts test it too. */
 enum { IRX__SESSION_STEADY = 0x80 };
-_Static_assert(IRX__REVISION < 0x10, "the scripts match the first digit of that byte");
+static_assert(IRX__REVISION < 0x10, "the scripts match the first digit of that byte");
 
 static inline irx_id irx__session_marked(irx_id random)
 {

@@ -19,19 +19,9 @@ import {
   type RunOnceOptions,
   type WhenLeaderOptions,
 } from 'interrex';
+import { ofElection } from 'interrex/internal';
 import type { Beginning } from './beginning.js';
 import { Observer } from './observer.js';
-
-interface Locks {
-  /** While it keeps them, an election's locks do not depend on its membership. */
-  keep(keeps: boolean): void;
-  /** Signals `draining` to the locks of an election that is not started, and waits up to `drainLimit`. */
-  drain(): Promise<void>;
-}
-
-export function locksOf(election: Election): Locks {
-  return Reflect.get(election, Symbol.for('interrex.locks')) as Locks;
-}
 
 export class ApplicationElection extends Election {
   readonly #beginning: Beginning;
@@ -44,7 +34,7 @@ export class ApplicationElection extends Election {
     super(options);
     this.#beginning = beginning;
     this.#observer = new Observer(options, beginning);
-    locksOf(this).keep(true);
+    ofElection(this).locks.keep(true);
     this.#firstAttempt = new Promise((resolve) => {
       this.#endAttempt = () => {
         this.#firstAttempt = undefined;
@@ -55,21 +45,21 @@ export class ApplicationElection extends Election {
 
   override start(): Promise<void> {
     if (this.#firstAttempt) this.once('error', this.#endAttempt);
-    if (!this.#beginning.abandoned.aborted) locksOf(this).keep(true);
+    if (!this.#beginning.abandoned.aborted) ofElection(this).locks.keep(true);
     const started = super.start();
     started.then(this.#endAttempt, this.#endAttempt);
     return started;
   }
 
   override stop(): Promise<void> {
-    locksOf(this).keep(false);
+    ofElection(this).locks.keep(false);
     return this.leave();
   }
 
   /** As `stop()`, but locks stay available. */
   async leave(): Promise<void> {
     this.#endAttempt();
-    await Promise.all([locksOf(this).drain(), super.stop()]);
+    await Promise.all([ofElection(this).locks.drain(), super.stop()]);
   }
 
   override async whenCaughtUp(options: WhenLeaderOptions = {}): Promise<void> {

@@ -9,13 +9,10 @@ import {
   Partitions,
   type PartitionsOptions,
 } from 'interrex';
+import { ofElection } from 'interrex/internal';
 import type { Beginning } from './beginning.js';
 import type { Partition } from './group.js';
 import { Observer } from './observer.js';
-
-const ASK_OWNER = Symbol.for('interrex.askOwner');
-/** The message of `refreshKeys()`. */
-const REFRESH = 'interrex:refresh-keys';
 
 export class ApplicationGroup extends Partitions<Partition> {
   readonly #beginning: Beginning;
@@ -43,8 +40,7 @@ export class ApplicationGroup extends Partitions<Partition> {
   ): Promise<Answer> {
     const observed = (observer: Election) => {
       this.partitionOf(key); // refuses what is no key
-      const ask = Reflect.get(observer, ASK_OWNER) as (...call: unknown[]) => Promise<Answer>;
-      return ask.call(observer, { key: String(key) }, name, payload, options);
+      return ofElection(observer).askOwner<Answer>(String(key), name, payload, options);
     };
     // The group stays reachable only for as long as work is draining here.
     if (this.#beginning.abandoned.aborted && current()?.partition === undefined)
@@ -55,7 +51,7 @@ export class ApplicationGroup extends Partitions<Partition> {
   /** Before the start there is nobody to tell, so a bootstrap hook need not wait for it. */
   override async refreshKeys(): Promise<void> {
     if (this.#beginning.abandoned.aborted)
-      return this.#observer.late((observer) => observer.send('all', REFRESH));
+      return this.#observer.late((observer) => ofElection(observer).refreshKeys());
     if (!this.#beginning.isNear) return;
     if (!this.#beginning.isOver) await this.#beginning.wait(undefined);
     await this.#started;

@@ -106,3 +106,7 @@ export function changeIn(
   }
   return to;
 }
+
+export function isRunning(timer: { isActive?: boolean; running?: boolean }): boolean | undefined {
+  return timer.isActive ?? timer.running; // `running` before cron 4
+}

@@ -19,7 +19,6 @@ import {
 import { badArgument } from './cron-options.js';
 import { JobTable } from './cron-table.js';
 import { copyIdentity } from './metadata.js';
-import { PeriodTimer } from './period-timer.js';
 import { areCopies, type Provider } from './provider-copies.js';
 import type { ElectionRegistry } from './registry.js';
 
@@ -58,7 +57,7 @@ export class CronExplorer {
     }
     const table = JobTable.of(this.registry.named(election, where));
     const name = cron.name || table.freeName(defaultNameOf(instance, method));
-    if (table.entries.get(name)?.settings) {
+    if (table.jobs.get(name)?.settings) {
       throw badArgument(`${where}: LeaderScheduler already has a job named '${name}'`);
     }
     const namesake = this.scheduled.get(name)?.method;
@@ -66,7 +65,7 @@ export class CronExplorer {
       throw badArgument(`${where}: ${namesake.where} already has the name '${name}'`);
     }
     const job = createJob(instance, method, table, name);
-    table.entries.set(name, { job });
+    table.jobs.set(name, job);
     const entry = { provider, method, job, timerName: cron.name || randomUUID(), copies: 1 };
     if (!this.canSchedule(entry)) return;
     if (!method.periodMs) this.requestTimers(entry);
@@ -116,25 +115,23 @@ export class CronExplorer {
           'Provide it in one module, or make a subclass for each job.',
       );
     }
-    if (method.periodMs) this.startPeriod(job, method.periodMs);
+    if (method.periodMs) job.startPeriod(method.periodMs);
     else this.findTimers(entry);
     // Nest has set the timeout that starts the job, so this one comes after it.
     const { initialDelay } = method.cron;
-    if (initialDelay) setTimeout(() => void job.logged(job.announce()), initialDelay).unref();
-    await job.announce();
-  }
-
-  private startPeriod(job: LedgerJob, periodMs: number): void {
-    const timer = new PeriodTimer(periodMs, () => void job.logged(job.fire()));
-    job.addTimer(timer.asCronJob());
-    timer.start();
+    if (initialDelay) setTimeout(() => job.ticks.announce(), initialDelay).unref();
+    job.ticks.announce();
   }
 
   private async fire(entry: Scheduled): Promise<void> {
     const { job, method } = entry;
     // A timer that starts just as a tick is due fires before Nest has registered it.
     if (!job.hasTimer) await Promise.resolve().then(() => this.findTimers(entry));
-    if (job.hasTimer) return job.fire();
+    if (job.hasTimer) {
+      const thrown = await job.fire();
+      if (thrown) throw thrown.error; // for the error trackers around the timer
+      return;
+    }
     job.reportOnce(
       'its timer was taken out of SchedulerRegistry during startup, so its ticks are ' +
         (method.ledger.catchUp ? 'not run' : 'not recorded, and a failover can lose one'),

@@ -5,12 +5,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { Logger } from '@nestjs/common';
 import type { Election, JobRun, Overlap } from 'interrex';
+import { enter, hasCode, ofElection, shown } from 'interrex/internal';
 import { LOG_CONTEXT } from './constants.js';
-import { enter } from './current.js';
-import { hasCode } from './failures.js';
-import { shown } from './settings.js';
 import { shared } from './shared.js';
-import { workOf } from './work.js';
 
 export type JobFunction = (run: JobRun) => unknown;
 type Result = { value: unknown } | null;
@@ -59,7 +56,8 @@ export class Runs {
   /** Runs `fn` on the leader, under the job's lock if it needs one. Null if it did not run. */
   async unrecorded(fn: JobFunction, tick: number): Promise<Result> {
     const { election, name, skips } = this;
-    const details = () => ({ tick, attempt: 1, lastSuccess: workOf(election).lastSuccess(name) });
+    const { work } = ofElection(election);
+    const details = () => ({ tick, attempt: 1, lastSuccess: work.lastSuccess(name) });
     const lead = () => election.tryLead((it) => enter(it, details(), fn));
     // A standby must not take the lock: the leader would skip a tick for it.
     if (!this.isExclusive || !election.isLeader() || this.isNested()) return lead();

@@ -7,6 +7,7 @@
  * placed in the time zone: a fixed hour that occurs twice is due once, and one that is skipped is due
  * when the clocks jump. A job of every hour goes by elapsed time.
  */
+import type { Calendar, Ticks } from 'interrex/internal';
 import {
   changeIn,
   type CronTime,
@@ -17,36 +18,32 @@ import {
   wallSearch,
 } from './cron-calendar.js';
 
-export interface Ticks {
-  /** The latest that is due, in Unix milliseconds. */
-  readonly tick: number;
-  /** The one after it; 0 if there is none. */
-  readonly next: number;
-}
-
-const PERIOD = Symbol.for('interrex.period');
-const DELAY = Symbol.for('interrex.delay');
-
-/** Stands for the multiples of a period. Its source is the schedule that `every()` records. */
-export function periodTime(periodMs: number): CronTime {
-  return { source: `every ${periodMs} ms`, [PERIOD]: periodMs } as unknown as CronTime;
-}
+const delays = new WeakMap<CronTime, number>();
 
 /** Moves all ticks of a time that has not been used yet. */
 export function setDelay(time: CronTime, delayMs: number): void {
-  Reflect.set(time, DELAY, delayMs);
+  delays.set(time, delayMs);
 }
 
-const delayOf = (time: CronTime) => (Reflect.get(time, DELAY) as number | undefined) ?? 0;
+const delayOf = (time: CronTime) => delays.get(time) ?? 0;
 
 /** The same for every instance with this schedule, and as release 504ac8a writes it. */
-export function scheduleOf(time: CronTime): string {
+function scheduleOf(time: CronTime): string {
   const { source, timeZone, utcOffset } = time;
   const text = [source, timeZone ?? utcOffset]
     .join(' ')
     .trim()
     .replace(/[\t-\r]/g, ' ');
   return delayOf(time) ? `${text} +${delayOf(time)} ms` : text;
+}
+
+const calendars = new WeakMap<CronTime, Calendar>();
+
+/** Always the same object for one time. */
+export function calendarOf(time: CronTime): Calendar {
+  if (!calendars.has(time))
+    calendars.set(time, { schedule: scheduleOf(time), ticksAt: (nowMs) => ticksAt(time, nowMs) });
+  return calendars.get(time)!;
 }
 
 const latest = new WeakMap<CronTime, Ticks>();
@@ -61,11 +58,6 @@ export function ticksAt(time: CronTime, nowMs: number): Ticks {
 
 function search(time: CronTime, nowMs: number): Ticks {
   if (typeof time.source !== 'string') return { tick: time.source.toMillis(), next: 0 };
-  const periodMs = Reflect.get(time, PERIOD) as number | undefined;
-  if (periodMs) {
-    const tick = Math.floor(nowMs / periodMs) * periodMs;
-    return { tick, next: tick + periodMs };
-  }
   const after = successor(time);
   const next = after(nowMs);
   // There is no search backwards: go back far enough, then halve the distance.

@@ -3,8 +3,8 @@
  * It only reports: restarting and resigning are up to the supervisor of `interrex`.
  */
 import type { Logger } from '@nestjs/common';
-import { InterrexError, type Leadership } from 'interrex';
-import type { Problem } from './work.js';
+import type { Leadership } from 'interrex';
+import { isEnding, type Problem } from 'interrex/internal';
 
 /** A method that has failed during the current leadership and has not recovered. */
 export interface WorkFailure {
@@ -54,8 +54,7 @@ export class Failures {
 }
 
 export function outcomeOf({ failure, leadership }: Problem): string {
-  if (failure === undefined)
-    return leadership.draining.aborted || !leadership.check() ? ' as the leadership ended' : '';
+  if (failure === undefined) return isEnding(leadership) ? ' as the leadership ended' : '';
   const { attempt, delay, next } = failure;
   if (next === 'resign')
     return ` (attempt ${attempt}), resigning so that another instance can take over`;
@@ -65,10 +64,6 @@ export function outcomeOf({ failure, leadership }: Problem): string {
     defer: ' because resigning would abort a running job',
   }[next];
   return ` (attempt ${attempt}), restarting in ${delay} ms${why}`;
-}
-
-export function hasCode(error: unknown, ...codes: string[]): boolean {
-  return error instanceof InterrexError && codes.includes(error.code);
 }
 
 /** Anything can be thrown, including objects that `String` rejects. */

@@ -1,15 +1,21 @@
 /** `@ForEachKey`: leaves its options for the explorer, which hands the method to the group's `runKeys`. */
 import type { Logger } from '@nestjs/common';
 import { InterrexError, type Key, type Leadership, type Partitions } from 'interrex';
+import { ofGroup, type Problem } from 'interrex/internal';
 import { FOR_EACH_KEY } from './constants.js';
 import { type InstanceMethodDecorator, methodOf, refuseGenerator } from './decorators.js';
 import { describe, outcomeOf } from './failures.js';
 import type { Partition } from './group.js';
 import type { Method } from './instance-state.js';
 import { setMethodMetadata } from './metadata.js';
-import { shown } from './settings.js';
-import { type Supervision, supervisionOf, type WhileOwnerOptions } from './supervision.js';
-import { policyOf, type Problem } from './work.js';
+import { refuseUnknown, shown } from './settings.js';
+import {
+  OWNER_OPTIONS,
+  policyOf,
+  type Supervision,
+  supervisionOf,
+  type WhileOwnerOptions,
+} from './supervision.js';
 
 /** Times are in milliseconds. */
 export interface ForEachKeyOptions extends WhileOwnerOptions {
@@ -30,10 +36,7 @@ export interface KeyMethod {
   readonly supervision: Supervision;
 }
 
-const OPTIONS = [
-  ...['keys', 'refresh', 'concurrency', 'startLimit'],
-  ...['restartDelay', 'maxRestartDelay', 'resetAfter', 'progressTimeout'],
-];
+const OPTIONS = ['keys', 'refresh', 'concurrency', 'startLimit', ...OWNER_OPTIONS];
 
 /**
  * Runs the method for each listed key, on the instance that owns the key's partition. It calls `leadership.progress()` once
@@ -54,11 +57,7 @@ export function ForEachKey(
         "it takes the name of a group, and { keys: 'the name of the method that lists them' }";
       throw new InterrexError(`${where}: ${usage}`, 'CONFIG');
     }
-    const unknown = Object.keys(options).find((option) => !OPTIONS.includes(option));
-    if (unknown !== undefined) {
-      const known = `the options are ${OPTIONS.join(', ')}`;
-      throw new InterrexError(`${where}: unknown option ${unknown} (${known})`, 'CONFIG');
-    }
+    refuseUnknown(options, OPTIONS, where);
     const { keys, refresh, concurrency, startLimit, ...rest } = options;
     const supervision = supervisionOf({ ...rest, resignAfter: Infinity }, where);
     const pacing = { refresh, concurrency, startLimit };
@@ -91,9 +90,8 @@ export function superviseKeys(
       logger.error(`${where}: ${cause instanceof Error ? `${message}\n${cause.stack}` : message}`),
   };
   const options = { ...pacing, keys: () => (list as Method).call(instance) };
-  const supervise = Reflect.get(group, Symbol.for('interrex.superviseKeys')) as Method;
   try {
-    supervise.call(group, options, policyOf(supervision), handler);
+    ofGroup(group).superviseKeys(options, policyOf(supervision), handler);
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
     throw new InterrexError(`${where}: ${error.message}`, 'CONFIG');

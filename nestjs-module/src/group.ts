@@ -4,9 +4,9 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Leadership, Partitions } from 'interrex';
+import { ofGroup } from 'interrex/internal';
 import { Failures, type WorkFailure } from './failures.js';
-import type { Supervision } from './supervision.js';
-import { supervisePartitions } from './work.js';
+import { policyOf, type Supervision } from './supervision.js';
 
 export type Partition = number | string;
 
@@ -34,7 +34,7 @@ export class Group {
   /** A method that comes late, with a lazily loaded module, starts at once in the owned partitions. */
   supervise(method: OwnerMethod): void {
     const name = (partition: Partition) => `${method.where} (partition ${partition})`;
-    supervisePartitions(this.partitions, method.options, {
+    ofGroup(this.partitions).supervise(policyOf(method.options), {
       name,
       call: method.call,
       report: (partition, problem) => {

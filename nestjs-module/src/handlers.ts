@@ -5,10 +5,9 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Election, Leadership } from 'interrex';
-import { enter } from './current.js';
+import { enter, isInterruption, ofElection } from 'interrex/internal';
 import { describe, Failures } from './failures.js';
-import type { Supervision } from './supervision.js';
-import { policyOf, workOf } from './work.js';
+import { policyOf, type Supervision } from './supervision.js';
 
 /** Those of an election that have one argument, but for its troubles, which are logged. */
 export const EVENTS = [
@@ -38,7 +37,7 @@ export class Handlers {
   private leadership: Leadership | null = null;
   readonly failures: Failures;
   /** Whether no other member could lead. */
-  isAlone = (): boolean => workOf(this.election).isAlone();
+  isAlone = (): boolean => ofElection(this.election).work.isAlone();
 
   constructor(
     private readonly election: Election,
@@ -65,7 +64,7 @@ export class Handlers {
   /** Keeps a method running in every leadership, beginning with the current one. */
   supervise(handler: Handler, options: Supervision): void {
     const { where, call } = handler;
-    const work = workOf(this.election);
+    const { work } = ofElection(this.election);
     work.declare(where);
     const supervisor = work.supervisor(policyOf(options), {
       name: where,
@@ -91,10 +90,9 @@ export class Handlers {
         ? enter(argument as Leadership, {}, () => call(argument))
         : call(argument));
     } catch (error) {
-      const work = workOf(this.election);
-      const failed = isLeaderWork && !work.isInterruption(error, argument as Leadership);
+      const failed = isLeaderWork && !isInterruption(error, argument as Leadership);
       if (failed) {
-        work.failed();
+        ofElection(this.election).work.failed();
         this.failures.record(handler, where, argument as Leadership, error);
       }
       this.logger.error(`${where}: ${describe(error)}${failed ? `\n${NOT_RESTARTED}` : ''}`);

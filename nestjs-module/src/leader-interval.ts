@@ -1,15 +1,15 @@
 /** `@LeaderInterval`: a job that is due once per period. Neither its code nor its types may need `@nestjs/schedule`. */
 import type { EveryOptions } from 'interrex';
+import { Period } from 'interrex/internal';
 import { badArgument, jobOptionsOf } from './cron-options.js';
 import type { AsyncMethodDecorator } from './decorators.js';
 import { decorateJob } from './job-decorator.js';
-import { asNumber, shown } from './settings.js';
+import { asNumber, refuseUnknown, shown } from './settings.js';
 
 const OPTIONS = [
   ...['name', 'election', 'overlap', 'catchUp', 'retry', 'grace', 'jitter'],
   ...['passRun', 'disabled', 'waitForCompletion'],
 ];
-const [PERIOD_MIN_MS, PERIOD_MAX_MS] = [10, 366 * 86_400_000];
 
 /** What {@link LeaderInterval} takes. */
 export interface LeaderIntervalOptions extends EveryOptions {
@@ -42,11 +42,7 @@ export function LeaderInterval(
         `${where}: the period comes first, as in @LeaderInterval(${Number(options)}, { name: ${shown(period)} })`,
       );
     const periodMs = periodOf(period, where);
-    const unknown = Object.keys(options ?? {}).find((option) => !OPTIONS.includes(option));
-    if (unknown !== undefined)
-      throw badArgument(
-        `${where}: unknown option ${unknown} (the options are ${OPTIONS.join(', ')})`,
-      );
+    refuseUnknown(options, OPTIONS, where, badArgument);
     const job = jobOptionsOf(options, where);
     if ((job.ledger.jitter ?? 0) > periodMs)
       throw badArgument(`${where}: jitter is ${job.ledger.jitter}, but must not exceed the period`);
@@ -58,9 +54,9 @@ export function LeaderInterval(
 
 function periodOf(period: unknown, where: string): number {
   const ms = asNumber(period);
-  if (typeof ms === 'number' && Number.isInteger(ms) && ms >= PERIOD_MIN_MS && ms <= PERIOD_MAX_MS)
+  if (typeof ms === 'number' && Number.isInteger(ms) && ms >= Period.MIN_MS && ms <= Period.MAX_MS)
     return ms;
   throw badArgument(
-    `${where}: the period is ${shown(period)}, but must be a whole number of milliseconds, from ${PERIOD_MIN_MS} to 366 days`,
+    `${where}: the period is ${shown(period)}, but must be a whole number of milliseconds, from ${Period.MIN_MS} to 366 days`,
   );
 }

@@ -3,15 +3,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import type { JobRun } from 'interrex';
+import { isJobName, JOB_NAME_RULE } from 'interrex/internal';
 import type { CronJob } from './cron-calendar.js';
 import { LedgerJob, msToNextTick } from './cron-job.js';
 import { badArgument, jobOptionsOf, type LeaderScheduleOptions } from './cron-options.js';
 import { JobTable } from './cron-table.js';
 import { ElectionRegistry } from './registry.js';
-import { asText, shown } from './settings.js';
+import { asText, refuseUnknown, shown } from './settings.js';
 import { Shared } from './shared.js';
 
-const NAME_MAX_BYTES = 1024;
 const OPTIONS = [
   ...['election', 'overlap', 'catchUp', 'retry', 'grace', 'jitter'],
   ...['timeZone', 'utcOffset', 'waitForCompletion'],
@@ -39,10 +39,12 @@ export class LeaderScheduler implements OnModuleDestroy {
     options: LeaderScheduleOptions<string> = {},
   ): void {
     const where = `LeaderScheduler.add(${shown(name)})`;
-    checkArguments(name, fn, options, where);
+    if (!isJobName(name)) throw badArgument(`${where}: the name must be ${JOB_NAME_RULE}`);
+    if (typeof fn !== 'function') throw badArgument(`${where}: the job must be a function`);
+    refuseUnknown(options, OPTIONS, where, badArgument);
     const { election, ledger, cron } = jobOptionsOf(options, where);
     const table = JobTable.of(this.registry.named(election, where));
-    const known = table.entries.get(name);
+    const known = table.jobs.get(name);
     if (known !== undefined && known.settings === undefined) {
       throw badArgument(`${where}: a @LeaderCron method already has this name`);
     }
@@ -50,19 +52,20 @@ export class LeaderScheduler implements OnModuleDestroy {
     const time = { cronTime: asText(expression), timeZone, utcOffset };
     const settings = { time, ledger };
     if (known !== undefined && isDeepStrictEqual(known.settings, settings)) {
-      known.job.call = fn;
+      known.call = fn;
       return;
     }
     const job = new LedgerJob(table, name, fn, ledger);
     const timer = makeTimer(time, () => job.logged(job.fire()), where);
     if (this.isClosed) return;
-    known?.job.end();
+    known?.end();
     job.addTimer(timer);
-    table.entries.set(name, { job, settings });
+    job.settings = settings;
+    table.jobs.set(name, job);
     this.registry.whenBooted(() => {
-      if (table.entries.get(name)?.job !== job) return;
+      if (table.jobs.get(name) !== job) return;
       timer.start();
-      void job.logged(job.announce());
+      job.ticks.announce();
     });
   }
 
@@ -73,45 +76,32 @@ export class LeaderScheduler implements OnModuleDestroy {
    */
   remove(name: string, options: { election?: string } = {}): boolean {
     const where = `LeaderScheduler.remove(${shown(name)})`;
-    const { entries } = JobTable.of(this.registry.named(options?.election, where));
-    const known = entries.get(name);
+    const { jobs } = JobTable.of(this.registry.named(options?.election, where));
+    const known = jobs.get(name);
     if (known?.settings === undefined) return false;
-    entries.delete(name);
-    known.job.end();
-    void known.job.logged(known.job.withdraw());
+    jobs.delete(name);
+    known.end();
+    known.ticks.withdraw();
     return true;
   }
 
   /** The names of the jobs that were added to this instance. */
   names(options: { election?: string } = {}): string[] {
-    const { entries } = JobTable.of(this.registry.named(options?.election, 'LeaderScheduler'));
-    return [...entries].filter(([, { settings }]) => settings).map(([name]) => name);
+    const { jobs } = JobTable.of(this.registry.named(options?.election, 'LeaderScheduler'));
+    return [...jobs].filter(([, { settings }]) => settings).map(([name]) => name);
   }
 
   /** The jobs are not withdrawn: the next leader needs their schedules to find missed ticks. */
   onModuleDestroy(): void {
     this.isClosed = true;
     for (const election of this.registry.names) {
-      const { entries } = JobTable.of(this.registry.find(election)!);
+      const { jobs } = JobTable.of(this.registry.find(election)!);
       for (const name of this.names({ election })) {
-        entries.get(name)!.job.end();
-        entries.delete(name);
+        jobs.get(name)!.end();
+        jobs.delete(name);
       }
     }
   }
-}
-
-function checkArguments(name: unknown, fn: unknown, options: object, where: string): void {
-  const isName = typeof name === 'string' && /^[^\p{Cc}\p{Surrogate}]+$/u.test(name);
-  if (!isName || Buffer.byteLength(name) > NAME_MAX_BYTES) {
-    throw badArgument(
-      `${where}: the name must be a string of 1 to ${NAME_MAX_BYTES} bytes, without control characters`,
-    );
-  }
-  if (typeof fn !== 'function') throw badArgument(`${where}: the job must be a function`);
-  const unknown = Object.keys(options ?? {}).find((option) => !OPTIONS.includes(option));
-  if (unknown === undefined) return;
-  throw badArgument(`${where}: unknown option ${unknown} (the options are ${OPTIONS.join(', ')})`);
 }
 
 interface Orchestrator {

@@ -5,6 +5,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Assignment, Election, Partitions } from 'interrex';
+import { ofGroup } from 'interrex/internal';
 import type { Partition } from './group.js';
 
 /** The end of the line that logs an election; empty for the first leader. */
@@ -44,8 +45,7 @@ export function logElection(
 /** A rebalance may move hundreds of partitions, so each is only a line of debug. */
 export function logGroup(group: Partitions<Partition>, name: string, logger: Logger): void {
   const log = ({ partition }: Assignment) => logger.debug(`${name}: owns partition ${partition}`);
-  // Any other listener tells the group that this instance can work on its partitions.
-  group.on('assigned', Object.assign(log, { [Symbol.for('interrex.onlyLogs')]: true }));
+  ofGroup(group).logAssignments(log);
   group.on('revoked', ({ partition, reason }) =>
     logger.debug(`${name}: no longer owns partition ${partition} (${reason})`),
   );

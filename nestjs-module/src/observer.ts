@@ -9,15 +9,13 @@ import {
   InterrexError,
   type Json,
 } from 'interrex';
+import { asText, defaults, hasCode } from 'interrex/internal';
 import type { Beginning } from './beginning.js';
 import { TIMER_MAX_MS } from './constants.js';
-import { hasCode } from './failures.js';
-import { asText } from './settings.js';
 
 type Own<T> = () => Promise<T>;
 type Observed<T> = (observer: Election) => Promise<T>;
 
-const CALL_TIMEOUT_MS = 30_000;
 const START_TIMEOUT_MS = 5000;
 /** Options that describe a member, which a hidden observer is not. */
 const OF_A_MEMBER = [
@@ -85,7 +83,7 @@ export class Observer {
 
   /** Also ends when the observer sees a candidate. It has a limit, because the boot may be waiting for the caller. */
   private async awaitBoot(options: AskOptions, observer?: Election): Promise<void> {
-    const limitMs = Math.min(Number(options?.timeout) || CALL_TIMEOUT_MS, TIMER_MAX_MS);
+    const limitMs = Math.min(Number(options?.timeout) || defaults.callTimeout, TIMER_MAX_MS);
     const problem =
       `a call found no leader within ${limitMs} ms, and was not sent: this instance cannot lead before its ` +
       'startup hooks have returned. Do not await the call there, or use withLock()';

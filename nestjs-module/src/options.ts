@@ -10,7 +10,7 @@ import {
 } from '@nestjs/common';
 import { type ElectionOptions, type Json, InterrexError, type PartitionsOptions } from 'interrex';
 import { LEADER_ELECTION_OPTIONS, TIMER_MAX_MS } from './constants.js';
-import { asNumber, booleanOf, checkMeta } from './settings.js';
+import { asNumber, booleanOf, metaOf } from './settings.js';
 
 /** What `forRoot` takes, and what a `forRootAsync` factory returns. */
 export type LeaderElectionOptions<Text = never> = ElectionOptions<Json, Text> & {
@@ -77,7 +77,7 @@ const shown = (value: unknown) => (typeof value === 'string' ? 'a string' : Stri
 /** Of `forRoot`, where the options themselves stand. */
 export function checkSync(options: unknown): void {
   // Nest 10 serializes the options before an election sees them, and a deep meta would overflow its stack.
-  if (typeof options === 'object' && options !== null) return checkMeta(options);
+  if (typeof options === 'object' && options !== null) return void metaOf(options);
   throw new InterrexError(
     `LeaderElectionModule.forRoot: the options are ${shown(options)}; it takes { name, url, … }`,
     'CONFIG',

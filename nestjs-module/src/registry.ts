@@ -12,7 +12,8 @@ import {
   type Partitions,
   type PartitionsOptions,
 } from 'interrex';
-import { ApplicationElection, locksOf } from './application-election.js';
+import { ofElection } from 'interrex/internal';
+import { ApplicationElection } from './application-election.js';
 import { ApplicationGroup } from './application-group.js';
 import { Beginning } from './beginning.js';
 import { LEADER_ELECTION_OPTIONS, LOG_CONTEXT } from './constants.js';
@@ -175,13 +176,13 @@ export class ElectionRegistry {
     this.state = 'stopped';
     // A test's election keeps its locks through the shutdown as a real one does.
     if (this.isForTests)
-      for (const { election } of this.entries.values()) locksOf(election).keep(true);
+      for (const { election } of this.entries.values()) ofElection(election).locks.keep(true);
     await this.stopAll(this.all());
   }
 
   /** Ends the waits for locks, and drains the functions that hold one. */
   async endLocks(): Promise<void> {
-    const all = [...this.entries.values()].map(({ election }) => locksOf(election));
+    const all = [...this.entries.values()].map(({ election }) => ofElection(election).locks);
     for (const locks of all) locks.keep(false);
     await Promise.all(all.map((locks) => locks.drain()));
   }

@@ -1,9 +1,8 @@
 /** The arguments and errors of a method that runs on another instance, as the JSON of a call. */
 import * as common from '@nestjs/common';
 import { InterrexError } from 'interrex';
+import { setDetails } from 'interrex/internal';
 
-/** bindings/node/call-data.js sends this property of an error to the caller. */
-const DETAILS = Symbol.for('interrex.details');
 /** Marks an argument that JSON cannot carry. */
 const MARK = '$interrex';
 
@@ -31,8 +30,7 @@ export function unpackArguments(payload: unknown, signal: AbortSignal): unknown[
 /** Rethrows the error of a method, for its caller. */
 export function packError(error: unknown): never {
   if (error instanceof common.HttpException) {
-    const value = { isHttp: true, status: error.getStatus(), response: error.getResponse() };
-    Reflect.defineProperty(error, DETAILS, { value, configurable: true });
+    setDetails(error, { isHttp: true, status: error.getStatus(), response: error.getResponse() });
   }
   throw error;
 }

@@ -5,8 +5,8 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { InterrexError, type Key } from 'interrex';
+import { hasCode, hasListedKey } from 'interrex/internal';
 import { REMOTE_METHODS } from './constants.js';
-import { hasCode } from './failures.js';
 import { applyOn, type Method } from './instance-state.js';
 import { exploredRegistryOf } from './leader-only.js';
 import { copyIdentity } from './metadata.js';
@@ -16,7 +16,6 @@ import { type Envelope, fromEnvelope, toEnvelope } from './remote-values.js';
 import { RemoteWarnings } from './remote-warnings.js';
 import { loadTransformer } from './serializer-rules.js';
 
-const IS_LISTED = Symbol.for('interrex.isListed');
 const ENVELOPE_SUFFIX = '()';
 
 interface Declaration {
@@ -111,7 +110,7 @@ export class RemoteMethod {
     try {
       const args = unpackArguments(payload, context.signal);
       // A route has '7' where the listing, and so the key's task, has 7.
-      if (IS_LISTED in context) args[0] = context.key;
+      if (hasListedKey(context)) args[0] = context.key;
       const result = await (outer && !isInner
         ? serving.run(this, () => applyOn(instance, outer, args))
         : applyOn(instance, this.declared.inner, args));

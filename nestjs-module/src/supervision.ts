@@ -1,7 +1,9 @@
 /** The options of `@WhileLeader` and `@WhileOwner`: their defaults and their validation. */
 import { inspect } from 'node:util';
 import { InterrexError } from 'interrex';
-import { asNumber, shown } from './settings.js';
+import type { Policy } from 'interrex/internal';
+import { TIMER_MAX_MS } from './constants.js';
+import { asNumber, refuseUnknown, shown } from './settings.js';
 
 /** How a `@WhileLeader` method is supervised. Times are in milliseconds. */
 export interface WhileLeaderOptions {
@@ -34,8 +36,9 @@ export interface Supervision {
   readonly progressTimeout: number | undefined;
 }
 
-/** Node.js fires a longer timer at once. */
-const TIMER_MAX_MS = 2 ** 31 - 1;
+export const OWNER_OPTIONS = ['restartDelay', 'maxRestartDelay', 'resetAfter', 'progressTimeout'];
+/** How long a new leadership waits for the previous one's run before it counts a failure. */
+const PREVIOUS_RUN_MS = 5000;
 
 export function supervisionOf(options: WhileLeaderOptions, where: string): Supervision {
   const refuse = (what: string, value: unknown, rule: string): never => {
@@ -69,12 +72,8 @@ export function supervisionOf(options: WhileLeaderOptions, where: string): Super
     resetAfter: time('resetAfter', 60_000),
     progressTimeout: options.progressTimeout === undefined ? undefined : time('progressTimeout', 0),
   };
-  const unknown = Object.keys(options).find((name) => !Object.hasOwn(supervision, name));
-  if (unknown === undefined) return supervision;
-  throw new InterrexError(
-    `${where}: unknown option ${unknown} (the options are ${Object.keys(supervision).join(', ')})`,
-    'CONFIG',
-  );
+  refuseUnknown(options, Object.keys(supervision), where);
+  return supervision;
 }
 
 /** A partition's owner never resigns: the partition would be assigned to it again. */
@@ -83,19 +82,18 @@ export function ownerSupervisionOf(
   options: WhileOwnerOptions,
   where: string,
 ): Supervision {
-  const known = ['restartDelay', 'maxRestartDelay', 'resetAfter', 'progressTimeout'];
   if (typeof name !== 'string' || typeof options !== 'object' || options === null) {
     throw new InterrexError(
-      `${where}: it takes the name of a group, and optionally { ${known.join(', ')} }`,
+      `${where}: it takes the name of a group, and optionally { ${OWNER_OPTIONS.join(', ')} }`,
       'CONFIG',
     );
   }
-  const unknown = Object.keys(options).find((key) => !known.includes(key));
-  if (unknown !== undefined) {
-    throw new InterrexError(
-      `${where}: unknown option ${unknown} (the options are ${known.join(', ')})`,
-      'CONFIG',
-    );
-  }
+  refuseUnknown(options, OWNER_OPTIONS, where);
   return supervisionOf({ ...options, election: name, resignAfter: Infinity }, where);
+}
+
+/** Under a `progressTimeout`, the supervisor gives a hung run up without counting failures. */
+export function policyOf({ election: _, ...options }: Supervision): Partial<Policy> {
+  const overdue = { patience: PREVIOUS_RUN_MS, isOverdueFailure: true };
+  return { ...options, keepsDelay: true, ...(options.progressTimeout ? {} : overdue) };
 }

@@ -101,6 +101,7 @@ it('a test assigns partitions, withdraws eligibility and makes calls, with and w
 it('the constants that stand in for the core are the same', () => {
   const absent = absentAddon('');
   assert.deepEqual(absent.limits, native.limits);
+  assert.deepEqual(absent.defaults, native.defaults);
   for (const row of absent.options) {
     const { key, kind, name, default: value } = native.options.find((real) => real.key === row.key);
     assert.deepEqual(row, { key, kind, name, default: name === 'drain_limit' ? value : undefined });

@@ -66,7 +66,7 @@ it('another copy of the package sees the same work', async (t) => {
 it('work that the NestJS module starts goes on in leader work that it calls, until it ends', async (t) => {
   const election = await leader(t);
   const leadership = await election.whenLeader();
-  const enter = current[Symbol.for('interrex.enter')];
+  const { enter } = require('../../bindings/node/current.js');
   const tick = async () => (await election.tryLead(deep)).value.tick;
   let later;
   const running = enter({ leadership, signal: leadership.signal, tick: 7 }, async () => {

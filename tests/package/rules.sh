@@ -101,6 +101,10 @@ planted 'bindings decide nothing: roles' bindings/python/interrex/_x.c 'if (s.ro
 planted 'bindings decide nothing: retries' bindings/python/interrex/aio.py 'await asyncio.sleep(1)'
 planted 'bindings decide nothing: retries' nestjs-module/src/module.ts 'this.retries += 1;'
 planted 'one null test' core/medium/seat.c 'if (seat != NULL) return;'
+planted 'one entry for Nest' nestjs-module/src/log.ts "const WORK = Symbol.for('interrex.work');"
+planted 'one entry for Nest' nestjs-module/src/log.ts 'Reflect.get(this.election, key);'
+planted 'one entry for Nest' nestjs-module/src/log.ts "import '../../bindings/node/work.js';"
+planted 'one entry for Nest' nestjs-module/src/log.ts "id.endsWith('10b51ed6');"
 planted 'scripts have files of their own' core/medium/redis/redis.c 'c = "return redis.call(1)";'
 planted 'scripts have files of their own' core/medium/postgres/postgres.c 'q = "SELECT term FROM record";'
 planted 'files that comments name' core/medium/seat.c '/* As medium/hat.h says. */'

@@ -195,4 +195,4 @@ class Keys {
   }
 }
 
-module.exports = { Keys };
+module.exports = { REFRESH, Keys };

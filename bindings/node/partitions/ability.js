@@ -80,4 +80,4 @@ class Ability {
   }
 }
 
-module.exports = { Ability };
+module.exports = { ONLY_LOGS, Ability };

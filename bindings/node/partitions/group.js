@@ -441,4 +441,4 @@ class Partitions extends EventEmitter {
   }
 }
 
-module.exports = { Partitions };
+module.exports = { SUPERVISE, SUPERVISE_KEYS, Partitions };

@@ -11,7 +11,7 @@ const facts = new Set();
 const entries = [tree, path.join(tree, 'nestjs-module')].flatMap((home) => {
   const manifest = require(path.join(home, 'package.json'));
   return Object.entries(manifest.exports)
-    .filter(([, target]) => typeof target === 'object')
+    .filter(([subpath, target]) => typeof target === 'object' && subpath !== './internal')
     .flatMap(([subpath, target]) =>
       ['require', 'import'].map((way) => ({
         way,

@@ -1,0 +1,146 @@
+// The contract between this package and @interrex/nestjs. It is not public, and may change in any minor version.
+import type * as api from './index.js';
+import type { Policy, Problem, Task } from './supervisor-types.js';
+
+export type { Policy, Problem };
+
+// A string that does not convert is returned as it is.
+export function asText<T>(value: T): T;
+export function asName<T>(value: T): T;
+export function asNumber<T>(value: T): T | number;
+export function asBoolean<T>(value: T): T | boolean;
+export function asSwitch<T>(value: T): T | boolean;
+/** Refuses a `meta` as an election would. */
+export function metaOf(options: object): unknown;
+/** A value for an error, without what may be a password or a key. */
+export function shown(value: unknown): string;
+export function isJobName(name: unknown): boolean;
+export const JOB_NAME_RULE: string;
+/** The core's, in milliseconds. */
+export const defaults: { readonly callTimeout: number };
+
+export function hasCode(error: unknown, ...codes: string[]): boolean;
+export function isEnding(leadership: api.Leadership): boolean;
+/** Whether the error only says that the leadership has ended, as an aborted wait or a fenced write does. */
+export function isInterruption(error: unknown, leadership: api.Leadership): boolean;
+/** Calls `fn` as leader work, with the object that `current()` returns inside it. */
+export function enter<D, T>(as: api.Leadership, details: D, fn: (it: api.CurrentWork & D) => T): T;
+/** Whether a call's `key` has the type with which it was listed. */
+export function hasListedKey(context: object): boolean;
+/** Adds properties to the copy of a handler's error that its caller gets. */
+export function setDetails(error: Error, details: object): void;
+
+export function ofElection(election: api.Election): ElectionInternals;
+export function ofGroup(group: api.Partitions<number | string>): GroupInternals;
+
+export interface ElectionInternals {
+  readonly work: Work;
+  readonly locks: {
+    /** While it keeps them, an election's locks do not depend on its membership. */
+    keep(keeps: boolean): void;
+    /** Signals `draining` to the locks of an election that is not started, and waits up to `drainLimit`. */
+    drain(): Promise<void>;
+  };
+  readonly isStarted: boolean;
+  jitterOffset(job: string, jitter: number): number;
+  // These two are for an observer of a group.
+  askOwner<T>(key: string, name: string, payload: unknown, options: api.AskOptions): Promise<T>;
+  refreshKeys(): Promise<void>;
+}
+
+interface Work {
+  supervisor(
+    policy: Partial<Policy>,
+    task: Pick<Task, 'name' | 'call' | 'report' | 'recovered' | 'isAlone'>,
+  ): { supervise(leadership: api.Leadership): Promise<void> };
+  callOf(method: (leadership: api.Leadership) => unknown): Task['call'];
+  /** Makes a standby report a leader that lacks the work of this name. */
+  declare(name: string): void;
+  /** Whether no other member could lead. */
+  isAlone(): boolean;
+  /** Counts a failure in the metrics. */
+  failed(): void;
+  /** From the ledger as last received. */
+  lastSuccess(job: string): number | null;
+}
+
+export interface GroupInternals {
+  supervise(policy: Partial<Policy>, handler: Handler<number | string>): void;
+  superviseKeys(options: object, policy: Partial<Policy>, handler: KeyHandler): void;
+  /** Any other listener for `assigned` tells the group that this member can work on its partitions. */
+  logAssignments(log: (assignment: api.Assignment) => void): void;
+}
+
+interface Handler<Unit> {
+  name(unit: Unit): string;
+  call(unit: Unit, leadership: api.Leadership): unknown;
+  report(unit: Unit, problem: Problem): void;
+  recovered?(unit: Unit): void;
+}
+
+interface KeyHandler extends Handler<api.Key> {
+  warn(key: api.Key, warning: Error): void;
+  reportListing(error: Error): void;
+}
+
+/** The latest tick that is due, and the one after it or 0, in Unix milliseconds. */
+export type Ticks = { readonly tick: number; readonly next: number };
+export type Thrown = { readonly error: unknown; readonly isInterruption: boolean };
+
+export interface Calendar {
+  /** As the ledger records it. */
+  readonly schedule: string;
+  ticksAt(now: number): Ticks;
+  /** No earlier tick is made up. */
+  backlogStart?(now: number): number;
+}
+
+export interface JobPolicy {
+  readonly catchUp?: boolean | undefined;
+  readonly retry?: boolean | undefined;
+  readonly grace?: number | undefined;
+  /** `prefer-skip` accepts a backend without locks. */
+  readonly overlap: api.Overlap | 'prefer-skip';
+  /** A leader that keeps no ledger is taken to run the job. */
+  readonly trustLeader?: boolean;
+}
+
+/** What a scheduler gives to its planner. */
+export interface ScheduledJob {
+  readonly name: string;
+  /** Undefined while the timer is stopped. */
+  calendar(): Calendar | undefined;
+  run(run: api.JobRun): unknown;
+  /** `run` has thrown. An interruption is left to the ledger to report. */
+  failed(story: string, error: unknown): void;
+  /** The ledger has failed a request that nobody awaits. */
+  refused(error: unknown): void;
+}
+
+export class TickPlanner {
+  constructor(table: ScheduleTable<object>, job: ScheduledJob, policy: JobPolicy);
+  /** Asks for a due tick. Resolves with what the job threw, and rejects with the ledger's errors. */
+  fire(calendar: Calendar, ticks: Ticks, isTimer?: boolean): Promise<Thrown | undefined>;
+  /** Declares that this member has the job. A leader also makes up the latest tick, or has it reported. */
+  announce(): void;
+  ask(calendar: Calendar, ticks: Ticks, mode: 'omit'): void;
+  timerStopped(): void;
+  /** Gives up the ticks that wait. A run in progress continues. */
+  cancel(): void;
+  /** Cancels, and declares that this member no longer has the job. */
+  withdraw(): void;
+}
+
+export class ScheduleTable<Job> {
+  constructor(election: api.Election);
+  readonly election: api.Election;
+  readonly jobs: Map<string, Job & { ticks: TickPlanner }>;
+  leaderChanged(): void;
+}
+
+export interface Period extends Calendar {
+  readonly isActive: boolean;
+  start(onTick: (ticks: Ticks) => void): void;
+  stop(): void;
+}
+export const Period: { new (ms: number, offset: number): Period; MIN_MS: number; MAX_MS: number };

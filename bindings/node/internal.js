@@ -1,0 +1,85 @@
+'use strict';
+// All that @interrex/nestjs uses beyond the public API; internal.d.ts describes it. An election may come from another copy
+// of this package, as under a test runner, so its private parts are reached through registered symbols.
+
+const { ASK_OWNER } = require('./ask.js');
+const { DETAILS } = require('./call-data.js');
+const current = require('./current.js');
+const { IS_STARTED, JITTER_OFFSET } = require('./election.js');
+const { hasCode } = require('./error.js');
+const { JOB_NAME_RULE, isJobName } = require('./every.js');
+const { IS_LISTED } = require('./handlers.js');
+const { isEnding, isInterruption } = require('./interruption.js');
+const { REFRESH } = require('./keys/keys.js');
+const { LOCKS } = require('./locks.js');
+const native = require('./native.js');
+const { metaOf } = require('./options.js');
+const { ONLY_LOGS } = require('./partitions/ability.js');
+const { SUPERVISE, SUPERVISE_KEYS } = require('./partitions/group.js');
+const { Period } = require('./schedule/period.js');
+const { TickPlanner } = require('./schedule/planner.js');
+const { ScheduleTable } = require('./schedule/table.js');
+const { asBoolean, asName, asNumber, asSwitch, asText } = require('./settings.js');
+const { shown } = require('./values.js');
+const { WORK } = require('./work.js');
+
+/** @import { ElectionInternals, GroupInternals } from './internal.js' */
+/** @import { Work } from './work.js' */
+/** @import { Locks } from './locks.js' */
+/** @import { Leadership } from './index.js' */
+
+const { defaults } = native;
+
+/** @param {any} election @returns {ElectionInternals} */
+const ofElection = (election) => ({
+  work: /** @type {Work} */ (election[WORK]),
+  locks: /** @type {Locks} */ (election[LOCKS]),
+  isStarted: election[IS_STARTED],
+  jitterOffset: (job, jitter) => election[JITTER_OFFSET](job, jitter),
+  askOwner: (key, ...call) => election[ASK_OWNER]({ key }, ...call),
+  refreshKeys: () => election.send('all', REFRESH),
+});
+
+/** @param {any} group @returns {GroupInternals} */
+const ofGroup = (group) => ({
+  supervise: (...runner) => group[SUPERVISE](...runner),
+  superviseKeys: (...runner) => group[SUPERVISE_KEYS](...runner),
+  logAssignments: (log) => group.on('assigned', Object.assign(log, { [ONLY_LOGS]: true })),
+});
+
+/** @param {Leadership} leadership @param {object} details @param {(work: object) => unknown} fn */
+function enter(leadership, details, fn) {
+  const work = Object.freeze({ leadership, signal: leadership.signal, ...details });
+  return current.enter(work, () => fn(work));
+}
+
+/** @param {object} context */
+const hasListedKey = (context) => IS_LISTED in context;
+
+/** @param {Error} error @param {object} value */
+const setDetails = (error, value) =>
+  Reflect.defineProperty(error, DETAILS, { value, configurable: true });
+
+module.exports = {
+  JOB_NAME_RULE,
+  Period,
+  ScheduleTable,
+  TickPlanner,
+  asBoolean,
+  asName,
+  asNumber,
+  asSwitch,
+  asText,
+  defaults,
+  enter,
+  hasCode,
+  hasListedKey,
+  isEnding,
+  isInterruption,
+  isJobName,
+  metaOf,
+  ofElection,
+  ofGroup,
+  setDetails,
+  shown,
+};

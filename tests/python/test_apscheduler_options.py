@@ -5,6 +5,7 @@ import threading
 import uuid
 from datetime import UTC, timedelta
 
+import anyio.to_thread
 import pytest
 from apscheduler import events
 from apscheduler.schedulers.asyncio import AsyncIOScheduler
@@ -89,7 +90,7 @@ def test_bad_options_are_refused(member):
             gate(BackgroundScheduler(), one.election, retry=bad)
 
 
-@pytest.mark.parametrize("how", ["wsgi", "asgi", "no id", "later"])
+@pytest.mark.parametrize("how", ["wsgi", "asgi", "no id", "later", "pool"])
 def test_a_one_off_of_one_process_runs_there(member, how, monkeypatch):
     def wsgi(environ, start_response):
         second.scheduler.add_job(current, "date", run_date=soon().replace(microsecond=0), id="a")
@@ -97,6 +98,10 @@ def test_a_one_off_of_one_process_runs_there(member, how, monkeypatch):
     def asgi(scope, receive, send):
         second.scheduler.add_job(current, id="a")
 
+    def plain_handler():
+        second.scheduler.add_job(current, "date", run_date=soon() + timedelta(seconds=0.2))
+
+    monkeypatch.setattr(_aps_policy, "_AT_ONCE_S", 0 if how == "pool" else LIMIT)
     monkeypatch.setattr(_aps_policy, "_STARTUP_S", 0 if how == "later" else LIMIT)
     first, second = leading(member()), member()
     {
@@ -104,9 +109,21 @@ def test_a_one_off_of_one_process_runs_there(member, how, monkeypatch):
         "asgi": lambda: asgi({"type": "http"}, None, None),
         "no id": lambda: second.scheduler.add_job(current),
         "later": lambda: second.scheduler.add_job(current, id="a"),
+        "pool": lambda: anyio.run(anyio.to_thread.run_sync, plain_handler),
     }[how]()
     eventually(lambda: results(second) == [None])
     assert (first.election.is_leader(), first.records()) == (True, {})
+
+
+@pytest.mark.parametrize(("job_id", "startup"), [(None, LIMIT), (None, 0), ("reminder", 0)])
+def test_a_one_off_that_every_process_loads_runs_once(member, job_id, startup, monkeypatch):
+    monkeypatch.setattr(_aps_policy, "_STARTUP_S", startup)
+    first, second = leading(member()), member()
+    due = (soon() - timedelta(seconds=5)).replace(microsecond=123_456)
+    for one in (first, second):
+        one.scheduler.add_job(str, "date", ["sent"], run_date=due, id=job_id)
+    eventually(lambda: results(first) == ["sent"] and not second.scheduler.get_jobs())
+    assert (len(first.records()), results(second)) == (1, [])
 
 
 @pytest.mark.parametrize("is_running", [False, True])

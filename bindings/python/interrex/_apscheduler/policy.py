@@ -9,9 +9,10 @@ from __future__ import annotations
 import inspect
 import math
 import re
+import traceback
 import weakref
 from collections.abc import Callable, Iterable, Iterator
-from datetime import datetime
+from datetime import UTC, datetime
 from time import time as unix_time
 from typing import Any, NamedTuple
 
@@ -25,6 +26,9 @@ RANDOM_ID = re.compile(r"[0-9a-f]{32}")
 
 _STARTUP_S = 10.0  # many applications start the scheduler first, and then add their jobs
 _JUST_NOW_S = 0.5
+_AT_ONCE_S = 2.0
+# These call request handlers with no WSGI or ASGI application on the stack.
+_HANDLER_RUNNERS = ("anyio._backends.", "asgiref.sync", "aiohttp.web_protocol", "tornado.web")
 
 
 class Selection(dict[str, re.Pattern[str]]):
@@ -71,6 +75,13 @@ def _is_in_request() -> bool:
     return False
 
 
+def _is_from_own_clock(time: datetime) -> bool:
+    """A fraction of a second is no evidence alone: all members may read one from a database."""
+    callers = (str(frame.f_globals.get("__name__")) for frame, _ in traceback.walk_stack(None))
+    is_at_once = 0 <= (datetime.now(UTC) - time).total_seconds() < _AT_ONCE_S
+    return is_at_once or any(name.startswith(_HANDLER_RUNNERS) for name in callers)
+
+
 class Policy:
     """The options of one gate, and how each of its jobs in memory was added."""
 
@@ -108,7 +119,8 @@ class Policy:
         if time is None or not time.microsecond or current() is not None:
             return
         is_startup = now() < self._startup_ends
-        if is_running and is_one_off and (RANDOM_ID.fullmatch(job.id) or not is_startup):
+        may_be_own = is_running and is_one_off and (RANDOM_ID.fullmatch(job.id) or not is_startup)
+        if may_be_own and _is_from_own_clock(time):
             self._own[job.id] = job
         elif not is_running or (is_startup and time.timestamp() > unix_time() - _JUST_NOW_S):
             self._at_start[job.id] = time

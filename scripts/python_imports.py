@@ -7,12 +7,7 @@ import pathlib
 from collections.abc import Iterator
 
 # Imports count wherever they stand, except these under `if TYPE_CHECKING`.
-ONLY_FOR_TYPES = {
-    ("_errors", "_types"),  # an error has a token, and an event has an error
-    ("_keys", "_partitions"),
-    ("_jobs", "_partitions"),
-    ("_member", "_jobs"),
-}
+ONLY_FOR_TYPES = {("_errors", "_types")}  # an error has a token, and an event has an error
 
 
 def imports(node: ast.AST, folder: tuple[str, ...]) -> Iterator[tuple[str, int, bool]]:

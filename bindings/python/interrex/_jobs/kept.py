@@ -11,16 +11,14 @@ import weakref
 from collections import OrderedDict, deque
 from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from interrex._common.background import LOGGER
 from interrex._errors import InterrexError
 from interrex._jobs.once import Call, Once
+from interrex._member.group_view import GroupView
 from interrex._member.requests import Pending
 from interrex._once import Mode
-
-if TYPE_CHECKING:
-    from interrex._partitions.group import Group
 
 KEPT_MAX = 100_000  # calls, of all partitions together
 
@@ -39,8 +37,8 @@ class Kept(NamedTuple):
 class KeptCalls:
     """The kept calls of one group. They are guarded by the group's lock."""
 
-    def __init__(self, group: Group[Any]) -> None:
-        self._group: Group[Any] = weakref.proxy(group)  # which keeps this
+    def __init__(self, group: GroupView) -> None:
+        self._group: GroupView = weakref.proxy(group)  # which keeps this
         self._kept: OrderedDict[object, Kept] = OrderedDict()  # oldest first
         self._settled: deque[object] = deque()  # their keys, in the ledger's order
         self._is_full = False  # reported, and not half empty since

@@ -5,12 +5,12 @@ from __future__ import annotations
 import contextlib
 import contextvars
 import inspect
-import threading
 from collections.abc import Awaitable, Callable, Iterator
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from interrex._common import db_connections
+from interrex._common.background import spawn
 from interrex._common.wrappers import finished, report_unstarted
 from interrex._jobs.kept import Kept
 from interrex._jobs.once import Call, Once, end_of_pause, records
@@ -179,8 +179,7 @@ class ThreadJobs(_Jobs):
             with self._reporting(asked), db_connections.released():
                 self._run_once(asked.once, asked.fn, asked)
 
-        name, context = f"interrex-job-{self._life.name}", contextvars.copy_context()
-        threading.Thread(target=context.run, args=(run,), name=name, daemon=True).start()
+        spawn(f"interrex-job-{self._life.name}", contextvars.copy_context().run, run)
 
     def _attempt(
         self, call: Call, fn: Callable[[JobRun[Leadership]], R], asked: Pending | None

@@ -5,29 +5,26 @@ from __future__ import annotations
 import reprlib
 import weakref
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from interrex._calls.ask import Outgoing
 from interrex._common.call_data import CallOutcome
 from interrex._interrex import drain_admit
 from interrex._keys.listing import index_of, text_of
 from interrex._keys.open_calls import OpenCalls
-from interrex._keys.runner import Runner
+from interrex._keys.runner import KeyGroup, Runner
 from interrex._keys.task import KeyTask, KeyWork
+from interrex._member.base import BaseElection
 from interrex._member.handlers import Incoming
 from interrex._member.process import Waiting
 from interrex._member.work import running_here
 from interrex._types import Json, Key
 
-if TYPE_CHECKING:
-    from interrex._member.base import BaseElection
-    from interrex._partitions.group import Group
-
 _READY, _STARTING, _STOPPED, _UNKNOWN = range(4)  # irx_key_state
 _RUN, _WAIT, _DECLINE, _REFUSE = range(4)  # irx_admission
 
 
-def outgoing(group: Group[Any], key: Key, name: str, payload: Json, timeout: float) -> Outgoing:
+def outgoing(group: KeyGroup, key: Key, name: str, payload: Json, timeout: float) -> Outgoing:
     text = text_of(key)
     if "\0" in text:
         raise ValueError(f"the key is {text!r:.60}: it must not contain a zero character")
@@ -41,7 +38,7 @@ def outgoing(group: Group[Any], key: Key, name: str, payload: Json, timeout: flo
 
 
 def beginner(
-    group: Group[Any], admit: Callable[[Any, OwnerWork], Any]
+    group: KeyGroup, admit: Callable[[Any, OwnerWork], Any]
 ) -> Callable[[Waiting, Incoming], Any]:
     """Return a `Handler.begin` that lets ``admit`` wait until the work is ready."""
     known = weakref.ref(group)  # handlers must not keep the group's threads alive
@@ -59,7 +56,7 @@ def beginner(
 class OwnerWork(KeyWork):
     """One call. It delays the drain of its partition and, once admitted, of its key's tasks."""
 
-    def __init__(self, group: Group[Any], election: BaseElection, call: Incoming) -> None:
+    def __init__(self, group: KeyGroup, election: BaseElection, call: Incoming) -> None:
         super().__init__(election._life, call.key)
         self._keys = group.keys
         self._group_life = group.lives

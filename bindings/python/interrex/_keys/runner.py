@@ -10,7 +10,7 @@ import contextlib
 import math
 import threading
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import Any, ClassVar, Protocol
 
 from interrex._common import option_values
 from interrex._errors import InterrexError
@@ -19,13 +19,11 @@ from interrex._keys.agenda import Agenda, Bell, Pacer, Steps
 from interrex._keys.listing import Done, Listing
 from interrex._keys.open_calls import CALLS_SHARE, OpenCalls
 from interrex._keys.task import Count, KeyTask
+from interrex._member.base import BaseElection
+from interrex._member.group_view import GroupView
 from interrex._member.life import Life
 from interrex._supervision.supervisor import Policy, is_duration
 from interrex._types import Event, Token
-
-if TYPE_CHECKING:
-    from interrex._member.base import BaseElection
-    from interrex._partitions.group import Group
 
 REFRESH = "interrex:refresh-keys"  # a message to all members, in every language
 
@@ -94,6 +92,10 @@ class Keys:
             self._handle.note_keys(self._counts["running"], self._counts["failing"])
 
 
+class KeyGroup(GroupView, Protocol):
+    keys: Keys
+
+
 class Shard:
     """The keys of one partition under one leadership."""
 
@@ -115,7 +117,7 @@ class Runner:
     def __init__(
         self,
         bell: Bell,
-        group: Group[Any],
+        group: KeyGroup,
         fn: Callable[[Any, Any], Any],
         keys: Callable[[], Any],
         refresh: float,

@@ -11,7 +11,7 @@ import logging
 import os
 from collections import OrderedDict
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Literal
+from typing import Any, Literal
 
 from interrex import _interrex
 from interrex._common.background import LOGGER
@@ -25,9 +25,6 @@ from interrex._member.scopes import HeldLock
 from interrex._member.transport import Transport
 from interrex._succession import whom_it_replaced
 from interrex._types import Event, Leader, Partition, RawEvent, RawToken, Reason, Status, Token
-
-if TYPE_CHECKING:
-    from interrex._jobs.kept import KeptCalls
 
 _DEFEATS_KEPT = 64
 DRAIN_LIMIT_S = 5.0  # the core's default
@@ -58,7 +55,7 @@ class Life:
         # Set by a group of partitions for its elections.
         self.partition: Partition | None = None
         self.index = 0  # of the partition
-        self.kept_calls: Callable[[], KeptCalls | None] = lambda: None  # a weak reference
+        self.kept_calls: Callable[[], Any] = lambda: None  # a weak reference to its `KeptCalls`
         self.group_election: Callable[[], object] = lambda: None  # a weak reference
         self.follow: Callable[[Event], None] | None = None  # gets every event; it must not wait
         self.is_served: Callable[[], bool] = bool  # the group takes the events, not who waits

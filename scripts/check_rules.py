@@ -255,7 +255,6 @@ RULES = [
         where=NODE + PYTHON,
         besides=(
             *STAND_INS,
-            "bindings/node/partitions/group.js",  # restarts a partition whose election was refused
             "bindings/node/feed/feed.js",  # restarts the application's source
             "bindings/*/status.js",  # they tell at a pace
             "bindings/*/*/status.py",

@@ -355,6 +355,7 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::Divide>("divide"),
                         InstanceMethod<&Handle::Share>("share"),
                         InstanceMethod<&Handle::NoteOwned>("noteOwned"),
+                        InstanceMethod<&Handle::NoteEnded>("noteEnded"),
                         InstanceMethod<&Handle::NoteWorking>("noteWorking"),
                         InstanceMethod<&Handle::NoteKeys>("noteKeys"),
                         InstanceMethod<&Handle::Owner>("owner"),

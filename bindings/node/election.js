@@ -65,7 +65,7 @@ class Election extends EventEmitter {
   /**
    * @param {any} options
    * @param {any} Handle - for test doubles and groups
-   * @param {{ shaped: any, pulse: Pulse, source?: string, beginCall?: any }} [within] - what a group's elections share
+   * @param {{ shaped: any, pulse: Pulse, source?: string, beginCall?: any, onEnd?: () => void }} [within] - what a group's elections share
    */
   constructor(options, Handle = native.Handle, within) {
     super();
@@ -95,7 +95,7 @@ class Election extends EventEmitter {
     this.#carrier = new Carrier(this.#handle, options.transport);
     this.#credentials = options.credentials;
     this.#standing = new Standing(this.#handle, this.#requests, this.#leaderships);
-    this.#life = new Life(this.#steps(within === undefined), this.#carrier);
+    this.#life = new Life(this.#steps(within), this.#carrier);
     this.#dependents = within ? null : new Dependents(options, (own) => new Election(own));
     releaseAtExit();
   }
@@ -124,13 +124,13 @@ class Election extends EventEmitter {
     return this.#life.joined !== undefined;
   }
 
-  #steps(standsAlone) {
+  #steps(within) {
     return {
       start: () => {
         this.#handle.start();
         this.#locks.start();
         this.#periods?.start();
-        if (standsAlone) begins(this);
+        if (!within) begins(this);
         this.#pulse.start(this.#handle);
       },
       stop: () => {
@@ -139,6 +139,7 @@ class Election extends EventEmitter {
         this.#locks.stop();
       },
       abandon: () => {
+        within?.onEnd?.();
         this.#periods?.stop();
         this.#waiters.reject(stopped());
         void this.#follow('life', (it) => it.stop());

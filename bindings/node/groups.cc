@@ -1,5 +1,5 @@
 // A member's standing, and the calls that make an election a group of partitions. The core decides
-// the share; JavaScript runs the partitions' elections.
+// the share; JavaScript runs the partitions' elections. The core ignores notes for a null election.
 #include "handle.h"
 
 #include <array>
@@ -75,29 +75,28 @@ Napi::Value Handle::Share(const Napi::CallbackInfo &info)
 // noteOwned(index, isOwned)
 void Handle::NoteOwned(const Napi::CallbackInfo &info)
 {
-    if (election_ != nullptr) {
-        irx_election_note_owned(election_, info[0].As<Napi::Number>().Uint32Value(),
-                                info[1].ToBoolean());
-    }
+    irx_election_note_owned(election_, info[0].As<Napi::Number>().Uint32Value(),
+                            info[1].ToBoolean());
+}
+
+// noteEnded(index)
+void Handle::NoteEnded(const Napi::CallbackInfo &info)
+{
+    irx_election_note_ended(election_, info[0].As<Napi::Number>().Uint32Value());
 }
 
 // noteWorking(index | null, isWorking): null stands for the whole group.
 void Handle::NoteWorking(const Napi::CallbackInfo &info)
 {
-    if (election_ != nullptr) {
-        const size_t index =
-            info[0].IsNull() ? IRX_GROUP : info[0].As<Napi::Number>().Uint32Value();
-        irx_election_note_working(election_, index, info[1].ToBoolean());
-    }
+    const size_t index = info[0].IsNull() ? IRX_GROUP : info[0].As<Napi::Number>().Uint32Value();
+    irx_election_note_working(election_, index, info[1].ToBoolean());
 }
 
 // noteKeys(running, failing)
 void Handle::NoteKeys(const Napi::CallbackInfo &info)
 {
-    if (election_ != nullptr) {
-        irx_election_note_keys(election_, info[0].As<Napi::Number>().Uint32Value(),
-                               info[1].As<Napi::Number>().Uint32Value());
-    }
+    irx_election_note_keys(election_, info[0].As<Napi::Number>().Uint32Value(),
+                           info[1].As<Napi::Number>().Uint32Value());
 }
 
 // owner(keyBytes): { id, label } or null.

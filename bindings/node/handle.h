@@ -144,6 +144,7 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value Divide(const Napi::CallbackInfo &info);
     Napi::Value Share(const Napi::CallbackInfo &info);
     void NoteOwned(const Napi::CallbackInfo &info);
+    void NoteEnded(const Napi::CallbackInfo &info);
     void NoteWorking(const Napi::CallbackInfo &info);
     void NoteKeys(const Napi::CallbackInfo &info);
     Napi::Value Owner(const Napi::CallbackInfo &info);

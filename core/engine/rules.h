@@ -131,6 +131,8 @@
       "the partitions of members that fell silent together are assigned in one step")              \
     X(SHARE_WAITS, "with successor newest, a new member waits for the one that it replaces")       \
     X(SHARE_COVERS_OLD, "the partitions of earlier releases' members have a standby")              \
+    X(SHARE_RESTARTS, "a partition's election that has ended by itself is started again")          \
+    X(SHARE_PAUSES, "but only after a pause")                                                      \
     X(SHARE_BEATS, "without presence, cards carry the signs of life")                              \
     X(SHARE_WATCHES, "each member of a group watches the presence of the one before it")           \
     X(ADMIT_FROM_DRAIN, "a draining partition takes calls from work that is draining too")         \

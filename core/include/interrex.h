@@ -829,7 +829,7 @@ IRX_API irx_admission irx_drain_admit(irx_key_state key, bool is_nested, bool ha
 /* irx_election_work_begin that also succeeds during a drain, for work that running work depends on. */
 IRX_API int irx_election_work_join(irx_election *election, irx_token *token);
 
-/* The next three are for bindings, which run the partitions' elections themselves. */
+/* The next four are for bindings, which run the partitions' elections themselves. */
 
 /* Makes an election that was never started the group's election. Arguments and errors are those of
  * irx_partitions_open, or IRX_ESTATE. */
@@ -840,6 +840,8 @@ IRX_API int irx_election_divide(irx_election *election, const char *const *names
 IRX_API int irx_election_share(irx_election *election, bool *share);
 /* To be called at each IRX_ELECTED and IRX_DEFEATED of a partition. */
 IRX_API void irx_election_note_owned(irx_election *election, size_t partition, bool is_owned);
+/* A partition's election could not start, or has stopped unasked. It leaves the share for a moment. */
+IRX_API void irx_election_note_ended(irx_election *election, size_t partition);
 
 #ifdef __cplusplus
 }

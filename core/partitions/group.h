@@ -105,6 +105,17 @@ bool irx__group_take(irx__group *group, const irx_member *rows, size_t count, co
 /* To be called when a fact changes, and at least once per heartbeat. */
 void irx__group_advance(irx__group *group, const irx__group_facts *facts);
 
+/* See follow.c. All zero at first. */
+typedef struct irx__following {
+    irx__set runs; /* the partitions whose elections are to be running */
+    irx__set paused;
+    int64_t resume_ns; /* of those; 0: there are none */
+} irx__following;
+
+void irx__following_note_ended(irx__following *following, size_t partition, int64_t now_ns);
+/* After each step of the group. True if `runs` has changed. */
+bool irx__following_advance(irx__following *following, const irx__set *share, int64_t now_ns);
+
 /* Does this session have a card, with any list? `group` is an irx__group. */
 bool irx__group_has_member(const void *group, irx_id session);
 

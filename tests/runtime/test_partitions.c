@@ -261,6 +261,31 @@ static void a_key_has_the_partition_of_its_crc32(void **state)
     assert_int_equal(irx_partition_of("", 0, 7), 0);
 }
 
+static void a_refused_partition_is_started_again(void **state)
+{
+    (void)state;
+    irx_options *options = options_of("refused/1", "takeover", "safe", "heartbeat_ms", "50", NULL);
+    irx_election *other;
+    assert_int_equal(irx_election_open(&other, url, options, NULL), 0);
+    irx_options_free(options);
+    assert_int_equal(irx_election_start(other), 0);
+    for (const int64_t until_ms = now_ms() + PATIENCE_MS; !irx_election_is_leader(other);
+         sleep_ms(1)) {
+        assert_true(now_ms() < until_ms);
+    }
+    irx_partitions *group = open_group("refused", COUNT, 1);
+    for (bool has_stopped = false; !has_stopped;) {
+        irx_event *event;
+        size_t partition;
+        assert_int_equal(irx_partitions_next_event(group, &partition, &event, PATIENCE_MS), 0);
+        has_stopped = partition == 1 && event->kind == IRX_STOPPED;
+        irx_event_free(event);
+    }
+    irx_election_close(other);
+    await_owned(group, COUNT);
+    irx_partitions_close(group);
+}
+
 int main(int count, char **arguments)
 {
     const struct CMUnitTest tests[] = {
@@ -273,6 +298,7 @@ int main(int count, char **arguments)
         cmocka_unit_test(on_etcd),
         cmocka_unit_test(a_drain_ends_before_the_next_owner_begins_at_the_checkpoint),
         cmocka_unit_test(an_ineligible_member_defends_its_list),
+        cmocka_unit_test(a_refused_partition_is_started_again),
         cmocka_unit_test(bad_groups_are_refused_by_name),
         cmocka_unit_test(a_key_has_the_partition_of_its_crc32),
     };

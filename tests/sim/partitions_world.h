@@ -52,6 +52,9 @@ typedef struct member {
     uint32_t weight;
     irx__partition_list list;
     irx__group group;
+    irx__following following;
+    irx__set refused; /* partitions whose elections cannot start here */
+    unsigned refusals;
     char card[IRX__CARD_MAX];
     size_t card_length;
     seat seats[SEATS];
@@ -504,9 +507,13 @@ static void run_member(member *m)
         }
         exchange_signs(m);
     }
+    irx__following_advance(&m->following, &m->group.share, w.now_ns);
     for (size_t p = 0; p < w.count && !m->is_stopping && w.now_ns >= m->blocked_until_ns; p++) {
-        if (!irx__set_has(&m->group.share, p)) {
+        if (!irx__set_has(&m->following.runs, p)) {
             stop_seat(m, &m->seats[p]);
+        } else if (irx__set_has(&m->refused, p)) {
+            m->refusals++;
+            irx__following_note_ended(&m->following, p, w.now_ns);
         } else if (!m->seats[p].runs) {
             start_seat(m, &m->seats[p], p);
         }

@@ -664,9 +664,25 @@ static void any_faults_end_in_balance(void **state)
     end_world();
 }
 
+static void a_refused_election_is_started_again_once_a_second(void **state)
+{
+    (void)state;
+    begin_world(1, MOST, IRX_TAKEOVER_FAST);
+    member *m = join_with(0, 1, MOST);
+    irx__set_put(&m->refused, 3, true);
+    run(SETTLE_MS);
+    assert_int_equal(owned_by(m), MOST - 1);
+    assert_in_range(m->refusals, 2, SETTLE_MS / 1000);
+    irx__set_put(&m->refused, 3, false);
+    run(SETTLE_MS);
+    expect_balance();
+    assert_int_equal(w.elected, MOST);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_refused_election_is_started_again_once_a_second),
         cmocka_unit_test(a_newcomer_that_hangs_costs_nothing),
         cmocka_unit_test(another_list_is_refused_until_its_members_are_dead),
         cmocka_unit_test(a_frozen_member_loses_its_share_and_regains_one),

@@ -307,6 +307,13 @@ class StandIn {
   workFailed() {}
   workDeclare() {}
 
+  // The test assigns a group's partitions.
+  divide() {}
+  share() {}
+  noteOwned() {}
+  noteWorking() {}
+  noteKeys() {}
+
   /** @param {string} id */
   #find(id) {
     return this.#place.members.find((member) => member.#id === id.toLowerCase());

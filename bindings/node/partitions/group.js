@@ -22,7 +22,7 @@ const { askOwner, beginCall } = require('./calls.js');
 const { KeptCalls } = require('./kept.js');
 const { List, bytesOf } = require('./list.js');
 const { Reports } = require('./reports.js');
-const { Runners } = require('./runners.js');
+const { Runners } = require('./runner.js');
 const { Slot } = require('./slot.js');
 
 /** @import { Defeat, Leadership, Member } from '../index.js' */
@@ -34,7 +34,6 @@ const { Slot } = require('./slot.js');
 const STATE = Symbol.for('interrex.state');
 const SUPERVISE = Symbol.for('interrex.supervise');
 const SUPERVISE_KEYS = Symbol.for('interrex.superviseKeys');
-const RETRY_MS = 1000;
 
 /** @param {unknown} option */
 function readWeight(option = 1) {
@@ -72,8 +71,6 @@ class Partitions extends EventEmitter {
   #stopping = null;
   /** @type {Error | null} */
   #lastError = null;
-  /** @type {NodeJS.Timeout | undefined} */
-  #retry;
 
   /** @param {any} options @param {any} Handle - this and the next are for the test double @param {any} PartitionHandle */
   constructor(options, Handle = native.Handle, PartitionHandle = Handle) {
@@ -169,8 +166,6 @@ class Partitions extends EventEmitter {
     const session = this.#session;
     if (session === null) return this.#stopping ?? Promise.resolve();
     this.#session = null;
-    clearTimeout(this.#retry);
-    this.#retry = undefined;
     this.#ability.stopped();
     this.#runners.stopped();
     this.#keys.stopped();
@@ -373,16 +368,9 @@ class Partitions extends EventEmitter {
         const report = () =>
           this.#reports.ofPartition('error', /** @type {Error} */ (error), this.#list.at(index));
         queueMicrotask(report);
-        this.#retryLater();
+        this.#handle.noteEnded(index);
       }
     }
-  }
-
-  #retryLater() {
-    this.#retry ??= setTimeout(() => {
-      this.#retry = undefined;
-      this.#follow();
-    }, RETRY_MS).unref();
   }
 
   /** @param {number} index @param {Slot} slot */
@@ -411,13 +399,14 @@ class Partitions extends EventEmitter {
     const pairs = [...this.#shaped.pairs, 'name', name];
     if (pairs.includes('start_timeout_ms')) pairs.push('start_timeout_ms', '0');
     const source = `${this.#source}/${index}`;
+    const onEnd = () => void (slot.isWanted && this.#handle.noteEnded(index));
+    /** @type {Slot} */
     const slot = new Slot(partition, {
       election: this.#election,
       options: this.#options,
       Handle: this.#PartitionHandle,
-      within: { shaped: { ...this.#shaped, name, pairs }, pulse: this.#pulse, source },
+      within: { shaped: { ...this.#shaped, name, pairs }, pulse: this.#pulse, source, onEnd },
       isRunning: () => this.#session !== null,
-      onFailure: () => this.#retryLater(),
       keep: (observed) => this.#slots.set(index, observed),
       kept: this.#shaped.mayLead ? this.#kept : null,
     });

@@ -1,18 +1,22 @@
 'use strict';
-// One handler of a group: has it supervised in each partition that is assigned here. A partition is never given up by
+// The handlers of a group, each supervised in each partition that is assigned here. A partition is never given up by
 // resigning, because it would be assigned here again. It is declared not working, and the core offers it to others.
 
+const { checkOptions } = require('../arguments.js');
 const { supervisedFrame } = require('../current.js');
 const { InterrexError } = require('../error.js');
 const { failure, isEnding } = require('../interruption.js');
 const { settle } = require('../lead.js');
-const { Supervisor } = require('../supervisor.js');
+const { DEFAULTS, Supervisor, readProgressTimeout } = require('../supervisor.js');
+const { WORK } = require('../work.js');
 
 /** @import { Leadership } from '../index.js' */
 /** @import { Policy, Problem, Task } from '../supervisor-types.js' */
 /** @import { Work } from '../work.js' */
-/** @import { Partition } from './list.js' */
+/** @import { Ability } from './ability.js' */
+/** @import { List, Partition } from './list.js' */
 /** @import { Reports } from './reports.js' */
+/** @import { Slot } from './slot.js' */
 /**
  * @typedef {object} Handler
  * @property {(partition: Partition) => string} name
@@ -21,11 +25,7 @@ const { Supervisor } = require('../supervisor.js');
  * @property {(partition: Partition) => void} [recovered]
  * @property {(partition: Partition) => void} [returnedEarly] - while the partition is still owned
  */
-/**
- * @typedef {object} Group
- * @property {(partition: Partition) => Work | undefined} workOf
- * @property {(partition: Partition, isWorking: boolean) => void} noteWorking
- */
+/** @typedef {{ list: List, slots: Map<number, Slot>, ability: Ability, reports: Reports, drainLimit: number }} Group */
 
 class Runner {
   #policy;
@@ -57,23 +57,27 @@ class Runner {
 
   /** @param {Partition} partition @returns {Task} */
   #taskOf(partition) {
-    const [handler, group] = [this.#handler, this.#group];
+    const handler = this.#handler;
+    const { list, slots, ability } = this.#group;
+    const index = list.indexOf(partition);
+    /** @returns {Work | undefined} */
+    const work = () => Reflect.get(slots.get(index)?.election ?? {}, WORK);
     return {
       name: handler.name(partition),
-      hold: (leadership) => group.workOf(partition)?.hold(leadership) ?? null,
+      hold: (leadership) => work()?.hold(leadership) ?? null,
       call: async (leadership, onProgress) => {
         const frame = supervisedFrame(leadership, onProgress, { partition });
         await settle(() => handler.call(partition, leadership), leadership, frame);
         if (!isEnding(leadership)) handler.returnedEarly?.(partition);
       },
       report: (problem) => {
-        group.workOf(partition)?.failed();
+        work()?.failed();
         handler.report(partition, problem);
       },
       recovered: () => handler.recovered?.(partition),
       isAlone: () => true,
       giveUp() {},
-      noteWorking: (isWorking) => group.noteWorking(partition, isWorking),
+      noteWorking: (isWorking) => ability.note(index, isWorking),
     };
   }
 }
@@ -109,4 +113,49 @@ function handlerOf(call, reports) {
   };
 }
 
-module.exports = { Runner, handlerOf };
+/** Each hears of every assignment, also of those that were made before it was added. */
+class Runners {
+  #group;
+  /** @type {Map<Runner, boolean>} Each with whether it outlasts stop(). */
+  #runners = new Map();
+
+  /** @param {Group} group */
+  constructor(group) {
+    this.#group = group;
+  }
+
+  /** Checks the arguments of run(), and returns a function that adds its handler. @param {Handler['call']} call @param {any} options */
+  prepare(call, options) {
+    const { reports } = this.#group;
+    const progressTimeout = readProgressTimeout(options?.progressTimeout);
+    try {
+      checkOptions(options, 'run', ['progressTimeout']);
+    } catch (error) {
+      reports.tell('warning', /** @type {Error} */ (error)); // earlier releases ignore a second argument
+    }
+    return () => this.add({ progressTimeout }, handlerOf(call, reports), false);
+  }
+
+  /** @param {Partial<Policy>} policy @param {Handler} handler @param {boolean} outlastsStop */
+  add(policy, handler, outlastsStop) {
+    const { list, slots, ability, drainLimit } = this.#group;
+    const runner = new Runner({ ...DEFAULTS, drainLimit, ...policy }, handler, this.#group);
+    ability.used();
+    this.#runners.set(runner, outlastsStop);
+    for (const [index, { leadership }] of slots)
+      if (leadership) runner.assigned(list.at(index), leadership);
+    return runner;
+  }
+
+  /** @param {Partition} partition @param {Leadership} leadership */
+  assigned(partition, leadership) {
+    for (const runner of this.#runners.keys()) runner.assigned(partition, leadership);
+  }
+
+  stopped() {
+    for (const [runner, outlastsStop] of this.#runners)
+      if (!outlastsStop) this.#runners.delete(runner);
+  }
+}
+
+module.exports = { Runner, Runners };

@@ -17,7 +17,6 @@ const { Waiters } = require('../waiters.js');
  * @property {any} Handle
  * @property {any} within - what the election shares with the group
  * @property {() => boolean} isRunning
- * @property {() => void} onFailure - the election may have ended although it is wanted
  * @property {(slot: Slot) => void} keep
  * @property {KeptCalls | null} kept - null in an observer
  */
@@ -96,8 +95,6 @@ class Slot {
   leadership = null;
   /** @type {Promise<void> | null} */
   leaving = null;
-  /** @type {Promise<void> | null} The start that is in force. */
-  #joining = null;
   #group;
   #waiters = new Waiters();
 
@@ -113,16 +110,12 @@ class Slot {
       return slot.handle;
     }
     this.election = new PartitionElection(this, group, open);
-    this.election.on('error', () => this.#failed());
   }
 
   /** May be repeated, which restarts an election that has failed. */
   join() {
     this.isWanted = true;
-    const joining = Election.prototype.start.call(this.election);
-    if (joining === this.#joining) return;
-    this.#joining = joining;
-    joining.catch(() => this.#failed());
+    void Election.prototype.start.call(this.election);
     this.#waiters.resolve();
   }
 
@@ -150,10 +143,6 @@ class Slot {
 
   groupStopped() {
     this.#waiters.reject(stopped('the group is stopped'));
-  }
-
-  #failed() {
-    if (this.isWanted) this.#group.onFailure();
   }
 }
 

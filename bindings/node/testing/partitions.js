@@ -10,35 +10,14 @@ const { PATIENT, Handle, LosingHandle, checkLoss } = require('./losing.js');
 /** @import { PartitionsOptions } from '../index.js' */
 /** @import { Partition } from '../partitions/list.js' */
 
-// The stand-in for the core knows nothing of groups, hence the optional calls.
 class DictatedHandle extends Handle {
   /** @type {Set<number>} */
   assigned = new Set();
   isEligible = true;
   #hasNews = false;
 
-  /** @param {unknown[]} list */
-  divide(...list) {
-    super.divide?.(...list);
-  }
-
-  /** @param {unknown[]} note */
-  noteOwned(...note) {
-    super.noteOwned?.(...note);
-  }
-
-  /** @param {unknown[]} note */
-  noteWorking(...note) {
-    super.noteWorking?.(...note);
-  }
-
-  /** @param {unknown[]} note */
-  noteKeys(...note) {
-    super.noteKeys?.(...note);
-  }
-
   share() {
-    super.share?.(); // the core takes calls only once its member has responded
+    super.share(); // the core takes calls only once its member has responded
     return [...this.assigned];
   }
 

@@ -78,6 +78,7 @@ bool irx__py_is_handle(PyObject *object);
     _(note_keys, irx__py_note_keys, METH_VARARGS)                                                  \
     _(owner, irx__py_owner, METH_VARARGS)                                                          \
     _(note_owned, irx__py_note_owned, METH_VARARGS)                                                \
+    _(note_ended, irx__py_note_ended, METH_VARARGS)                                                \
     _(has_events, irx__py_has_events, METH_NOARGS)                                                 \
     _(bell_fd, irx__py_bell_fd, METH_NOARGS)                                                       \
     _(ring, irx__py_ring, METH_O)                                                                  \

@@ -8,7 +8,7 @@
 PyObject *irx__py_set_priority(PyObject *object, PyObject *args)
 {
     int priority;
-    irx_election *election = PyArg_ParseTuple(args, "i", &priority) ? irx__py_opened(object) : NULL;
+    irx_election *election = irx__py_parsed(object, args, "i", &priority);
     if (!election) {
         return NULL;
     }
@@ -87,12 +87,22 @@ PyObject *irx__py_note_owned(PyObject *object, PyObject *args)
 {
     Py_ssize_t index;
     int is_owned;
-    irx_election *election =
-        PyArg_ParseTuple(args, "np", &index, &is_owned) ? irx__py_opened(object) : NULL;
+    irx_election *election = irx__py_parsed(object, args, "np", &index, &is_owned);
     if (!election) {
         return NULL;
     }
     irx_election_note_owned(election, (size_t)index, is_owned);
+    return Py_NewRef(Py_None);
+}
+
+PyObject *irx__py_note_ended(PyObject *object, PyObject *args)
+{
+    Py_ssize_t index;
+    irx_election *election = irx__py_parsed(object, args, "n", &index);
+    if (!election) {
+        return NULL;
+    }
+    irx_election_note_ended(election, (size_t)index);
     return Py_NewRef(Py_None);
 }
 
@@ -101,8 +111,7 @@ PyObject *irx__py_note_working(PyObject *object, PyObject *args)
 {
     Py_ssize_t index;
     int is_working;
-    irx_election *election =
-        PyArg_ParseTuple(args, "np", &index, &is_working) ? irx__py_opened(object) : NULL;
+    irx_election *election = irx__py_parsed(object, args, "np", &index, &is_working);
     if (!election) {
         return NULL;
     }
@@ -114,8 +123,7 @@ PyObject *irx__py_note_working(PyObject *object, PyObject *args)
 PyObject *irx__py_note_keys(PyObject *object, PyObject *args)
 {
     unsigned int running, failing;
-    irx_election *election =
-        PyArg_ParseTuple(args, "II", &running, &failing) ? irx__py_opened(object) : NULL;
+    irx_election *election = irx__py_parsed(object, args, "II", &running, &failing);
     if (!election) {
         return NULL;
     }
@@ -128,8 +136,7 @@ PyObject *irx__py_owner(PyObject *object, PyObject *args)
 {
     const char *key;
     Py_ssize_t length;
-    irx_election *election =
-        PyArg_ParseTuple(args, "y#", &key, &length) ? irx__py_opened(object) : NULL;
+    irx_election *election = irx__py_parsed(object, args, "y#", &key, &length);
     if (!election) {
         return NULL;
     }

@@ -146,11 +146,12 @@ static void tell_share(irx__grouping *g, const irx__set *share)
     const bool asks = g->group.needs_response;
     /* irx_election_share hides the share from an ineligible member, even between two steps. */
     const bool was_hidden = e->standing.is_eligible && g->meta_number != e->outbox.meta_number;
-    const bool is_new = was_hidden || !irx__set_equals(share, &g->share);
+    const bool is_new =
+        irx__following_advance(&g->following, share, irx__clock_boot_ns()) || was_hidden;
     g->is_asking = g->group.asked_ns != 0;
     g->group.needs_response = false;
     g->meta_number = e->outbox.meta_number;
-    g->share = *share;
+    const irx__set runs = g->following.runs;
     g->unowned = g->group.unowned;
     g->unworked = g->group.unworked;
     pthread_mutex_unlock(&e->lock);
@@ -164,7 +165,7 @@ static void tell_share(irx__grouping *g, const irx__set *share)
         irx__loop_poke(e->loop, e); /* calls may be waiting for it */
     }
     if (is_new && g->follow) {
-        g->follow(g->runner, share);
+        g->follow(g->runner, &runs);
     }
 }
 
@@ -356,7 +357,7 @@ int irx_election_share(irx_election *e, bool *share)
     }
     pthread_mutex_lock(&e->lock);
     for (size_t p = 0; p < g->list.count; p++) {
-        share[p] = e->wanted && e->asked.is_eligible && irx__set_has(&g->share, p);
+        share[p] = e->wanted && e->asked.is_eligible && irx__set_has(&g->following.runs, p);
     }
     g->responded_ns = irx__clock_boot_ns();
     const bool is_awaited = g->is_asking;
@@ -377,6 +378,16 @@ void irx_election_note_owned(irx_election *e, size_t partition, bool is_owned)
     }
     if (g && irx__feature_state(e, IRX__FEATURE_CALLS)) {
         irx__loop_poke(e->loop, e);
+    }
+}
+
+void irx_election_note_ended(irx_election *e, size_t partition)
+{
+    irx__grouping *g = irx__enter(e) ? NULL : irx__grouping_of(e);
+    if (g && partition < g->list.count) {
+        pthread_mutex_lock(&e->lock);
+        irx__following_note_ended(&g->following, partition, irx__clock_boot_ns());
+        pthread_mutex_unlock(&e->lock);
     }
 }
 

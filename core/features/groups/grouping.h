@@ -19,7 +19,7 @@ typedef struct irx__grouping {
     void *runner;
 
     /* under the election's lock */
-    irx__set share;
+    irx__following following;
     irx__set leads;
     irx__set failing;
     irx__key_counts keys;

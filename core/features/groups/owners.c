@@ -78,7 +78,7 @@ static bool leads(const irx_election *e, const irx__grouping *g, size_t partitio
                   bool even_draining)
 {
     return partition < g->list.count && irx__set_has(&g->leads, partition) &&
-           (even_draining || (e->wanted && irx__set_has(&g->share, partition)));
+           (even_draining || (e->wanted && irx__set_has(&g->following.runs, partition)));
 }
 
 static bool leads_key(irx_election *e, const void *key, size_t length, bool even_draining)

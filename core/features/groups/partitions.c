@@ -14,6 +14,7 @@ struct irx_partitions {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     bool is_wanted;
+    irx__set started;
     size_t next;        /* whose events are looked at first, so that none starves */
     irx_event *stopped; /* the group's, held back until its partitions have stopped too */
 };
@@ -32,6 +33,7 @@ static void follow(void *runner, const irx__set *share)
     pthread_mutex_lock(&group->lock);
     for (size_t p = 0; p < group->count; p++) {
         const bool runs = group->is_wanted && irx__set_has(share, p);
+        irx__set_put(&group->started, p, runs);
         (runs ? irx_election_start : irx_election_stop)(group->elections[p]);
     }
     pthread_mutex_unlock(&group->lock);
@@ -193,6 +195,16 @@ static bool is_at_rest(const irx_partitions *group)
     return true;
 }
 
+/* Under the lock. An IRX_STOPPED may also be from before the latest start. */
+static bool has_ended_unasked(const irx_partitions *group, size_t partition)
+{
+    irx_election *e = group->elections[partition];
+    pthread_mutex_lock(&e->lock);
+    const bool has_ended = !e->wanted && irx__set_has(&group->started, partition);
+    pthread_mutex_unlock(&e->lock);
+    return has_ended;
+}
+
 /* Under the lock. */
 static irx_event *take(irx_partitions *group, size_t *partition)
 {
@@ -204,6 +216,9 @@ static irx_event *take(irx_partitions *group, size_t *partition)
         if ((p == group->count && group->stopped) ||
             irx_election_next_event(group->elections[p], &event, 0) != 0) {
             continue;
+        }
+        if (p < group->count && event->kind == IRX_STOPPED && has_ended_unasked(group, p)) {
+            irx_election_note_ended(group->elections[group->count], p);
         }
         if (p < group->count || event->kind != IRX_STOPPED) {
             *partition = p < group->count ? p : IRX_GROUP;

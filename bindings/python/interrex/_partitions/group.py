@@ -58,7 +58,6 @@ class Group(Generic[E]):
         self._not_working: dict[int, set[object]] = {}  # by index, the work that says so
         self._lent: dict[int, weakref.ref[E]] = {}
         self._news: deque[tuple[int, Event]] = deque()
-        self._retry_at: dict[int, float] = {}
         self._muted_until: dict[tuple[str, str], float] = {}
         self._adopt(_OWN, own)
 
@@ -98,7 +97,6 @@ class Group(Generic[E]):
             self.own._handle.bell_fd()
             self.is_active = True
             self.lives += 1
-            self._retry_at.clear()
             self.queues.forget()
             self.keys.runners.clear()
             try:
@@ -197,7 +195,7 @@ class Group(Generic[E]):
             while self._news:
                 has_news = True
                 self._tell(*self._news.popleft(), logged)
-            if has_news or self._retry_at or not self.is_running():
+            if has_news or not self.is_running():
                 self._follow()  # its call of share() tells the core that the application responds
             self.kept_calls.start_granted()
             self._warn_if_unhandled()
@@ -277,14 +275,13 @@ class Group(Generic[E]):
                 election._wait.ask_to_stop()
             elif life.phase == "stopped":
                 del self.elections[index]
-        self._retry_at = {index: at for index, at in self._retry_at.items() if at > now()}
-        for index in sorted(wanted.difference(self._retry_at)):
+        for index in sorted(wanted):
             try:
                 election = self._election(index)
                 if election._life.phase == "stopped":
                     election._wait.start_now()
             except InterrexError as error:
-                self._retry_at[index] = now() + TICK_S
+                self.own._handle.note_ended(index)
                 self._news.append((index, Event("error", error=error)))
 
     def _tell(self, index: int, event: Event, logged: list[Event]) -> None:
@@ -310,7 +307,7 @@ class Group(Generic[E]):
         elif event.kind == "stopped":
             with contextlib.suppress(KeyError):
                 if self.elections[index]._life.has_failed():
-                    self._retry_at[index] = now() + TICK_S
+                    self.own._handle.note_ended(index)
         elif self._is_news(event, f"{self.own.name}/{partition}"):
             logged.append(Event(event.kind, error=event.error, partition=partition))
             self.queues.put(logged[-1], 0)

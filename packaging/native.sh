@@ -40,7 +40,7 @@ fi
 python_headers=$(python -c 'import sysconfig; print(sysconfig.get_path("include"))')
 unpacked=$root/.toolchain/python-headers/usr/include # by scripts/bootstrap.sh
 if ! python -c 'import sys, sysconfig; sys.exit(sys.version_info < (3, 11) or sysconfig.get_config_var("Py_GIL_DISABLED") == 1)'; then
-    advise "No Python package was built: python3 is $(python --version), and the wheel needs CPython 3.11 or newer with the GIL." \
+    advise "No wheel was built: python3 is $(python --version), and the wheel needs CPython 3.11 or newer with the GIL." \
         'Put one first in PATH, remove .venv, and run make packages again.'
     python_headers=
 elif [ -e "$python_headers/Python.h" ]; then
@@ -48,7 +48,7 @@ elif [ -e "$python_headers/Python.h" ]; then
 elif [ -e "$unpacked/${python_headers##*/}/Python.h" ]; then
     python_headers="$unpacked/${python_headers##*/};$unpacked"
 else
-    advise "No Python package was built: $python_headers has no Python.h. Install python3-devel or python3-dev," \
+    advise "No wheel was built: $python_headers has no Python.h. Install python3-devel or python3-dev," \
         'and run make packages again.'
     python_headers=
 fi

@@ -1,9 +1,9 @@
 'use strict';
-// Packs the npm package `interrex` with the binaries in PREBUILDS/<platform>: npm.js [--split] PREBUILDS DESTINATION
+// Packs the built Nest module, and `interrex` with the binaries in PREBUILDS/<platform>: npm.js [--split] PREBUILDS DESTINATION
 // Without --split they go inside it, so that the one archive installs without a registry. With it, each platform becomes
 // the package @interrex/<platform>, an optional dependency that package managers install on that platform only.
 
-const { execFileSync } = require('node:child_process');
+const { execFileSync, spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
@@ -12,8 +12,30 @@ const { parseArgs } = require('node:util');
 /** @typedef {Record<string, unknown>} Manifest */
 
 const root = path.dirname(__dirname);
-/** @type {Manifest} */
-const checkout = JSON.parse(fs.readFileSync(path.join(root, 'package.json'), 'utf8'));
+const repository = findRepository();
+const checkout = readManifest(root);
+
+/** npm accepts a provenance only if the manifest names the repository that built the package. */
+function findRepository() {
+  const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: name } = process.env;
+  const origin = ['--git-dir', path.join(root, '.git'), 'config', 'remote.origin.url'];
+  const remote = server && name ? `${server}/${name}` : String(spawnSync('git', origin).stdout);
+  const address = remote.trim().replace(/^([^/:]+):(?!\/\/)\/?/, 'ssh://$1/'); // git@host:path
+  if (!/^(https?|ssh|git):/.test(address)) return undefined; // no remote, or a folder
+  const { protocol, host, pathname } = new URL(address); // without its credentials
+  const scheme = { 'git:': 'git://', 'ssh:': 'git+ssh://git@' }[protocol] ?? `git+${protocol}//`;
+  return { type: 'git', url: `${scheme}${host}${pathname.replace(/(\.git)?\/?$/, '.git')}` };
+}
+
+/**
+ * @param {string} folder
+ * @returns {Manifest} without what only a checkout uses
+ */
+function readManifest(folder) {
+  const manifest = JSON.parse(fs.readFileSync(path.join(folder, 'package.json'), 'utf8'));
+  for (const key of ['devDependencies', 'scripts', 'workspaces']) delete manifest[key];
+  return manifest;
+}
 
 /**
  * @param {string} cwd
@@ -36,7 +58,8 @@ function pack(manifest, contents, destination) {
       fs.cpSync(from, path.join(folder, to), { recursive: true, dereference: true });
     }
     // Yarn's Plug'n'Play would keep the package in a zip file, from which no program can be run.
-    const text = JSON.stringify({ ...manifest, preferUnplugged: true }, null, 2);
+    const preferUnplugged = manifest.name !== '@interrex/nestjs';
+    const text = JSON.stringify({ ...manifest, repository, preferUnplugged }, null, 2);
     fs.writeFileSync(path.join(folder, 'package.json'), `${text}\n`);
     npmPack(folder, ['--pack-destination', path.resolve(destination)]);
   } finally {
@@ -61,14 +84,17 @@ function platformManifest(platform) {
   };
 }
 
-/** @returns {[string, string][]} what package.json's `files` selects, without binaries of an earlier build */
-function sources() {
+/**
+ * @param {string} folder
+ * @returns {[string, string][]} what package.json's `files` selects, without binaries of an earlier build
+ */
+function sources(folder) {
   /** @type {Record<string, { files: { path: string }[] }>} an array before npm 12 */
-  const packages = JSON.parse(npmPack(root, ['--dry-run', '--json']));
+  const packages = JSON.parse(npmPack(folder, ['--dry-run', '--json']));
   return Object.values(packages)
     .flatMap(({ files }) => files.map((file) => file.path))
     .filter((file) => !file.startsWith('prebuilds/'))
-    .map((file) => [path.join(root, file), file]);
+    .map((file) => [path.join(folder, file), file]);
 }
 
 const { values, positionals } = parseArgs({
@@ -80,8 +106,7 @@ if (!prebuilds || !destination) throw new Error('usage: npm.js [--split] PREBUIL
 const platforms = fs.readdirSync(prebuilds).sort();
 
 const manifest = { ...checkout };
-for (const key of ['devDependencies', 'scripts', 'workspaces']) delete manifest[key];
-const contents = sources();
+const contents = sources(root);
 if (values.split) {
   /** @type {[string, string][]} */
   const licences = ['LICENSE', 'THIRD_PARTY.md'].map((file) => [path.join(root, file), file]);
@@ -100,3 +125,5 @@ if (values.split) {
   }
 }
 pack(manifest, contents, destination);
+const nest = path.join(root, 'nestjs-module');
+pack(readManifest(nest), sources(nest), destination);

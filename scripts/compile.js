@@ -2,6 +2,7 @@
 // Compiles the addon and the command into prebuilds/, where the loader looks for them. An installation from git runs
 // this through packaging/from-git; where scripts were disabled, the loader's error names it.
 //   --unless-built: leave a checkout alone that `make build` looks after
+//   --if-missing: do nothing if an addon loads; for the install script of an application
 
 const { spawnSync } = require('node:child_process');
 const fs = require('node:fs');
@@ -21,6 +22,9 @@ function run(cwd, program, args) {
   if (status !== 0) throw error ?? new Error(`${program} ${args.join(' ')} failed`);
 }
 
+/** @param {string} word */
+const quoted = (word) => `'${word.replaceAll("'", "'\\''")}'`;
+
 /** @param {string} cwd */
 function runNodeGyp(cwd) {
   const args = [
@@ -33,18 +37,14 @@ function runNodeGyp(cwd) {
   if (fs.existsSync(path.join(nodedir, 'include/node/node_api.h')))
     args.push(`--nodedir=${nodedir}`);
 
+  // npm puts the node-gyp that it comes with on the PATH of a command, so nothing is downloaded.
   const locked = path.join(root, 'node_modules/node-gyp/bin/node-gyp.js');
-  if (fs.existsSync(locked)) {
-    run(cwd, process.execPath, [locked, ...args]);
-  } else {
-    const { devDependencies } = JSON.parse(
-      fs.readFileSync(path.join(root, 'package.json'), 'utf8'),
-    );
-    run(cwd, 'npx', ['--yes', `node-gyp@${devDependencies['node-gyp']}`, ...args]);
-  }
+  if (fs.existsSync(locked)) run(cwd, process.execPath, [locked, ...args]);
+  else run(cwd, 'npm', ['exec', '--call', ['node-gyp', ...args.map(quoted)].join(' ')]);
 }
 
 function compile() {
+  console.error(`interrex: compiling for ${platform()}, which takes a few minutes`);
   run(root, 'python3', ['scripts/third_party.py']);
   // In a copy, because node-gyp empties build/ and fails in a path that contains a space.
   const work = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-'));
@@ -69,13 +69,15 @@ function compile() {
 }
 
 const isBuilt = fs.existsSync(path.join(root, 'build/Release/interrex.node'));
+if (isBuilt && process.argv.includes('--unless-built')) process.exit();
+if (process.argv.includes('--if-missing') && require(root).versions.addon) process.exit();
 if (!['linux', 'darwin'].includes(process.platform)) {
   // Not a failure: the test doubles work without an addon.
   console.error(
     'interrex: nothing was compiled, because source builds need Linux or macOS. ' +
       'For Windows, install the package that `make packages TARGETS=win32-x64` builds on Linux',
   );
-} else if (!(isBuilt && process.argv.includes('--unless-built'))) {
+} else {
   try {
     compile();
   } catch (error) {

@@ -22,6 +22,7 @@ COPIES = {
     "nestjs-module/package.json": [NPM_PACKAGE, NEST_PEER],
     "package-lock.json": [NPM_PACKAGE, NEST_PEER],
     "README.md": [ARCHIVE],
+    "docs/celery.md": [ARCHIVE],
     "docs/install.md": [ARCHIVE],
     "docs/quick-start.md": [ARCHIVE],
 }

@@ -1,5 +1,5 @@
 # A tag v1.2.3 publishes that version. npm and PyPI trust this workflow by its identity (trusted publishing): there are no
-# secrets, and each package gets a provenance that names this repository and commit.
+# secrets, and each package gets a provenance that names this repository and commit. docs/releasing.md has the set-up.
 name: release
 on:
   push:
@@ -18,6 +18,7 @@ jobs:
         with:
           fetch-depth: 0 # the tests read earlier commits
       - run: git config --global --add safe.directory "$PWD"
+      - run: packaging/release --check-tag
       - uses: mamba-org/setup-micromamba@00710c78351b6ed4c3468ea1dbd4c233ac3125ff # for the Kubernetes API server
         with:
           micromamba-version: 2.9.0-0
@@ -28,6 +29,7 @@ jobs:
         with:
           name: dist
           path: dist
+          overwrite: true # when all jobs are rerun
   macos:
     needs: build
     uses: ./.github/workflows/macos.yml
@@ -55,6 +57,14 @@ jobs:
       - uses: pypa/gh-action-pypi-publish@release/v1 # with attestations
         with:
           packages-dir: python
-      - run: gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file CHANGELOG.md dist/*
+          skip-existing: true # what an earlier attempt uploaded
+      - name: GitHub release # a draft until it is complete, because a published one may be immutable
+        run: |
+          draft=$(gh release view "$GITHUB_REF_NAME" --json isDraft --jq .isDraft) ||
+            gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file CHANGELOG.md
+          if [ "$draft" != false ]; then
+            gh release upload "$GITHUB_REF_NAME" --clobber dist/*
+            gh release edit "$GITHUB_REF_NAME" --draft=false
+          fi
         env:
           GH_TOKEN: ${{ github.token }}

@@ -8,8 +8,6 @@ const path = require('node:path');
 const { InterrexError } = require('./error.js');
 const { platform } = require('./platform.js');
 
-const RUNS_ON =
-  'Linux on x64 and arm64 (glibc 2.28 or newer, or musl), macOS on x64 and arm64, and Windows on x64';
 const ELF_MACHINES = { x64: 62, arm64: 183 };
 const ELF_64_BIT_LITTLE_ENDIAN = 0x0201;
 
@@ -54,15 +52,25 @@ function word(text) {
 function command(root) {
   const isCheckout = isThere(path.join(root, 'Makefile'));
   if (isCheckout && process.platform === 'linux') return `make -C ${word(root)} build`;
-  // Installed from git with scripts disabled: the libraries that are compiled in were never fetched.
+  // The script writes to prebuilds/, so it cannot replace what node-gyp has left in build/.
   const script = path.join(root, 'scripts', 'compile.js');
-  const fetched = isThere(path.join(root, 'third_party', '.pins'));
-  if ((isCheckout || !fetched) && isThere(script)) return `node ${word(script)}`;
+  const shadowed = isThere(path.join(root, 'build', 'Release', 'interrex.node'));
+  if ((isCheckout || !shadowed) && isThere(script)) return `node ${word(script)}`;
   // A binding.gyp at the root of a package would be built unasked, or refused, by its installers.
   const nodedir = path.dirname(path.dirname(process.execPath));
   const headers = isThere(path.join(nodedir, 'include', 'node', 'node_api.h'));
   const build = `npx node-gyp rebuild${headers ? ` --nodedir=${word(nodedir)}` : ''}`;
   return `cd ${word(root)} && cp bindings/node/binding.gyp . && ${build}`;
+}
+
+/** The platforms that this package has an addon for, inside it or as optional dependencies. */
+function builtFor({ root, optionalDependencies }) {
+  const prebuilds = path.join(root, 'prebuilds');
+  const inside = isThere(prebuilds) ? fs.readdirSync(prebuilds) : [];
+  return [
+    ...inside.filter((name) => isThere(path.join(prebuilds, name, 'interrex.node'))),
+    ...Object.keys(optionalDependencies).map((name) => path.basename(name)),
+  ];
 }
 
 /** What is wrong with a file, if anything. The system's loader looks less closely: a library that is cut off ends the process. */
@@ -132,8 +140,10 @@ function load(found) {
     const where = typeof __filename === 'string' ? __filename : process.argv[1];
     throw unsupported(
       `interrex was bundled into ${where}, but its native addon cannot be bundled. Mark it as external, and install ` +
-        'it where the bundle runs: --external:interrex (esbuild), externalsType: "commonjs", ' +
-        'externals: /^interrex(\\/|$)/ (webpack), external: [/^interrex(\\/|$)/] (Rollup, Vite, tsup)',
+        'it where the bundle runs. Do the same for prom-client and node-cron, whose registries it shares with the ' +
+        'application: --external:interrex --external:prom-client --external:node-cron (esbuild), or the pattern ' +
+        '/^(interrex|prom-client|node-cron)(\\/|$)/ in externals, with externalsType: "commonjs" (webpack), or in ' +
+        'external (Rollup, Vite, tsup)',
     );
   }
   const { root, version, optionalDependencies } = found;
@@ -145,7 +155,9 @@ function load(found) {
   }
   const prebuilt = path.join(root, 'prebuilds', name, 'interrex.node');
   if (isThere(prebuilt)) {
-    const orBuild = compiles ? `, or build it:\n    ${command(root)}` : '';
+    const orBuild = compiles
+      ? `, or if it was built on another system, compile it here:\n    ${command(root)}`
+      : '';
     return open(prebuilt, version, `Reinstall interrex${orBuild}`);
   }
   const dependency = `@interrex/${name}`;
@@ -160,11 +172,13 @@ function load(found) {
         `with optional dependencies, or add the package:\n    ${install}`,
     );
   }
+  const others = builtFor(found).join(', ');
+  const cause = others ? `was built for ${others} only` : 'has not been compiled';
   const advice = compiles
-    ? `on other platforms, build it with a C++17 compiler, make and Python 3:\n    ${command(root)}`
-    : 'on Windows, install the published package and use an x64 Node.js, or start this program in WSL or in a Linux container';
+    ? `Compile it here, with a C++17 compiler, make and Python 3:\n    ${command(root)}`
+    : 'Install a package from `make packages TARGETS=win32-x64` and use an x64 Node.js, or start this program in WSL or in a Linux container';
   throw unsupported(
-    `interrex has no native addon for ${name}: there is no ${prebuilt}. It is prebuilt for ${RUNS_ON}; ${advice}`,
+    `interrex has no native addon for ${name}: the package in ${root} ${cause}. ${advice}`,
   );
 }
 

@@ -10,4 +10,3 @@ rm -rf "$archives"
 mkdir -p "$binaries"
 cp build/Release/interrex.node build/interrex "$binaries"
 node packaging/npm.js "$archives/prebuilds" "$archives"
-npm pack --silent --ignore-scripts --pack-destination "$archives" -w nestjs-module

@@ -26,8 +26,8 @@ claim 'npm install of the archive' env -C "$work/packed" npm install --silent "$
 claim 'which compiled nothing' test ! -e "$work/packed/node_modules/interrex/build"
 claim 'and brought nothing else' test "$(ls "$work/packed/node_modules")" = interrex
 refused 'without an addon, the error names the package itself' \
-    "cd $work/packed/node_modules/interrex" env -C "$work/packed" node -e "$elects"
-command=$(env -C "$work/packed" node -e "$elects" 2>&1 | sed -n 's/^    *\(cd .*\)npx node-gyp/\1node-gyp/p')
+    "node $work/packed/node_modules/interrex/scripts/compile.js" env -C "$work/packed" node -e "$elects"
+command=$(env -C "$work/packed" node -e "$elects" 2>&1 | grep -m 1 '^    node ')
 claim 'and the command that builds it, which does' bash -c "${command:-false}"
 claim 'then it elects' env -C "$work/packed" node -e "$elects"
 

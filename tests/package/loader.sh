@@ -60,7 +60,7 @@ cp "$root/package.json" "$package/"
 refuses 'a Node.js that may load no addon: what to start it with' 'Start Node.js without --no-addons' NODE_OPTIONS=--no-addons
 
 mv "$prebuilt" away.node
-refuses 'none: where it runs' 'It is prebuilt for Linux on x64 and arm64'
+refuses 'none: the cause' 'has not been compiled'
 refuses 'none: the command that builds it' "cd $package && cp bindings/node/binding.gyp . && npx node-gyp rebuild"
 mkdir 'two words' && cp -r node_modules 'two words'
 cd 'two words' || exit 1
@@ -79,6 +79,18 @@ for name in darwin-arm64 darwin-x64 win32-x64; do
     cp away.node "$package/prebuilds/$name/interrex.node"
     loads "the one for $name" "$package/prebuilds/$name/interrex.node" "$(imitating "${name%-*}" "${name#*-}")"
 done
+
+mkdir "$package/scripts"
+cp "$root/scripts/compile.js" "$package/scripts/"
+refuses 'built for other platforms: which ones' 'was built for darwin-arm64, darwin-x64, win32-x64 only'
+refuses 'and the script that compiles it' "node $package/scripts/compile.js"
+refused 'which the command names too' scripts/compile.js "$package/bindings/node/interrex.bin"
+if_missing=(env PATH=/nowhere "$(command -v node)" "$package/scripts/compile.js" --if-missing)
+refused 'an install script compiles a missing addon' 'compiling needs' "${if_missing[@]}"
+cp foreign.node "$prebuilt"
+refused 'and one that does not load' 'compiling needs' "${if_missing[@]}"
+cp away.node "$prebuilt"
+claim 'and needs no tools where one loads' "${if_missing[@]}"
 
 mkdir tools
 launches() { # launches FILE SYSTEM PROCESSOR: the last two as uname calls them

@@ -50,9 +50,10 @@ claim 'it installs no test tools' user interrex \
 
 claim 'nest new, with its default answers' user . \
     "npx --yes -p $(pinned @nestjs/cli) -p $(pinned @nestjs/schematics) nest new shop --no-interactive --skip-install"
+vendor="git init --quiet; $(printed 'mkdir -p vendor'); $(printed 'git add')"
 # npm keeps the locked versions of what the project needs, and drops the other packages.
 claim 'npm install, in the new application' user shop \
-    "cp ../interrex/tests/application/package-lock.json .; npm install; $(printed 'npm install \.\./')"
+    "cp ../interrex/tests/application/package-lock.json .; npm install; $vendor; $(printed 'npm install \./'); $(printed 'npm pkg')"
 claim 'the queue packages' user shop "$(inline 'npm install @nestjs/bullmq')"
 claim "the producer's module" user shop "$(inline 'npx nest generate'); cp ../producer.ts $(inline src/)"
 claim 'the shutdown hooks' user shop "sed -i '/app.listen/i $(inline app.enable)' src/main.ts"
@@ -94,11 +95,18 @@ claim "the README's Node.js program leads" user shop 'cp ../lead.js .; node lead
 
 activate='. venv/bin/activate'
 claim 'a new virtual environment' user reports 'python3 -m venv venv'
-claim 'pip install' user reports "$activate; $(printed 'pip install')"
+claim 'pip install' user reports "$activate; $vendor; $(printed 'echo .*requirements'); CFLAGS=-O0 $(printed 'pip install')"
 claim "the README's Python program leads" user reports "$activate; python lead.py | grep 'leading, term'"
 claim "the README's command runs its program" user reports "$activate; $(printed 'interrex run' | on_this_redis) | grep sent"
 claim 'the commands that make packages ends with work too' user shop \
-    ". ../reports/venv/bin/activate; $(grep -E '^  (npm|pip) install' "$work/output" || echo false)"
+    ". ../reports/venv/bin/activate; export CFLAGS=-O0; $(grep -E '^  (mkdir|npm|pip) ' "$work/output" || echo false)"
+claim 'so does the wheel' user reports \
+    "$activate; $(grep -oP '`\Kpip install --no-index[^`]*' docs/install.md) --force-reinstall; python lead.py | grep 'leading, term'"
+
+claim 'a clone of the application, away from the checkout' user shop \
+    'git add package.json package-lock.json lead.js; git -c user.name=test -c user.email=test@localhost commit -m test; git clone . ../far/shop'
+claim 'installs with a cold cache and no compiler, and leads' user far/shop \
+    'CC=false CXX=false npm ci --omit=dev --cache ../cache; node lead.js | grep "leading, term"'
 
 # The constructor loads OpenSSL or libpq, and throws if it cannot.
 for url in "rediss://127.0.0.1:$port" "postgres://127.0.0.1:$port/none"; do

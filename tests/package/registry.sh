@@ -22,6 +22,7 @@ fi
 . tests/package/matrix/cells.sh
 # shellcheck source=registry/lib.sh
 . tests/package/registry/lib.sh
+claim 'the registry takes the packages' publish_all
 
 tool() { printf '#!/bin/sh\nexec %s "$@"\n' "$2" >"$plain/$1" && chmod +x "$plain/$1"; }
 ln -s "$(command -v node)" "$plain/"

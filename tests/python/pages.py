@@ -27,7 +27,7 @@ LANGUAGES: dict[str, re.Pattern[str] | None] = {
     "ts": re.compile(r"^import\b", re.MULTILINE),
     "python": re.compile(r"^(import|from)\b", re.MULTILINE),
     "c": re.compile(r"\bmain\("),
-    **dict.fromkeys(("sh", "sql", "diff", "json", "yaml", "ini", "mermaid", "text")),
+    **dict.fromkeys(("sh", "sql", "diff", "json", "yaml", "ini", "mermaid", "text", "dockerfile")),
 }
 
 

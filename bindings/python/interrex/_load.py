@@ -57,7 +57,8 @@ def _load() -> bool:
     file = found.origin if found else os.path.dirname(__file__)
     extension.install(
         f"interrex cannot load its extension module for {sysconfig.get_platform()}, {file}: "
-        f"{wrong}. Reinstall interrex on this machine, or for the same platform"
+        f"{wrong}. Reinstall interrex on this machine. If its wheel was built on another system, "
+        "install the source archive (.tar.gz) instead, which pip compiles"
     )
     return False
 

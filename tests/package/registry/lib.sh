@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # root and work come from lib.sh, plain and redis from matrix/cells.sh
-# Sourced after matrix/cells.sh: a Verdaccio on loopback, without an uplink, that has the npm packages of $DIST.
-"$root/nestjs-module/smoke/locked.sh" ../../tests/package/registry
+# Sourced after matrix/cells.sh: a Verdaccio on loopback, without an uplink, to which publish_all adds the npm packages of $DIST.
+flock "$root/tests/package/registry" "$root/nestjs-module/smoke/locked.sh" ../../tests/package/registry
 registry_tools=$root/tests/package/registry/node_modules
 address=127.0.0.1:$("$root/tests/support/free-port")
 cat >"$work/verdaccio.yaml" <<YAML
@@ -32,4 +32,3 @@ publish_all() {
         HOME=$work/home npm publish --userconfig "$work/home/.npmrc" --registry "http://$address/" --access public "$archive" || return
     done
 }
-claim 'the registry takes the packages' publish_all

@@ -11,12 +11,10 @@ const { WORK } = require('../work.js');
 const { OpenCalls } = require('./open-calls.js');
 
 /** @import { Call, Work } from '../handlers.js' */
-/** @import { Election } from '../election.js' */
 /** @import { AskOptions } from '../index.js' */
-/** @import { Keys } from '../keys/keys.js' */
-/** @import { List } from './list.js' */
+/** @import { Group as Parts, Keys } from '../keys/keys.js' */
 /** @import { Slot } from './slot.js' */
-/** @typedef {{ list: List, slots: Map<number, Slot>, keys: Keys, election: Election }} Group */
+/** @typedef {Parts & { keys: Keys }} Group */
 
 const [RUN, WAIT, DECLINE, REFUSE] = [0, 1, 2, 3]; // irx_admission
 

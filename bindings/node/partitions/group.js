@@ -22,13 +22,13 @@ const { askOwner, beginCall } = require('./calls.js');
 const { KeptCalls } = require('./kept.js');
 const { List, bytesOf } = require('./list.js');
 const { Reports } = require('./reports.js');
-const { Runners } = require('./runner.js');
+const { Runner, handlerOf, policyOf } = require('./runner.js');
 const { Slot } = require('./slot.js');
 
 /** @import { Defeat, Leadership, Member } from '../index.js' */
 /** @import { Deferred } from '../life.js' */
 /** @import { Policy } from '../supervisor-types.js' */
-/** @import { Handler, Runner } from './runner.js' */
+/** @import { Handler } from './runner.js' */
 /** @typedef {{ joined: Promise<void>, ended: Deferred }} Session */
 
 const STATE = Symbol.for('interrex.state');
@@ -58,7 +58,8 @@ class Partitions extends EventEmitter {
   #ability;
   #kept;
   #source = randomUUID();
-  #runners;
+  /** @type {Map<Runner, boolean>} Each with whether it outlasts stop(). */
+  #runners = new Map();
   #keys;
   #parts;
   /** @type {Map<number, Slot>} By index: those that run here, and those that the application listens to. */
@@ -121,7 +122,6 @@ class Partitions extends EventEmitter {
       ...{ list, slots: this.#slots, ability: this.#ability, reports: this.#reports },
       ...{ election: this.#election, handle: this.#handle, drainLimit: shaped.drainLimitMs },
     };
-    this.#runners = new Runners(parts);
     this.#keys = new Keys(parts);
     this.#parts = { ...parts, keys: this.#keys };
     this.#election.on('connected', (connected) => this.emit('connected', connected));
@@ -167,7 +167,7 @@ class Partitions extends EventEmitter {
     if (session === null) return this.#stopping ?? Promise.resolve();
     this.#session = null;
     this.#ability.stopped();
-    this.#runners.stopped();
+    for (const [runner, outlasts] of this.#runners) if (!outlasts) this.#runners.delete(runner);
     this.#keys.stopped();
     const left = this.#election.stop();
     this.#follow();
@@ -223,19 +223,14 @@ class Partitions extends EventEmitter {
   }
 
   #owned() {
-    const indexes = [...this.#slots.keys()].filter((index) => this.#leads(index));
-    return indexes.sort((a, b) => a - b).map((index) => this.#list.at(index));
+    const led = [...this.#slots].filter(([, slot]) => slot.election.isLeader());
+    return led.sort(([a], [b]) => a - b).map(([, slot]) => slot.partition);
   }
 
   /** @param {unknown} partition */
   owns(partition) {
     this.#ability.used();
-    return this.#leads(this.#list.indexOf(partition));
-  }
-
-  /** @param {number} index */
-  #leads(index) {
-    return this.#slots.get(index)?.election.isLeader() ?? false;
+    return this.#slots.get(this.#list.indexOf(partition))?.election.isLeader() ?? false;
   }
 
   /** @param {unknown} key */
@@ -255,12 +250,15 @@ class Partitions extends EventEmitter {
   /** @param {(partition: any, leadership: Leadership) => unknown} handler @param {any} options */
   run(handler, options = {}) {
     checkFunction(handler, 'run');
-    return this.#run(this.#runners.prepare(handler, options));
+    const policy = policyOf(options, this.#reports);
+    return this.#run(() => this[SUPERVISE](policy, handlerOf(handler, this.#reports), false));
   }
 
   /** For @interrex/nestjs: as run(), across starts. @param {Partial<Policy>} policy @param {Handler} handler */
-  [SUPERVISE](policy, handler) {
-    this.#runners.add(policy, handler, true);
+  [SUPERVISE](policy, handler, outlastsStop = true) {
+    const runner = new Runner(policy, handler, this.#parts);
+    this.#runners.set(runner, outlastsStop);
+    return runner;
   }
 
   /** @param {() => Pick<Runner, 'finished'>} add */
@@ -416,7 +414,7 @@ class Partitions extends EventEmitter {
       .on('elected', (/** @type {Leadership} */ leadership) => {
         slot.leadership = leadership;
         this.#handle.noteOwned(index, true);
-        this.#runners.assigned(partition, leadership);
+        for (const runner of this.#runners.keys()) runner.assigned(partition, leadership);
         this.#keys.assigned(index, leadership);
         this.emit('assigned', { partition, leadership });
       })

@@ -1,5 +1,5 @@
 'use strict';
-// The handlers of a group, each supervised in each partition that is assigned here. A partition is never given up by
+// One handler of a group: has it supervised in each partition that is assigned here. A partition is never given up by
 // resigning, because it would be assigned here again. It is declared not working, and the core offers it to others.
 
 const { checkOptions } = require('../arguments.js');
@@ -13,10 +13,9 @@ const { WORK } = require('../work.js');
 /** @import { Leadership } from '../index.js' */
 /** @import { Policy, Problem, Task } from '../supervisor-types.js' */
 /** @import { Work } from '../work.js' */
-/** @import { Ability } from './ability.js' */
-/** @import { List, Partition } from './list.js' */
+/** @import { Group } from '../keys/keys.js' */
+/** @import { Partition } from './list.js' */
 /** @import { Reports } from './reports.js' */
-/** @import { Slot } from './slot.js' */
 /**
  * @typedef {object} Handler
  * @property {(partition: Partition) => string} name
@@ -25,7 +24,6 @@ const { WORK } = require('../work.js');
  * @property {(partition: Partition) => void} [recovered]
  * @property {(partition: Partition) => void} [returnedEarly] - while the partition is still owned
  */
-/** @typedef {{ list: List, slots: Map<number, Slot>, ability: Ability, reports: Reports, drainLimit: number }} Group */
 
 class Runner {
   #policy;
@@ -34,11 +32,14 @@ class Runner {
   /** @type {Map<Partition, Supervisor>} Each outlasts an assignment, so that a call never overlaps the previous one. */
   #supervisors = new Map();
 
-  /** @param {Policy} policy @param {Handler} handler @param {Group} group */
+  /** @param {Partial<Policy>} policy @param {Handler} handler @param {Group} group */
   constructor(policy, handler, group) {
-    this.#policy = policy;
+    this.#policy = { ...DEFAULTS, drainLimit: group.drainLimit, ...policy };
     this.#handler = handler;
     this.#group = group;
+    group.ability.used();
+    for (const { partition, leadership } of group.slots.values())
+      if (leadership) this.assigned(partition, leadership);
   }
 
   /** @param {Partition} partition @param {Leadership} leadership */
@@ -113,49 +114,15 @@ function handlerOf(call, reports) {
   };
 }
 
-/** Each hears of every assignment, also of those that were made before it was added. */
-class Runners {
-  #group;
-  /** @type {Map<Runner, boolean>} Each with whether it outlasts stop(). */
-  #runners = new Map();
-
-  /** @param {Group} group */
-  constructor(group) {
-    this.#group = group;
+/** From the options of run(). @param {any} options @param {Reports} reports */
+function policyOf(options, reports) {
+  const progressTimeout = readProgressTimeout(options?.progressTimeout);
+  try {
+    checkOptions(options, 'run', ['progressTimeout']);
+  } catch (error) {
+    reports.tell('warning', /** @type {Error} */ (error)); // earlier releases ignore a second argument
   }
-
-  /** Checks the arguments of run(), and returns a function that adds its handler. @param {Handler['call']} call @param {any} options */
-  prepare(call, options) {
-    const { reports } = this.#group;
-    const progressTimeout = readProgressTimeout(options?.progressTimeout);
-    try {
-      checkOptions(options, 'run', ['progressTimeout']);
-    } catch (error) {
-      reports.tell('warning', /** @type {Error} */ (error)); // earlier releases ignore a second argument
-    }
-    return () => this.add({ progressTimeout }, handlerOf(call, reports), false);
-  }
-
-  /** @param {Partial<Policy>} policy @param {Handler} handler @param {boolean} outlastsStop */
-  add(policy, handler, outlastsStop) {
-    const { list, slots, ability, drainLimit } = this.#group;
-    const runner = new Runner({ ...DEFAULTS, drainLimit, ...policy }, handler, this.#group);
-    ability.used();
-    this.#runners.set(runner, outlastsStop);
-    for (const [index, { leadership }] of slots)
-      if (leadership) runner.assigned(list.at(index), leadership);
-    return runner;
-  }
-
-  /** @param {Partition} partition @param {Leadership} leadership */
-  assigned(partition, leadership) {
-    for (const runner of this.#runners.keys()) runner.assigned(partition, leadership);
-  }
-
-  stopped() {
-    for (const [runner, outlastsStop] of this.#runners)
-      if (!outlastsStop) this.#runners.delete(runner);
-  }
+  return { progressTimeout };
 }
 
-module.exports = { Runner, Runners };
+module.exports = { Runner, handlerOf, policyOf };

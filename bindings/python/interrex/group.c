@@ -83,18 +83,6 @@ PyObject *irx__py_share(PyObject *object, PyObject *unused)
                      : irx__py_raise(code, NULL);
 }
 
-PyObject *irx__py_note_owned(PyObject *object, PyObject *args)
-{
-    Py_ssize_t index;
-    int is_owned;
-    irx_election *election = irx__py_parsed(object, args, "np", &index, &is_owned);
-    if (!election) {
-        return NULL;
-    }
-    irx_election_note_owned(election, (size_t)index, is_owned);
-    return Py_NewRef(Py_None);
-}
-
 PyObject *irx__py_note_ended(PyObject *object, PyObject *args)
 {
     Py_ssize_t index;
@@ -106,17 +94,27 @@ PyObject *irx__py_note_ended(PyObject *object, PyObject *args)
     return Py_NewRef(Py_None);
 }
 
-/* (a partition's index, or -1 for the whole group; whether this member can do its work) */
-PyObject *irx__py_note_working(PyObject *object, PyObject *args)
+/* (a partition's index, or -1 for the whole group; a flag) */
+static PyObject *note(PyObject *object, PyObject *args, void (*tell)(irx_election *, size_t, bool))
 {
     Py_ssize_t index;
-    int is_working;
-    irx_election *election = irx__py_parsed(object, args, "np", &index, &is_working);
+    int flag;
+    irx_election *election = irx__py_parsed(object, args, "np", &index, &flag);
     if (!election) {
         return NULL;
     }
-    irx_election_note_working(election, index < 0 ? IRX_GROUP : (size_t)index, is_working);
+    tell(election, index < 0 ? IRX_GROUP : (size_t)index, flag);
     return Py_NewRef(Py_None);
+}
+
+PyObject *irx__py_note_owned(PyObject *object, PyObject *args)
+{
+    return note(object, args, irx_election_note_owned);
+}
+
+PyObject *irx__py_note_working(PyObject *object, PyObject *args)
+{
+    return note(object, args, irx_election_note_working);
 }
 
 /* (running, failing) */

@@ -10,13 +10,13 @@
 
 struct irx_partitions {
     size_t count;
-    irx_election **elections; /* the partitions', then the group's own */
     pthread_mutex_t lock;
     pthread_cond_t changed;
     bool is_wanted;
     irx__set started;
-    size_t next;        /* whose events are looked at first, so that none starves */
-    irx_event *stopped; /* the group's, held back until its partitions have stopped too */
+    size_t next;               /* whose events are looked at first, so that none starves */
+    irx_event *stopped;        /* the group's, held back until its partitions have stopped too */
+    irx_election *elections[]; /* the partitions', then the group's own */
 };
 
 static void look(void *runner, irx__set *leads)
@@ -77,15 +77,12 @@ static int open_partitions(irx_partitions *group, const char *url, const irx_opt
 
 static irx_partitions *allocate(irx_election *election, size_t count)
 {
-    irx_partitions *group = calloc(1, sizeof *group);
-    irx_election **elections = (irx_election **)calloc(count + 1, sizeof(irx_election *));
-    if (!group || !elections) {
-        free(group);
-        free((void *)elections);
+    irx_partitions *group = calloc(1, sizeof *group + (count + 1) * sizeof(irx_election *));
+    if (!group) {
         return NULL;
     }
-    *group = (irx_partitions){.count = count, .elections = elections};
-    elections[count] = election;
+    group->count = count;
+    group->elections[count] = election;
     pthread_mutex_init(&group->lock, NULL);
     irx__thread_cond_init(&group->changed);
     return group;
@@ -159,7 +156,6 @@ void irx_partitions_close(irx_partitions *group)
         pthread_cond_destroy(&group->changed);
     }
     irx_event_free(group->stopped);
-    free((void *)group->elections);
     free(group);
 }
 

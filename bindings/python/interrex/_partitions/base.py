@@ -89,8 +89,7 @@ class Calls:
         return due
 
     def scope(self, index: int, election: BaseElection) -> PartitionScope:
-        warn = functools.partial(self._warn_of_return, index)
-        return PartitionScope(election, self._group, index, warn)
+        return PartitionScope(election, self._group, index, self._has_warned)
 
     def begin(self, index: int, host: Host) -> Supervisor:
         supervisor = self._running[index] = Supervisor(self._policy, host)
@@ -110,16 +109,6 @@ class Calls:
                 yield index, election, Token(*token)
             elif not previous.is_hung:
                 previous.check()
-
-    def _warn_of_return(self, index: int) -> None:
-        if self._has_warned.acquire(blocking=False):
-            self._group.warn(
-                f"the handler of partition {self._group.partitions[index]!r} has returned, and is "
-                "not called again while this member owns it: to keep working, return only once "
-                "leadership.draining is true",
-                "STATE",
-                index,
-            )
 
 
 class BasePartitions(Generic[E]):

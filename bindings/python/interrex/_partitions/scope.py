@@ -1,6 +1,6 @@
 """Connects the supervisor of a partition's handler to the group."""
 
-from collections.abc import Callable
+from threading import Lock
 from typing import Any
 
 from interrex._errors import InterrexError
@@ -12,14 +12,12 @@ from interrex._supervision.supervised import Scope
 class PartitionScope(Scope):
     """A partition, which its group offers to the other members while it is not working."""
 
-    def __init__(
-        self, lent: BaseElection, group: Group[Any], index: int, warn: Callable[[], None]
-    ) -> None:
+    def __init__(self, lent: BaseElection, group: Group[Any], index: int, warned: Lock) -> None:
         super().__init__(lent._wait, "the handler")
         self._lent = lent  # while it is held, the next assignment uses the same election
         self._group = group
         self._index = index
-        self._warn = warn
+        self._warned = warned
 
     def emit(self, error: InterrexError) -> None:
         self._group.report("error", error, self._index)
@@ -28,7 +26,14 @@ class PartitionScope(Scope):
         self._group.note_working(self._index, self, is_working)
 
     def note_early_return(self) -> None:
-        self._warn()
+        if self._warned.acquire(blocking=False):
+            self._group.warn(
+                f"the handler of partition {self._group.partitions[self._index]!r} has returned, "
+                "and is not called again while this member owns it: to keep working, return only "
+                "once leadership.draining is true",
+                "STATE",
+                self._index,
+            )
 
     def resign(self, *, after_jobs: bool = False) -> None:
         """Do nothing: the group moves the partition once another member can take it."""

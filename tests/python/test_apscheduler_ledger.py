@@ -394,7 +394,7 @@ def test_members_agree_on_the_names_of_jobs_without_an_id():
 def test_the_records_of_finished_jobs_are_swept(member, shared, monkeypatch):
     one = leading(member(shared))
     one.election.run_once("the application's own", 1, nothing)
-    one.scheduler.add_job(nothing, "date", run_date=soon().replace(microsecond=0))
+    one.scheduler.add_job(nothing)
     one.scheduler.add_job(nothing, "interval", hours=1, jitter=1, next_run_time=soon(), id="kept")
     eventually(lambda: len(one.times()) == 2 and len(one.records()) == 3)
     monkeypatch.setattr(apscheduler, "_SWEEP", STEP)

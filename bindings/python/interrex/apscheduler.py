@@ -178,7 +178,8 @@ class _Gate:
     def _add_job(self, add: Any, job: Any, alias: str, replace_existing: bool) -> None:
         store = self._scheduler._lookup_jobstore(alias)
         if is_shared(store) or replace_existing or not store.lookup_job(job.id):
-            self._policy.add(job, shared=is_shared(store), is_running=self._scheduler.running)
+            is_running, leads = self._scheduler.running, self._election.is_leader
+            self._policy.add(job, shared=is_shared(store), is_running=is_running, leads=leads)
         add(job, alias, replace_existing)
 
     def _gate_once(self, gate_part: Callable[[Any], None], part: Any) -> None:

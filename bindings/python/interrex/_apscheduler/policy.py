@@ -75,11 +75,9 @@ def _is_in_request() -> bool:
     return False
 
 
-def _is_from_own_clock(time: datetime) -> bool:
-    """A fraction of a second is no evidence alone: all members may read one from a database."""
+def _is_in_handler() -> bool:
     callers = (str(frame.f_globals.get("__name__")) for frame, _ in traceback.walk_stack(None))
-    is_at_once = 0 <= (datetime.now(UTC) - time).total_seconds() < _AT_ONCE_S
-    return is_at_once or any(name.startswith(_HANDLER_RUNNERS) for name in callers)
+    return any(name.startswith(_HANDLER_RUNNERS) for name in callers)
 
 
 class Policy:
@@ -100,7 +98,7 @@ class Policy:
     def started(self) -> None:
         self._startup_ends = now() + _STARTUP_S
 
-    def add(self, job: Any, *, shared: bool, is_running: bool) -> None:
+    def add(self, job: Any, *, shared: bool, is_running: bool, leads: Callable[[], bool]) -> None:
         """Classify a job, in the thread that adds it."""
         self._match(job)
         if shared:
@@ -120,7 +118,10 @@ class Policy:
             return
         is_startup = now() < self._startup_ends
         may_be_own = is_running and is_one_off and (RANDOM_ID.fullmatch(job.id) or not is_startup)
-        if may_be_own and _is_from_own_clock(time):
+        # A fraction of a second is no evidence alone: all members may read one from a database.
+        is_at_once = 0 <= (datetime.now(UTC) - time).total_seconds() < _AT_ONCE_S
+        # The leader runs such a job on time anyway, as recorded leader work.
+        if may_be_own and (_is_in_handler() or (is_at_once and not leads())):
             self._own[job.id] = job
         elif not is_running or (is_startup and time.timestamp() > unix_time() - _JUST_NOW_S):
             self._at_start[job.id] = time

@@ -3,6 +3,7 @@
 #   compat.sh [PYTEST OPTION]...       old examples, API listings and stored fixtures
 #   compat.sh all [PYTEST OPTION]...   also builds the releases and runs them beside this checkout
 #   compat.sh renew CHECKOUT           writes the listings and fixtures of a release from its built checkout
+#   compat.sh own SUITE [-k REGEX]     runs the latest release's own node, nest or python tests on this checkout
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck source=/dev/null
@@ -22,6 +23,7 @@ renew)
     "$root/scripts/kube-apiserver.sh"
     python -m compat.renew "$checkout"
     ;;
+own) exec python -m compat.own_tests "${@:2}" ;;
 all)
     shift
     "$root/scripts/kube-apiserver.sh"

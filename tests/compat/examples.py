@@ -6,6 +6,8 @@ import shutil
 from .processes import PROGRAMS
 from .releases import COMMITS, RELEASES, ROOT, extract, run
 
+NEST = ["bull-producer", "mqtt-gateway"]
+
 
 def lay_out(directory):
     (directory / "node_modules").symlink_to(ROOT / "node_modules")
@@ -33,7 +35,7 @@ def compile_demos(directory):
     project = {
         "extends": f"./{RELEASES[-1]}/examples/bull-producer/tsconfig.json",
         "compilerOptions": {"rootDir": ".", "outDir": "."},
-        "include": ["decorators.ts", "*/examples/bull-producer/src"],
+        "include": ["decorators.ts", *(f"*/examples/{name}/src" for name in NEST)],
         "exclude": [],
     }
     (directory / "tsconfig.json").write_text(json.dumps(project))

@@ -13,10 +13,12 @@ BUILDS = ROOT / "build/releases"
 # The first release had no command, fences or tick records, and fewer backends.
 FIRST = "f63d5f5"
 WITH_GROUPS = "532043b"
+WITH_LOCKS = "70fa42d"  # and with calls, pauses, manual runs and succession notes
 COMMITS = {
     FIRST: "f63d5f5131d36bc549a2784df580741f8988f54f",
     "504ac8a": "504ac8aedca565cb498a302584015b1696fd4588",
     WITH_GROUPS: "532043bed26b1fd9c42fcea35c8e7d21bd980092",
+    WITH_LOCKS: "70fa42d0bc2bd2672e60b69d8d626bf51918d969",
 }
 RELEASES = list(COMMITS)
 

@@ -168,14 +168,21 @@ class Etcd(Store):
         """Keys on a lease are left out, because they end with their process."""
         pairs = json.loads(self.server.say("get", "--prefix", "", "--write-out=json"))["kvs"]
         return {
-            base64.b64decode(pair["key"]).decode(): base64.b64decode(pair.get("value", "")).decode()
+            base64.b64decode(pair["key"]).decode(): base64.b64decode(pair.get("value", "")).decode(
+                errors="surrogateescape"
+            )
             for pair in pairs
             if not pair.get("lease")
         }
 
     def load(self, data):
         for key, value in data.items():
-            self.server.say("put", "--", key, value)
+            # The last message of an election is binary, so it cannot be an argument.
+            command = ["etcdctl", f"--endpoints=127.0.0.1:{self.server.port}", "put", "--", key]
+            if value:
+                run(*command, input=value, errors="surrogateescape")
+            else:
+                run(*command, "")
 
 
 class Kubernetes(Store):

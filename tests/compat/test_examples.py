@@ -7,7 +7,7 @@ import sys
 import pytest
 from private_servers import free_port
 
-from .examples import compile_demos, lay_out, versions
+from .examples import NEST, compile_demos, lay_out, versions
 from .processes import LIMIT, Program, until
 from .releases import HERE, ROOT, compile_c, environment, run
 from .stores import Redis
@@ -50,7 +50,8 @@ def command(old, release, example):
 
 def test_every_example_is_covered(old):
     files = old.glob("???????/examples/*/*")
-    found = {f"{f.parent.name}/{f.name}" for f in files if f.parent.name != "bull-producer"}
+    programs = (f for f in files if f.parent.name not in NEST and f.suffix != ".md")
+    found = {f"{f.parent.name}/{f.name}" for f in programs}
     assert found == {*ENDING, *LASTING, *NETWORKED, *TENANTS, MANIFEST}
 
 

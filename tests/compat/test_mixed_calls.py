@@ -7,7 +7,7 @@ import pytest
 from importers import Importers
 
 from .processes import LIMIT, Member, Program, leader_of
-from .releases import BUILDS, RELEASES, ROOT, WITH_GROUPS, environment
+from .releases import BUILDS, RELEASES, ROOT, WITH_GROUPS, WITH_LOCKS, environment
 from .stores import Redis
 
 HANDLER = """
@@ -29,7 +29,7 @@ group.on('assigned', ask).start().then(ask);
 """
 
 
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", RELEASES[: RELEASES.index(WITH_LOCKS)])
 def test_an_old_member_sees_no_call_and_refuses_one_as_the_leader(release, stack, tmp_path):
     store = Redis(stack, tmp_path)
 

@@ -10,6 +10,7 @@ from .stores import Redis
 
 COMMANDS = {
     "celery": lambda tree: [sys.executable, PROGRAMS / "daily_beat.py"],
+    "celery-in-a-zone": lambda tree: [*COMMANDS["celery"](tree), "Africa/Abidjan"],
     "cron": lambda tree: ["node", PROGRAMS / "daily_cron.js", tree, "false"],
     "cron-catch-up": lambda tree: ["node", PROGRAMS / "daily_cron.js", tree, "true"],
 }
@@ -63,3 +64,16 @@ def test_handovers_both_ways_double_no_tick(release, kind, ending, joins, stack,
         leader.expect("leads")
     leader.end(crashes=False)
     assert leader.runs() == []
+
+
+@pytest.mark.parametrize("kind", ["celery-in-a-zone", "cron-catch-up"])
+def test_a_tick_in_the_gap_of_an_upgrade_or_a_rollback_is_made_up(kind, stack, tmp_path):
+    store, old = Redis(stack, tmp_path), BUILDS / RELEASES[-1]
+    for day, tree in enumerate([old, ROOT, old], 1):
+        noon = f"2020-06-{day:02}T12:00:00+00:00"
+        leader = Scheduler(store, kind, tree, noon)
+        leader.expect("leads")
+        if day > 1:
+            leader.expect("ran ")
+        leader.end(crashes=False)
+        assert len(leader.runs()) == (day > 1)

@@ -3,12 +3,12 @@
 import pytest
 
 from .processes import Member, leader_of, until
-from .releases import BUILDS, RELEASES, ROOT
+from .releases import BUILDS, RELEASES, ROOT, WITH_LOCKS
 from .stores import STORES
 
 
 @pytest.mark.parametrize("backend", ["local", "redis", "postgres", "etcd"])
-@pytest.mark.parametrize("release", RELEASES[1:])
+@pytest.mark.parametrize("release", RELEASES[1 : RELEASES.index(WITH_LOCKS)])
 def test_old_members_replace_and_are_replaced(release, backend, stack, tmp_path):
     store = STORES[backend](stack, tmp_path)
     old = Member(store, BUILDS / release, "old")

@@ -38,7 +38,10 @@ def test_a_job_ledger_keeps_its_records_and_repeats_only_the_retry(restore):
     assert new["following"] == [1] * len(old["jobs"])
     del new["jobs"]["retried"], old["jobs"]["retried"]
     old["jobs"]["crashed"]["outcome"] = "interrupted"
-    assert new["jobs"] == old["jobs"]
+    fields = old["jobs"]["done"].keys()  # a release may add others
+    assert {job: {key: row[key] for key in fields} for job, row in new["jobs"].items()} == old[
+        "jobs"
+    ]
 
 
 @each_backend

@@ -1,5 +1,6 @@
 """A Celery beat with a daily task, on a clock that each line of input sets: daily_beat.py URL NOW.
 
+A time zone without an offset may precede the URL. 0.4 leaves it out of the recorded schedule.
 It says "started", "leads" once it has sent what was due, and "ran" or "at" with the time.
 """
 
@@ -13,7 +14,7 @@ from celery.schedules import crontab
 
 from interrex.celery import LeaderScheduler
 
-url, now = sys.argv[1:]
+*zone, url, now = sys.argv[1:]
 has_led = False
 
 
@@ -36,6 +37,7 @@ app.conf.update(
     interrex_url=url,
     interrex_timeout=5,
     interrex_scheduler=Recording,
+    timezone=zone[0] if zone else None,
     result_expires=None,
     beat_schedule={"daily": {"task": "report", "schedule": crontab(0, 0)}},
 )

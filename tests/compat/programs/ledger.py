@@ -22,9 +22,7 @@ election = Election("billing", url=url, label=action, timeout=5)
 
 
 def jobs():
-    return {
-        record.job: dict(zip(record._fields, record, strict=True)) for record in election.jobs()
-    }
+    return {record.job: record._asdict() for record in election.jobs()}
 
 
 def attempt(job, tick):

@@ -1,0 +1,90 @@
+"""Runs the latest release's own tests on a copy of this build: own_tests.py SUITE [-k REGEX].
+
+The tests, their runner, the manual and the examples are the release's. Private Python modules that
+have moved get aliases, so that the files which import them still run.
+"""
+
+import os
+import shutil
+import sys
+from pathlib import PurePath
+
+from .releases import COMMITS, RELEASES, ROOT, extract, run
+
+RELEASE = RELEASES[-1]
+PACKAGE = "bindings/python/interrex"
+PRODUCT = [
+    *("bindings", "core", "package.json", "pyproject.toml", "CMakeLists.txt"),
+    *(f"nestjs-module/{name}" for name in ("src", "dist", "sql", "package.json")),
+    *(f"build/{name}" for name in ("Release", "interrex", "libinterrex.a")),
+]
+ALIAS = "import importlib, sys\nsys.modules[__name__] = importlib.import_module({!r})\n"
+# For names that have left a module or a package that still exists.
+FORWARD = """
+import typing as _typing
+if not _typing.TYPE_CHECKING:
+    def __getattr__(name):
+        if name not in {!r}:
+            raise AttributeError(name)
+        return getattr(__import__({!r}, fromlist=[name]), name)
+"""
+MOVED_NAMES = {
+    "_absent/__init__.py": (["FORKED", "options", "trim"], "interrex._absent.extension"),
+    "_once.py": (["Once"], "interrex._jobs.once"),
+    "_queue/__init__.py": (["EventQueue"], "interrex._member.event_queue"),
+}
+
+
+def moved_modules():
+    """The last path of each renamed module, by its first path."""
+    origins = {}
+    renames = ["--reverse", "-M", "--diff-filter=R", "--name-status", "--format="]
+    log = run("git", "-C", ROOT, "log", *renames, f"{COMMITS[RELEASE]}..", "--", f"{PACKAGE}/*.py")
+    for _, old, new in map(str.split, log.splitlines()):
+        origins[new] = origins.pop(old, old)
+    return {old: new for new, old in origins.items()}
+
+
+def add_aliases(tree):
+    for old, new in moved_modules().items():
+        if not (tree / old).exists() and not (tree / old).with_suffix("").exists():
+            module = ".".join(PurePath(new).with_suffix("").parts[2:])
+            # A deleted module stays importable, so that only the tests that use it fail.
+            (tree / old).write_text(ALIAS.format(module) if (tree / new).exists() else "")
+    for name, target in MOVED_NAMES.items():
+        with (tree / PACKAGE / name).open("a") as file:
+            file.write(FORWARD.format(*target))
+
+
+def lay_out(tree):
+    shutil.rmtree(tree, ignore_errors=True)
+    extract(RELEASE, tree)
+    run("git", "init", tree)  # the tests of the manual ask git for its pages
+    (tree / "build").mkdir()
+    for name in PRODUCT:
+        shutil.rmtree(tree / name, ignore_errors=True)
+        run("cp", "-a", ROOT / name, tree / name)
+    # Hard links, so that the relative symbolic links to our packages lead into the copy.
+    run("cp", "-al", ROOT / "node_modules", tree)
+    for name in (".venv", ".toolchain", "third_party"):
+        shutil.rmtree(tree / name, ignore_errors=True)
+        (tree / name).symlink_to(ROOT / name)
+    # The release's set-up would install its own versions of the tools into this checkout.
+    (tree / "scripts/bootstrap.sh").write_text(
+        f'#!/bin/sh\nexec "{ROOT}/scripts/bootstrap.sh" "$@"\n'
+    )
+    add_aliases(tree)
+
+
+def main(suite="", *options):
+    if suite not in ("node", "nest", "python"):
+        sys.exit("usage: compat.sh own node|nest|python [-k REGEX]")
+    tree = ROOT / "build/own-tests" / suite
+    lay_out(tree)
+    print(f"compat: the {suite} tests of {RELEASE}, in {tree}", flush=True)
+    os.environ["PYTHONPATH"] = str(tree / "bindings/python")
+    os.execv(tree / "scripts/test.sh", ["test.sh", suite, *options])
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -397,7 +397,7 @@ static int end_run(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome, 
     const bool keeps_outcome =
         !is_interrupted || (is_retried && is_complete && IRX__RULE(TICK_FINISHED));
     end_call(ticks, call, keeps_outcome ? outcome : IRX_JOB_INTERRUPTED, facts->now_ms);
-    irx__job_stir(ticks, call->job);
+    irx__call_stir(ticks, call, facts->now_ms);
     return is_interrupted ? IRX_ENOTLEADER : 0;
 }
 

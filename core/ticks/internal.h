@@ -357,6 +357,8 @@ bool irx__record_withdraw(irx__ticks *ticks, irx__call *call);
 
 /* kept.c */
 
+/* A call was added or ended. */
+void irx__call_stir(irx__ticks *ticks, const irx__call *call, int64_t now_ms);
 void irx__kept_advance(irx__ticks *ticks, irx__job *job);
 
 /* calls.c */

@@ -4,6 +4,7 @@
 #include "ticks/internal.h"
 
 enum {
+    CROWD = 200,     /* requests, beyond which changes are handled in batches */
     SWEEP_MS = 1000, /* expired requests are dropped in batches */
     SUPERSEDED_MS =
         10000 /* how long one with `retry` outlasts its grace, unless it is the latest */
@@ -39,6 +40,17 @@ static int64_t expires_at(const irx__call *call, int64_t now_ms, bool *has_later
     const bool is_superseded = *has_later && IRX__RULE(TICK_KEPT_LATEST);
     *has_later = true;
     return is_superseded ? call->kept_until_ms + SUPERSEDED_MS : INT64_MAX;
+}
+
+/* A job's step visits all of its requests, so one step for each change would take quadratic time. */
+void irx__call_stir(irx__ticks *ticks, const irx__call *call, int64_t now_ms)
+{
+    const bool is_stopped = ticks->facts.is_stopping && !ticks->facts.holds;
+    if (is_stopped && call->once.mode == IRX_ONCE_KEEP && ticks->call_count > CROWD) {
+        irx__ticks_wake_by(ticks, now_ms + SWEEP_MS / 4);
+    } else {
+        irx__job_stir(ticks, call->job);
+    }
 }
 
 void irx__kept_advance(irx__ticks *ticks, irx__job *job)

@@ -189,7 +189,7 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, irx_overlap overla
     irx__overlap_admit(ticks, call);
     irx__scheduled_admit(ticks, call);
     irx__differing_admit(call);
-    irx__job_stir(ticks, job);
+    irx__call_stir(ticks, call, now_ms);
     return 0;
 }
 

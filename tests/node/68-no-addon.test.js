@@ -134,3 +134,16 @@ it('calls are admitted in a drain as by the core', () => {
     assert.equal(absentAddon('').drainAdmit(...facts), native.drainAdmit(...facts), `${facts}`);
   }
 });
+
+it('a partition that is not assigned keeps its ticks', async (t) => {
+  const program = `
+    import { TestPartitions } from 'interrex/testing';
+    const group = new TestPartitions({ partitions: 1 });
+    const run = (tick) => group.election(0).runOnce('job', tick, () => console.log('tick', String(tick)));
+    await group.start();
+    for (const tick of [2, 1]) await run(tick);
+    await group.assign(0);
+    await run(3);
+    await group.stop();`;
+  assert.deepEqual(await inProject(t, 'kept.mjs', program), ['tick 1', 'tick 2', 'tick 3']);
+});

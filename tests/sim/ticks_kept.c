@@ -72,6 +72,23 @@ static void expired_repeated_and_withdrawn_requests_do_not_pile_up(void **state)
     assert_true(is_declined(latest));
 }
 
+static void many_requests_are_handled_in_batches(void **state)
+{
+    (void)state;
+    move_away();
+    for (int tick = 1; tick < REQUESTS - 1; tick++) {
+        KEEP(.tick = tick);
+    }
+    end_request(&f.requests[0], IRX_JOB_INTERRUPTED);
+    assert_true(f.requests[0].is_open);
+    pass_time(1000);
+    assert_true(is_declined(&f.requests[0]));
+    const request *last = KEEP(.tick = REQUESTS);
+    move_here();
+    lead(TERM + 1);
+    assert_true(has_started(last, 1));
+}
+
 /* Each state in which an owner can leave a tick, with and without retry, within and after its grace. */
 static void after_its_grace_a_tick_is_only_retried(void **state)
 {
@@ -103,6 +120,7 @@ int run_kept_cases(void)
         CASE(a_tick_outlasts_an_assignment_that_ends_before_it_leads),
         CASE(a_handover_gets_a_whole_grace_period),
         CASE(expired_repeated_and_withdrawn_requests_do_not_pile_up),
+        CASE(many_requests_are_handled_in_batches),
         CASE(after_its_grace_a_tick_is_only_retried),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

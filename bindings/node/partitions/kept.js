@@ -14,6 +14,7 @@ const { shown } = require('../values.js');
 
 const CALLS_MAX = 100_000;
 const COLLECT_MS = 1000;
+const WITHDRAWN = Symbol('withdrawn'); // the default reason would cost a stack trace per call
 
 class KeptCalls {
   #reports;
@@ -59,13 +60,13 @@ class KeptCalls {
   /** Not sooner, because a tick whose start is recorded has to run. @param {Promise<unknown>} drained */
   withdrawAfter(drained) {
     const controllers = [...this.#calls.keys()];
-    return drained.finally(() => controllers.forEach((it) => it.abort()));
+    return drained.finally(() => controllers.forEach((it) => it.abort(WITHDRAWN)));
   }
 
   #dropOldest() {
     const [[controller, { partition }]] = this.#calls;
     this.#calls.delete(controller);
-    controller.abort();
+    controller.abort(WITHDRAWN);
     const message =
       `more than ${this.#limit} runOnce() calls are waiting for partitions of other members. The oldest are dropped, ` +
       'so their ticks may be missed if a partition moves: shorten grace';

@@ -32,7 +32,7 @@ static bool note_holder(irx_election *e)
     return is_news;
 }
 
-static bool watches_all(const irx_election *e)
+static bool evicts_on_exit(const irx_election *e)
 {
     return e->is_steady && atomic_load(&e->tracks_members);
 }
@@ -42,7 +42,7 @@ static void on_process_exit(void *owner)
     irx__hub *hub = owner;
     irx__hub_begin(hub);
     for (irx_election *e = hub->elections; e; e = e->next_in_hub) {
-        const bool evicts = e->active && watches_all(e) && evict_exited(e);
+        const bool evicts = e->active && evicts_on_exit(e) && evict_exited(e);
         if (e->active && (note_holder(e) || evicts)) {
             irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
         }
@@ -53,8 +53,7 @@ static void on_process_exit(void *owner)
 void irx__deaths_look(irx_election *e)
 {
     irx__hub *hub = e->hub;
-    const bool matters =
-        e->is_steady || irx__session_is_steady(e->holder) || atomic_load(&e->watches_exits);
+    const bool matters = e->is_steady || irx__session_is_steady(e->holder) || hub->watches_exits;
     if (!matters || !e->active || e->options.hidden || !e->class->has_steady ||
         hub->access.links == IRX_LINKS_OFF) {
         return;
@@ -66,11 +65,11 @@ void irx__deaths_look(irx_election *e)
         return; /* the lease still runs out */
     }
     irx__exit_watch_offer(hub->exits, irx__own_process(e));
-    for (size_t i = 0; watches_all(e) && i < e->seat.member_count; i++) {
+    for (size_t i = 0; atomic_load(&e->tracks_members) && i < e->seat.member_count; i++) {
         irx__exit_watch_add(hub->exits, e->seat.members[i].process);
     }
     /* An outage may have swallowed the first attempt. */
-    if (watches_all(e) && evict_exited(e)) {
+    if (evicts_on_exit(e) && evict_exited(e)) {
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
     }
     if (!irx_id_equal(e->holder, e->session)) {

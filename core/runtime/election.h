@@ -88,7 +88,6 @@ struct irx_election {
     /* A feature uses the election as a list of live members. It writes this member's row, broadcasts
      * its signs of life, and decides when it has started. */
     _Atomic bool tracks_members;
-    _Atomic bool watches_exits; /* of a holder under any profile, whose children may be steady */
 
     /* fixed since open */
     irx__settings settings;

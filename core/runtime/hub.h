@@ -55,6 +55,7 @@ typedef struct irx__hub {
     irx__hub_channel channels[2];
     irx__liveness liveness;
     irx__deafness deafness;
+    bool watches_exits;     /* under any profile: a feature may want the steady lease of a child */
     irx__exit_watch *exits; /* null until deaths.c needs it */
     irx_election *elections;
     size_t active;       /* elections that take part */

@@ -114,7 +114,6 @@ static bool init(void *state, irx_election *e)
                                  lock, unlock, next_waiting, hand_over, doubt};
     jobs->owner = e;
     jobs->ticks = irx__ticks_new(&port, IRX_VALUE_MAX);
-    atomic_store(&e->watches_exits, true); /* a leader that has jobs may hold their locks */
     return jobs->ticks && pthread_mutex_init(&jobs->lock, NULL) == 0;
 }
 
@@ -255,6 +254,7 @@ static void advance(void *state)
 {
     irx__jobs *jobs = state;
     irx_election *e = jobs->owner;
+    e->hub->watches_exits = true; /* a leader, or a partition's owner, may hold the jobs' locks */
     pthread_mutex_lock(&jobs->lock);
     irx__pages_listen(e, &jobs->pages, jobs->ticks);
     for (void *cookie; (cookie = irx__locks_next_changed(e));) {

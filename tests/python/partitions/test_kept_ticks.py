@@ -17,7 +17,8 @@ from interrex import Partitions
 def export(run):
     print("running", flush=True)
     sys.stdin.read()
-with Partitions(sys.argv[1], url=sys.argv[2], partitions=1, timeout=3) as group:
+timeout = int(sys.argv[3])
+with Partitions(sys.argv[1], url=sys.argv[2], partitions=1, timeout=timeout, weight=100) as group:
     while not group.owns(0):
         time.sleep(0.01)
     group.election(0).run_once("export", 1, export, retry=True)
@@ -26,9 +27,16 @@ GRACE = 0.001
 
 
 @pytest.fixture
-def owner(shared_redis, name):
+def owner(request, shared_redis, name):
     """Another process, in the first attempt at tick 1."""
-    command = [sys.executable, "-c", OWNER, name, shared_redis.url]
+    command = [
+        sys.executable,
+        "-c",
+        OWNER,
+        name,
+        shared_redis.url,
+        str(getattr(request, "param", 3)),
+    ]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdout.readline().strip() == b"running"
         yield process
@@ -40,6 +48,17 @@ def test_a_run_that_is_killed_after_its_grace_is_retried(owner, shared_redis, na
     with Partitions(name, url=shared_redis.url, partitions=1, timeout=3) as group:
         assert group.election(0).run_once("export", 1, runs.append, True, GRACE) is None
         time.sleep(5 * GRACE)
+        owner.kill()
+        eventually(lambda: runs)
+    assert [(run.tick, run.attempt) for run in runs] == [(1, 2)]
+
+
+@pytest.mark.parametrize("owner", [600], indirect=True)
+def test_the_next_owner_on_the_same_host_does_not_wait_for_the_lease(owner, shared_redis, name):
+    runs = []
+    with Partitions(name, url=shared_redis.url, partitions=1, timeout=600, heartbeat=0.2) as group:
+        assert group.election(0).run_once("export", 1, runs.append, True) is None
+        time.sleep(3)  # no API shows that it has begun to watch the owner's process
         owner.kill()
         eventually(lambda: runs)
     assert [(run.tick, run.attempt) for run in runs] == [(1, 2)]

@@ -33,6 +33,7 @@ MOVED_NAMES = {
     "_once.py": (["Once"], "interrex._jobs.once"),
     "_queue/__init__.py": (["EventQueue"], "interrex._member.event_queue"),
 }
+DELETED_SCRIPTS = ["bindings/node/partitions/once.js"]
 
 
 def moved_modules():
@@ -51,6 +52,8 @@ def add_aliases(tree):
             module = ".".join(PurePath(new).with_suffix("").parts[2:])
             # A deleted module stays importable, so that only the tests that use it fail.
             (tree / old).write_text(ALIAS.format(module) if (tree / new).exists() else "")
+    for name in DELETED_SCRIPTS:
+        (tree / name).touch()
     for name, target in MOVED_NAMES.items():
         with (tree / PACKAGE / name).open("a") as file:
             file.write(FORWARD.format(*target))

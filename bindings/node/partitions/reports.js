@@ -35,6 +35,9 @@ class Reports {
 
   /** @param {Kind} kind @param {Problem} problem @param {number | string} partition */
   ofPartition(kind, problem, partition) {
+    // Each partition has its own runs, so the same words are about another one.
+    if (problem.code === 'MISSED' || problem.code === 'SKIPPED')
+      return this.tell(kind, Object.assign(problem, { partition }));
     const key = `${kind} ${problem.message.replaceAll(`${this.#name}/${partition}`, this.#name)}`;
     const last = this.#told.get(key);
     // A warning about the backend's setup recurs whenever a partition is assigned.

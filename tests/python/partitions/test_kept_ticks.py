@@ -18,7 +18,7 @@ def export(run):
     print("running", flush=True)
     sys.stdin.read()
 timeout = int(sys.argv[3])
-with Partitions(sys.argv[1], url=sys.argv[2], partitions=1, timeout=timeout, weight=100) as group:
+with Partitions(sys.argv[1], url=sys.argv[2], partitions=1, timeout=timeout) as group:
     while not group.owns(0):
         time.sleep(0.01)
     group.election(0).run_once("export", 1, export, retry=True)
@@ -56,10 +56,13 @@ def test_a_run_that_is_killed_after_its_grace_is_retried(owner, shared_redis, na
 @pytest.mark.parametrize("owner", [600], indirect=True)
 def test_the_next_owner_on_the_same_host_does_not_wait_for_the_lease(owner, shared_redis, name):
     runs = []
-    with Partitions(name, url=shared_redis.url, partitions=1, timeout=600, heartbeat=0.2) as group:
+    group = Partitions(name, url=shared_redis.url, partitions=1, timeout=600, heartbeat=0.2)
+    group.set_eligible(False)  # or it might stand by in the partition itself
+    with group:
         assert group.election(0).run_once("export", 1, runs.append, True) is None
         time.sleep(3)  # no API shows that it has begun to watch the owner's process
         owner.kill()
+        group.set_eligible(True)
         eventually(lambda: runs)
     assert [(run.tick, run.attempt) for run in runs] == [(1, 2)]
 

@@ -316,6 +316,8 @@ class Group(Generic[E]):
         """Whether no election of the group has reported this problem lately."""
         if event.error is None:
             return False
+        if event.error.code in ("MISSED", "SKIPPED"):
+            return True  # each partition has its own runs, so the same words are about another one
         key = event.kind, str(event.error).replace(name, self.own.name)
         if now() < self._muted_until.get(key, 0.0):
             return False

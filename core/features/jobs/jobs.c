@@ -9,6 +9,7 @@
 #include "features/jobs/job_order.h"
 #include "features/jobs/jobs_state.h"
 #include "os/clock.h"
+#include "runtime/deaths.h"
 #include "runtime/drive.h"
 
 #include <stdlib.h>
@@ -254,7 +255,11 @@ static void advance(void *state)
 {
     irx__jobs *jobs = state;
     irx_election *e = jobs->owner;
-    e->hub->watches_exits = true; /* a leader, or a partition's owner, may hold the jobs' locks */
+    /* A leader, or a partition's owner, may hold the jobs' locks. */
+    if (!e->hub->watches_exits) {
+        e->hub->watches_exits = true;
+        irx__deaths_look(e);
+    }
     pthread_mutex_lock(&jobs->lock);
     irx__pages_listen(e, &jobs->pages, jobs->ticks);
     for (void *cookie; (cookie = irx__locks_next_changed(e));) {

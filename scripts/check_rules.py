@@ -79,11 +79,8 @@ FLOORS = (
     "features",
     "cli",
 )
-# The folders of core/features, and those among them that each may use.
+# The folders of core/features that may use others, and which ones.
 FEATURES = {
-    "locks": (),
-    "work": (),
-    "feeds": (),
     "jobs": ("locks", "work"),
     "groups": ("jobs",),
     "calls": ("groups",),
@@ -145,19 +142,38 @@ def feature_rules() -> Iterator[Rule]:
     yield Rule("the election knows no feature", why, runtime, rules, within="includes")
     names = r"\b(irx__(job|tick|lock|call|group|partition|feed)|IRX__FEATURE_)"
     yield Rule("the election names no feature", why, runtime, names)
-    for name, used in FEATURES.items():
+    for name, used in (*FEATURES.items(), ("*", ())):
         yield Rule(
-            f"features: {name}",
-            f"Of the other features, {name} may use {', '.join(used) or 'none'}.",
+            "features in one direction",
+            f"Of the other features, this one may use {', '.join(used) or 'none'}: see FEATURES.",
             where=(f"core/features/{name}/*.[ch]",),
+            besides=tuple(f"core/features/{other}/*" for other in FEATURES if other != name),
             within="includes",
-            forbidden=rf'"features/(?!({"|".join((name, *used))})/)\w+/',
+            forbidden=rf'"features/(?!({"|".join(used)})/)\w+/',
+            own_folder=True,
         )
 
 
 RULES = [
     *floor_rules(),
     *feature_rules(),
+    Rule(
+        "includes start at core",
+        "Write the path from core/.",
+        ("core/**/*.[ch]",),
+        r'"\.\./',
+        within="includes",
+    ),
+    Rule(
+        "rules without I/O",
+        "The simulator runs these, so they take facts and return decisions.",
+        where=tuple(
+            f"core/{name}/*.[ch]"
+            for name in FLOORS[FLOORS.index("ledger") : FLOORS.index("medium")]
+        ),
+        within="includes",
+        forbidden=r'"os/(?!libc\.h)|<ev\.h>',
+    ),
     Rule(
         "one OS layer: conditions",
         "Only core/os asks which platform this is. Put the difference behind one of its headers.",
@@ -332,7 +348,7 @@ def violations(root: pathlib.Path) -> Iterator[str]:
             if any(fnmatch.fnmatch(name, glob) for glob in (*rule.besides, "*/node_modules/*")):
                 continue
             wing = "".join(name.split("/")[2:3])
-            own = rf'"medium/{re.escape(wing)}/' if rule.own_folder else r"(?!)"
+            own = rf'"(medium|features)/{re.escape(wing)}/' if rule.own_folder else r"(?!)"
             for number, line in enumerate(view(path, rule.within), 1):
                 fine = re.search(rule.allowed, line) or re.search(own, line)
                 if re.search(rule.forbidden, line) and not fine:

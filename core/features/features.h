@@ -13,7 +13,9 @@ enum {
     IRX__FEATURE_WORK,
     IRX__FEATURE_GROUP,
     IRX__FEATURE_ROUTES,
+    IRX__FEATURE_COUNT
 };
+_Static_assert((int)IRX__FEATURE_COUNT <= (int)IRX__FEATURES_MAX, "raise IRX__FEATURES_MAX");
 
 /* From any thread. Null until the feature is opened. */
 static inline void *irx__feature_state(const irx_election *election, size_t index)

@@ -10,7 +10,7 @@
 
 typedef struct irx__jobs irx__jobs;
 
-/* Before the first start: this member leaves after one tick, so it waits for its turn to lead. */
+/* Opens the ledger before the first start. This member leaves after one tick, so it waits for its turn to lead. */
 void irx__jobs_ask_once(irx_election *election);
 
 /* From any thread. Visits the jobs as last received; returns how many ticks this member reported. */

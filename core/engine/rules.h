@@ -264,7 +264,6 @@
     X(TICK_WORK_READS, "a standby that misses work in the list does not wait for its poll")        \
     X(TICK_KEPT, "a tick of a partition that is elsewhere waits for it")                           \
     X(TICK_KEPT_AGAIN, "also if the partition comes and leaves again")                             \
-    X(TICK_KEPT_ONCE, "a repeated request for that tick replaces the earlier one")                 \
     X(TICK_KEPT_GRACE, "its grace period begins again when the partition comes")                   \
     X(TICK_KEPT_RETRY, "with retry it is kept beyond its grace period")                            \
     X(TICK_KEPT_LATEST, "until a later tick of its job has expired too")                           \

@@ -23,14 +23,6 @@ static void resume(irx__ticks *ticks, irx__call *call)
     irx__scheduled_admit(ticks, call);
 }
 
-static bool is_repeated(const irx__call *call)
-{
-    const irx__call *next = call->next;
-    return next && next->state == IRX__CALL_WAITING && next->once.tick == call->once.tick &&
-           next->kept_until_ms >= call->kept_until_ms && next->once.retry == call->once.retry &&
-           call->token.term == 0 && IRX__RULE(TICK_KEPT_ONCE);
-}
-
 /* A run may outlast its grace period and then be interrupted, which a stopped member cannot see. */
 static int64_t expires_at(const irx__call *call, int64_t now_ms, bool *has_later)
 {
@@ -69,7 +61,7 @@ void irx__kept_advance(irx__ticks *ticks, irx__job *job)
             continue;
         }
         const int64_t until_ms = expires_at(call, facts->now_ms, &has_later);
-        if (facts->now_ms >= until_ms || facts->is_closing || is_repeated(call)) {
+        if (facts->now_ms >= until_ms || facts->is_closing) {
             irx__call_finish(ticks, call, NULL);
         } else if (!facts->is_stopping) {
             resume(ticks, call);

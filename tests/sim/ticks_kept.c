@@ -61,11 +61,12 @@ static void expired_repeated_and_withdrawn_requests_do_not_pile_up(void **state)
     move_away();
     const request *plain = KEEP(.tick = 1), *older = KEEP(.tick = 2, .retry = true);
     const request *repeated = KEEP(.tick = 3, .retry = true);
-    const request *latest = KEEP(.tick = 3, .retry = true), *withdrawn = KEEP(.tick = 4);
+    const request *latest = KEEP(.tick = 3, .retry = true), *withdrawn = KEEP(.tick = 1);
     end_request(withdrawn, IRX_JOB_INTERRUPTED);
-    assert_true(is_declined(repeated) && is_declined(withdrawn) && plain->is_open);
+    assert_true(repeated->is_open && is_declined(withdrawn) && plain->is_open);
     pass_time(INT64_C(2) * IRX_GRACE_DEFAULT_MS);
-    assert_true(is_declined(plain) && is_declined(older) && latest->is_open);
+    assert_true(is_declined(plain) && is_declined(older) && is_declined(repeated) &&
+                latest->is_open);
     assert_true(f.needs.wake_ms == INT64_MAX && !f.needs.is_busy && f.writes + f.reports == 0);
     f.facts.is_closing = true;
     advance();

@@ -15,7 +15,8 @@ const OWNER = `
 const group = new (require('interrex').Partitions)(JSON.parse(process.argv[1]));
 let running = 0;
 const work = () => new Promise(() => ++running === 2 && console.log('running'));
-group.run((partition) => group.election(partition).runOnce('export', 1, work));
+const run = (partition) => group.election(partition).runOnce('export', 1, work);
+group.start().then(() => group.run(run));
 `;
 
 test('each partition reports its interrupted run', { timeout: 60_000 }, async (t) => {
@@ -37,6 +38,7 @@ test('each partition reports its interrupted run', { timeout: 60_000 }, async (t
   await once(owner, 'exit');
 
   const warnings = on(group, 'warning');
+  await group.start();
   void group.run((partition) => group.election(partition).runOnce('export', 2, () => {}));
   const reported = [];
   for await (const [{ code, partition }] of warnings)

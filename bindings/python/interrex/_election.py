@@ -21,7 +21,7 @@ from interrex._member.base import BaseElection
 from interrex._member.event_queue import EventQueue
 from interrex._member.lead import Draining, Lead, Leadership, begin, publish
 from interrex._member.threads import Threads
-from interrex._member.work import Work, chain, declared
+from interrex._member.work import Declared, Work, chain
 from interrex._supervision.threads import run_with_timeout
 from interrex._types import Audience, Event, Json, Token, Version
 
@@ -245,7 +245,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, BaseElection):
         self._refuse_to_lead()
         self._life.warn_skipped(name_of(fn))
         if progress_timeout is not None:
-            with declared(self._life):
+            with Declared(self._life):
                 return run_with_timeout(self._wait, fn, progress_timeout)
         while (piece := begin(self._wait, None)) is not None:
             try:

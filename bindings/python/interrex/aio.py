@@ -24,7 +24,7 @@ from interrex._member.dependents import Dependents
 from interrex._member.event_queue import EventQueue
 from interrex._member.lead_aio import Body, Draining, Lead, Leadership, begin, publish
 from interrex._member.tasks import Tasks
-from interrex._member.work import Work, declared
+from interrex._member.work import Declared, Work
 from interrex._partitions.base import refuse_own_life
 from interrex._partitions.tasks import TaskPartitions
 from interrex._supervision.tasks import run_with_timeout
@@ -172,7 +172,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, BaseElection):
         self._refuse_to_lead()
         self._life.warn_skipped(name_of(fn))
         if progress_timeout is not None:
-            with declared(self._life):
+            with Declared(self._life):
                 return await run_with_timeout(self._wait, fn, progress_timeout)
         while (body := await begin(self._wait, None)) is not None:
             leadership = body.leadership

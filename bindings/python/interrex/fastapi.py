@@ -17,7 +17,7 @@ from interrex._common.background import LOGGER
 from interrex._common.wrappers import name_of
 from interrex._errors import InterrexError
 from interrex._interrex import now
-from interrex._member.work import Work, declared
+from interrex._member.work import Declared, Work
 from interrex._membership import Membership
 from interrex._supervision.supervised import Scope, election_policy
 from interrex._supervision.supervisor import Policy, Supervisor
@@ -183,7 +183,7 @@ async def _work(
     await asyncio.wait([starting])
     try:
         election._refuse_to_lead()
-        with declared(election._life, name_of(job)):
+        with Declared(election._life, name_of(job)):
             while await host.elected():
                 if await supervise(supervisor, host):
                     await host.pause(None)

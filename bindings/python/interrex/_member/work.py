@@ -132,28 +132,33 @@ class Work:
         return any(lock.key not in keys for lock in life.locks.copy())
 
 
-@contextlib.contextmanager
-def declared(life: Life, name: str = "") -> Iterator[None]:
-    """Declare work that the leader should have too, so that a standby reports if it has not."""
-    life.handle.work_declare(name, True)
-    try:
-        yield
-    finally:
-        life.handle.work_declare(name, False)
+class Declared:
+    """Declares work that the leader should have too, so that a standby reports if it has not.
+
+    It is no generator: one that Ctrl-C abandons is finalized later, and swallows a Ctrl-C there.
+    """
+
+    def __init__(self, life: Life, name: str = "", *, only_on_success: bool = False) -> None:
+        self._handle, self._name, self._only_on_success = life.handle, name, only_on_success
+
+    def __enter__(self) -> None:
+        if not self._only_on_success:
+            self._handle.work_declare(self._name, True)
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if self._only_on_success:
+            if kind is not None:
+                return
+            self._handle.work_declare(self._name, True)
+        self._handle.work_declare(self._name, False)
 
 
-@contextlib.contextmanager
-def awaiting_leadership(life: Life, timeout: float | None) -> Iterator[None]:
+def awaiting_leadership(life: Life, timeout: float | None) -> Declared:
     """Declare work around the wait for its leadership; the core lists it until that one ends.
 
     A wait with a timeout reports its own failure, so it declares the work only on success.
     """
-    with contextlib.ExitStack() as stack:
-        if timeout is None:
-            stack.enter_context(declared(life))
-        yield
-        if timeout is not None:
-            stack.enter_context(declared(life))
+    return Declared(life, only_on_success=timeout is not None)
 
 
 def give_up(life: Life, *, after_jobs: bool) -> None:

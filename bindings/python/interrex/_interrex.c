@@ -141,7 +141,8 @@ static PyObject *drain_admit(PyObject *module, PyObject *args)
     if (!PyArg_ParseTuple(args, "ippp", &key, &is_nested, &has_waited, &has_calls)) {
         return NULL;
     }
-    return PyLong_FromLong(irx_drain_admit((irx_key_state)key, is_nested, has_waited, has_calls));
+    return PyLong_FromLong(
+        (long)irx_drain_admit((irx_key_state)key, is_nested, has_waited, has_calls));
 }
 
 /* The SQL, or None where PostgreSQL can't have such names. */

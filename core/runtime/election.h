@@ -155,6 +155,7 @@ struct irx_election {
     irx_id epoch;                 /* the store's, as last heard */
     irx_id holder;                /* session and process of the record last received */
     irx_id holder_process;
+    irx_id last_followed;     /* the last leader other than this member; none: nobody */
     irx_id held;              /* its incarnation */
     uint64_t op_before_start; /* the id of the last operation of earlier starts */
     bool value_confirmed;     /* since the start */

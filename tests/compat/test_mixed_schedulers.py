@@ -77,3 +77,24 @@ def test_a_tick_in_the_gap_of_an_upgrade_or_a_rollback_is_made_up(kind, stack, t
             leader.expect("ran ")
         leader.end(crashes=False)
         assert len(leader.runs()) == (day > 1)
+
+
+def test_a_successor_that_opens_the_ledger_late_knows_that_it_followed_0_2(
+    stack, tmp_path, monkeypatch
+):
+    monkeypatch.setitem(COMMANDS, "slow", lambda tree: [*COMMANDS["cron"](tree)[:-1], "slow"])
+    store = Redis(stack, tmp_path)
+    first = Scheduler(store, "cron", ROOT, "2020-06-01T12:00:00+00:00")
+    first.expect("leads")
+    first.set_clock(morning(2))
+    first.expect(f"ran {morning(2)}")
+    first.end(crashes=False)
+    old = Scheduler(store, "cron", BUILDS / "504ac8a", "2020-06-02T12:00:00+00:00")
+    old.expect("leads")
+    old.set_clock(morning(3))
+    old.expect(f"ran {morning(3)}")
+    successor = Scheduler(store, "slow", ROOT, morning(3))
+    old.end(crashes=False)
+    successor.expect("leads")
+    successor.end(crashes=False)
+    assert successor.runs() == []

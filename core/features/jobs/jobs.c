@@ -179,10 +179,7 @@ static irx__tick_facts facts_of(irx__jobs *jobs)
     facts.leader_is_silent =
         is_led && !facts.holds && !irx_id_equal(e->leader.session, jobs->pages.writer);
     facts.leader_is_old = facts.leader_is_silent && !irx__session_is_marked(e->leader.session);
-    if (is_led && !facts.holds) {
-        jobs->follows_old = facts.leader_is_old;
-    }
-    facts.follows_old = jobs->follows_old;
+    facts.follows_old = !irx_id_none(e->last_followed) && !irx__session_is_marked(e->last_followed);
     facts.patience_ms = 2 * e->options.timeout_ns / 1000000; /* a dead leader is noticed sooner */
     facts.asks_once = atomic_load(&jobs->asks_once);
     irx__job_takeover_facts(e, &facts);

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import os
+import pathlib
 import threading
 import time
 
@@ -106,10 +107,16 @@ elif SERVER == "uvicorn":
 
 else:
     from celery import Celery, signals
+    from celery.worker.request import Request
+
+    class NotedRequest(Request):
+        def on_accepted(self, *arguments):
+            super().on_accepted(*arguments)
+            pathlib.Path("accepted").touch()
 
     app = Celery(broker=URL)
     app.conf.task_default_queue = election.name
-    app.task(name="serve")(serve)
+    app.task(name="serve", Request=NotedRequest)(serve)
     forks = SERVER == "prefork"
     (signals.worker_process_init if forks else signals.worker_init).connect(start)
     (signals.worker_process_shutdown if forks else signals.worker_shutdown).connect(stop)

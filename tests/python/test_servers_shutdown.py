@@ -61,6 +61,10 @@ def test_a_warm_shutdown_fails_nothing(server, name, shared_redis, tmp_path):
         with ThreadPoolExecutor(count) as pool:
             sent = pool.map(send, range(count))
             eventually(lambda: steps.read_text().count("begun") == count)
+            if server == "prefork":
+                # At shutdown, Celery forgets a task whose start its main process has not yet heard
+                # of. The child then waits 30 s for its result to be read, before any hook runs.
+                eventually((tmp_path / "accepted").exists)
             process.terminate()
             (tmp_path / "signalled").touch()
             list(sent)
@@ -68,6 +72,6 @@ def test_a_warm_shutdown_fails_nothing(server, name, shared_redis, tmp_path):
     finally:
         with contextlib.suppress(ProcessLookupError):
             os.killpg(process.pid, signal.SIGKILL)
-        print(log.read_text())
+        print(log.read_text(), steps.read_text())
     assert steps.read_text().split()[1 + count :] == ["served"] * count + ["drained", "closed"]
     assert "Traceback" not in log.read_text()

@@ -1,11 +1,10 @@
 """Where each kind of recipe leaves its work, read from outside: the journal, or a broker."""
 
 import base64
-import functools
 import json
 import re
 
-from overlaps import judge_overlaps, runs_in, was_running
+from overlaps import judge_overlaps, runs_in, was_running, was_starting
 from redis import Redis
 from rq import Queue
 from verdict import (
@@ -39,8 +38,12 @@ def _judge(trial, starts, ends) -> Verdict:
     reports = reports_in(logs)
     verdict = judge(due, starts, ends, reports, trial.recipe.retry)
     if trial.recipe.skips and (verdict.unreported or verdict.reported):
-        runs = runs_in(trial.journal.since(0))
-        ran = functools.partial(was_running, runs, skew_ms=trial.fleet.widest_skew_ms)
+        lines, skew_ms = trial.journal.since(0), trial.fleet.widest_skew_ms
+        runs = runs_in(lines)
+
+        def ran(tick):
+            return was_running(runs, tick, skew_ms) or was_starting(lines, reports, tick, skew_ms)
+
         judge_skips(verdict, starts, reports, _skips_in_ledger(trial), ran)
     judge_losses(verdict, trial.lossless, reports)
     return verdict

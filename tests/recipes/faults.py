@@ -23,6 +23,11 @@ def _freeze(trial, machine: int) -> None:
     trial.journal.note("frozen", machine)
 
 
+def _thaw(trial, machine: int) -> None:
+    trial.fleet.signal(machine, signal.SIGCONT)
+    trial.journal.note("thawed", machine)
+
+
 @contextlib.contextmanager
 def _cut_off(trial):
     trial.journal.note("cut", *MACHINES)
@@ -57,7 +62,7 @@ def sigstop(trial) -> None:
     # A paused process may hold a lock of its application's database, so it is not left for good.
     mark, until = trial.journal.mark(), time.monotonic() + 10
     trial.wait("a takeover", lambda: trial.has_worked(mark) or time.monotonic() > until)
-    trial.fleet.signal(machine, signal.SIGCONT)
+    _thaw(trial, machine)
 
 
 def rolling_deploy(trial) -> None:
@@ -164,7 +169,7 @@ def two_at_once(trial) -> None:
     if not is_frozen:
         trial.fleet.start(leader)
     trial.work_goes_on("two faults")
-    trial.fleet.signal(leader, signal.SIGCONT)
+    _thaw(trial, leader)
     trial.wait("all machines join", trial.fleet.has_joined, every_s=0.25)
 
 

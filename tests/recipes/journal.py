@@ -2,11 +2,12 @@
 
 A run notes `start`, then `end` or `threw`. For each of its steps, a long run notes `wrote` or
 `rejected`, and then `aborted` or `unaware`. The time is by the machine's clock. The harness notes
-`frozen`, and `cut` until `restored`. Cron notes the `exit` of each `interrex run`. The order of the
-lines is the order of events.
+`frozen` until `thawed`, and `cut` until `restored`. Cron notes the `exit` of each `interrex run`.
+The order of the lines is the order of events.
 """
 
 import pathlib
+import time
 from typing import NamedTuple
 
 
@@ -25,8 +26,9 @@ class Journal:
         self._lines: list[Line] = []
 
     def note(self, what: str, *machines: int) -> None:
+        ms = time.time_ns() // 1_000_000
         with self._path.open("a") as file:
-            file.writelines(f"{what} - 0 {machine}\n" for machine in machines)
+            file.writelines(f"{what} - 0 {machine} {ms}\n" for machine in machines)
 
     def since(self, mark: int) -> list[Line]:
         with self._path.open("rb") as file:

@@ -8,7 +8,7 @@ import itertools
 from collections.abc import Iterable
 
 from journal import Line
-from verdict import Tick, Verdict
+from verdict import PERIOD_MS, Report, Tick, Verdict
 
 # A run is over for the product a little after its last line: when it has returned, or without an
 # end when its process is found dead.
@@ -108,3 +108,26 @@ def was_running(runs: list[Run], due: Tick, skew_ms: int) -> bool:
         >= tick
         for run in earlier
     )
+
+
+def was_starting(lines: list[Line], reports: set[Report], due: Tick, skew_ms: int) -> bool:
+    """Whether a runner was frozen between recording an earlier tick and calling its function.
+
+    Such a run leaves no line, but holds the job's lock until the thaw, like one that was frozen an
+    instant later. The next leader reports it as interrupted.
+    """
+    job, tick = due
+    started = [line.tick for line in lines if (line.what, line.job) == ("start", job)]
+    last = max((each for each in started if each <= tick), default=0)
+    recorded = [each.first for each in reports if each.job == job and each.attempt]
+    unstarted = [each for each in recorded if last < each < tick]
+    frozen_ms: dict[int, int] = {}
+    for line in lines:
+        if line.what == "frozen":
+            frozen_ms[line.machine] = line.ms
+        elif line.what == "thawed" and line.machine in frozen_ms:
+            since = frozen_ms.pop(line.machine)
+            is_struck = any(-skew_ms <= since - each < PERIOD_MS + skew_ms for each in unstarted)
+            if is_struck and tick <= line.ms + ENDING_MS + skew_ms:
+                return True
+    return False

@@ -2,7 +2,7 @@
 
 import pytest
 from journal import Line
-from overlaps import judge_overlaps, runs_in, was_running
+from overlaps import judge_overlaps, runs_in, was_running, was_starting
 from test_verdict import DUE, A, B, C, T, cut, line, verdict
 from verdict import Verdict, judge_losses, judge_skips, reports_in
 
@@ -70,6 +70,29 @@ def test_a_skip_is_explained_by_a_run_that_lasted_until_its_tick():
     assert not ran(200)
     assert not ran(200, skew_ms=2000)
     assert ran(200, successor=1, skew_ms=2000)
+
+
+@pytest.mark.parametrize(
+    ("log", "frozen_ms", "thawed_ms", "starts", "is_explained"),
+    [
+        (cut(0), 40, 2300, [], True),
+        ("", 40, 2300, [], False),
+        (line(0, "missed: a later tick was started first"), 40, 2300, [], False),
+        (cut(0), 40, 1300, [], False),
+        (cut(0), 40, None, [], False),
+        (cut(0), 1500, 2300, [], False),
+        (cut(0), -500, 2300, [], False),
+        (cut(0), 40, 2300, [A], False),
+        (cut(0), 40, 2300, [B], False),
+    ],
+)
+def test_a_run_that_is_frozen_as_it_starts_explains_skips_until_the_thaw(
+    log, frozen_ms, thawed_ms, starts, is_explained
+):
+    journal = [Line("frozen", "-", 0, 0, T + frozen_ms)]
+    journal += [Line("start", *tick, 1) for tick in starts]
+    journal += [Line("thawed", "-", 0, 0, T + thawed_ms)] if thawed_ms else []
+    assert was_starting(journal, reports_in(log), C, 0) == is_explained
 
 
 @pytest.mark.parametrize("machine", [0, 1])

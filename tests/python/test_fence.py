@@ -21,11 +21,11 @@ SET = "return redis.call('SET', KEYS[1], ARGV[1])"
 UPDATE = "UPDATE stock SET holds = %s WHERE interrex_fence('stock', %s)"
 SWIFT = {"heartbeat": 0.05, "timeout": 0.25}
 
-# It leads, writes, checks, stops itself, and writes again.
+# It leads, writes, checks, stops itself, and writes again. Its lease has to last until the check.
 WRITER = """
     import os, signal, sys
     from interrex import Election, fence
-    election = Election(sys.argv[1], url=sys.argv[2], heartbeat=0.05, timeout=0.25, drain_limit=0)
+    election = Election(sys.argv[1], url=sys.argv[2], heartbeat=0.05, timeout=2, drain_limit=0)
     {prepare}
     def write(token, value):
         {write}

@@ -85,9 +85,11 @@ def test_the_count_goes_on_after_all_were_killed(processes: Processes, example: 
         for process in processes.running.values():
             process.kill()
             process.wait()
+        # Read before the starts, since two of the three may elect before the last has started.
+        last = max(processes.leaders()) if processes.running else 0
         for name in processes.commands:
             processes.start(name, str(processes.directory / "state"))
-        term = processes.next_leader(max(processes.leaders(), default=0))
+        term = processes.next_leader(last)
     leader = processes.running[processes.leaders()[term]]
     leader.terminate()
     assert leader.wait(20) == 0

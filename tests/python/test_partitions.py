@@ -267,6 +267,28 @@ def test_fork_and_exit_without_a_stop(name, programs):
     assert programs(code).finish().splitlines() == ["child [] [0, 1]", "parent [0, 1]"]
 
 
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
+def test_a_forked_child_cannot_use_a_partition_that_was_elsewhere(programs):
+    code = """
+        import os, signal, warnings, interrex
+        warnings.simplefilter("ignore", DeprecationWarning)
+        group = interrex.Partitions("a", url="memory:", partitions=1, candidate=False)
+        group.start()
+        election = group.election(0)
+        if os.fork() == 0:
+            signal.alarm(10)  # a child that hangs would keep the test's pipe open
+            for use in (lambda: election.run_once("job", 1, print), election.jobs):
+                try:
+                    print(use(), flush=True)
+                except interrex.InterrexError as error:
+                    print(error.code, flush=True)
+            os._exit(0)
+        os.wait()
+        print(election.run_once("job", 1, print))
+    """
+    assert programs(code).finish().splitlines() == ["FORKED", "FORKED", "None"]
+
+
 def test_a_group_has_one_thread_and_ends_with_its_last_reference(name):
     before = set(threading.enumerate())
     group = Partitions(name, url="memory:", partitions=64, **LASTING)

@@ -56,7 +56,7 @@ class Life:
         self.partition: Partition | None = None
         self.index = 0  # of the partition
         self.kept_calls: Callable[[], Any] = lambda: None  # a weak reference to its `KeptCalls`
-        self.group_election: Callable[[], object] = lambda: None  # a weak reference
+        self.group_election: Callable[[], Any] = lambda: None  # a weak reference
         self.follow: Callable[[Event], None] | None = None  # gets every event; it must not wait
         self.is_served: Callable[[], bool] = bool  # the group takes the events, not who waits
         self.may_restart: Callable[[], bool] = bool  # so a stop does not end the wait to lead
@@ -215,8 +215,9 @@ class Life:
             raise ForkedError(_interrex.FORKED, "FORKED")
 
     def after_fork_in_child(self) -> None:
-        """Serve the child, as the core does, if it never began."""
-        if not self._begun:
+        """Serve the child, as the core does, if neither it nor its group ever began."""
+        group = self.group_election()
+        if not self._begun and not (group is not None and group._life._begun):
             self._pid = os.getpid()
 
     def is_ending(self) -> bool:

@@ -151,6 +151,7 @@ class Tasks:
 
     def ask(self, request: Request) -> Pending:
         """Begin a request. Any thread may, while the election is started."""
+        self.life.refuse_fork()
         with self._asking:
             return self.life.conversation.requests.begin(request)
 

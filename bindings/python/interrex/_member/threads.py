@@ -145,6 +145,7 @@ class Threads:
 
     def ask(self, request: Request) -> Pending:
         """Begin a request."""
+        self.life.refuse_fork()
         return self.amidst(lambda: self._begin(request))
 
     def request(self, request: Request, timeout: float | None) -> Settled:

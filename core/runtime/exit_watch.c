@@ -1,4 +1,4 @@
-/* A watcher holds a Unix socket to the other process. That process sends HELLO when it accepts, and BYE
+/* A watcher holds a local socket to the other process. That process sends HELLO when it accepts, and BYE
  * before it closes the socket for any reason. So an end of file right after HELLO is the kernel's doing.
  * Nothing else may count as an exit: a refused connection also looks the same from another host. */
 #include "runtime/exit_watch.h"
@@ -18,6 +18,7 @@ enum { SOCKETS_MAX = 64, NAME_SIZE = 33, HELLO = 'h', BYE = 'b' };
 typedef struct target {
     ev_io socket;
     irx_id process;
+    irx__rendezvous_owner owner;
     int64_t changed_ns;
     bool is_greeted;
     bool has_exited;
@@ -125,13 +126,17 @@ static void on_target(struct ev_loop *loop, ev_io *socket, int events)
     if (length < 0 && errno == EAGAIN) {
         return;
     }
-    if (byte == HELLO && !it->is_greeted && irx__rendezvous_is_trusted(socket->fd)) {
+    char name[NAME_SIZE];
+    name_of(it->process, name);
+    if (byte == HELLO && !it->is_greeted &&
+        irx__rendezvous_is_trusted(name, socket->fd, &it->owner)) {
         it->is_greeted = true;
         return;
     }
     close_socket(loop, socket);
     it->changed_ns = irx__clock_boot_ns();
-    it->has_exited = length == 0 && it->is_greeted;
+    it->has_exited =
+        length <= 0 && it->is_greeted && irx__rendezvous_has_exited(it->owner, length == 0);
     if (it->has_exited) {
         watch->exited(watch->owner);
     }

@@ -1,4 +1,4 @@
-"""The loop and its wake-ups on Winsock, by small C programs."""
+"""The loop, its wake-ups and the proof of an exit on Winsock, by small C programs."""
 
 import pathlib
 import subprocess
@@ -13,6 +13,7 @@ FLAGS = ["-O2", "-s", "-w", "-fno-sanitize=undefined"]
 FLAGS += ["-fno-strict-aliasing", "-DEV_STAT_ENABLE=0", "-Icore", "-Ithird_party/libev"]
 SOURCES = ["core/os/libev/ev.c", "core/os/address.c"]
 SOURCES += ["core/os/windows/socket.c", "core/os/windows/wakeup.c"]
+SOURCES += ["core/os/windows/rendezvous.c", "core/os/windows/account.c"]
 
 
 def output_of(name, folder, *arguments):
@@ -29,3 +30,8 @@ def test_a_loop_serves_thousands_of_sockets(tmp_path):
 
 def test_racing_signals_never_leave_a_wakeup_deaf(tmp_path):
     assert output_of("racing_signals", tmp_path) == "2000 of 2000\n"
+
+
+def test_a_broken_connection_proves_no_exit_while_the_process_lives(tmp_path):
+    said = output_of("proven_exit", tmp_path)
+    assert said == "unknown 0, trusted 1, closed 0, reset 0, killed 1\n"

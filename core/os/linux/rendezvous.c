@@ -36,11 +36,19 @@ int irx__rendezvous_connect(const char *name)
     return irx__socket_connect(&address, 0);
 }
 
-bool irx__rendezvous_is_trusted(int fd)
+bool irx__rendezvous_is_trusted(const char *name, int fd, irx__rendezvous_owner *owner)
 {
+    (void)name;
+    (void)owner;
     struct ucred peer;
     socklen_t size = sizeof peer;
     return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.uid == geteuid();
+}
+
+bool irx__rendezvous_has_exited(irx__rendezvous_owner owner, bool is_end_of_file)
+{
+    (void)owner;
+    return is_end_of_file;
 }
 
 #endif

@@ -72,10 +72,18 @@ int irx__rendezvous_connect(const char *name)
     return address_of(name, path, &address) ? irx__socket_connect(&address, 0) : -1;
 }
 
-bool irx__rendezvous_is_trusted(int fd)
+bool irx__rendezvous_is_trusted(const char *name, int fd, irx__rendezvous_owner *owner)
 {
+    (void)name;
+    (void)owner;
     (void)fd;
     return true; /* only this user can write to the directory */
+}
+
+bool irx__rendezvous_has_exited(irx__rendezvous_owner owner, bool is_end_of_file)
+{
+    (void)owner;
+    return is_end_of_file;
 }
 
 #endif

@@ -15,7 +15,16 @@
 
 enum { OBJECT_NAME_SIZE = 64 };
 
-typedef _Atomic uint16_t shared_port; /* 0 until it is written */
+/* Each is 0 until it is written. Version 0.4 reads and writes only the port. */
+typedef struct shared_entry {
+    _Atomic uint16_t port;
+    _Atomic uint32_t pid;
+} shared_entry;
+
+typedef struct entry {
+    uint16_t port;
+    uint32_t pid;
+} entry;
 
 typedef struct held_name {
     struct held_name *next;
@@ -37,38 +46,42 @@ static HANDLE publish(const char *object, uint16_t port)
 {
     SECURITY_ATTRIBUTES *security = irx__windows_private();
     HANDLE memory = security ? CreateFileMappingA(INVALID_HANDLE_VALUE, security, PAGE_READWRITE, 0,
-                                                  sizeof(shared_port), object)
+                                                  sizeof(shared_entry), object)
                              : NULL;
     if (!memory) {
         return NULL;
     }
-    shared_port *view = GetLastError() == ERROR_ALREADY_EXISTS
-                            ? NULL
-                            : MapViewOfFile(memory, FILE_MAP_WRITE, 0, 0, sizeof *view);
+    shared_entry *view = GetLastError() == ERROR_ALREADY_EXISTS
+                             ? NULL
+                             : MapViewOfFile(memory, FILE_MAP_WRITE, 0, 0, sizeof *view);
     if (!view) {
         CloseHandle(memory);
         return NULL;
     }
-    atomic_store(view, port);
+    atomic_store(&view->pid, GetCurrentProcessId());
+    atomic_store(&view->port, port);
     UnmapViewOfFile((void *)view);
     return memory;
 }
 
-/* 0 if there is no such name. */
-static uint16_t look_up(const char *object)
+/* Zeros if there is no such name. */
+static entry look_up(const char *name)
 {
+    char object[OBJECT_NAME_SIZE];
+    entry found = {0};
+    object_name(name, object);
     HANDLE memory = OpenFileMappingA(FILE_MAP_READ, FALSE, object);
     if (!memory) {
-        return 0;
+        return found;
     }
-    uint16_t port = 0;
-    shared_port *view = MapViewOfFile(memory, FILE_MAP_READ, 0, 0, sizeof *view);
+    shared_entry *view = MapViewOfFile(memory, FILE_MAP_READ, 0, 0, 0); /* at least a page */
     if (view) {
-        port = atomic_load(view);
+        found.port = atomic_load(&view->port);
+        found.pid = atomic_load(&view->pid);
         UnmapViewOfFile((void *)view);
     }
     CloseHandle(memory);
-    return port;
+    return found;
 }
 
 int irx__rendezvous_listen(const char *name)
@@ -115,19 +128,33 @@ void irx__rendezvous_release(const char *name)
 
 int irx__rendezvous_connect(const char *name)
 {
-    char object[OBJECT_NAME_SIZE];
     irx__address address;
-    object_name(name, object);
-    const uint16_t port = look_up(object);
+    const uint16_t port = look_up(name).port;
     return port != 0 && irx__address_parse("127.0.0.1", port, &address)
                ? irx__socket_connect(&address, 0)
                : -1;
 }
 
-bool irx__rendezvous_is_trusted(int fd)
+bool irx__rendezvous_is_trusted(const char *name, int fd, irx__rendezvous_owner *owner)
 {
     (void)fd;
-    return false; /* a firewall can end a loopback connection */
+    owner->pid = look_up(name).pid;
+    return owner->pid != 0;
+}
+
+/* A firewall can end a loopback connection too, so the process itself is looked up. One that has
+ * since been given the same id only makes the answer no. */
+bool irx__rendezvous_has_exited(irx__rendezvous_owner owner, bool is_end_of_file)
+{
+    (void)is_end_of_file;
+    HANDLE process = OpenProcess(PROCESS_QUERY_LIMITED_INFORMATION, FALSE, owner.pid);
+    if (!process) {
+        return GetLastError() == ERROR_INVALID_PARAMETER; /* there is no such process */
+    }
+    DWORD code = STILL_ACTIVE;
+    const bool has_exited = GetExitCodeProcess(process, &code) && code != STILL_ACTIVE;
+    CloseHandle(process);
+    return has_exited;
 }
 
 #endif

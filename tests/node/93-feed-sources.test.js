@@ -50,7 +50,7 @@ it('the outbox misses no row that commits out of order, through a handover', asy
 it("KurrentDB's compiles against its client", (t) => {
   const folder = fs.mkdtempSync(`${__dirname}/queues/node_modules/.recipe-`);
   t.after(() => fs.rmSync(folder, { recursive: true }));
-  const bindings = `${__dirname}/../../bindings/node`;
+  const bindings = `${__dirname}/../../bindings/node`.replaceAll('\\', '/');
   fs.writeFileSync(
     `${folder}/recipe.ts`,
     `import { feedQueue } from '${bindings}/bullmq.js';

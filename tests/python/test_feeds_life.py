@@ -6,13 +6,11 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bullmq import Queue
-from fastapi import FastAPI
 from feeds import Log, failure_of, item_of, until
 
 import interrex
 from interrex import ConfigError, aio
 from interrex.bullmq import feed_queue
-from interrex.fastapi import lifespan
 from interrex.testing import AioTestElection
 
 
@@ -42,6 +40,10 @@ async def test_a_test_election_drives_it_with_a_mocked_queue(mock, caplog):
 
 
 async def test_it_runs_between_the_startup_and_the_shutdown(shared_redis, name, caplog):
+    from fastapi import FastAPI  # here, since Wine cannot import it
+
+    from interrex.fastapi import lifespan
+
     election, log = aio.Election(name, url=shared_redis.url, timeout=30), Log(1)
 
     @contextlib.asynccontextmanager

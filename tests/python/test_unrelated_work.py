@@ -9,7 +9,6 @@ import pytest
 from conftest import LASTING, LIMIT, eventually
 
 from interrex import Election, aio
-from interrex.fastapi import lifespan
 from interrex.testing import TestElection
 
 
@@ -88,6 +87,8 @@ def test_a_call_that_hangs_in_its_own_job_does_not_wait_for_it(options):
 
 @pytest.mark.parametrize("in_lifespan", [False, True])
 def test_a_failing_coroutine_spares_the_job(options, in_lifespan):
+    from interrex.fastapi import lifespan  # here, since Wine cannot import it
+
     async def main():
         election, runs, failures, done = aio.Election(**options), [], [], asyncio.Event()
 
@@ -145,6 +146,8 @@ def test_only_a_leader_without_work_is_reported(
 
 
 def test_a_lifespan_names_its_job(options):
+    from interrex.fastapi import lifespan  # here, since Wine cannot import it
+
     async def main():
         election = aio.Election(**{**options, "heartbeat": 0.5})
         async with lifespan(election, fail_async)(None):

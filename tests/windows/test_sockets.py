@@ -13,7 +13,7 @@ FLAGS = ["-O2", "-s", "-w", "-fno-sanitize=undefined"]
 FLAGS += ["-fno-strict-aliasing", "-DEV_STAT_ENABLE=0", "-Icore", "-Ithird_party/libev"]
 SOURCES = ["core/os/libev/ev.c", "core/os/address.c"]
 SOURCES += ["core/os/windows/socket.c", "core/os/windows/wakeup.c"]
-SOURCES += ["core/os/windows/rendezvous.c", "core/os/windows/account.c"]
+SOURCES += [f"core/os/windows/{name}.c" for name in ("rendezvous", "account", "system")]
 
 
 def output_of(name, folder, *arguments):

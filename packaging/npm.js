@@ -18,13 +18,32 @@ const checkout = readManifest(root);
 /** npm accepts a provenance only if the manifest names the repository that built the package. */
 function findRepository() {
   const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: name } = process.env;
-  const origin = ['--git-dir', path.join(root, '.git'), 'config', 'remote.origin.url'];
-  const remote = server && name ? `${server}/${name}` : String(spawnSync('git', origin).stdout);
-  const address = remote.trim().replace(/^([^/:]+):(?!\/\/)\/?/, 'ssh://$1/'); // git@host:path
-  if (!/^(https?|ssh|git):/.test(address)) return undefined; // no remote, or a folder
-  const { protocol, host, pathname } = new URL(address); // without its credentials
-  const scheme = { 'git:': 'git://', 'ssh:': 'git+ssh://git@' }[protocol] ?? `git+${protocol}//`;
+  const remote = server && name ? `${server}/${name}` : git('remote', 'get-url', 'origin');
+  const address = (remote ?? '')
+    .replace(/^((?:[^/:@]+@)?(?:\[[^\]]+\]|[^/:@]+)):(?!:|\/\/)\/?/, 'ssh://$1/') // git@host:path
+    .replace(/^git\+ssh:/, 'ssh:');
+  // No remote, a folder, or a remote helper.
+  if (!/^(https?|ssh|git):\/\//.test(address) || !URL.canParse(address)) return undefined;
+  const { protocol, username, host, pathname, search, hash } = new URL(address);
+  // Credentials with an unescaped /, ? or # would be taken for the host and the path.
+  if (`${pathname}${search}${hash}`.includes('@')) return undefined;
+  const ssh = `git+ssh://${username && `${username}@`}`;
+  const scheme = { 'git:': 'git://', 'ssh:': ssh }[protocol] ?? `git+${protocol}//`;
   return { type: 'git', url: `${scheme}${host}${pathname.replace(/(\.git)?\/?$/, '.git')}` };
+}
+
+/** The commit that is being packed, unless its files have been changed. */
+function findCommit() {
+  return git('diff', '--quiet', 'HEAD') === undefined ? undefined : git('rev-parse', 'HEAD');
+}
+
+/**
+ * @param {string[]} words
+ * @returns {string | undefined} the output, unless it fails
+ */
+function git(...words) {
+  const { status, stdout } = spawnSync('git', ['--git-dir', '.git', ...words], { cwd: root });
+  return status === 0 ? String(stdout).trim() : undefined;
 }
 
 /**
@@ -105,7 +124,8 @@ const [prebuilds, destination] = positionals;
 if (!prebuilds || !destination) throw new Error('usage: npm.js [--split] PREBUILDS DESTINATION');
 const platforms = fs.readdirSync(prebuilds).sort();
 
-const manifest = { ...checkout };
+/** @type {Manifest} */
+const manifest = { ...checkout, gitHead: findCommit() };
 const contents = sources(root);
 if (values.split) {
   /** @type {[string, string][]} */
@@ -121,7 +141,7 @@ if (values.split) {
   contents.push([prebuilds, 'prebuilds']);
   if (platforms.join() === 'win32-x64') {
     const command = 'prebuilds/win32-x64/interrex.exe';
-    manifest.bin = { interrex: command, 'interrex-win': command };
+    manifest.bin = { ...Object(checkout.bin), interrex: command, 'interrex-win': command };
   }
 }
 pack(manifest, contents, destination);

@@ -28,11 +28,17 @@ published() { find "$work/storage" -name '*.tgz' | wc -l; }
 
 names() { # names REMOTE REPOSITORY
     git config remote.origin.url "$1"
-    pack node packaging/npm.js
+    rm -f dist/*.tgz
+    pack node packaging/npm.js || failed=1
     claim "the remote $1 gives $2" test "$(repositories dist/*.tgz)" = "$2"
 }
 names https://user:secret@git.example/team/interrex git+https://git.example/team/interrex.git
 names git@git.example:team/interrex.git git+ssh://git@git.example/team/interrex.git
+names git+ssh://deploy@git.example/interrex git+ssh://deploy@git.example/interrex.git
+names 'git@[::1]:team/interrex' 'git+ssh://git@[::1]/team/interrex.git'
+git config url.https://git.example/.insteadOf short:
+names short:team/interrex git+https://git.example/team/interrex.git
+for remote in helper::https://user:secret https://{user:,}sec/ret 'https://sec#ret'; do names "$remote@git.example/interrex" none; done
 names /a/folder none
 claim "the workflow's packages" pack GITHUB_SERVER_URL=https://hub.example GITHUB_REPOSITORY=team/fork node packaging/npm.js --split
 claim 'all name its repository' test "$(repositories dist/*.tgz)" = git+https://hub.example/team/fork.git
@@ -48,6 +54,15 @@ echo "## [$version] - 2030-01-02" >CHANGELOG.md
 claim 'the right tag and a date' "${release[@]}" --check-tag
 refused 'a registry that is down' 'cannot tell whether' \
     "${maintainer[@]}" npm_config_registry="http://127.0.0.1:$("$root/tests/support/free-port")/" packaging/release --for-real
+echo changed >>LICENSE
+refused 'a change after the tag' 'uncommitted changes' "${release[@]}" --check-tag
+pack node packaging/npm.js
+git checkout --quiet LICENSE
+refused 'packages of changed files' 'but from uncommitted files' "${release[@]}" --for-real
+git -c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit --quiet --allow-empty --message later
+pack node packaging/npm.js
+git reset --quiet "v$version"
+refused 'packages of another commit' 'not built from this commit' "${release[@]}" --for-real
 pack node packaging/npm.js
 refused 'a package without a repository' 'names no repository' "${release[@]}" --for-real
 cp "$work"/artifact/* dist/

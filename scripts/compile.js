@@ -1,3 +1,4 @@
+#!/usr/bin/env node
 'use strict';
 // Compiles the addon and the command into prebuilds/, where the loader looks for them. An installation from git runs
 // this through packaging/from-git; where scripts were disabled, the loader's error names it.
@@ -47,7 +48,8 @@ function compile() {
   console.error(`interrex: compiling for ${platform()}, which takes a few minutes`);
   run(root, 'python3', ['scripts/third_party.py']);
   // In a copy, because node-gyp empties build/ and fails in a path that contains a space.
-  const work = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-'));
+  const temporary = /\s/.test(os.tmpdir()) ? '/tmp' : os.tmpdir();
+  const work = fs.mkdtempSync(path.join(temporary, 'interrex-'));
   try {
     for (const part of ['bindings/node', 'core', 'third_party', 'scripts/embed.py']) {
       fs.cpSync(path.join(root, part), path.join(work, part), { recursive: true });

@@ -136,7 +136,7 @@ suite_packed() {
 
 suite_package() {
     local file left_out
-    left_out=$(share '|bundler|clean_clone|cmake_alone|deploy|flags|links|lint_new|npm_git|npm_git_manual|pip_git|python_wheel|readme|recipe|registry|release' '')
+    left_out=$(share '|bundler|clean_clone|cmake_alone|deploy|flags|links|lint_new|npm_git|npm_git_manual|pip_git|python_wheel|readme|recipe|registry|release|workspace' '')
     for file in tests/package/*.sh; do
         [[ $file =~ /(lib|published$left_out).sh ]] || computes "${file#tests/}" "$file"
     done

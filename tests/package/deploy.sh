@@ -57,7 +57,10 @@ TS
     mapfile -t packages < <(pinned @nestjs/{common,core} reflect-metadata rxjs)
     claim 'Nest' npm install "${packages[@]}"
     claim 'TypeScript' npm install --save-dev "$(pinned typescript)" "$(pinned @types/node)"
-    claim "the README's npm commands" printed 'npm (install|pkg)'
+    # These packages are foreign here too, so the commands compile, and node-gyp cannot work in a path with a space.
+    mkdir "$work/a space"
+    TMPDIR="$work/a space" CFLAGS=-O0 CXXFLAGS=-O0 claim "the README's npm commands" printed 'npm (install|pkg)'
+    claim 'leave an addon that loads' node -e "assert(require('interrex').versions.addon)"
     deploy Node.js node_modules/.bin/interrex
     # The constructor loads libpq, and throws if it cannot.
     claim 'the image has libpq' in_stage node -e "new (require('interrex').Election)({ name: 'a', url: 'postgres://127.0.0.1:$port/a' })"

@@ -95,7 +95,7 @@ claim "the README's Node.js program leads" user shop 'cp ../lead.js .; node lead
 
 activate='. venv/bin/activate'
 claim 'a new virtual environment' user reports 'python3 -m venv venv'
-claim 'pip install' user reports "$activate; $vendor; $(printed 'echo .*requirements'); CFLAGS=-O0 $(printed 'pip install')"
+claim 'pip install' user reports "$activate; $vendor; echo -n '# no final newline' >requirements.txt; $(printed 'printf .*requirements'); CFLAGS=-O0 $(printed 'pip install')"
 claim "the README's Python program leads" user reports "$activate; python lead.py | grep 'leading, term'"
 claim "the README's command runs its program" user reports "$activate; $(printed 'interrex run' | on_this_redis) | grep sent"
 claim 'the commands that make packages ends with work too' user shop \

@@ -1,10 +1,13 @@
 """The programs of docs/cookbook.md, when several instances run at once, in both languages."""
 
 import re
+import signal
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
-from conftest import RedisServer
-from pages import programs
+import pytest
+from conftest import LIMIT, RedisServer, eventually
+from pages import ROOT, blocks_of, programs
 from test_pages import Program
 
 
@@ -50,3 +53,40 @@ def test_a_migration_that_blocks_the_event_loop_runs_alone(shared_redis, tmp_pat
         ended = list(pool.map(lambda program: program.run(None), made))
     assert [code for code, _, _ in ended] == [0, 0], ended
     assert journal.read_text().split() == ["begin", "end"] * 2
+
+
+def test_an_instance_that_lost_the_lock_does_not_begin(shared_redis, tmp_path):
+    (block,) = (b for b in programs("js") if b.section == "Migrations at startup")
+    program, file = Program(block, shared_redis, tmp_path), tmp_path / "program.mjs"
+    freeze = "execSync('kill -STOP $PPID; sleep 3; kill -CONT $PPID')"
+    text = file.read_text().replace("console.log('what your migration tool does')", freeze)
+    text = text.replace("url: ", "timeout: 2000, url: ")
+    file.write_text(f"import {{ execSync }} from 'node:child_process';\n{text}")
+    code, output, errors = program.run(None)
+    assert (code, output) == (1, "")
+    assert "Error: the lock was lost" in errors
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
+def test_a_migration_tool_does_not_outlive_its_instance(number, own_redis, tmp_path):
+    (block,) = (b for b in blocks_of("docs/cookbook.md") if "./migrate" in b.text)
+    name, *words = block.text.replace("redis://localhost", own_redis.url).split()
+    command = [ROOT / "build" / name, *words]
+    journal, tool = tmp_path / "journal", tmp_path / "migrate"
+    # The first one would work for as long as it lives.
+    tool.write_text(
+        "#!/bin/sh\nexec >>journal\n"
+        "if mkdir first; then for _ in $(seq 600); do echo first; sleep 0.1; done; fi\n"
+        "echo begin; sleep 1; echo end\n"
+    )
+    tool.chmod(0o755)
+    with subprocess.Popen(command, cwd=tmp_path) as first:
+        eventually(lambda: journal.exists() and journal.read_text())
+        with subprocess.Popen(command, cwd=tmp_path) as second:
+            first.send_signal(number)
+            try:
+                assert second.wait(2 * LIMIT) == 0
+            finally:
+                second.kill()
+    assert first.returncode != 0
+    assert re.fullmatch(r"(first\n)+begin\nend\n", journal.read_text())

@@ -99,9 +99,9 @@ claim 'pip install' user reports "$activate; $vendor; echo -n '# no final newlin
 claim "the README's Python program leads" user reports "$activate; python lead.py | grep 'leading, term'"
 claim "the README's command runs its program" user reports "$activate; $(printed 'interrex run' | on_this_redis) | grep sent"
 claim 'the commands that make packages ends with work too' user shop \
-    ". ../reports/venv/bin/activate; export CFLAGS=-O0; $(grep -E '^  (mkdir|npm|pip) ' "$work/output" || echo false)"
+    ". ../reports/venv/bin/activate; export CFLAGS=-O0; $(grep -E '^  (mkdir|npm|printf|pip) ' "$work/output" || echo false)"
 claim 'so does the wheel' user reports \
-    "$activate; $(grep -oP '`\Kpip install --no-index[^`]*' docs/install.md) --force-reinstall; python lead.py | grep 'leading, term'"
+    "$activate; $(grep -m 1 -oP '`\Kpip install --no-index[^`]*' docs/install.md) --force-reinstall; python lead.py | grep 'leading, term'"
 
 claim 'a clone of the application, away from the checkout' user shop \
     'git add package.json package-lock.json lead.js; git -c user.name=test -c user.email=test@localhost commit -m test; git clone . ../far/shop'

@@ -284,6 +284,21 @@ def test_a_newcomer_deletes_what_has_expired_by_the_clock_of_the_server(server, 
     assert recent <= set(server.leases)
 
 
+def test_an_expired_lease_is_deleted_although_the_watch_has_shown_it_first(server, join):
+    old = abandon(server, 1)
+    server.clock_ahead += 2000
+    start = len(server.requests)
+
+    def refuse_the_members_list_until_a_watch(request):
+        is_watched = any("watch=" in each.path for each in server.requests[start:])
+        return "%3D" in request.path and not is_watched and (503, {})
+
+    server.before = refuse_the_members_list_until_a_watch
+    member, _ = join(server.url())
+    eventually(member.is_leader)
+    eventually(lambda: not old & set(server.leases))
+
+
 @pytest.mark.parametrize("where", ["own namespace", "other namespace", "other cluster"])
 def test_a_pod_owns_its_lease_only_where_it_exists(server, join, monkeypatch, where):
     here = server.directory

@@ -49,17 +49,20 @@ static void drop_unseen(irx__kube_seat *mine, int64_t since_ns)
 }
 
 /* A Lease that we meet for the first time has aged already. Otherwise members that each run for less
- * than its duration would never delete it. */
+ * than its duration would never delete it. The watch may have shown it before our first list, but
+ * without the server's time. */
 static void take_listed(irx__kube_seat *mine, const irx__table *one, yyjson_val *object,
                         int64_t date_s)
 {
-    const bool is_known = irx__kube_rows_find(&mine->rows, one->rows->session);
+    const bool is_known = mine->has_list && irx__kube_rows_find(&mine->rows, one->rows->session);
     take_other(mine, one, object, mine->listed_ns);
     irx__kube_sight *sight = irx__kube_rows_find(&mine->rows, one->rows->session);
-    if (sight && !is_known) {
-        const int64_t age_ns = irx__kube_row_age_ns(object, date_s);
-        sight->dead_ns -= age_ns;
-        sight->liveness.check_ns -= age_ns;
+    if (sight && !is_known && !irx_id_equal(sight->session, mine->session) &&
+        irx__span_is(irx__kube_text(object, IRX__KUBE_VERSION), sight->version)) {
+        const int64_t written_ns = irx__clock_boot_ns() - irx__kube_row_age_ns(object, date_s);
+        sight->dead_ns =
+            written_ns + irx__kube_number(object, IRX__KUBE_DURATION) * IRX__KUBE_SECOND_NS;
+        sight->liveness.check_ns = written_ns + sight->liveness.lasts_ns;
     }
 }
 

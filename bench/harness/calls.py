@@ -63,6 +63,7 @@ def run(quick: bool, results: Results) -> None:
         lost = _lost(leader)
     results.round(section="calls", lost=lost, samples=samples, **micros)
     bare = percentile(micros["bare"], 0.5)
+    results.compare("A call", "µs", percentile(micros["call"], 0.5), "ioredis", bare)
     results.table(
         f"Microseconds per exchange, {rounds:,} rounds each",
         ["Exchange", "Median", "p99", "Ratio of medians"],

@@ -36,4 +36,8 @@ def run(quick: bool, results: Results) -> None:
         _row("Live event until it is queued, ms, beside add", *_medians(delays)),
         _row(f"Peak MB at {10 * events:,} events, beside {events:,}", large, small),
     ]
-    results.table("Feeds", ["measure", "feed", "baseline", "ratio"], rows)
+    results.table("Feeds", ["Measure", "Feed", "Baseline", "Ratio"], rows)
+    ours, theirs = _medians(rates)
+    results.compare("A feed's backlog", "µs/event", 1e6 / ours, "`addBulk`", 1e6 / theirs)
+    ours, theirs = _medians(delays)
+    results.compare("A feed's live event", "µs", 1e3 * ours, "`add`", 1e3 * theirs)

@@ -45,8 +45,12 @@ def _kills_ms(url: str, rounds: int) -> list[float]:
     return taken_ms
 
 
+def _medians(samples: dict[str, list[float]]) -> tuple[float, float]:
+    return percentile(samples["ours"], 0.5), percentile(samples["theirs"], 0.5)
+
+
 def _compared(measure: str, samples: dict[str, list[float]]) -> list[list[object]]:
-    ours, theirs = (percentile(samples[name], 0.5) for name in ("ours", "theirs"))
+    ours, theirs = _medians(samples)
     return [
         [measure, text(ours)],
         ["The same with redis-semaphore", text(theirs)],
@@ -79,4 +83,11 @@ def run(quick: bool, results: Results) -> None:
         ],
         ["Redis keys that they left", left],
     ]
-    results.table("Locks by key", ["measure", "value"], rows)
+    results.table("Locks by key", ["Measure", "Value"], rows)
+    for scenario, times in (("A free lock", ms), ("Trying a taken lock", refusals)):
+        ours, theirs = _medians(times)
+        results.compare(scenario, "µs", 1e3 * ours, "`redis-semaphore`", 1e3 * theirs)
+    ours, theirs = _medians(rates)
+    results.compare(
+        "Free locks, 16 callers", "µs/lock", 1e6 / ours, "`redis-semaphore`", 1e6 / theirs, True
+    )

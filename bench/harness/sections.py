@@ -31,7 +31,7 @@ class Section:
 
 
 # One step after another. The sections of a step run at once, so they must mostly wait.
-# The limits leave room for one section to hang within a run of 20 minutes.
+# The limits leave room for one section to hang within a run of 30 minutes.
 HEADLINE = (
     (Section("cost", "harness.cost:run", 90),),
     (Section("handover", "harness.handover:run", 300, (SEMAPHORE,)),),
@@ -48,6 +48,9 @@ HEADLINE = (
     (Section("checkpoints", "harness.checkpoints:run", 120),),
     (Section("calls", "harness.calls:run", 120),),
     (Section("keys", "harness.keys:run", 240),),
+    (Section("locks", "harness.locks:run", 300, (SEMAPHORE,)),),
+    (Section("feeds", "harness.feeds:run", 300),),
+    (Section("scheduler", "harness.scheduler:run", 180),),
     (Section("crowd", "harness.crowd:run", 240),),
     (Section("postgres-fleet", "harness.postgres_fleet:run", 180),),
     (Section("etcd-fleet", "harness.etcd_fleet:run", 180),),
@@ -72,9 +75,6 @@ OTHERS = (
     Section("rolling", "harness.rolling:run"),
     Section("command", "harness.command:run"),
     Section("jobs", "harness.jobs:run"),
-    Section("scheduler", "harness.scheduler:run"),
-    Section("feeds", "harness.feeds:run"),
-    Section("locks", "harness.locks:run", setup=(SEMAPHORE,)),
 )
 PUBLISHED = [section.name for step in HEADLINE for section in step]
 BY_NAME = {section.name: section for step in (*HEADLINE, OTHERS) for section in step}

@@ -2,6 +2,7 @@
 // An application that has no entry here fails, so that a new example gets one.
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -240,6 +241,18 @@ const EFFECTS = {
     const all = await Promise.all([bootMigrated(), bootMigrated(), bootMigrated()]);
     app = all.pop();
     await closeAll(all);
+
+    // The step ends before the event loop can deliver the loss of the lock.
+    const freeze = async () => execSync('kill -STOP $PPID; sleep 3; kill -CONT $PPID');
+    class Frozen {}
+    const briefly = LeaderElectionModule.forRoot({ ...place, name: 'frozen', timeout: 2000 });
+    Module({ imports: [briefly], providers: [Migrations] })(Frozen);
+    for (const steps of [[freeze], [freeze, step]]) {
+      Migrations.prototype.pendingSteps = async () => steps;
+      const options = { logger: false, abortOnError: false };
+      await assert.rejects(NestFactory.createApplicationContext(Frozen, options), /lock was lost/);
+    }
+    assert.equal(applied, 2);
   },
 
   async 'docs/status.md: NestJS'() {

@@ -1,6 +1,7 @@
 """The programs of docs/cookbook.md, when several instances run at once, in both languages."""
 
 import re
+import shlex
 import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -9,6 +10,8 @@ import pytest
 from conftest import LIMIT, RedisServer, eventually
 from pages import ROOT, blocks_of, programs
 from test_pages import Program
+
+from interrex import Election
 
 
 def together(name: str, server: RedisServer, tmp_path) -> list[str]:
@@ -67,26 +70,40 @@ def test_an_instance_that_lost_the_lock_does_not_begin(shared_redis, tmp_path):
     assert "Error: the lock was lost" in errors
 
 
+def migration_command(server: RedisServer, folder, tool: str) -> str:
+    (block,) = (b for b in blocks_of("docs/cookbook.md") if "./migrate" in b.text)
+    for name, script in (("migrate", tool), ("serve", "echo serve")):
+        (folder / name).write_text(f"#!/bin/sh\nexec >>journal\n{script}\n")
+        (folder / name).chmod(0o755)
+    text = block.text.replace("redis://localhost", server.url)
+    return text.replace("interrex", shlex.quote(str(ROOT / "build/interrex")), 1)
+
+
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
 def test_a_migration_tool_does_not_outlive_its_instance(number, own_redis, tmp_path):
-    (block,) = (b for b in blocks_of("docs/cookbook.md") if "./migrate" in b.text)
-    name, *words = block.text.replace("redis://localhost", own_redis.url).split()
-    command = [ROOT / "build" / name, *words]
-    journal, tool = tmp_path / "journal", tmp_path / "migrate"
     # The first one would work for as long as it lives.
-    tool.write_text(
-        "#!/bin/sh\nexec >>journal\n"
-        "if mkdir first; then for _ in $(seq 600); do echo first; sleep 0.1; done; fi\n"
-        "echo begin; sleep 1; echo end\n"
-    )
-    tool.chmod(0o755)
-    with subprocess.Popen(command, cwd=tmp_path) as first:
+    tool = "if mkdir first; then for _ in $(seq 6000); do echo first; sleep 0.01; done; fi\n"
+    command = migration_command(own_redis, tmp_path, tool + "echo begin; sleep 1; echo end")
+    journal = tmp_path / "journal"
+    with (
+        Election("migrations", url=own_redis.url, hidden=True) as observer,
+        subprocess.Popen(f"exec {command}", shell=True, cwd=tmp_path) as first,
+    ):
         eventually(lambda: journal.exists() and journal.read_text())
-        with subprocess.Popen(command, cwd=tmp_path) as second:
-            first.send_signal(number)
+        with subprocess.Popen(command, shell=True, cwd=tmp_path) as second:
             try:
+                # A standby that already watches the leader takes over soonest.
+                eventually(lambda: len(observer.members()) == 2)
+                first.send_signal(number)
                 assert second.wait(2 * LIMIT) == 0
             finally:
+                first.kill()
                 second.kill()
     assert first.returncode != 0
-    assert re.fullmatch(r"(first\n)+begin\nend\n", journal.read_text())
+    assert re.fullmatch(r"(first\n)+begin\nend\nserve\n", journal.read_text())
+
+
+def test_the_application_does_not_start_after_a_failed_migration(own_redis, tmp_path):
+    command = migration_command(own_redis, tmp_path, "echo failing; exit 3")
+    assert subprocess.run(command, shell=True, cwd=tmp_path, timeout=LIMIT).returncode == 3
+    assert (tmp_path / "journal").read_text() == "failing\n"

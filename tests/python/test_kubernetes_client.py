@@ -299,6 +299,28 @@ def test_an_expired_lease_is_deleted_although_the_watch_has_shown_it_first(serve
     eventually(lambda: not old & set(server.leases))
 
 
+def test_a_lease_that_is_renewed_while_the_list_travels_is_kept(server, join):
+    (renewed,), expired = abandon(server, 1), abandon(server, 1)
+    server.clock_ahead += 2000
+    server.watches.clear()
+
+    def is_members_list(request):
+        return "%3D" in request.path
+
+    def renew_behind_the_first_list(request):
+        if is_members_list(request) and server.watches:
+            server.before = server.before_answer = lambda request: None
+            server.renew(renewed)
+            time.sleep(0.5)  # nothing shows that the member has read the event
+
+    server.before = lambda request: is_members_list(request) and not server.watches and (503, {})
+    server.before_answer = renew_behind_the_first_list
+    member, _ = join(server.url())
+    eventually(lambda: member.is_leader() and not expired & set(server.leases))
+    renews(server, 10)
+    assert renewed in server.leases
+
+
 @pytest.mark.parametrize("where", ["own namespace", "other namespace", "other cluster"])
 def test_a_pod_owns_its_lease_only_where_it_exists(server, join, monkeypatch, where):
     here = server.directory

@@ -1,4 +1,4 @@
-"""An imitated Kubernetes API server: Leases in memory, behind TLS. Its watches stay silent."""
+"""An imitated Kubernetes API server: Leases in memory, behind TLS. Only `renew` feeds a watch."""
 
 import contextlib
 import copy
@@ -39,9 +39,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.server.requests.append(request)
             refusal = self.server.before(request)
             if not refusal and "watch=" in self.path:
+                self.server.watches.append(self)
                 return
             status, answer = (refusal[0], {}) if refusal else self.server.serve(request, body)
             text = json.dumps(answer).encode()
+        self.server.before_answer(request)
         headers = {"Date": self.date_time_string(time.time() + self.server.clock_ahead)}
         headers |= {"Content-Length": len(text)} | (refusal[1] if refusal else {})
         self.send_response_only(status)
@@ -49,6 +51,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(text)
+
+    def send_event(self, lease):
+        """Begins the answer to a watch, with one event."""
+        line = json.dumps({"type": "MODIFIED", "object": lease}).encode() + b"\n"
+        head = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+        self.wfile.write(b"%b%x\r\n%b\r\n" % (head, len(line), line))
 
     do_PUT = do_POST = do_PATCH = do_DELETE = do_GET
 
@@ -66,6 +74,8 @@ class LeaseServer(http.server.ThreadingHTTPServer):
         self.socket = context.wrap_socket(self.socket, True, do_handshake_on_connect=False)
         self.directory, self.address = directory, f"https://127.0.0.1:{self.server_port}"
         self.before = lambda request: None  # or (status, headers), to refuse it
+        self.before_answer = lambda request: None  # without the lock, so it may wait
+        self.watches = []
         self.clock_ahead = 0  # seconds
         self.requests, self.leases, self.lock, self._version = [], {}, threading.Lock(), 0
         self._store("billing", {"metadata": {}, "spec": {"leaseDurationSeconds": 1}})  # released
@@ -91,6 +101,12 @@ class LeaseServer(http.server.ThreadingHTTPServer):
 
     def renewals(self):
         return [request for request in self.requests if request.method == "PUT"]
+
+    def renew(self, name):
+        """Renews a Lease for its holder, and shows that to the newest watch."""
+        with self.lock:
+            _, lease = self._store(name, copy.deepcopy(self.leases[name]))
+        self.watches[-1].send_event(lease)
 
     def _store(self, name, lease):
         self._version += 1

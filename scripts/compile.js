@@ -70,6 +70,15 @@ function compile() {
   }
 }
 
+/** @param {unknown} error */
+function fail(error) {
+  console.error(`interrex: ${error instanceof Error ? error.message : error}`);
+  console.error(
+    'interrex: compiling needs a C++17 compiler, make, npm, and Python 3.9 or newer with pip',
+  );
+  process.exitCode = 1;
+}
+
 const isBuilt = fs.existsSync(path.join(root, 'build/Release/interrex.node'));
 if (isBuilt && process.argv.includes('--unless-built')) process.exit();
 if (process.argv.includes('--if-missing') && require(root).versions.addon) process.exit();
@@ -80,13 +89,11 @@ if (!['linux', 'darwin'].includes(process.platform)) {
       'For Windows, install the package that `make packages TARGETS=win32-x64` builds on Linux',
   );
 } else {
+  // Ctrl-C also ends the compiler. With a listener, this process lives until it has removed its copy.
+  process.once('SIGINT', () => process.kill(process.pid, 'SIGINT'));
   try {
     compile();
   } catch (error) {
-    console.error(`interrex: ${error instanceof Error ? error.message : error}`);
-    console.error(
-      'interrex: compiling needs a C++17 compiler, make, npm, and Python 3.9 or newer with pip',
-    );
-    process.exitCode = 1;
+    setImmediate(fail, error); // after the listener, because an interruption needs no advice
   }
 }

@@ -92,6 +92,19 @@ refused 'and one that does not load' 'compiling needs' "${if_missing[@]}"
 cp away.node "$prebuilt"
 claim 'and needs no tools where one loads' "${if_missing[@]}"
 
+# The imitated build presses Ctrl-C, which a terminal sends to the whole process group.
+mkdir -p interrupted/{bin,tmp} "$package"/{core,third_party}
+touch "$package"/{scripts/embed.py,bindings/node/binding.gyp}
+printf '#!/bin/sh\n' >interrupted/bin/python3
+printf '#!/bin/sh\nkill -INT 0\n' >interrupted/bin/npm
+chmod +x interrupted/bin/*
+claim 'Ctrl-C ends a build without advice, and leaves no files' python -c '
+import os, signal, subprocess, sys
+given = os.environ | {"PATH": sys.argv[1] + "/bin", "TMPDIR": sys.argv[1] + "/tmp"}
+done = subprocess.run(sys.argv[2:], env=given, start_new_session=True, capture_output=True)
+assert done.returncode == -signal.SIGINT and b"compiling needs" not in done.stderr, done
+assert os.listdir(given["TMPDIR"]) == []' "$PWD/interrupted" "$(command -v node)" "$package/scripts/compile.js"
+
 mkdir tools
 launches() { # launches FILE SYSTEM PROCESSOR: the last two as uname calls them
     printf '#!/bin/sh\necho %s\n' "$1" >"$package/prebuilds/$1"

@@ -12,20 +12,36 @@ const COMMENT = /\/\*[^]*?\*\/|(?<=\s)\/\/.*/g;
 export function wantsRun(target: object, key: string | symbol): boolean | 'unclear' {
   const [type] = (Reflect.getOwnMetadata('design:paramtypes', target, key) ?? []) as unknown[];
   if (OTHER_TYPES.includes(type)) return false;
-  const method: unknown = Object.getOwnPropertyDescriptor(target, key)?.value;
-  const source = typeof method === 'function' ? String(method).replace(COMMENT, '') : '';
-  const [, name = '', rest = ''] = /^[^(]*\(\s*([\w$]*)\s*([^]*)/.exec(source) ?? [];
+  const { method, name, rest } = firstParameter(target, key);
   if (name === '') {
     if (rest.startsWith('{')) return true;
     const hasParameters = type !== undefined || Object(method).length > 0 || rest.startsWith('.');
     return hasParameters ? 'unclear' : false;
   }
   if (rest.startsWith('=')) return false;
-  const it = `(?<![\\w$.])${name.replaceAll('$', '\\$')}(?![\\w$])`;
-  const has = (pattern: string) => new RegExp(pattern).test(rest);
-  const readsRun = has(`${it}\\??\\.${RUN_FIELD}|\\b${RUN_FIELD}[^{}]*\\}\\s*=\\s*${it}`);
   // For targets before ES2017, TypeScript moves a pattern into a generator that gets `arguments`.
-  const hasMovedPattern = has('\\barguments, void 0, function\\* \\(\\{');
+  const hasMovedPattern = /\barguments, void 0, function\* \(\{/.test(rest);
   // The type does not help: TypeScript records Object for JobRun, but also for `any` and `boolean | null`.
-  return readsRun || hasMovedPattern || RUN_NAME.test(name) || 'unclear';
+  return readsRun(target, key, new Set()) || hasMovedPattern || RUN_NAME.test(name) || 'unclear';
+}
+
+/** `name` is empty for a pattern. `rest` is the method's source after the name. */
+function firstParameter(target: object, key: string | symbol) {
+  const method: unknown = Object.getOwnPropertyDescriptor(target, key)?.value;
+  const source = typeof method === 'function' ? String(method).replace(COMMENT, '') : '';
+  const [, name = '', rest = ''] = /^[^(]*\(\s*([\w$]*)\s*([^]*)/.exec(source) ?? [];
+  return { method, name, rest };
+}
+
+/** Whether a field of the run is read from the first parameter, here or in a method of the class that it is passed to. */
+function readsRun(target: object, key: string | symbol, visited: Set<string | symbol>): boolean {
+  if (visited.has(key)) return false;
+  visited.add(key);
+  const { name, rest } = firstParameter(target, key);
+  const has = (pattern: string) => new RegExp(pattern).test(rest);
+  if (name === '') return has(`^\\{[^}]*\\b${RUN_FIELD}`);
+  const it = `(?<![\\w$.])${name.replaceAll('$', '\\$')}(?![\\w$])`;
+  if (has(`${it}\\??\\.${RUN_FIELD}|\\b${RUN_FIELD}[^{}]*\\}\\s*=\\s*${it}`)) return true;
+  const calls = rest.matchAll(new RegExp(`\\bthis\\.([\\w$]+)\\(\\s*${it}\\s*[,)]`, 'g'));
+  return [...calls].some(([, callee = '']) => readsRun(target, callee, visited));
 }

@@ -232,14 +232,34 @@ describe('a @LeaderCron method', () => {
       async asked(it: JobRun | null = null) {
         note('asked', it);
       }
+      @LeaderCron(EACH_SECOND)
+      @Typed
+      async forwarding(it: JobRun) {
+        this.relay(it);
+      }
+      relay(it: JobRun) {
+        this.use(it);
+      }
+      use({ signal }: JobRun) {
+        note('forwarding', signal);
+      }
+      @LeaderCron(EACH_SECOND)
+      @Typed
+      async forwardingFlag(all: boolean | null) {
+        this.repeat(all, 1);
+      }
+      repeat(context: boolean | null, times: number) {
+        if (times > 0) this.repeat(context, times - 1);
+        note('forwardingFlag', context);
+      }
     }
     const metadata = { imports: [ScheduleModule.forRoot()], providers: [Work] };
     await bootWith({ name: uniqueName() }, metadata, logger);
-    await until('all have run', () => Object.keys(given).length === 8);
+    await until('all have run', () => Object.keys(given).length === 10);
     const receivers = Object.keys(given).filter((name) => given[name]);
-    assert.deepEqual(receivers.sort(), ['asked', 'pattern', 'read', 'typed']);
+    assert.deepEqual(receivers.sort(), ['asked', 'forwarding', 'pattern', 'read', 'typed']);
     const warned = logger.problems.map((line) => /Work\.(\w+):.*passRun/.exec(line)?.[1]);
-    assert.deepEqual(warned, ['untyped', 'union']);
+    assert.deepEqual(warned, ['untyped', 'union', 'forwardingFlag']);
   });
 
   it('shows its schedule to monitoring, and keeps a @Timeout beside it', async () => {

@@ -247,7 +247,7 @@ typedef struct irx_member_info {
 
 /* The member table as last received, in the order of joining; the caller frees it with
  * irx_members_free. In a large election on Redis, the first call may wait for one round trip
- * (docs/redis.md#large-elections). */
+ * ("Large elections" in docs/redis.md). */
 IRX_API int irx_election_members(irx_election *election, irx_member_info **members, size_t *count);
 /* One member, if its row has been received; never waits. The leader's row and this member's are
  * received in an election of any size. Free it with irx_members_free. IRX_ENOMEMBER. */

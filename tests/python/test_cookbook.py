@@ -82,7 +82,7 @@ def migration_command(server: RedisServer, folder, tool: str) -> str:
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
 def test_a_migration_tool_does_not_outlive_its_instance(number, own_redis, tmp_path):
     # The first one would work for as long as it lives.
-    tool = "if mkdir first; then for _ in $(seq 6000); do echo first; sleep 0.01; done; fi\n"
+    tool = "if mkdir first; then for _ in $(seq 600); do echo first; sleep 0.1; done; fi\n"
     command = migration_command(own_redis, tmp_path, tool + "echo begin; sleep 1; echo end")
     journal = tmp_path / "journal"
     with (
@@ -92,8 +92,10 @@ def test_a_migration_tool_does_not_outlive_its_instance(number, own_redis, tmp_p
         eventually(lambda: journal.exists() and journal.read_text())
         with subprocess.Popen(command, shell=True, cwd=tmp_path) as second:
             try:
-                # A standby that already watches the leader takes over soonest.
-                eventually(lambda: len(observer.members()) == 2)
+                # A standby that already watches the leader takes over soonest. After SIGKILL it can
+                # even be ahead of the watchdog, a limit that docs/command.md states.
+                if number == signal.SIGTERM:
+                    eventually(lambda: len(observer.members()) == 2)
                 first.send_signal(number)
                 assert second.wait(2 * LIMIT) == 0
             finally:

@@ -7,9 +7,9 @@
 
 #include <inttypes.h>
 
-bool cli_keeper_begin(irx__process_keeper *keeper, char **command)
+bool cli_keeper_begin(irx__process_keeper *keeper, char **command, int exit_fd)
 {
-    const irx__process_plan plan = {command, "INTERREX_STOP_FD", cli_say};
+    const irx__process_plan plan = {command, "INTERREX_STOP_FD", cli_say, exit_fd};
     return irx__process_begin(keeper, &plan);
 }
 

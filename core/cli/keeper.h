@@ -13,7 +13,7 @@ irx__process_limits cli_limits_of(int64_t until_ns, int64_t longest_ns, int64_t 
 int64_t cli_drained_at(int64_t drain_limit_ns);
 
 /* As irx__process_begin. */
-bool cli_keeper_begin(irx__process_keeper *keeper, char **command);
+bool cli_keeper_begin(irx__process_keeper *keeper, char **command, int exit_fd);
 /* Starts the command under this leadership, and for this tick unless that is null.
  * `last_success` is negative if there is none. */
 void cli_keeper_start(const irx__process_keeper *keeper, irx_token token, const int64_t *tick,

@@ -261,7 +261,7 @@ int cli_run(cli_arguments *arguments)
     if (arguments->given[CLI_WAIT] && !arguments->given[CLI_TICK]) {
         r.give_up_ns = irx__clock_boot_ns() + cli_time(arguments->given[CLI_WAIT]) * MILLISECOND_NS;
     }
-    if (arguments->rest[0] && !cli_keeper_begin(&r.keeper, arguments->rest)) {
+    if (arguments->rest[0] && !cli_keeper_begin(&r.keeper, arguments->rest, -1)) {
         cli_say("cannot create a process for the command: %s", strerror(errno));
         return CLI_INTERNAL;
     }

@@ -3,9 +3,9 @@
  * needs none of the parent's settings or credentials.
  *
  *   interrex --watchdog                  prints the protocol's version
- *   interrex --watchdog FD TERM INCARNATION DRAIN_LIMIT_MS COMMAND [ARGUMENT]...
+ *   interrex --watchdog FD EXIT_FD TERM INCARNATION DRAIN_LIMIT_MS COMMAND [ARGUMENT]...
  *
- * FD is a stream socket with one message in each line:
+ * EXIT_FD is the `exit_fd` of os/process.h. FD is a stream socket with one message in each line:
  *
  *   until NS      the deadline on the boot-time clock; the first one starts the command
  *   drain 0       the leadership is being given up
@@ -148,10 +148,10 @@ static void reply(const watchdog *w)
     irx__socket_send(w->fd, message, (size_t)length);
 }
 
-static int watch(watchdog *w, char **command)
+static int watch(watchdog *w, char **command, int exit_fd)
 {
     /* systemd signals every process of a service. Only the parent acts on that. */
-    if (!cli_keeper_begin(&w->keeper, command) || !irx__signals_block()) {
+    if (!cli_keeper_begin(&w->keeper, command, exit_fd) || !irx__signals_block()) {
         cli_say("cannot start the watchdog: %s", strerror(errno));
         return CLI_INTERNAL;
     }
@@ -177,20 +177,21 @@ int cli_watchdog(int count, char **words)
         return CLI_USAGE;
     }
     if (count == 0) {
-        puts("interrex watchdog 2");
+        puts("interrex watchdog 3");
         return CLI_DONE;
     }
     watchdog w = {.drained_ns = IRX_NEVER};
-    uint64_t fd, drain_limit_ms;
-    if (count < 5 || !read_number(words[0], INT32_MAX, &fd) ||
-        !read_number(words[1], UINT64_MAX, &w.token.term) ||
-        !irx_id_parse(words[2], &w.token.incarnation) ||
-        !read_number(words[3], INT64_MAX / 2000000, &drain_limit_ms) ||
+    uint64_t fd, exit_fd, drain_limit_ms;
+    if (count < 6 || !read_number(words[0], INT32_MAX, &fd) ||
+        !read_number(words[1], INT32_MAX, &exit_fd) ||
+        !read_number(words[2], UINT64_MAX, &w.token.term) ||
+        !irx_id_parse(words[3], &w.token.incarnation) ||
+        !read_number(words[4], INT64_MAX / 2000000, &drain_limit_ms) ||
         !irx__process_follow_parent((int)fd)) {
         cli_say("--watchdog is internal to the Interrex packages; use interrex run");
         return CLI_USAGE;
     }
     w.fd = (int)fd;
     w.drain_limit_ns = (int64_t)drain_limit_ms * 1000000;
-    return watch(&w, words + 4);
+    return watch(&w, words + 5, (int)exit_fd);
 }

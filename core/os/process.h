@@ -13,12 +13,16 @@ typedef struct irx__process_plan {
     char **command;
     const char *stop_variable; /* names a descriptor that becomes readable when it is to end */
     void (*say)(const char *format, ...); /* reports an error from the keeper's process */
+    /* A pipe's reading end, whose writing end only the process with the election holds; or -1 if that
+     * is the caller. irx__process_begin closes it. */
+    int exit_fd;
 } irx__process_plan;
 
 typedef struct irx__process_keeper {
     int fd;    /* readable when irx__process_take has something to do; -1: there is no keeper */
     int pid;   /* 0: there is none */
     int group; /* the process group of the running command, or 0 */
+    int exit_writer; /* of the pipe that the caller's exit closes; or -1 */
 } irx__process_keeper;
 
 /* Until when the command may run, on the boot-time clock. */

@@ -1,5 +1,6 @@
 """`interrex run`: the command runs while its process leads, and at no other time."""
 
+import os
 import pathlib
 import re
 import signal
@@ -203,6 +204,27 @@ def test_whoever_is_killed_the_command_dies_too(place, tmp_path, victim):
             subprocess.run(["kill", "-KILL", open(children).read().strip()], check=True)
         eventually(lambda: not any(map(lives, pids)))
         assert process.wait(LIMIT) in (70, -signal.SIGKILL)
+
+
+@pytest.mark.parametrize("where", ["place", "far"])
+def test_a_killed_runs_command_is_dead_before_the_next_starts(where, request, tmp_path):
+    """The keeper is frozen, as one that gets no processor on a busy host."""
+    place = request.getfixturevalue(where)
+    writer = "sh -c 'echo $$ > pid; while :; do echo old >> journal; sleep 0.01; done' & wait"
+    successor = "echo new >> journal; sleep 0.3; echo new >> journal"
+    with place.running("sh", "-c", writer) as old:
+        pid = pid_in(tmp_path / "pid")
+        keeper = int(pathlib.Path(f"/proc/{old.pid}/task/{old.pid}/children").read_text())
+        with place.running("sh", "-c", successor) as new:
+            assert "standing by" in new.stderr.readline()
+            os.kill(keeper, signal.SIGSTOP)
+            try:
+                old.kill()
+                assert new.wait(LIMIT) == 0
+                assert not lives(pid)
+            finally:
+                os.kill(keeper, signal.SIGCONT)
+    assert (tmp_path / "journal").read_text().endswith("new\nnew\n")
 
 
 # ---- around it -----------------------------------------------------------------------------------

@@ -112,12 +112,12 @@ def watchdog(program: pathlib.Path, script: str):
     """Yields the socket to a watchdog, and the shell that is its parent."""
     ours, theirs = socket.socketpair()
     ours.settimeout(LIMIT)
-    words = [program, "--watchdog", str(theirs.fileno()), "1", "1" * 32, "5000", "sh", "-c", script]
-    with theirs:
-        parent = subprocess.Popen(
-            ["bash", "-c", '"$@"; :', "-", *words], pass_fds=[theirs.fileno()]
-        )
-    with parent, ours:
+    reader, writer = os.pipe()
+    fds = [theirs.fileno(), reader]
+    words = [program, "--watchdog", *map(str, fds), "1", "1" * 32, "5000", "sh", "-c", script]
+    with theirs, open(reader):
+        parent = subprocess.Popen(["bash", "-c", '"$@"; :', "-", *words], pass_fds=fds)
+    with parent, ours, open(writer, "w"):
         yield ours, parent
 
 

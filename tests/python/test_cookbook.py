@@ -92,10 +92,8 @@ def test_a_migration_tool_does_not_outlive_its_instance(number, own_redis, tmp_p
         eventually(lambda: journal.exists() and journal.read_text())
         with subprocess.Popen(command, shell=True, cwd=tmp_path) as second:
             try:
-                # A standby that already watches the leader takes over soonest. After SIGKILL it can
-                # even be ahead of the watchdog, a limit that docs/command.md states.
-                if number == signal.SIGTERM:
-                    eventually(lambda: len(observer.members()) == 2)
+                # A standby that already watches the leader takes over soonest.
+                eventually(lambda: len(observer.members()) == 2)
                 first.send_signal(number)
                 assert second.wait(2 * LIMIT) == 0
             finally:

@@ -79,6 +79,17 @@ def test_a_killed_supervisor_leaves_nothing(local, start):
     eventually(lambda: not any(map(runs, (command, daemon, keeper, watchdog))))
 
 
+def test_a_killed_supervisors_command_does_not_wait_for_a_frozen_keeper(local, start):
+    member, _, (command, daemon, keeper, _) = start(local, LASTING)
+    os.kill(int(keeper), signal.SIGSTOP)
+    try:
+        member.kill()
+        eventually(lambda: not runs(command))
+    finally:
+        os.kill(int(keeper), signal.SIGCONT)
+    eventually(lambda: not runs(daemon))
+
+
 @pytest.mark.parametrize("victim", ["keeper", "watchdog"])
 def test_a_killed_watchdog_ends_the_command_and_the_supervisor(victim, local, start):
     member, _, (command, daemon, keeper, _) = start(local, LASTING)

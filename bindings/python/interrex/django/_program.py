@@ -15,7 +15,7 @@ from collections.abc import Iterator
 
 from interrex import ConfigError
 
-_PROTOCOL = b"interrex watchdog 2\n"
+_PROTOCOL = b"interrex watchdog 3\n"
 
 
 def find_program() -> str:

@@ -7,10 +7,13 @@ the leadership's deadline. The watchdog decides when the command ends, also if t
 from __future__ import annotations
 
 import contextlib
+import io
 import math
+import os
 import selectors
 import socket
 import subprocess
+import sys
 from collections.abc import Sequence
 
 from interrex import InterrexError, Leadership
@@ -19,6 +22,22 @@ from interrex._interrex import now
 _REPORT_EVERY_S = 0.05
 _NEVER_NS = 2**63 - 1
 _NO_SIGPIPE = getattr(socket, "MSG_NOSIGNAL", 0)  # Python on macOS may lack it
+_EXIT_WRITER_MIN = 512
+
+
+def _exit_pipe() -> tuple[io.FileIO, io.FileIO]:
+    """Return the pipe by which Linux kills the command when this process exits.
+
+    core/os/command/posix/process.c explains the high number of its writing end.
+    """
+    reader, writer = os.pipe()
+    if sys.platform == "linux":
+        import fcntl  # Windows lacks it, and imports this module
+
+        with contextlib.suppress(OSError):  # the limit of open files is lower
+            writer, low = fcntl.fcntl(writer, fcntl.F_DUPFD_CLOEXEC, _EXIT_WRITER_MIN), writer
+            os.close(low)
+    return io.FileIO(reader), io.FileIO(writer, "w")
 
 
 class Watchdog:
@@ -30,11 +49,13 @@ class Watchdog:
         self._leadership = leadership
         self._socket, theirs = socket.socketpair()
         self._socket.setblocking(False)
-        with theirs:
-            settings = (theirs.fileno(), *leadership.token, round(drain_limit * 1000))
+        exit_reader, self._exit_writer = _exit_pipe()
+        with theirs, exit_reader:
+            fds = (theirs.fileno(), exit_reader.fileno())
+            settings = (*fds, *leadership.token, round(drain_limit * 1000))
             self._process = subprocess.Popen(
                 [program, "--watchdog", *map(str, settings), *command],
-                pass_fds=[theirs.fileno()],
+                pass_fds=fds,
                 start_new_session=True,  # Ctrl-Z must not stop it together with this process
             )
 
@@ -44,7 +65,7 @@ class Watchdog:
 
     def wait(self) -> int | None:
         """Run the command; return its exit status, or None if the leadership's end stopped it."""
-        with self._socket, selectors.DefaultSelector() as selector:
+        with self._socket, self._exit_writer, selectors.DefaultSelector() as selector:
             selector.register(self._socket, selectors.EVENT_READ)
             while not selector.select(self._report()):
                 pass

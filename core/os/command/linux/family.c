@@ -1,8 +1,10 @@
-/* Finds the processes that have left a command's group, through prctl and /proc. */
+/* Ties a command's life to other processes, and finds those that have left its group. */
 #include "os/command/posix/family.h"
 
 #ifdef IRX_OS_LINUX
 #include <dirent.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +20,17 @@ void irx__family_adopt(void)
 void irx__family_die_with_parent(void)
 {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
+}
+
+void irx__family_die_with_writer(int fd)
+{
+    if (fcntl(fd, F_SETOWN, -getpgrp()) == 0 && fcntl(fd, F_SETSIG, SIGKILL) == 0) {
+        fcntl(fd, F_SETFL, O_ASYNC);
+    }
+    /* A writer that has already gone raises no signal. */
+    if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 0) > 0) {
+        kill(getpid(), SIGKILL);
+    }
 }
 
 /* The parent of a process, by the second field behind its name, which may hold anything; -1: it is

@@ -22,6 +22,11 @@ void irx__family_adopt(void) {}
 
 void irx__family_die_with_parent(void) {}
 
+void irx__family_die_with_writer(int fd)
+{
+    (void)fd;
+}
+
 void irx__family_signal_strays(const irx__family *family, int number)
 {
     if (family->child > 0 && getpgid(family->child) != family->group) {

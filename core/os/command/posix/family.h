@@ -44,6 +44,10 @@ void irx__family_adopt(void);
 /* Has this process killed when its parent dies. */
 void irx__family_die_with_parent(void);
 
+/* Has the kernel kill this process's group when the pipe behind `fd` loses its last writer, for as long
+ * as another process keeps `fd` open. Nothing may be written to that pipe. */
+void irx__family_die_with_writer(int fd);
+
 /* Signals the children of this process that are not in the family's group. */
 void irx__family_signal_strays(const irx__family *family, int number);
 

@@ -54,6 +54,8 @@ _Noreturn static void become_command(guard *g, const irx__process_order *order, 
     char **command = g->plan->command, text[16];
     g->family.group = getpid();
     report(g, false); /* from here, because the keeper may be killed at any moment */
+    /* A standby learns of the leader's exit at once, and on a busy host it may act before the keeper. */
+    irx__family_die_with_writer(g->plan->exit_fd);
     for (int i = 0; i < IRX__PROCESS_VARIABLES && order->variables[i].name[0]; i++) {
         setenv(order->variables[i].name, order->variables[i].value, 1);
     }

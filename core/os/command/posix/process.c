@@ -6,12 +6,16 @@
 #ifdef IRX_OS_POSIX
 #include "os/command/posix/family.h"
 #include "os/command/posix/guard.h"
+#include "os/file.h"
 #include "os/socket.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+/* Above the descriptors of an election, and below the usual limit of 1,024. */
+enum { EXIT_WRITER_MIN = 512 };
 
 const char *irx__process_refusal(void)
 {
@@ -26,10 +30,25 @@ static void prepare(int fd)
 #endif
 }
 
-bool irx__process_begin(irx__process_keeper *keeper, const irx__process_plan *plan)
+/* Linux releases the descriptors of a dying process from the highest down. With a high number, the
+ * pipe closes before the connections and file locks whose end lets a standby take over. */
+static bool open_exit_pipe(int ends[2])
+{
+    if (pipe(ends) != 0) {
+        return false;
+    }
+    const int high = fcntl(ends[1], F_DUPFD, EXIT_WRITER_MIN);
+    if (high >= 0) {
+        close(ends[1]);
+        ends[1] = high;
+    }
+    fcntl(ends[1], F_SETFD, FD_CLOEXEC);
+    return true;
+}
+
+static bool fork_keeper(irx__process_keeper *keeper, const irx__process_plan *plan)
 {
     int ends[2];
-    *keeper = (irx__process_keeper){.fd = -1};
     if (socketpair(AF_UNIX, SOCK_STREAM, 0, ends) != 0) {
         return false;
     }
@@ -39,6 +58,7 @@ bool irx__process_begin(irx__process_keeper *keeper, const irx__process_plan *pl
     const pid_t pid = fork();
     if (pid == 0) {
         close(ends[0]);
+        irx__file_close(keeper->exit_writer);
         irx__guard_run(ends[1], plan);
     }
     irx__socket_close(ends[1]);
@@ -46,8 +66,27 @@ bool irx__process_begin(irx__process_keeper *keeper, const irx__process_plan *pl
         irx__socket_close(ends[0]);
         return false;
     }
-    *keeper = (irx__process_keeper){.fd = ends[0], .pid = pid};
+    keeper->fd = ends[0];
+    keeper->pid = pid;
     return true;
+}
+
+bool irx__process_begin(irx__process_keeper *keeper, const irx__process_plan *plan)
+{
+    int ends[2] = {plan->exit_fd, -1};
+    *keeper = (irx__process_keeper){.fd = -1};
+    if ((ends[0] < 0 && !open_exit_pipe(ends)) || fcntl(ends[0], F_SETFD, FD_CLOEXEC) != 0) {
+        return false;
+    }
+    irx__process_plan completed = *plan;
+    completed.exit_fd = ends[0];
+    keeper->exit_writer = ends[1];
+    const bool has_begun = fork_keeper(keeper, &completed);
+    irx__file_close(ends[0]);
+    if (!has_begun) {
+        irx__file_close(ends[1]);
+    }
+    return has_begun;
 }
 
 void irx__process_send(const irx__process_keeper *keeper, const irx__process_order *order)
@@ -76,6 +115,7 @@ void irx__process_end(irx__process_keeper *keeper)
     }
     int status;
     close(keeper->fd);
+    irx__file_close(keeper->exit_writer);
     if (waitpid(keeper->pid, &status, 0) > 0 && WIFEXITED(status)) {
         keeper->group = 0; /* it has killed the group, whose number is free for others */
     }

@@ -25,9 +25,16 @@ export function wantsRun(target: object, key: string | symbol): boolean | 'uncle
   return readsRun(target, key, new Set()) || hasMovedPattern || RUN_NAME.test(name) || 'unclear';
 }
 
+/** An own or inherited method. It calls no getter, because `target` is a prototype. */
+function methodOf(target: object | null, key: string | symbol): unknown {
+  if (target === null) return undefined;
+  const own = Object.getOwnPropertyDescriptor(target, key);
+  return own ? own.value : methodOf(Reflect.getPrototypeOf(target), key);
+}
+
 /** `name` is empty for a pattern. `rest` is the method's source after the name. */
 function firstParameter(target: object, key: string | symbol) {
-  const method: unknown = Object.getOwnPropertyDescriptor(target, key)?.value;
+  const method = methodOf(target, key);
   const source = typeof method === 'function' ? String(method).replace(COMMENT, '') : '';
   const [, name = '', rest = ''] = /^[^(]*\(\s*([\w$]*)\s*([^]*)/.exec(source) ?? [];
   return { method, name, rest };

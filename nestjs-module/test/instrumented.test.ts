@@ -189,8 +189,18 @@ describe('a @LeaderCron method', () => {
     const given: Record<string, boolean> = {};
     const note = (name: string, argument: unknown) => void (given[name] = Boolean(argument));
     const Typed = Reflect.metadata('design:paramtypes', [Object]);
+    class Base {
+      process(it: JobRun) {
+        note('inheriting', it.signal);
+      }
+    }
     @Injectable()
-    class Work {
+    class Work extends Base {
+      @LeaderCron(EACH_SECOND)
+      @Typed
+      async inheriting(it: JobRun) {
+        this.process(it);
+      }
       @LeaderCron(EACH_SECOND)
       @Wrapped
       @Typed
@@ -255,9 +265,16 @@ describe('a @LeaderCron method', () => {
     }
     const metadata = { imports: [ScheduleModule.forRoot()], providers: [Work] };
     await bootWith({ name: uniqueName() }, metadata, logger);
-    await until('all have run', () => Object.keys(given).length === 10);
+    await until('all have run', () => Object.keys(given).length === 11);
     const receivers = Object.keys(given).filter((name) => given[name]);
-    assert.deepEqual(receivers.sort(), ['asked', 'forwarding', 'pattern', 'read', 'typed']);
+    assert.deepEqual(receivers.sort(), [
+      'asked',
+      'forwarding',
+      'inheriting',
+      'pattern',
+      'read',
+      'typed',
+    ]);
     const warned = logger.problems.map((line) => /Work\.(\w+):.*passRun/.exec(line)?.[1]);
     assert.deepEqual(warned, ['untyped', 'union', 'forwardingFlag']);
   });

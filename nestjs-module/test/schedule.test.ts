@@ -300,6 +300,28 @@ describe('@LeaderCron', () => {
     );
   });
 
+  for (const options of [{ retry: true }, { overlap: 'wait' }]) {
+    it(`runs the first ticks of an instance that blocks after its boot (${Object.keys(options)[0]})`, async () => {
+      const ticks: number[] = [];
+      @Injectable()
+      class Work {
+        @LeaderCron(EACH_SECOND, options)
+        async work({ tick }: JobRun) {
+          ticks.push(tick);
+        }
+      }
+      const metadata = { imports: [ScheduleModule.forRoot()], providers: [Work] };
+      await bootWith({ name: uniqueName() }, metadata);
+      const first = (Math.floor(Date.now() / 1000) + 1) * 1000;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3500);
+      await until('it goes on', () => ticks.at(-1)! >= first + 3000);
+      assert.deepEqual(
+        ticks.filter((tick) => tick >= first).slice(0, 4),
+        [0, 1000, 2000, 3000].map((offset) => first + offset),
+      );
+    });
+  }
+
   describe('without retry, ticks that a blocked timer dropped', () => {
     /** Returns how many ticks never ran. `before` may hand over to a member that lacks the job. */
     async function lostTicks(before: (own: Election, other: Election) => unknown, catchUp = false) {

@@ -89,6 +89,7 @@ class TickPlanner {
 
   async #announce() {
     const { pacer } = this.#table;
+    this.#expectFirstTick();
     // The first announcements must not wait here, because they share one read of the ledger.
     const isFirst = this.#joined === undefined;
     if (!isFirst) await pacer.turn();
@@ -109,6 +110,13 @@ class TickPlanner {
     const makesUp = this.#policy.catchUp || isRecent;
     if (!makesUp && !isFirst && !isLeader) return; // the core knows already that this standby has the job
     this.ask(calendar, ticks, makesUp ? 'catch-up' : 'announce');
+  }
+
+  /** An instance that has just booted may block before its timer has fired once, and before it knows a leader. */
+  #expectFirstTick() {
+    const { retry, overlap } = this.#policy;
+    if (this.#expected !== Infinity || !(retry || overlap === 'wait')) return;
+    this.#expected = this.#job.calendar()?.ticksAt(Date.now()).next ?? Infinity;
   }
 
   /** An unfinished run may be from before this member's start, or from another schedule. @param {Calendar} calendar @param {boolean} startsAsLeader */

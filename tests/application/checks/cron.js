@@ -5,6 +5,7 @@ const { duplicates } = require('../support/journal.js');
 
 const AT_MOST_ONCE = ['cron-above', 'cron-below', 'cron-added', 'cron-catch-up'];
 const JOBS = [...AT_MOST_ONCE, 'cron-retry'];
+const OVERTAKEN = /job "cron-retry": tick (\S+) was missed: a later tick was started first/;
 
 exports.recurring = JOBS;
 
@@ -13,6 +14,7 @@ exports.logged = [
   /NO_HANDLER: job "unknown"/,
   // A loaded machine can stall the event loop for longer than a period.
   /job "(?!cron-retry).*missed/,
+  OVERTAKEN, // a check below allows it only before the first run
 ];
 
 exports.running = {
@@ -51,6 +53,13 @@ exports.afterwards = {
   async 'with retry no tick is lost'(site) {
     const ticks = new Set((await site.effects('cron-retry')).map(Number));
     assert.equal(ticks.size, (Math.max(...ticks) - Math.min(...ticks)) / 1000 + 1);
+  },
+
+  // A new job begins with its first leader's first tick. A standby that booted earlier reports its own.
+  'with retry no tick is reported as missed once the job has begun'({ journal, replicas }) {
+    const first = Math.min(...journal.runs('cron-retry').map(({ key }) => key));
+    const isLater = (line) => !(Date.parse(OVERTAKEN.exec(line)[1]) < first);
+    assert.deepEqual(replicas.flatMap((replica) => replica.lines(OVERTAKEN)).filter(isLater), []);
   },
 
   'only the kill makes a tick run again, and runs with retry never overlap'({ journal, killed }) {

@@ -14,7 +14,7 @@ typedef struct irx__process_plan {
     const char *stop_variable; /* names a descriptor that becomes readable when it is to end */
     void (*say)(const char *format, ...); /* reports an error from the keeper's process */
     /* A pipe's reading end, whose writing end only the process with the election holds; or -1 if that
-     * is the caller. irx__process_begin closes it. */
+     * is the caller. irx__process_begin takes it over. */
     int exit_fd;
 } irx__process_plan;
 
@@ -22,7 +22,9 @@ typedef struct irx__process_keeper {
     int fd;    /* readable when irx__process_take has something to do; -1: there is no keeper */
     int pid;   /* 0: there is none */
     int group; /* the process group of the running command, or 0 */
-    int exit_writer; /* of the pipe that the caller's exit closes; or -1 */
+    /* The pipe that kills the command when the election's process exits. Its reading end stays open
+     * here too, so that it still does if the keeper is killed first. */
+    int exit_pipe[2];
 } irx__process_keeper;
 
 /* Until when the command may run, on the boot-time clock. */

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import resource
 import signal
 import socket
 import struct
@@ -225,6 +226,29 @@ def test_a_killed_runs_command_is_dead_before_the_next_starts(where, request, tm
             finally:
                 os.kill(keeper, signal.SIGCONT)
     assert (tmp_path / "journal").read_text().endswith("new\nnew\n")
+
+
+@pytest.mark.parametrize("limit", [64, 512, 1024])
+def test_the_pipe_that_kills_the_command_closes_first_under_any_limit(place, tmp_path, limit):
+    """Linux releases the highest descriptor first. No fault can hold an exit between two."""
+
+    def set_limit():
+        resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
+
+    with place.running("sh", "-c", FOREVER, preexec_fn=set_limit) as process:
+        pid_in(tmp_path / "pid")
+        assert os.readlink(f"/proc/{process.pid}/fd/{limit - 1}").startswith("pipe:")
+
+
+def test_the_commands_group_dies_if_run_and_its_keeper_are_killed_together(place, tmp_path):
+    with place.running("sh", "-c", "sh -c 'echo $$ > pid; exec sleep 100' | cat") as process:
+        pid = pid_in(tmp_path / "pid")
+        keeper = int(pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text())
+        process.send_signal(signal.SIGSTOP)  # or it would clean up after its keeper
+        os.kill(keeper, signal.SIGKILL)
+        eventually(lambda: not lives(keeper))
+        process.kill()
+        eventually(lambda: not lives(pid))
 
 
 # ---- around it -----------------------------------------------------------------------------------

@@ -20,10 +20,11 @@ from django.core.management.base import BaseCommand
 class Command(BaseCommand):
     def add_arguments(self, parser):
         parser.add_argument("--status", type=int)
+        parser.add_argument("--in-group", action="store_true")
 
-    def handle(self, *args, status, **options):
+    def handle(self, *args, status, in_group, **options):
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
-        daemon = subprocess.Popen(["sleep", "600"], start_new_session=True)
+        daemon = subprocess.Popen(["sleep", "600"], start_new_session=not in_group)
         with open("said", "a") as file:
             token = os.environ["INTERREX_TOKEN"]
             print("begun", os.getpid(), daemon.pid, os.getppid(), token, file=file)
@@ -88,6 +89,20 @@ def test_a_killed_supervisors_command_does_not_wait_for_a_frozen_keeper(local, s
     finally:
         os.kill(int(keeper), signal.SIGCONT)
     eventually(lambda: not runs(daemon))
+
+
+def test_the_commands_group_dies_if_all_that_supervise_it_are_killed(local, start):
+    member, _, (_, child, keeper, _) = start(local, LASTING, "--in-group")
+    watchdog = parent_of(keeper)
+    os.kill(int(watchdog), signal.SIGSTOP)  # or it would clean up after its keeper
+    os.kill(int(keeper), signal.SIGKILL)
+    eventually(lambda: not runs(keeper))
+    member.kill()
+    try:
+        eventually(lambda: not runs(child))
+    finally:
+        if runs(child):  # it holds the member's output open
+            os.kill(int(child), signal.SIGKILL)
 
 
 @pytest.mark.parametrize("victim", ["keeper", "watchdog"])

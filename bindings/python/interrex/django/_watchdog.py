@@ -22,21 +22,24 @@ from interrex._interrex import now
 _REPORT_EVERY_S = 0.05
 _NEVER_NS = 2**63 - 1
 _NO_SIGPIPE = getattr(socket, "MSG_NOSIGNAL", 0)  # Python on macOS may lack it
-_EXIT_WRITER_MIN = 512
+_EXIT_WRITER_BELOW = 4096
 
 
 def _exit_pipe() -> tuple[io.FileIO, io.FileIO]:
     """Return the pipe by which Linux kills the command when this process exits.
 
-    core/os/command/posix/process.c explains the high number of its writing end.
+    core/os/command/posix/process.c explains the high number of its writing end. This process
+    keeps the reading end too, in case the watchdog is killed first.
     """
     reader, writer = os.pipe()
     if sys.platform == "linux":
         import fcntl  # Windows lacks it, and imports this module
 
-        with contextlib.suppress(OSError):  # the limit of open files is lower
-            writer, low = fcntl.fcntl(writer, fcntl.F_DUPFD_CLOEXEC, _EXIT_WRITER_MIN), writer
-            os.close(low)
+        for number in range(min(os.sysconf("SC_OPEN_MAX"), _EXIT_WRITER_BELOW) - 1, writer, -1):
+            with contextlib.suppress(OSError):  # it is in use
+                writer, low = fcntl.fcntl(writer, fcntl.F_DUPFD_CLOEXEC, number), writer
+                os.close(low)
+                break
     return io.FileIO(reader), io.FileIO(writer, "w")
 
 
@@ -49,9 +52,9 @@ class Watchdog:
         self._leadership = leadership
         self._socket, theirs = socket.socketpair()
         self._socket.setblocking(False)
-        exit_reader, self._exit_writer = _exit_pipe()
-        with theirs, exit_reader:
-            fds = (theirs.fileno(), exit_reader.fileno())
+        self._exit_reader, self._exit_writer = _exit_pipe()
+        with theirs:
+            fds = (theirs.fileno(), self._exit_reader.fileno())
             settings = (*fds, *leadership.token, round(drain_limit * 1000))
             self._process = subprocess.Popen(
                 [program, "--watchdog", *map(str, settings), *command],
@@ -65,7 +68,12 @@ class Watchdog:
 
     def wait(self) -> int | None:
         """Run the command; return its exit status, or None if the leadership's end stopped it."""
-        with self._socket, self._exit_writer, selectors.DefaultSelector() as selector:
+        with (
+            self._socket,
+            self._exit_reader,
+            self._exit_writer,
+            selectors.DefaultSelector() as selector,
+        ):
             selector.register(self._socket, selectors.EVENT_READ)
             while not selector.select(self._report()):
                 pass

@@ -14,8 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Above the descriptors of an election, and below the usual limit of 1,024. */
-enum { EXIT_WRITER_MIN = 512 };
+/* The limit of open files can be a billion, and the kernel's table grows to the highest in use. */
+enum { EXIT_WRITER_BELOW = 4096 };
 
 const char *irx__process_refusal(void)
 {
@@ -30,17 +30,21 @@ static void prepare(int fd)
 #endif
 }
 
-/* Linux releases the descriptors of a dying process from the highest down. With a high number, the
- * pipe closes before the connections and file locks whose end lets a standby take over. */
+/* Linux releases the descriptors of a dying process from the highest down. With the highest number,
+ * the pipe closes before the connections and file locks whose end lets a standby take over. */
 static bool open_exit_pipe(int ends[2])
 {
     if (pipe(ends) != 0) {
         return false;
     }
-    const int high = fcntl(ends[1], F_DUPFD, EXIT_WRITER_MIN);
-    if (high >= 0) {
-        close(ends[1]);
-        ends[1] = high;
+    const long limit = sysconf(_SC_OPEN_MAX);
+    int number = limit > 0 && limit < EXIT_WRITER_BELOW ? (int)limit : EXIT_WRITER_BELOW;
+    while (--number > ends[1]) {
+        const int high = fcntl(ends[1], F_DUPFD, number);
+        if (high >= 0) {
+            close(ends[1]);
+            ends[1] = high;
+        }
     }
     fcntl(ends[1], F_SETFD, FD_CLOEXEC);
     return true;
@@ -58,7 +62,7 @@ static bool fork_keeper(irx__process_keeper *keeper, const irx__process_plan *pl
     const pid_t pid = fork();
     if (pid == 0) {
         close(ends[0]);
-        irx__file_close(keeper->exit_writer);
+        irx__file_close(keeper->exit_pipe[1]);
         irx__guard_run(ends[1], plan);
     }
     irx__socket_close(ends[1]);
@@ -71,20 +75,24 @@ static bool fork_keeper(irx__process_keeper *keeper, const irx__process_plan *pl
     return true;
 }
 
+static void close_exit_pipe(const irx__process_keeper *keeper)
+{
+    irx__file_close(keeper->exit_pipe[1]);
+    irx__file_close(keeper->exit_pipe[0]);
+}
+
 bool irx__process_begin(irx__process_keeper *keeper, const irx__process_plan *plan)
 {
-    int ends[2] = {plan->exit_fd, -1};
-    *keeper = (irx__process_keeper){.fd = -1};
+    *keeper = (irx__process_keeper){.fd = -1, .exit_pipe = {plan->exit_fd, -1}};
+    int *ends = keeper->exit_pipe;
     if ((ends[0] < 0 && !open_exit_pipe(ends)) || fcntl(ends[0], F_SETFD, FD_CLOEXEC) != 0) {
         return false;
     }
     irx__process_plan completed = *plan;
     completed.exit_fd = ends[0];
-    keeper->exit_writer = ends[1];
     const bool has_begun = fork_keeper(keeper, &completed);
-    irx__file_close(ends[0]);
     if (!has_begun) {
-        irx__file_close(ends[1]);
+        close_exit_pipe(keeper);
     }
     return has_begun;
 }
@@ -115,7 +123,7 @@ void irx__process_end(irx__process_keeper *keeper)
     }
     int status;
     close(keeper->fd);
-    irx__file_close(keeper->exit_writer);
+    close_exit_pipe(keeper);
     if (waitpid(keeper->pid, &status, 0) > 0 && WIFEXITED(status)) {
         keeper->group = 0; /* it has killed the group, whose number is free for others */
     }

@@ -43,6 +43,7 @@ REST_OVER               -
 ALONE_AFTER_READ        -
 STAGGER                 handover            lease  safe none              5000  0
 SUCCESSOR_FIRST         handover,liveness   lease  safe ask               5000  0
+SUCCESSOR_HEAD_START    -
 PRIORITY_FIRST          handover,liveness   lease  safe prefer            5000  0
 NEWEST_FIRST            handover            lease  safe prefer            5000  0
 PREEMPT_STABLE          handover            lease  safe prefer            5000  0

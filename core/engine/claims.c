@@ -113,6 +113,14 @@ static int64_t stagger(const irx_engine *e)
     return first || IRX__LEFT_OUT(STAGGER) ? 0 : irx__stagger(e, e->rank);
 }
 
+/* A stagger follows this member's own round trip, so a successor that is farther from the store would
+ * always lose. A preemption keeps the stagger, because it is tried again while its favourite hangs. */
+static bool grants_head_start(const irx_engine *e)
+{
+    return e->successor_known && irx_id_none(e->record.session) && !e->sees_preemption &&
+           IRX__RULE(SUCCESSOR_FIRST) && IRX__RULE(SUCCESSOR_HEAD_START);
+}
+
 /* Until when a claim that is due has to wait since this member gave up: the others go first. Once one
  * of them has led, that takes no longer than a stagger. They may all have resigned meanwhile. */
 static int64_t rested_at(const irx_engine *e, int64_t due_ns)
@@ -160,6 +168,9 @@ static opening opening_now(const irx_engine *e)
         way.base_ns = quarantine_ns;
         way.due_ns = quarantine_ns;
         way.why = "quarantine is over";
+    }
+    if (grants_head_start(e) && way.due_ns < e->sight_ns + irx__head_start(e)) {
+        way.due_ns = e->sight_ns + irx__head_start(e);
     }
     bool alone = e->others == 0 && IRX__RULE(REST_ALONE);
     way.due_ns += way.by_votes ? 0 : stagger(e); /* the calls for votes were staggered already */

@@ -38,6 +38,8 @@ int64_t irx__news_limit(const irx_engine *e);
 int64_t irx__round_trip(const irx_engine *e);
 /* How long a member of this rank lets others claim first. */
 int64_t irx__stagger(const irx_engine *e, uint32_t rank);
+/* How long the successor of a transfer may claim alone. */
+int64_t irx__head_start(const irx_engine *e);
 /* How long to wait after `attempt` failures in a row; `draw` is any random number. */
 int64_t irx__backoff(const irx_engine *e, uint32_t attempt, uint64_t draw);
 

@@ -89,6 +89,7 @@ irx__favourites irx__members_look(irx_engine *e)
     e->rank = 0;
     e->others = 0;
     e->sees_preference = !irx__preference_is_default(e->preference);
+    e->sees_preemption = e->preference.preempts;
     e->successor_known = false;
     for (size_t i = 0; i < input->member_count; i++) {
         const irx_member *member = &input->members[i];
@@ -106,6 +107,7 @@ irx__favourites irx__members_look(irx_engine *e)
         }
         const place other = place_of(member, e->metas);
         e->sees_preference = e->sees_preference || !irx__preference_is_default(other.preference);
+        e->sees_preemption = e->sees_preemption || other.preference.preempts;
         if (!has_place(e, member) || !precedes(&other, &own)) {
             continue;
         }

@@ -41,6 +41,7 @@
     X(ALONE_AFTER_READ, "and that is what a READ after the release says")                          \
     X(STAGGER, "claims are staggered by rank")                                                     \
     X(SUCCESSOR_FIRST, "the successor a release names claims at once, the deputy waits")           \
+    X(SUCCESSOR_HEAD_START, "where nobody preempts, long enough for a slow successor")             \
     X(PRIORITY_FIRST, "a candidate of higher priority ranks before one that joined earlier")       \
     X(NEWEST_FIRST, "with successor newest, the one that joined last ranks first")                 \
     X(PREEMPT_STABLE, "a leader hands over only to a candidate that has been stable")              \

@@ -153,7 +153,8 @@ struct irx_engine {
     uint32_t rank;   /* candidates before this one, the holder not counted */
     uint32_t others; /* candidates but for this one */
     bool successor_known;
-    const char *metas; /* of the step's member table */
+    bool sees_preemption; /* a candidate has `preempt` */
+    const char *metas;    /* of the step's member table */
     irx__preference preference;
     irx__preemption preemption;
     bool has_new_standing; /* its preference or candidacy has changed since the start */

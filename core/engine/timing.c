@@ -132,6 +132,13 @@ int64_t irx__stagger(const irx_engine *e, uint32_t rank)
     return ((int64_t)rank + 1) * step;
 }
 
+/* Enough for a busy host or another region, and well within the rest of the member that transferred. */
+int64_t irx__head_start(const irx_engine *e)
+{
+    const int64_t most_ns = 500 * IRX__MILLISECOND_NS;
+    return poll_interval(e) / 2 < most_ns ? poll_interval(e) / 2 : most_ns;
+}
+
 /* Full jitter, from the first attempt on: uniform in (0, window], and the window doubles from 20 ms up
  * to min(timeout, 5 s). Elections that share a connection are given the same draw, so that a thousand
  * of them knock once. */

@@ -83,6 +83,8 @@ static void the_deputy_lets_the_successor_go_first(void **state)
     driver_do(d, IRX_IN_HINT);
     driver_answer(d, IRX_RESULT_OK, &record);
     assert_int_equal(d->op.id, 0);
+    driver_advance(d, 500);
+    assert_int_equal(d->op.id, 0);
     driver_advance(d, 6);
     assert_true(driver_asks(d, IRX_OP_CLAIM));
 }

@@ -51,18 +51,12 @@ def test_one_of_all_workers_leads(name, shared_redis, serve, tmp_path):
         with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=LIMIT) as answer:
             return int(answer.read())
 
-    serve(
-        "gunicorn",
-        "--preload",
-        "-k",
-        "gevent",
-        f"-b127.0.0.1:{port}",
-        "-cpython:served",
-        "served:wsgi",
-    )
-    serve("uvicorn", "--workers", "2", f"--port={free_port()}", "served:asgi")
-    serve("celery", "-Aserved:pool", "worker", "--pool=prefork", "-c2", "--without-mingle")
     with Election(name, url=shared_redis.url, heartbeat=0.05, timeout=2) as election:
+        eventually(election.is_leader)
+        address = f"-b127.0.0.1:{port}"
+        serve("gunicorn", "--preload", "-k", "gevent", address, "-cpython:served", "served:wsgi")
+        serve("uvicorn", "--workers", "2", f"--port={free_port()}", "served:asgi")
+        serve("celery", "-Aserved:pool", "worker", "--pool=prefork", "-c2", "--without-mingle")
 
         def workers():
             return {pid(member): member for member in election.members() if not member.is_self}
@@ -78,6 +72,7 @@ def test_one_of_all_workers_leads(name, shared_redis, serve, tmp_path):
         election.transfer(workers()[greenlets].id)
         waits.join(LIMIT)
         assert led == [greenlets]
+        election.set_eligible(False)  # the leader is killed below
 
         # Celery exits if a process of its pool dies before it consumes tasks.
         with celery.Celery(broker=shared_redis.url, set_as_current=False) as sender:
@@ -85,7 +80,7 @@ def test_one_of_all_workers_leads(name, shared_redis, serve, tmp_path):
         eventually((tmp_path / "done").exists)
 
         # The next one is killed: another follows, and the server replaces it.
-        eventually(lambda: election.leader and pid(election.leader) != greenlets)
+        eventually(lambda: election.leader and pid(election.leader) not in (greenlets, os.getpid()))
         first = pid(election.leader)
         os.kill(first, signal.SIGKILL)
         eventually(lambda: election.leader and pid(election.leader) != first)

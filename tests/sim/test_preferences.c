@@ -104,6 +104,28 @@ static void a_hung_favourite_costs_one_stagger(void **state)
     }
 }
 
+/* The first member transfers to the last, which has `fault`. A resignation counts only from a leader. */
+static bool leads_after_a_transfer(uint64_t seed, sim_fault fault, int member)
+{
+    sim_plan plan = with_favourite(seed, 10000);
+    plan.priority[3] = plan.preempts[3] = 0;
+    sim_plan_add(&plan, fault);
+    sim_plan_add(&plan, (sim_fault){3000, SIM_TRANSFER, 0, 0, 3});
+    sim_plan_add(&plan, (sim_fault){3600, SIM_RESIGN, member, 0, 0});
+    return run(&plan).faults[SIM_RESIGN] == 1;
+}
+
+static void a_transfer_waits_for_a_slow_successor_but_not_for_a_frozen_one(void **state)
+{
+    (void)state;
+    const int anyone = -1;
+    for (uint64_t seed = 0; seed < 8; seed++) {
+        assert_true(leads_after_a_transfer(seed, (sim_fault){2900, SIM_SLOW, 3, 1000, 80}, 3));
+        assert_true(leads_after_a_transfer(seed, (sim_fault){2900, SIM_PAUSE, 3, 400, 0}, 3));
+        assert_true(leads_after_a_transfer(seed, (sim_fault){2900, SIM_PAUSE, 3, 5000, 0}, anyone));
+    }
+}
+
 /* Four old members are replaced one by one, the leader first, each after its replacement is up. */
 static void newest_first_makes_a_rolling_deploy_one_handover(void **state)
 {
@@ -129,6 +151,7 @@ int main(void)
         cmocka_unit_test(a_crash_loop_causes_at_most_two_handovers),
         cmocka_unit_test(a_crash_loop_does_not_keep_a_stable_candidate_waiting),
         cmocka_unit_test(a_hung_favourite_costs_one_stagger),
+        cmocka_unit_test(a_transfer_waits_for_a_slow_successor_but_not_for_a_frozen_one),
         cmocka_unit_test(newest_first_makes_a_rolling_deploy_one_handover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

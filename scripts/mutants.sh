@@ -41,7 +41,7 @@ REST                    handover            lease  safe ask               5000  
 REST_ALONE              liveness            lease  safe none              5000  1
 REST_OVER               -
 ALONE_AFTER_READ        -
-STAGGER                 handover            lease  safe none              5000  0
+STAGGER                 handover            lease  safe prefer            5000  0
 SUCCESSOR_FIRST         handover,liveness   lease  safe ask               5000  0
 SUCCESSOR_HEAD_START    -
 PRIORITY_FIRST          handover,liveness   lease  safe prefer            5000  0

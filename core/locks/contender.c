@@ -7,6 +7,9 @@
 /* How long past its deadline a request waits for a verdict. A silent holder takes up to three. */
 enum { VERDICT_TIMEOUTS = 4, LOOKS_PER_HEARTBEAT = 8, SILENT_HEARTBEATS = 2 };
 
+/* After an outage or a freeze, a holder whose run is over may still renew once before it releases. */
+enum { RENEWALS_OF_A_RUN = 2 };
+
 static void wake_by(int64_t *wake_ns, int64_t at_ns)
 {
     *wake_ns = at_ns < *wake_ns ? at_ns : *wake_ns;
@@ -19,12 +22,19 @@ static bool sees_holder(const irx__contender *c)
 
 static bool is_overdue(const irx__contender *c, const irx__lock_facts *facts)
 {
-    return facts->now_ns >= c->watched_ns + SILENT_HEARTBEATS * facts->heartbeat_ns;
+    return facts->now_ns >= c->watched_ns + (SILENT_HEARTBEATS + c->renewals) * facts->heartbeat_ns;
 }
 
-static bool is_taken(const irx__contender *c, const irx__lock_facts *facts)
+static bool sees_run(const irx__contender *c)
 {
-    return facts->is_granted || (c->competes && (c->sees_life || facts->is_vouched)) ||
+    return c->sees_life && (c->renewals == RENEWALS_OF_A_RUN || IRX__LEFT_OUT(LOCK_RUN));
+}
+
+/* A refused caller can try again, but a skipped tick is lost. So a job needs more evidence. */
+static bool is_taken(const irx__contender *c, const irx__lock_facts *facts, bool is_for_job)
+{
+    const bool has_evidence = is_for_job ? sees_run(c) : c->sees_life;
+    return facts->is_granted || (c->competes && (has_evidence || facts->is_vouched)) ||
            (sees_holder(c) && IRX__LEFT_OUT(LOCK_LIFE));
 }
 
@@ -39,17 +49,21 @@ void irx__contender_see(irx__contender *c, irx_id own, irx_id holder, uint64_t b
 {
     const bool is_own = irx_id_equal(holder, own);
     const bool has_changed =
-        sees_holder(c) && (beat != c->beat || !irx_id_equal(holder, c->holder));
-    c->sees_life = !is_own && (c->sees_life || (has_changed && !c->is_outdated));
+        sees_holder(c) && !c->is_outdated && (beat != c->beat || !irx_id_equal(holder, c->holder));
+    const bool counts = has_changed && !irx_id_none(holder) && c->renewals < RENEWALS_OF_A_RUN;
+    c->sees_life = !is_own && (c->sees_life || has_changed);
+    c->renewals = is_own ? 0 : c->renewals + counts;
     c->holder = is_own ? (irx_id){0} : holder;
     c->beat = beat;
     c->is_outdated = false;
 }
 
+/* A single renewal is kept: ticks that come faster than renewals would otherwise never be skipped. */
 void irx__contender_doubt(irx__contender *c, int64_t now_ns)
 {
-    if (c->sees_life && IRX__RULE(LOCK_DOUBT)) {
+    if (sees_run(c) && IRX__RULE(LOCK_DOUBT)) {
         c->sees_life = false;
+        c->renewals = 0;
         c->is_outdated = true;
         c->watched_ns = now_ns;
     }
@@ -58,7 +72,7 @@ void irx__contender_doubt(irx__contender *c, int64_t now_ns)
 /* Only the first standby reads each renewal by itself. */
 static bool looks_for_life(irx__contender *c, const irx__lock_facts *facts, int64_t *wake_ns)
 {
-    if (!sees_holder(c) || is_taken(c, facts) || IRX__LEFT_OUT(LOCK_LOOKS)) {
+    if (!sees_holder(c) || is_taken(c, facts, facts->has_job) || IRX__LEFT_OUT(LOCK_LOOKS)) {
         return false;
     }
     const int64_t every_ns = facts->heartbeat_ns / (is_overdue(c, facts) ? 1 : LOOKS_PER_HEARTBEAT);
@@ -114,7 +128,7 @@ irx__lock_verdict irx__lock_judge(const irx__contender *c, const irx__lock_facts
         return IRX__LOCK_WAITS;
     }
     /* One request is enough to outlast a silent holder. */
-    if (is_taken(c, facts) || (sees_holder(c) && (facts->is_recent || !is_first))) {
+    if (is_taken(c, facts, false) || (sees_holder(c) && (facts->is_recent || !is_first))) {
         return IRX__LOCK_TAKEN;
     }
     /* A silent holder has to be outlasted, and a silent store does not. */
@@ -138,7 +152,7 @@ irx__lock_state irx__lock_judge_job(const irx__contender *c, const irx__lock_fac
         return IRX__LOCK_REFUSED;
     }
     const bool has_lapsed = is_first && facts->is_granted;
-    if (is_taken(c, facts) && !has_lapsed) {
+    if (is_taken(c, facts, true) && !has_lapsed) {
         return IRX__LOCK_BUSY;
     }
     return sees_holder(c) && facts->is_connected && is_overdue(c, facts) ? IRX__LOCK_SILENT

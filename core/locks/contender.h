@@ -11,6 +11,7 @@
 typedef struct irx__contender {
     bool competes;  /* the election was started, and not told to stop since */
     bool sees_life; /* another holder was seen to change the record */
+    int renewals;   /* how many of those changes left the key held, up to two */
     irx_id holder;  /* as last seen; none: nobody, or this member */
     uint64_t beat;
     bool is_outdated;   /* `beat` may have been replaced before the last doubt */
@@ -25,6 +26,7 @@ typedef struct irx__lock_facts {
     int64_t lease_ns;   /* this member's or the holder's, whichever is longer */
     int64_t timeout_ns; /* of the application's election */
     bool is_wanted;     /* the key has a request, and the member is not closing */
+    bool has_job;       /* a job has one of them; only irx__contender_move reads this */
     bool is_at_rest;    /* the key's election is stopped */
     bool is_connected;  /* it has joined, and reaches the store */
     bool holds;         /* it leads */
@@ -74,7 +76,7 @@ irx__lock_verdict irx__lock_judge(const irx__contender *contender, const irx__lo
 typedef enum irx__lock_state {
     IRX__LOCK_PENDING,
     IRX__LOCK_HELD,
-    IRX__LOCK_BUSY,   /* a live holder has it; the request keeps waiting */
+    IRX__LOCK_BUSY,   /* its holder keeps renewing it; the request keeps waiting */
     IRX__LOCK_SILENT, /* its holder does not renew it; the request outlasts the lease */
     IRX__LOCK_REFUSED /* the backend or its permissions allow no lock */
 } irx__lock_state;

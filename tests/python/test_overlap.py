@@ -1,6 +1,7 @@
 """`run_once` with ``overlap``, with a leader that lacks the job, and after a brief loss."""
 
 import asyncio
+import signal
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -65,6 +66,40 @@ def test_no_run_starts_beside_that_of_a_former_leader(programs, url, name, tmp_p
         with election.lock("export", timeout=LIMIT):
             pass
         assert export(3) == Ran(True)
+
+
+FROZEN_RUNNER = """
+    import logging, os, signal, sys
+    from interrex import Election
+
+    def export(run):
+        print("running")
+        sys.stdin.readline()
+        election.resign()
+        sys.stdin.readline()
+        os.kill(os.getpid(), signal.SIGSTOP)
+
+    logging.disable()
+    options = {"url": sys.argv[1], "heartbeat": 0.5, "timeout": 10, "drain_limit": 0.05}
+    with Election(sys.argv[2], **options) as election:
+        election.run_once("export", 1, export, overlap="skip")
+        sys.stdin.readline()
+"""
+
+
+def test_a_lock_that_is_released_late_skips_no_tick(programs, url, name, pool):
+    former = programs(FROZEN_RUNNER, url, name)
+    assert former.line() == "running"
+    with Election(name, url=url, **LASTING) as election:
+        former.tell("hand over")
+        eventually(election.is_leader)
+        former.tell("freeze at the end of the run")
+        eventually(former.is_paused)
+        second = pool.submit(election.run_once, "export", 2, bool, overlap="skip")
+        time.sleep(0.6)  # until the runner's next renewal is overdue
+        assert not second.done()
+        former.signal(signal.SIGCONT)
+        assert second.result(LIMIT) == Ran(True)
 
 
 async def test_ticks_wait_in_order_or_are_skipped(name):

@@ -119,6 +119,7 @@ irx__lock_facts facts_of_key(const lock_key *key)
         .lease_ns = TIMEOUT_MS * MS,
         .timeout_ns = TIMEOUT_MS * MS,
         .is_wanted = key->cookie || key->tried_ms > 0,
+        .has_job = key->cookie,
         .is_at_rest = !key->engine.running,
         .is_connected = key->engine.channel[IRX_CHANNEL_COMMAND].up,
         .holds = w.now_ms * MS < key->snapshot.valid_until_ns,

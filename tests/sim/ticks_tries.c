@@ -177,6 +177,54 @@ static void a_dead_holder_does_not_use_up_the_grace_period(void **state)
     assert_true(due->attempt == 1 && !standby->is_open && standby->code == 0);
 }
 
+/* The holder is silent while the tick falls due. Its run is over, but its release comes late. */
+static void check_tick_runs_after_late_release(int renewals)
+{
+    depose(0);
+    elect(1);
+    holder->asleep_until_ms = w.now_ms + HEARTBEAT_MS;
+    const call *due = ask_with(caller, 0, (irx_once){.tick = tick_of(1)}, IRX_OVERLAP_SKIP);
+    run_for(HEARTBEAT_MS);
+    assert_true(due->is_open);
+    run_for(renewals == 0 ? 0 : renewals * HEARTBEAT_MS - HEARTBEAT_MS / 2);
+    give_lock_back(holder, holder->locks);
+    run_for(TIMEOUT_MS);
+    assert_int_equal(due->attempt, renewals < 2);
+    assert_true(!due->is_open && due->code == 0);
+}
+
+static void a_late_release_skips_no_tick(void **state)
+{
+    (void)state;
+    check_tick_runs_after_late_release(0);
+}
+
+static void nor_does_one_renewal_before_it(void **state)
+{
+    (void)state;
+    check_tick_runs_after_late_release(1);
+}
+
+static void two_renewals_skip_the_tick(void **state)
+{
+    (void)state;
+    check_tick_runs_after_late_release(2);
+}
+
+static void ticks_more_frequent_than_renewals_are_skipped_too(void **state)
+{
+    (void)state;
+    depose(0);
+    elect(1);
+    const call *first = NULL;
+    for (int64_t tick = 1; tick <= 6; tick++) {
+        const call *due = ask_with(caller, 0, (irx_once){.tick = tick}, IRX_OVERLAP_SKIP);
+        first = first ? first : due;
+        run_for(HEARTBEAT_MS / 2);
+    }
+    assert_true(!first->is_open && first->code == 0 && first->attempt == 0);
+}
+
 static void act_at_random(member *m)
 {
     lock_key *key = m->locks;
@@ -231,6 +279,10 @@ int run_lock_worlds(void)
         HELD(a_new_process_replaces_a_dead_holder),
         HELD(a_tick_outwaits_a_dead_holder_that_was_seen_alive),
         HELD(a_dead_holder_does_not_use_up_the_grace_period),
+        HELD(a_late_release_skips_no_tick),
+        HELD(nor_does_one_renewal_before_it),
+        HELD(two_renewals_skip_the_tick),
+        HELD(ticks_more_frequent_than_renewals_are_skipped_too),
         HELD(a_dead_holder_delays_no_call_of_a_process_that_keeps_trying),
         HELD(an_earlier_call_does_not_count_after_a_renewal),
         HELD(nor_on_a_stale_replica),

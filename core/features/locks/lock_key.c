@@ -321,6 +321,9 @@ static void move(irx__lock_key *key, bool is_closing)
 {
     irx__lock_facts facts = facts_of(key, NULL);
     facts.is_wanted = facts.is_wanted && !is_closing;
+    for (const irx__lock *lock = key->requests.first; lock && !facts.has_job; lock = lock->next) {
+        facts.has_job = lock->ticket == 0;
+    }
     switch (irx__contender_move(&key->contender, &facts, &key->locks->wake_ns)) {
     case IRX__LOCK_STAY: break;
     case IRX__LOCK_COMPETE: compete_in_turn(key); break;

@@ -3,9 +3,13 @@
  * needs none of the parent's settings or credentials.
  *
  *   interrex --watchdog                  prints the protocol's version
- *   interrex --watchdog FD EXIT_FD TERM INCARNATION DRAIN_LIMIT_MS COMMAND [ARGUMENT]...
+ *   interrex --watchdog FD TERM INCARNATION DRAIN_LIMIT_MS COMMAND [ARGUMENT]...
  *
- * EXIT_FD is the `exit_fd` of os/process.h. FD is a stream socket with one message in each line:
+ * A package can be replaced under a running parent, so both sides must work with other releases.
+ * Version 3 therefore only adds a variable, _INTERREX_EXIT_FD, with the `exit_fd` of os/process.h. A
+ * parent that does not set it is told that the version is 2.
+ *
+ * FD is a stream socket with one message in each line:
  *
  *   until NS      the deadline on the boot-time clock; the first one starts the command
  *   drain 0       the leadership is being given up
@@ -20,6 +24,7 @@
 #include "cli/keeper.h"
 #include "interrex_engine.h"
 #include "os/clock.h"
+#include "os/environment.h"
 #include "os/signals.h"
 #include "os/socket.h"
 
@@ -28,6 +33,7 @@
 
 /* A fork of the parent may hold the socket open after the parent has died. */
 #define PARENT_CHECK_NS INT64_C(100000000)
+#define EXIT_VARIABLE "_INTERREX_EXIT_FD"
 
 typedef struct watchdog {
     int fd;
@@ -176,22 +182,24 @@ int cli_watchdog(int count, char **words)
         cli_say("%s", irx__process_refusal());
         return CLI_USAGE;
     }
+    const char *exit_text = irx__environment_get(EXIT_VARIABLE);
     if (count == 0) {
-        puts("interrex watchdog 3");
+        puts(exit_text ? "interrex watchdog 3" : "interrex watchdog 2");
         return CLI_DONE;
     }
     watchdog w = {.drained_ns = IRX_NEVER};
-    uint64_t fd, exit_fd, drain_limit_ms;
-    if (count < 6 || !read_number(words[0], INT32_MAX, &fd) ||
-        !read_number(words[1], INT32_MAX, &exit_fd) ||
-        !read_number(words[2], UINT64_MAX, &w.token.term) ||
-        !irx_id_parse(words[3], &w.token.incarnation) ||
-        !read_number(words[4], INT64_MAX / 2000000, &drain_limit_ms) ||
-        !irx__process_follow_parent((int)fd)) {
+    uint64_t fd, exit_fd = 0, drain_limit_ms;
+    const bool has_exit_fd = exit_text;
+    if (count < 5 || !read_number(words[0], INT32_MAX, &fd) ||
+        (has_exit_fd && !read_number(exit_text, INT32_MAX, &exit_fd)) ||
+        !read_number(words[1], UINT64_MAX, &w.token.term) ||
+        !irx_id_parse(words[2], &w.token.incarnation) ||
+        !read_number(words[3], INT64_MAX / 2000000, &drain_limit_ms) ||
+        !irx__process_follow_parent((int)fd, EXIT_VARIABLE)) {
         cli_say("--watchdog is internal to the Interrex packages; use interrex run");
         return CLI_USAGE;
     }
     w.fd = (int)fd;
     w.drain_limit_ns = (int64_t)drain_limit_ms * 1000000;
-    return watch(&w, words + 5, (int)exit_fd);
+    return watch(&w, words + 4, has_exit_fd ? (int)exit_fd : -1);
 }

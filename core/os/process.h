@@ -74,10 +74,10 @@ void irx__process_sweep(irx__process_keeper *keeper);
 /* Collects the children that have ended. The first process of a container inherits every orphan. */
 void irx__process_reap(void);
 
-/* For a process that serves its parent on the inherited socket `fd`, which its own children must not
- * inherit. Once the parent has died, Linux kills this process, and irx__process_has_parent is false
- * elsewhere. False: `fd` is not open. */
-bool irx__process_follow_parent(int fd);
+/* For a process that serves its parent on the inherited socket `fd`. Its own children inherit neither
+ * that nor `variable`. Once the parent has died, Linux kills this process, and irx__process_has_parent
+ * is false elsewhere. False: `fd` is not open. */
+bool irx__process_follow_parent(int fd, const char *variable);
 bool irx__process_has_parent(void);
 
 #endif

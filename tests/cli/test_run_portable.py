@@ -112,12 +112,11 @@ def watchdog(program: pathlib.Path, script: str):
     """Yields the socket to a watchdog, and the shell that is its parent."""
     ours, theirs = socket.socketpair()
     ours.settimeout(LIMIT)
-    reader, writer = os.pipe()
-    fds = [theirs.fileno(), reader]
+    fds = [theirs.fileno()]
     words = [program, "--watchdog", *map(str, fds), "1", "1" * 32, "5000", "sh", "-c", script]
-    with theirs, open(reader):
+    with theirs:
         parent = subprocess.Popen(["bash", "-c", '"$@"; :', "-", *words], pass_fds=fds)
-    with parent, ours, open(writer, "w"):
+    with parent, ours:
         yield ours, parent
 
 
@@ -128,6 +127,10 @@ def test_the_watchdog_reads_lines_however_they_are_split(program, place, tmp_pat
         pid_in(tmp_path / "pid")
         line.sendall(b"nal 9\n")
         assert line.recv(64) == b"ended 137\n"
+
+
+def test_the_watchdog_tells_a_parent_of_0_4_the_version_that_it_requires():
+    assert subprocess.check_output([NATIVE, "--watchdog"]) == b"interrex watchdog 2\n"
 
 
 def test_the_watchdog_ends_with_its_parent_although_the_socket_stays_open(place, tmp_path):

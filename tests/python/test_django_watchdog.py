@@ -105,6 +105,14 @@ def test_the_commands_group_dies_if_all_that_supervise_it_are_killed(local, star
             os.kill(int(child), signal.SIGKILL)
 
 
+def test_the_exit_pipe_closes_first_and_is_hidden_from_the_command(local, start):
+    """Linux releases the highest descriptor first."""
+    limit = "import resource\nresource.setrlimit(resource.RLIMIT_NOFILE, (200, 200))\n"
+    member, _, (command, _, _, _) = start(local, LASTING + limit)
+    assert os.readlink(f"/proc/{member.pid}/fd/199").startswith("pipe:")
+    assert b"_INTERREX_EXIT_FD" not in pathlib.Path(f"/proc/{command}/environ").read_bytes()
+
+
 @pytest.mark.parametrize("victim", ["keeper", "watchdog"])
 def test_a_killed_watchdog_ends_the_command_and_the_supervisor(victim, local, start):
     member, _, (command, daemon, keeper, _) = start(local, LASTING)
@@ -136,9 +144,10 @@ def test_credentials_stay_in_the_supervisor_and_the_command_gets_the_token(own_r
         assert fence.parse(token).term == observer.leader.term
 
 
-def test_a_missing_or_old_program_is_an_error(monkeypatch, tmp_path):
+@pytest.mark.parametrize("answer", ["exit 64", "echo interrex watchdog 2"])
+def test_a_missing_or_old_program_is_an_error(answer, monkeypatch, tmp_path):
     old = tmp_path / "interrex"
-    old.write_text("#!/bin/sh\nexit 64\n")
+    old.write_text(f"#!/bin/sh\n{answer}\n")
     old.chmod(0o755)
     monkeypatch.setattr(_program, "_candidates", lambda: [tmp_path / "missing", old])
     with pytest.raises(ConfigError, match=r"missing or too old .*/missing, .*/interrex"):

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import importlib.metadata
+import os
 import pathlib
 import shutil
 import subprocess
@@ -18,6 +19,11 @@ from interrex import ConfigError
 _PROTOCOL = b"interrex watchdog 3\n"
 
 
+def environment(exit_fd: int) -> dict[str, str]:
+    """Return the environment of a watchdog that inherits this end of the exit pipe."""
+    return {**os.environ, "_INTERREX_EXIT_FD": str(exit_fd)}
+
+
 def find_program() -> str:
     """Return the path of a program that speaks this package's watchdog protocol."""
     tried: list[str] = []
@@ -27,7 +33,7 @@ def find_program() -> str:
         tried.append(path)
         with contextlib.suppress(OSError):
             answer = subprocess.run(
-                [path, "--watchdog"], stdin=subprocess.DEVNULL, capture_output=True, check=False
+                [path, "--watchdog"], stdin=subprocess.DEVNULL, capture_output=True, check=False, env=environment(0)
             )
             if answer.stdout == _PROTOCOL:
                 return path

@@ -18,6 +18,7 @@ from collections.abc import Sequence
 
 from interrex import InterrexError, Leadership
 from interrex._interrex import now
+from interrex.django._program import environment
 
 _REPORT_EVERY_S = 0.05
 _NEVER_NS = 2**63 - 1
@@ -54,11 +55,11 @@ class Watchdog:
         self._socket.setblocking(False)
         self._exit_reader, self._exit_writer = _exit_pipe()
         with theirs:
-            fds = (theirs.fileno(), self._exit_reader.fileno())
-            settings = (*fds, *leadership.token, round(drain_limit * 1000))
+            settings = (theirs.fileno(), *leadership.token, round(drain_limit * 1000))
             self._process = subprocess.Popen(
                 [program, "--watchdog", *map(str, settings), *command],
-                pass_fds=fds,
+                pass_fds=(theirs.fileno(), self._exit_reader.fileno()),
+                env=environment(self._exit_reader.fileno()),
                 start_new_session=True,  # Ctrl-Z must not stop it together with this process
             )
 

@@ -11,6 +11,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -146,8 +147,9 @@ void irx__process_reap(void)
 
 static pid_t parent;
 
-bool irx__process_follow_parent(int fd)
+bool irx__process_follow_parent(int fd, const char *variable)
 {
+    unsetenv(variable);
     parent = getppid();
     irx__family_die_with_parent();
     return fcntl(fd, F_SETFD, FD_CLOEXEC) == 0;

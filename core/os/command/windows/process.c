@@ -44,9 +44,10 @@ void irx__process_sweep(irx__process_keeper *keeper)
 
 void irx__process_reap(void) {}
 
-bool irx__process_follow_parent(int fd)
+bool irx__process_follow_parent(int fd, const char *variable)
 {
     (void)fd;
+    (void)variable;
     return false;
 }
 

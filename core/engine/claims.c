@@ -117,8 +117,8 @@ static int64_t stagger(const irx_engine *e)
  * always lose. A preemption keeps the stagger, because it is tried again while its favourite hangs. */
 static bool grants_head_start(const irx_engine *e)
 {
-    return e->successor_known && irx_id_none(e->record.session) && !e->sees_preemption &&
-           IRX__RULE(SUCCESSOR_FIRST) && IRX__RULE(SUCCESSOR_HEAD_START);
+    return e->successor_known && !e->sees_preemption && IRX__RULE(SUCCESSOR_FIRST) &&
+           IRX__RULE(SUCCESSOR_HEAD_START);
 }
 
 /* Until when a claim that is due has to wait since this member gave up: the others go first. Once one

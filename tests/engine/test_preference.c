@@ -249,6 +249,49 @@ static void a_row_with_an_old_standing_is_written_anew(void **state)
     assert_in_range(serve_until(IRX_OP_JOIN, STABLE_MS), 0, TIMEOUT_MS);
 }
 
+/* How long this member, the first standby, lets the successor of a transfer claim alone. */
+static int64_t wait_for_successor(int64_t timeout_ms, irx__preference own, irx__preference other)
+{
+    irx_engine_options options = driver_options();
+    options.heartbeat_ns = 100 * MS;
+    options.timeout_ns = timeout_ms * MS;
+    driver_free(d);
+    d = driver_new(&options);
+    irx__engine_note_metas(d->engine, metas);
+    irx__engine_prefer(d->engine, own, true);
+    irx_record record = held(id_of(5), 7, 3);
+    driver_join(d, &record);
+    write_preference(0, own);
+    add(90, other);
+    record = vacant(7);
+    record.successor = id_of(90);
+    driver_do(d, IRX_IN_HINT);
+    driver_answer(d, IRX_RESULT_OK, &record);
+    int64_t passed_ms = 0;
+    for (; passed_ms < timeout_ms && !driver_asks(d, IRX_OP_CLAIM); passed_ms++) {
+        if (d->op.id != 0) {
+            driver_answer(d, IRX_RESULT_OK, &record);
+        }
+        driver_advance(d, 1);
+    }
+    return passed_ms;
+}
+
+static void a_successor_has_half_a_poll_interval_and_at_most_500_ms(void **state)
+{
+    (void)state;
+    assert_in_range(wait_for_successor(400, PLAIN, PLAIN), 200, 210);
+    assert_in_range(wait_for_successor(3000, PLAIN, PLAIN), 500, 510);
+}
+
+static void but_only_a_stagger_if_any_candidate_preempts(void **state)
+{
+    (void)state;
+    const irx__preference preempts = {.preempts = true};
+    assert_in_range(wait_for_successor(3000, preempts, PLAIN), 1, 10);
+    assert_in_range(wait_for_successor(3000, PLAIN, preempts), 1, 10);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -257,6 +300,8 @@ int main(void)
         TEST(a_higher_priority_claims_first),
         TEST(the_newest_claims_first_where_that_is_asked),
         TEST(preemption_needs_the_option_and_a_higher_candidate),
+        TEST(a_successor_has_half_a_poll_interval_and_at_most_500_ms),
+        TEST(but_only_a_stagger_if_any_candidate_preempts),
         TEST(a_new_presence_begins_the_wait_anew),
         TEST(a_dead_favourite_is_struck_instead),
         TEST(the_best_of_two_favourites_is_chosen),

@@ -2,24 +2,27 @@
 
 import contextlib
 
+import pytest
 from conftest import eventually
 from relay import Relay
 
 from interrex import Election
 
 
-def test_a_distant_successor_wins_over_a_near_standby(own_redis, name):
+@pytest.mark.parametrize("backend", ["redis", "postgres"])
+def test_a_distant_successor_wins_over_a_near_standby(request, backend, name):
+    store = request.getfixturevalue(f"shared_{backend}")
     with contextlib.ExitStack() as stack:
-        relay = Relay(own_redis.port)
+        relay = Relay(store.port)
         stack.callback(relay.end)
         relay.delay_s = 0.025
 
         def join(url):
             return stack.enter_context(Election(name, url=url, profile="wide"))
 
-        leader = join(own_redis.url)
+        leader = join(store.url)
         eventually(leader.is_leader)
-        near, distant = join(own_redis.url), join(f"redis://127.0.0.1:{relay.port}")
+        near, distant = join(store.url), join(store.url.replace(f":{store.port}", f":{relay.port}"))
         leader.transfer(distant.id)
         eventually(lambda: near.is_leader() or distant.is_leader())
         assert distant.is_leader()

@@ -211,6 +211,24 @@ static void two_renewals_skip_the_tick(void **state)
     check_tick_runs_after_late_release(2);
 }
 
+/* The world's claims are often too quick to show the state between a release and the next claim. */
+static void one_renewal_is_neither_silence_nor_with_a_release_a_run(void **state)
+{
+    (void)state;
+    const irx_id own = {1, 1}, other = {2, 2};
+    const irx__lock_facts facts = {.now_ns = 5 * HEARTBEAT_MS * MS / 2,
+                                   .heartbeat_ns = HEARTBEAT_MS * MS,
+                                   .is_connected = true};
+    irx__contender contender;
+    irx__contender_begin(&contender, 0);
+    irx__contender_see(&contender, own, other, 1);
+    assert_int_equal(irx__lock_judge_job(&contender, &facts, true), IRX__LOCK_SILENT);
+    irx__contender_see(&contender, own, other, 2);
+    assert_int_equal(irx__lock_judge_job(&contender, &facts, true), IRX__LOCK_PENDING);
+    irx__contender_see(&contender, own, (irx_id){0}, 3);
+    assert_int_equal(irx__lock_judge_job(&contender, &facts, true), IRX__LOCK_PENDING);
+}
+
 static void ticks_more_frequent_than_renewals_are_skipped_too(void **state)
 {
     (void)state;
@@ -282,6 +300,7 @@ int run_lock_worlds(void)
         HELD(a_late_release_skips_no_tick),
         HELD(nor_does_one_renewal_before_it),
         HELD(two_renewals_skip_the_tick),
+        cmocka_unit_test(one_renewal_is_neither_silence_nor_with_a_release_a_run),
         HELD(ticks_more_frequent_than_renewals_are_skipped_too),
         HELD(a_dead_holder_delays_no_call_of_a_process_that_keeps_trying),
         HELD(an_earlier_call_does_not_count_after_a_renewal),

@@ -33,7 +33,11 @@ def find_program() -> str:
         tried.append(path)
         with contextlib.suppress(OSError):
             answer = subprocess.run(
-                [path, "--watchdog"], stdin=subprocess.DEVNULL, capture_output=True, check=False, env=environment(0)
+                [path, "--watchdog"],
+                stdin=subprocess.DEVNULL,
+                capture_output=True,
+                check=False,
+                env=environment(0),
             )
             if answer.stdout == _PROTOCOL:
                 return path

@@ -181,6 +181,7 @@
     X(LOCK_LOOKS, "a contender reads the record until it has that sign")                           \
     X(LOCK_DOUBT, "only a renewal after a tick was due shows that the job still runs")             \
     X(LOCK_RUN, "a release shows no run, and neither does a single renewal")                       \
+    X(LOCK_RECOUNT, "both renewals must come after the tick was due")                              \
     X(LOCK_STAMP, "a recent time in the beat refuses a caller at once")                            \
     X(LOCK_STAMP_AHEAD, "a time far ahead is not recent")                                          \
     X(LOCK_RECALL, "the takeover delay counts from the sight of an earlier call")                  \

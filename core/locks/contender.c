@@ -58,8 +58,7 @@ void irx__contender_see(irx__contender *c, irx_id own, irx_id holder, uint64_t b
     c->is_outdated = false;
 }
 
-/* A single renewal is kept: ticks that come faster than renewals would otherwise never be skipped. */
-void irx__contender_doubt(irx__contender *c, int64_t now_ns)
+bool irx__contender_doubt(irx__contender *c, int64_t now_ns)
 {
     if (sees_run(c) && IRX__RULE(LOCK_DOUBT)) {
         c->sees_life = false;
@@ -67,6 +66,7 @@ void irx__contender_doubt(irx__contender *c, int64_t now_ns)
         c->is_outdated = true;
         c->watched_ns = now_ns;
     }
+    return c->renewals == 0;
 }
 
 /* Only the first standby reads each renewal by itself. */

@@ -53,8 +53,9 @@ irx__lock_move irx__contender_move(irx__contender *contender, const irx__lock_fa
 void irx__contender_begin(irx__contender *contender, int64_t now_ns);
 /* The store has shown the record to the session `own`. */
 void irx__contender_see(irx__contender *contender, irx_id own, irx_id holder, uint64_t beat);
-/* Forgets the signs of life so far: the holder may have died since. */
-void irx__contender_doubt(irx__contender *contender, int64_t now_ns);
+/* Forgets the signs of life so far: the holder may have died since. False if a single renewal is
+ * kept, without which ticks that come faster than renewals would never be skipped. */
+bool irx__contender_doubt(irx__contender *contender, int64_t now_ns);
 /* Does the election stop when a request ends that was granted under this term (0: it was not)? */
 bool irx__lock_ends_election(uint64_t term);
 

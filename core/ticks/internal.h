@@ -32,11 +32,12 @@ typedef struct irx__call {
     void *cookie;
     bool is_settled;
     irx__call_state state;
-    bool is_written;  /* the page's write in flight carries its change */
-    bool is_judged;   /* at least once */
-    bool is_first;    /* it has waited while its job had no record */
-    bool is_watching; /* a live leader runs its tick, so its grace period stands still */
-    bool is_skipped;  /* it was due during a run, and is to be recorded as skipped */
+    bool is_written;    /* the page's write in flight carries its change */
+    bool is_judged;     /* at least once */
+    bool is_first;      /* it has waited while its job had no record */
+    bool is_watching;   /* a live leader runs its tick, so its grace period stands still */
+    bool is_skipped;    /* it was due during a run, and is to be recorded as skipped */
+    bool needs_recount; /* one of the lock's renewals was counted before it was due */
     bool wants_lock;
     bool has_lost_lock; /* during its run */
     bool is_finished;   /* its run was completed under the lock, so it records that whoever leads */

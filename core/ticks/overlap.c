@@ -51,7 +51,8 @@ static void skip_up_to(irx__call *last)
 void irx__overlap_admit(irx__ticks *ticks, irx__call *call)
 {
     if (skips(call) && call->job->lock && ticks->port.doubt) {
-        ticks->port.doubt(ticks->port.owner, call->job->lock);
+        call->needs_recount =
+            !ticks->port.doubt(ticks->port.owner, call->job->lock) && IRX__RULE(LOCK_RECOUNT);
     }
     if (!may_run(call)) {
         return;
@@ -111,6 +112,22 @@ static irx__verdict do_without_lock(irx__ticks *ticks, const irx__call *call, ir
     return IRX__START;
 }
 
+/* Another member's run has renewed the lock. It may have ended before the latest ticks were due. */
+static void skip_for_holder(irx__ticks *ticks, irx__call *first)
+{
+    bool recounts = false;
+    for (irx__call *call = first; call; call = call->next) {
+        if (may_run(call) && skips(call) && !call->needs_recount && IRX__RULE(TICK_SKIP)) {
+            skip_up_to(call);
+        }
+        recounts = recounts || call->needs_recount;
+        call->needs_recount = false;
+    }
+    if (recounts) {
+        ticks->port.doubt(ticks->port.owner, first->job->lock);
+    }
+}
+
 irx__verdict irx__overlap_judge(irx__ticks *ticks, irx__call *call, irx_error *why)
 {
     irx__job *job = call->job;
@@ -138,11 +155,7 @@ irx__verdict irx__overlap_judge(irx__ticks *ticks, irx__call *call, irx_error *w
     case IRX__LOCK_SILENT: return IRX__RULE(TICK_OUTWAITS) ? IRX__OUTWAIT : IRX__WAIT;
     case IRX__LOCK_BUSY: break;
     }
-    for (irx__call *later = call; later; later = later->next) {
-        if (may_run(later) && skips(later) && IRX__RULE(TICK_SKIP)) {
-            skip_up_to(later);
-        }
-    }
+    skip_for_holder(ticks, call);
     return IRX__OCCUPIED;
 }
 

@@ -148,8 +148,9 @@ typedef struct irx__tick_port {
     int64_t (*next_waiting)(void *owner, const char *job, int64_t after);
     /* Transfers the leadership to such a candidate. */
     void (*hand_over)(void *owner, const char *job, int64_t tick);
-    /* The request is not to be BUSY before the lock's holder shows life again. May be null. */
-    void (*doubt)(void *owner, void *lock);
+    /* The request is not to be BUSY before the lock's holder shows life again. False: its next BUSY
+     * rests in part on an earlier renewal. May be null. */
+    bool (*doubt)(void *owner, void *lock);
 } irx__tick_port;
 
 typedef struct irx__ticks irx__ticks;

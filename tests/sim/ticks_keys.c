@@ -216,12 +216,12 @@ irx__lock_state take_lock(void *owner, const char *job, void *cookie, void **loc
     return key->state;
 }
 
-void doubt_lock(void *owner, void *lock)
+bool doubt_lock(void *owner, void *lock)
 {
     lock_key *key = lock;
     (void)owner;
-    irx__contender_doubt(&key->contender, w.now_ms * MS);
     key->state = key->state == IRX__LOCK_BUSY ? IRX__LOCK_PENDING : key->state;
+    return irx__contender_doubt(&key->contender, w.now_ms * MS);
 }
 
 void give_lock_back(void *owner, void *lock)

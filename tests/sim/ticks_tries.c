@@ -229,18 +229,43 @@ static void one_renewal_is_neither_silence_nor_with_a_release_a_run(void **state
     assert_int_equal(irx__lock_judge_job(&contender, &facts, true), IRX__LOCK_PENDING);
 }
 
+/* The run ends during a delay on its member's link, and a renewal that was under way arrives late. */
+static void a_renewal_before_a_tick_was_due_does_not_count_for_it(void **state)
+{
+    (void)state;
+    depose(0);
+    elect(1);
+    const call *during = ask_with(caller, 0, (irx_once){.tick = tick_of(1)}, IRX_OVERLAP_SKIP);
+    for (int i = 0; i < 100 && caller->locks->contender.renewals == 0; i++) {
+        run_for(STEP_MS);
+    }
+    holder->asleep_until_ms = w.now_ms + 2 * HEARTBEAT_MS;
+    const call *after = ask_with(caller, 0, (irx_once){.tick = tick_of(2)}, IRX_OVERLAP_SKIP);
+    for (int i = 0; i < 100 && during->is_open; i++) {
+        run_for(STEP_MS);
+    }
+    give_lock_back(holder, holder->locks);
+    run_for(TIMEOUT_MS);
+    assert_true(!during->is_open && during->code == 0 && during->attempt == 0);
+    assert_int_equal(after->attempt, 1);
+}
+
 static void ticks_more_frequent_than_renewals_are_skipped_too(void **state)
 {
     (void)state;
     depose(0);
     elect(1);
-    const call *first = NULL;
-    for (int64_t tick = 1; tick <= 6; tick++) {
-        const call *due = ask_with(caller, 0, (irx_once){.tick = tick}, IRX_OVERLAP_SKIP);
-        first = first ? first : due;
-        run_for(HEARTBEAT_MS / 2);
+    enum { COUNT = 20, PER_HEARTBEAT = 2, WAITING_MAX = 4 * PER_HEARTBEAT };
+    const call *calls[COUNT];
+    for (int i = 0; i < COUNT; i++) {
+        calls[i] = ask_with(caller, 0, (irx_once){.tick = i + 1}, IRX_OVERLAP_SKIP);
+        run_for(HEARTBEAT_MS / PER_HEARTBEAT);
+        assert_true(i < WAITING_MAX || !calls[i - WAITING_MAX]->is_open);
     }
-    assert_true(!first->is_open && first->code == 0 && first->attempt == 0);
+    run_for(4 * HEARTBEAT_MS);
+    for (int i = 0; i < COUNT; i++) {
+        assert_true(!calls[i]->is_open && calls[i]->code == 0 && calls[i]->attempt == 0);
+    }
 }
 
 static void act_at_random(member *m)
@@ -301,6 +326,7 @@ int run_lock_worlds(void)
         HELD(nor_does_one_renewal_before_it),
         HELD(two_renewals_skip_the_tick),
         cmocka_unit_test(one_renewal_is_neither_silence_nor_with_a_release_a_run),
+        HELD(a_renewal_before_a_tick_was_due_does_not_count_for_it),
         HELD(ticks_more_frequent_than_renewals_are_skipped_too),
         HELD(a_dead_holder_delays_no_call_of_a_process_that_keeps_trying),
         HELD(an_earlier_call_does_not_count_after_a_renewal),

@@ -205,7 +205,7 @@ irx__lock_facts facts_of_key(const lock_key *key);
 bool is_locked(int job);
 irx__lock_state take_lock(void *owner, const char *job, void *cookie, void **lock, irx_error *why);
 void give_lock_back(void *owner, void *lock);
-void doubt_lock(void *owner, void *lock);
+bool doubt_lock(void *owner, void *lock);
 void tend_locks(member *m);
 /* The member's process has ended. */
 void abandon_locks(member *m);

@@ -57,9 +57,9 @@ static void unlock(void *owner, void *request)
     irx__locks_release_for_job(((irx__jobs *)owner)->owner, request);
 }
 
-static void doubt(void *owner, void *request)
+static bool doubt(void *owner, void *request)
 {
-    irx__locks_doubt_for_job(((irx__jobs *)owner)->owner, request);
+    return irx__locks_doubt_for_job(((irx__jobs *)owner)->owner, request);
 }
 
 static int64_t next_waiting(void *owner, const char *job, int64_t after)

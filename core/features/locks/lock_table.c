@@ -196,15 +196,17 @@ void irx__locks_read_for_job(irx_election *e, const char *job)
     }
 }
 
-void irx__locks_doubt_for_job(irx_election *e, void *handle)
+bool irx__locks_doubt_for_job(irx_election *e, void *handle)
 {
     irx__locks *locks = irx__feature_state(e, IRX__FEATURE_LOCKS);
     irx__lock *lock = handle;
     pthread_mutex_lock(&locks->mutex);
-    irx__contender_doubt(&lock->key->contender, irx__clock_boot_ns());
+    const bool counts_anew = irx__contender_doubt(&lock->key->contender, irx__clock_boot_ns());
     lock->state = lock->state == IRX__LOCK_BUSY ? IRX__LOCK_PENDING : lock->state;
-    irx__lock_key_mark(lock->key); /* the tick that asks wakes the loop */
+    irx__lock_key_mark(lock->key);
     pthread_mutex_unlock(&locks->mutex);
+    irx__loop_poke(e->loop, e);
+    return counts_anew;
 }
 
 static void unlock(irx__lock *lock)

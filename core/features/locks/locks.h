@@ -22,7 +22,7 @@ void irx__lock_name(const char *owner, const char *key, char name[IRX_NAME_MAX +
 /* A job's lock, as irx__tick_port defines it. */
 irx__lock_state irx__locks_take_for_job(irx_election *election, const char *job, void *cookie,
                                         void **lock, irx_error *why);
-void irx__locks_doubt_for_job(irx_election *election, void *handle);
+bool irx__locks_doubt_for_job(irx_election *election, void *handle);
 /* Reads the job's lock once. A later request that finds it unchanged counts its wait from that reading. */
 void irx__locks_read_for_job(irx_election *election, const char *job);
 void irx__locks_release_for_job(irx_election *election, void *lock);

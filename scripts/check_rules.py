@@ -271,7 +271,10 @@ RULES = [
         where=NODE + PYTHON,
         besides=(
             *STAND_INS,
+            "bindings/*/sources/stream-reader.js",  # they turn a client's retries off
+            "bindings/*/*/_sources/stream_reader.py",
             "bindings/node/feed/feed.js",  # restarts the application's source
+            "bindings/python/interrex/_sources/postgres_outbox.py",  # polls an idle table
             "bindings/*/status.js",  # they tell at a pace
             "bindings/*/*/status.py",
             "bindings/*/once.*",  # they pass the job ledger's option `retry` on

@@ -25,7 +25,7 @@ cp $tools/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js $pages/mermaid.js
 echo "docs: API references"
 typedoc() { $tools/node_modules/.bin/typedoc --options scripts/site/typedoc.json "$@"; }
 typedoc --name interrex --tsconfig tsconfig.json --out $pages/api/node \
-    bindings/node/{index,bull,bullmq,fence,metrics,node-cron,status,testing,compat/node-raft-redis,compat/raftq}.d.ts
+    bindings/node/{index,bull,bullmq,fence,metrics,node-cron,sources,status,testing,compat/node-raft-redis,compat/raftq}.d.ts
 typedoc --name @interrex/nestjs --tsconfig nestjs-module/tsconfig.json --out $pages/api/nestjs \
     nestjs-module/src/{index,queue,schedule,terminus,compat/*/index}.ts
 doxygen scripts/site/Doxyfile

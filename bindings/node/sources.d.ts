@@ -1,0 +1,2 @@
+export * from './sources/outbox-types.js';
+export * from './sources/stream-types.js';

@@ -1,0 +1,3 @@
+import sources from './sources.js';
+
+export const { kurrentStream, outboxSchema, postgresOutbox, redisStream } = sources;

@@ -1,0 +1,61 @@
+'use strict';
+// A feed's source for a Redis Stream. It yields no entry of a page before it has checked that the page continues from the position.
+
+const { argumentError, checkOptions, refusal } = require('../arguments.js');
+const { checkContext, checkToJobs, jobsOf } = require('./common.js');
+const { check, format, parse, remaining, timeOf } = require('./stream-position.js');
+const { StreamReader, toObject } = require('./stream-reader.js');
+
+/** @import * as Types from './stream-types.js' */
+/** @import { Page } from './stream-reader.js' */
+
+/** Gives a position its count. @param {StreamReader} reader @param {string} id @param {Page} page */
+async function locate(reader, id, page) {
+  const count = page.added - (remaining(page, id) ?? (await reader.count(page)));
+  return { id: page.entries.length > 0 ? id : page.last, count, deleted: page.deleted };
+}
+
+/** @type {typeof Types.redisStream} */
+const redisStream = (redis, options, toJobs) => {
+  if (typeof redis?.duplicate !== 'function' || typeof redis.xrange !== 'function')
+    throw argumentError('redisStream() needs a client of ioredis: pass a Redis or a Cluster');
+  checkOptions(options, 'redisStream', ['key']);
+  const { key } = options;
+  if (typeof key !== 'string' || key === '')
+    throw refusal('key', key, "the stream's key", 'string');
+  checkToJobs(toJobs);
+
+  return async function* (context) {
+    checkContext(context);
+    const { after, signal, leadership } = context;
+    const start = parse(after);
+    const reader = new StreamReader(redis, key, signal);
+    try {
+      let page = await reader.page(start.id);
+      check(reader.who, start, page);
+      const cursor = 'count' in start ? start : await locate(reader, start.id, page);
+      // Without a stored count, a trim before the next start could not be judged.
+      if (cursor !== start && page.entries.length === 0)
+        yield { position: format(cursor), jobs: [] };
+      for (;;) {
+        for (const [id, fields] of page.entries) {
+          cursor.id = id;
+          cursor.count++;
+          const position = format(cursor);
+          const jobs = await jobsOf(toJobs, { id, fields: toObject(fields) }, position, signal);
+          yield { position, jobs, at: timeOf(id) };
+        }
+        if (page.entries.length === 0) {
+          leadership.progress();
+          await reader.wait(cursor.id);
+        }
+        page = await reader.page(cursor.id);
+        check(reader.who, cursor, page);
+      }
+    } finally {
+      reader.close();
+    }
+  };
+};
+
+module.exports = { redisStream };

@@ -1,0 +1,82 @@
+'use strict';
+// Decides whether a Redis Stream continues from a position. It does no I/O, and stream_position.py has the same rules.
+//
+// A trim leaves no trace but in the stream's counters, so a position is `ID/COUNT`: exactly `entries-added` minus COUNT entries
+// must follow ID. A third part is the highest id ahead that had been deleted before the feed was told to start there.
+
+const { refusal } = require('../arguments.js');
+const { FeedStop } = require('../feed/stop.js');
+
+/** @import { FeedPosition } from '../feed/types.js' */
+/** @import { Page } from './stream-reader.js' */
+/** @typedef {{ id: string, count: number, deleted: string }} Cursor */
+/** @typedef {{ id: string, isForced: boolean }} Start A position without a count. */
+
+const ZERO = '0-0';
+const PART_MAX = 2n ** 64n - 1n;
+const FORM = /^(\d{1,20})(?:-(\d{1,20})(?:\/(force)|\/(\d{1,15})(?:\/(\d+-\d+))?)?)?$/;
+
+/** @param {string} id */
+const rank = (id) => id.split('-').reduce((sum, part) => (sum << 64n) + BigInt(part), 0n);
+/** @param {string} id @param {string} other */
+const isAfter = (id, other) => id !== ZERO && rank(id) > rank(other);
+
+/** @param {FeedPosition} [position] @returns {Cursor | Start} */
+function parse(position = ZERO) {
+  if (position === '$') return { id: `${PART_MAX}-0`, isForced: true };
+  const [, ms, sequence, force, count, deleted = ZERO] = FORM.exec(`${position}`) ?? [];
+  if (!ms || BigInt(ms) > PART_MAX || BigInt(sequence ?? 0) > PART_MAX) {
+    const rule = "an entry's id such as 1700000000000-0, a time in Unix milliseconds, or $";
+    throw refusal('the position', position, rule, 'string');
+  }
+  const id = `${BigInt(ms)}-${BigInt(sequence ?? 0)}`;
+  if (count) return { id, count: Number(count), deleted };
+  return { id, isForced: Boolean(force) || !sequence || id === ZERO };
+}
+
+/** @param {Cursor} cursor */
+function format({ id, count, deleted }) {
+  return isAfter(deleted, id) ? `${id}/${count}/${deleted}` : `${id}/${count}`;
+}
+
+/** How many entries follow the id, if this page shows that. @param {Page} page @param {string} id */
+function remaining(page, id) {
+  if (page.isLast) return page.entries.length;
+  return isAfter(page.first, id) ? page.length : undefined;
+}
+
+/** Throws the stop, unless the page continues from there. @param {string} who @param {Cursor | Start} from @param {Page} page */
+function check(who, from, page) {
+  if ('isForced' in from && from.isForced) return;
+  const { id } = from;
+  /** @param {string} problem */
+  const lost = (problem) => new FeedStop(`${who} ${problem}`, `${id}/force`);
+  // Entries before the position may be new too, so only the beginning is sure to miss none.
+  const replaced = () =>
+    new FeedStop(
+      `${who} was deleted or replaced, or has gone back: it does not continue from ${id}. A reset reads all its entries; to read only later ids, seek to ${id}/force`,
+      null,
+    );
+
+  const hasOlder = page.length > 0 && isAfter(id, page.first);
+  if (isAfter(id, page.last) || (hasOlder && !page.hasOwn && isAfter(id, page.deleted)))
+    throw replaced();
+  if ('count' in from) {
+    const due = page.added - from.count;
+    const found = remaining(page, id);
+    if ((found ?? page.entries.length) > due) throw replaced();
+    if (found !== undefined && found < due)
+      throw lost(`has lost ${due - found} of its unread entries to a trim or XDEL`);
+  } else if (!page.hasOwn && !hasOlder && page.last !== id) {
+    throw lost(`no longer has the entry ${id}, so entries after it may have been trimmed too`);
+  }
+  if (isAfter(page.deleted, id) && page.deleted !== ('count' in from ? from.deleted : ZERO))
+    throw lost(`has lost its unread entry ${page.deleted} to XDEL`);
+}
+
+/** The Unix milliseconds in an id, unless the application numbers its entries in another way. @param {string} id */
+function timeOf(id) {
+  return id.indexOf('-') === 13 ? Number(id.slice(0, 13)) : undefined;
+}
+
+module.exports = { ZERO, check, format, parse, remaining, timeOf };

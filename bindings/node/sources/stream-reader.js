@@ -1,0 +1,151 @@
+'use strict';
+// Reads a Redis Stream over a connection of its own, because a blocking read would hold up the application's client. It never
+// repeats a request, and judges nothing that it reads.
+
+const { InterrexError } = require('../error.js');
+const { failure } = require('../interruption.js');
+const { onAbort } = require('../signals.js');
+const { IDLE_MS, bounded } = require('./common.js');
+const { ZERO } = require('./stream-position.js');
+
+/**
+ * @typedef {object} Page The entries after an id, and the stream's counters at the same instant.
+ * @property {[id: string, fields: string[]][]} entries
+ * @property {boolean} hasOwn The entry with that id exists.
+ * @property {boolean} isLast No entry follows these.
+ * @property {number} length
+ * @property {number} added How many entries were ever added.
+ * @property {string} first The lowest id that exists.
+ * @property {string} last The highest id that was ever added.
+ * @property {string} deleted The highest id that XDEL has removed.
+ */
+
+const PAGE = 500;
+/** The source sets the time limits and the feed reconnects. A replica that lags would seem to have gone back. */
+const SETTINGS = {
+  keyPrefix: '',
+  lazyConnect: true,
+  enableOfflineQueue: true,
+  enableAutoPipelining: false,
+  commandTimeout: undefined,
+  socketTimeout: undefined,
+  blockingTimeout: undefined,
+  disconnectTimeout: 0,
+  retryStrategy: null,
+  sentinelRetryStrategy: null,
+  reconnectOnError: null,
+  role: 'master',
+};
+
+/** @param {any} redis */
+function duplicate(redis) {
+  if (!redis.isCluster) return redis.duplicate(SETTINGS);
+  return redis.duplicate([], {
+    ...SETTINGS,
+    clusterRetryStrategy: null,
+    scaleReads: 'master',
+    redisOptions: { ...redis.options.redisOptions, ...SETTINGS },
+  });
+}
+
+/** @param {any[]} list - names and values in turn @returns {Record<string, any>} */
+function toObject(list) {
+  const pairs = [];
+  for (let at = 0; at < list.length; at += 2) pairs.push([list[at], list[at + 1]]);
+  return Object.fromEntries(pairs);
+}
+
+class StreamReader {
+  #client;
+  #key;
+  #signal;
+  #forget;
+  /** @type {unknown} Why the connection ended; a failed command says only that it did. */
+  #cause;
+
+  /** @param {any} redis @param {string} key @param {AbortSignal} signal */
+  constructor(redis, key, signal) {
+    // Not every version of ioredis knows where XINFO has its key.
+    this.#key = `${redis.options.keyPrefix ?? ''}${key}`;
+    this.who = `the Redis Stream ${JSON.stringify(this.#key)}`;
+    this.#signal = signal;
+    this.#client = duplicate(redis).on('error', (/** @type {any} */ error) => {
+      this.#cause = error.lastNodeError ?? error;
+    });
+    this.#forget = onAbort(signal, () => this.#client.disconnect());
+  }
+
+  /** @param {string} id @returns {Promise<Page>} */
+  async page(id) {
+    const [info, entries] = await this.#ask(async (client) => {
+      const both = client
+        .multi()
+        .xrange(this.#key, id, '+', 'COUNT', PAGE)
+        .xinfo('STREAM', this.#key);
+      const [[rangeError, range], [infoError, reply]] = await both.exec();
+      if (rangeError) throw rangeError;
+      if (!infoError) return [Array.isArray(reply) ? toObject(reply) : reply, range];
+      if (!infoError.message.includes('no such key')) throw infoError;
+      return [{ length: 0, 'entries-added': 0 }, range];
+    });
+    if (info['entries-added'] === undefined)
+      throw new InterrexError(
+        `${this.who} is on a server that does not count its entries, so a trim could lose events unnoticed: use Redis 7 or newer, or Valkey`,
+        'CONFIG',
+      );
+    const hasOwn = entries[0]?.[0] === id;
+    return {
+      entries: hasOwn ? entries.slice(1) : entries,
+      hasOwn,
+      isLast: entries.length < PAGE,
+      length: Number(info.length),
+      added: Number(info['entries-added']),
+      first: info['first-entry']?.[0] ?? ZERO,
+      last: info['last-generated-id'] ?? ZERO,
+      deleted: info['max-deleted-entry-id'] ?? ZERO,
+    };
+  }
+
+  /** How many entries followed the page's id when it was read. Redis has no command for that. @param {Page} page */
+  async count({ entries, last }) {
+    let count = 0;
+    while (entries.length > 0) {
+      count += entries.length;
+      const from = `(${entries.at(-1)?.[0]}`;
+      entries = await this.#ask((client) => client.xrange(this.#key, from, last, 'COUNT', PAGE));
+    }
+    return count;
+  }
+
+  /** Resolves when an entry follows the id, or after a second. @param {string} id */
+  async wait(id) {
+    await this.#ask((client) =>
+      client.xread('COUNT', 1, 'BLOCK', IDLE_MS, 'STREAMS', this.#key, id),
+    );
+  }
+
+  close() {
+    this.#forget();
+    this.#client.disconnect();
+  }
+
+  /** @param {(client: any) => Promise<any>} request */
+  #ask(request) {
+    this.#signal.throwIfAborted();
+    return bounded(this.#send(request), this.who, this.#signal);
+  }
+
+  /** @param {(client: any) => Promise<any>} request */
+  async #send(request) {
+    this.#cause = undefined;
+    try {
+      // The server may have closed an idle connection while the queue was full.
+      if (this.#client.status !== 'ready') await this.#client.connect();
+      return await request(this.#client);
+    } catch (/** @type {any} */ error) {
+      throw failure(`cannot read ${this.who}`, error.previousErrors?.[0] ?? this.#cause ?? error);
+    }
+  }
+}
+
+module.exports = { StreamReader, toObject };

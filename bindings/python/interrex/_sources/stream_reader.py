@@ -1,0 +1,118 @@
+"""Reads a Redis Stream. It never repeats a request, and judges nothing that it reads.
+
+It has a connection of its own, because a blocking read would occupy one of the application's pool.
+Replies stay undecoded, so that they do not depend on the client's settings.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from typing import Any
+
+from interrex._errors import ConfigError, InterrexError
+from interrex._sources.common import IDLE_S, bounded
+from interrex._sources.stream_position import ZERO, Page
+
+_PAGE = 500
+# The source sets the time limits, and the feed reconnects.
+_SETTINGS = {
+    "socket_timeout": None,
+    "health_check_interval": 0,
+    "retry": None,
+    "retry_on_error": (),
+    "retry_on_timeout": False,
+}
+
+
+class StreamReader:
+    def __init__(self, redis: Any, key: str) -> None:
+        self.who = f"the Redis Stream {json.dumps(key, ensure_ascii=False)}"
+        self._redis = redis
+        self._key = key
+        self._connection: Any = None
+
+    async def page(self, after: str) -> Page:
+        entries, info = await self._ask(
+            ("MULTI",),
+            ("XRANGE", self._key, after, "+", "COUNT", _PAGE),
+            ("XINFO", "STREAM", self._key),
+            ("EXEC",),
+        )
+        if isinstance(info, Exception) and "no such key" in str(info):
+            return Page([], False, True, length=0, added=0, first=ZERO, last=ZERO, deleted=ZERO)
+        for reply in (entries, info):
+            if isinstance(reply, Exception):
+                raise self._failure(reply) from reply
+        if isinstance(info, list):  # RESP2
+            info = dict(zip(info[::2], info[1::2], strict=True))
+        if b"entries-added" not in info:
+            raise ConfigError(
+                f"{self.who} is on a server that does not count its entries, so a trim could lose "
+                "events unnoticed: use Redis 7 or newer, or Valkey",
+                "CONFIG",
+            )
+        has_own = bool(entries) and entries[0][0].decode() == after
+        return Page(
+            entries=entries[1:] if has_own else entries,
+            has_own=has_own,
+            is_last=len(entries) < _PAGE,
+            length=info[b"length"],
+            added=info[b"entries-added"],
+            first=info[b"first-entry"][0].decode() if info[b"length"] else ZERO,
+            last=info[b"last-generated-id"].decode(),
+            deleted=info[b"max-deleted-entry-id"].decode(),
+        )
+
+    async def count(self, page: Page) -> int:
+        """Count what followed the page's id when it was read. Redis has no command for that."""
+        count, entries = 0, page.entries
+        while entries:
+            count += len(entries)
+            after = b"(" + entries[-1][0]
+            entries = await self._ask(("XRANGE", self._key, after, page.last, "COUNT", _PAGE))
+        return count
+
+    async def wait(self, after: str) -> None:
+        """Return when an entry follows the id, or after a second."""
+        ms = int(IDLE_S * 1000)
+        await self._ask(("XREAD", "COUNT", 1, "BLOCK", ms, "STREAMS", self._key, after))
+
+    async def close(self) -> None:
+        if self._connection is not None:
+            await self._connection.disconnect(nowait=True)
+
+    async def _ask(self, *commands: tuple[object, ...]) -> Any:
+        """Return the last command's reply."""
+        async with bounded(self.who):
+            try:
+                if not await self._is_open():
+                    await self._connect()
+                connection = self._connection
+                await connection.send_packed_command(connection.pack_commands(commands))
+                return [await connection.read_response(disable_decoding=True) for _ in commands][-1]
+            except Exception as error:
+                raise self._failure(error) from error
+
+    async def _is_open(self) -> bool:
+        """Notice, as a pool does, that the server closed an idle connection at a full queue."""
+        if (connection := self._connection) is None:
+            return False
+        can_read = getattr(connection, "can_read", None) or connection.can_read_destructive
+        with contextlib.suppress(Exception):
+            return not await can_read()
+        return False
+
+    async def _connect(self) -> None:
+        await self.close()
+        if hasattr(self._redis, "get_node_from_key"):
+            # The client follows a moved slot or a failover only with a command of its own.
+            await self._redis.xrange(self._key, ZERO, ZERO)
+            origin = self._redis.get_node_from_key(self._key)
+        else:
+            origin = self._redis.connection_pool
+        self._connection = origin.connection_class(**{**origin.connection_kwargs, **_SETTINGS})
+        await self._connection.connect()
+
+    def _failure(self, error: Exception) -> InterrexError:
+        return InterrexError(f"cannot read {self.who}: {type(error).__name__}: {error}")

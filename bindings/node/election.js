@@ -75,7 +75,8 @@ class Election extends EventEmitter {
     this.#events = new Events(() => this.#handle.nextEvent());
     const source = (this[SOURCE] = within?.source ?? randomUUID());
     const publish = (value, as) => this.#conversation.publish(value, writerOf(source, as));
-    this.#leaderships = new Leaderships(this.#handle, this.#events, { source, publish });
+    const target = { source, publish, election: this };
+    this.#leaderships = new Leaderships(this.#handle, this.#events, target);
     this[WORK] = new Work(this.#handle, this.#leaderships, shaped.drainLimitMs);
     this.#isLeader = this.#handle.isLeader;
     this.#handle.onReady = () => outsideWork(() => this.#drain());
@@ -138,11 +139,12 @@ class Election extends EventEmitter {
         this.#leaderships.givenUp('stopped');
         this.#locks.stop();
       },
-      abandon: () => {
+      abandon: (error) => {
         within?.onEnd?.();
         this.#periods?.stop();
         this.#waiters.reject(stopped());
         void this.#follow('life', (it) => it.stop());
+        if (error) this.#dependents?.onFailure(error);
       },
       report: (error) => tell(this, 'error', error),
     };

@@ -141,11 +141,11 @@ class Scope {
 
   /** `whole` is a Leadership, or has its signals and check(), and one as `within`. */
   constructor(whole, onProgress) {
-    const { source, publish } = targetOf(whole.within ?? whole);
+    const { source, publish, election } = targetOf(whole.within ?? whole);
     this.#whole = whole;
     this.#cancelDrain = onAbort(whole.draining, () => this.#draining.abort(whole.draining.reason));
     this.#cancelEnd = onAbort(whole.signal, () => this.#over.abort(whole.signal.reason));
-    const target = { source, publish, onProgress };
+    const target = { source, publish, election, onProgress };
     this.leadership = new Leadership(this, whole.token, this.#over, this.#draining, target);
   }
 
@@ -166,4 +166,8 @@ class Scope {
   }
 }
 
-module.exports = { NO_ELECTION, Scope, grant, sameToken };
+/** Undefined for a lock or a stand-in. */
+const electionOf = (leadership) =>
+  leadership instanceof Leadership ? targetOf(leadership).election : undefined;
+
+module.exports = { NO_ELECTION, Scope, electionOf, grant, sameToken };

@@ -12,6 +12,9 @@ static const struct {
     {"postgres", irx__sql_fence_postgres},
     {"mysql", irx__sql_fence_mysql},
     {"feed", irx__lua_feed},
+    {"outbox_schema", irx__sql_outbox_schema},
+    {"outbox_advance", irx__sql_outbox_advance},
+    {"outbox_read", irx__sql_outbox_read},
 };
 
 const char *irx_fence(const char *store)

@@ -104,8 +104,8 @@ IRX_API size_t irx_schema(const char *schema, const char *namespace_name, char *
 
 /* The script with which a resource rejects writes from a deposed leader. For "redis" it is Lua to
  * prepend to a script that writes; for "postgres" and "mysql", idempotent SQL for a table and its
- * functions. docs/fencing.md explains each. "feed" is the bindings' Lua for docs/feeds.md. Static;
- * null for any other name. Any thread. */
+ * functions. docs/fencing.md explains each. "feed" is the bindings' Lua for docs/feeds.md, and the
+ * "outbox_" names are their SQL for docs/outbox.md. Static; null for any other name. Any thread. */
 IRX_API const char *irx_fence(const char *store);
 
 /* The status page: self-contained HTML in UTF-8. docs/status.md describes what its server must

@@ -3,9 +3,10 @@
 
 It starts one on a free port and in a private directory, and prints where, as one line of JSON.
 Then it obeys a word a line on its standard input, and answers each with the line `done`: kill
-(SIGKILL to all processes), shutdown (fast), restart, freeze, thaw. When its input ends, as it does
-when the test was killed, so do the server and its directory. Root steps down to the user nobody,
-and keeps the right to read and search everywhere: / itself may be closed to others.
+(SIGKILL to all processes), shutdown (fast), restart, freeze, thaw, dump, restore (that dump, into
+a new cluster on the same port). When its input ends, as it does when the test was killed, so do the
+server and its directory. Root steps down to the user nobody, and keeps the right to read and search
+everywhere: / itself may be closed to others.
 """
 
 import argparse
@@ -59,6 +60,9 @@ class Server:
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="irx-postgres-", dir=base))
         self.data = self.directory / "data"
         self.secure = options.secure
+        self.options = options
+        self.pooler: subprocess.Popen[bytes] | None = None
+        self.pooler_url: str | None = None
         self.process: subprocess.Popen[bytes] | None = None
         if os.geteuid() == 0:
             nobody = pwd.getpwnam("nobody")
@@ -66,9 +70,15 @@ class Server:
         self.environment = {k: v for k, v in os.environ.items() if not k.startswith("PG")}
         self.environment |= {"LC_ALL": "C", "TZ": "UTC"}
 
+    def _initialize(self) -> None:
+        if primary := self.options.replica_of:
+            self._run("pg_basebackup", "-D", "data", "-d", primary, "-R", "-c", "fast", "--no-sync")
+        else:
+            self._run("initdb", "-D", "data", "-U", "postgres", "-A", "trust", "--locale=C")
+        self._configure(self.options)
+
     def create(self, options: argparse.Namespace) -> None:
-        self._run("initdb", "-D", "data", "-U", "postgres", "-A", "trust", "--locale=C")
-        self._configure(options)
+        self._initialize()
         for _ in range(PORTS):
             self.port = free_port()
             if self._start():
@@ -77,6 +87,25 @@ class Server:
             raise SystemExit(self._complaint("it does not start"))
         if self.secure:
             self._say("ALTER ROLE postgres PASSWORD 'secret'")
+        if options.pgbouncer:
+            self._start_pooler()
+
+    def _start_pooler(self) -> None:
+        port = free_port()
+        (self.directory / "pgbouncer.ini").write_text(
+            f"[databases]\n* = host=127.0.0.1 port={self.port} user=postgres\n"
+            f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n"
+            "auth_type = any\npool_mode = transaction\n"
+            "default_pool_size = 2\nserver_round_robin = 1\n"
+        )
+        path = shutil.which("pgbouncer") or "/usr/sbin/pgbouncer"
+        self.pooler = self._start_program(path, "pgbouncer.ini")
+        self.pooler_url = f"postgres://postgres@127.0.0.1:{port}/postgres"
+        until = time.monotonic() + LIMIT
+        while self._start_program(program("pg_isready"), "-d", self.pooler_url).wait() != 0:
+            if self.pooler.poll() is not None or time.monotonic() > until:
+                raise SystemExit(self._complaint("PgBouncer does not answer"))
+            time.sleep(0.02)
 
     def _start_program(self, *words: str) -> "subprocess.Popen[bytes]":
         with (self.directory / "log").open("ab") as log:
@@ -153,6 +182,7 @@ class Server:
             "url": f"postgres://{host}:{self.port}/postgres{query}",
             "socketUrl": f"postgres://postgres@/postgres?host={self.directory}&port={self.port}",
             "psql": program("psql"),
+            "poolerUrl": self.pooler_url,
         }
 
     def _is_ours(self, pid: str) -> bool:
@@ -195,7 +225,17 @@ class Server:
             time.sleep(1)  # somebody's connection happens to have this port
         raise SystemExit(self._complaint("it does not start again"))
 
+    def restore(self) -> None:
+        self.shutdown()
+        shutil.rmtree(self.data)
+        self._initialize()
+        self.restart()
+        self._run("pg_restore", "-1", "-d", str(self.described()["socketUrl"]), "dump")
+
     def remove(self) -> None:
+        if self.pooler is not None:
+            self.pooler.kill()
+            self.pooler.wait()
         # It starts once more after a kill, as only then it frees the shared memory that it had.
         if self.process is not None:
             if self.process.poll() is not None and (self.data / "postmaster.pid").exists():
@@ -217,6 +257,10 @@ class Server:
                 self.signal_all(signal.SIGSTOP)
             case "thaw":
                 self.signal_all(signal.SIGCONT)
+            case "dump":
+                self._run("pg_dump", "-Fc", "-f", "dump", str(self.described()["socketUrl"]))
+            case "restore":
+                self.restore()
             case _:
                 raise SystemExit(f"{word}?")
         print("done", flush=True)
@@ -230,6 +274,8 @@ def main() -> None:
     parser.add_argument("--no-fsync", action="store_true")
     parser.add_argument("--secure", action="store_true", help="TCP by TLS and a password only")
     parser.add_argument("--setting", action="append", default=[], help="name = 'value'")
+    parser.add_argument("--replica-of", metavar="URL", help="be a streaming replica of that server")
+    parser.add_argument("--pgbouncer", action="store_true", help="pool transactions at poolerUrl")
     options = parser.parse_args()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.SIG_IGN)  # meant for the test; the end of the input is for us

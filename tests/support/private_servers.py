@@ -195,6 +195,7 @@ class PostgresServer:
         self.directory: str = where["directory"]
         self.url: str = where["url"]
         self.socket_url: str = where["socketUrl"]
+        self.pooler_url: str | None = where["poolerUrl"]
         self._psql: str = where["psql"]
 
     def _line(self) -> str:

@@ -46,6 +46,9 @@ class PostgresServer {
   restart = () => this.obey('restart');
   freeze = () => this.obey('freeze');
   thaw = () => this.obey('thaw');
+  dump = () => this.obey('dump');
+  /** The last dump, into a new cluster on the same port. */
+  restore = () => this.obey('restore');
 
   async stop() {
     this.process.stdin.end();
@@ -55,12 +58,21 @@ class PostgresServer {
 
 /**
  * `url` and `socketUrl` lead to it. With `secure` TCP takes TLS and a password only: the URL has both.
- * `settings` are lines of postgresql.conf.
+ * `settings` are lines of postgresql.conf. With `pgbouncer`, `poolerUrl` leads through one in transaction mode.
  */
-async function startPostgres({ maxConnections = 50, fsync = true, secure, settings = [] } = {}) {
+async function startPostgres({
+  maxConnections = 50,
+  fsync = true,
+  secure,
+  settings = [],
+  replicaOf,
+  pgbouncer,
+} = {}) {
   const args = ['--max-connections', `${maxConnections}`];
   if (!fsync) args.push('--no-fsync');
   if (secure) args.push('--secure');
+  if (replicaOf) args.push('--replica-of', replicaOf.url);
+  if (pgbouncer) args.push('--pgbouncer');
   for (const setting of settings) args.push('--setting', setting);
   const server = new PostgresServer(args);
   return Object.assign(server, JSON.parse(await server.line()));

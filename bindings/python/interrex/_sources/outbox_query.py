@@ -1,0 +1,103 @@
+"""Runs one request of the outbox on the application's pool.
+
+A connection whose request has failed or was given up is closed, so that the application never gets
+it in an unknown state.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import socket
+from typing import Any
+
+from interrex._errors import InterrexError
+from interrex._sources.common import bounded
+
+_MIGRATE = "check its name, and run the SQL of outbox_schema() in a migration"
+_REMEDIES = {  # by SQLSTATE
+    "42P01": _MIGRATE,
+    "3F000": _MIGRATE,
+    "42703": _MIGRATE,
+    "42501": "grant the pool's role the privileges in docs/outbox.md, without row security",
+    "25006": "connect the pool to the primary, because the reader numbers the rows",
+    "55P03": "end the transaction that locks it, which pg_locks shows",
+}
+_running: set[asyncio.Task[Any]] = set()  # the loop holds tasks only weakly
+
+
+def discard(task: asyncio.Task[Any]) -> None:
+    """Let a task end by itself, and ignore its outcome."""
+    _running.add(task)
+    task.add_done_callback(_running.discard)
+    task.add_done_callback(lambda _: task.cancelled() or task.exception())
+
+
+async def _execute(connection: Any, sql: str) -> Any:
+    from psycopg import AsyncCursor  # it is optional
+
+    # With a separate COMMIT, a frozen reader would keep the lock.
+    autocommit = connection.autocommit
+    await connection.set_autocommit(True)
+    async with AsyncCursor(connection, row_factory=lambda _: tuple) as cursor:
+        await cursor.execute(sql.encode(connection.info.encoding), prepare=False)
+        while cursor.nextset():
+            pass
+        # The raw value, because the application's loaders must not apply.
+        answer = cursor.pgresult and cursor.pgresult.get_value(0, 0)
+    await connection.set_autocommit(autocommit)
+    return json.loads(str(answer or b"", connection.info.encoding))
+
+
+class _Request:
+    """It has its own task, because a cancelled call of psycopg goes on waiting for the server."""
+
+    def __init__(self, pool: Any, sql: str) -> None:
+        self._connection: Any = None
+        self._is_abandoned = False
+        self._is_checking_out = True
+        self.task = asyncio.create_task(self._run(pool, sql))
+
+    async def _run(self, pool: Any, sql: str) -> Any:
+        connection = self._connection = await pool.getconn()
+        self._is_checking_out = False
+        try:
+            return None if self._is_abandoned else await _execute(connection, sql)
+        except BaseException:
+            connection.pgconn.finish()  # close() may only return it to its pool
+            raise
+        finally:
+            self._connection = None
+            if self._is_abandoned:
+                connection.pgconn.finish()
+            await pool.putconn(connection)
+
+    def abandon(self) -> None:
+        self._is_abandoned = True
+        discard(self.task)
+        if self._is_checking_out:
+            self.task.cancel()
+        elif self._connection is not None and not self._connection.closed:
+            # This fails the query at once, and leaves the descriptor to psycopg, which polls it.
+            with (
+                contextlib.suppress(OSError),
+                socket.socket(fileno=socket.dup(self._connection.fileno())) as duplicate,
+            ):
+                duplicate.shutdown(socket.SHUT_RDWR)
+
+
+async def query(pool: Any, table: str, sql: str) -> Any:
+    """Return the JSON that the last statement selects."""
+    request = _Request(pool, sql)
+    try:
+        async with bounded("PostgreSQL, or its exhausted pool,"):
+            await asyncio.wait([request.task])
+        return request.task.result()
+    except Exception as error:
+        remedy = _REMEDIES.get(getattr(error, "sqlstate", ""))
+        story = f"the outbox {table} cannot be read" + (f" ({remedy})" if remedy else "")
+        cause = str(error).partition("\n")[0]  # the other lines quote the SQL
+        raise InterrexError(f"{story}: {cause}", "UNAVAILABLE") from error
+    finally:
+        request.abandon()

@@ -1,0 +1,200 @@
+'use strict';
+// The outbox under real feeds: the manual's examples, retention, and the recipe of 0.5 with the switch from it.
+
+const assert = require('node:assert/strict');
+const { execSync } = require('node:child_process');
+const { readFileSync } = require('node:fs');
+const { after, before, describe, it } = require('node:test');
+const { compileFunction } = require('node:vm');
+const { feedQueue } = require('interrex/bullmq');
+const { outboxSchema, postgresOutbox } = require('interrex/sources');
+const { Pool } = require('pg');
+const { load } = require('../queues/libraries.js');
+const { freshName, started, until } = require('../support/elections.js');
+const { upTo } = require('../support/feeds.js');
+const { RECIPE_TABLE, recipeFeed } = require('../support/outbox-recipe.js');
+const { createOutbox, drain, openPool, outboxAt } = require('../support/outbox.js');
+const { startPostgres, withServer } = require('../support/postgres.js');
+const { startRedis } = require('../support/redis.js');
+
+const ROOT = `${__dirname}/../../..`;
+const DAY = 86_400_000;
+
+const example = (language) =>
+  readFileSync(`${ROOT}/docs/outbox.md`, 'utf8').split(`\`\`\`${language}\n`)[1].split('```')[0];
+const eventsOf = async (queue) => (await queue.getWaiting()).map(({ data }) => data);
+const reaches = (queue, count) =>
+  until(async () => (await queue.count()) >= count, `${count} jobs are added`);
+
+it('the recipe of 0.5 misses no row that commits out of order, through a handover', async (t) => {
+  const [redis, postgres] = await Promise.all([startRedis(), startPostgres()]);
+  const pool = new Pool({ connectionString: postgres.url });
+  const queue = load('bullmq-6').open('jobs', { url: redis.url });
+  const [slow, undone] = [await pool.connect(), await pool.connect()];
+  const place = { name: 'shop', url: redis.url };
+  const elections = [await started(t, place), await started(t, place)];
+  t.after(async () => {
+    for (const client of [slow, undone]) client.release();
+    await Promise.all([pool.on('error', () => {}).end(), queue.close()]);
+    await Promise.all([redis.stop(), postgres.stop()]);
+  });
+  const insert = (client, type) =>
+    client.query("INSERT INTO outbox (type, payload) VALUES ($1, '{}')", [type]);
+  const follow = (election) => recipeFeed(queue, election, pool);
+  await pool.query(RECIPE_TABLE);
+  await insert(pool, 'first');
+  for (const client of [slow, undone]) await client.query('BEGIN');
+  await insert(slow, 'slow');
+  await insert(undone, 'undone');
+  await insert(pool, 'quick');
+  const feed = follow(elections[0]);
+  await until(() => feed.position(), 'the first is added');
+  follow(elections[1]);
+  await elections[0].stop();
+  await insert(slow, 'slow again');
+  await Promise.all([slow.query('COMMIT'), undone.query('ROLLBACK')]);
+  await until(async () => (await queue.count()) >= 4, 'all are added');
+  const names = (await queue.getWaiting()).map(({ name }) => name);
+  assert.deepEqual(names, ['first', 'slow', 'slow again', 'quick']);
+});
+
+describe('a feed of the outbox', { concurrency: true }, () => {
+  const place = withServer({ fsync: false });
+  let redis;
+  before(async () => (redis = await startRedis()));
+  after(() => redis.stop());
+
+  /** Two instances, two queues and a schema. */
+  async function application(t) {
+    const name = freshName().replaceAll('-', '_');
+    const options = { name, url: redis.url, links: 'off', timeout: 30_000 };
+    const elections = [await started(t, options), await started(t, options)];
+    const queues = [name, `${name}_other`].map((it) =>
+      load('bullmq-6').open(it, { url: redis.url }),
+    );
+    t.after(() => Promise.all(queues.map((queue) => queue.close())));
+    const pool = openPool(t, place.server.url, { options: `-c search_path=${name}` });
+    await pool.query(`CREATE SCHEMA ${name}`);
+    return { elections, election: elections[0], queues, queue: queues[0], pool };
+  }
+  const letPass = ({ sql }, time) =>
+    sql(
+      `UPDATE @_feeds SET delivered_at = ARRAY(SELECT unnest(delivered_at) - interval '${time}')`,
+    );
+
+  it("runs the manual's migration, writer and feed", async (t) => {
+    const { election, queue, pool } = await application(t);
+    const command = example('sh').trim().replace('node', `"${process.execPath}"`);
+    await pool.query(execSync(command, { cwd: ROOT, encoding: 'utf8' }));
+    await pool.query(`CREATE TABLE orders (id int, state text); ${example('sql')}`);
+    const variables = { election, queue, pool, feedQueue, postgresOutbox };
+    compileFunction(example('js'), Object.keys(variables))(...Object.values(variables));
+    await reaches(queue, 1);
+    const [{ name, data }] = await queue.getWaiting();
+    assert.deepEqual([name, data], ['order-paid', { order: 7 }]);
+  });
+
+  it('deletes only what the slower of two feeds has stored, and in the end everything', async (t) => {
+    const { election, queues, pool } = await application(t);
+    const { table, add, count, sql } = await createOutbox(pool);
+    const source = postgresOutbox(pool, { table, retention: 1 });
+    await add(1, 10);
+    const slow = feedQueue(queues[0], election, { name: 'slow', maxWaiting: 15 }, source);
+    await until(async () => (await count()) === 0, 'the first rows are deleted');
+    await add(11, 700);
+    await reaches(queues[0], 15);
+    feedQueue(queues[1], election, { name: 'quick' }, source);
+    await until(
+      async () => (await sql('SELECT FROM @_feeds WHERE expired_to = 700')).length,
+      'all expire for one',
+    );
+    assert.equal(await count(), 690);
+    await slow.stop();
+    feedQueue(queues[0], election, { name: 'slow' }, source);
+    await until(async () => (await count()) === 0, 'all rows are deleted');
+    assert.deepEqual(await Promise.all(queues.map(eventsOf)), [upTo(700), upTo(700, 11)]);
+  });
+
+  it('counts age from the delivery, and again after the position went back', async (t) => {
+    const outbox = await createOutbox((await application(t)).pool);
+    const source = postgresOutbox(outbox.pool, { table: outbox.table, retention: DAY });
+    async function rowsAfter(time, position) {
+      await letPass(outbox, time);
+      assert.ifError((await drain(source, position)).stop);
+      return outbox.count();
+    }
+    await outbox.add(1, 600);
+    await outbox.sql("UPDATE @ SET created_at = '2000-01-01'");
+    await drain(source); // yielded, but not stored
+    assert.equal(await rowsAfter('1 year', 600), 600);
+    assert.equal(await rowsAfter('23 hours', 600), 600);
+    assert.equal(await rowsAfter('1 year', 400), 200);
+    assert.equal(await rowsAfter('1 year', 600), 200);
+    await letPass(outbox, '25 hours');
+    await outbox.delivers(600, []); // without retention
+    assert.equal(await outbox.count(), 200);
+    assert.equal(await rowsAfter('0 hours', 600), 0);
+  });
+
+  it("continues from the recipe's position, wherever it is interrupted", async (t) => {
+    const { pool } = await application(t);
+    const { add, sql, source, delivers } = outboxAt(pool, 'outbox');
+    await pool.query(RECIPE_TABLE);
+    // The older transaction's rows are delivered, but some have higher ids.
+    const older = await pool.connect();
+    await older.query('BEGIN');
+    for (const n of upTo(3)) {
+      await add(-400, -1, older);
+      await add(n);
+    }
+    await add(-1, -1, older);
+    await older.query('COMMIT');
+    older.release();
+    const [{ xact, id }] = await sql('SELECT xact, id FROM @ ORDER BY id DESC LIMIT 1');
+    await pool.query(outboxSchema('outbox'));
+    const { events, positions, position } = await drain(source, `${xact}/${id}`);
+    assert.deepEqual(events, [1, 2, 3]);
+    for (const from of positions)
+      await delivers(
+        from,
+        events.filter((n) => n * 401 > parseInt(from)),
+      );
+    await sql('ALTER TABLE @ DROP xact');
+    await add(4);
+    await delivers(position, [4]);
+  });
+
+  it('replaces the recipe in a rolling deploy in which an old instance gets the feed back', async (t) => {
+    const {
+      elections: [old, fresh],
+      queue,
+      pool,
+    } = await application(t);
+    const { add, source } = outboxAt(pool, 'outbox');
+    await pool.query(RECIPE_TABLE);
+    let written = 0;
+    let isWriting = true;
+    t.after(() => (isWriting = false));
+    const writers = upTo(3).map(async () => {
+      while (isWriting) await add(++written).then(() => pool.query('SELECT pg_sleep(0.02)'));
+    });
+    const recipe = recipeFeed(queue, old, pool);
+    await reaches(queue, 20);
+    await pool.query(outboxSchema('outbox'));
+    await reaches(queue, written + 20);
+    feedQueue(queue, fresh, { name: 'outbox' }, source);
+    await old.stop();
+    await reaches(queue, written + 20);
+    await Promise.all([old.start(), fresh.stop()]);
+    await until(() => recipe.status().isFailing, 'the recipe refuses the position');
+    await fresh.start();
+    await reaches(queue, written + 20);
+    isWriting = false;
+    await Promise.all(writers);
+    await reaches(queue, written);
+    assert.deepEqual(
+      (await eventsOf(queue)).sort((a, b) => a - b),
+      upTo(written),
+    );
+  });
+});

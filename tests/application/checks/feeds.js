@@ -4,10 +4,11 @@
 const assert = require('node:assert/strict');
 const { Worker } = require('bullmq');
 const { Client } = require('pg');
+const { outboxSchema } = require('../../../bindings/node/sources.js');
 const { until } = require('../support/instance.js');
 
-const STREAMS = ['orders', 'refunds'];
-const handled = { orders: [], refunds: [] };
+const STREAMS = ['orders', 'refunds', 'returns'];
+const handled = { orders: [], refunds: [], returns: [] };
 let appended = 0;
 let database;
 let worker;
@@ -19,13 +20,14 @@ const ownersOf = (site, stream) =>
     .map(({ replica }) => replica);
 
 function caughtUp(count) {
-  return until(() => STREAMS.every((it) => handled[it].at(-1) >= count), 'both feeds catch up');
+  return until(() => STREAMS.every((it) => handled[it].at(-1) >= count), 'all feeds catch up');
 }
 
 exports.prepare = async (site) => {
   database = new Client(site.postgres.url);
   await database.connect();
   await database.query('create table stream_events (stream text, n int, primary key (stream, n))');
+  await database.query(outboxSchema('outbox'));
   worker = new Worker('events', async ({ name, data }) => void handled[name].push(data.n), {
     connection: { url: site.redis.url },
   });
@@ -37,16 +39,20 @@ exports.prepare = async (site) => {
 
 exports.clients = [
   async (site) => {
-    await database.query('insert into stream_events select unnest($1::text[]), $2', [
-      STREAMS,
-      ++appended,
-    ]);
+    const n = ++appended;
+    await database.query("insert into outbox (type, payload) values ('orders', $1)", [{ n }]);
+    await site.redis.command('XADD', 'refunds', '*', 'n', `${n}`);
+    await database.query("insert into stream_events values ('returns', $1)", [n]);
     return site.request('GET /feeds');
   },
 ];
 
 exports.settled = () => caughtUp(appended + 1);
-exports.finish = () => caughtUp(appended);
+exports.finish = async () => {
+  await caughtUp(appended);
+  const isEmpty = async () => (await database.query('select from outbox')).rowCount === 0;
+  await until(isEmpty, 'the delivered rows are deleted');
+};
 
 /** A feed has its own election, so the leader need not be its owner. */
 exports.killing = async (site, victim) => {

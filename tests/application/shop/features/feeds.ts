@@ -1,4 +1,4 @@
-// Two event streams feed one queue, whose jobs have no ids of their own and are removed when they complete.
+// An outbox, a Redis Stream and a source of the shop's own feed one queue, whose jobs have no ids and are removed when they complete.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Transactional, TransactionHost } from '@nestjs-cls/transactional';
 import type { TransactionalAdapterTypeOrm } from '@nestjs-cls/transactional-adapter-typeorm';
@@ -6,12 +6,19 @@ import { BullModule } from '@nestjs/bullmq';
 import { Controller, Get, Module } from '@nestjs/common';
 import { type FeedContext, FeedQueue, LeaderFeeds } from '@interrex/nestjs';
 import { SentryTraced } from '@sentry/nestjs';
+import { postgresOutbox, redisStream } from 'interrex/sources';
+import { Redis } from 'ioredis';
 import { Span } from 'nestjs-otel';
+import { DataSource } from 'typeorm';
+import type { PostgresDriver } from 'typeorm/driver/postgres/PostgresDriver.js';
 import { record } from '../journal.js';
 
 @Controller('feeds')
 class Streams {
+  private readonly redis = new Redis(process.env.REDIS_URL!, { lazyConnect: true });
+
   constructor(
+    private readonly dataSource: DataSource,
     private readonly host: TransactionHost<TransactionalAdapterTypeOrm>,
     private readonly feeds: LeaderFeeds,
   ) {}
@@ -19,15 +26,25 @@ class Streams {
   @FeedQueue('events', { name: 'orders' })
   @Span()
   @SentryTraced()
-  async *above(context: FeedContext<number>) {
-    yield* this.follow('orders', context);
+  async *above(context: FeedContext) {
+    record('feeding', { stream: 'orders' });
+    const pool = (this.dataSource.driver as PostgresDriver).master;
+    yield* postgresOutbox(pool, { table: 'outbox', retention: 1000 })(context);
   }
 
   @Span()
   @SentryTraced()
   @FeedQueue('events', { name: 'refunds' })
-  async *below(context: FeedContext<number>) {
-    yield* this.follow('refunds', context);
+  async *below(context: FeedContext) {
+    record('feeding', { stream: 'refunds' });
+    yield* redisStream(this.redis, { key: 'refunds' }, ({ fields }) => [
+      { name: 'refunds', data: { n: Number(fields.n) } },
+    ])(context);
+  }
+
+  @FeedQueue('events', { name: 'returns' })
+  async *own(context: FeedContext<number>) {
+    yield* this.follow('returns', context);
   }
 
   @Get()

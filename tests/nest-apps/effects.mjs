@@ -13,6 +13,7 @@ import { NestFactory } from '@nestjs/core';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { getPartitionsToken, LeaderElectionModule, LeaderElectionService } from '@interrex/nestjs';
 import { Election } from 'interrex';
+import { Redis } from 'ioredis';
 
 const [name, folder] = process.argv.slice(2);
 const EACH_SECOND = '* * * * * *';
@@ -125,6 +126,18 @@ const EFFECTS = {
   },
 
   'docs/bull.md: In NestJS': () => addsJobs('app.module.js', 'AppModule'),
+
+  async 'docs/feed-sources.md: In NestJS'() {
+    await boot((await load()).OrdersModule);
+    const [queue, redis] = [app.get(getQueueToken('invoices')), new Redis(place.url)];
+    for (const order of ['1', '2']) {
+      await redis.xadd('orders', '*', 'order', order);
+      await until(() => queue.getJob(order));
+      assert.deepEqual((await queue.getJob(order)).data, { order });
+      await handOver(service);
+    }
+    await redis.quit();
+  },
 
   async 'docs/feeds.md: In NestJS'() {
     await boot((await load()).OrdersModule);

@@ -36,6 +36,8 @@ claim 'with the SQL in it' "$work/venv/bin/python" -c \
     'import interrex; assert "CREATE TABLE" in interrex.schema()'
 claim 'and the fences' "$work/venv/bin/python" -c \
     'from interrex import fence; assert "interrex_fence" in fence.sql.mysql and fence.redis.lua'
+claim 'and the sources, which import no client' "$work/venv/bin/python" -c \
+    'from interrex import sources; assert sources.redis_stream and "CREATE TABLE" in sources.outbox_schema("outbox")'
 claim 'and without any need of libpq' bash -c '! readelf -d "$1" | grep NEEDED | grep -q libpq' - \
     "$(find "$work/venv" -name '_interrex*.so')"
 claim 'the command is there, and no script of Python' bash -c \

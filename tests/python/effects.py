@@ -47,6 +47,10 @@ def serves_page(_: Redis, found: re.Match[str]) -> bool:
 
 
 LEADS = Effect(r"^leading, term (?P<term>\d+)$")
+ORDER_HAS_JOB = Effect(
+    r"^the order has its job$",
+    lambda client, _: client.hget("bull:invoices:1", "data") == '{"order":"4711"}',
+)
 ONE_LEADS = Effect(r"\A\S+ leads, term \d+\n\Z")
 STEP = Effect(r"^a step of leader-only work, with token Token\(term=(?P<term>\d+)")
 QUEUED = Effect(
@@ -72,6 +76,8 @@ EFFECTS: dict[str, list[Effect]] = {
     "README.md js": [LEADS],
     "README.md python": [LEADS],
     "bindings/python/README.md python": [LEADS, LEADS],
+    "docs/feed-sources.md js": [ORDER_HAS_JOB],
+    "docs/feed-sources.md python": [ORDER_HAS_JOB],
     "docs/feeds.md js": [
         Effect(
             r"^read order 2$",

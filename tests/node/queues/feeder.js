@@ -1,8 +1,9 @@
 'use strict';
-// An instance with two feeds, for BullMQ and for Bull, both the manual's recipe for a Redis Stream.
+// An instance with two feeds of one Redis Stream: redisStream for BullMQ, and the recipe of 0.5 for Bull.
 
 const { Election } = require('interrex');
-const { runRecipe } = require('../support/feeds.js');
+const { redisStream } = require('interrex/sources');
+const { streamRecipe } = require('../support/recipes-0.5.js');
 const { Redis, load } = require('./libraries.js');
 
 const connection = { host: '127.0.0.1', port: Number(process.env.PORT) };
@@ -10,13 +11,17 @@ const election = new Election({ name: 'shop', redis: connection, label: `${proce
 election.on('error', () => {}).on('warning', ({ message }) => console.log(message));
 const redis = new Redis({ ...connection, lazyConnect: true });
 
-for (const name of ['bullmq-6', 'bull']) {
+const toJobs = ({ fields }) => [{ name: 'order', data: { fields: ['n', fields.n] } }];
+const sources = {
+  'bullmq-6': redisStream(redis, { key: 'orders' }, toJobs),
+  bull: streamRecipe(redis),
+};
+
+for (const [name, source] of Object.entries(sources)) {
   const { open, subpath } = load(name);
   const queue = open(name, connection, { defaultJobOptions: { removeOnComplete: true } });
   queue.on('error', () => {});
-  const feedQueue = (_, __, ___, source) =>
-    require(subpath).feedQueue(queue, election, { name, maxRestartDelay: 500 }, source);
-  runRecipe('A Redis Stream', { feedQueue, queue, election, redis });
+  require(subpath).feedQueue(queue, election, { name, maxRestartDelay: 500 }, source);
 }
 process.once('SIGTERM', () => election.stop().then(() => process.exit(0)));
 election.start().then(() => console.log('started'));

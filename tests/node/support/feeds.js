@@ -3,7 +3,6 @@
 
 const { EventEmitter, once } = require('node:events');
 const { readFileSync } = require('node:fs');
-const { compileFunction } = require('node:vm');
 
 const itemOf = (n) => ({ position: n, jobs: [{ name: 'event', data: { n } }] });
 const upTo = (last, first = 1) => Array.from({ length: last - first + 1 }, (_, at) => first + at);
@@ -42,12 +41,32 @@ function recipe(heading, language = 'js') {
   return page.split(`\n## ${heading}`)[1].split(`\`\`\`${language}\n`)[1].split('```')[0];
 }
 
-/** Runs a recipe with these variables, and returns its feed. */
-function runRecipe(heading, variables) {
-  return compileFunction(
-    `return ${recipe(heading)}`,
-    Object.keys(variables),
-  )(...Object.values(variables));
+/** Calls a source as a feed does. `read()` resolves to its items once it has caught up, and leaves it running. */
+function drive(t, source, after) {
+  const controller = new AbortController();
+  let caughtUp, pending;
+  const leadership = { progress: () => caughtUp?.() };
+  const items = source({ after, signal: controller.signal, leadership });
+  const end = () => {
+    controller.abort();
+    return items.return();
+  };
+  t.after(end);
+  /** With a count, it leaves the source suspended at that item. */
+  async function read(count) {
+    const found = [];
+    while (found.length !== count) {
+      const step = await new Promise((resolve, reject) => {
+        caughtUp = count ? null : resolve;
+        (pending ??= items.next()).then(resolve, reject);
+      });
+      if (!step) break;
+      pending = null;
+      found.push(step.value);
+    }
+    return found;
+  }
+  return { read, end };
 }
 
-module.exports = { eventLog, itemOf, recipe, runRecipe, upTo };
+module.exports = { drive, eventLog, itemOf, recipe, upTo };

@@ -1,0 +1,171 @@
+'use strict';
+// redisStream on real servers: the cases that it shares with Python, the clients' settings, and faults.
+
+const assert = require('node:assert/strict');
+const { describe, it } = require('node:test');
+const { redisStream } = require('interrex/sources');
+const { cases } = require('../../sources/stream-cases.json');
+const { Redis } = require('../queues/libraries.js');
+const { until } = require('../support/elections.js');
+const { drive, upTo } = require('../support/feeds.js');
+const { startProxy } = require('../support/proxy.js');
+const { startNode, startRedis, startSentinel } = require('../support/redis.js');
+
+const host = '127.0.0.1';
+const toJobs = ({ fields }) => [{ name: 'event', data: Number(fields.n) }];
+const numbers = (items) => items.flatMap(({ jobs }) => jobs.map(({ data }) => data));
+const follow = (t, client, after, map = toJobs) =>
+  drive(t, redisStream(client, { key: 's' }, map), after);
+const lazy = (port, options) => new Redis({ host, port, lazyConnect: true, ...options });
+
+async function setUp(t, start = startRedis) {
+  const server = await start();
+  const redis = lazy(server.port, { disconnectTimeout: 0 }).on('error', () => {});
+  t.after(() => {
+    redis.disconnect();
+    return server.stop();
+  });
+  const add = (first, last, key = 's') =>
+    Promise.all(upTo(last, first).map((n) => redis.xadd(key, `${n}-0`, 'n', n)));
+  return { server, redis, add };
+}
+
+describe('the shared cases', { timeout: 300_000 }, () => {
+  for (const { name, after, steps, stop, reads, position } of cases)
+    for (const isRunning of after === undefined ? [true, false] : [false])
+      it(`${name}, ${isRunning ? 'while running' : 'at a start'}`, async (t) => {
+        const { server, redis, add } = await setUp(t);
+        await add(1, 3);
+        if (steps.includes('restore')) await redis.save();
+        await add(4, 5);
+        let run = follow(t, redis);
+        const stored = (await run.read(5))[4].position;
+        for (const [command, ...words] of steps.map((step) => step.split(' '))) {
+          if (command === 'add') await add(...words.map(Number));
+          else if (command === 'restore') await server.kill().then(() => server.run());
+          else await redis.call(command, ...words);
+        }
+        if (!isRunning) run = follow(t, redis, after ?? stored);
+        if (stop) {
+          const error = await run.read(1).catch((thrown) => thrown);
+          assert.match(error.message, new RegExp(stop));
+          assert.notEqual(error.resumeAt, undefined);
+          run = follow(t, redis, error.resumeAt ?? undefined);
+        }
+        const items = await run.read();
+        assert.deepEqual(
+          numbers(items),
+          reads.flatMap(([first, last]) => upTo(last, first)),
+        );
+        if (position) assert.equal(items.at(-1)?.position ?? stored, position);
+        if (items[0])
+          assert.deepEqual(await follow(t, redis, items[0].position).read(), items.slice(1));
+      });
+});
+
+describe('clients and faults', { concurrency: true, timeout: 120_000 }, () => {
+  const strict = {
+    keyPrefix: 'app:',
+    enableOfflineQueue: false,
+    commandTimeout: 200,
+    socketTimeout: 200,
+    stringNumbers: true,
+    enableAutoPipelining: true,
+  };
+  const cluster = (port, options) =>
+    new Redis.Cluster([{ host, port }], { lazyConnect: true, ...options });
+  const clients = {
+    'strict settings': (t, { port }) => lazy(port, strict),
+    '50 ms away': async (t, { port }) => lazy((await startProxy(t, port, 25)).port, strict),
+    async Sentinel(t, server) {
+      const sentinel = await startSentinel(server, {});
+      t.after(() => sentinel.stop());
+      return lazy(server.port, {
+        ...strict,
+        name: 'main',
+        sentinels: [{ host, port: sentinel.port }],
+      });
+    },
+    Cluster: (t, { port }) => cluster(port, strict),
+    'Cluster with redisOptions': (t, { port }) => cluster(port, { redisOptions: strict }),
+  };
+  for (const [name, open] of Object.entries(clients))
+    it(`${name}: it idles, reads, and leaves no connection`, async (t) => {
+      const { server, redis, add } = await setUp(
+        t,
+        name.includes('Cluster') ? startNode : startRedis,
+      );
+      await redis.config('SET', 'cluster-announce-ip', host);
+      const run = follow(t, await open(t, server));
+      assert.deepEqual(await run.read(), [{ position: '0-0/0', jobs: [] }]);
+      assert.deepEqual(await run.read(), []);
+      await add(1, 600, 'app:s');
+      assert.deepEqual(numbers(await run.read(600)), upTo(600));
+      await run.read();
+      await run.end();
+      const others = async () => (await redis.client('LIST')).match(/ name= /g).length - 1;
+      await until(async () => (await others()) === 0, 'its connections close');
+    });
+
+  it('a silent server is named, and an abort does not wait for it', async (t) => {
+    const proxy = await startProxy(t, (await setUp(t)).server.port);
+    const [idle, connecting, aborted] = upTo(3).map(() => follow(t, lazy(proxy.port)));
+    await idle.read();
+    proxy.silence();
+    await Promise.all([
+      ...[idle, connecting].map((run) =>
+        assert.rejects(run.read(1), /"s" did not answer for 10 s/),
+      ),
+      assert.rejects(aborted.read(), { name: 'AbortError' }),
+      aborted.end(),
+    ]);
+  });
+
+  it('a failure gives its cause', async (t) => {
+    const { server, redis } = await setUp(t);
+    const fails = (pattern, client = redis) => assert.rejects(follow(t, client).read(), pattern);
+    await redis.set('s', 'text');
+    await fails(/cannot read the Redis Stream "s": WRONGTYPE/);
+    await fails(/WRONGPASS/, lazy(server.port, { username: 'nobody', password: 'wrong' }));
+    await redis.acl('SETUSER', 'default', '-xinfo');
+    await fails(/NOPERM.*xinfo/);
+    const sentinels = [{ host, port: server.port }];
+    await server.kill();
+    await fails(/ECONNREFUSED/);
+    await fails(/sentinels are unreachable/, lazy(server.port, { name: 'main', sentinels }));
+    await fails(/cannot read/, cluster(server.port));
+  });
+
+  it('an entry has its time, and a failure of toJobs has the position that skips it', async (t) => {
+    const { redis } = await setUp(t);
+    const ids = [await redis.xadd('s', '*', '__proto__', 'é'), await redis.xadd('s', '*', 'n', 2)];
+    const cause = new Error('no');
+    const feedPosition = `${ids[0]}/1`;
+    const mapped = (map) => follow(t, redis, undefined, map).read();
+    await assert.rejects(
+      mapped(() => Promise.reject(cause)),
+      { cause, feedPosition },
+    );
+    await assert.rejects(
+      mapped(() => {}),
+      { message: /return an array/, feedPosition },
+    );
+    assert.deepEqual(numbers(await follow(t, redis, feedPosition).read()), [2]);
+    const [{ at, jobs }] = await mapped(async (entry) => [entry]);
+    assert.deepEqual(
+      [at, jobs],
+      [parseInt(ids[0]), [{ id: ids[0], fields: { ['__proto__']: 'é' } }]],
+    );
+  });
+
+  it('bad input is refused with the fix', async (t) => {
+    const { redis } = await setUp(t);
+    assert.throws(() => redisStream({ duplicate() {} }, { key: 's' }, toJobs), /ioredis/);
+    assert.throws(() => redisStream(redis, { stream: 's' }, toJobs), /its options are key/);
+    assert.throws(() => redisStream(redis, {}, toJobs), /the stream's key/);
+    assert.throws(() => redisStream(redis, { key: 's' }), /toJobs/);
+    await assert.rejects(redisStream(redis, { key: 's' }, toJobs)().next(), /whole context/);
+    for (const after of ['', 'x', -1, '1-2/', '9'.repeat(20)])
+      await assert.rejects(follow(t, redis, after).read(), /such as 1700000000000-0/);
+  });
+});

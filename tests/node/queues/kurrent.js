@@ -1,0 +1,117 @@
+'use strict';
+// The real client of KurrentDB, and an imitation of the server's gRPC reads for one stream of links.
+
+const { randomUUID } = require('node:crypto');
+const path = require('node:path');
+const { promisify } = require('node:util');
+const grpc = require('@grpc/grpc-js');
+const { KurrentDBClient } = require('@kurrent/kurrentdb-client');
+
+const generated = (name) =>
+  require(
+    path.join(
+      require.resolve('@kurrent/kurrentdb-client'),
+      '../../generated/kurrentdb/protocols/v1',
+      name,
+    ),
+  );
+const { ReadResp } = generated('streams_pb');
+const { StreamIdentifier, UUID } = generated('shared_pb');
+
+const STREAM = '$ce-order';
+const CREATED = new Date(1_700_000_000_000);
+const bytes = (value) => Buffer.from(JSON.stringify(value));
+const identifier = (name) => new StreamIdentifier().setStreamName(Buffer.from(name));
+const response = (event, link) =>
+  new ReadResp().setEvent(
+    new ReadResp.ReadEvent().setEvent(event).setLink(link).setCommitPosition('0'),
+  );
+
+function record(stream, revision, type, data, metadata = {}) {
+  const event = new ReadResp.ReadEvent.RecordedEvent()
+    .setId(new UUID().setString(randomUUID()))
+    .setStreamIdentifier(identifier(stream))
+    .setStreamRevision(`${revision}`)
+    .setData(bytes(data))
+    .setCustomMetadata(bytes(metadata));
+  event
+    .getMetadataMap()
+    .set('type', type)
+    .set('created', `${CREATED.getTime()}0000`)
+    .set('content-type', type === '$>' ? 'application/octet-stream' : 'application/json');
+  return event;
+}
+
+class Imitation {
+  events = [];
+  subscriptions = new Set();
+  truncateBefore = 0;
+  epoch = -1;
+  hasLinks = true;
+  isTombstoned = false;
+  isSilent = false;
+
+  /** A null type makes a link to a deleted event. */
+  append(values, type = 'Placed') {
+    for (const data of values) {
+      const revision = this.events.length;
+      const link = record(STREAM, revision, '$>', '', { $v: `1:${this.epoch}:1:4` });
+      const event = this.hasLinks
+        ? response(type ? record(`order-${data}`, 0, type, data) : undefined, link)
+        : response(record(STREAM, revision, type, data));
+      this.events.push(event);
+      for (const call of this.subscriptions) call.write(event);
+    }
+  }
+
+  read(call) {
+    if (this.isSilent) return;
+    if (this.isTombstoned) {
+      const metadata = new grpc.Metadata();
+      metadata.set('exception', 'stream-deleted');
+      metadata.set('stream-name', STREAM);
+      call.emit('error', { code: grpc.status.FAILED_PRECONDITION, details: 'deleted', metadata });
+      return;
+    }
+    const options = call.request.getOptions();
+    const stream = options.getStream();
+    const from = (revision) => this.events.slice(Math.max(revision, this.truncateBefore));
+    if (options.hasSubscription()) {
+      this.subscriptions.add(call.once('close', () => this.subscriptions.delete(call)));
+      for (const event of from(stream.hasRevision() ? Number(stream.getRevision()) + 1 : 0))
+        call.write(event);
+      return;
+    }
+    const name = Buffer.from(stream.getStreamIdentifier().getStreamName()).toString();
+    let replies = [
+      new ReadResp().setStreamNotFound(
+        new ReadResp.StreamNotFound().setStreamIdentifier(identifier(name)),
+      ),
+    ];
+    if (name === `$$${STREAM}` && this.truncateBefore)
+      replies = [response(record(name, 0, '$metadata', { $tb: this.truncateBefore }))];
+    if (name === STREAM && this.events.length > 0 && this.truncateBefore < 2 ** 63)
+      replies = stream.hasEnd() ? from(0).reverse() : from(Number(stream.getRevision()));
+    for (const reply of replies.slice(0, Number(options.getCount()))) call.write(reply);
+    call.end();
+  }
+}
+
+async function startKurrent(t) {
+  const [store, server] = [new Imitation(), new grpc.Server()];
+  server.addService(generated('streams_grpc_pb').StreamsService, {
+    read: (call) => store.read(call),
+  });
+  const port = await promisify(server.bindAsync).call(
+    server,
+    '127.0.0.1:0',
+    grpc.ServerCredentials.createInsecure(),
+  );
+  t.after(() => server.forceShutdown());
+  return {
+    store,
+    client: KurrentDBClient.connectionString(`kurrentdb://127.0.0.1:${port}?tls=false`),
+  };
+}
+
+module.exports = { CREATED, STREAM, startKurrent };

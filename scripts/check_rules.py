@@ -206,6 +206,8 @@ RULES = [
         besides=(
             "core/os/*/clock.c",
             *STAND_INS,
+            "bindings/node/feed/activity.js",  # a source's lag and silence
+            "bindings/node/feed/start.js",  # the wait for instances that know a lost position
             "bindings/node/feed/report.js",  # the times that a status shows
             "bindings/node/partitions/reports.js",  # when a repeated error is news again
             "nestjs-module/src/compat/fxdigital/service.ts",  # answers with dates, as the old one
@@ -214,7 +216,7 @@ RULES = [
             "bindings/node/node-cron-tasks.js",  # and likewise by these schedulers' clocks
             "bindings/node/keys/slices.js",  # how long it has held the event loop
             "bindings/python/interrex/_apscheduler/*",
-            "bindings/python/interrex/_feed/report.py",  # the times that a status shows
+            "bindings/python/interrex/_feed/state.py",  # the times that a status shows
             "bindings/node/schedule/*",  # their ticks are times of the wall clock
             "bindings/python/interrex/_jobs/period_plan.py",
             "nestjs-module/src/cron-jitter.ts",
@@ -273,7 +275,8 @@ RULES = [
             *STAND_INS,
             "bindings/*/sources/stream-reader.js",  # they turn a client's retries off
             "bindings/*/*/_sources/stream_reader.py",
-            "bindings/node/feed/feed.js",  # restarts the application's source
+            "bindings/node/feed/runner.js",  # restarts the application's source
+            "bindings/node/feed/feed.js",  # and its election, once the engine has given that up
             "bindings/python/interrex/_sources/postgres_outbox.py",  # polls an idle table
             "bindings/*/status.js",  # they tell at a pace
             "bindings/*/*/status.py",

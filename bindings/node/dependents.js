@@ -20,23 +20,24 @@ class Dependents {
   #steps = new Map();
   /** @type {Set<Promise<void>>} */
   #closing = new Set();
-  #options;
+  /** @type {(error: unknown) => void} Called when the election that has these dependents ends on an error. */
+  onFailure = () => {};
 
   /** @param {any} options - the parent's @param {(options: any) => Election} make */
   constructor(options, make) {
-    this.#options = { ...options };
+    this.options = { ...options };
     this.make = make;
   }
 
-  /** @param {string} title - for errors @param {string} name @param {unknown} [candidate] */
-  open(title, name, candidate = this.#options.candidate) {
+  /** @param {string} title - for errors @param {string} name @param {object} own - options that replace the parent's */
+  open(title, name, own) {
     if (this.#open.has(name)) throw configError(`${title} exists already in this election`);
-    if (this.#options.transport)
+    if (this.options.transport)
       throw configError(`${title} needs an election of its own, which a transport cannot carry`);
     let election;
     try {
       // The parent's start may give up, but nobody would start this one again.
-      election = this.make({ ...this.#options, name, candidate, startTimeout: undefined });
+      election = this.make({ ...this.options, ...own, name, startTimeout: undefined });
     } catch (error) {
       throw failure(`${title} cannot open its election`, error, 'CONFIG');
     }
@@ -44,6 +45,12 @@ class Dependents {
     // An election emits the error that ends its start.
     for (const step of this.#steps.values()) Promise.resolve(step(election)).catch(() => {});
     return election;
+  }
+
+  /** Starts one that has ended on an error, unless it was closed or the parent has stopped. @param {string} name @param {Election} election */
+  restart(name, election) {
+    if (this.#open.get(name) !== election) return;
+    Promise.resolve(this.#steps.get('life')?.(election)).catch(() => {});
   }
 
   /** @param {string} name @param {Election} election */

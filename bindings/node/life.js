@@ -11,7 +11,7 @@ const { deferred } = require('./waiters.js');
  * @typedef {object} Steps
  * @property {() => void} start - starts the core's election
  * @property {() => void} stop - stops it; `stopped()` is called when it has
- * @property {() => void} abandon - no leadership will come of this start
+ * @property {(error?: unknown) => void} abandon - no leadership will come of this start; with an error, unasked
  * @property {(error: unknown) => void} report - emits the reason why a start failed
  */
 
@@ -80,7 +80,7 @@ class Life {
       starting.reject(error);
       if (!isWanted()) return;
       this.#starting = null;
-      this.#steps.abandon();
+      this.#steps.abandon(error);
       // As the core reports its own reasons: nobody may be awaiting start().
       const reason =
         error instanceof InterrexError
@@ -128,8 +128,9 @@ class Life {
     }
     // Nobody asked: it could not take part.
     this.#starting = null;
-    starting?.reject(this.lastError ?? stopped('the election ended before it joined'));
-    this.#steps.abandon();
+    const error = this.lastError ?? stopped('the election ended before it joined');
+    starting?.reject(error);
+    this.#steps.abandon(error);
   }
 }
 

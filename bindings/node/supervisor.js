@@ -101,6 +101,11 @@ class Supervisor {
     while (call?.state === 'running' || call?.state === 'stalled') await changeOf(call);
   }
 
+  /** The running call has done real work, so its next failure is the first. */
+  forgetFailures() {
+    if (this.#call?.state === 'running' && this.#delay > 0) this.#recovered(this.#call.leadership);
+  }
+
   // ---- one call --------------------------------------------------------------------------------
 
   /** True if no further call is due. @param {Leadership} leadership */

@@ -39,6 +39,7 @@ typedef enum cli_key {
     CLI_RESUME,
     CLI_SEEK,
     CLI_RESET_FEED,
+    CLI_UNFENCE,
     CLI_QUIET,
     CLI_HTTP,
     CLI_HTTP_HOST,

@@ -7,6 +7,7 @@
 #include "os/terminal.h"
 #include "ticks/ticks.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,14 +31,6 @@ typedef struct feed {
 
 /* ---- printing -------------------------------------------------------------------------------- */
 
-static const char *state_of(const feed *f)
-{
-    if (irx_id_none(f->owner.session)) {
-        return "unowned";
-    }
-    return f->report.is_failing ? "failing" : f->report.is_full ? "full" : "running";
-}
-
 static void begin_field(const char *title)
 {
     if (irx__terminal_is_present()) {
@@ -53,6 +46,31 @@ static void print_field(const char *title, const char *text)
     cli_print_foreign(text, strlen(text), false);
 }
 
+/* These come last, because scripts count the columns. */
+static void print_details(const feed *f)
+{
+    const irx__feed_report *report = &f->report;
+    const int64_t lag_ms = irx__feed_lag_ms(report, &f->owner);
+    begin_field("lag");
+    if (lag_ms >= 0) {
+        printf("%.1fs", (double)lag_ms / 1e3);
+    } else {
+        fputc('-', stdout);
+    }
+    begin_field("events");
+    printf("%" PRId64, report->events);
+    if (report->is_failing && report->cause) {
+        begin_field("failed at");
+        cli_print_position(&report->error_position);
+        print_field("cause", report->cause);
+    }
+    if (report->advice && report->remedy) {
+        print_field("remedy", report->advice);
+        fputc(':', stdout);
+        print_field("", report->remedy);
+    }
+}
+
 static void print_feed(const listing *l, const feed *f)
 {
     const irx__feed_report *report = &f->report;
@@ -64,7 +82,7 @@ static void print_feed(const listing *l, const feed *f)
     }
     char at[IRX__TICK_TEXT_SIZE];
     fputs(f->name, stdout);
-    print_field("state", state_of(f));
+    print_field("state", irx__feed_state(report, &f->owner));
     print_field("owner", irx_id_none(f->owner.session) ? "-" : f->owner.label);
     begin_field("position");
     cli_print_position(&report->position);
@@ -75,6 +93,9 @@ static void print_feed(const listing *l, const feed *f)
     if (report->error_at_ms > 0) {
         fputc(' ', stdout);
         cli_print_foreign(report->error, strlen(report->error), false);
+    }
+    if (report->has_events) {
+        print_details(f);
     }
     fputc('\n', stdout);
     if (!f->is_exact) {
@@ -125,6 +146,22 @@ static void find_owner(const listing *l, feed *f)
     f->owner = status.leader;
 }
 
+static bool has_owner(const feed *f)
+{
+    if (irx_id_none(f->owner.session)) {
+        cli_say("the feed %s has no owner to do that: start an instance that is a candidate for it",
+                f->name);
+    }
+    return !irx_id_none(f->owner.session);
+}
+
+static int unfence(const listing *l, const feed *f)
+{
+    const irx_call call = {.name = "unfence",
+                           .timeout_ms = cli_call_wait(l->arguments, IRX_CALL_DEFAULT_MS)};
+    return has_owner(f) ? ask(f, &call, NULL) : CLI_UNAVAILABLE;
+}
+
 static int seek(const listing *l, feed *f)
 {
     const char *typed = l->arguments->given[CLI_SEEK];
@@ -132,9 +169,7 @@ static int seek(const listing *l, feed *f)
     if (typed && !cli_read_position(typed, f->report.position.kind, &position)) {
         return CLI_USAGE;
     }
-    if (irx_id_none(f->owner.session)) {
-        cli_say("the feed %s has no owner to set its position: start an instance that has the feed",
-                f->name);
+    if (!has_owner(f)) {
         return CLI_UNAVAILABLE;
     }
     irx__written payload;
@@ -168,6 +203,11 @@ static bool is_seeking(const cli_arguments *arguments)
     return arguments->given[CLI_SEEK] || arguments->given[CLI_RESET_FEED];
 }
 
+static bool is_changing(const cli_arguments *arguments)
+{
+    return is_seeking(arguments) || arguments->given[CLI_UNFENCE];
+}
+
 /* These three return the exit status. */
 static int visit(listing *l, const char *election_name)
 {
@@ -184,6 +224,15 @@ static int visit(listing *l, const char *election_name)
     if (f.report.document || !irx_id_none(f.owner.session)) {
         l->found++;
         status = is_seeking(l->arguments) ? seek(l, &f) : CLI_DONE;
+        if (status == CLI_DONE && l->arguments->given[CLI_UNFENCE]) {
+            status = unfence(l, &f);
+        }
+        if (status == CLI_DONE && is_changing(l->arguments) && f.report.remedy) {
+            f.report.remedy = NULL; /* it must not be run a second time */
+            cli_say(
+                "%s: done; the state below is from before, and changes at the owner's next attempt",
+                f.name);
+        }
         if (status == CLI_DONE) {
             print_feed(l, &f);
         }
@@ -234,8 +283,9 @@ static bool check_usage(const cli_arguments *arguments)
         cli_say("--name is missing: it is required to identify the election");
     } else if (arguments->given[CLI_SEEK] && arguments->given[CLI_RESET_FEED]) {
         cli_say("--seek and --reset exclude each other");
-    } else if (is_seeking(arguments) && arguments->rest_count == 0) {
-        cli_say("--seek and --reset need the feed's name: interrex feeds --name NAME FEED");
+    } else if (is_changing(arguments) && arguments->rest_count == 0) {
+        cli_say(
+            "--seek, --reset and --unfence need the feed's name: interrex feeds --name NAME FEED");
     } else if (arguments->rest_count > 0 && strstr(arguments->rest[0], "://")) {
         cli_say("feeds does not take \"%s\": pass a URL with --url",
                 cli_masked(arguments->rest[0]));
@@ -256,6 +306,9 @@ int cli_feeds(cli_arguments *arguments)
     const int status = name ? visit_one(&l, name) : visit_all(&l);
     if (status == CLI_DONE && l.found == 0) {
         cli_say("%s has no feed%s%s", l.parent, name ? " called " : "", name ? name : "");
+        if (is_seeking(arguments)) {
+            cli_say("to set a position before the first run, deploy the feed with requirePosition");
+        }
         return CLI_NOT_SO;
     }
     return status;

@@ -50,7 +50,9 @@ const cli_option cli_options[CLI_KEYS + 1] = {
     [CLI_RESUME] = {"resume", 0, "JOB", CLI_JOBS, "end the job's pause; its ticks are not made up"},
     [CLI_SEEK] = {"seek", 0, "POSITION", CLI_FEEDS, "continue the feed after this position"},
     [CLI_RESET_FEED] = {"reset", 0, NULL, CLI_FEEDS,
-                        "delete the feed's position, so that it starts as it did the first time"},
+                        "delete the feed's position, so that it starts from the beginning"},
+    [CLI_UNFENCE] = {"unfence", 0, NULL, CLI_FEEDS,
+                     "let the feed continue after its election's store was restored or replaced"},
     [CLI_QUIET] = {"quiet", 'q', NULL, CLI_RUN, "print errors only; implied by -n, -w and --tick"},
     [CLI_HTTP] = {"http", 0, "ADDRESS", CLI_RUN,
                   "serve GET /leader and /metrics at this address, such as 8080 or 0.0.0.0:8080; "

@@ -6,21 +6,42 @@
 -- text, and the owner puts fence.lua before both.
 --
 -- KEYS: 1 the feed's hash; 2 to 4 the queue's wait, paused and prioritized; then the keys of each adder.
--- ARGV: 1 "read", "create", "seek" or "write", 2 the election's name, 3 a new stamp.
---   seek:  4 the position, 5 the number of seeks that its sender has read, so that a late one cannot undo a newer one.
---   write: 4 the expected stamp; then for each item its position and number of jobs, and for each of its jobs the number of
---          the adder, the number of its arguments, and those.
--- Answers {waiting jobs, stamp, position, election, number of seeks, refused position, cause}, with "" for what is absent.
+-- ARGV: 1 the operation, 2 the election's name, 3 a new stamp.
+--   read, create: nothing more.
+--   age:     answers for how many seconds this server has kept its data at least.
+--   unfence: deletes the fence's register, which is key 5.
+--   seek:    does that too. 4 the position, 5 the number of seeks that its sender has read, so that a late one cannot undo a
+--            newer one; 6 and 7 the numbers of seeks and of events to count on from if nothing is stored.
+--   stop:    4 the reason, 5 the number of seeks at which it was found.
+--   write:   4 the expected stamp, 5 the digest of the last event, 6 a reason to stop after it, or ""; then for each item its
+--            position and number of jobs, and for each of its jobs the number of the adder, the number of its arguments, and those.
+-- Answers {waiting jobs, stamp, position, election, number of seeks, refused position, cause, number of events, digest, reason
+-- of a stop}, with "" for what is absent.
 local FORMAT = '1'
+-- Version 0.5 knows no stop. But it refuses to run under another election's name, and its seek restores the name.
+local STOPPED = ' (stopped until a seek)'
 local key, operation, election, stamp = KEYS[1], ARGV[1], ARGV[2], ARGV[3]
-local stored = redis.call('HMGET', key, 'format', 'stamp', 'position', 'refused', 'added', 'seek')
+local stored = redis.call('HMGET', key, 'format', 'stamp', 'position', 'refused', 'added', 'seek', 'events', 'election')
 if stored[1] and stored[1] ~= FORMAT then
     return redis.error_reply('ERR interrex: ' .. key .. ' has a format of a later version: upgrade this instance')
 end
 
-local function place(position, seeks)
+-- A digest is stored behind its stamp, so that a write of version 0.5 voids it.
+local function place(position, seeks, events)
     redis.call('HSET', key, 'format', FORMAT, 'election', election, 'stamp', stamp, 'seek', seeks, 'position', position,
-        'refused', '', 'added', 0, 'cause', '')
+        'refused', '', 'added', 0, 'cause', '', 'events', events, 'digest', stamp .. '*', 'stop', '')
+end
+
+local function stop(reason)
+    redis.call('HSET', key, 'stamp', stamp, 'election', election .. STOPPED, 'stop', reason)
+end
+
+local function age()
+    local server, commands = redis.pcall('INFO', 'server'), redis.pcall('INFO', 'commandstats')
+    if type(server) ~= 'string' or type(commands) ~= 'string' or commands:find('cmdstat_flush') then
+        return 0
+    end
+    return math.max((tonumber(server:match('uptime_in_seconds:(%d+)')) or 0) - 1, 0)
 end
 
 -- Why the job was refused, or nil.
@@ -47,7 +68,8 @@ local function write()
         at = at + adder[1]
     end
     local position, refused, added = stored[3], stored[4], tonumber(stored[5])
-    at = 5
+    local events = tonumber(stored[7]) or 0
+    at = 7
     while ARGV[at] do
         local item, count = ARGV[at], tonumber(ARGV[at + 1])
         at = at + 2
@@ -55,30 +77,53 @@ local function write()
             local last = at + 1 + tonumber(ARGV[at + 1])
             local cause = (item ~= refused or job > added) and add(ADDERS[tonumber(ARGV[at])], {unpack(ARGV, at + 2, last)})
             if cause then
-                redis.call('HSET', key, 'position', position, 'refused', item, 'added', job - 1, 'cause', cause)
+                redis.call('HSET', key, 'position', position, 'refused', item, 'added', job - 1, 'cause', cause,
+                    'events', events)
                 return
             end
             at = last + 1
         end
         if item ~= position then
-            position, refused = item, ''
+            position, refused, events = item, '', events + 1
         end
     end
-    redis.call('HSET', key, 'position', position, 'refused', refused, 'cause', '')
-    return {stamp, position, election, stored[6], refused, ''}
+    redis.call('HSET', key, 'position', position, 'refused', refused, 'cause', '', 'events', events, 'digest', stamp .. ARGV[5])
+    if ARGV[6] ~= '' then
+        stop(ARGV[6])
+    end
+    return {stamp, position, election, stored[6], refused, '', string.format('%d', events), ARGV[5], ARGV[6]}
+end
+
+local function read()
+    local fields = redis.call('HMGET', key, 'stamp', 'position', 'election', 'seek', 'refused', 'cause', 'events', 'digest', 'stop')
+    local last_stamp, name, digest = fields[1] or '', fields[3] or '', fields[8] or ''
+    fields[8] = digest:sub(1, #last_stamp) == last_stamp and digest:sub(#last_stamp + 1)
+    if name:sub(-#STOPPED) == STOPPED then
+        fields[3] = name:sub(1, -#STOPPED - 1)
+    else
+        fields[9] = false
+    end
+    return fields
 end
 
 local fields
 if operation == 'write' and stored[2] == ARGV[4] then
     fields = write()
+elseif operation == 'age' then
+    return age()
 elseif operation == 'create' and not stored[1] then
-    place('', 0)
+    place('', 0, 0)
+elseif operation == 'stop' and stored[6] == ARGV[5] and stored[8] == election then
+    stop(ARGV[4])
 elseif operation == 'seek' and (stored[6] or '0') == ARGV[5] then
-    place(ARGV[4], ARGV[5] + 1)
+    place(ARGV[4], (stored[6] or ARGV[6]) + 1, stored[7] or ARGV[7])
+    redis.call('DEL', KEYS[5])
+elseif operation == 'unfence' then
+    redis.call('DEL', KEYS[5])
 end
 
 local answer = {redis.call('LLEN', KEYS[2]) + redis.call('LLEN', KEYS[3]) + redis.call('ZCARD', KEYS[4])}
-for index, value in ipairs(fields or redis.call('HMGET', key, 'stamp', 'position', 'election', 'seek', 'refused', 'cause')) do
+for index, value in ipairs(fields or read()) do
     answer[index + 1] = value or ''
 end
 return answer

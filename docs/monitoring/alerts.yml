@@ -144,3 +144,11 @@ groups:
         annotations:
           summary: The feed {{ $labels.name }} keeps failing
           description: interrex feeds shows its owner, position and last error.
+
+      - alert: FeedBehind
+        expr: max by (name) (interrex_feed_lag_seconds) > 300 or max by (name) (interrex_feed_hung) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The feed {{ $labels.name }} is behind its source
+          description: interrex feeds shows its lag, and whether it is full, hung or failing.

@@ -209,6 +209,7 @@ describe('a position', () => {
     await until(() => feed.status().position === 2, 'it has run');
     await election.stop();
     await redis.flushall();
+    await redis.config('RESETSTAT'); // or each later feed would wait for instances that know its position
     await reached((await instance(eventLog(1).source)).feed, 1);
     await election.start();
     await warned(/had reached position 2.*started from the beginning/);
@@ -263,8 +264,6 @@ describe('a bad item', () => {
     [{ position: 2 ** 53, jobs: [] }, /after position 2 is refused.*safe integer/],
     [{ position: 'x'.repeat(1025), jobs: [] }, /at most 1024 bytes/],
     [{ position: 3, job: {} }, /at position 3 is refused: jobs is undefined/],
-    [itemOf(2), /at position 2 is refused: it does not follow position 2/],
-    [itemOf(1), /at position 1 is refused: it does not follow position 2/],
     [withJob({ data: { n: 1n } }), /at position 3 is refused.*BigInt/],
     [withJob({ options: {} }), /at position 3 is refused.*"options"/],
     [withJob({ name: undefined }), /at position 3 is refused.*name/],

@@ -85,7 +85,6 @@ async def test_each_kind_of_job_on_a_queue_that_another_election_fences(queue, e
     [
         ((3, []), "after position 2 is refused: it must be a dict"),
         ({"position": b"3", "jobs": []}, "a str or an int"),
-        (item_of(2), "does not follow position 2"),
         ({"position": 3, "jobs": [{"name": "a", "data": {1}}]}, "at position 3 is refused"),
         ({"position": 3, "jobs": [{"name": "a", "opts": {"jobId": "1"}}]}, "not a number"),
         ({"position": 3, "jobs": [{"name": "a", "opts": {"delay": "1"}}]}, "finite number"),

@@ -1,11 +1,11 @@
 'use strict';
 // Refuses an item that would lose or repeat a job, before any of it is sent.
 
+const { isDate } = require('node:util/types');
 const { argumentError, refusal } = require('../arguments.js');
 const { shown } = require('../values.js');
-const { describe } = require('./position.js');
 
-/** @import { FeedItem, FeedPosition } from './types.js' */
+/** @import { FeedItem } from './types.js' */
 
 /** One item is never split, and Redis serves nobody while it is written. */
 const JOBS_MAX = 5000;
@@ -31,20 +31,18 @@ function checkJob(job) {
   JSON.stringify(job.opts);
 }
 
-/** @param {FeedItem} item - with a valid position @param {FeedPosition | undefined} previous @param {FeedPosition} [first] - the source's `after` */
-function checkItem({ position, jobs }, previous, first) {
+/** @param {FeedItem} item */
+function checkItem({ jobs }) {
   if (!Array.isArray(jobs)) throw refusal('jobs', jobs, 'an array, which may be empty', '');
   if (jobs.length > JOBS_MAX)
     throw refusal('the number of its jobs', jobs.length, `at most ${JOBS_MAX}`, 'number');
   for (const job of jobs) checkJob(job);
-  if (previous === undefined) return;
-  const isOrdered = typeof position !== 'string' && typeof previous !== 'string';
-  const goesBack = isOrdered ? position < previous : position === first && previous !== first;
-  if (goesBack || (jobs.length > 0 && `${position}` === `${previous}`))
-    throw argumentError(
-      `it does not follow ${describe(previous)}. Yield only what comes after \`after\`, and give each item a position of its own`,
-      'ERR_INVALID_ARG_VALUE',
-    );
 }
 
-module.exports = { checkItem };
+/** In Unix milliseconds, or NaN if it is no time. A smaller number would be in seconds, a larger one in microseconds. @param {unknown} at */
+function timeOf(at) {
+  const ms = typeof at === 'string' ? Date.parse(at) : isDate(at) ? at.getTime() : at;
+  return typeof ms === 'number' && ms > 1e11 && ms < 1e14 ? Math.round(ms) : NaN;
+}
+
+module.exports = { checkItem, timeOf };

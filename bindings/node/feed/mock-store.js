@@ -27,6 +27,9 @@ class MockStore {
       seek: 0,
       refused: '',
       cause: '',
+      events: 0,
+      digest: '',
+      stop: '',
     };
   }
 
@@ -49,19 +52,44 @@ class MockStore {
   /** @param {string} position */
   seek(position) {
     const stamp = randomUUID();
-    this.#stored = { ...this.#stored, position, stamp, seek: this.#stored.seek + 1 };
+    this.#stored = {
+      ...this.#stored,
+      position,
+      stamp,
+      seek: this.#stored.seek + 1,
+      digest: '*',
+      stop: '',
+    };
     return this.read();
   }
 
+  /** @type {Store['stop']} */
+  stop(reason, expected) {
+    if (this.#stored.seek === expected) this.#stored.stop ||= reason;
+    return this.read();
+  }
+
+  unfence() {
+    return this.read();
+  }
+
+  async age() {
+    return Infinity;
+  }
+
   /** One call for each item, so that a test's assertions do not depend on the batches. @type {Store['write']} */
-  async write(entries, stamp, expected) {
+  async write({ entries, digest }, stamp, expected) {
     const stored = this.#stored;
     if (stored.stamp === expected) stored.stamp = stamp;
     for (const { position, jobs } of entries) {
       if (this.#stored.stamp !== stamp) break;
       if (this.#queue.addBulk && jobs.length > 0) await this.#queue.addBulk(jobs);
       else for (const { name, data, opts } of jobs) await this.#queue.add(name, data, opts);
-      stored.position = position;
+      if (position !== stored.position) stored.events++;
+      Object.assign(stored, {
+        position,
+        digest: position === entries.at(-1)?.position ? digest : '',
+      });
     }
     return this.read();
   }

@@ -2,7 +2,7 @@
 // A feed's options, with their defaults.
 
 const { checkName, checkOptions, refusal } = require('../arguments.js');
-const { asNumber } = require('../settings.js');
+const { asBoolean, asNumber, asText } = require('../settings.js');
 const { readProgressTimeout } = require('../supervisor.js');
 
 /** @import { FeedOptions } from './types.js' */
@@ -11,6 +11,8 @@ const OPTIONS = [
   'name',
   'maxWaiting',
   'candidate',
+  'takeover',
+  'requirePosition',
   'restartDelay',
   'maxRestartDelay',
   'resignAfter',
@@ -32,6 +34,12 @@ function readOptions(options) {
       'string',
     );
   checkName("the feed's name", name);
+  const takeover = asText(options.takeover);
+  if (takeover !== undefined && takeover !== 'fast')
+    throw refusal('takeover', takeover, "'fast', or left out", 'string');
+  const requirePosition = asBoolean(options.requirePosition) ?? false;
+  if (typeof requirePosition !== 'boolean')
+    throw refusal('requirePosition', requirePosition, 'true or false', '');
   /** @param {keyof FeedOptions} option @param {number} otherwise */
   const count = (option, otherwise) => {
     const value = asNumber(options[option]) ?? otherwise;
@@ -54,7 +62,19 @@ function readOptions(options) {
     keepsDelay: true,
     patience: 5000,
   };
-  return { name, candidate, maxWaiting: count('maxWaiting', Infinity), policy };
+  const maxWaiting = count('maxWaiting', Infinity);
+  return { name, candidate, takeover, requirePosition, maxWaiting, policy };
 }
 
-module.exports = { readOptions };
+/** Where the feed's election differs from its parent. @param {ReturnType<typeof readOptions>} options @param {{ profile?: unknown }} parent */
+function electionOptions({ candidate, takeover }, parent) {
+  // A steady lease is long so as to outlast the store's outages, which a fast one does not try.
+  const isLeavingSteady = takeover && asText(parent.profile) === 'steady';
+  return {
+    ...(candidate !== undefined && { candidate }),
+    ...(takeover && { takeover }),
+    ...(isLeavingSteady && { profile: undefined, heartbeat: undefined, timeout: undefined }),
+  };
+}
+
+module.exports = { electionOptions, readOptions };

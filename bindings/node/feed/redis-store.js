@@ -24,6 +24,7 @@ class RedisStore {
   #library;
   #election;
   #keys;
+  #register;
   #addBulk;
   #isProbed = false;
   /** @type {Promise<void> | undefined} */
@@ -40,6 +41,8 @@ class RedisStore {
     /** @type {string} Under the queue's prefix, and so in its slot of a cluster. */
     this.key = queue.toKey(`interrex:feed:${encodeURIComponent(name)}:position`);
     this.#keys = [this.key, ...['wait', 'paused', 'prioritized'].map((it) => queue.toKey(it))];
+    // The terms of different elections cannot be compared, so each has its own register.
+    this.#register = `${this.key}:fence:${encodeURIComponent(election)}`;
     // The prototype's, because fencedQueue() may have tied the queue's own to another election.
     const recording = library.withClient(this.#recorder());
     this.#addBulk = Object.getPrototypeOf(queue).addBulk.bind(recording);
@@ -103,14 +106,29 @@ class RedisStore {
   }
 
   /** @type {Store['seek']} */
-  seek(position, expected) {
-    return this.#send(['seek', this.#election, randomUUID(), position, expected]);
+  seek(position, expected, known) {
+    const counts = [known?.seeks ?? 0, known?.events ?? 0];
+    const words = ['seek', this.#election, randomUUID(), position, expected, ...counts];
+    return this.#send(words, undefined, [], [...this.#keys, this.#register]);
+  }
+
+  /** @type {Store['stop']} */
+  stop(reason, expected, token) {
+    return this.#send(['stop', this.#election, randomUUID(), reason, expected], token);
+  }
+
+  unfence() {
+    return this.#send(['unfence'], undefined, [], [...this.#keys, this.#register]);
+  }
+
+  async age() {
+    return 1000 * Number(await this.#evaluate(['age']));
   }
 
   /** @type {Store['write']} */
-  write(entries, stamp, expected, token) {
+  write({ entries, digest, stop }, stamp, expected, token) {
     /** @type {unknown[]} */
-    const words = ['write', this.#election, stamp, expected];
+    const words = ['write', this.#election, stamp, expected, digest, stop];
     /** @type {string[]} */
     const adders = [];
     const keys = [...this.#keys];
@@ -128,8 +146,16 @@ class RedisStore {
     return this.#send(words, token, adders, keys);
   }
 
-  /** @param {unknown[]} words @param {Token} [token] @param {string[]} adders @returns {Promise<Stored>} */
-  async #send(words, token, adders = [], keys = this.#keys) {
+  /** @param {[words: unknown[], token?: Token | undefined, adders?: string[], keys?: string[]]} call @returns {Promise<Stored>} */
+  async #send(...call) {
+    const [waiting, stamp, position, election, seek, refused, cause, events, digest, stop] =
+      await this.#evaluate(...call);
+    const counts = { waiting: Number(waiting), seek: Number(seek), events: Number(events) };
+    return { stamp, position, election, refused, cause, digest, stop, ...counts };
+  }
+
+  /** @param {unknown[]} words @param {Token} [token] @param {string[]} adders */
+  async #evaluate(words, token, adders = [], keys = this.#keys) {
     const client = (this.#client ??= await this.#library.client());
     // A command in ioredis's offline queue would keep queue.close() waiting for the server.
     if (CONNECTING.includes(client.status)) {
@@ -137,28 +163,11 @@ class RedisStore {
       this.#ready = undefined;
     }
     const command = this.#command(client, adders, keys.length, token !== undefined);
-    // The terms of different elections cannot be compared, so each has its own register.
     const args = token
-      ? [
-          ...keys,
-          `${this.key}:fence:${encodeURIComponent(this.#election)}`,
-          ...words,
-          tokens.print(token),
-        ]
+      ? [...keys, this.#register, ...words, tokens.print(token)]
       : [...keys, ...words];
     try {
-      const [waiting, stamp, position, election, seek, refused, cause] = await (client.runCommand
-        ? client.runCommand(command, args)
-        : client[command](args));
-      return {
-        waiting: Number(waiting),
-        stamp,
-        position,
-        election,
-        seek: Number(seek),
-        refused,
-        cause,
-      };
+      return await (client.runCommand ? client.runCommand(command, args) : client[command](args));
     } catch (error) {
       // ioredis attaches the command, and a log would then show the data of every job.
       Reflect.deleteProperty(Object(error), 'command');
@@ -168,7 +177,7 @@ class RedisStore {
 
   /** @param {any} client @param {string[]} adders @param {number} keyCount @param {boolean} isFenced */
   #command(client, adders, keyCount, isFenced) {
-    const parts = `${isFenced} ${adders}`;
+    const parts = `${isFenced} ${keyCount} ${adders}`;
     const known = this.#commands.get(parts);
     if (known) return known;
     const functions = adders
@@ -176,7 +185,7 @@ class RedisStore {
       .map((script) => `{${script?.numberOfKeys}, function(KEYS, ARGV)\n${script?.lua}\nend}`);
     const text = `local ADDERS = {${functions}}\n${texts.lua}`;
     const lua = isFenced ? fences.before(text) : text;
-    const command = `interrex:feed:${createHash('sha1').update(lua).digest('hex')}`;
+    const command = `interrex:feed:${keyCount}:${createHash('sha1').update(lua).digest('hex')}`;
     client.defineCommand(command, { lua, numberOfKeys: keyCount + Number(isFenced) });
     this.#commands.set(parts, command);
     return command;

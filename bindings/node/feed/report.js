@@ -2,91 +2,231 @@
 // A feed's status. The owner publishes it as the value of the feed's election, where standbys, the status page, the metrics
 // and the command find it. It is for people: a feed never resumes from it.
 
+const { randomUUID } = require('node:crypto');
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
 const { outsideWork } = require('../current.js');
-const { fromJson, toJson } = require('./position.js');
+const { InterrexError } = require('../error.js');
+const { Memory } = require('./memory.js');
+const { decode, describe, fromJson, toJson } = require('./position.js');
 
 /** @import { Election } from '../index.js' */
+/** @import { Mark, Stored } from './store-types.js' */
 /** @import { FeedPosition, FeedStatus } from './types.js' */
+/**
+ * @typedef {object} Trouble
+ * @property {string} cause
+ * @property {FeedPosition | undefined} [position] - of the event that failed
+ * @property {string} [advice] - leads up to the remedy
+ * @property {string} [remedy]
+ */
 
 const PUBLISH_EVERY_MS = 1000;
-/** A source that has run this long without an item is idle, and no longer failing. */
-const RECOVERED_MS = 5000;
-const MESSAGE_MAX = 300;
+/** An idle owner publishes this often, so that its death does not show as hours of lag. */
+const IDLE_PUBLISH_MS = 30_000;
+/** In bytes. A published value has 64 KiB. */
+const MESSAGE_MAX = 4000;
+const CAUSE_MAX = 16_000;
+
+const initialState = () => ({
+  position: /** @type {FeedPosition | undefined} */ (undefined),
+  progressAt: /** @type {number | null} */ (null),
+  lastError: /** @type {(Partial<Trouble> & { message: string, at: number }) | null} */ (null),
+  isFailing: false,
+  isStopped: false,
+  isHung: false,
+  isFull: false,
+  events: 0,
+  /** As last measured. */
+  lag: /** @type {number | null} */ (null),
+  /** Every event up to this time is stored. */
+  completeAt: /** @type {number | null} */ (null),
+  /** The failure does not end merely because the queue answers again. */
+  needsProgress: false,
+  /** When an owner last found nothing stored, and started from the beginning. */
+  createdAt: /** @type {number | null} */ (null),
+  /** A stop that the next owner stores if Redis lacks it, because the source will not show its cause again. */
+  stop: /** @type {{ reason: string, seeks: number } | null} */ (null),
+});
+
+/** @param {string} text @param {number} bytes */
+function publishable(text, bytes) {
+  const masked = text.slice(0, 2 * bytes).replace(/:\/\/\S*@/g, '://***@');
+  const encoded = Buffer.from(masked.replace(/[^\P{Cc}\n\t]/gu, '?'));
+  return encoded.length > bytes
+    ? `${encoded.subarray(0, bytes)}... (the log has the rest)`
+    : `${encoded}`;
+}
+
+/** @param {string} message @param {Partial<Trouble>} trouble */
+const withRemedy = (message, { advice, remedy }) =>
+  remedy ? `${message}. ${advice}: ${remedy}` : message;
 
 class Report {
-  /** @type {Omit<FeedStatus, 'name' | 'owner' | 'isOwner'>} */
-  state = {
-    position: undefined,
-    progressAt: null,
-    lastError: null,
-    isFailing: false,
-    isFull: false,
-  };
+  state = initialState();
   #election;
   #key;
-  #onReplay;
-  /** @type {number | null} When an owner last found nothing stored, and started from the beginning. */
-  #createdAt = null;
+  #title;
+  #warn;
+  #author = randomUUID();
   #isChanged = false;
-  #startedAt = 0;
+  #publishedAt = 0;
+  /** In which this instance last read the position. */
+  #term = 0;
+  /** The state has an error that is this instance's alone. */
+  #hasEnded = false;
   /** @type {NodeJS.Timeout | undefined} Until the next publish is allowed. */
   #timer;
 
-  /** @param {Election | null} election - null publishes nothing @param {string} key @param {() => void} onReplay */
-  constructor(election, key, onReplay) {
-    this.#onReplay = onReplay;
+  /** @param {Election | null} election - null publishes nothing @param {string} key @param {string} title @param {(warning: Error) => void} warn */
+  constructor(election, key, title, warn) {
     this.#election = election;
     this.#key = key;
+    this.#title = title;
+    this.#warn = warn;
+    this.memory = new Memory(election, key);
     election?.on('value', () => election.token === null && this.#adopt(election.value));
     election?.on('elected', () => this.#adopt(election.value));
+    election?.on(
+      'leader',
+      (leader) =>
+        leader && this.#hasEnded && election.token === null && this.#adopt(election.value),
+    );
+  }
+
+  /** @param {boolean} hasOwner @returns {Omit<FeedStatus, 'name' | 'owner' | 'isOwner'>} */
+  status(hasOwner) {
+    const { position, progressAt, isFailing, isStopped, isHung, isFull, events } = this.state;
+    const { completeAt, lastError: error } = this.state;
+    const isReading = hasOwner && !isFailing && !isHung && !isFull;
+    const lag = isReading ? this.state.lag : completeAt && Math.max(Date.now() - completeAt, 0);
+    const lastError = error && {
+      message: isFailing ? withRemedy(error.message, error) : error.message,
+      at: error.at,
+      position: error.position,
+      cause: error.cause,
+      remedy: isFailing ? error.remedy : undefined, // after a recovery, its seek would add jobs again
+    };
+    return { position, progressAt, lastError, isFailing, isStopped, isHung, isFull, lag, events };
   }
 
   /** What is known stays if the election's store has lost it. @param {any} value */
   #adopt(value) {
     if (value?.feed !== 1 || value.key !== this.#key) return;
-    const hasRun = this.state.progressAt !== null;
-    if (hasRun && value.createdAt && value.createdAt !== this.#createdAt) this.#onReplay();
-    this.#createdAt = value.createdAt ?? null;
-    const { position, progressAt, lastError, isFailing, isFull } = value;
-    this.state = { position: fromJson(position), progressAt, lastError, isFailing, isFull };
+    if (value.author === this.#author) return; // the state is that, or newer
+    const before = this.state;
+    const { lastError } = value;
+    this.#hasEnded = false;
+    this.state = {
+      ...initialState(),
+      ...Object.fromEntries(Object.entries(value).filter(([name]) => name in before)),
+      position: fromJson(value.position),
+      lastError: lastError ? { ...lastError, position: fromJson(lastError.position) } : null,
+      stop: value.stop ?? before.stop,
+    };
+    const loss = this.memory.adopt(value);
+    if (before.progressAt !== null && value.createdAt && value.createdAt !== before.createdAt)
+      this.#tell(
+        `had reached ${describe(before.position)}, but Redis has lost that, and a new instance has started from the ` +
+          'beginning. Set the position if those jobs must not be added again',
+      );
+    else if (loss) this.#tellOfLoss(loss[0], loss[1]);
   }
 
-  noteCreation() {
-    this.#createdAt = Date.now();
+  /** @param {Stored} stored @param {number} term */
+  noteStored({ position: text, seek: seeks, events }, term) {
+    const position = decode(text);
+    const known = this.memory.mark;
+    const mark = { seeks, events, position: toJson(position) };
+    const lost = this.memory.note(mark, term);
+    // A stopped feed reads the same every second.
+    if (term !== this.#term || seeks !== known?.seeks) this.#change({});
+    this.#term = term;
+    this.note({ position, events });
+    if (lost) this.#tellOfLoss(lost, mark);
+    else if (known && seeks > known.seeks)
+      this.note({ needsProgress: false, lag: null, completeAt: null });
+    else if (known && events > known.events) this.note({ needsProgress: false });
   }
 
+  /** @param {Mark} from @param {Mark} to */
+  #tellOfLoss(from, to) {
+    const [later, earlier] = [from, to].map(({ position }) => describe(fromJson(position)));
+    this.#tell(
+      `went back from ${later} to ${earlier}, so the jobs in between are added again. Redis no longer has ${later}, ` +
+        'as after a restart from a snapshot or a failover',
+    );
+  }
+
+  /** Of a loss that the feed runs on from. @param {string} story */
+  #tell(story) {
+    const message = `${this.#title} ${story}`;
+    this.#record(message, { cause: `it ${story}` });
+    this.#warn(new InterrexError(message, 'STATE'));
+  }
+
+  /** Nothing keeps the source from starting. */
   noteStart() {
-    this.#startedAt = performance.now();
-  }
-
-  noteRunning() {
-    if (performance.now() - this.#startedAt >= RECOVERED_MS) this.noteRecovery();
-  }
-
-  noteRecovery() {
-    if (this.state.isFailing) this.#change({ isFailing: false });
-  }
-
-  /** @param {FeedPosition | undefined} position */
-  notePosition(position) {
-    this.#change({ position });
+    this.note({ isStopped: false, stop: null, isFailing: this.state.needsProgress });
   }
 
   noteProgress() {
-    this.#change({ progressAt: Date.now(), isFailing: false });
+    this.note({ progressAt: Date.now() });
   }
 
-  /** @param {boolean} isFull */
-  noteFull(isFull) {
-    if (isFull !== this.state.isFull) this.#change({ isFull });
+  noteRecovery() {
+    this.note({ isFailing: false, needsProgress: false, isHung: false });
   }
 
-  /** @param {string} text */
-  noteError(text) {
-    const masked = text.slice(0, 10 * MESSAGE_MAX).replace(/:\/\/\S*@/g, '://***@');
-    const message = masked.slice(0, MESSAGE_MAX).replace(/\p{Surrogate}/gu, '');
-    this.#change({ lastError: { message, at: Date.now() }, isFailing: true });
+  /** @param {number} at */
+  noteCaughtUp(at) {
+    this.state.completeAt = at;
+    this.note({ lag: 0 });
+    if (performance.now() - this.#publishedAt >= IDLE_PUBLISH_MS) this.#change({});
+  }
+
+  /** @param {number} ms */
+  noteHang(ms) {
+    if (this.state.isHung) return;
+    this.note({ isHung: true });
+    const text = `the source of ${this.#title} has neither yielded nor reported progress for ${ms / 1000} s`;
+    this.#warn(
+      new InterrexError(`${text}. To restart a source that hangs, set progressTimeout`, 'TIMEOUT'),
+    );
+  }
+
+  get failed() {
+    return `${this.#title} failed after ${describe(this.state.position)}`;
+  }
+
+  /** @param {Trouble} trouble @param {boolean} needsProgress */
+  noteError(trouble, needsProgress) {
+    this.#record(`${this.failed}: ${trouble.cause}`, trouble);
+    this.note({ isFailing: true, needsProgress: needsProgress || this.state.needsProgress });
+  }
+
+  /** @param {string} cause */
+  noteEndOfElection(cause) {
+    this.#hasEnded = true;
+    this.noteError({ cause }, false);
+  }
+
+  /** @param {string} message @param {Trouble} trouble */
+  #record(message, trouble) {
+    const lastError = {
+      ...trouble,
+      message: publishable(message, MESSAGE_MAX),
+      at: Date.now(),
+      position: trouble.position ?? this.state.position,
+      cause: publishable(trouble.cause, CAUSE_MAX),
+    };
+    this.#change({ lastError });
+  }
+
+  /** @param {Partial<Report['state']>} changes */
+  note(changes) {
+    for (const name in changes)
+      if (Reflect.get(changes, name) !== Reflect.get(this.state, name))
+        return this.#change(changes);
   }
 
   /** @param {Partial<Report['state']>} changes */
@@ -104,12 +244,16 @@ class Report {
     if (!this.#isChanged || !election?.token) return;
     this.#isChanged = false;
     this.#timer = setTimeout(() => this.publish(), PUBLISH_EVERY_MS).unref();
+    this.#publishedAt = performance.now();
+    const { position, lastError } = this.state;
     const value = {
       feed: 1,
       key: this.#key,
-      createdAt: this.#createdAt,
+      author: this.#author,
       ...this.state,
-      position: toJson(this.state.position),
+      position: toJson(position),
+      lastError: lastError && { ...lastError, position: toJson(lastError.position) },
+      memory: this.memory.toJSON(),
     };
     // A publish inside the supervised call would count as its progress.
     outsideWork(() => {
@@ -118,4 +262,4 @@ class Report {
   }
 }
 
-module.exports = { Report };
+module.exports = { Report, withRemedy };

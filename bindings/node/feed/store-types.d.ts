@@ -1,6 +1,6 @@
 // The contract between a feed and where its jobs go. It is not public. Positions are encoded, and "" is none.
 import type { FeedJob } from './types.js';
-import type { Token } from '../index.js';
+import type { Json, Token } from '../index.js';
 
 export interface Stored {
   waiting: number;
@@ -13,6 +13,35 @@ export interface Stored {
   /** If `cause` is not empty, the last write ended at a job of this position. */
   refused: string;
   cause: string;
+  /** How many items have moved the position. */
+  events: number;
+  /** Of the jobs of the event at the position: "*" after a seek, and empty if it is unknown. */
+  digest: string;
+  /** A `Stop` as JSON, or empty. */
+  stop: string;
+}
+
+/** Why a feed waits for a seek. Its positions are JSON values. */
+export interface Stop {
+  cause: string;
+  /** Of the refused event. */
+  position?: unknown;
+  /** What the remedy seeks to, if not the stored position. */
+  resumeAt?: unknown;
+}
+
+/** Orders the stored states of a feed, also where its positions have no order. */
+export type Mark = {
+  seeks: number;
+  events: number;
+  position: Json;
+};
+
+export interface Batch {
+  entries: Entry[];
+  digest: string;
+  /** Stored together with the entries, unless it is empty. */
+  stop: string;
 }
 
 export interface Entry {
@@ -29,9 +58,14 @@ export interface Store {
   read(token?: Token): Promise<Stored>;
   create(token: Token): Promise<Stored>;
   /** Does nothing if the number of seeks is no longer `expected`. */
-  seek(position: string, expected: number): Promise<Stored>;
+  seek(position: string, expected: number, known: Mark | null): Promise<Stored>;
+  /** As `seek` does, it depends on `expected`. */
+  stop(reason: string, expected: number, token?: Token): Promise<Stored>;
+  unfence(): Promise<Stored>;
+  /** For how many milliseconds the server has kept its data at least. */
+  age(): Promise<number>;
   /** It was applied if the answer has the new stamp. */
-  write(entries: Entry[], stamp: string, expected: string, token: Token): Promise<Stored>;
+  write(batch: Batch, stamp: string, expected: string, token: Token): Promise<Stored>;
 }
 
 /** What differs between queue libraries. */

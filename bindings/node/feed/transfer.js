@@ -5,16 +5,29 @@
 const { randomUUID } = require('node:crypto');
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
 const { refusal } = require('../arguments.js');
-const { InterrexError } = require('../error.js');
+const { WRITE } = require('../current.js');
 const { failure } = require('../interruption.js');
 const { onAbort } = require('../signals.js');
-const { checkItem } = require('./item.js');
-const { decode, describe, encode } = require('./position.js');
+const { checkItem, timeOf } = require('./item.js');
+const { Order } = require('./order.js');
+const { decode, describe, encode, toJson } = require('./position.js');
+const { FeedStop } = require('./stop.js');
 
 /** @import { Leadership } from '../index.js' */
+/** @import { Activity } from './activity.js' */
+/** @import { Reach } from './reach.js' */
 /** @import { Report } from './report.js' */
-/** @import { Entry, Store, Stored } from './store-types.js' */
+/** @import { Entry, Stop, Store, Stored } from './store-types.js' */
 /** @import { FeedItem, FeedPosition, FeedSource } from './types.js' */
+/**
+ * @typedef {object} Parts - what the transfers of one feed share
+ * @property {Store} store
+ * @property {Reach} reach
+ * @property {Report} report
+ * @property {Activity} activity
+ * @property {number} maxWaiting
+ * @property {(kind: string, text: string) => void} warnOnce - the text follows "the source of the feed"
+ */
 
 /** A batch ends at any of these, so that it holds Redis up for milliseconds only. */
 const BATCH_MAX = 100;
@@ -24,37 +37,18 @@ const IDLE_POLL_MS = 1000;
 const FULL_POLL_MS = 100;
 /** How long an aborted source has to end. */
 const CLOSE_MS = 1000;
-/** A queue's client may wait for its server for ever, and another instance may reach it. */
-const ANSWER_MS = 30_000;
 
-/**
- * Giving a request up is safe: if it lands later, it changes the stamp, and the feed starts from there.
- *
- * @param {Promise<Stored>} request @param {AbortSignal} [signal] @returns {Promise<Stored>}
- */
-function answerTo(request, signal) {
-  return new Promise((resolve, reject) => {
-    const text = `the queue's Redis did not answer for ${ANSWER_MS / 1000} s`;
-    const timer = setTimeout(() => reject(new InterrexError(text, 'TIMEOUT')), ANSWER_MS).unref();
-    const forget = signal && onAbort(signal, () => reject(signal.reason));
-    void request.then(resolve, reject).then(() => {
-      clearTimeout(timer);
-      forget?.();
-    });
-  });
-}
-
-const emptyBatch = () => ({ entries: /** @type {Entry[]} */ ([]), jobs: 0, bytes: 0 });
+const emptyBatch = () => ({ entries: /** @type {Entry[]} */ ([]), jobs: 0, bytes: 0, at: NaN });
 
 class Transfer {
   /** The source has returned, and so holds no subscription. */
   isClosed = false;
-  #first;
-  #store;
+  /** @type {Stop | undefined} An item was out of order. */
+  stop;
+  #parts;
+  #order;
   #stored;
   #leadership;
-  #report;
-  #maxWaiting;
   #controller = new AbortController();
   #batch = emptyBatch();
   #jobsInFlight = 0;
@@ -63,14 +57,12 @@ class Transfer {
   #wakeReader = () => {};
   #wakeWriter = () => {};
 
-  /** @param {Store} store @param {Stored} stored @param {Leadership} leadership @param {Report} report @param {number} maxWaiting */
-  constructor(store, stored, leadership, report, maxWaiting) {
-    this.#store = store;
+  /** @param {Parts} parts @param {Stored} stored @param {Leadership} leadership */
+  constructor(parts, stored, leadership) {
+    this.#parts = parts;
     this.#stored = stored;
-    this.#first = decode(stored.position);
+    this.#order = new Order(decode(stored.position), stored.digest);
     this.#leadership = leadership;
-    this.#report = report;
-    this.#maxWaiting = maxWaiting;
   }
 
   /** Reads the stored position now, instead of at the next poll. */
@@ -79,9 +71,9 @@ class Transfer {
   }
 
   /**
-   * `sought`, and `moved` by anything else: the stored position is no longer this transfer's.
+   * After `moved`, the stored position is no longer this transfer's.
    *
-   * @param {FeedSource} source @returns {Promise<'ended' | 'drained' | 'sought' | 'moved'>}
+   * @param {FeedSource} source @returns {Promise<'ended' | 'drained' | 'moved'>}
    */
   async run(source) {
     const { draining } = this.#leadership;
@@ -117,7 +109,7 @@ class Transfer {
   /** @param {FeedSource} source */
   async #read(source) {
     const { signal } = this.#controller;
-    let after = this.#first;
+    const after = this.#order.position;
     await this.#room();
     if (signal.aborted) return;
     const items = await source({ after, signal, leadership: this.#leadership });
@@ -125,34 +117,77 @@ class Transfer {
       throw refusal("the source's result", items, 'iterable: write an `async function*`', '');
     for await (const item of items) {
       if (signal.aborted) return;
-      const entry = await this.#prepare(item, after);
-      if (signal.aborted) return;
-      after = item.position;
-      this.#batch.entries.push(entry);
-      this.#batch.jobs += entry.jobs.length;
-      this.#batch.bytes += entry.bytes;
+      this.#parts.activity.noteItem();
+      try {
+        const entry = await this.#prepare(item);
+        if (signal.aborted) return;
+        this.#append(item, entry);
+      } catch (error) {
+        // The writer is told now, because the source's clean-up may wait for its signal.
+        this.#end = { error };
+        this.#wakeWriter();
+        throw error;
+      }
       this.#wakeWriter();
       if (!this.#hasRoom()) await this.#room();
       if (signal.aborted) return;
     }
   }
 
-  /** @param {FeedItem} item @param {FeedPosition | undefined} after */
-  async #prepare(item, after) {
+  /** @param {FeedItem} item */
+  async #prepare(item) {
     let position;
     try {
       if (item?.position === undefined)
         throw refusal('the item', item, 'an object { position, jobs }', 'object');
       position = encode(item.position);
-      checkItem(item, after, this.#first);
-      return await this.#store.prepare(position, item.jobs, this.#leadership.token);
+      checkItem(item);
+      return await this.#parts.store.prepare(position, item.jobs, this.#leadership.token);
     } catch (error) {
-      const where = position ? `at ${describe(item.position)}` : `after ${describe(after)}`;
-      // The writer is told now, because the source's clean-up may wait for its signal.
-      this.#end = { error: failure(`the item ${where} is refused`, error) };
-      this.#wakeWriter();
-      throw this.#end.error;
+      if (!position)
+        throw failure(`the item after ${describe(this.#order.position)} is refused`, error);
+      const refused = failure(`the item at ${describe(item.position)} is refused`, error);
+      // A restart would read past it, so its place in the order is what counts.
+      if (!this.#order.follows(item.position)) throw this.#stopAt(item.position);
+      throw Object.assign(refused, { feedPosition: item.position });
     }
+  }
+
+  /** @param {FeedItem} item @param {Entry} entry */
+  #append(item, entry) {
+    const { activity, warnOnce } = this.#parts;
+    const verdict = this.#order.admit(item);
+    if (verdict === 'disordered') throw this.#stopAt(item.position);
+    if (verdict === 'unmoved') activity.noteIdle();
+    if (verdict === 'redelivered') {
+      entry = { ...entry, jobs: [], bytes: 0 };
+      warnOnce(
+        'redelivery',
+        `has delivered the event at ${describe(item.position)} again, which gets no second job. If that was ` +
+          'another event, give each item a position of its own',
+      );
+    }
+    const batch = this.#batch;
+    batch.entries.push(entry);
+    batch.jobs += entry.jobs.length;
+    batch.bytes += entry.bytes;
+    if (item.at == null) return;
+    batch.at = timeOf(item.at);
+    if (Number.isNaN(batch.at))
+      warnOnce(
+        'at',
+        "gives no lag: an item's `at` must be a Date, Unix milliseconds or an ISO 8601 string",
+      );
+  }
+
+  /** @param {FeedPosition} position */
+  #stopAt(position) {
+    const cause =
+      `the item at ${describe(position)} is refused: it does not follow ${describe(this.#order.position)}. Make the ` +
+      'source yield only what comes after its starting position, and give each item a position of its own. The ' +
+      'refused event gets a job only if you then seek to a position before it';
+    this.stop = { cause, position: toJson(position) };
+    return new FeedStop(cause);
   }
 
   #hasRoom() {
@@ -160,7 +195,7 @@ class Transfer {
     return (
       Math.max(entries.length, jobs) < BATCH_MAX &&
       bytes < BATCH_BYTES &&
-      this.#stored.waiting + this.#jobsInFlight + jobs < this.#maxWaiting
+      this.#stored.waiting + this.#jobsInFlight + jobs < this.#parts.maxWaiting
     );
   }
 
@@ -172,10 +207,12 @@ class Transfer {
   // ---- writing ---------------------------------------------------------------------------------
 
   async #write() {
+    const { activity, maxWaiting, report } = this.#parts;
     for (;;) {
-      const isFull = this.#stored.waiting >= this.#maxWaiting;
-      this.#report.noteFull(isFull);
-      if (isFull) this.#leadership.progress(); // waiting for the workers is no stall
+      const isFull = this.#stored.waiting >= maxWaiting;
+      report.note({ isFull });
+      if (isFull) preventStall(this.#leadership); // waiting for the workers is no stall
+      if (this.#batch.entries.length === 0 && !this.#end) activity.review(isFull);
       if (this.#batch.entries.length === 0 && !this.#end && !this.#controller.signal.aborted)
         await this.#pause(isFull ? FULL_POLL_MS : IDLE_POLL_MS);
       if (this.#controller.signal.aborted) return 'drained';
@@ -184,36 +221,39 @@ class Transfer {
         if ('error' in this.#end) throw this.#end.error;
         return 'ended';
       }
-      const { seek } = this.#stored;
-      if (!(await this.#exchange())) return this.#stored.seek > seek ? 'sought' : 'moved';
+      if (!(await this.#exchange())) return 'moved';
       this.#wakeReader();
     }
   }
 
   /** Writes the batch, or only reads if it is empty. False if another write has come between. */
   async #exchange() {
-    const { entries, jobs } = this.#batch;
-    const { token, signal, draining } = this.#leadership;
-    const isWrite = entries.length > 0;
-    const stamp = isWrite ? randomUUID() : this.#stored.stamp;
-    const request = isWrite
-      ? this.#store.write(entries, stamp, this.#stored.stamp, token)
-      : this.#store.read(token);
+    const { activity, reach, report, store } = this.#parts;
+    const { entries, jobs, at } = this.#batch;
+    const leadership = this.#leadership;
+    const before = this.#stored;
+    if (entries.length === 0) {
+      this.#stored = await reach.answer(store.read(leadership.token), leadership);
+      return this.#stored.stamp === before.stamp;
+    }
+    const stamp = randomUUID();
+    const batch = { entries, digest: this.#order.digest, stop: JSON.stringify(this.stop) ?? '' };
+    const request = store.write(batch, stamp, before.stamp, leadership.token);
     this.#batch = emptyBatch();
     this.#jobsInFlight = jobs;
     this.#wakeReader();
-    const stored = (this.#stored = await answerTo(request, isWrite ? signal : draining));
+    const stored = (this.#stored = await reach.answer(request, leadership, { isWrite: true }));
     this.#jobsInFlight = 0;
     if (stored.stamp !== stamp) return false;
-    if (!isWrite) {
-      this.#report.noteRunning();
-      return true;
+    report.noteStored(stored, leadership.term);
+    if (stored.cause) {
+      const feedPosition = decode(stored.refused);
+      const text = `a job at ${describe(feedPosition)} is refused: ${stored.cause}`;
+      throw Object.assign(new Error(text), { feedPosition });
     }
-    this.#report.notePosition(decode(stored.position));
-    if (stored.cause)
-      throw new Error(`a job at ${describe(decode(stored.refused))} is refused: ${stored.cause}`);
-    this.#report.noteProgress();
-    this.#leadership.progress();
+    report.noteProgress();
+    if (stored.events > before.events) activity.noteEvents(at);
+    preventStall(leadership);
     return true;
   }
 
@@ -229,4 +269,9 @@ class Transfer {
   }
 }
 
-module.exports = { Transfer, answerTo };
+/** Restarts `progressTimeout`, without passing for the source's report that it is idle. @param {Leadership} leadership */
+function preventStall(leadership) {
+  Reflect.apply(leadership.progress, leadership, [WRITE]);
+}
+
+module.exports = { IDLE_POLL_MS, Transfer, preventStall };

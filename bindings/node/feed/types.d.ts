@@ -15,6 +15,8 @@ export interface FeedItem<Position extends FeedPosition = FeedPosition, Data = u
   position: Position;
   /** Empty for an event that needs no job. */
   jobs: readonly FeedJob<Data>[];
+  /** When the event happened, for `lag`: a `Date`, Unix milliseconds or an ISO 8601 string. */
+  at?: Date | number | string | null | undefined;
 }
 
 export interface FeedContext<Position extends FeedPosition = FeedPosition> {
@@ -22,7 +24,7 @@ export interface FeedContext<Position extends FeedPosition = FeedPosition> {
   after: Position | undefined;
   /** Aborts when the source must end: at a handover, a stop, a seek or a failed write. */
   signal: AbortSignal;
-  /** Of the feed's own election. */
+  /** Of the feed's own election. Call its `progress()` whenever the source turns out to have nothing more. */
   leadership: Leadership;
 }
 
@@ -39,13 +41,17 @@ export interface FeedOptions {
   maxWaiting?: number | string | undefined;
   /** Whether this instance competes for the feed. Default: as the election's `candidate`. */
   candidate?: boolean | string | undefined;
+  /** Take the feed over as soon as its owner's connection ends, also under the profile `steady`. */
+  takeover?: 'fast' | undefined;
+  /** Without a stored position, wait for a seek instead of starting from the beginning. */
+  requirePosition?: boolean | string | undefined;
   /** The delay before the first restart. It doubles each time. Default 250. */
   restartDelay?: number | string | undefined;
   /** The longest delay. Default 10,000, or `restartDelay` if that is longer. */
   maxRestartDelay?: number | string | undefined;
   /** Hand the feed to another instance after this many consecutive failures. Default 5; `Infinity` never does. */
   resignAfter?: number | string | undefined;
-  /** A run that lasts this long resets the failures and the delay. Default 60,000. */
+  /** A run that lasts this long resets the failures and the delay, as a stored event does. Default 60,000. */
   resetAfter?: number | string | undefined;
   /** Restart a source that yields nothing for this long. Default: no limit. */
   progressTimeout?: number | string | undefined;
@@ -60,9 +66,25 @@ export interface FeedStatus<Position extends FeedPosition = FeedPosition> {
   /** When an item was last stored. */
   progressAt: number | null;
   /** It stays after the feed has recovered. */
-  lastError: { message: string; at: number } | null;
-  /** It has not recovered from `lastError`. */
+  lastError: {
+    message: string;
+    at: number;
+    /** Of the event that failed, or else the stored one. */
+    position?: Position | undefined;
+    cause?: string | undefined;
+    /** The command that resolves it, if that needs an operator. */
+    remedy?: string | undefined;
+  } | null;
+  /** It has made no progress since it last failed. */
   isFailing: boolean;
+  /** It waits for a seek, and counts as failing. */
+  isStopped: boolean;
+  /** A source that reports progress while idle has been silent for 30 s. */
+  isHung: boolean;
+  /** How many milliseconds it is behind its source: 0 if it has caught up, and null if the source does not tell. */
+  lag: number | null;
+  /** How many events it has stored, on all instances. */
+  events: number;
   /** It is not reading, because of `maxWaiting`. */
   isFull: boolean;
 }

@@ -15,19 +15,24 @@ import math
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple, TypeVar
 
 from interrex import aio
 from interrex._errors import ConfigError
 from interrex._feed import FeedStatus
 from interrex._feed.feed import Feed
-from interrex._feed.item import FeedItem
+from interrex._feed.item import FeedItem, Source
 from interrex._feed.mock_store import MockStore
-from interrex._feed.options import read_count, read_name, read_policy
+from interrex._feed.options import (
+    Plan,
+    election_options,
+    read_count,
+    read_flag,
+    read_name,
+    read_policy,
+)
 from interrex._feed.redis_store import RedisStore
-from interrex._feed.runner import Plan
 from interrex._feed.store import Store
-from interrex._feed.transfer import Source
 from interrex._member.base import BaseElection
 from interrex._member.leadership import BaseLeadership
 from interrex._queue.bulk import Bulks
@@ -150,6 +155,8 @@ def feed_queue(
     resign_after: int | str | None = 5,
     reset_after: float | str = 60.0,
     progress_timeout: float | str | None = None,
+    takeover: Literal["fast"] | None = None,
+    require_position: bool | str | None = False,
 ) -> Feed:
     """Run a source on one instance, and add the jobs of its items exactly once, in order.
 
@@ -177,9 +184,13 @@ def feed_queue(
     resign_after : int or None, default 5
         Hand the feed to another instance after this many consecutive failures; None never does.
     reset_after : float, default 60
-        A run of this many seconds resets the failures and the delay.
+        A run of this many seconds resets the failures and the delay, as a stored event does.
     progress_timeout : float, optional
         Restart a source that yields nothing for this many seconds.
+    takeover : "fast", optional
+        Take the feed over as soon as its owner's connection ends, also under ``profile="steady"``.
+    require_position : bool, default False
+        Without a stored position, wait for a seek instead of starting from the beginning.
 
     Raises
     ------
@@ -196,7 +207,14 @@ def feed_queue(
         restart_delay, max_restart_delay, resign_after, reset_after, progress_timeout
     )
     policy = replace(policy, drain_limit=election._life.drain_limit)
-    plan = Plan(read_name(name), source, policy, read_count("max_waiting", max_waiting) or math.inf)
+    plan = Plan(
+        read_name(name),
+        source,
+        policy,
+        read_count("max_waiting", max_waiting) or math.inf,
+        read_flag("require_position", require_position),
+    )
+    own = election_options(candidate, takeover, election._dependents.options)
     own_name = f"{election.name}.feed.{name}"
     store: Store
     if issubclass(type(queue), Queue):  # a mock with a spec passes isinstance()
@@ -205,7 +223,7 @@ def feed_queue(
         store = MockStore(queue, own_name)
     else:
         raise ConfigError(f"{plan.title} needs a bullmq.Queue, not {queue!r:.60}", "CONFIG")
-    return Feed(plan, store, election, own_name, candidate)
+    return Feed(plan, store, election, own_name, own)
 
 
 def _commands_of(queue: Any) -> dict[str, Any]:

@@ -1,6 +1,5 @@
 /* Finds an election's feeds among the handles of this process, for its status page. Looking at a feed
  * must not count as a sign of life of the thread that runs it. */
-#include "base/url_shown.h"
 #include "features/features.h"
 #include "features/feeds/feed_report.h"
 #include "runtime/fork.h"
@@ -75,17 +74,26 @@ static int failing_first(const void *first, const void *second)
     return order != 0 ? order : strcmp(a->name, b->name);
 }
 
-/* A position can be the URL of a next page, with an access token in it. */
+/* A position can be the URL of a next page, with an access token in it. The result is to be freed. */
+static char *mask(irx__position *position)
+{
+    if (position->kind != IRX__POSITION_TEXT) {
+        return NULL;
+    }
+    char *shown = irx__feed_masked(position->text);
+    position->text = shown ? shown : "***";
+    position->length = strlen(position->text);
+    return shown;
+}
+
 static void print_masked(FILE *to, const feed *f)
 {
-    char shown[IRX__FEED_TEXT_SIZE];
     irx__feed_report report = f->report;
-    if (report.position.kind == IRX__POSITION_TEXT) {
-        irx__url_show_within(report.position.text, shown, sizeof shown);
-        report.position.text = shown;
-        report.position.length = strlen(shown);
-    }
+    char *stored = mask(&report.position), *failed = mask(&report.error_position);
+    report.remedy = NULL; /* the page shows no store's URL */
     irx__feed_report_print(to, f->name, &f->owner, &report);
+    free(stored);
+    free(failed);
 }
 
 size_t irx__feeds_print(FILE *to, const irx_election *parent, size_t most)

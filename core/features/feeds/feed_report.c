@@ -5,12 +5,16 @@
 #include "base/json.h"
 #include "base/url_shown.h"
 #include "features/features.h"
+#include "os/clock.h"
 #include "runtime/state.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define YEAR_10000_MS INT64_C(253402300800000)
+
+enum { BEHIND_MS = 10000 };
 
 /* ---- positions ------------------------------------------------------------------------------- */
 
@@ -76,6 +80,23 @@ static int64_t time_in(yyjson_val *object, const char *key)
     return is_between(time, 1, YEAR_10000_MS - 1) ? yyjson_get_sint(time) : 0;
 }
 
+static bool count_in(yyjson_val *object, const char *key, int64_t *count)
+{
+    yyjson_val *number = yyjson_obj_get(object, key);
+    *count = yyjson_get_sint(number);
+    return is_between(number, 0, IRX__POSITION_NUMBER_MAX);
+}
+
+char *irx__feed_masked(const char *text)
+{
+    const size_t size = text ? 3 * strlen(text) + 8 : 0; /* "&=" becomes "&=***" */
+    char *shown = text ? malloc(size) : NULL;
+    if (shown) {
+        irx__url_show_within(text, shown, size);
+    }
+    return shown;
+}
+
 bool irx__feed_report_read(irx_election *e, irx__feed_report *report)
 {
     *report = (irx__feed_report){0};
@@ -96,18 +117,75 @@ bool irx__feed_report_read(irx_election *e, irx__feed_report *report)
     report->progress_at_ms = time_in(root, "progressAt");
     report->is_failing = yyjson_is_true(yyjson_obj_get(root, "isFailing"));
     report->is_full = yyjson_is_true(yyjson_obj_get(root, "isFull"));
+    report->is_stopped = yyjson_is_true(yyjson_obj_get(root, "isStopped"));
+    report->is_hung = yyjson_is_true(yyjson_obj_get(root, "isHung"));
+    report->complete_at_ms = time_in(root, "completeAt");
+    report->has_lag = count_in(root, "lag", &report->lag_ms);
+    report->has_events = count_in(root, "events", &report->events);
     yyjson_val *error = yyjson_obj_get(root, "lastError");
     const char *message = yyjson_get_str(yyjson_obj_get(error, "message"));
     if (message) {
         report->error_at_ms = time_in(error, "at");
         irx__url_show_within(message, report->error, sizeof report->error);
+        report->cause = irx__feed_masked(yyjson_get_str(yyjson_obj_get(error, "cause")));
+        irx__position_read(yyjson_obj_get(error, "position"), &report->error_position);
+    }
+    /* After a recovery, its seek would add jobs again. */
+    if (message && report->is_failing) {
+        report->remedy = yyjson_get_str(yyjson_obj_get(error, "remedy"));
+        report->advice = yyjson_get_str(yyjson_obj_get(error, "advice"));
     }
     return true;
 }
 
 void irx__feed_report_free(irx__feed_report *report)
 {
+    free(report->cause);
     yyjson_doc_free(report->document);
+}
+
+int64_t irx__feed_lag_ms(const irx__feed_report *report, const irx_leader *owner)
+{
+    if (!irx_id_none(owner->session) && !report->is_failing && !report->is_hung &&
+        !report->is_full) {
+        return report->has_lag ? report->lag_ms : -1;
+    }
+    if (report->complete_at_ms == 0) {
+        return -1;
+    }
+    const int64_t lag_ms = irx__clock_wall_ns() / 1000000 - report->complete_at_ms;
+    return lag_ms > 0 ? lag_ms : 0;
+}
+
+const char *irx__feed_state(const irx__feed_report *report, const irx_leader *owner)
+{
+    if (irx_id_none(owner->session)) {
+        return "unowned";
+    }
+    if (report->is_failing) {
+        return report->is_stopped ? "stopped" : "failing";
+    }
+    if (report->is_hung || report->is_full) {
+        return report->is_hung ? "hung" : "full";
+    }
+    return irx__feed_lag_ms(report, owner) >= BEHIND_MS ? "behind" : "running";
+}
+
+static void print_text(FILE *to, const char *key, const char *text)
+{
+    if (text) {
+        fprintf(to, ",\"%s\":", key);
+        irx__json_text(to, text, strlen(text));
+    }
+}
+
+static void print_count(FILE *to, const char *key, int64_t count)
+{
+    if (count >= 0) {
+        fprintf(to, ",\"%s\":%" PRId64, key, count);
+    } else {
+        fprintf(to, ",\"%s\":null", key);
+    }
 }
 
 void irx__feed_report_print(FILE *to, const char *name, const irx_leader *owner,
@@ -119,18 +197,23 @@ void irx__feed_report_print(FILE *to, const char *name, const irx_leader *owner,
     irx__state_leader(to, owner);
     fputs(",\"position\":", to);
     irx__position_print(to, &report->position);
-    if (report->progress_at_ms > 0) {
-        fprintf(to, ",\"progressAt\":%" PRId64, report->progress_at_ms);
-    } else {
-        fputs(",\"progressAt\":null", to);
-    }
+    print_text(to, "state", irx__feed_state(report, owner));
+    print_count(to, "lag", irx__feed_lag_ms(report, owner));
+    print_count(to, "events", report->has_events ? report->events : -1);
+    print_count(to, "progressAt", report->progress_at_ms > 0 ? report->progress_at_ms : -1);
     if (report->error_at_ms > 0) {
         fputs(",\"lastError\":{\"message\":", to);
         irx__json_text(to, report->error, strlen(report->error));
+        fputs(",\"position\":", to);
+        irx__position_print(to, &report->error_position);
+        print_text(to, "cause", report->cause);
+        print_text(to, "remedy", report->remedy);
         fprintf(to, ",\"at\":%" PRId64 "}", report->error_at_ms);
     } else {
         fputs(",\"lastError\":null", to);
     }
     fprintf(to, ",\"isFailing\":%s,\"isFull\":%s", report->is_failing ? "true" : "false",
             report->is_full ? "true" : "false");
+    fprintf(to, ",\"isStopped\":%s,\"isHung\":%s", report->is_stopped ? "true" : "false",
+            report->is_hung ? "true" : "false");
 }

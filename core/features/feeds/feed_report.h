@@ -38,6 +38,17 @@ typedef struct irx__feed_report {
     int64_t progress_at_ms;          /* 0: none */
     int64_t error_at_ms;             /* 0: there was no error */
     char error[IRX__FEED_TEXT_SIZE]; /* masked and cut */
+    char *cause;                     /* masked and whole; may be null */
+    const char *remedy;              /* a command, which names the store; may be null */
+    const char *advice;              /* what that command is for; may be null */
+    irx__position error_position;
+    int64_t complete_at_ms; /* every event up to this time is stored; 0: unknown */
+    int64_t lag_ms;         /* as the owner last measured it */
+    int64_t events;
+    bool has_lag;
+    bool has_events; /* false under an owner of version 0.5, which has no stop or hang either */
+    bool is_stopped;
+    bool is_hung;
     bool is_failing;
     bool is_full;
 } irx__feed_report;
@@ -48,6 +59,12 @@ const char *irx__feed_name_in(const char *name, const char *parent);
  * and the report is empty. From any thread; it is no pulse. */
 bool irx__feed_report_read(irx_election *election, irx__feed_report *report);
 void irx__feed_report_free(irx__feed_report *report);
+/* A whole copy without credentials, to be freed. Null for null, or without memory. */
+char *irx__feed_masked(const char *text);
+/* Negative if it is unknown. It grows while the source is not being read. */
+int64_t irx__feed_lag_ms(const irx__feed_report *report, const irx_leader *owner);
+/* "unowned", "stopped", "failing", "hung", "full", "behind" or "running". */
+const char *irx__feed_state(const irx__feed_report *report, const irx_leader *owner);
 /* The members of a JSON object, without its braces. */
 void irx__feed_report_print(FILE *to, const char *name, const irx_leader *owner,
                             const irx__feed_report *report);

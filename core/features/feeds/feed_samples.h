@@ -11,8 +11,12 @@ typedef struct irx__feed_samples {
     double error;    /* Unix seconds */
     double failing;
     double full;
+    double stopped;
+    double hung;
+    double lag; /* seconds */
+    double events;
 } irx__feed_samples;
 
-irx__feed_samples irx__feed_samples_take(irx_election *election);
+irx__feed_samples irx__feed_samples_take(irx_election *election, const irx_leader *owner);
 
 #endif

@@ -127,6 +127,26 @@ static double feed_full(const facts *f)
     return f->feed.full;
 }
 
+static double feed_stopped(const facts *f)
+{
+    return f->feed.stopped;
+}
+
+static double feed_hung(const facts *f)
+{
+    return f->feed.hung;
+}
+
+static double feed_lag(const facts *f)
+{
+    return f->feed.lag;
+}
+
+static double feed_events(const facts *f)
+{
+    return f->feed.events;
+}
+
 #define GAUGE(name, read, help) {{name, "gauge", NULL, help}, read, 0, 0}
 #define JOB_GAUGE(name, which, help) {{name, "gauge", "job_name", help}, NULL, 0, which}
 #define COUNTER(name, field, label, help)                                                          \
@@ -215,6 +235,11 @@ static const row table[] = {
     GAUGE("interrex_feed_failing", feed_failing,
           "1 while the feed has failed and not recovered, else 0"),
     GAUGE("interrex_feed_full", feed_full, "1 while the feed waits for room in its queue, else 0"),
+    GAUGE("interrex_feed_stopped", feed_stopped, "1 while the feed waits for a seek, else 0"),
+    GAUGE("interrex_feed_hung", feed_hung, "1 while the feed's source has gone silent, else 0"),
+    GAUGE("interrex_feed_lag_seconds", feed_lag,
+          "How far the feed is behind its source; absent if the source does not tell"),
+    GAUGE("interrex_feed_events", feed_events, "Events that the feed has stored, on all instances"),
 };
 
 enum { METRIC_COUNT = sizeof table / sizeof table[0] };
@@ -321,7 +346,7 @@ static bool note(irx_election *e, facts *f)
     const bool is_told = wanted || f->status.role != IRX_ROLE_STOPPED;
     if (is_told) {
         irx__job_samples_take(e, &f->jobs);
-        f->feed = irx__feed_samples_take(e);
+        f->feed = irx__feed_samples_take(e, &f->status.leader);
         f->has_job_conflict = irx_election_job_conflict(e, NULL);
     }
     return is_told;

@@ -11,9 +11,12 @@ async function startProxy(t, port, delayMs = 0) {
   let stuck = new Set();
   let silent = false;
   let trigger = null;
+  let resetEvery = Infinity;
+  let requests = 0;
   const server = net.createServer((near) => {
     const far = net.connect(port, '127.0.0.1');
     near.on('data', (data) => /SUBSCRIBE\r|LISTEN "/.test(String(data)) && subscriptions.add(near));
+    near.on('data', () => ++requests % resetEvery === 0 && near.resetAndDestroy());
     let dropsReplies = false;
     near.on('data', (data) => (dropsReplies ||= trigger !== null && data.includes(trigger)));
     for (const [from, to] of [
@@ -37,12 +40,15 @@ async function startProxy(t, port, delayMs = 0) {
   });
   return {
     port: server.address().port,
+    delay: (ms) => (delayMs = ms),
     /** From now on nothing passes, in either direction. */
     silence: () => (silent = true),
     /** The same for the present subscriptions alone. */
     jamSubscriptions: () => (stuck = new Set(subscriptions)),
     /** A connection that sends this text gets no more replies. */
     dropRepliesFrom: (text) => (trigger = text),
+    /** One request in this many has its connection reset. */
+    resetOneIn: (count) => (resetEvery = count),
     /** What was connected ends, and new connections work. */
     restore: () => {
       silent = false;

@@ -1,6 +1,6 @@
 """Feeds from a source into a queue. Pickles name this module, so `FeedStatus` stays here."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 
 from interrex._feed.position import Position
 from interrex._types import Leader
@@ -20,6 +20,31 @@ class FeedStatus:
     """It stays after the feed has recovered."""
     last_error_at: float | None
     is_failing: bool
-    """It has not recovered from ``last_error``."""
+    """It has made no progress since it last failed."""
     is_full: bool
     """It is not reading, because of ``max_waiting``."""
+    is_stopped: bool = False
+    """It waits for a seek, and counts as failing."""
+    is_hung: bool = False
+    """A source that reports progress while idle has been silent for 30 s."""
+    lag: float | None = None
+    """Seconds behind its source: 0 if it has caught up, and None if the source does not tell."""
+    events: int = 0
+    """How many events it has stored, on all instances."""
+    last_error_position: Position | None = None
+    """Of the event that failed, or else the stored one."""
+    last_error_cause: str | None = None
+    last_error_remedy: str | None = None
+    """The command that resolves the error, if that needs an operator."""
+
+
+def _unpickle(status: FeedStatus, state: list[object]) -> None:
+    """Give the fields that a pickle of version 0.5 lacks their defaults."""
+    for index, field in enumerate(fields(status)):
+        object.__setattr__(
+            status, field.name, state[index] if index < len(state) else field.default
+        )
+
+
+# Before Python 3.11.4, the decorator would replace a method of the class.
+FeedStatus.__setstate__ = _unpickle  # type: ignore[attr-defined]

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from interrex._errors import InterrexError
 from interrex._feed import FeedStatus
+from interrex._feed.options import Plan
 from interrex._feed.position import Position, decode, encode, from_json, to_json
-from interrex._feed.runner import Plan, Runner
+from interrex._feed.remedies import Remedies
+from interrex._feed.runner import Runner
 from interrex._feed.store import Store
 from interrex._types import Json
 from interrex.aio import Call, Election
@@ -15,19 +19,22 @@ class Feed:
     """What `feed_queue` returns. Its methods work on any instance that has the feed."""
 
     def __init__(
-        self, plan: Plan, store: Store, parent: Election, election_name: str, candidate: object
+        self, plan: Plan, store: Store, parent: Election, election_name: str, own: dict[str, Any]
     ) -> None:
         self.name = plan.name
         self._store = store
         self._dependents = parent._dependents
-        self._election = self._dependents.open(plan.title, election_name, candidate, self._run)
-        self._runner = Runner(plan, store, self._election, parent._wait)
+        self._election = self._dependents.open(plan.title, election_name, own, self)
+        place: dict[str, Any] | None = {**self._dependents.options, "name": parent.name}
         try:  # for the command, which has no client of the queue
             self._election.handle("position", self._answer_position)
             self._election.handle("seek", self._answer_seek)
+            self._election.handle("unfence", self._answer_unfence)
         except InterrexError as error:
             if error.code != "UNSUPPORTED":
                 raise
+            place = None
+        self._runner = Runner(plan, store, self._election, parent._wait, Remedies(place, plan.name))
         self._dependents.start()
 
     def __repr__(self) -> str:
@@ -44,17 +51,26 @@ class Feed:
 
     def status(self) -> FeedStatus:
         """Return what is known here; on a standby it is up to a second old."""
-        state = self._runner.report.state
+        state, owner = self._runner.report.state, self._election.leader
+        # After a recovery, the seek of a remedy would add jobs again.
+        trouble = state.trouble if state.is_failing else state.trouble._replace(remedy="")
         return FeedStatus(
             name=self.name,
-            owner=self._election.leader,
+            owner=owner,
             is_owner=self._election.token is not None,
             position=decode(state.position),
             progress_at=state.progress_ms and state.progress_ms / 1000,
-            last_error=state.error,
+            last_error=state.error and trouble.with_remedy(state.error),
             last_error_at=state.error_ms and state.error_ms / 1000,
             is_failing=state.is_failing,
             is_full=state.is_full,
+            is_stopped=state.is_stopped,
+            is_hung=state.is_hung,
+            lag=state.lag(has_owner=owner is not None),
+            events=state.events,
+            last_error_position=decode(trouble.position),
+            last_error_cause=trouble.cause or None,
+            last_error_remedy=trouble.remedy or None,
         )
 
     async def stop(self) -> None:
@@ -63,6 +79,12 @@ class Feed:
 
     async def _run(self) -> None:
         await self._runner.run()
+
+    def _note_end(self, error: InterrexError) -> float:
+        return self._runner.note_end(error)
+
+    async def _answer_unfence(self, payload: Json, call: Call) -> None:
+        await self._store.unfence()
 
     async def _answer_position(self, payload: Json, call: Call) -> Json:
         return to_json((await self._store.read()).position)

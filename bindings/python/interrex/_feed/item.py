@@ -1,16 +1,17 @@
 """Refuses an item that would lose or repeat a job, before any of it is sent."""
 
-from __future__ import annotations
-
+import contextlib
 import math
 import re
-from collections.abc import Mapping, Sequence
-from typing import Any, TypedDict
+from collections.abc import AsyncIterable, Callable, Mapping, Sequence
+from datetime import datetime
+from typing import Any, NotRequired, TypedDict
 
 from interrex._common.option_values import is_number
-from interrex._feed.position import Position, describe
+from interrex._feed.position import Position
 
 Jobs = Sequence[Mapping[str, Any]]
+Source = Callable[[Any], AsyncIterable[Mapping[str, Any]]]
 
 _JOBS_MAX = 5000  # an item is never split, and Redis serves nobody while it is written
 _PRIORITY_MAX = 2**21
@@ -22,24 +23,25 @@ class FeedItem(TypedDict):
     position: Position
     jobs: Jobs
     """As ``addBulk`` takes them; empty for an event that needs no job."""
+    at: NotRequired[datetime | float | str | None]
+    """When the event happened, for ``lag``; a number is in Unix seconds."""
 
 
-def check_item(
-    position: Position, jobs: object, previous: Position | None, first: Position | None
-) -> None:
+def check_jobs(jobs: object) -> None:
     if not isinstance(jobs, list | tuple):
         raise _wrong_type("jobs", jobs, "a list, which may be empty")
     if len(jobs) > _JOBS_MAX:
         raise ValueError(f"it has {len(jobs)} jobs: it must have at most {_JOBS_MAX}")
     for job in jobs:
         _check_job(job)
-    goes_back = isinstance(position, int) and isinstance(previous, int) and position < previous
-    goes_back = goes_back or position == first != previous
-    if goes_back or (jobs and previous is not None and str(position) == str(previous)):
-        raise ValueError(
-            f"it does not follow {describe(previous)}. Yield only what comes after the source's "
-            "argument, and give each item a position of its own"
-        )
+
+
+def time_of(at: object) -> int | None:
+    """Return Unix milliseconds; None for what is no time, or is in another unit than seconds."""
+    with contextlib.suppress(ValueError, OverflowError, OSError):
+        at = datetime.fromisoformat(at) if isinstance(at, str) else at
+        at = at.timestamp() if isinstance(at, datetime) else at
+    return round(at * 1000) if isinstance(at, int | float) and 1e8 < at < 1e11 else None
 
 
 def _wrong_type(what: str, value: object, rule: str) -> TypeError:

@@ -6,13 +6,13 @@ import asyncio
 import copy
 import inspect
 import json
+import math
 import uuid
-from collections.abc import Sequence
 from typing import Any
 
 from interrex._errors import ConfigError
 from interrex._feed.item import Jobs
-from interrex._feed.store import Entry, Stored
+from interrex._feed.store import Batch, Entry, Mark, Stored
 from interrex._types import Token
 
 
@@ -38,22 +38,37 @@ class MockStore:
     async def create(self, token: Token) -> Stored:
         return await self.read()
 
-    async def seek(self, position: str, expected: int) -> Stored:
+    async def seek(self, position: str, expected: int, known: Mark | None) -> Stored:
         stamp = str(uuid.uuid4())
-        self._stored = self._stored._replace(position=position, stamp=stamp, seek=str(expected + 1))
+        self._stored = self._stored._replace(
+            position=position, stamp=stamp, seek=str(expected + 1), digest="*", stop=""
+        )
         return await self.read()
 
-    async def write(
-        self, entries: Sequence[Entry], stamp: str, expected: str, token: Token
-    ) -> Stored:
+    async def stop(self, reason: str, expected: int, token: Token | None = None) -> Stored:
+        if self._stored.seeks == expected:
+            self._stored = self._stored._replace(stop=self._stored.stop or reason)
+        return await self.read()
+
+    async def unfence(self) -> Stored:
+        return await self.read()
+
+    async def age(self) -> float:
+        return math.inf
+
+    async def write(self, batch: Batch, stamp: str, expected: str, token: Token) -> Stored:
         """Make one call for each item, so that a test's assertions do not depend on the batches."""
         if self._stored.stamp == expected:
             self._stored = self._stored._replace(stamp=stamp)
-        for entry in entries:
+        for entry in batch.entries:
             if self._stored.stamp == stamp and entry.jobs:
                 await self._add(entry.jobs)
             if self._stored.stamp == stamp:  # a seek may have come meanwhile
-                self._stored = self._stored._replace(position=entry.position)
+                self._stored = self._stored._replace(
+                    position=entry.position,
+                    counted=str(self._stored.events + (entry.position != self._stored.position)),
+                    digest=batch.digest if entry is batch.entries[-1] else "",
+                )
         return await self.read()
 
     async def _add(self, jobs: Jobs) -> None:

@@ -3,12 +3,50 @@
 from __future__ import annotations
 
 import contextlib
+from dataclasses import dataclass
+from typing import Any
 
-from interrex._common.option_values import is_whole, refusal
+from interrex._common.option_values import _converted, is_whole, refusal
+from interrex._feed.item import Source
 from interrex._supervision.supervisor import Policy, is_duration
 
 Seconds = float | str
 Count = int | str | None
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """What the application has asked for."""
+
+    name: str
+    source: Source
+    policy: Policy
+    max_waiting: float
+    requires_position: bool
+
+    @property
+    def title(self) -> str:
+        return f'the feed "{self.name}"'
+
+
+def election_options(candidate: object, takeover: object, parent: dict[str, Any]) -> dict[str, Any]:
+    """Return where the feed's election differs from its parent."""
+    own: dict[str, Any] = {} if candidate is None else {"candidate": candidate}
+    if takeover not in (None, "fast"):
+        raise refusal("takeover", takeover, "it must be 'fast' or None")
+    if takeover:
+        own["takeover"] = takeover
+    # A steady lease is long so as to outlast the store's outages, which a fast one does not try.
+    if takeover and _converted("word", parent.get("profile")) == "steady":
+        own.update(profile=None, heartbeat=None, timeout=None)
+    return own
+
+
+def read_flag(option: str, given: object) -> bool:
+    flag = _converted("flag", given)
+    if flag is None or isinstance(flag, bool):
+        return bool(flag)
+    raise refusal(option, given, "it must be True or False")
 
 
 def read_name(name: object) -> str:

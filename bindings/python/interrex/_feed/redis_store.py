@@ -14,13 +14,12 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from interrex import _interrex, fence
-from interrex._errors import ConfigError, ElectionTimeout
+from interrex._errors import ConfigError
 from interrex._feed.item import Jobs
-from interrex._feed.store import Entry, Stored
+from interrex._feed.reach import ANSWER_S, silence
+from interrex._feed.store import Batch, Entry, Mark, Stored
 from interrex._queue.gate import _encoded, _refusing
 from interrex._types import Token
-
-_ANSWER_S = 30.0  # the client retries for minutes, and another instance may reach the server
 
 
 class _Call(NamedTuple):
@@ -85,17 +84,25 @@ class RedisStore:
     async def create(self, token: Token) -> Stored:
         return await self._send(["create", self._election, str(uuid.uuid4())], token, {})
 
-    async def seek(self, position: str, expected: int) -> Stored:
-        return await self._send(
-            ["seek", self._election, str(uuid.uuid4()), position, str(expected)], None, {}
-        )
+    async def seek(self, position: str, expected: int, known: Mark | None) -> Stored:
+        counts = (known.seeks, known.events) if known else (0, 0)
+        words = ["seek", self._election, str(uuid.uuid4()), position, expected, *counts]
+        return await self._send(words, None, {})
 
-    async def write(
-        self, entries: Sequence[Entry], stamp: str, expected: str, token: Token
-    ) -> Stored:
-        words: list[object] = ["write", self._election, stamp, expected]
+    async def stop(self, reason: str, expected: int, token: Token | None = None) -> Stored:
+        words = ["stop", self._election, str(uuid.uuid4()), reason, expected]
+        return await self._send(words, token, {})
+
+    async def unfence(self) -> Stored:
+        return await self._send(["unfence"], None, {})
+
+    async def age(self) -> float:
+        return float(await self._evaluate(["age"], None, {}))
+
+    async def write(self, batch: Batch, stamp: str, expected: str, token: Token) -> Stored:
+        words: list[object] = ["write", self._election, stamp, expected, batch.digest, batch.stop]
         adders: dict[str, Sequence[str]] = {}  # a script's keys depend only on the queue
-        for entry in entries:
+        for entry in batch.entries:
             words += (entry.position, len(entry.jobs))
             for script, keys, args in entry.jobs:
                 adders.setdefault(script, keys)
@@ -105,19 +112,22 @@ class RedisStore:
     async def _send(
         self, words: list[object], token: Token | None, adders: Mapping[str, Sequence[str]]
     ) -> Stored:
+        waiting, *texts = await self._evaluate(words, token, adders)
+        return Stored(waiting, *(it.decode() if isinstance(it, bytes) else it for it in texts))
+
+    async def _evaluate(
+        self, words: list[object], token: Token | None, adders: Mapping[str, Sequence[str]]
+    ) -> Any:
         """Run the script. A write that lands after it was given up shows as a foreign stamp."""
-        keys = [*self._keys, *(key for its in adders.values() for key in its)]
+        keys = [*self._keys, *(key for its in adders.values() for key in its), self._register]
         if token is not None:
-            keys.append(self._register)
             words.append(fence.print(token))
         script = self._script(adders, is_fenced=token is not None)
         try:
-            async with asyncio.timeout(_ANSWER_S):
-                waiting, *texts = await _refusing(script(keys, words))
+            async with asyncio.timeout(ANSWER_S):
+                return await _refusing(script(keys, words))
         except TimeoutError:
-            text = f"the queue's Redis did not answer for {_ANSWER_S:g} s"
-            raise ElectionTimeout(text, "TIMEOUT") from None
-        return Stored(waiting, *(it.decode() if isinstance(it, bytes) else it for it in texts))
+            raise silence() from None
 
     def _script(self, adders: Mapping[str, Sequence[str]], *, is_fenced: bool) -> Any:
         parts = (is_fenced, *adders)

@@ -7,97 +7,114 @@ resumes from it.
 from __future__ import annotations
 
 import asyncio
-import contextlib
-import re
-import time
 from collections.abc import Callable
-from dataclasses import dataclass, replace
 from typing import Any
 
-from interrex._common.option_values import is_whole
 from interrex._errors import InterrexError
-from interrex._feed.position import from_json, to_json
+from interrex._feed.memory import Memory
+from interrex._feed.position import decode, describe
+from interrex._feed.state import State, Trouble, now_ms, state_of
+from interrex._feed.store import Mark, Stored
+from interrex._interrex import now
 from interrex._member.requests import Pending
-from interrex._member.tasks import Tasks
 from interrex._types import Event, Json
+from interrex.aio import Election
 
 _PUBLISH_EVERY_S = 1.0
-_MESSAGE_MAX = 300
-
-
-@dataclass(frozen=True, slots=True)
-class State:
-    position: str = ""  # in stored form
-    created_ms: int | None = None  # when an owner last found nothing stored
-    progress_ms: int | None = None
-    error: str | None = None
-    error_ms: int | None = None
-    is_failing: bool = False
-    is_full: bool = False
-
-
-def _now_ms() -> int:
-    return time.time_ns() // 1_000_000
-
-
-def _time_of(value: object) -> int | None:
-    return value if is_whole(value) and 0 < value < 2**53 else None
-
-
-def _publishable(text: str) -> str:
-    masked = re.sub(r"://\S*@", "://***@", text[: 10 * _MESSAGE_MAX])
-    return masked[:_MESSAGE_MAX].encode(errors="replace").decode()
-
-
-def _state_of(value: dict[str, Any]) -> State:
-    """Read what any member may have published; a field of the wrong type counts as absent."""
-    state = State(
-        created_ms=_time_of(value.get("createdAt")),
-        progress_ms=_time_of(value.get("progressAt")),
-        is_failing=value.get("isFailing") is True,
-        is_full=value.get("isFull") is True,
-    )
-    with contextlib.suppress(TypeError, ValueError):
-        state = replace(state, position=from_json(value.get("position")))
-    match value.get("lastError"):
-        case {"message": str(message), "at": at}:
-            state = replace(state, error=_publishable(message), error_ms=_time_of(at))
-    return state
+_IDLE_PUBLISH_S = 30.0  # so that the death of an idle owner does not show as hours of lag
 
 
 class Report:
-    def __init__(self, wait: Tasks, key: str, on_replay: Callable[[], None]) -> None:
-        self._on_replay = on_replay
+    def __init__(
+        self, election: Election, key: str, title: str, warn: Callable[[InterrexError], None]
+    ) -> None:
         self.state = State()
-        self._wait = wait
+        self.memory = Memory(election._wait, key, election.meta)
+        self._election = election
+        self._wait = election._wait
         self._key = key
+        self._title = title
+        self._author = ""
+        self._warn = warn
+        self._term = 0  # in which this instance last read the position
+        self._has_ended = False  # the state has an error that is this instance's alone
         self._is_changed = False
+        self._published_at = 0.0
         self._pending: Pending | None = None
         self._timer: asyncio.Handle | None = None  # until the next publish is allowed
-        wait.life.observers.append(self._observe)
+        election._life.observers.append(self._observe)
+
+    @property
+    def failed(self) -> str:
+        return f"{self._title} failed after {describe(decode(self.state.position))}"
 
     def note(self, **changes: Any) -> None:
-        state = replace(self.state, **changes)
-        if state != self.state:
-            self.state = state
+        for name, value in changes.items():
+            if getattr(self.state, name) != value:
+                setattr(self.state, name, value)
+                self.publish_soon()
+
+    def note_stored(self, stored: Stored, term: int) -> None:
+        known, mark = self.memory.mark, Mark(stored.seeks, stored.events, stored.position)
+        lost = self.memory.note(mark, term)
+        if (term, mark) != (self._term, known):  # a stopped feed reads the same every second
+            self.publish_soon()
+        self._term = term
+        self.note(position=mark.position, events=mark.events)
+        if lost:
+            self._tell_of_loss(lost, mark)
+        elif known and mark.seeks > known.seeks:
+            self.note(needs_progress=False, lag_ms=None, complete_ms=None)
+        elif known and mark.events > known.events:
+            self.note(needs_progress=False)
+
+    def note_start(self) -> None:
+        """Note that nothing keeps the source from starting."""
+        self.note(is_stopped=False, stop=None, is_failing=self.state.needs_progress)
+
+    def note_recovery(self) -> None:
+        self.note(is_failing=False, needs_progress=False, is_hung=False)
+
+    def note_caught_up(self, at_ms: int) -> None:
+        self.state.complete_ms = at_ms
+        self.note(lag_ms=0)
+        if now() - self._published_at >= _IDLE_PUBLISH_S:
             self.publish_soon()
 
-    def note_progress(self, position: str) -> None:
-        self.note(position=position, progress_ms=_now_ms(), is_failing=False)
+    def note_hang(self, seconds: float) -> None:
+        if not self.state.is_hung:
+            self.note(is_hung=True)
+            text = (
+                f"the source of {self._title} has neither yielded nor reported progress for "
+                f"{seconds:g} s. To restart a source that hangs, set progress_timeout"
+            )
+            self._warn(InterrexError(text, "TIMEOUT"))
 
-    def note_creation(self) -> None:
-        self.note(created_ms=_now_ms())
+    def note_error(self, trouble: Trouble, *, needs_progress: bool) -> None:
+        self._record(f"{self.failed}: {trouble.cause}", trouble)
+        self.note(is_failing=True, needs_progress=needs_progress or self.state.needs_progress)
 
-    def note_error(self, text: str) -> None:
-        self.note(error=_publishable(text), error_ms=_now_ms(), is_failing=True)
+    def note_end_of_election(self, error: InterrexError) -> None:
+        self._has_ended = True
+        self.note_error(Trouble(f"its election has ended: {error}"), needs_progress=False)
 
     def adopt(self, value: Json) -> None:
         """Take the last owner's report. What is known stays if the election's store has lost it."""
-        if isinstance(value, dict) and value.get("feed") == 1 and value.get("key") == self._key:
-            state = _state_of(value)
-            if self.state.progress_ms and state.created_ms not in (None, self.state.created_ms):
-                self._on_replay()
-            self.state = state
+        if not isinstance(value, dict) or value.get("feed") != 1 or value.get("key") != self._key:
+            return
+        if value.get("author") == self._author:  # the state is that, or newer
+            return
+        before, self.state, self._has_ended = self.state, state_of(value), False
+        self.state.stop = self.state.stop or before.stop
+        loss = self.memory.adopt(value)
+        if before.progress_ms and self.state.created_ms not in (None, before.created_ms):
+            self._tell(
+                f"had reached {describe(decode(before.position))}, but Redis has lost that, and a "
+                "new instance has started from the beginning. Set the position if those jobs must "
+                "not be added again"
+            )
+        elif loss:
+            self._tell_of_loss(*loss)
 
     def publish_soon(self) -> None:
         self._is_changed = True
@@ -111,6 +128,7 @@ class Report:
         if token is None or not (self._is_changed or self._is_unconfirmed()):
             return
         self._timer = asyncio.get_running_loop().call_later(_PUBLISH_EVERY_S, self.publish)
+        self._published_at = now()
         # Not by Election.publish, which would count as progress of the supervised call.
         request = self._wait.life.conversation.publish(self._value(), token.term)
         try:
@@ -123,9 +141,30 @@ class Report:
             self._timer.cancel()
         self._timer = None
 
+    def _tell_of_loss(self, *marks: Mark) -> None:
+        later, earlier = (describe(decode(mark.position)) for mark in marks)
+        self._tell(
+            f"went back from {later} to {earlier}, so the jobs in between are added again. Redis "
+            f"no longer has {later}, as after a restart from a snapshot or a failover"
+        )
+
+    def _tell(self, story: str) -> None:
+        """Report a loss that the feed runs on from."""
+        self._record(f"{self._title} {story}", Trouble(f"it {story}"))
+        self._warn(InterrexError(f"{self._title} {story}", "STATE"))
+
+    def _record(self, message: str, trouble: Trouble) -> None:
+        position = trouble.position or self.state.position
+        self.state.record(message, trouble._replace(position=position), now_ms())
+        self.publish_soon()
+
     def _observe(self, event: Event) -> None:
         if event.kind == "value" and self._wait.life.token_in_force() is None:
             self.adopt(event.value)
+        elif event.kind == "leader" and event.leader:
+            self.memory.share()
+            if self._has_ended and self._wait.life.token_in_force() is None:
+                self.adopt(self._election.value)
 
     def _is_unconfirmed(self) -> bool:
         try:
@@ -136,15 +175,6 @@ class Report:
         return False
 
     def _value(self) -> Json:
-        state = self.state
-        error = {"message": state.error, "at": state.error_ms}
-        return {
-            "feed": 1,
-            "key": self._key,
-            "createdAt": state.created_ms,
-            "position": to_json(state.position),
-            "progressAt": state.progress_ms,
-            "lastError": None if state.error is None else error,
-            "isFailing": state.is_failing,
-            "isFull": state.is_full,
-        }
+        self._author = self._election.id or ""
+        head = {"feed": 1, "key": self._key, "author": self._author}
+        return {**head, **self.state.published(), "memory": self.memory.published()}

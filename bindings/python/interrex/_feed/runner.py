@@ -1,51 +1,46 @@
 """Runs a feed's source under the supervisor, whenever this member owns the feed.
 
-This module decides when the source starts and from where, and what is reported. Only the position
-in the queue's Redis says where that is.
+It also reports the failures. Only the position in the queue's Redis says where the source starts.
 """
 
 from __future__ import annotations
 
+import json
 import logging
+import math
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
 
 from interrex._common.background import LOGGER
 from interrex._errors import ConfigError, FencedError, HandlerError, InterrexError
-from interrex._feed.position import decode, describe
+from interrex._feed.activity import Activity
+from interrex._feed.options import Plan
+from interrex._feed.position import decode, encode, to_json
+from interrex._feed.reach import Reach
+from interrex._feed.remedies import Remedies
 from interrex._feed.report import Report
+from interrex._feed.start import Start
+from interrex._feed.state import Trouble
+from interrex._feed.stop import FeedStop
 from interrex._feed.store import Store, Stored
-from interrex._feed.transfer import Outcome, Source, Transfer, unless_draining
+from interrex._feed.transfer import (
+    IDLE_POLL_S,
+    Outcome,
+    Parts,
+    Transfer,
+    prevent_stall,
+    unless_draining,
+)
 from interrex._interrex import now
 from interrex._member.tasks import Tasks
 from interrex._supervision.supervised import Scope
-from interrex._supervision.supervisor import Cause, Policy, Supervisor
+from interrex._supervision.supervisor import Cause, Policy, Run, Supervisor
 from interrex._supervision.tasks import TaskHost, supervise
-from interrex._types import Event, Token
+from interrex._types import Event
 from interrex.aio import Election, Leadership
 
 # The parent reports these itself, because it has the same store.
 _OUTAGES = ("OK", "UNREACHABLE", "UNAVAILABLE", "TIMEOUT", "TLS")
 _UNOWNED_S = 10.0
-_REMEDY = "Set the position with seek() or `interrex feeds`"
-_AHEAD = (
-    ". If this goes on, the election's store was restored or replaced, and has lost the later "
-    "terms: delete that key once no earlier owner is running"
-)
-
-
-@dataclass(frozen=True, slots=True)
-class Plan:
-    """What the application has asked for."""
-
-    name: str
-    source: Source
-    policy: Policy
-    max_waiting: float
-
-    @property
-    def title(self) -> str:
-        return f'the feed "{self.name}"'
 
 
 class _Host(TaskHost[None]):
@@ -67,15 +62,37 @@ class _Host(TaskHost[None]):
         super().give_up(cause)
 
 
+class _Supervisor(Supervisor):
+    def __init__(self, policy: Policy, host: _Host, activity: Activity) -> None:
+        super().__init__(policy, host)
+        self._activity = activity
+
+    def note_report(self, run: Run) -> None:
+        super().note_report(run)
+        if not run.is_aborted:
+            self._activity.note_report()
+
+
 class Runner:
-    def __init__(self, plan: Plan, store: Store, election: Election, parent: Tasks) -> None:
-        self.report = Report(election._wait, store.key, self._warn_of_replay)
+    def __init__(
+        self, plan: Plan, store: Store, election: Election, parent: Tasks, remedies: Remedies
+    ) -> None:
+        self.report = Report(election, store.key, plan.title, self._warn)
         self._plan = plan
         self._store = store
         self._election = election
         self._parent = parent
         self._transfer: Transfer | None = None
-        self._has_warned_of_cancel = False
+        self._remedies = remedies
+        self._supervisor: Supervisor | None = None
+        self._host: _Host | None = None
+        self._warned: set[str] = set()
+        self._is_sought = False
+        self._election_delay = 0.0
+        activity = Activity(self.report, plan.policy.progress_timeout, self._forget_failures)
+        reach = Reach(self._give_up)
+        self._parts = Parts(store, reach, self.report, activity, plan.max_waiting, self._warn_once)
+        self._start = Start(self._parts, election, remedies, plan.requires_position)
         election._life.unlogged = frozenset(("connected", "warning", "error"))
         election._life.observers.append(self._forward_trouble)
 
@@ -85,18 +102,27 @@ class Runner:
         if self._election._observes:
             await self._watch(wait)
             return
-        host = _Host(wait, self, self._lead)
-        supervisor = Supervisor(self._plan.policy, host)
+        host = self._host = _Host(wait, self, self._lead)
+        supervisor = self._supervisor = _Supervisor(self._plan.policy, host, self._parts.activity)
         try:
             while await host.elected():
+                self._election_delay = 0.0
                 self.report.adopt(self._election.value)
                 # A feed that fails everywhere comes back at once.
                 if (delay := supervisor.resume_at - now()) > 0:
                     await host.pause(delay)
                 await supervise(supervisor, host)
+                self._parts.reach.reset()
                 await host.pause(None)
         finally:
+            self._parts.reach.reset()
             self.report.rest()
+
+    def note_end(self, error: InterrexError) -> float:
+        """Note that the feed's election has ended on an error; return the delay of its restart."""
+        self.report.note_end_of_election(error)
+        self._election_delay = self._doubled(self._election_delay)
+        return self._election_delay
 
     async def seek(self, position: str) -> None:
         stored, title, given = await self._store.read(), self._plan.title, decode(position)
@@ -105,24 +131,23 @@ class Runner:
             text = f"the position is {given!r}: it must be an integer, as those of {title} are"
             raise TypeError(text)
         # If a concurrent seek has won, this one counts as having come just before it.
-        if (await self._store.seek(position, stored.seeks)).seeks <= stored.seeks:
+        sought = await self._store.seek(position, stored.seeks, self.report.memory.mark)
+        if sought.seeks <= stored.seeks:
             raise InterrexError(f"Redis lost data during a seek of {title}: repeat it", "STATE")
         self.report.note(position=position)
+        self._is_sought = True
+        self._election._wait.wake()
         if self._transfer is not None:
             self._transfer.look()
 
     def report_failure(self, error: BaseException, delay: float | None) -> None:
         """Report a failed call. Without a ``delay``, it was ending anyway."""
-        self._election._life.handle.work_failed()
-        story = f"{self._plan.title} failed after {self._place()}"
-        why = str(error) if isinstance(error, InterrexError) else f"{type(error).__name__}: {error}"
+        trouble, sequel = self._trouble_of(error), ""
         if delay is not None:
-            self.report.note_error(f"{story}: {why}")
-            story += f", and restarts in {delay:g} s"
-        hint = _AHEAD if isinstance(error, FencedError) else ""
-        failure = HandlerError(f"{story}: {why}{hint}", "HANDLER_FAILED")
-        failure.__cause__ = error
-        self._warn(failure, logging.ERROR)
+            is_of_read = error is self._parts.reach.read_error
+            self.report.note_error(trouble, needs_progress=not is_of_read)
+            sequel = f", and restarts in {delay:g} s"
+        self._warn_of_failure(sequel, trouble, error)
 
     async def _watch(self, wait: Tasks) -> None:
         if await wait.until(wait.life.is_ending, _UNOWNED_S):
@@ -133,71 +158,113 @@ class Runner:
         await wait.until(wait.life.is_ending)
 
     async def _lead(self, leadership: Leadership) -> None:
-        policy, delay = self._plan.policy, 0.0
-        while not leadership.draining:
-            before = self.report.state.position
-            outcome = await self._transfer_once(leadership)
-            if outcome == "moved":
-                text = (
-                    f"{self._plan.title} restarts, because Redis no longer has {self._place()}. If "
-                    "it lost recent writes in a restart or a failover, their jobs are added again"
-                )
-                self._warn(InterrexError(text, "STATE"))
-            elif outcome == "ended":
-                self.report.note(is_failing=False)
-                delay = 2 * delay if self.report.state.position == before else 0.0
-                delay = min(max(delay, policy.restart_delay), policy.max_restart_delay)
-                await self._election._wait.until(leadership.draining.is_set, delay)
+        delay = 0.0
+        while stored := await self._await_position(leadership):
+            if await self._transfer_once(stored, leadership) == "ended":
+                had_events = self.report.state.events > stored.events
+                self._parts.activity.note_end(had_events)
+                delay = self._doubled(0.0 if had_events else delay)
+                await self._pause(delay, leadership)
         self.report.publish()
 
-    async def _transfer_once(self, leadership: Leadership) -> Outcome:
-        stored = await unless_draining(leadership, self._take_position(leadership.token))
-        if stored is None:
-            return "drained"
-        self.report.note(position=stored.position)
-        self.report.publish_soon()  # an idle feed has no change to publish
-        transfer = Transfer(self._store, stored, leadership, self.report, self._plan.max_waiting)
-        self._transfer = transfer
+    async def _await_position(self, leadership: Leadership) -> Stored | None:
+        """Return None at a handover. A stopped feed keeps its owner, which answers the command."""
+        poll, told = min(IDLE_POLL_S, (self._plan.policy.progress_timeout or math.inf) / 3), None
+        while not leadership.draining:
+            self._is_sought = False
+            found = await unless_draining(leadership, self._start.find(leadership))
+            if found is None or isinstance(found, Stored):
+                return found
+            if isinstance(found, Trouble) and found != told:
+                told = found
+                self.report.note_error(found, needs_progress=False)
+                self.report.note(is_stopped=True, is_full=False, is_hung=False)
+                self._warn_of_failure(
+                    ", and is stopped", found, InterrexError(found.cause, "STATE")
+                )
+            prevent_stall(leadership)
+            await self._pause(poll if isinstance(found, Trouble) else min(found, poll), leadership)
+        return None
+
+    async def _transfer_once(self, stored: Stored, leadership: Leadership) -> Outcome | None:
+        """Return None if the feed has stopped."""
+        reach = self._parts.reach
+        self.report.note_start()
+        self._parts.activity.note_start()
+        transfer = self._transfer = Transfer(self._parts, stored, leadership)
         try:
             return await transfer.run(self._plan.source)
+        except FeedStop as error:
+            if not transfer.stop:
+                reason: dict[str, object] = {"cause": str(error)}
+                if error.resume_at is not ...:
+                    reason["resumeAt"] = error.resume_at and to_json(encode(error.resume_at))
+                # Fenced, because a former owner finds a gap where its successor has read on.
+                request = self._store.stop(json.dumps(reason), stored.seeks, leadership.token)
+                await reach.answer(request, is_write=True)
+            return None
         finally:
             self._transfer = None
-            if transfer.is_abandoned and not self._has_warned_of_cancel:
-                self._has_warned_of_cancel = True
-                text = (
-                    f"the source of {self._plan.title} did not end when it was cancelled. It can "
-                    "add no job, but it delays handovers and keeps its subscription"
+            if transfer.stop:
+                self.report.note(stop=(transfer.stop, stored.seeks))
+                self.report.publish()
+                # Not fenced, because a successor reads past the refused event without seeing it.
+                await reach.answer(self._store.stop(transfer.stop, stored.seeks), is_write=True)
+            if transfer.is_abandoned:
+                self._warn_once(
+                    "cancel",
+                    "did not end when it was cancelled. It can add no job, but it delays handovers "
+                    "and keeps its subscription: let CancelledError pass",
                 )
-                self._warn(ConfigError(f"{text}: let CancelledError pass", "CONFIG"))
 
-    async def _take_position(self, token: Token) -> Stored:
-        stored = await self._store.read(token)
-        # Only a person knows whether to repeat the whole history or to go on.
-        if not stored.stamp and self.report.state.position:
-            text = f"Redis has lost its position, and perhaps its waiting jobs. {_REMEDY}"
-            raise InterrexError(text, "STATE")
-        if not stored.stamp:
-            self.report.note_creation()
-            stored = await self._store.create(token)
-        if stored.election != self._election.name:
-            raise ConfigError(
-                f'"{stored.election}" has stored {describe(decode(stored.position))} under that '
-                f"name for this queue. {_REMEDY} if the election was renamed, or else rename the "
-                "feed",
-                "CONFIG",
-            )
-        return stored
+    async def _pause(self, seconds: float, leadership: Leadership) -> None:
+        draining = leadership.draining
+        await self._election._wait.until(lambda: self._is_sought or draining.is_set(), seconds)
 
-    def _place(self) -> str:
-        return describe(decode(self.report.state.position))
+    def _doubled(self, delay: float) -> float:
+        policy = self._plan.policy
+        return min(max(2 * delay, policy.restart_delay), policy.max_restart_delay)
 
-    def _warn_of_replay(self) -> None:
-        text = (
-            f"{self._plan.title} had reached {self._place()}, but Redis has lost that, and a new "
-            "instance has started from the beginning. Set the position if those jobs must not be "
-            "added again"
+    def _forget_failures(self) -> None:
+        assert self._supervisor is not None
+        self._supervisor.forget_failures()
+
+    def _give_up(self, silence: Exception) -> None:
+        """Let another instance try to reach the queue."""
+        host, trouble = self._host, self._trouble_of(silence)
+        if host and self._plan.policy.resign_after and not (host.is_ending() or host.is_alone()):
+            self.report.note_error(trouble, needs_progress=False)
+            host.give_up("failures")
+            self._warn_of_failure(", and moves to another instance", trouble, silence)
+
+    def _trouble_of(self, error: BaseException) -> Trouble:
+        cause = (
+            str(error) if isinstance(error, InterrexError) else f"{type(error).__name__}: {error}"
         )
-        self._warn(InterrexError(text, "STATE"))
+        if isinstance(error, FencedError) and self._store.key in cause:
+            advice = (
+                "If this goes on, the election's store was restored or replaced. Once no instance "
+                "uses the former store"
+            )
+            return Trouble(cause, "", advice, self._remedies.unfence())
+        if (failed_at := getattr(error, "feed_position", None)) is None:
+            return Trouble(cause)
+        stored = self.report.state.position
+        position = encode(failed_at, like=stored)
+        remedy = self._remedies.seek(position, stored)
+        return Trouble(cause, position, "Deploy a fix, or skip this event", remedy)
+
+    def _warn_of_failure(self, sequel: str, trouble: Trouble, cause: BaseException) -> None:
+        self._election._life.handle.work_failed()
+        text = trouble.with_remedy(f"{self.report.failed}{sequel}: {trouble.cause}")
+        failure = HandlerError(text, "HANDLER_FAILED")
+        failure.__cause__ = cause
+        self._warn(failure, logging.ERROR)
+
+    def _warn_once(self, kind: str, text: str) -> None:
+        if kind not in self._warned:
+            self._warned.add(kind)
+            self._warn(ConfigError(f"the source of {self._plan.title} {text}", "CONFIG"))
 
     def _forward_trouble(self, event: Event) -> None:
         if event.kind == "error" and event.error and event.error.code not in _OUTAGES:

@@ -19,6 +19,13 @@ class Stored(NamedTuple):
     seek: str = ""  # the number of seeks
     refused: str = ""  # the position of the item that the last write stopped at
     cause: str = ""
+    counted: str = ""  # the number of items that have moved the position
+    digest: str = ""  # of the jobs of the event at the position; "*" after a seek
+    stop: str = ""  # why it waits for a seek: JSON with a cause, and a position or resumeAt
+
+    @property
+    def events(self) -> int:
+        return int(self.counted or 0)
 
     @property
     def seeks(self) -> int:
@@ -33,6 +40,20 @@ class Entry(NamedTuple):
     size: int  # bytes
 
 
+class Batch(NamedTuple):
+    entries: Sequence[Entry]
+    digest: str
+    stop: str  # stored together with the entries, unless it is empty
+
+
+class Mark(NamedTuple):
+    """Orders the stored states of a feed, also where its positions have no order."""
+
+    seeks: int
+    events: int
+    position: str
+
+
 class Store(Protocol):
     key: str
 
@@ -44,9 +65,15 @@ class Store(Protocol):
 
     async def create(self, token: Token) -> Stored: ...
 
-    async def seek(self, position: str, expected: int) -> Stored: ...
+    async def seek(self, position: str, expected: int, known: Mark | None) -> Stored:
+        """Do nothing if the number of seeks is no longer ``expected``; so does `stop`."""
 
-    async def write(
-        self, entries: Sequence[Entry], stamp: str, expected: str, token: Token
-    ) -> Stored:
+    async def stop(self, reason: str, expected: int, token: Token | None = None) -> Stored: ...
+
+    async def unfence(self) -> Stored: ...
+
+    async def age(self) -> float:
+        """Return for how many seconds the server has kept its data at least."""
+
+    async def write(self, batch: Batch, stamp: str, expected: str, token: Token) -> Stored:
         """Write if the stored stamp is the expected one; the answer then has ``stamp``."""

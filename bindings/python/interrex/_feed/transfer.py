@@ -9,35 +9,60 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import inspect
+import json
 import uuid
 from collections.abc import AsyncIterable, Callable, Coroutine, Mapping
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any, Literal, NamedTuple, TypeVar
 
 from interrex._errors import InterrexError
-from interrex._feed.item import check_item
-from interrex._feed.position import Position, decode, describe, encode
+from interrex._feed.activity import Activity
+from interrex._feed.item import Source, check_jobs, time_of
+from interrex._feed.order import Order
+from interrex._feed.position import Position, decode, describe, encode, to_json
+from interrex._feed.reach import Reach
 from interrex._feed.report import Report
-from interrex._feed.store import Entry, Store, Stored
-from interrex._interrex import now
+from interrex._feed.state import now_ms
+from interrex._feed.stop import FeedStop
+from interrex._feed.store import Batch, Entry, Store, Stored
 from interrex._member.lead_aio import Leadership
 
-Source = Callable[[Any], AsyncIterable[Mapping[str, Any]]]
-# After "sought" and "moved" (by anything else), the stored position is no longer the transfer's.
-Outcome = Literal["ended", "drained", "sought", "moved"]
+T = TypeVar("T")
+# After "moved", the stored position is no longer the transfer's.
+Outcome = Literal["ended", "drained", "moved"]
 
 # A batch ends at either, so that it holds Redis up for milliseconds only.
 _BATCH_MAX = 100
 _BATCH_BYTES = 2**20
-_IDLE_POLL_S = 1.0  # for a seek or a loss of data
+IDLE_POLL_S = 1.0  # for a seek or a loss of data
 _FULL_POLL_S = 0.1  # for room
 _CLOSE_S = 1.0  # for a cancelled source to end
-_RECOVERED_S = 5.0  # a source that has run this long without an item is idle, not failing
 
 
-async def unless_draining(
-    leadership: Leadership, request: Coroutine[Any, Any, Stored]
-) -> Stored | None:
+class Parts(NamedTuple):
+    """What the transfers of one feed share."""
+
+    store: Store
+    reach: Reach
+    report: Report
+    activity: Activity
+    max_waiting: float
+    warn_once: Callable[[str, str], None]  # a kind, and what follows "the source of the feed"
+
+
+def prevent_stall(leadership: Leadership) -> None:
+    """Restart ``progress_timeout``, without passing for the source's report that it is idle."""
+    if leadership._run is not None:
+        leadership._run.note_progress()
+
+
+def _refusal(what: str, position: Position | None, cause: object) -> InterrexError:
+    error = InterrexError(f"{what} at {describe(position)} is refused: {cause}", "STATE")
+    vars(error)["feed_position"] = position
+    return error
+
+
+async def unless_draining(leadership: Leadership, request: Coroutine[Any, Any, T]) -> T | None:
     """Await a request that adds no job, and so is not worth delaying a handover for."""
     answer = asyncio.create_task(request)
     draining = asyncio.create_task(leadership.draining.wait())
@@ -54,25 +79,17 @@ class _Batch:
     entries: list[Entry] = field(default_factory=list)
     jobs: int = 0
     size: int = 0
+    at_ms: int | None = None
 
 
 class Transfer:
-    def __init__(
-        self,
-        store: Store,
-        stored: Stored,
-        leadership: Leadership,
-        report: Report,
-        max_waiting: float,
-    ) -> None:
+    def __init__(self, parts: Parts, stored: Stored, leadership: Leadership) -> None:
         self.is_abandoned = False  # the source has outlasted its cancellation
-        self._store = store
+        self.stop = ""  # the reason, if an item was out of order
+        self._parts = parts
         self._stored = stored
         self._leadership = leadership
-        self._report = report
-        self._max_waiting = max_waiting
-        self._first = decode(stored.position)
-        self._began_at = now()
+        self._order = Order(decode(stored.position), stored.digest)
         self._batch = _Batch()
         self._jobs_in_flight = 0
         self._is_aborted = False
@@ -99,9 +116,8 @@ class Transfer:
                 self.is_abandoned = not reader.done()
 
     async def _read(self, source: Source) -> None:
-        after = self._first
         await self._room()
-        items: object = source(after)
+        items: object = source(self._order.position)
         if not isinstance(items, AsyncIterable):
             if inspect.iscoroutine(items):
                 items.close()
@@ -111,11 +127,8 @@ class Transfer:
             async for item in items:
                 if self._is_aborted:  # the source has swallowed its cancellation
                     return
-                entry = await self._prepare(item, after)
-                after = item["position"]
-                self._batch.entries.append(entry)
-                self._batch.jobs += len(entry.jobs)
-                self._batch.size += entry.size
+                self._parts.activity.note_item()
+                self._append(item, await self._prepare(item))
                 self._wake_writer.set()
                 await self._room()
         finally:
@@ -125,24 +138,61 @@ class Transfer:
                     async with asyncio.timeout(None if self._is_aborted else _CLOSE_S):
                         await items.aclose()
 
-    async def _prepare(self, item: Any, after: Position | None) -> Entry:
+    async def _prepare(self, item: Any) -> Entry:
         position = None
         try:
             if not isinstance(item, Mapping) or "position" not in item:
                 raise TypeError('it must be a dict with the keys "position" and "jobs"')
             position = encode(item["position"], like=self._stored.position)
-            check_item(item["position"], item.get("jobs"), after, self._first)
-            return await self._store.prepare(position, item["jobs"], self._leadership.token)
+            check_jobs(item.get("jobs"))
+            return await self._parts.store.prepare(position, item["jobs"], self._leadership.token)
         except Exception as error:
-            where = f"at {describe(item['position'])}" if position else f"after {describe(after)}"
-            raise InterrexError(f"the item {where} is refused: {error}", "STATE") from error
+            if not position:
+                text = f"the item after {describe(self._order.position)} is refused: {error}"
+                raise InterrexError(text, "STATE") from error
+            # A restart would read past it, so its place in the order is what counts.
+            if not self._order.follows(item["position"]):
+                raise self._stop_at(position) from error
+            raise _refusal("the item", item["position"], error) from error
+
+    def _append(self, item: Any, entry: Entry) -> None:
+        verdict, batch = self._order.admit(item["position"], item["jobs"]), self._batch
+        if verdict == "disordered":
+            raise self._stop_at(entry.position)
+        if verdict == "unmoved":
+            self._parts.activity.note_idle()
+        if verdict == "redelivered":
+            entry = Entry(entry.position, [], 0)
+            self._parts.warn_once(
+                "redelivery",
+                f"has delivered the event at {describe(item['position'])} again, which gets no "
+                "second job. If that was another event, give each item a position of its own",
+            )
+        batch.entries.append(entry)
+        batch.jobs += len(entry.jobs)
+        batch.size += entry.size
+        if item.get("at") is not None:
+            batch.at_ms = time_of(item["at"])
+            if batch.at_ms is None:
+                rule = "a datetime, Unix seconds or an ISO 8601 string"
+                self._parts.warn_once("at", f"gives no lag: an item's `at` must be {rule}")
+
+    def _stop_at(self, position: str) -> FeedStop:
+        cause = (
+            f"the item at {describe(decode(position))} is refused: it does not follow "
+            f"{describe(self._order.position)}. Make the source yield only what comes after its "
+            "starting position, and give each item a position of its own. The refused event gets "
+            "a job only if you then seek to a position before it"
+        )
+        self.stop = json.dumps({"cause": cause, "position": to_json(position)})
+        return FeedStop(cause)
 
     def _has_room(self) -> bool:
         batch = self._batch
         return (
             max(len(batch.entries), batch.jobs) < _BATCH_MAX
             and batch.size < _BATCH_BYTES
-            and self._stored.waiting + self._jobs_in_flight + batch.jobs < self._max_waiting
+            and self._stored.waiting + self._jobs_in_flight + batch.jobs < self._parts.max_waiting
         )
 
     async def _room(self) -> None:
@@ -152,14 +202,14 @@ class Transfer:
 
     async def _write(self, reader: asyncio.Task[None]) -> Outcome:
         while True:
-            is_full = self._stored.waiting >= self._max_waiting
-            if is_full != self._report.state.is_full:
-                self._report.note(is_full=is_full)
+            is_full = self._stored.waiting >= self._parts.max_waiting
+            self._parts.report.note(is_full=is_full)
             if is_full:
-                self._leadership.progress()  # waiting for the workers is no stall
+                prevent_stall(self._leadership)  # waiting for the workers is no stall
             if not self._batch.entries and not reader.done():
+                self._parts.activity.review(is_full)
                 with contextlib.suppress(TimeoutError):
-                    async with asyncio.timeout(_FULL_POLL_S if is_full else _IDLE_POLL_S):
+                    async with asyncio.timeout(_FULL_POLL_S if is_full else IDLE_POLL_S):
                         await self._wake_writer.wait()
             self._wake_writer.clear()
             if self._leadership.draining:
@@ -168,32 +218,34 @@ class Transfer:
             if not self._batch.entries and reader.done():
                 reader.result()
                 return "ended"
-            seeks = self._stored.seeks
             if not await (self._write_batch() if self._batch.entries else self._poll()):
-                return "sought" if self._stored.seeks > seeks else "moved"
+                return "moved"
             self._wake_reader.set()
 
     async def _poll(self) -> bool:
         """Return False if another write has come between; so does `_write_batch`."""
-        before, request = self._stored, self._store.read(self._leadership.token)
-        self._stored = await unless_draining(self._leadership, request) or before
-        if now() - self._began_at >= _RECOVERED_S:
-            self._report.note(is_failing=False)
+        before, request = self._stored, self._parts.store.read(self._leadership.token)
+        answer = await self._parts.reach.answer(unless_draining(self._leadership, request))
+        self._stored = answer or before
         return self._stored.stamp == before.stamp
 
     async def _write_batch(self) -> bool:
+        parts, before = self._parts, self._stored
         batch, self._batch = self._batch, _Batch()
         self._jobs_in_flight = batch.jobs
         self._wake_reader.set()
         stamp, token = str(uuid.uuid4()), self._leadership.token
-        stored = await self._store.write(batch.entries, stamp, self._stored.stamp, token)
+        whole = Batch(batch.entries, self._order.digest, self.stop)
+        request = parts.store.write(whole, stamp, before.stamp, token)
+        stored = await parts.reach.answer(request, is_write=True)
         self._stored, self._jobs_in_flight = stored, 0
         if stored.stamp != stamp:
             return False
+        parts.report.note_stored(stored, token.term)
         if stored.cause:
-            self._report.note(position=stored.position)
-            where = describe(decode(stored.refused))
-            raise InterrexError(f"a job at {where} is refused: {stored.cause}", "STATE")
-        self._report.note_progress(stored.position)
-        self._leadership.progress()
+            raise _refusal("a job", decode(stored.refused), stored.cause)
+        parts.report.note(progress_ms=now_ms())
+        if stored.events > before.events:
+            parts.activity.note_events(batch.at_ms)
+        prevent_stall(self._leadership)
         return True

@@ -7,10 +7,11 @@ that does. None of them refers to the parent's `Election`.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import contextvars
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, Protocol, TypeVar
 
 from interrex._common.background import LOGGER
 from interrex._errors import ConfigError, InterrexError
@@ -22,14 +23,28 @@ from interrex._types import Event
 E = TypeVar("E", bound=BaseElection)
 
 
+class Dependent(Protocol):
+    """What an election was opened for."""
+
+    async def _run(self) -> None:
+        """Work until the election is stopping."""
+
+    def _note_end(self, error: InterrexError) -> float:
+        """Note that the election has ended on an error; return the seconds until its restart."""
+
+
 @dataclass(eq=False)
 class Session(Generic[E]):
     """One start of a dependent election, until it has stopped."""
 
     election: E
-    is_wanted: bool = True
+    dismissed: asyncio.Event = field(default_factory=asyncio.Event)
     joined: asyncio.Event = field(default_factory=asyncio.Event)  # also set if it never will
     task: asyncio.Task[None] = field(init=False)
+
+    @property
+    def is_wanted(self) -> bool:
+        return not self.dismissed.is_set()
 
 
 class Dependents(Generic[E]):
@@ -38,15 +53,13 @@ class Dependents(Generic[E]):
     def __init__(self, wait: Tasks, make: Callable[..., E], options: dict[str, Any]) -> None:
         self._wait = wait
         self._make = make
-        self._options = options
-        self._open: dict[E, Callable[[], Awaitable[None]]] = {}
+        self.options = options
+        self._open: dict[E, Dependent] = {}
         self._sessions: list[Session[E]] = []
         self._is_eligible = True
 
-    def open(
-        self, title: str, name: str, candidate: object, work: Callable[[], Awaitable[None]]
-    ) -> E:
-        """Return a new election. After each `start`, ``work`` is awaited until it stops."""
+    def open(self, title: str, name: str, own: dict[str, Any], work: Dependent) -> E:
+        """Return a new election, whose ``own`` options replace the parent's."""
         life = self._wait.life
         if any(election.name == name for election in self._open):
             raise ConfigError(f"{title} exists already in this election", "CONFIG")
@@ -56,9 +69,7 @@ class Dependents(Generic[E]):
         if not life.is_ending():
             self._wait.bind()
         # The parent's start may give up, but nobody would start this one again.
-        options = {**self._options, "name": name, "start_timeout": None}
-        if candidate is not None:
-            options["candidate"] = candidate
+        options = {**self.options, **own, "name": name, "start_timeout": None}
         try:
             election = self._make(**options)
         except ConfigError as error:
@@ -100,7 +111,7 @@ class Dependents(Generic[E]):
 
     def ask_to_stop(self, only: E | None = None) -> None:
         for session in self._running(only):
-            session.is_wanted = False
+            session.dismissed.set()
             session.election._life.ask_to_stop()
 
     async def until_stopped(self, only: E | None = None) -> None:
@@ -109,7 +120,7 @@ class Dependents(Generic[E]):
                 await asyncio.wait([session.task])
 
     def set_priority(self, priority: int) -> None:
-        self._options["priority"] = priority
+        self.options["priority"] = priority
         for election in self._candidates():
             election._handle.set_priority(priority)
 
@@ -141,18 +152,28 @@ class Dependents(Generic[E]):
     async def _join(self, election: E) -> None:
         await election.start()
 
-    async def _live(
-        self, session: Session[E], earlier: list[Session[E]], work: Callable[[], Awaitable[None]]
-    ) -> None:
+    async def _take_part(self, session: Session[E], work: Dependent) -> InterrexError | None:
+        """Return the error on which the election has ended unasked."""
+        life = session.election._life
+        try:
+            await self._join(session.election)
+            session.joined.set()
+            if session.is_wanted:
+                await work._run()
+        except InterrexError as error:
+            return error if session.is_wanted else None
+        return life.why_stopped() if session.is_wanted and life.has_failed() else None
+
+    async def _live(self, session: Session[E], earlier: list[Session[E]], work: Dependent) -> None:
         election = session.election
         try:
             if earlier:
                 await asyncio.wait([it.task for it in earlier])
-            if session.is_wanted:
-                await self._join(election)
-            session.joined.set()
-            if session.is_wanted:
-                await work()
+            while session.is_wanted and (ended := await self._take_part(session, work)):
+                await election.stop()
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout(work._note_end(ended)):
+                        await session.dismissed.wait()
         except asyncio.CancelledError:  # its loop is ending
             await election.stop()
             raise

@@ -209,6 +209,11 @@ class Supervisor:
         """Note progress that the function has reported itself, unlike that of a write."""
         self.note_progress(run)
 
+    def forget_failures(self) -> None:
+        """Note that the running call has done real work, so that its next failure is the first."""
+        with self._lock:
+            self._failures, self._delay = 0, 0.0
+
     def check(self) -> None:
         """Act on the deadlines of the running call. A host that sees a new leadership calls too."""
         with self._lock:

@@ -285,3 +285,25 @@ tests:
             exp_annotations:
               summary: The feed shop.feed.orders keeps failing
               description: interrex feeds shows its owner, position and last error.
+
+  # One feed catches up, one stays behind, and one hangs.
+  - interval: 1m
+    input_series:
+      - series: interrex_feed_lag_seconds{name="shop.feed.audit", instance="a"}
+        values: 900x3 0x7
+      - series: interrex_feed_lag_seconds{name="shop.feed.orders", instance="a"}
+        values: 900x10
+      - series: interrex_feed_hung{name="shop.feed.refunds", instance="a"}
+        values: 1x10
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FeedBehind
+        exp_alerts:
+          - exp_labels: { name: shop.feed.orders, severity: warning }
+            exp_annotations:
+              summary: The feed shop.feed.orders is behind its source
+              description: interrex feeds shows its lag, and whether it is full, hung or failing.
+          - exp_labels: { name: shop.feed.refunds, severity: warning }
+            exp_annotations:
+              summary: The feed shop.feed.refunds is behind its source
+              description: interrex feeds shows its lag, and whether it is full, hung or failing.

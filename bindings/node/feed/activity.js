@@ -1,0 +1,78 @@
+'use strict';
+// Tells from what a source yields and reports whether its feed has caught up, is behind, hangs, or has recovered.
+
+/** @import { Report } from './report.js' */
+
+const HUNG_MS = 30_000;
+/** A source that reports progress and then fails at once has not recovered. */
+const SETTLED_MS = 1000;
+
+class Activity {
+  #report;
+  #hungAfter;
+  #forgetFailures;
+  /** Without that, silence cannot be told from a lack of events. */
+  #reportsIdleness = false;
+  /** @type {number | null} When the source said that it has nothing more, unless an item has followed. */
+  #idleAt = null;
+  #startedAt = 0;
+  #heardAt = 0;
+
+  /** @param {Report} report @param {number | undefined} progressTimeout @param {() => void} forgetFailures */
+  constructor(report, progressTimeout, forgetFailures) {
+    this.#report = report;
+    this.#hungAfter = Math.max(HUNG_MS, progressTimeout ?? 0);
+    this.#forgetFailures = forgetFailures;
+  }
+
+  noteStart() {
+    this.#startedAt = this.#heardAt = performance.now();
+    this.#idleAt = null;
+  }
+
+  noteItem() {
+    this.#idleAt = null;
+  }
+
+  /** The source has called `leadership.progress()`. */
+  noteReport() {
+    this.#reportsIdleness = true;
+    this.noteIdle();
+  }
+
+  noteIdle() {
+    this.#idleAt = Date.now();
+    this.#heardAt = performance.now();
+  }
+
+  /** A batch has moved the position. @param {number} at - the time of its last event, or NaN */
+  noteEvents(at) {
+    this.#heardAt = performance.now();
+    const lag = at ? Math.max(Date.now() - at, 0) : null;
+    this.#report.note({ lag, completeAt: at || null });
+    this.#report.noteRecovery();
+    this.#forgetFailures();
+  }
+
+  /** The source has returned. @param {boolean} hadEvents */
+  noteEnd(hadEvents) {
+    if (!hadEvents || this.#idleAt) this.#report.noteCaughtUp(Date.now());
+    this.#report.noteRecovery();
+  }
+
+  /** Called whenever all that the source has yielded is stored. @param {boolean} isFull */
+  review(isFull) {
+    const now = performance.now();
+    if (isFull) this.#heardAt = now; // it is not being read
+    if (now - this.#heardAt >= this.#hungAfter) {
+      if (this.#reportsIdleness) this.#report.noteHang(this.#hungAfter);
+      else this.#report.note({ lag: null });
+    } else if (this.#idleAt) {
+      this.#report.noteCaughtUp(this.#idleAt);
+      if (now - this.#startedAt >= SETTLED_MS) this.#report.noteRecovery();
+      if (this.#heardAt - this.#startedAt >= SETTLED_MS) this.#forgetFailures();
+    }
+  }
+}
+
+module.exports = { Activity };

@@ -1,0 +1,222 @@
+'use strict';
+// Runs a feed's source under the supervisor whenever this instance owns the feed, and reports its failures. Only the position
+// in the queue's Redis says where the source starts.
+
+const { setTimeout: sleep } = require('node:timers/promises');
+const { InterrexError, configError, hasCode } = require('../error.js');
+const { failure, isEnding } = require('../interruption.js');
+const { onAbort } = require('../signals.js');
+const { WORK } = require('../work.js');
+const { Activity } = require('./activity.js');
+const { toJson } = require('./position.js');
+const { Reach } = require('./reach.js');
+const { withRemedy } = require('./report.js');
+const { Start } = require('./start.js');
+const { FeedStop } = require('./stop.js');
+const { IDLE_POLL_MS, Transfer, preventStall } = require('./transfer.js');
+
+/** @import { Election, Leadership } from '../index.js' */
+/** @import { Problem } from '../supervisor-types.js' */
+/** @import { Work } from '../work.js' */
+/** @import { readOptions } from './options.js' */
+/** @import { Remedies } from './remedies.js' */
+/** @import { Report, Trouble } from './report.js' */
+/** @import { Store, Stored } from './store-types.js' */
+/** @import { FeedSource } from './types.js' */
+/**
+ * @typedef {ReturnType<typeof readOptions> & {
+ *   title: string, source: FeedSource, election: Election, isOnRedis: boolean, store: Store, report: Report,
+ *   remedies: Remedies, warn: (warning: Error) => void
+ * }} Plan
+ */
+
+class Runner {
+  #plan;
+  /** @type {Work} */
+  #work;
+  #parts;
+  #start;
+  /** @type {Set<string>} */
+  #warned = new Set();
+  /** Makes the owner read the stored position now, instead of at its next poll. */
+  look = () => {};
+
+  /** @param {Plan} plan */
+  constructor(plan) {
+    const { election, maxWaiting, policy, report, store } = (this.#plan = plan);
+    this.#work = Reflect.get(election, WORK);
+    const supervisor = this.#work.supervisor(
+      { ...policy, isScoped: true },
+      {
+        name: 'its source',
+        call: this.#work.callOf((leadership) => this.#run(leadership)),
+        progressed: () => activity.noteReport(),
+        report: (problem) => this.#reportProblem(problem),
+      },
+    );
+    /** @type {Activity} */
+    const activity = new Activity(report, policy.progressTimeout, () =>
+      supervisor.forgetFailures(),
+    );
+    const reach = new Reach((error) => this.#giveUp(error));
+    const warnOnce = this.#warnOnce.bind(this);
+    this.#parts = { store, reach, report, activity, maxWaiting, warnOnce };
+    this.#start = new Start(plan, reach);
+    election.on('elected', (leadership) => void supervisor.supervise(leadership));
+    election.on('defeated', () => reach.reset());
+  }
+
+  /** @param {Leadership} leadership */
+  async #run(leadership) {
+    const { policy, report } = this.#plan;
+    let delay = 0;
+    try {
+      for (let stored; (stored = await this.#awaitPosition(leadership));) {
+        if ((await this.#transfer(stored, leadership)) !== 'ended') continue;
+        const hadEvents = report.state.events > stored.events;
+        this.#parts.activity.noteEnd(hadEvents);
+        delay = Math.min(
+          Math.max(hadEvents ? 0 : 2 * delay, policy.restartDelay),
+          policy.maxRestartDelay,
+        );
+        await this.#pause(delay, leadership);
+      }
+    } catch (error) {
+      // Now, because the supervisor may resign before it reports.
+      if (!isEnding(leadership))
+        report.noteError(this.#troubleOf(error), error !== this.#parts.reach.readError);
+      throw error;
+    } finally {
+      report.publish();
+    }
+  }
+
+  /** A stopped feed keeps its owner, which answers the command. Null at the leadership's end. @param {Leadership} leadership */
+  async #awaitPosition(leadership) {
+    const { policy, report } = this.#plan;
+    const poll = Math.min(IDLE_POLL_MS, (policy.progressTimeout ?? Infinity) / 3);
+    let told;
+    while (!isEnding(leadership)) {
+      const found = await this.#start.find(leadership);
+      if (typeof found !== 'number') {
+        if ('stored' in found) return found.stored;
+        const text = withRemedy(found.trouble.cause, found.trouble);
+        if (text !== told) {
+          report.noteError(found.trouble, false);
+          report.note({ isStopped: true, isFull: false, isHung: false });
+          this.#work.failed();
+          const error = new InterrexError(found.trouble.cause, 'STATE');
+          this.#warn(', and is stopped', found.trouble, error, 1);
+        }
+        told = text;
+      }
+      preventStall(leadership);
+      await this.#pause(typeof found === 'number' ? Math.min(found, poll) : poll, leadership);
+    }
+    return null;
+  }
+
+  /** @param {Stored} stored @param {Leadership} leadership */
+  async #transfer(stored, leadership) {
+    const { activity, reach, report, store } = this.#parts;
+    report.noteStart();
+    activity.noteStart();
+    const transfer = new Transfer(this.#parts, stored, leadership);
+    this.look = () => transfer.look();
+    try {
+      return await transfer.run(this.#plan.source);
+    } catch (error) {
+      if (!(error instanceof FeedStop)) throw error;
+      if (transfer.stop) return 'stopped';
+      const resumeAt = error.resumeAt && toJson(error.resumeAt);
+      const reason = JSON.stringify({ cause: error.message, resumeAt });
+      // Fenced, because a former owner finds a gap where its successor has read on.
+      await reach.answer(store.stop(reason, stored.seek, leadership.token), leadership, {
+        isWrite: true,
+      });
+      return 'stopped';
+    } finally {
+      if (transfer.stop) {
+        const reason = JSON.stringify(transfer.stop);
+        report.note({ stop: { reason, seeks: stored.seek } });
+        report.publish();
+        // Not fenced, because a successor reads past the refused event without seeing it.
+        await reach.answer(store.stop(reason, stored.seek), leadership, { isWrite: true });
+      }
+      if (!transfer.isClosed)
+        this.#warnOnce(
+          'signal',
+          'did not end when its signal aborted, nor within a second. It can add no job, but it delays handovers ' +
+            'and keeps its subscription: pass `signal` to what it waits for',
+        );
+    }
+  }
+
+  /** @param {number} ms @param {Leadership} leadership */
+  async #pause(ms, leadership) {
+    const controller = new AbortController();
+    const forget = onAbort(leadership.draining, (this.look = () => controller.abort()));
+    await sleep(ms, null, { signal: controller.signal, ref: false }).catch(() => {});
+    forget();
+  }
+
+  // ---- failures --------------------------------------------------------------------------------
+
+  /** Another instance may reach the queue. @param {Error} silence */
+  #giveUp(silence) {
+    const { election, policy, report } = this.#plan;
+    if (policy.resignAfter === Infinity || !election.isLeader() || this.#work.isAlone()) return;
+    const trouble = this.#troubleOf(silence);
+    report.noteError(trouble, false);
+    report.publish();
+    this.#work.failed();
+    this.#work.resign({ afterJobs: false });
+    this.#warn(', and moves to another instance', trouble, silence, 1);
+  }
+
+  /** @param {any} error @returns {Trouble} */
+  #troubleOf(error) {
+    const { remedies, report } = this.#plan;
+    const cause = failure('', error).message.slice(': '.length);
+    if (hasCode(error, 'FENCED') && cause.includes(this.#plan.store.key)) {
+      const advice =
+        "If this goes on, the election's store was restored or replaced. Once no instance uses the former store";
+      return { cause, advice, remedy: remedies.unfence() };
+    }
+    const position = error?.feedPosition;
+    if (position === undefined) return { cause };
+    const remedy = remedies.seek(position, report.state.position);
+    return { cause, position, advice: 'Deploy a fix, or skip this event', remedy };
+  }
+
+  /** @param {Problem} problem */
+  #reportProblem({ kind, error, failure: counted }) {
+    const trouble = this.#troubleOf(error);
+    let next = '';
+    if (counted) {
+      next =
+        counted.next === 'resign'
+          ? ', and moves to another instance'
+          : `, and restarts in ${counted.delay} ms`;
+      if (kind !== 'error') this.#plan.report.noteError(trouble, true);
+    }
+    this.#warn(next, trouble, error, counted?.attempt);
+  }
+
+  /** @param {string} next @param {Trouble} trouble @param {unknown} cause @param {number} [attempt] */
+  #warn(next, trouble, cause, attempt) {
+    const message = withRemedy(`${this.#plan.report.failed}${next}: ${trouble.cause}`, trouble);
+    this.#plan.warn(
+      Object.assign(new InterrexError(message, 'HANDLER_FAILED'), { cause, attempt }),
+    );
+  }
+
+  /** @param {string} kind @param {string} text */
+  #warnOnce(kind, text) {
+    if (this.#warned.has(kind)) return;
+    this.#warned.add(kind);
+    this.#plan.warn(configError(`the source of ${this.#plan.title} ${text}`));
+  }
+}
+
+module.exports = { Runner };

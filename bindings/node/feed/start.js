@@ -1,0 +1,126 @@
+'use strict';
+// Decides whether an owner may read on from the stored position, or has to wait for a seek.
+
+const { shown } = require('../values.js');
+const { decode, describe, fromJson } = require('./position.js');
+
+/** @import { Leadership } from '../index.js' */
+/** @import { Reach } from './reach.js' */
+/** @import { Trouble } from './report.js' */
+/** @import { Plan } from './runner.js' */
+/** @import { Stop, Stored } from './store-types.js' */
+
+/** After an outage a member reconnects within its lease, but at most this long, and then needs a moment to rejoin. */
+const RECONNECT_MAX_MS = 5000;
+const REJOIN_MS = 500;
+
+class Start {
+  #plan;
+  #reach;
+  #electionName;
+  #hasSeenOutage = false;
+  /** @type {{ term: number, at: number } | undefined} When every running instance has had time to join. */
+  #joined;
+
+  /** @param {Plan} plan @param {Reach} reach */
+  constructor(plan, reach) {
+    this.#plan = plan;
+    this.#reach = reach;
+    this.#electionName = plan.election.toJSON().name;
+    plan.election.on('error', () => (this.#hasSeenOutage = true));
+  }
+
+  /**
+   * The fenced read keeps earlier owners out. A number is the time after which to ask again.
+   *
+   * @param {Leadership} leadership @returns {Promise<{ stored: Stored } | { trouble: Trouble } | number>}
+   */
+  async find(leadership) {
+    const { report, store } = this.#plan;
+    let stored = await this.#reach.answer(store.read(leadership.token), leadership);
+    if (stored.stamp === '') {
+      const wait =
+        this.#lost() || this.#plan.requirePosition ? 0 : await this.#untilJoined(leadership);
+      const trouble = this.#lost() ?? this.#required();
+      if (trouble) return { trouble };
+      if (wait > 0) return wait;
+      report.note({ createdAt: Date.now() });
+      stored = await this.#reach.answer(store.create(leadership.token), leadership);
+    }
+    if (stored.election !== this.#electionName) return { trouble: this.#foreign(stored) };
+    const { stop } = report.state;
+    if (stop?.seeks === stored.seek && !stored.stop)
+      stored = await this.#reach.answer(store.stop(stop.reason, stop.seeks), leadership);
+    report.noteStored(stored, leadership.term);
+    if (stored.stop) return { trouble: this.#stopped(stored) };
+    const trouble = stored.position === '' && stored.seek === 0 && this.#required();
+    return trouble ? { trouble } : { stored };
+  }
+
+  /** A new instance cannot tell a first start from a Redis that has just lost its data. Older ones can. @param {Leadership} leadership */
+  async #untilJoined(leadership) {
+    const { election, store } = this.#plan;
+    const { term } = leadership;
+    if (this.#joined?.term !== term) {
+      const lease = leadership.remaining();
+      const age = this.#hasSeenOutage ? 0 : await this.#reach.answer(store.age(), leadership);
+      // Another store has not lost its members together with the queue's data.
+      const needed = this.#plan.isOnRedis ? Math.min(lease, RECONNECT_MAX_MS) + REJOIN_MS : 0;
+      this.#joined = { term, at: performance.now() + needed - age };
+    }
+    const left = this.#joined.at - performance.now();
+    if (left <= 0) await Reflect.get(election, Symbol.for('interrex.refresh'))();
+    return left;
+  }
+
+  /** Only a person knows whether to repeat the whole history or to go on. */
+  #lost() {
+    const { remedies, report } = this.#plan;
+    const mark = report.memory.gather();
+    const position = fromJson(mark?.position) ?? report.state.position;
+    if (position === undefined) return null;
+    report.note({ position, events: mark?.events ?? 0 });
+    return {
+      cause:
+        'Redis has lost its position, and perhaps its waiting jobs. To add those again, seek to an earlier position, ' +
+        'or to the beginning with --reset',
+      advice: 'To continue after the last known position',
+      remedy: remedies.seek(position),
+    };
+  }
+
+  #required() {
+    if (!this.#plan.requirePosition) return null;
+    return {
+      cause:
+        'it requires a position, and has none. If events were handled before, give the position of the last one with ' +
+        '--seek POSITION in place of --reset',
+      advice: 'To start from the beginning',
+      remedy: this.#plan.remedies.seek(undefined),
+    };
+  }
+
+  /** @param {Stored} stored */
+  #foreign(stored) {
+    const position = decode(stored.position);
+    return {
+      cause:
+        `${shown(stored.election)} has stored ${describe(position)} under that name for this queue. If that is ` +
+        'another application, rename the feed',
+      advice: 'If the election was renamed, and its old instances have stopped',
+      remedy: this.#plan.remedies.seek(position, position),
+    };
+  }
+
+  /** @param {Stored} stored */
+  #stopped(stored) {
+    /** @type {Stop} */
+    const { cause, position, resumeAt } = JSON.parse(stored.stop);
+    const current = decode(stored.position);
+    const target = resumeAt === undefined ? current : fromJson(resumeAt);
+    const remedy = this.#plan.remedies.seek(target, current);
+    return { cause, position: fromJson(position), advice: 'To accept that and continue', remedy };
+  }
+}
+
+module.exports = { Start };

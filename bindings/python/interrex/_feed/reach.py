@@ -1,0 +1,46 @@
+"""Notices an owner that gets no answers from the queue's Redis, however its client fails."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import TypeVar
+
+from interrex._errors import ElectionTimeout
+
+T = TypeVar("T")
+
+ANSWER_S = 30.0  # a client may wait for minutes, and another instance may reach the server
+
+
+def silence() -> ElectionTimeout:
+    return ElectionTimeout(f"the queue's Redis did not answer for {ANSWER_S:g} s", "TIMEOUT")
+
+
+class Reach:
+    def __init__(self, on_unreachable: Callable[[Exception], None]) -> None:
+        # Of the last request that added no job. The next answer makes up for it.
+        self.read_error: Exception | None = None
+        self._on_unreachable = on_unreachable
+        self._timer: asyncio.Handle | None = None  # from the first request after the last answer
+
+    async def answer(self, request: Awaitable[T], *, is_write: bool = False) -> T:
+        if self._timer is None:
+            self._timer = asyncio.get_running_loop().call_later(ANSWER_S, self._expire)
+        try:
+            answer = await request
+        except Exception as error:
+            if not is_write:
+                self.read_error = error
+            raise
+        self.reset()
+        return answer
+
+    def reset(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+        self._timer = None
+
+    def _expire(self) -> None:
+        self.reset()
+        self._on_unreachable(silence())

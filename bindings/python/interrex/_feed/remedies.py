@@ -1,0 +1,67 @@
+"""The commands that a feed's errors print. They suit a POSIX shell, and hold no credentials."""
+
+from __future__ import annotations
+
+import os
+import re
+from shlex import quote
+from typing import Any
+
+from interrex._common.option_values import ABSENT, url_text
+from interrex._feed.position import decode
+
+
+def url_of(options: dict[str, Any]) -> str:
+    return url_text(options.get("url", ABSENT)) or "local:"
+
+
+def _url_word(url: str) -> str:
+    """Name a URL that may hold a secret by the variable that has it."""
+    without_user = re.sub(r"^postgres(ql)?://[\w.-]+@", "", url)
+    if not re.search(r"(?i)@|(pass|pwd|secret|token|key|auth|%)[^=&?/]*=", without_user):
+        return quote(url)
+    names = (name for name, value in os.environ.items() if value == url and name.isidentifier())
+    return f'"${next(names, "{INTERREX_URL:?set it to the URL of the election}")}"'
+
+
+def _words_of(options: dict[str, Any]) -> str:
+    """Return "" if no command can reach the election."""
+    if url_of(options).startswith("memory:"):
+        return ""
+    words = ["--name", quote(str(options["name"])), "--url", _url_word(url_of(options))]
+    for key, value in options.items():
+        if (key == "namespace" or key.startswith("tls")) and "-----" not in str(value):
+            text = str(value).lower() if isinstance(value, bool) else str(value)
+            words.append(f"--{key.replace('_', '-')}={quote(text)}")
+    return " ".join(words)
+
+
+class Remedies:
+    def __init__(self, options: dict[str, Any] | None, feed: str) -> None:
+        """Take the parent election's options, or None if its store carries no calls."""
+        self._place = _words_of(options) if options else ""
+        self._feed = feed
+
+    def seek(self, target: str, stored: str = "") -> str:
+        """Take both in stored form. The command keeps the type of the ``stored`` position."""
+        position, flag = decode(target), ""
+        if position is None:
+            flag = "--reset"
+        elif isinstance(position, int):
+            if not isinstance(decode(stored), str):
+                flag = f"--seek {position}{'n' if target.startswith('{') else ''}"
+        elif re.fullmatch(r"[^\x00-\x1f\x7f-\x9f\ud800-\udfff]+", position):
+            needs_quotes = not stored and re.fullmatch(r'-?[0-9]+n?|".*"', position)
+            flag = "--seek " + quote(f'"{position}"' if needs_quotes else position)
+        return self._command(flag, repr(position))
+
+    def unfence(self) -> str:
+        return self._command("--unfence", "await feed.position()")
+
+    def _command(self, flag: str, argument: str) -> str:
+        """Where the command cannot do it, the application has to."""
+        if not self._place or not flag:
+            return f"await feed.seek({argument})"
+        feed = quote(self._feed)
+        rest = f"{flag} -- {feed}" if self._feed.startswith("-") else f"{feed} {flag}"
+        return f"interrex feeds {self._place} {rest}"

@@ -196,12 +196,16 @@ suite_recipes() {
     pytest_files tests/recipes/test_*.py
     computes recipes/install-mosquitto scripts/bootstrap.sh mosquitto
     needs recipes/test_mqtt_gateway.py recipes/install-mosquitto
+    install_queues
+    computes recipes/feed-trial "${offline[@]}" node --test --test-reporter=spec tests/feed-trial/trial.test.js
+    needs recipes/feed-trial node/install-queues
     computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py
     # In full, each of these can fill two cores, and starved members lose their leases.
     if [ "${INTERREX_TESTS:-}" = all ]; then
         needs recipes/test_tenant_events.py recipes/test_mqtt_gateway.py
         needs recipes/test_call_faults.py recipes/test_mqtt_gateway.py
         needs recipes/faults recipes/test_{tenant_events,call_faults}.py
+        needs recipes/feed-trial recipes/faults
     fi
 }
 

@@ -1,0 +1,81 @@
+'use strict';
+// The writers' side of each source. `write` calls `draw` for its events at the moment that fixes their order within an account.
+
+const { outboxSchema } = require('interrex/sources');
+const { Pool } = require('pg');
+const { Redis } = require('../node/queues/libraries.js');
+const { startPostgres } = require('../node/support/postgres.js');
+const { startRedis } = require('../node/support/redis.js');
+
+async function outbox(t) {
+  const server = await startPostgres({ fsync: false });
+  const open = (database) =>
+    new Pool({ host: '127.0.0.1', port: server.port, user: 'postgres', database }).on(
+      'error',
+      () => {},
+    );
+  const [pool, other] = [open('postgres'), open('template1')];
+  t.after(() => server.stop());
+  await pool.query(
+    `${outboxSchema('outbox')}; CREATE TABLE accounts AS SELECT generate_series(0, 1) AS id`,
+  );
+  return {
+    server,
+    async write(writer, draw) {
+      const account = writer % 2;
+      const client = await pool.connect();
+      await client.query('BEGIN; SELECT pg_current_xact_id()');
+      await client.query('UPDATE accounts SET id = id WHERE id = $1', [account]);
+      await client.query("INSERT INTO outbox (type, payload) SELECT 'event', unnest($1::jsonb[])", [
+        draw(account),
+      ]);
+      await client.query('COMMIT');
+      client.release();
+    },
+    kept: async () =>
+      (await pool.query('SELECT payload FROM outbox')).rows.map(({ payload }) => payload.n),
+    trim: (length) =>
+      pool.query(
+        'DELETE FROM outbox WHERE id IN (SELECT id FROM outbox ORDER BY id DESC OFFSET $1)',
+        [length],
+      ),
+    async cleanUp(skippedMs) {
+      await pool.query(
+        'UPDATE outbox_feeds SET delivered_at = ARRAY(SELECT unnest(delivered_at) - $1::interval)',
+        [`${skippedMs} ms`],
+      );
+    },
+    dump: server.dump,
+    restore: server.restore,
+    async withOpenTransactions(work) {
+      const clients = [await pool.connect(), await other.connect()];
+      try {
+        for (const client of clients) await client.query('BEGIN; SELECT pg_current_xact_id()');
+        await work();
+      } finally {
+        for (const client of clients) client.release(true);
+      }
+    },
+  };
+}
+
+async function stream(t, retention) {
+  const server = await startRedis();
+  const redis = new Redis(server.url).on('error', () => {});
+  t.after(() => (redis.disconnect(), server.stop()));
+  return {
+    server,
+    write: (writer, draw) =>
+      redis
+        .multi(draw(writer).map((event) => ['xadd', 'events', '*', 'event', JSON.stringify(event)]))
+        .exec(),
+    kept: async () =>
+      (await redis.xrange('events', '-', '+')).map(([, fields]) => JSON.parse(fields[1]).n),
+    trim: (length) => redis.xtrim('events', 'MAXLEN', length),
+    cleanUp: (skippedMs) => redis.xtrim('events', 'MINID', Date.now() + skippedMs - retention),
+    dump: () => redis.save(),
+    restore: () => server.kill().then(() => server.run()),
+  };
+}
+
+module.exports = { outbox, stream };

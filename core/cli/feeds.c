@@ -120,7 +120,9 @@ static int ask(const feed *f, const irx_call *call, yyjson_doc **answer)
         if (event->kind == IRX_ANSWERED && event->ticket == ticket) {
             const int status = event->error.code != 0 ? cli_call_failed(event) : CLI_DONE;
             if (status == CLI_DONE && answer) {
-                *answer = yyjson_read(event->data, event->length, 0);
+                /* Python sends None as no bytes. */
+                *answer = event->length > 0 ? yyjson_read(event->data, event->length, 0)
+                                            : yyjson_read("null", 4, 0);
             }
             irx_event_free(event);
             return status;

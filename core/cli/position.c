@@ -33,8 +33,13 @@ bool cli_read_position(const char *typed, irx__position_kind kind, irx__position
         cli_say("--seek needs a position in printable UTF-8; to delete the position, use --reset");
         return false;
     }
-    *position = kind == IRX__POSITION_TEXT ? (irx__position){kind, 0, typed, length}
-                                           : by_spelling(typed, length);
+    *position = by_spelling(typed, length);
+    /* Digits in quotes mean the same whether or not a position is stored, so errors can print them. */
+    const bool has_quoted_digits =
+        position->text != typed && irx__position_is_integer(position->text, position->length);
+    if (kind == IRX__POSITION_TEXT && !has_quoted_digits) {
+        *position = (irx__position){kind, 0, typed, length};
+    }
     if (kind == IRX__POSITION_BIGINT && position->kind == IRX__POSITION_NUMBER) {
         position->kind = kind;
     }

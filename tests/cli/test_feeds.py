@@ -70,6 +70,7 @@ def test_a_seek_keeps_the_type_of_the_position(url):
         for current, typed, expected in [
             (5, "-12", -12),
             ("5-0", "12", "12"),
+            ("5", '"12"', "12"),
             ("5-0", '"ü"', '"ü"'),
             ({"bigint": "5"}, "12", {"bigint": "12"}),
             (None, "0", 0),
@@ -130,6 +131,34 @@ def test_metrics(url, position):
             "failing": 0,
             "full": 1,
         }
+
+
+def test_an_owner_without_a_position_answers_exactly(url):
+    with owner(url, None, position=7):
+        shown = json.loads(Place(url).ask("feeds", "--json").stdout)
+    assert (shown["position"], shown["isExact"]) == (None, True)
+
+
+def test_a_failure_is_shown_whole_and_its_remedy_only_by_the_command(url):
+    position, tail = "A" * 1024, "é" * 7000
+    error = {"message": "", "at": AT, "position": position, "cause": f"{SECRET} {tail}"}
+    error |= {"advice": "Skip it", "remedy": "interrex feeds --url postgres://app@db"}
+    with owner(url, lastError=error, isFailing=True, isStopped=True, events=5, lag=0, completeAt=1):
+        shown = json.loads(Place(url).ask("feeds", "--json").stdout)["lastError"]
+        cells = Place(url).ask("feeds").stdout.rstrip("\n").split("\t")
+        assert shown.pop("remedy") == error["remedy"]
+        assert feeds_on_page(url)[0]["lastError"] == shown
+        assert (shown["position"], shown["cause"]) == (position, f"{MASKED} {tail}")
+        assert cells[7:] == ["5", position, shown["cause"], "Skip it:", error["remedy"]]
+        assert (cells[1], gauges()["stopped"]) == ("stopped", 1)
+        assert gauges()["lag_seconds"] > 1e9
+
+
+def test_the_lag_of_a_running_feed_is_as_its_owner_measured_it(url):
+    with owner(url, events=5, lag=12_500, completeAt=1):
+        flags = dict.fromkeys(["failing", "full", "stopped", "hung"], 0)
+        assert gauges() == {**flags, "lag_seconds": 12.5, "events": 5}
+        assert Place(url).ask("feeds").stdout == "orders\tbehind\tweb-1\t-\t-\t-\t12.5s\t5\n"
 
 
 @pytest.mark.parametrize("bad", [[1], 1.5, 2**63, {"bigint": '1"'}, {"bigint": 1, "message": 1}])

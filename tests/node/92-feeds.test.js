@@ -424,6 +424,20 @@ describe('a feed', () => {
     }
   });
 
+  it('prints a command without the password of its store', async (t) => {
+    const own = await startRedis({ password: 'hunter2' });
+    process.env.SHOP_REDIS = own.url;
+    const options = {
+      name: "-it's",
+      requirePosition: true,
+      settings: { url: own.url, name: 'a b' },
+    };
+    const { feed } = await site(t).instance(eventLog().source, options);
+    t.after(() => (delete process.env.SHOP_REDIS, own.stop()));
+    const { remedy } = await until(() => feed.status().lastError, 'it waits');
+    assert.equal(remedy, `interrex feeds --name 'a b' --url "$SHOP_REDIS" --reset -- '-it'"'"'s'`);
+  });
+
   it('refuses what cannot be meant', async (t) => {
     const { source } = eventLog();
     const { election, queue } = await site(t).instance(source);
@@ -432,6 +446,8 @@ describe('a feed', () => {
       [/"orders" exists already/, queue, election, { name: 'orders' }, source],
       [/no option "maxwaiting"/, queue, election, { name: 'a', maxwaiting: 1 }, source],
       [/maxWaiting is 0/, queue, election, { name: 'a', maxWaiting: 0 }, source],
+      [/takeover is "safe"/, queue, election, { name: 'a', takeover: 'safe' }, source],
+      [/true or false/, queue, election, { name: 'a', requirePosition: 'no' }, source],
       [/generator function/, queue, election, { name: 'a' }, source({})],
       [/an Election/, queue, {}, { name: 'a' }, source],
       [/not a Queue of BullMQ/, { addBulk() {} }, election, { name: 'a' }, source],

@@ -206,6 +206,14 @@ async def test_a_write_that_is_resent_after_a_lost_reply_adds_nothing(
     assert (await added(queue), log.starts) == ([None, None, None, 4], [None])
 
 
+async def test_a_printed_command_lacks_the_password(queue, own_redis):
+    own_redis.call("CONFIG", "SET", "requirepass", "hunter2")
+    async with aio.Election("a b", url=f"redis://:hunter2@127.0.0.1:{own_redis.port}") as election:
+        feed = feed_queue(queue, election, Log().source, name="orders", require_position=True)
+        url = '"${INTERREX_URL:?set it to the URL of the election}"'
+        assert (await failure_of(feed)).endswith(f"--name 'a b' --url {url} orders --reset")
+
+
 NODE = """
     const { once } = require('node:events');
     const { Queue } = require('bullmq');

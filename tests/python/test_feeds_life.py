@@ -116,6 +116,8 @@ async def test_mistakes_are_named(elected):
         ({"max_waiting": 0}, "option max_waiting"),
         ({"restart_delay": 2, "max_restart_delay": 1}, "at least restart_delay"),
         ({"progress_timeout": "soon"}, "number of seconds"),
+        ({"takeover": "safe"}, "option takeover"),
+        ({"require_position": "no"}, "option require_position"),
         ({"source": []}, "async generator function"),
         ({"election": interrex.Election("a", url="memory:")}, r"interrex\.aio\.Election"),
         ({"election": aio.Election("a", url="memory:")}, r"needs a bullmq\.Queue"),

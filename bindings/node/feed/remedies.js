@@ -47,7 +47,7 @@ class Remedies {
     const literal = typeof target === 'bigint' ? `${target}n` : JSON.stringify(target);
     if (typeof target !== 'string')
       return this.#command(typeof stored === 'string' ? '' : `--seek ${literal}`, literal);
-    const needsQuotes = stored === undefined && /^(-?\d+n?|".*")$/.test(target);
+    const needsQuotes = stored === undefined && /^(-?(0|[1-9]\d*)n?|".*")$/.test(target);
     const flag = `--seek ${quote(needsQuotes ? `"${target}"` : target)}`;
     return this.#command(/^[^\p{Cc}\p{Cs}]+$/u.test(target) ? flag : '', literal);
   }

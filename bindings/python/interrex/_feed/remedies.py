@@ -51,7 +51,7 @@ class Remedies:
             if not isinstance(decode(stored), str):
                 flag = f"--seek {position}{'n' if target.startswith('{') else ''}"
         elif re.fullmatch(r"[^\x00-\x1f\x7f-\x9f\ud800-\udfff]+", position):
-            needs_quotes = not stored and re.fullmatch(r'-?[0-9]+n?|".*"', position)
+            needs_quotes = not stored and re.fullmatch(r'-?(0|[1-9][0-9]*)n?|".*"', position)
             flag = "--seek " + quote(f'"{position}"' if needs_quotes else position)
         return self._command(flag, repr(position))
 

@@ -26,7 +26,8 @@ DECLARE
     next_batch bigint;
     actual_batch bigint;
     cause text;
-    numbered bigint;
+    ids bigint[];
+    numbered int;
     is_last boolean := false;
     stored bigint;
     expired bigint;
@@ -113,16 +114,13 @@ BEGIN
     IF state.last_number < number + page THEN
         new_batch := greatest(new_batch, state.last_batch + 1);
         -- A writer that waited for a row's lock draws a later id, after the holder has committed.
-        WITH waiting AS (
-            SELECT o.id, row_number() OVER (ORDER BY o.feed_number, o.id ROWS UNBOUNDED PRECEDING) AS rank FROM {table} o
-            WHERE o.feed_number IS NULL ORDER BY o.feed_number, o.id LIMIT page
-        ), updated AS (
-            UPDATE {table} o SET feed_number = state.last_number + w.rank, feed_batch = new_batch,
-                feed_previous = CASE w.rank WHEN 1 THEN state.last_batch ELSE new_batch END
-            FROM waiting w WHERE o.feed_number IS NULL AND o.id = w.id
-        )
-        SELECT count(*) INTO numbered FROM waiting;
+        ids := ARRAY(SELECT o.id FROM {table} o WHERE o.feed_number IS NULL ORDER BY o.feed_number, o.id LIMIT page);
+        numbered := cardinality(ids);
         IF numbered > 0 THEN
+            -- width_bucket finds an id's index. A join would scan the whole backlog if the statistics knew of none.
+            UPDATE {table} o SET feed_number = state.last_number + width_bucket(o.id::bigint, ids), feed_batch = new_batch,
+                feed_previous = CASE o.id WHEN ids[1] THEN state.last_batch ELSE new_batch END
+            WHERE o.feed_number IS NULL AND o.id BETWEEN ids[1] AND ids[numbered] AND o.id = ids[width_bucket(o.id::bigint, ids)];
             UPDATE {state} s SET last_number = s.last_number + numbered, last_batch = new_batch WHERE is_single
             RETURNING * INTO state;
         END IF;

@@ -7,8 +7,6 @@ SET LOCAL row_security = off;
 -- The statistics of an outbox are usually stale, and no plan may scan the delivered rows.
 SET LOCAL enable_seqscan = off;
 SET LOCAL enable_bitmapscan = off;
-SET LOCAL enable_hashjoin = off;
-SET LOCAL enable_mergejoin = off;
 SET LOCAL jit = off;
 -- A simple query has no parameters, so they come as JSON in hexadecimal.
 SELECT set_config('interrex.request', convert_from(decode('{request}', 'hex'), 'UTF8'), true) IS NULL;

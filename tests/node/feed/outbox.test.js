@@ -259,26 +259,25 @@ describe('the outbox', { concurrency: 3 }, () => {
     );
   });
 
-  it('visits no delivered row, even with statistics from when none was delivered', async (t) => {
+  it('visits each new row a few times and no delivered one, however stale the statistics are', async (t) => {
     const { add, sql, source, delivers } = await create(t, { max: 1 });
-    await add(1, 5000);
+    await add(1, 10_000);
     await sql('ANALYZE @');
-    const { position } = await drain(source);
+    let { position } = await drain(source);
     async function visited() {
       await sql('SELECT pg_stat_force_next_flush()');
-      return (
-        await sql(
-          "SELECT seq_tup_read + idx_tup_fetch AS n FROM pg_stat_user_tables WHERE relname = '@'",
-        )
-      )[0].n;
+      const [{ n }] = await sql(
+        "SELECT seq_tup_read + idx_tup_fetch AS n FROM pg_stat_user_tables WHERE relname = '@'",
+      );
+      return n;
     }
-    for (const statement of ['SELECT', 'ANALYZE @']) {
+    for (const statement of ['SELECT', 'VACUUM ANALYZE @']) {
       await sql(statement);
       const before = await visited();
-      await add(1, 100);
-      await delivers(statement === 'SELECT' ? position : 5100, upTo(100));
+      await add(1, 4000);
+      position = await delivers(position, upTo(4000));
       const count = (await visited()) - before;
-      assert.ok(count >= 100 && count < 1000, `${count} rows`);
+      assert.ok(count >= 4000 && count < 4 * 4000, `${count} rows`);
     }
   });
 

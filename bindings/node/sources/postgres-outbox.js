@@ -64,7 +64,7 @@ function postgresOutbox(pool, options, toJobs = oneJob) {
       rows,
       end,
       isLast: next.isLast && rows.length === next.count,
-      readAt: performance.now(),
+      stale: AbortSignal.timeout(IDLE_MS), // a full queue can hold a page for hours
     };
   }
 
@@ -76,7 +76,7 @@ function postgresOutbox(pool, options, toJobs = oneJob) {
     let ahead = null;
     for (;;) {
       /** @type {Awaited<ReturnType<typeof readPage>>} */
-      const { rows, end, isLast, readAt } = await (ahead ?? readPage(context, after));
+      const { rows, end, isLast, stale } = await (ahead ?? readPage(context, after));
       ahead = isLast ? null : readPage(context, end);
       ahead?.catch(() => {});
       for (const [position, id, type, payload, at] of rows) {
@@ -86,7 +86,7 @@ function postgresOutbox(pool, options, toJobs = oneJob) {
       }
       // Even an empty outbox needs a position, or a loss before its first job would go unnoticed.
       if (after !== end) yield { position: (after = end), jobs: [] };
-      if (isLast && performance.now() - readAt < IDLE_MS) {
+      if (isLast && !stale.aborted) {
         leadership.progress();
         await pause(POLL_MS, null, { signal });
       }

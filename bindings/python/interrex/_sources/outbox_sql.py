@@ -44,4 +44,6 @@ def names_of(table: object) -> dict[str, str]:
 
 def sql_of(text: str, names: dict[str, str], request: object = None) -> str:
     values = {**names, "request": json.dumps(request).encode().hex()}
-    return re.sub(r"\{([a-z]+)\}", lambda it: values[it[1]], _interrex.fence(f"outbox_{text}"))
+    template = _interrex.fence(f"outbox_{text}")
+    assert template is not None
+    return re.sub(r"\{([a-z]+)\}", lambda it: values[it[1]], template)

@@ -38,6 +38,10 @@ const redisStream = (redis, options, toJobs) => {
       if (cursor !== start && page.entries.length === 0)
         yield { position: format(cursor), jobs: [] };
       for (;;) {
+        // In a backlog, the next page arrives while this one is added.
+        const end = page.entries.at(-1)?.[0];
+        const ahead = end && !page.isLast ? reader.page(end) : null;
+        ahead?.catch(() => {});
         for (const [id, fields] of page.entries) {
           cursor.id = id;
           cursor.count++;
@@ -49,7 +53,9 @@ const redisStream = (redis, options, toJobs) => {
           leadership.progress();
           await reader.wait(cursor.id);
         }
-        page = await reader.page(cursor.id);
+        // An empty one may be too old to show that the feed has caught up.
+        const early = await ahead;
+        page = early?.entries.length ? early : await reader.page(cursor.id);
         check(reader.who, cursor, page);
       }
     } finally {

@@ -50,9 +50,14 @@ function duplicate(redis) {
 
 /** @param {any[]} list - names and values in turn @returns {Record<string, any>} */
 function toObject(list) {
-  const pairs = [];
-  for (let at = 0; at < list.length; at += 2) pairs.push([list[at], list[at + 1]]);
-  return Object.fromEntries(pairs);
+  /** @type {Record<string, any>} */
+  let object = {};
+  for (let at = 0; at < list.length; at += 2) {
+    // An assignment would drop a field of this name.
+    if (list[at] === '__proto__') object = { ...object, [list[at]]: list[at + 1] };
+    else object[list[at]] = list[at + 1];
+  }
+  return object;
 }
 
 class StreamReader {

@@ -187,9 +187,9 @@ class Demo {
       before = now;
       now = await this.added();
     }
-    const tails = this.everyone.filter(({ group, alive }) => group === 'producer' && alive);
-    await until('every producer has seen every event', () =>
-      tails.every(({ seen }) => seen === EVENTS_TOTAL),
+    const producers = this.everyone.filter(({ group, alive }) => group === 'producer' && alive);
+    await until('every producer knows the last position', () =>
+      producers.every(({ seen }) => seen === EVENTS_TOTAL),
     );
   }
 

@@ -1,10 +1,11 @@
 /** What the demo adds to a producer: it notes when the process leads, and pauses it on request. An application needs none of this. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Inject, Injectable } from '@nestjs/common';
-import { type FeedContext, LeaderFeeds } from '@interrex/nestjs';
+import { type FeedContext, type FeedItem, LeaderFeeds } from '@interrex/nestjs';
 import { Belief } from './belief.js';
 import { report, surroundings } from './names.js';
-import type { StoredEvent } from './tail.js';
+
+const REPORT_EVERY_MS = 200;
 
 @Injectable()
 export class Probe {
@@ -18,17 +19,25 @@ export class Probe {
     process.stdin.on('data', () => (this.isStopRequested = true)).on('end', () => process.exit(1));
   }
 
+  /** Every instance learns the feed's position, whose second part counts the stream's entries. */
+  onApplicationBootstrap(): void {
+    const feed = this.feeds.get<string>(surroundings().feed);
+    setInterval(() => {
+      report({ kind: 'seen', seen: Number(feed.status().position?.split('/')[1] ?? 0) });
+    }, REPORT_EVERY_MS).unref();
+  }
+
   /** Passes the events on unchanged. */
   async *watch(
-    events: AsyncIterable<StoredEvent>,
+    events: AsyncIterable<FeedItem<string>>,
     { after, signal, leadership }: FeedContext<string>,
   ) {
     this.belief.elected(leadership);
     for await (const event of events) {
       this.belief.sample();
-      if (this.isStopRequested) await this.stop(after, signal);
+      if (this.isStopRequested && event.jobs.length > 0) await this.stop(after, signal);
       yield event;
-      after = event.id;
+      after = event.position;
     }
   }
 

@@ -6,30 +6,29 @@ import { BullModule } from '@nestjs/bullmq';
 import { Inject, Injectable, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { type FeedContext, FeedQueue, LeaderElectionModule } from '@interrex/nestjs';
+import { redisStream } from 'interrex/sources';
+import { Redis } from 'ioredis';
 import { Belief } from './belief.js';
-import { QUEUE, report, surroundings } from './names.js';
+import { EVENTS, QUEUE, report, surroundings } from './names.js';
 import { Probe } from './probe.js';
-import { EventTail } from './tail.js';
 
 const { label, port, election, feed } = surroundings();
+const connection = { host: '127.0.0.1', port };
+// The source takes this client's settings, and opens a connection of its own.
+const redis = new Redis({ ...connection, lazyConnect: true });
 
 @Injectable()
 class Producer {
-  constructor(
-    @Inject(EventTail) private readonly tail: EventTail,
-    @Inject(Probe) private readonly probe: Probe,
-  ) {}
+  constructor(@Inject(Probe) private readonly probe: Probe) {}
 
   @FeedQueue(QUEUE, { name: feed })
   async *produce(context: FeedContext<string>) {
-    const events = this.tail.subscribe(context.after, context.signal);
-    for await (const { id, n } of this.probe.watch(events, context)) {
-      yield { position: id, jobs: [{ name: 'event', data: { n } }] };
-    }
+    const source = redisStream(redis, { key: EVENTS }, ({ fields }) => [
+      { name: 'event', data: { n: Number(fields.n) } },
+    ]);
+    yield* this.probe.watch(source(context), context);
   }
 }
-
-const connection = { host: '127.0.0.1', port };
 
 @Module({
   imports: [
@@ -37,7 +36,7 @@ const connection = { host: '127.0.0.1', port };
     LeaderElectionModule.forRoot({ name: election, redis: connection, label, waitForStart: true }),
     BullModule.registerQueue({ name: QUEUE, defaultJobOptions: { removeOnComplete: true } }),
   ],
-  providers: [EventTail, Belief, Probe, Producer],
+  providers: [Belief, Probe, Producer],
 })
 class Application {}
 

@@ -168,7 +168,8 @@ static int seek(const listing *l, feed *f)
 {
     const char *typed = l->arguments->given[CLI_SEEK];
     irx__position position = {0};
-    if (typed && !cli_read_position(typed, f->report.position.kind, &position)) {
+    if (typed &&
+        !cli_read_position(typed, f->report.position.kind, f->report.is_failing, &position)) {
         return CLI_USAGE;
     }
     if (!has_owner(f)) {
@@ -192,6 +193,12 @@ static int seek(const listing *l, feed *f)
     const int status = ask(f, &call, NULL);
     free(payload.text);
     if (status == CLI_DONE) {
+        if (f->report.position.kind !=
+            IRX__POSITION_NONE) { /* so that a wrong seek can be undone */
+            fprintf(stderr, "interrex: %s: the position before the seek was ", f->name);
+            irx__position_print(stderr, &f->report.position);
+            fputc('\n', stderr);
+        }
         f->report.position = position;
         f->is_exact = true;
     }
@@ -231,9 +238,8 @@ static int visit(listing *l, const char *election_name)
         }
         if (status == CLI_DONE && is_changing(l->arguments) && f.report.remedy) {
             f.report.remedy = NULL; /* it must not be run a second time */
-            cli_say(
-                "%s: done; the state below is from before, and changes at the owner's next attempt",
-                f.name);
+            cli_say("%s: done; the state and the error below change at the owner's next attempt",
+                    f.name);
         }
         if (status == CLI_DONE) {
             print_feed(l, &f);

@@ -26,7 +26,8 @@ static irx__position by_spelling(const char *typed, size_t length)
                            length};
 }
 
-bool cli_read_position(const char *typed, irx__position_kind kind, irx__position *position)
+bool cli_read_position(const char *typed, irx__position_kind kind, bool allows_text,
+                       irx__position *position)
 {
     const size_t length = strlen(typed);
     if (length == 0 || !irx__is_printable(typed, length)) {
@@ -43,7 +44,8 @@ bool cli_read_position(const char *typed, irx__position_kind kind, irx__position
     if (kind == IRX__POSITION_BIGINT && position->kind == IRX__POSITION_NUMBER) {
         position->kind = kind;
     }
-    if (kind != IRX__POSITION_NONE && position->kind != kind) {
+    if (kind != IRX__POSITION_NONE && position->kind != kind &&
+        !(allows_text && position->kind == IRX__POSITION_TEXT)) {
         cli_say("--seek is \"%s\": the positions of this feed are integers%s, such as 1200",
                 cli_masked(typed), kind == IRX__POSITION_NUMBER ? " below 2^53" : "");
         return false;

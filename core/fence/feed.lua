@@ -114,6 +114,7 @@ elseif operation == 'age' then
 elseif operation == 'create' and not stored[1] then
     place('', 0, 0)
 elseif operation == 'stop' and stored[6] == ARGV[5] and stored[8] == election then
+    redis.call('HSET', key, 'digest', stamp .. (read()[8] or ''))
     stop(ARGV[4])
 elseif operation == 'seek' and (stored[6] or '0') == ARGV[5] then
     place(ARGV[4], (stored[6] or ARGV[6]) + 1, stored[7] or ARGV[7])

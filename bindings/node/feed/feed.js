@@ -11,6 +11,7 @@ const { shape } = require('../options.js');
 const { shown } = require('../values.js');
 const { MockStore } = require('./mock-store.js');
 const { electionOptions, readOptions } = require('./options.js');
+const { ANY } = require('./order.js');
 const { decode, encode, fromJson, toJson } = require('./position.js');
 const { answerTo } = require('./reach.js');
 const { RedisStore } = require('./redis-store.js');
@@ -106,8 +107,11 @@ class Feed {
     const position = given[0] === undefined ? '' : encode(given[0]);
     const stored = await answerTo(this.#store.read());
     const known = stored.stamp ? decode(stored.position) : this.#report.state.position;
+    // Until the source has yielded, the type is only that of the last seek, which may have been wrong.
+    const isOpen =
+      stored.digest === ANY && this.#report.state.isFailing && !/^-?\d+$/.test(`${given[0]}`);
     // As from a URL or the environment: the source's `after + 1` would append a digit.
-    if (typeof given[0] === 'string' && known !== undefined && typeof known !== 'string')
+    if (typeof given[0] === 'string' && known !== undefined && typeof known !== 'string' && !isOpen)
       throw refusal(
         'the position',
         given[0],

@@ -1,6 +1,8 @@
 'use strict';
 // How far this instance knows its feed to have got. That shows when Redis has lost writes; a feed never resumes from it.
 
+const { fromJson } = require('./position.js');
+
 /** @import { Election } from '../index.js' */
 /** @import { Mark } from './store-types.js' */
 
@@ -13,6 +15,12 @@ const isMark = (it) => Number.isInteger(it?.seeks) && Number.isInteger(it.events
 const compare = (a, b) => a.seeks - b.seeks || a.events - b.events;
 /** @param {Mark} a @param {Mark} b */
 const differ = (a, b) => JSON.stringify(a.position) !== JSON.stringify(b.position);
+
+/** Only integers have an order. @param {Mark} a @param {Mark} b */
+function isLower(a, b) {
+  const [own, other] = [fromJson(a.position) ?? '', fromJson(b.position) ?? ''];
+  return typeof own !== 'string' && typeof other !== 'string' && own < other;
+}
 
 class Memory {
   /** @type {Mark | null} */
@@ -36,10 +44,12 @@ class Memory {
   note(mark, term) {
     const known = this.mark;
     const isContinued = this.#isOwn && term === this.#term;
+    const isUncounted = this.#term === 0 && known?.events === 0;
     if (!isContinued) this.#start = mark;
     this.#keep(mark, term, true);
     if (!known) return null;
     // Version 0.5 moves the position without counting.
+    if (isUncounted && isLower(mark, known)) return known;
     const order = compare(mark, known);
     return (order < 0 || (order === 0 && isContinued)) && differ(mark, known) ? known : null;
   }

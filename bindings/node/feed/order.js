@@ -54,4 +54,4 @@ class Order {
   }
 }
 
-module.exports = { Order };
+module.exports = { ANY, Order };

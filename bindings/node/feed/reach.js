@@ -6,12 +6,15 @@ const { InterrexError } = require('../error.js');
 const { onAbort } = require('../signals.js');
 
 /** @import { Leadership } from '../index.js' */
+/** @import { Report } from './report.js' */
 
 /** A queue's client may wait for its server for ever, and another instance may reach it. */
 const ANSWER_MS = 30_000;
+/** From then on the status shows it. */
+const SLOW_MS = 5000;
 
-const silence = () =>
-  new InterrexError(`the queue's Redis did not answer for ${ANSWER_MS / 1000} s`, 'TIMEOUT');
+const silence = (ms = ANSWER_MS) =>
+  new InterrexError(`the queue's Redis did not answer for ${ms / 1000} s`, 'TIMEOUT');
 
 /**
  * Giving a request up is safe: if it lands later, it changes the stamp, and the feed starts from there.
@@ -34,19 +37,25 @@ class Reach {
   readError;
   /** @type {NodeJS.Timeout | undefined} From the first request after the last answer. */
   #timer;
+  #report;
   #onUnreachable;
 
-  /** @param {(error: Error) => void} onUnreachable */
-  constructor(onUnreachable) {
+  /** @param {Report} report @param {(error: Error) => void} onUnreachable */
+  constructor(report, onUnreachable) {
+    this.#report = report;
     this.#onUnreachable = onUnreachable;
   }
 
   /** Only a write delays a handover. @template T @param {Promise<T>} request @param {Leadership} leadership */
   async answer(request, leadership, { isWrite = false } = {}) {
     this.#timer ??= setTimeout(() => {
-      this.reset();
-      this.#onUnreachable(silence());
-    }, ANSWER_MS).unref();
+      if (!this.#report.state.isFailing)
+        this.#report.noteError({ cause: silence(SLOW_MS).message }, false);
+      this.#timer = setTimeout(() => {
+        this.reset();
+        this.#onUnreachable(silence());
+      }, ANSWER_MS - SLOW_MS).unref();
+    }, SLOW_MS).unref();
     try {
       const answer = await answerTo(request, isWrite ? leadership.signal : leadership.draining);
       this.reset();

@@ -85,6 +85,11 @@ class Report {
     this.#warn = warn;
     this.memory = new Memory(election, key);
     election?.on('value', () => election.token === null && this.#adopt(election.value));
+    election?.on('message', ({ data }) => {
+      const story = Object(data).feedLoss;
+      if (typeof story === 'string' && !this.state.isFailing)
+        this.#record(`${title} ${story}`, { cause: `it ${story}` });
+    });
     election?.on('elected', () => this.#adopt(election.value));
     election?.on(
       'leader',
@@ -162,10 +167,13 @@ class Report {
     const message = `${this.#title} ${story}`;
     this.#record(message, { cause: `it ${story}` });
     this.#warn(new InterrexError(message, 'STATE'));
+    // Only the owner can put it into the status, and it may know nothing of the loss.
+    if (this.#election?.token === null)
+      this.#election.send('leader', { feedLoss: story }).catch(() => {});
   }
 
-  /** Nothing keeps the source from starting. */
-  noteStart() {
+  /** The queue answers, and nothing keeps the source from running. */
+  noteRunning() {
     this.note({ isStopped: false, stop: null, isFailing: this.state.needsProgress });
   }
 
@@ -181,7 +189,8 @@ class Report {
   noteCaughtUp(at) {
     this.state.completeAt = at;
     this.note({ lag: 0 });
-    if (performance.now() - this.#publishedAt >= IDLE_PUBLISH_MS) this.#change({});
+    if (this.state.isFull || performance.now() - this.#publishedAt >= IDLE_PUBLISH_MS)
+      this.#change({});
   }
 
   /** @param {number} ms */

@@ -58,7 +58,7 @@ class Runner {
     const activity = new Activity(report, policy.progressTimeout, () =>
       supervisor.forgetFailures(),
     );
-    const reach = new Reach((error) => this.#giveUp(error));
+    const reach = new Reach(report, (error) => this.#giveUp(error));
     const warnOnce = this.#warnOnce.bind(this);
     this.#parts = { store, reach, report, activity, maxWaiting, warnOnce };
     this.#start = new Start(plan, reach);
@@ -119,7 +119,7 @@ class Runner {
   /** @param {Stored} stored @param {Leadership} leadership */
   async #transfer(stored, leadership) {
     const { activity, reach, report, store } = this.#parts;
-    report.noteStart();
+    report.noteRunning();
     activity.noteStart();
     const transfer = new Transfer(this.#parts, stored, leadership);
     this.look = () => transfer.look();

@@ -9,7 +9,7 @@ const { WRITE } = require('../current.js');
 const { failure } = require('../interruption.js');
 const { onAbort } = require('../signals.js');
 const { checkItem, timeOf } = require('./item.js');
-const { Order } = require('./order.js');
+const { ANY, Order } = require('./order.js');
 const { decode, describe, encode, toJson } = require('./position.js');
 const { FeedStop } = require('./stop.js');
 
@@ -110,7 +110,9 @@ class Transfer {
   async #read(source) {
     const { signal } = this.#controller;
     const after = this.#order.position;
-    await this.#room();
+    // After a seek to "now", the source must be asked at once where that is, even if the queue is full.
+    let isEarly = this.#stored.seek > 0 && this.#stored.digest === ANY;
+    if (!isEarly) await this.#room();
     if (signal.aborted) return;
     const items = await source({ after, signal, leadership: this.#leadership });
     if (!(Symbol.asyncIterator in Object(items) || Symbol.iterator in Object(items)))
@@ -120,6 +122,8 @@ class Transfer {
       this.#parts.activity.noteItem();
       try {
         const entry = await this.#prepare(item);
+        if (isEarly && entry.jobs.length > 0) await this.#room();
+        isEarly = false;
         if (signal.aborted) return;
         this.#append(item, entry);
       } catch (error) {
@@ -222,6 +226,7 @@ class Transfer {
         return 'ended';
       }
       if (!(await this.#exchange())) return 'moved';
+      report.noteRunning();
       this.#wakeReader();
     }
   }

@@ -110,6 +110,13 @@ function stepsOn(server, closers) {
       await election.start();
       await election.whenLeader();
     },
+    async reported05(position) {
+      const election = join({ name: `${name}.feed.orders`, url: server.url });
+      await election.start();
+      await election.lead(() => election.publish({ feed: 1, key, position }));
+      await election.stop();
+    },
+    digest: async (hash) => assert.ok((await server.command('HGET', key, 'digest')).includes(hash)),
     async ownRedis() {
       server = await startRedis();
       closers.push(() => server.stop());

@@ -139,6 +139,14 @@ class Steps:
         await election.start()
         await election.wait_leader()
 
+    async def reported05(self, position):
+        async with self.join("old", f"{self.name}.feed.orders", url=self.server.url) as election:
+            await election.wait_leader()
+            await election.publish({"feed": 1, "key": self.key, "position": position})
+
+    async def digest(self, expected):
+        assert expected in await self.queue_at(self.server.port).client.hget(self.key, "digest")
+
     def own_redis(self):
         (self.directory / self.name).mkdir()
         self.server = RedisServer(self.directory / self.name)

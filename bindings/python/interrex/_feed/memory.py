@@ -10,7 +10,7 @@ import json
 from typing import Any
 
 from interrex._errors import InterrexError
-from interrex._feed.position import to_json
+from interrex._feed.position import decode, to_json
 from interrex._feed.state import position_in
 from interrex._feed.store import Mark
 from interrex._member.tasks import Tasks
@@ -34,6 +34,12 @@ def _is_before(mark: Mark, other: Mark) -> bool:
     return (mark.seeks, mark.events) < (other.seeks, other.events)
 
 
+def _is_lower(mark: Mark, other: Mark) -> bool:
+    """For a report of version 0.5, which has no counts. Only integers have an order."""
+    own, others = decode(mark.position), decode(other.position)
+    return isinstance(own, int) and isinstance(others, int) and own < others
+
+
 class Memory:
     def __init__(self, wait: Tasks, key: str, meta: Json) -> None:
         self.mark: Mark | None = None
@@ -49,9 +55,12 @@ class Memory:
     def note(self, mark: Mark, term: int) -> Mark | None:
         """Take what this owner has read; return the earlier mark if Redis has gone back from it."""
         known, is_continued = self.mark, self._is_own and term == self._term
+        is_uncounted = self._term == 0 and known is not None and known.events == 0
         if not is_continued:
             self._start = mark
         self._keep(mark, term, is_own=True)
+        if known and is_uncounted and _is_lower(mark, known):
+            return known
         if known is None or known.position == mark.position or _is_before(known, mark):
             return None
         # Version 0.5 moves the position without counting.

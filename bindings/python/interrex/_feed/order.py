@@ -14,7 +14,7 @@ from interrex._feed.position import Position
 
 Verdict = Literal["next", "unmoved", "redelivered", "disordered"]
 
-_ANY = "*"  # the digest after a seek, which has passed over every event at its position
+ANY = "*"  # the digest after a seek, which has passed over every event at its position
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), default=str).encode
 
 
@@ -25,7 +25,12 @@ def _text_of(jobs: Jobs) -> str:
     )
 
 
+def _as_in_node(digits: str) -> float:
+    return int(number) if (number := float(digits)).is_integer() else number
+
+
 def _digest_of(text: str) -> str:
+    text = _encode(json.loads(text, parse_float=_as_in_node))
     return hashlib.sha256(text.encode(errors="backslashreplace")).hexdigest()[:32]
 
 
@@ -58,4 +63,4 @@ class Order:
         # Version 0.5 stored no digest. A second event at this position will differ from this one.
         if not self.digest:
             self._text = _text_of(jobs)
-        return "redelivered" if self.digest in (_ANY, _digest_of(_text_of(jobs))) else "disordered"
+        return "redelivered" if self.digest in (ANY, _digest_of(_text_of(jobs))) else "disordered"

@@ -7,26 +7,30 @@ from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
 from interrex._errors import ElectionTimeout
+from interrex._feed.report import Report
+from interrex._feed.state import Trouble
 
 T = TypeVar("T")
 
 ANSWER_S = 30.0  # a client may wait for minutes, and another instance may reach the server
+_SLOW_S = 5.0  # from then on the status shows it
 
 
-def silence() -> ElectionTimeout:
-    return ElectionTimeout(f"the queue's Redis did not answer for {ANSWER_S:g} s", "TIMEOUT")
+def silence(seconds: float = ANSWER_S) -> ElectionTimeout:
+    return ElectionTimeout(f"the queue's Redis did not answer for {seconds:g} s", "TIMEOUT")
 
 
 class Reach:
-    def __init__(self, on_unreachable: Callable[[Exception], None]) -> None:
+    def __init__(self, report: Report, on_unreachable: Callable[[Exception], None]) -> None:
         # Of the last request that added no job. The next answer makes up for it.
         self.read_error: Exception | None = None
+        self._report = report
         self._on_unreachable = on_unreachable
         self._timer: asyncio.Handle | None = None  # from the first request after the last answer
 
     async def answer(self, request: Awaitable[T], *, is_write: bool = False) -> T:
         if self._timer is None:
-            self._timer = asyncio.get_running_loop().call_later(ANSWER_S, self._expire)
+            self._timer = asyncio.get_running_loop().call_later(_SLOW_S, self._show)
         try:
             answer = await request
         except Exception as error:
@@ -40,6 +44,11 @@ class Reach:
         if self._timer is not None:
             self._timer.cancel()
         self._timer = None
+
+    def _show(self) -> None:
+        if not self._report.state.is_failing:
+            self._report.note_error(Trouble(str(silence(_SLOW_S))), needs_progress=False)
+        self._timer = asyncio.get_running_loop().call_later(ANSWER_S - _SLOW_S, self._expire)
 
     def _expire(self) -> None:
         self.reset()

@@ -7,6 +7,7 @@ resumes from it.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Callable
 from typing import Any
 
@@ -68,8 +69,8 @@ class Report:
         elif known and mark.events > known.events:
             self.note(needs_progress=False)
 
-    def note_start(self) -> None:
-        """Note that nothing keeps the source from starting."""
+    def note_running(self) -> None:
+        """Note that the queue answers, and nothing keeps the source from running."""
         self.note(is_stopped=False, stop=None, is_failing=self.state.needs_progress)
 
     def note_recovery(self) -> None:
@@ -78,7 +79,7 @@ class Report:
     def note_caught_up(self, at_ms: int) -> None:
         self.state.complete_ms = at_ms
         self.note(lag_ms=0)
-        if now() - self._published_at >= _IDLE_PUBLISH_S:
+        if self.state.is_full or now() - self._published_at >= _IDLE_PUBLISH_S:
             self.publish_soon()
 
     def note_hang(self, seconds: float) -> None:
@@ -152,6 +153,10 @@ class Report:
         """Report a loss that the feed runs on from."""
         self._record(f"{self._title} {story}", Trouble(f"it {story}"))
         self._warn(InterrexError(f"{self._title} {story}", "STATE"))
+        # Only the owner can put it into the status, and it may know nothing of the loss.
+        if self._wait.life.token_in_force() is None:
+            with contextlib.suppress(InterrexError):
+                self._wait.ask(self._wait.life.conversation.send("leader", {"feedLoss": story}))
 
     def _record(self, message: str, trouble: Trouble) -> None:
         position = trouble.position or self.state.position
@@ -161,6 +166,10 @@ class Report:
     def _observe(self, event: Event) -> None:
         if event.kind == "value" and self._wait.life.token_in_force() is None:
             self.adopt(event.value)
+        elif event.kind == "message" and not self.state.is_failing:
+            match event.data:
+                case {"feedLoss": str(story)}:
+                    self._record(f"{self._title} {story}", Trouble(f"it {story}"))
         elif event.kind == "leader" and event.leader:
             self.memory.share()
             if self._has_ended and self._wait.life.token_in_force() is None:

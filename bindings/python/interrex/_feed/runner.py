@@ -14,6 +14,7 @@ from interrex._common.background import LOGGER
 from interrex._errors import ConfigError, FencedError, HandlerError, InterrexError
 from interrex._feed.activity import Activity
 from interrex._feed.options import Plan
+from interrex._feed.order import ANY
 from interrex._feed.position import decode, encode, to_json
 from interrex._feed.reach import Reach
 from interrex._feed.remedies import Remedies
@@ -56,6 +57,8 @@ class _Host(TaskHost[None]):
     def report_stall(self, timeout: float, delay: float) -> None:
         text = f"its source made no progress for {timeout:g} s (progress_timeout)"
         self._runner.report_failure(InterrexError(text, "TIMEOUT"), delay)
+        if self._runner.is_giving_up():
+            self.give_up("failures")
 
     def give_up(self, cause: Cause) -> None:
         self._runner.report.publish()
@@ -66,6 +69,18 @@ class _Supervisor(Supervisor):
     def __init__(self, policy: Policy, host: _Host, activity: Activity) -> None:
         super().__init__(policy, host)
         self._activity = activity
+
+    def note_progress(self, run: Run) -> None:
+        """Keep the failures: a source can be idle while every write fails."""
+        with self._lock:
+            failures = self._failures
+            super().note_progress(run)
+            self._failures = failures
+
+    def is_giving_up(self) -> bool:
+        return (
+            self._failures >= (self.policy.resign_after or math.inf) and not self._host.is_alone()
+        )
 
     def note_report(self, run: Run) -> None:
         super().note_report(run)
@@ -84,13 +99,13 @@ class Runner:
         self._parent = parent
         self._transfer: Transfer | None = None
         self._remedies = remedies
-        self._supervisor: Supervisor | None = None
+        self._supervisor: _Supervisor | None = None
         self._host: _Host | None = None
         self._warned: set[str] = set()
         self._is_sought = False
         self._election_delay = 0.0
         activity = Activity(self.report, plan.policy.progress_timeout, self._forget_failures)
-        reach = Reach(self._give_up)
+        reach = Reach(self.report, self._give_up)
         self._parts = Parts(store, reach, self.report, activity, plan.max_waiting, self._warn_once)
         self._start = Start(self._parts, election, remedies, plan.requires_position)
         election._life.unlogged = frozenset(("connected", "warning", "error"))
@@ -127,7 +142,10 @@ class Runner:
     async def seek(self, position: str) -> None:
         stored, title, given = await self._store.read(), self._plan.title, decode(position)
         known = decode(stored.position if stored.stamp else self.report.state.position)
-        if isinstance(given, str) and isinstance(known, int):
+        # Until the source has yielded, the type is that of the last seek, which may be wrong.
+        is_open = stored.digest == ANY and self.report.state.is_failing
+        is_open = is_open and not str(given).removeprefix("-").isdigit()
+        if isinstance(given, str) and isinstance(known, int) and not is_open:
             text = f"the position is {given!r}: it must be an integer, as those of {title} are"
             raise TypeError(text)
         # If a concurrent seek has won, this one counts as having come just before it.
@@ -140,13 +158,19 @@ class Runner:
         if self._transfer is not None:
             self._transfer.look()
 
+    def is_giving_up(self) -> bool:
+        return self._supervisor is not None and self._supervisor.is_giving_up()
+
     def report_failure(self, error: BaseException, delay: float | None) -> None:
         """Report a failed call. Without a ``delay``, it was ending anyway."""
         trouble, sequel = self._trouble_of(error), ""
         if delay is not None:
             is_of_read = error is self._parts.reach.read_error
             self.report.note_error(trouble, needs_progress=not is_of_read)
-            sequel = f", and restarts in {delay:g} s"
+            moves = self.is_giving_up()
+            sequel = (
+                ", and moves to another instance" if moves else f", and restarts in {delay:g} s"
+            )
         self._warn_of_failure(sequel, trouble, error)
 
     async def _watch(self, wait: Tasks) -> None:
@@ -189,7 +213,7 @@ class Runner:
     async def _transfer_once(self, stored: Stored, leadership: Leadership) -> Outcome | None:
         """Return None if the feed has stopped."""
         reach = self._parts.reach
-        self.report.note_start()
+        self.report.note_running()
         self._parts.activity.note_start()
         transfer = self._transfer = Transfer(self._parts, stored, leadership)
         try:

@@ -18,7 +18,7 @@ from typing import Any, Literal, NamedTuple, TypeVar
 from interrex._errors import InterrexError
 from interrex._feed.activity import Activity
 from interrex._feed.item import Source, check_jobs, time_of
-from interrex._feed.order import Order
+from interrex._feed.order import ANY, Order
 from interrex._feed.position import Position, decode, describe, encode, to_json
 from interrex._feed.reach import Reach
 from interrex._feed.report import Report
@@ -116,7 +116,10 @@ class Transfer:
                 self.is_abandoned = not reader.done()
 
     async def _read(self, source: Source) -> None:
-        await self._room()
+        # After a seek to "now", the source must be asked at once, even if the queue is full.
+        is_early = self._stored.seeks > 0 and self._stored.digest == ANY
+        if not is_early:
+            await self._room()
         items: object = source(self._order.position)
         if not isinstance(items, AsyncIterable):
             if inspect.iscoroutine(items):
@@ -128,7 +131,11 @@ class Transfer:
                 if self._is_aborted:  # the source has swallowed its cancellation
                     return
                 self._parts.activity.note_item()
-                self._append(item, await self._prepare(item))
+                entry = await self._prepare(item)
+                if is_early and entry.jobs:
+                    await self._room()
+                is_early = False
+                self._append(item, entry)
                 self._wake_writer.set()
                 await self._room()
         finally:
@@ -220,6 +227,8 @@ class Transfer:
                 return "ended"
             if not await (self._write_batch() if self._batch.entries else self._poll()):
                 return "moved"
+            if not self._leadership.draining:
+                self._parts.report.note_running()
             self._wake_reader.set()
 
     async def _poll(self) -> bool:

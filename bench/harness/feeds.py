@@ -1,4 +1,4 @@
-"""A feed beside bare BullMQ on a loopback Redis: catching up, a live event, and memory."""
+"""A feed beside bare BullMQ on a loopback Redis: catching up, a live event, memory and sources."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import json
 import subprocess
 from typing import Any
 
+from harness import feed_fleet, feed_sources
 from harness.failover import BENCH
 from harness.results import Results, percentile, text
 from harness.server import redis
@@ -41,3 +42,5 @@ def run(quick: bool, results: Results) -> None:
     results.compare("A feed's backlog", "µs/event", 1e6 / ours, "`addBulk`", 1e6 / theirs)
     ours, theirs = _medians(delays)
     results.compare("A feed's live event", "µs", 1e3 * ours, "`add`", 1e3 * theirs)
+    feed_sources.run(quick, results)
+    feed_fleet.run(quick, results)

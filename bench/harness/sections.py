@@ -49,7 +49,7 @@ HEADLINE = (
     (Section("calls", "harness.calls:run", 120),),
     (Section("keys", "harness.keys:run", 240),),
     (Section("locks", "harness.locks:run", 300, (SEMAPHORE,)),),
-    (Section("feeds", "harness.feeds:run", 300),),
+    (Section("feeds", "harness.feeds:run", 600),),
     (Section("scheduler", "harness.scheduler:run", 180),),
     (Section("crowd", "harness.crowd:run", 240),),
     (Section("postgres-fleet", "harness.postgres_fleet:run", 180),),

@@ -24,7 +24,12 @@ const jobOf = (n) => ({ name: 'order', data: { n, customer: `customer-${n}`, tot
 
 /** @param {number} total */
 async function catchUp(total) {
-  const feed = feedQueue(queue, election, { name: `${feeds++}` }, async function* ({ after = 0 }) {
+  // After a flush, a feed without a position would first wait for other instances.
+  const name = `${feeds++}`;
+  const observer = feedQueue(queue, election, { name, candidate: false }, () => []);
+  await observer.seek(0);
+  await observer.stop();
+  const feed = feedQueue(queue, election, { name }, async function* ({ after = 0 }) {
     for (let n = Number(after) + 1; n <= total; n++) yield { position: n, jobs: [jobOf(n)] };
   });
   while (feed.status().position !== total) await sleep(5);

@@ -11,7 +11,7 @@ DECLARE
     deletions CONSTANT int := 2000;
     request jsonb := current_setting('interrex.request');
     relation regclass := request->>'table';
-    title text := 'the outbox ' || relation;
+    title text := 'the table ' || relation;
     given text := request->>'after';
     parts text[] := regexp_match(given, '^([0-9]{1,18})(?::([0-9]{1,18})(:[0-9]{1,18}:[0-9]{1,18})?)?$');
     number bigint := parts[1];
@@ -65,8 +65,9 @@ BEGIN
     -- ---- the position ----
 
     IF given IS NOT NULL AND number IS NULL AND recipe = '' THEN
-        cause := title || ' has no position ' || to_json(left(given, 100))
-            || ': a position is a row''s feed_number, such as 4711, or one that the feed has printed';
+        -- No stop, because its command could only guess where to continue.
+        RAISE USING MESSAGE = 'it has no position ' || to_json(left(given, 100))
+            || ': a position is a row''s feed_number, such as 4711, or one that the feed has printed. Seek again';
     ELSIF recipe <> '' THEN
         IF split_part(recipe, ':', 2)::xid8 >= pg_snapshot_xmax(pg_current_snapshot())
             OR NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = relation AND attname = 'xact') THEN
@@ -82,7 +83,8 @@ BEGIN
         (SELECT o.feed_batch FROM {table} o WHERE o.feed_number = number));
     IF number > state.last_number OR batch <> actual_batch THEN
         cause := title || ' does not have position ' || given
-            || ': it went back or was replaced, as by a restore or a failover, and events may be lost';
+            || ': it went back or was replaced, as by a restore or a failover, and events may be lost'
+            || CASE WHEN batch IS NULL THEN '. If you typed that position: it is a row''s feed_number, not its id' ELSE '' END;
     END IF;
     IF number > state.last_number OR (batch IS NOT NULL AND batch IS DISTINCT FROM actual_batch) THEN
         -- A row is known to be delivered only if this feed read it in this database, and it was numbered before the position.

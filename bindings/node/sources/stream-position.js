@@ -50,7 +50,11 @@ function check(who, from, page) {
   if ('isForced' in from && from.isForced) return;
   const { id } = from;
   /** @param {string} problem */
-  const lost = (problem) => new FeedStop(`${who} ${problem}`, `${id}/force`);
+  const lost = (problem) =>
+    new FeedStop(
+      `${who} ${problem}. Entries that are trimmed while the feed is stopped are lost too`,
+      `${id}/force`,
+    );
   // Entries before the position may be new too, so only the beginning is sure to miss none.
   const replaced = () =>
     new FeedStop(

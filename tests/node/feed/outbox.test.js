@@ -234,7 +234,7 @@ describe('the outbox', { concurrency: 3 }, () => {
     for (const position of [2, 2n, '2']) await delivers(position, [3]);
     await delivers(await stops(9, BACK), []);
     for (const position of ["it's", '', -1, '9'.repeat(30)])
-      await stops(position, /feed_number, such as 4711/);
+      await assert.rejects(delivers(position, []), /feed_number, such as 4711.*Seek again/);
     await delivers(await stops('5/1', /transaction id/), [1, 2, 3]);
   });
 

@@ -84,7 +84,7 @@ def now_ms() -> int:
     return time.time_ns() // 1_000_000
 
 
-def position_in(value: dict[str, Any]) -> str:
+def position_in(value: dict[Any, Any]) -> str:
     try:
         return from_json(value.get("position"))
     except (TypeError, ValueError):

@@ -85,7 +85,10 @@ def check(who: str, start: Cursor | Start, page: Page) -> None:
     own = start.id
 
     def lost(problem: str) -> FeedStop:
-        return FeedStop(f"{who} {problem}", f"{own}/force")
+        return FeedStop(
+            f"{who} {problem}. Entries that are trimmed while the feed is stopped are lost too",
+            f"{own}/force",
+        )
 
     def replaced() -> FeedStop:
         # Entries before the position may be new too, so only the beginning is sure to miss none.

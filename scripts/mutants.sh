@@ -28,6 +28,16 @@ LIFE_SEEN               exclusion           lease  fast store             5000  
 QUARANTINE              exclusion           lease  safe store,network     50000 0
 QUARANTINE_GONE         exclusion           lease  fast store,network     5000  0
 QUARANTINE_INCARNATION  tokens              lease  safe store             5000  0
+QUARANTINE_ONCE         -
+QUARANTINE_EACH_EPOCH   exclusion           lease  safe store,network,clocks 5000 0
+EXPIRY                  liveness            lease  fast steady,clocks     5000  0
+EXPIRY_BY_BEAT          exclusion           lease  fast network,steady,clocks 5000 0
+EXPIRY_BY_STORE         exclusion           lease  fast network,steady,clocks 5000 0
+EXPIRY_AFTER_STEP       exclusion           lease  fast network,steady,clocks 5000 0
+EXPIRY_ABSENT           -
+EXPIRY_REFUSED          -
+EXPIRY_DATED            -
+EXPIRY_FAST_ONLY        -
 EPOCH_STEP_DOWN         liveness            lease  safe store,network     5000  0
 EPOCH_NEW_SIGHT         exclusion           lease  safe store             5000  0
 DEADLINE_FIRST          order               lease  fast members           5000  0

@@ -1,7 +1,8 @@
 /* When a member claims, under either protocol, and what a leader sends.
  *
  * Only the leader writes periodically. Everybody else reads once per time-out (the deputy more
- * often: glances.c), and claims when the record is vacant, when it stayed unchanged for a hold, when
+ * often: glances.c), and claims when the record is vacant, when it stayed unchanged for a hold or its lease has
+ * run out (expiry.c), when
  * the store itself saw the holder's presence end, or, under `quorum`, when votes.c has counted a
  * majority. A claim names the record it expects, so of two claimants one is refused. */
 #include "engine/engine.h"
@@ -12,7 +13,7 @@ typedef struct opening {
     irx_op_kind kind;
     int64_t base_ns; /* the record must have been received as it is at this time or later */
     int64_t due_ns;  /* when to claim */
-    bool by_votes;
+    irx__grounds grounds;
     bool waived; /* no quarantine; only where a mutant leaves QUARANTINE_GONE out */
     const char *why;
 } opening;
@@ -94,10 +95,15 @@ static opening record_opening(const irx_engine *e)
     if (irx__votes_won(e)) {
         opening votes = after(e->now_ns, "voted for");
         votes.base_ns = e->sight_ns; /* a beat that was missed costs a refusal, and shows itself */
-        votes.by_votes = true;
+        votes.grounds = IRX__BY_VOTES;
         return votes;
     }
-    return after(e->sight_ns + irx__hold(e), "unchanged for the takeover delay");
+    if (irx__expiry(e) < irx__hold_end(e) && e->now_ns < irx__hold_end(e)) {
+        opening expired = after(irx__expiry(e), "its lease has run out");
+        expired.grounds = IRX__BY_EXPIRY;
+        return expired;
+    }
+    return after(irx__hold_end(e), "unchanged for the takeover delay");
 }
 
 static bool is_successor(const irx_engine *e)
@@ -144,7 +150,7 @@ static bool has_unanswered_claim(const irx_engine *e)
     const irx_record *r = &e->record;
     const bool is_that_claim = irx_id_equal(r->epoch, e->claim.epoch) &&
                                irx_id_equal(r->incarnation, e->claim.token.incarnation) &&
-                               r->term >= e->claim.token.term && r->beat == e->claim.beat;
+                               r->term >= e->claim.token.term && r->beat >= e->claim.beat;
     const bool lasts =
         (is_that_claim && e->now_ns < e->claim.until_ns) || IRX__LEFT_OUT(STEADY_RECLAIM_LEASE);
     return e->is_steady && irx__held_by_self(e) && lasts && IRX__RULE(STEADY_RECLAIMS);
@@ -161,7 +167,7 @@ static opening opening_now(const irx_engine *e)
     }
     /* Under another epoch a living leader may be recorded elsewhere: nobody claims before its hold
      * has passed. */
-    int64_t quarantine_ns = e->sight_ns + irx__hold(e);
+    int64_t quarantine_ns = irx__hold_end(e);
     bool quarantined =
         !irx__same_epoch(e) && !way.waived && !has_unanswered_claim(e) && IRX__RULE(QUARANTINE);
     if (quarantined && way.base_ns < quarantine_ns) {
@@ -173,7 +179,9 @@ static opening opening_now(const irx_engine *e)
         way.due_ns = e->sight_ns + irx__head_start(e);
     }
     bool alone = e->others == 0 && IRX__RULE(REST_ALONE);
-    way.due_ns += way.by_votes ? 0 : stagger(e); /* the calls for votes were staggered already */
+    way.due_ns += way.grounds == IRX__BY_VOTES
+                      ? 0
+                      : stagger(e); /* the calls for votes were staggered already */
     if (way.due_ns < e->rest_until_ns && IRX__RULE(REST) && !alone && !is_successor(e)) {
         way.due_ns = rested_at(e, way.due_ns);
     }
@@ -263,7 +271,7 @@ static bool try_to_claim(irx_engine *e)
         irx__request_read(e);
     } else {
         irx__trace(e, "claims: %s", way.why);
-        irx__request_claim(e, way.kind, way.by_votes);
+        irx__request_claim(e, way.kind, way.grounds);
     }
     return true;
 }

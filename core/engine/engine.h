@@ -43,10 +43,21 @@ int64_t irx__head_start(const irx_engine *e);
 /* How long to wait after `attempt` failures in a row; `draw` is any random number. */
 int64_t irx__backoff(const irx_engine *e, uint32_t attempt, uint64_t draw);
 
-/* ---- tries.c: a lock's callers that do not wait ---------------------------------------------- */
+/* ---- expiry.c: waits that began before this member saw them ---------------------------------- */
 
+void irx__observe_wall(irx_engine *e);
+void irx__observe_epoch(irx_engine *e);
+/* When the record has been unchanged, or in quarantine, for a hold. No wall clock has a part in it. */
+int64_t irx__hold_end(const irx_engine *e);
 /* The beat to write. */
 uint64_t irx__stamped_beat(const irx_engine *e, uint64_t least);
+/* When to ask the store whether another holder's lease has run out; IRX_NEVER if it cannot tell. */
+int64_t irx__expiry(const irx_engine *e);
+/* Unless the holder was seen to miss a renewal. That protects a healthy one from any number of wrong clocks. */
+bool irx__expiry_needs_absence(const irx_engine *e);
+
+/* ---- tries.c: a lock's callers that do not wait ---------------------------------------------- */
+
 /* When this process first saw the record that has just been received. */
 int64_t irx__first_sight(const irx_engine *e);
 
@@ -173,7 +184,7 @@ void irx__request_poll(irx_engine *e);
 void irx__request_glance(irx_engine *e);
 void irx__request_create(irx_engine *e);
 /* CLAIM or CLAIM_IF_GONE of the record as it was last seen. */
-void irx__request_claim(irx_engine *e, irx_op_kind kind, bool by_votes);
+void irx__request_claim(irx_engine *e, irx_op_kind kind, irx__grounds grounds);
 void irx__request_strike(irx_engine *e);
 void irx__request_join(irx_engine *e);
 void irx__request_renew(irx_engine *e);

@@ -27,6 +27,7 @@ bool irx__record_epoch(irx_engine *e, irx_id epoch)
     }
     bool first = irx_id_none(e->epoch);
     e->epoch = epoch;
+    irx__observe_epoch(e);
     if (first) {
         return false;
     }

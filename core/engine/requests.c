@@ -98,14 +98,14 @@ static void note_claim(irx_engine *e, const irx_op *op)
 {
     if (!irx_id_equal(e->claim.epoch, op->epoch) || e->claim.expected_beat != op->expected.beat) {
         e->claim.until_ns = irx__lease_end(e, e->now_ns);
+        e->claim.beat = op->beat;
     }
     e->claim.epoch = op->epoch;
     e->claim.token = (irx_token){op->term, op->incarnation};
-    e->claim.beat = op->beat;
     e->claim.expected_beat = op->expected.beat;
 }
 
-void irx__request_claim(irx_engine *e, irx_op_kind kind, bool by_votes)
+void irx__request_claim(irx_engine *e, irx_op_kind kind, irx__grounds grounds)
 {
     const irx_record *r = &e->record;
     bool renew_incarnation = !irx__same_epoch(e) && IRX__RULE(QUARANTINE_INCARNATION);
@@ -123,7 +123,9 @@ void irx__request_claim(irx_engine *e, irx_op_kind kind, bool by_votes)
     op->expected.term = r->term;
     op->expected.session = r->session;
     op->expected.beat = IRX__RULE(EXPECTED_BEAT) ? r->beat : UINT64_MAX;
-    if (by_votes) {
+    op->if_expired = grounds == IRX__BY_EXPIRY;
+    op->if_absent = op->if_expired && irx__expiry_needs_absence(e);
+    if (grounds == IRX__BY_VOTES) {
         irx__votes_spend(e, op);
     }
     note_claim(e, op);

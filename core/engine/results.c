@@ -103,6 +103,10 @@ static void claimed(irx_engine *e, const irx_result *result)
         e->watched = (irx_id){0};
         e->watch_every_ns = 0;
     }
+    if (e->flight.op.if_expired) {
+        e->unexpired = e->flight.op.expected.session;
+        e->unexpired_ns = e->now_ns;
+    }
     irx__trace(e, "claim refused");
     if (e->sight_ns != e->now_ns) {
         /* Refused, yet the record is as expected: do not ask again at the speed of the wire. */

@@ -37,7 +37,7 @@ bool irx__rowless_advance(irx_engine *e)
         e->listed = true; /* so that a stop deletes the record */
         irx__request_create(e);
     } else if (has_created(e)) {
-        irx__request_claim(e, IRX_OP_CLAIM, false);
+        irx__request_claim(e, IRX_OP_CLAIM, IRX__BY_RECORD);
     } else if (e->only_tries && irx__engine_sees_recent_beat(e) && e->now_ns < joins_ns) {
         e->listed = false;
         irx__want(e, joins_ns);

@@ -26,6 +26,16 @@
     X(QUARANTINE, "a record of another epoch is claimed only after a hold")                        \
     X(QUARANTINE_GONE, "a record of another epoch is not taken because its holder is gone")        \
     X(QUARANTINE_INCARNATION, "a record of another epoch gets a new incarnation")                  \
+    X(QUARANTINE_ONCE, "a process waits for a new epoch once, for all its elections")              \
+    X(QUARANTINE_EACH_EPOCH, "but again for each epoch")                                           \
+    X(EXPIRY, "a lease that has run out is claimed without watching it")                           \
+    X(EXPIRY_BY_BEAT, "only if it has by the holder's and the claimant's clocks")                  \
+    X(EXPIRY_BY_STORE, "and by the store's")                                                       \
+    X(EXPIRY_AFTER_STEP, "not within a hold after a step of the claimant's clock")                 \
+    X(EXPIRY_ABSENT, "and only from a holder that is absent, or was seen to be silent")            \
+    X(EXPIRY_REFUSED, "after a refusal it asks only about a silent holder")                        \
+    X(EXPIRY_DATED, "an earlier release's lease is outlasted")                                     \
+    X(EXPIRY_FAST_ONLY, "and so is every lease under takeover safe")                               \
     X(EPOCH_STEP_DOWN, "a leader whose epoch is over steps down")                                  \
     X(EPOCH_NEW_SIGHT, "a record received under a new epoch is a new sight")                       \
     X(DEADLINE_FIRST, "the deadline is tested before the input is looked at")                      \

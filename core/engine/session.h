@@ -18,7 +18,8 @@ enum {
     IRX__REVISION_CALLS,     /* replies to calls */
     IRX__REVISION_WORK,      /* lists its supervised work while it leads */
     IRX__REVISION_JOBS,      /* lists the jobs that it has and its leader lacks */
-    IRX__REVISION = IRX__REVISION_JOBS
+    IRX__REVISION_DATES,     /* has the store date its renewals */
+    IRX__REVISION = IRX__REVISION_DATES
 };
 
 /* Set in the revision's byte, where 0.4 takes it for a later revision. The stores' scripts test it too. */

@@ -12,6 +12,7 @@
 #define assert(condition) ((void)0)
 #endif
 
+#include "engine/expiry.h"
 #include "engine/preference.h"
 #include "engine/rules.h"
 #include "engine/tries.h"
@@ -32,6 +33,9 @@ enum {
 };
 
 typedef enum irx__knowledge { IRX__UNKNOWN, IRX__ABSENT, IRX__PRESENT } irx__knowledge;
+
+/* What the store has to verify for a claim, besides the expected record. */
+typedef enum irx__grounds { IRX__BY_RECORD, IRX__BY_VOTES, IRX__BY_EXPIRY } irx__grounds;
 
 /* A request that carried a beat. When the store shows that beat, the lease counts from
  * `sent_ns`. */
@@ -125,7 +129,11 @@ struct irx_engine {
     irx_id incarnation_seen;
     int64_t largest_hold_ns;
     uint64_t largest_term;
-    irx_id mismatched; /* session of a holder whose settings are not ours */
+    irx_id mismatched;               /* session of a holder whose settings are not ours */
+    irx__observations *observations; /* null: it shares none */
+    irx_id
+        unexpired; /* session of a holder whose lease the store would not end, at `unexpired_ns` */
+    int64_t unexpired_ns;
     bool must_read;
     bool hinted;
 
@@ -206,7 +214,7 @@ struct irx_engine {
     struct {
         irx_id epoch;
         irx_token token; /* the store may have raised its term */
-        uint64_t beat;
+        uint64_t beat;   /* of the first attempt; later ones may have a later time */
         uint64_t expected_beat;
         int64_t until_ns; /* the end of the lease that it gave if it landed; 0: there is none */
     } claim;

@@ -135,6 +135,7 @@ static void start(irx_engine *e)
         .metas = e->metas,
         .preference = e->preference,
         .overtakes = e->overtakes,
+        .observations = e->observations,
         .recalled = e->recalled,
         .is_rowless = e->is_rowless,
         .only_tries = e->only_tries,
@@ -337,6 +338,7 @@ void irx_engine_step(irx_engine *e, const irx_input *input, irx_outputs *outputs
         irx__guard_clock(e, passed_ns);
     }
     take_input(e);
+    irx__observe_wall(e);
     irx__guard_application(e);
     if (!irx__op_idle(e) && e->now_ns >= e->flight.deadline_ns) {
         irx__result_unknown(e, IRX_ETIMEOUT);

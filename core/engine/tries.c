@@ -1,16 +1,9 @@
 /* The beat of a steady lock is its holder's Unix time in milliseconds, so one reading shows whether the
- * lease is likely to last. That may refuse a caller, but must never allow a claim: wall clocks can be wrong. */
+ * lease is likely to last. That may refuse a caller, but must never by itself allow a claim. */
 #include "engine/tries.h"
 
 #include "engine/engine.h"
 #include "engine/session.h"
-
-uint64_t irx__stamped_beat(const irx_engine *e, uint64_t least)
-{
-    const int64_t wall_ms = e->wall_ns / IRX__MILLISECOND_NS;
-    const bool stamps = e->is_lock && e->is_steady && IRX__RULE(LOCK_STAMP);
-    return stamps && wall_ms > (int64_t)least ? (uint64_t)wall_ms : least;
-}
 
 bool irx__engine_sees_recent_beat(const irx_engine *e)
 {

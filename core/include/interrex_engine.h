@@ -153,7 +153,11 @@ typedef struct irx_op {
     irx_id incarnation; /* CREATE, CLAIM: of the record to write; RENEW, RELEASE: of the one held */
     /* CLAIM: to write, or with `first_term` the least to write; RENEW, RELEASE: held. */
     uint64_t term;
-    bool first_term;  /* CLAIM: the term is max(term, the store's Unix milliseconds) */
+    bool first_term; /* CLAIM: the term is max(term, the store's Unix milliseconds) */
+    /* CLAIM: only if the record's hold has passed since its last renewal, by the store's clock; only
+     * if the store sees no presence of its holder. Only the library's own backends get these. */
+    bool if_expired;
+    bool if_absent;
     uint64_t beat;    /* CLAIM, RENEW: to write */
     int64_t hold_ns;  /* CLAIM, RENEW: to write */
     irx_id successor; /* RELEASE: who should claim at once; none: the deputy. CLAIM: to write */

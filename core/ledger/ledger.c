@@ -162,7 +162,13 @@ static irx_outcome apply_claim(irx__ledger *ledger, const irx_op *op,
     if (op->by_votes && !is_voted(record, op)) {
         return IRX_RESULT_CONFLICT;
     }
+    const bool has_expired = facts->unix_ms - ledger->renewed_ms > record->hold_ns / 1000000 + 1 ||
+                             IRX__LEFT_OUT(EXPIRY_BY_STORE);
+    if ((op->if_expired && !has_expired) || (op->if_absent && !facts->holder_gone)) {
+        return IRX_RESULT_CONFLICT;
+    }
     write_claim(record, op, facts);
+    ledger->renewed_ms = facts->unix_ms;
     return IRX_RESULT_OK;
 }
 
@@ -177,6 +183,7 @@ static irx_outcome apply_renew(irx__ledger *ledger, const irx_op *op,
     }
     write_holder(&ledger->record, op, facts);
     write_list(&ledger->record, op);
+    ledger->renewed_ms = facts->unix_ms;
     return IRX_RESULT_OK;
 }
 

@@ -11,6 +11,7 @@
  * is of a newer format, or (CLAIM_IF_GONE) its holder may not be taken for gone. Where the kernel
  * excludes, a CLAIM over another's leadership is a CONFLICT too: only CLAIM_IF_GONE takes it.
  * - A CLAIM by votes is a CONFLICT too where they are not more than half of the record's voters.
+ * - So is one with `if_expired` or `if_absent` whose condition does not hold.
  * - RENEW, RELEASE, PUBLISH: OK, ABSENT, or STALE. A RELEASE with `leave` removes the member row in
  * all of these cases.
  * - FORGET: OK, ABSENT, or CONFLICT where somebody leads or takes part, or where a term that begins by
@@ -24,6 +25,7 @@
 typedef struct irx__ledger {
     bool has_record;
     irx_record record;
+    int64_t renewed_ms; /* the store's Unix time at the last CLAIM or RENEW */
 } irx__ledger;
 
 /* Versions of the published value: a later term's are later. */

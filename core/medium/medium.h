@@ -143,6 +143,7 @@ typedef struct irx_medium_class {
     unsigned (*part)(const irx_url *url, const char *name);
     bool has_presence;
     bool leases_presence; /* a presence runs out with time, so it has to know the timeout */
+    bool has_clock;  /* its store dates each renewal, and checks `if_expired` and `if_absent` */
     bool has_steady; /* its store treats steady sessions and numbered values as ledger.c does */
     bool has_value;  /* it keeps a published value */
     bool writes_messages;         /* each is a write, which the operations behind it wait for */

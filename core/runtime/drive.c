@@ -118,6 +118,10 @@ void irx__drive_feed(irx_election *e, irx_input *input)
     input->now_ns = irx__clock_boot_ns();
     irx_outputs *outputs = &e->loop->outputs;
     irx__engine_note_metas(e->engine, e->seat.metas);
+    if (e->class->has_steady) { /* one server, whose epoch all elections share */
+        e->hub->observations.has_store_clock = e->class->has_clock && !e->hub->may_roll_back;
+        irx__engine_share(e->engine, &e->hub->observations);
+    }
     irx_engine_step(e->engine, input, outputs);
     note(e);
     for (size_t i = 0; i < outputs->count; i++) {

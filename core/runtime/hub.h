@@ -2,6 +2,7 @@
 #ifndef IRX_HUB_H
 #define IRX_HUB_H
 
+#include "engine/expiry.h"
 #include "liveness/deafness.h"
 #include "liveness/liveness.h"
 #include "medium/medium.h"
@@ -53,6 +54,7 @@ typedef struct irx__hub {
     bool may_roll_back;     /* every claim takes its term from the store's clock */
     irx_medium *medium;
     irx__hub_channel channels[2];
+    irx__observations observations;
     irx__liveness liveness;
     irx__deafness deafness;
     bool watches_exits;     /* under any profile: a feature may want the steady lease of a child */

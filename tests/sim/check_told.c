@@ -51,7 +51,7 @@ static bool has_cause(const sim_world *w, int who, irx_reason reason, int64_t st
     case IRX_REASON_SUPERSEDED: return a->superseded;
     case IRX_REASON_RECORD_LOST: return a->lost;
     case IRX_REASON_STORE_CHANGED: return w->epoch_number > a->epoch_number && !m->is_steady;
-    case IRX_REASON_CLOCK_JUMP: return m->jump_unseen;
+    case IRX_REASON_CLOCK_JUMP: return m->jump_unseen || m->has_stepped;
     case IRX_REASON_HOST_STALLED:
         return m->options.stall_limit_ns > 0 && m->silent &&
                step_ns - m->pulse_ns >= m->options.stall_limit_ns;

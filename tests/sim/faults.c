@@ -148,7 +148,10 @@ static bool store_fault(sim_world *w, const sim_fault *fault)
     case SIM_RESET: sim_store_reset(w); return true;
     case SIM_EVICT: sim_store_evict(w, false); return true;
     case SIM_FLUSH: sim_store_evict(w, true); return true;
-    case SIM_CLOCKBACK: w->clock_back_ms += fault->by; return true;
+    case SIM_CLOCKBACK:
+        w->clock_back_ms += fault->by;
+        w->has_stepped = true;
+        return true;
     default: return false;
     }
 }
@@ -237,6 +240,11 @@ static bool member_fault(sim_world *w, int who, const sim_fault *fault, size_t i
     case SIM_FREEZE: return freeze(w, who);
     case SIM_CLONE: return take_copy(w, who, (int)fault->by);
     case SIM_RATE: return change_rate(w, who, fault->by);
+    case SIM_STEP:
+        w->stepped_ms[who] += fault->by;
+        w->has_stepped = true;
+        m->has_stepped = true;
+        return true;
     case SIM_STOP: return ask(w, who, IRX_IN_STOP, 0);
     case SIM_RESIGN: return ask(w, who, IRX_IN_RESIGN, 0);
     case SIM_TRANSFER: return ask(w, who, IRX_IN_TRANSFER, (int)fault->by);
@@ -257,7 +265,8 @@ static bool member_fault(sim_world *w, int who, const sim_fault *fault, size_t i
 static bool needs_life(sim_kind kind)
 {
     return kind != SIM_CUT && kind != SIM_MUTE && kind != SIM_DEAFEN && kind != SIM_SLOW &&
-           kind != SIM_REPEAT && kind != SIM_HINTS && kind != SIM_UNSURE && kind != SIM_RATE;
+           kind != SIM_REPEAT && kind != SIM_HINTS && kind != SIM_UNSURE && kind != SIM_RATE &&
+           kind != SIM_STEP;
 }
 
 /* Faults end with their time at the latest, so that a quiet time can follow. */

@@ -207,6 +207,10 @@ void sim_step(sim_world *w, int who, irx_input *input)
     }
     input->now_ns = sim_local(w, m);
     input->wall_ns = input->now_ns + m->wall_ahead_ns;
+    if (w->plan->has_clocks) {
+        input->wall_ns = w->now_ns + (INT64_C(1900000000000) + w->stepped_ms[who]) * SIM_MS;
+        irx__engine_share(m->engine, &m->observations);
+    }
     input->pulse_ns = m->silent ? m->pulse_ns : input->now_ns;
     input->work = m->work;
     input->members = m->rows;
@@ -298,6 +302,7 @@ void sim_member_open(sim_world *w, int who)
     m->preference = (irx__preference){(int32_t)w->plan->priority[who], w->plan->preempts[who] != 0,
                                       w->plan->newest[who] != 0};
     irx__engine_prefer(m->engine, m->preference, m->options.candidate);
+    m->observations = (irx__observations){.has_store_clock = true};
     m->is_steady = w->plan->steady[who] != 0;
     if (m->is_steady) {
         irx__engine_make_steady(m->engine);

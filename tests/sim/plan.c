@@ -282,7 +282,7 @@ static void draw_servers(sim_plan *plan, const sim_wish *wish)
 static sim_wish narrowed(const sim_wish *wish)
 {
     sim_wish narrow = *wish;
-    narrow.kinds &= ~(SIM_PREFERRING | SIM_STEADY | SIM_MAINTENANCE);
+    narrow.kinds &= ~(SIM_PREFERRING | SIM_STEADY | SIM_MAINTENANCE | SIM_CLOCKS);
     if (wish->servers > 0) {
         narrow.protocol = IRX_PROTOCOL_LEASE;
         narrow.takeover = wish->takeover != 0 ? wish->takeover : IRX_TAKEOVER_SAFE;
@@ -365,10 +365,13 @@ void sim_plan_draw(sim_plan *plan, uint64_t seed, const sim_wish *wished)
         } else if (wished->kinds & SIM_STEADY) {
             sim_plan_make_steady(plan, wished->kinds);
         }
+        if (wished->kinds & SIM_CLOCKS) {
+            sim_plan_add_clocks(plan);
+        }
     }
 }
 
-/* A list by commas of kinds, sets, "all", "prefer", "steady", "maintenance" and "none"; a minus leaves one out. */
+/* A list by commas of kinds, sets, "all", "prefer", "steady", "maintenance", "clocks" and "none"; a minus leaves one out. */
 bool sim_kinds_parse(const char *text, sim_kinds *kinds)
 {
     char copy[SIM_TEXT_MAX];
@@ -388,6 +391,7 @@ bool sim_kinds_parse(const char *text, sim_kinds *kinds)
         some |= strcmp(word, "prefer") == 0 ? SIM_PREFERRING : 0;
         some |= strcmp(word, "steady") == 0 ? SIM_STEADY : 0;
         some |= strcmp(word, "maintenance") == 0 ? SIM_MAINTENANCE : 0;
+        some |= strcmp(word, "clocks") == 0 ? SIM_CLOCKS : 0;
         if (some == 0 && strcmp(word, "none") != 0) {
             return false;
         }

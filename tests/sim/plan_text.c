@@ -74,6 +74,9 @@ void sim_plan_print(const sim_plan *plan, FILE *file)
     if (plan->glances) {
         fprintf(file, "glances\n");
     }
+    if (plan->has_clocks) {
+        fprintf(file, "clocks\n");
+    }
     if (plan->drills) {
         fprintf(file, "drills\n");
     }
@@ -155,6 +158,8 @@ bool sim_head_parse(const char *line, sim_plan *plan)
         plan->stall_limit_ms = number;
     } else if (strcmp(word, "glances") == 0) {
         plan->glances = true;
+    } else if (strcmp(word, "clocks") == 0) {
+        plan->has_clocks = true;
     } else if (strcmp(word, "drills") == 0) {
         plan->drills = true;
     } else if (strcmp(word, "maintenance") == 0) {

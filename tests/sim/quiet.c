@@ -52,6 +52,17 @@ static int64_t stagger_ns(const sim_world *w, int who)
     return ((int64_t)w->table.count + 1) * step_ns;
 }
 
+static bool knows_ages(const sim_world *w)
+{
+    return w->plan->has_clocks && !w->has_stepped && w->plan->takeover == IRX_TAKEOVER_FAST;
+}
+
+/* The product's promise: one lease and three heartbeats. */
+static int64_t promise_ns(const sim_world *w)
+{
+    return longest_timeout_ns(w) + 3 * w->plan->heartbeat_ms * SIM_MS;
+}
+
 /* The hold, the poll, the stagger and two round trips; another two where a row or a record has to
  * be made first; and the rest of who gave up just now. */
 static int64_t general_bound_ns(const sim_world *w, int64_t since_ns)
@@ -82,7 +93,10 @@ static int64_t general_bound_ns(const sim_world *w, int64_t since_ns)
         int64_t bound_ns = in_true_time(m, local_ns) + 4 * SIM_ROUND_TRIP_NS + 8 * SIM_LATENESS_NS;
         best_ns = bound_ns < best_ns ? bound_ns : best_ns;
     }
-    return best_ns;
+    /* A failover that closes no connection begins its epoch only at the next claim. */
+    const int64_t promised_ns =
+        promise_ns(w) + (w->epoch_ns > since_ns ? w->epoch_ns - since_ns : 0);
+    return knows_ages(w) && promised_ns < best_ns ? promised_ns : best_ns;
 }
 
 /* Nothing can be expected before the last connection is up again. */
@@ -261,6 +275,18 @@ static void lose_data(sim_world *w, bool everything)
     }
 }
 
+/* Whoever leads next has seen no renewal, and has only the record to go by. */
+static void replace_all(sim_world *w)
+{
+    const int64_t away_ns = (int64_t)sim_draw(&w->drill_random, 2 * (uint64_t)hold_ns(w));
+    const int64_t joined_ns = away_ns + 3 * w->plan->heartbeat_ms * SIM_MS;
+    w->drill.bound_ns = joined_ns > promise_ns(w) ? joined_ns : promise_ns(w);
+    for (int i = 0; i < w->plan->members; i++) {
+        sim_member_die(w, i, SIM_LATENCY_NS);
+        sim_send(w, POST_START, i, w->now_ns + away_ns);
+    }
+}
+
 static void begin(sim_world *w, sim_drill kind, int leader)
 {
     irx_input input = {.kind = IRX_IN_RESIGN};
@@ -277,6 +303,10 @@ static void begin(sim_world *w, sim_drill kind, int leader)
     w->report->drills[kind]++;
     switch (kind) {
     case SIM_DRILL_KILL:
+        if (knows_ages(w) && sim_draw(&w->drill_random, 2) == 0) {
+            replace_all(w);
+            break;
+        }
         /* What it sent before may land before its end is seen or after. */
         w->drill.bound_ns = silence_bound_ns(w);
         sim_member_die(w, leader, sim_latency(w, leader));

@@ -56,7 +56,8 @@ enum { SIM_MEMBERS_MAX = 9, SIM_FAULTS_MAX = 96, SIM_TEXT_MAX = 320 };
     X(PRIORITY, "priority", ASK,     "its priority becomes `by`: only with preferences")                       \
     X(ELIGIBLE, "eligible", ASK,     "it is no candidate for a time: only with preferences")                   \
     X(EXIT,     "exit",     MEMBERS, "a crash that the kernel proves to the others: only with steady members") \
-    X(RESET,    "reset",    STORE,   "the server closes every connection: only in plans of maintenance")
+    X(RESET,    "reset",    STORE,   "the server closes every connection: only in plans of maintenance") \
+    X(STEP,     "step",     DRIFT,   "its wall clock steps by `by` ms: only in plans with clocks")
 // clang-format on
 
 typedef enum sim_kind {
@@ -77,6 +78,8 @@ typedef uint64_t sim_kinds;
 /* Plans have steady members if the first is wished, and nothing but routine outages if the second is. */
 #define SIM_STEADY SIM_BIT(SIM_EXIT)
 #define SIM_MAINTENANCE SIM_BIT(SIM_RESET)
+/* The store has a clock, and members share their observations. */
+#define SIM_CLOCKS SIM_BIT(SIM_STEP)
 
 enum { SIM_PRIORITY_LEAST = -1, SIM_PRIORITY_MOST = 2 };
 
@@ -108,6 +111,7 @@ typedef struct sim_plan {
     int64_t newest[SIM_MEMBERS_MAX];   /* 0 or 1 */
     int64_t steady[SIM_MEMBERS_MAX];   /* 0 or 1 */
     bool is_maintenance;               /* every fault is one that a steady lease outlives */
+    bool has_clocks;                   /* see clock_plan.c */
     bool ephemeral[SIM_MEMBERS_MAX];
     bool linked[SIM_MEMBERS_MAX]; /* it has links to those whom it watches */
     bool larger[SIM_MEMBERS_MAX]; /* it begins with one server more, as while the set is changed */
@@ -228,6 +232,7 @@ const char *sim_invariant_word(sim_invariant invariant);
 const char *sim_drill_word(sim_drill drill);
 
 /* steady_plan.c */
+void sim_plan_add_clocks(sim_plan *plan);
 void sim_plan_make_steady(sim_plan *plan, sim_kinds kinds);
 void sim_plan_make_maintenance(sim_plan *plan);
 

@@ -106,7 +106,8 @@ static void all_faults_all_transitions(void **state)
 static void steady_members_are_exclusive_and_outlive_maintenance(void **state)
 {
     (void)state;
-    static const char *const SETS[] = {"all,steady", "back,deafen,cut,ask,steady", "maintenance"};
+    static const char *const SETS[] = {"all,steady", "back,deafen,cut,ask,steady", "maintenance",
+                                       "all,steady,clocks", "maintenance,clocks"};
     sim_report report = {0};
     for (size_t i = 0; i < sizeof SETS / sizeof SETS[0]; i++) {
         for (int protocol = IRX_PROTOCOL_LEASE; protocol <= IRX_PROTOCOL_QUORUM; protocol++) {

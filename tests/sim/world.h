@@ -3,6 +3,7 @@
 #ifndef SIM_WORLD_H
 #define SIM_WORLD_H
 
+#include "engine/expiry.h"
 #include "engine/preference.h"
 #include "ledger/ledger.h"
 #include "ledger/table.h"
@@ -101,6 +102,8 @@ typedef struct sim_member {
     int64_t true_base_ns;
     int64_t rate_ppm;
     int64_t wall_ahead_ns;
+    irx__observations observations; /* of its process */
+    bool has_stepped;               /* its wall clock */
     bool frozen;
     int64_t due_ns;   /* its deadline in true time */
     int64_t ready_ns; /* the last connection or start */
@@ -221,6 +224,8 @@ typedef struct sim_world {
     uint64_t identity;
     uint64_t stored_identity;
     int64_t clock_back_ms;
+    int64_t stepped_ms[SIM_MEMBERS_MAX]; /* each host's wall clock, ahead of true time */
+    bool has_stepped;
     int64_t down_until_ns;
     int64_t refuse_until_ns;
     int64_t hush_until_ns;

@@ -115,7 +115,7 @@ const char *irx__kube_lease_read(yyjson_val *object, uint64_t highest_term, irx_
         !irx__span_is(irx__kube_text(object, IRX__KUBE_HOLDER), identity(&record, holder))) {
         read_foreign(object, taken, &record);
     }
-    lease->ledger = (irx__ledger){true, record};
+    lease->ledger = (irx__ledger){.has_record = true, .record = record};
     return NULL;
 }
 

@@ -226,6 +226,7 @@ const irx_medium_class irx__medium_postgres = {
     .parameters = irx__pg_url_parameters,
     .read_url = irx__pg_read_url,
     .has_presence = true,
+    .has_clock = true,
     .has_steady = true,
     .needs_probes = true,
     .needs_glances = true,

@@ -238,6 +238,8 @@ static void add_claim(writer *to, const irx__pg_question *question)
     add_id(to, op->successor);
     add_number(to, question->value_version.term);
     add_number(to, question->value_version.index);
+    add_flag(to, op->if_expired);
+    add_flag(to, op->if_absent);
 }
 
 /* What RELEASE and PUBLISH begin with. */

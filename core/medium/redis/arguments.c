@@ -85,6 +85,8 @@ static void add_claim(irx__redis_arguments *to, const irx_op *op, const irx_seat
     add_number(to, op->expected.beat);
     add_id(to, op->successor);
     add_version(to, seat->value_version);
+    add_flag(to, op->if_expired);
+    add_flag(to, op->if_absent);
     if (op->by_votes) {
         add_voters(to, op);
     }

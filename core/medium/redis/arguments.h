@@ -5,7 +5,7 @@
 #include "medium/redis/internal.h"
 
 enum {
-    IRX_REDIS_ARGUMENTS_MAX = 30,
+    IRX_REDIS_ARGUMENTS_MAX = 32,
     IRX_REDIS_IDS_MAX = 8,
     IRX_REDIS_NUMBERS_MAX = 8,
     IRX_REDIS_PROCESSES_MAX = 8,

@@ -375,6 +375,7 @@ const irx_medium_class irx__medium_redis = {
     .read_url = irx__redis_read_url,
     .part = irx__cluster_part,
     .has_presence = true,
+    .has_clock = true,
     .has_steady = true,
     .needs_probes = true,
     .needs_glances = true,

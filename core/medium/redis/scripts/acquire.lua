@@ -4,7 +4,8 @@
 -- ARGV: 3 fresh epoch, 4 incarnation, 5 term, 6 "1" for a first term, 7 session, 8 process, 9 label, 10 beat,
 -- 11 hold, 12 protocol, 13 takeover; expected: 14 incarnation, 15 term, 16 session, 17 beat; 18 successor;
 -- 19 version of the published value that the sender has;
--- 20 the sessions that voted, one after another, where the claim is by votes.
+-- 20 "1": only if the lease has run out by this server's clock, 21 "1": only if its holder has no presence;
+-- 22 the sessions that voted, one after another, where the claim is by votes.
 
 local ID = 32 -- characters of a session
 
@@ -22,6 +23,11 @@ local function is_voted(record, votes)
     return count * 2 > voters
 end
 
+local function has_expired(record, now)
+    local renewed, hold_ns = tonumber(call('HGET', record_key, 'used')), tonumber(record.hold)
+    return renewed and hold_ns and now - renewed > hold_ns / 1000000 + 1
+end
+
 -- `may_take(record)` is a further condition. With `strikes` the member row of the former holder goes too.
 local function acquire(epoch, may_take, strikes)
     if epoch ~= ARGV[2] then
@@ -36,10 +42,13 @@ local function acquire(epoch, may_take, strikes)
     if not expected or not may_take(record) then
         return answer('CONFLICT', epoch, 0)
     end
-    if ARGV[20] and not is_voted(record, ARGV[20]) then
+    if ARGV[22] and not is_voted(record, ARGV[22]) then
         return answer('CONFLICT', epoch, 0)
     end
     local term, now = ARGV[5], unix_ms()
+    if (ARGV[20] == '1' and not has_expired(record, now)) or (ARGV[21] == '1' and is_present(record.process)) then
+        return answer('CONFLICT', epoch, 0)
+    end
     if ARGV[6] == '1' then
         term = string.format('%.0f', math.max(tonumber(term), now))
     end

@@ -18,12 +18,15 @@ local function is_as_copied()
         held[8] .. '/' .. held[9] == ARGV[9]
 end
 
+local now
+
 return run_each(function(epoch)
     if epoch ~= ARGV[2] then
         return answer('EPOCH', epoch, 0)
     end
+    now = now or string.format('%.0f', unix_ms())
     if ARGV[10] ~= '' and is_as_copied() then
-        call('HSET', record_key, 'beat', ARGV[6])
+        call('HSET', record_key, 'beat', ARGV[6], 'used', now)
         return is_steady(ARGV[5]) and 0 or 1
     end
     local held = call('HMGET', record_key, 'format', 'incarnation', 'term', 'session', 'beat', 'epoch',
@@ -54,7 +57,7 @@ return run_each(function(epoch)
         table.insert(changes, 'epoch')
         table.insert(changes, epoch)
     end
-    call('HSET', record_key, unpack(changes))
+    call('HSET', record_key, 'used', now, unpack(changes))
     if quorum and ARGV[11] then
         broadcast(record_key .. ':changed', database, ARGV[11])
     end

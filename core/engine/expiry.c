@@ -1,0 +1,118 @@
+/* When a lease or a quarantine ends that began before this member saw it.
+ *
+ * A beat is its holder's Unix time in milliseconds. That only says when to ask: the store grants the
+ * claim only if the lease has run out by its own clock too, so that no single clock decides. */
+#include "engine/expiry.h"
+
+#include "engine/engine.h"
+#include "engine/session.h"
+
+void irx__engine_share(irx_engine *e, irx__observations *observations)
+{
+    e->observations = observations;
+}
+
+/* It covers a step that is too small to notice, and lets a standby that saw the last renewal go first. */
+static int64_t margin(const irx_engine *e)
+{
+    return e->options.heartbeat_ns / 2;
+}
+
+void irx__observe_wall(irx_engine *e)
+{
+    irx__observations *seen = e->observations;
+    if (!seen) {
+        return;
+    }
+    const int64_t offset_ns = e->wall_ns - e->now_ns;
+    if (seen->knows_wall && offset_ns - seen->wall_offset_ns > margin(e)) {
+        seen->stepped_ns = e->now_ns;
+    }
+    seen->knows_wall = true;
+    seen->wall_offset_ns = offset_ns;
+}
+
+void irx__observe_epoch(irx_engine *e)
+{
+    irx__observations *seen = e->observations;
+    if (seen && !irx_id_equal(seen->epoch, e->epoch)) {
+        const bool restarts = irx_id_none(seen->epoch) || IRX__RULE(QUARANTINE_EACH_EPOCH);
+        seen->epoch_ns = restarts ? e->now_ns : seen->epoch_ns;
+        seen->epoch = e->epoch;
+    }
+}
+
+int64_t irx__hold_end(const irx_engine *e)
+{
+    const irx__observations *seen = e->observations;
+    const bool is_shared = seen && !irx__same_epoch(e) && irx_id_equal(seen->epoch, e->epoch) &&
+                           seen->epoch_ns < e->sight_ns && IRX__RULE(QUARANTINE_ONCE);
+    const int64_t end_ns = (is_shared ? seen->epoch_ns : e->sight_ns) + irx__hold(e);
+    return end_ns > e->sight_ns ? end_ns : e->sight_ns;
+}
+
+static bool uses_clocks(const irx_engine *e)
+{
+    return e->observations && e->observations->has_store_clock &&
+           (e->options.takeover == IRX_TAKEOVER_FAST || IRX__LEFT_OUT(EXPIRY_FAST_ONLY));
+}
+
+uint64_t irx__stamped_beat(const irx_engine *e, uint64_t least)
+{
+    const int64_t wall_ms = e->wall_ns / IRX__MILLISECOND_NS;
+    const bool stamps = (e->is_lock && e->is_steady) ? IRX__RULE(LOCK_STAMP) : uses_clocks(e);
+    if (!stamps || wall_ms <= (int64_t)least) {
+        return least;
+    }
+    /* Voters take turns by the parity of the beat. */
+    return (uint64_t)wall_ms + (irx__quorum(e) ? ((uint64_t)wall_ms ^ least) & 1 : 0);
+}
+
+static int64_t later(int64_t a_ns, int64_t b_ns)
+{
+    return a_ns > b_ns ? a_ns : b_ns;
+}
+
+/* Earlier releases do not have Redis date their renewals, and a beat below 2001 is a mere count. */
+static bool is_dated(const irx_engine *e)
+{
+    const irx_record *r = &e->record;
+    const bool is_recent_release =
+        irx__session_revision(r->session) >= IRX__REVISION_DATES || IRX__LEFT_OUT(EXPIRY_DATED);
+    return is_recent_release && r->takeover == e->options.takeover && irx__same_epoch(e) &&
+           r->beat >= UINT64_C(1000000000000) && r->beat < UINT64_C(8000000000000) &&
+           r->hold_ns <= IRX__HOLD_LIMIT_NS;
+}
+
+static int64_t silent_at(const irx_engine *e)
+{
+    return e->sight_ns + e->options.heartbeat_ns * 3 / 2;
+}
+
+int64_t irx__expiry(const irx_engine *e)
+{
+    if (!uses_clocks(e) || !is_dated(e) || IRX__LEFT_OUT(EXPIRY)) {
+        return IRX_NEVER;
+    }
+    const int64_t age_ns = e->wall_ns - (int64_t)e->record.beat * IRX__MILLISECOND_NS;
+    /* A stagger is too short to keep the order of ranks against the skew of clocks. */
+    const int64_t turn_ns = e->rank > 0 ? e->options.heartbeat_ns : 0;
+    int64_t at_ns = e->sight_ns;
+    if (IRX__RULE(EXPIRY_BY_BEAT)) {
+        at_ns = later(at_ns, e->now_ns - age_ns + e->record.hold_ns + margin(e) + turn_ns);
+    }
+    /* The store may be on this host, and then its clock has made the same step. */
+    if (e->observations->stepped_ns != 0 && IRX__RULE(EXPIRY_AFTER_STEP)) {
+        at_ns = later(at_ns, e->observations->stepped_ns + irx__hold(e));
+    }
+    /* A clock that is ahead must not make it claim after each renewal. */
+    if (irx_id_equal(e->unexpired, e->record.session) && IRX__RULE(EXPIRY_REFUSED)) {
+        at_ns = later(at_ns, later(silent_at(e), e->unexpired_ns + e->options.heartbeat_ns));
+    }
+    return at_ns;
+}
+
+bool irx__expiry_needs_absence(const irx_engine *e)
+{
+    return e->received_ns < silent_at(e) && IRX__RULE(EXPIRY_ABSENT);
+}

@@ -1,0 +1,22 @@
+/* What spares a member a wait that has already passed. core/INTERNALS.md has the argument. */
+#ifndef IRX_EXPIRY_H
+#define IRX_EXPIRY_H
+
+#include "interrex_engine.h"
+
+/* What the elections of one process have seen of one store, and of their wall clock. Their engines
+ * write it. All zero is nothing; times are of the boot-time clock. */
+typedef struct irx__observations {
+    /* Set by the owner: the store dates each renewal, and never loses one within an epoch. */
+    bool has_store_clock;
+    irx_id epoch;
+    int64_t epoch_ns; /* when it was first seen */
+    bool knows_wall;
+    int64_t wall_offset_ns;
+    int64_t stepped_ns; /* when it was last seen to step forward; 0: never */
+} irx__observations;
+
+/* `observations` must outlive the engine's steps, and all its engines must run on one thread. */
+void irx__engine_share(irx_engine *e, irx__observations *observations);
+
+#endif

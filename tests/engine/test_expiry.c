@@ -1,0 +1,179 @@
+/* A newcomer that finds a lease or a quarantine that began before it did, against the store's real rules. */
+#include "cmocka_all.h"
+#include "driver.h"
+#include "engine/expiry.h"
+#include "engine/session.h"
+#include "ledger/ledger.h"
+
+enum { HEARTBEAT_MS = 1000, LEASE_MS = 15000, HOLD_MS = 15075, HOUR_MS = 3600000 };
+
+static driver *d;
+static irx__observations seen;
+static irx__ledger ledger;
+static int64_t store_ahead_ms;
+static bool is_holder_present;
+static unsigned claims;
+
+static void renew(int64_t ago_ms)
+{
+    ledger.record.beat = (uint64_t)(d->wall_ns / MS - ago_ms);
+    ledger.renewed_ms = d->wall_ns / MS - ago_ms;
+}
+
+static void open_member(irx_takeover takeover)
+{
+    irx_engine_options options = driver_options();
+    options.takeover = takeover;
+    options.heartbeat_ns = HEARTBEAT_MS * MS;
+    options.timeout_ns = LEASE_MS * MS;
+    d = driver_new(&options);
+    d->wall_ns = INT64_C(1900000000000) * MS;
+    seen = (irx__observations){.has_store_clock = true};
+    irx__engine_share(d->engine, &seen);
+    ledger = (irx__ledger){.has_record = true, .record = held(irx__session_marked(id_of(2)), 7, 1)};
+    ledger.record.takeover = takeover;
+    ledger.record.hold_ns = HOLD_MS * MS;
+    ledger.record.presence_seen = is_holder_present = false;
+    store_ahead_ms = claims = 0;
+    renew(0);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    open_member(IRX_TAKEOVER_FAST);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    driver_free(d);
+    return 0;
+}
+
+/* Returns after how long it leads, or `most_ms`. */
+static int run(int most_ms)
+{
+    int ms = 0;
+    for (; ms < most_ms && !driver_leads(d); ms++) {
+        for (int served = 0; d->op.id != 0; served++) {
+            const irx__ledger_facts facts = {.epoch = d->epoch,
+                                             .unix_ms = d->wall_ns / MS + store_ahead_ms,
+                                             .label = "",
+                                             .holder_gone = !is_holder_present};
+            bool changed = false;
+            assert_in_range(served, 0, 10);
+            claims += d->op.kind == IRX_OP_CLAIM;
+            driver_answer(d, irx__ledger_apply(&ledger, &d->op, &facts, &changed), &ledger.record);
+        }
+        driver_advance(d, 1);
+    }
+    return ms;
+}
+
+static void join_and_lead_after(int ms)
+{
+    driver_join(d, &ledger.record);
+    assert_in_range(run(2 * LEASE_MS), ms, ms + 50);
+}
+
+static void a_lease_that_has_run_out_costs_no_wait(void **state)
+{
+    (void)state;
+    renew(20000);
+    join_and_lead_after(0);
+    assert_in_range(ledger.record.beat, d->wall_ns / MS - 50, d->wall_ns / MS);
+}
+
+static void a_running_lease_costs_its_rest(void **state)
+{
+    (void)state;
+    renew(10000);
+    join_and_lead_after(HOLD_MS - 10000 + HEARTBEAT_MS / 2);
+}
+
+static void a_step_of_the_stores_clock_ends_no_lease(void **state)
+{
+    (void)state;
+    store_ahead_ms = HOUR_MS;
+    join_and_lead_after(HOLD_MS);
+}
+
+static void a_step_of_a_members_clock_ends_no_lease(void **state)
+{
+    (void)state;
+    ledger.record.beat -= HOUR_MS;
+    join_and_lead_after(HOLD_MS);
+    assert_in_range(claims, 2, LEASE_MS / HEARTBEAT_MS + 1);
+}
+
+static void a_step_of_a_clock_that_it_shares_with_the_store_ends_no_lease(void **state)
+{
+    (void)state;
+    driver_join(d, &ledger.record);
+    d->wall_ns += 7000 * MS;
+    assert_in_range(run(2 * LEASE_MS), HOLD_MS, HOLD_MS + 50);
+}
+
+static void a_present_holder_gets_time_to_renew(void **state)
+{
+    (void)state;
+    renew(HOUR_MS);
+    is_holder_present = true;
+    join_and_lead_after(HEARTBEAT_MS * 3 / 2);
+}
+
+static void an_earlier_releases_lease_is_outlasted(void **state)
+{
+    (void)state;
+    renew(HOUR_MS);
+    ledger.record.session.hi -= IRX__REVISION - IRX__REVISION_JOBS;
+    join_and_lead_after(HOLD_MS);
+}
+
+static void a_safe_takeover_trusts_no_wall_clock(void **state)
+{
+    (void)state;
+    driver_free(d);
+    open_member(IRX_TAKEOVER_SAFE);
+    renew(HOUR_MS);
+    join_and_lead_after(HOLD_MS);
+}
+
+static void a_quarantine_counts_from_the_first_sight_in_its_process(void **state)
+{
+    (void)state;
+    ledger.record.epoch = id_of(77);
+    seen.epoch = d->epoch;
+    seen.epoch_ns = d->now_ns - 10000 * MS;
+    join_and_lead_after(HOLD_MS - 10000);
+}
+
+static void each_epoch_has_its_own_quarantine_however_old_the_record(void **state)
+{
+    (void)state;
+    renew(HOUR_MS);
+    ledger.record.epoch = seen.epoch = id_of(77);
+    seen.epoch_ns = d->now_ns - 10000 * MS;
+    join_and_lead_after(HOLD_MS);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_lease_that_has_run_out_costs_no_wait),
+        TEST(a_running_lease_costs_its_rest),
+        TEST(a_step_of_the_stores_clock_ends_no_lease),
+        TEST(a_step_of_a_members_clock_ends_no_lease),
+        TEST(a_step_of_a_clock_that_it_shares_with_the_store_ends_no_lease),
+        TEST(a_present_holder_gets_time_to_renew),
+        TEST(an_earlier_releases_lease_is_outlasted),
+        TEST(a_safe_takeover_trusts_no_wall_clock),
+        TEST(a_quarantine_counts_from_the_first_sight_in_its_process),
+        TEST(each_epoch_has_its_own_quarantine_however_old_the_record),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

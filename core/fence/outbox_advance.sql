@@ -11,7 +11,7 @@ DECLARE
     deletions CONSTANT int := 2000;
     request jsonb := current_setting('interrex.request');
     relation regclass := request->>'table';
-    title text := 'the table ' || relation;
+    title text := 'the outbox table ' || relation;
     given text := request->>'after';
     parts text[] := regexp_match(given, '^([0-9]{1,18})(?::([0-9]{1,18})(:[0-9]{1,18}:[0-9]{1,18})?)?$');
     number bigint := parts[1];

@@ -173,6 +173,19 @@ describe('a position', () => {
     assert.deepEqual(await added(), [1, 2, 1, 2]);
   });
 
+  it('that is set during the first read is not taken for lost', async (t) => {
+    const { instance, added, queueAt, warnings } = site(t);
+    const closers = [];
+    const proxy = await startProxy({ after: (close) => closers.push(close) }, server.port, 50);
+    const settings = { url: `redis://127.0.0.1:${proxy.port}` };
+    const { feed } = await instance(eventLog(0).source, { settings, queue: queueAt() });
+    t.after(closers[0]);
+    await until(() => feed.status().isOwner, 'it owns the feed');
+    await feed.seek(5);
+    await sleep(1000);
+    assert.deepEqual([await feed.position(), await added(), warnings], [5, [], []]);
+  });
+
   it('that Redis has rolled back is resumed from, with a warning', async (t) => {
     const { instance, key, warned } = site(t);
     const log = eventLog(1);

@@ -37,11 +37,13 @@ class Start {
    */
   async find(leadership) {
     const { report, store } = this.#plan;
+    const known = report.state.position;
     let stored = await this.#reach.answer(store.read(leadership.token), leadership);
     if (stored.stamp === '') {
       const wait =
         this.#lost() || this.#plan.requirePosition ? 0 : await this.#untilJoined(leadership);
       const trouble = this.#lost() ?? this.#required();
+      if (report.state.position !== known) return 0; // it may have been stored since the read
       if (trouble) return { trouble };
       if (wait > 0) return wait;
       report.note({ createdAt: Date.now() });

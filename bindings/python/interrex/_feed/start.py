@@ -35,12 +35,14 @@ class Start:
 
     async def find(self, leadership: Leadership) -> Stored | Trouble | float:
         """Read the position, which keeps earlier owners out. A number says when to ask again."""
+        known = self._report.state.position
         stored = await self._reach.answer(self._store.read(leadership.token))
         if not stored.stamp:
             is_decided = self._lost() or self._requires_position
             wait = 0.0 if is_decided else await self._until_joined(leadership)
             if trouble := self._lost() or self._required():
-                return trouble
+                # A position that has just become known may have been stored since the read.
+                return trouble if self._report.state.position == known else 0.0
             if wait > 0:
                 return wait
             self._report.note(created_ms=now_ms())

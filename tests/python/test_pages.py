@@ -193,7 +193,7 @@ def test_every_block_is_in_a_language_that_is_looked_at() -> None:
     ]
     assert unknown == []
     # test_postgres_page.py runs the SQL of the first two, and tests/node that of the others.
-    run = ("docs/postgres.md", "core/INTERNALS.md", "docs/fencing.md", "docs/feed-sources.md")
+    run = ("docs/postgres.md", "core/INTERNALS.md", "docs/fencing.md", "docs/outbox.md")
     assert [str(b) for b in BLOCKS if b.language == "sql" and b.page not in run] == []
 
 

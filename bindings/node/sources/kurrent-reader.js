@@ -49,7 +49,7 @@ class KurrentReader {
   /** Revisions below this were truncated or deleted. */
   async truncatedBefore() {
     const { metadata } = await this.#ask(() =>
-      this.#client.getStreamMetadata(this.#stream, LEADER),
+      bounded(this.#client.getStreamMetadata(this.#stream, LEADER), 'it', this.#signal),
     );
     return BigInt(metadata?.truncateBefore ?? 0);
   }
@@ -90,7 +90,12 @@ class KurrentReader {
     const page = [];
     try {
       const events = this.#client.readStream(this.#stream, { ...options, ...LEADER });
-      for await (const { link, event } of events) page.push({ entry: link ?? event, event });
+      const iterator = events[Symbol.asyncIterator]();
+      // Each event has its own time limit, or a page would never arrive over a slow link.
+      for (let next; !(next = await bounded(iterator.next(), 'it', this.#signal)).done;) {
+        const { link, event } = next.value;
+        page.push({ entry: link ?? event, event });
+      }
     } catch (/** @type {any} */ error) {
       if (error.type === 'stream-not-found') return null;
       throw error;
@@ -101,14 +106,14 @@ class KurrentReader {
   /** @template [T=any] @param {() => Promise<T>} request */
   #ask(request) {
     this.#signal.throwIfAborted();
-    const answer = request().catch((error) => {
+    return request().catch((error) => {
+      this.#signal.throwIfAborted();
       if (error.type !== 'stream-deleted') throw failure(`cannot read ${this.who}`, error);
       throw new FeedStop(
         `${this.who} was deleted for good: first give the source another stream`,
         null,
       );
     });
-    return bounded(answer, this.who, this.#signal);
   }
 }
 

@@ -193,6 +193,11 @@ while IFS=$'\t' read -r rule text; do
         seen=$(sed -E 's/^seed ([0-9]+), [0-9]+ ms: ([a-z]+): .*/\2/' <<<"$found")
         [[ -n $seen && ,$invariants, == *,$seen,* ]] || seen="NOT by $invariants${seen:+ but by $seen}"
     fi
+    # Without these, a job waits a second lease for its lock.
+    if [[ $rule =~ ^(EXPIRY|QUARANTINE_ONCE)$ ]] &&
+        INTERREX_CASE='jobs_resume_*' INTERREX_MUTANT=$rule passes build/mutants-sim/tests/test_sim_ticks >/dev/null 2>&1; then
+        seen='NOT by sim/ticks'
+    fi
     if [ -z "$killers" ] || [[ $seen == NOT* ]]; then
         survivors=$((survivors + 1))
         printf 'SURVIVED  %-23s %s\n          simulator: %s; tests:%s\n' "$rule" "$text" "${seen:-not asked}" \

@@ -249,7 +249,7 @@ suite_portable() {
     if [ "${INTERREX_TESTS:-}" = all ]; then
         programs=(all) files=("${node_tests[@]}" "${python_tests[@]}")
     else
-        programs=(interrex_{node,python} test_os_{child,endpoint,file} test_medium_local_{death,messages} test_runtime_fork)
+        programs=(interrex_{node,python} test_os_{child,endpoint,file,exit_file} test_medium_local_{death,messages} test_runtime_fork)
         files=(tests/node/04-hand-over.test.js tests/python/test_loops.py)
     fi
     echo 'build: the portable POSIX implementation'

@@ -26,6 +26,7 @@ const { LOCKS, Locks } = require('./locks.js');
 const { Jobs } = require('./once.js');
 const { Requests } = require('./requests.js');
 const { OFFER_JOBS, offerJobs, runNow } = require('./run-now.js');
+const { GRACE_EXTENSION } = require('./schedule/lateness.js');
 const { Pulse } = require('./pulse.js');
 const { releaseAtExit, begins, over } = require('./process.js');
 const { show } = require('./show.js');
@@ -237,6 +238,10 @@ class Election extends EventEmitter {
 
   runNow(job, options = {}) {
     return runNow(this, job, options);
+  }
+
+  [GRACE_EXTENSION](grace) {
+    return this.#handle.graceExtension(grace);
   }
 
   [OFFER_JOBS](find) {

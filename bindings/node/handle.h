@@ -123,6 +123,7 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value Published(const Napi::CallbackInfo &info);
     Napi::Value OnceBegin(const Napi::CallbackInfo &info);
     Napi::Value OnceFail(const Napi::CallbackInfo &info);
+    Napi::Value GraceExtension(const Napi::CallbackInfo &info);
     Napi::Value OnceLastSuccess(const Napi::CallbackInfo &info);
     Napi::Value OnceEnd(const Napi::CallbackInfo &info);
     Napi::Value Jobs(const Napi::CallbackInfo &info);

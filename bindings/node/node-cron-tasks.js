@@ -8,6 +8,7 @@ const { InterrexError, tell } = require('./error.js');
 const native = require('./native.js');
 const { SCHEDULER } = require('./once.js');
 const { OFFER_JOBS } = require('./run-now.js');
+const { extendedGrace, hasElder } = require('./schedule/lateness.js');
 const { shown } = require('./values.js');
 
 /** @import { Election, JobRecord } from './index.js' */
@@ -93,15 +94,15 @@ class Task {
   /**
    * If this clock is ahead of the leader's, no timer here fires for the leader's next ticks. It may stop before them.
    *
-   * @param {JobRecord | undefined} record
+   * @param {JobRecord | undefined} record @param {number} grace
    */
-  askForEarlierTicks(record) {
+  askForEarlierTicks(record, grace) {
     this.joining = undefined;
     const { runner, timeMatcher } = this.#task;
     const canRun = runner?.runCoordinated && runner.execute && !runner.maxExecutions;
     if (!canRun || !this.isStarted || !record?.next || record.schedule !== this.schedule) return;
     const end = Math.min(this.#firstTick, Date.now());
-    let date = timeMatcher.getNextMatch(new Date(Math.max(record.next, end - GRACE_MS) - 1));
+    let date = timeMatcher.getNextMatch(new Date(Math.max(record.next, end - grace) - 1));
     for (; date.getTime() < end; date = timeMatcher.getNextMatch(date)) {
       runAt(runner, date);
       this.#earlierTicks.add(date.getTime());
@@ -158,6 +159,8 @@ class Tasks {
   #timer;
   /** Another member has led since the last look that found this one leading. */
   #hasFollowed = false;
+  /** It has not yet led with a task. One that is started again later must not make up the ticks of its pause. */
+  #isBooting = true;
 
   /** @param {Election} election */
   constructor(election) {
@@ -176,6 +179,12 @@ class Tasks {
   find(name) {
     if (!this.#byName.get(name)?.isStarted) this.#look();
     return this.#byName.get(name);
+  }
+
+  /** Whether other members may be waiting with ticks from before this one had its tasks. */
+  #followsOthers() {
+    if (this.#hasFollowed) return true;
+    return this.#isBooting && this.#election.isLeader() && hasElder(this.#election);
   }
 
   #noteLeader() {
@@ -199,24 +208,29 @@ class Tasks {
       task.withdraw();
       this.#send(name, 0, { [SCHEDULER]: { mode: 'withdraw' } });
     }
+    const grace = extendedGrace(this.#election, GRACE_MS);
     const standing = `${this.#election.id} ${this.#election.token?.term}`;
     /** @type {Promise<JobRecord[]> | undefined} */
     let records;
     for (const [name, found] of started) {
       if (found === null) continue;
       const task = this.#byName.get(name) ?? new Task(found);
-      if (this.#hasFollowed && !this.#byName.has(name)) {
+      if (!this.#byName.has(name) && this.#followsOthers()) {
         records ??= this.#election.jobs().catch(() => []); // a tick reports the same trouble
         task.joining = records.then((all) =>
-          task.askForEarlierTicks(all.find(({ job }) => job === name)),
+          task.askForEarlierTicks(
+            all.find(({ job }) => job === name),
+            grace,
+          ),
         );
       }
       this.#byName.set(name, task);
       if (task.announcedIn === standing) continue;
       task.announcedIn = standing;
-      this.#send(name, Math.max(0, Date.now() - GRACE_MS), task.options(Date.now(), 'announce'));
+      this.#send(name, Math.max(0, Date.now() - grace), task.options(Date.now(), 'announce'));
     }
     if (this.#election.isLeader()) this.#hasFollowed = false;
+    if (this.#election.isLeader() && started.size > 0) this.#isBooting = false;
   }
 
   /** The started tasks by name; null where several have one name. */

@@ -63,6 +63,13 @@ Napi::Value Handle::OnceLastSuccess(const Napi::CallbackInfo &info)
     return tick < 0 ? info.Env().Null() : Napi::Number::New(info.Env(), static_cast<double>(tick));
 }
 
+// graceExtension(grace): milliseconds.
+Napi::Value Handle::GraceExtension(const Napi::CallbackInfo &info)
+{
+    const int64_t ms = irx_election_grace_extension_ms(election_, info[0].ToNumber().Int64Value());
+    return Napi::Number::New(info.Env(), static_cast<double>(ms));
+}
+
 Napi::Value Handle::Jobs(const Napi::CallbackInfo &info)
 {
     return Text(info.Env(), irx_election_jobs);

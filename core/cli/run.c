@@ -275,7 +275,7 @@ int cli_run(cli_arguments *arguments)
         return CLI_USAGE;
     }
     if (arguments->given[CLI_TICK]) {
-        irx__jobs_ask_once(r.election);
+        irx__jobs_ask_once(r.election, arguments->given[CLI_WAIT]);
         irx__job_order_announce(r.election, &r.tick.once);
     } else if (arguments->rest[0] && irx_election_work_declare(r.election, NULL, true)) {
         cli_say("out of memory: a leader without a command will not be reported");

@@ -6,6 +6,7 @@
  * the store itself saw the holder's presence end, or, under `quorum`, when votes.c has counted a
  * majority. A claim names the record it expects, so of two claimants one is refused. */
 #include "engine/engine.h"
+#include "engine/waits.h"
 
 /* A way to leadership that the record leaves open. */
 typedef struct opening {
@@ -186,6 +187,21 @@ static opening opening_now(const irx_engine *e)
         way.due_ns = rested_at(e, way.due_ns);
     }
     return way;
+}
+
+irx__lease_wait irx__engine_lease_wait(const irx_engine *e)
+{
+    const bool follows = e->running && !e->stopping && e->role == IRX_ROLE_FOLLOWER &&
+                         e->channel[IRX_CHANNEL_COMMAND].up && e->under_epoch;
+    const opening way = follows ? opening_now(e) : (opening){0};
+    if (!way.open || way.base_ns <= e->now_ns) {
+        return (irx__lease_wait){0};
+    }
+    return (irx__lease_wait){.ends_ns = way.base_ns,
+                             .sight_ns = e->sight_ns,
+                             .read_ns = e->received_ns,
+                             .holder = irx__held_by_other(e) ? e->record.label : NULL,
+                             .is_quarantine = !irx__same_epoch(e)};
 }
 
 /* True if this member's row is missing or out of date, and it is time to write it. */

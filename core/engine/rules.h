@@ -237,6 +237,12 @@
     X(TICK_NO_BOUNCE, "nor is a leader that has jobs which the standby lacks")                     \
     X(TICK_CATCHING_UP, "or one that has recorded an earlier tick of the job meanwhile")           \
     X(TICK_GROWING, "or one that is still adding pages for its new jobs")                          \
+    X(TICK_GRACE_LEASE, "the wait for a leader's lease or a quarantine costs no grace")            \
+    X(TICK_GRACE_LOCK, "nor does that for the job's lock")                                         \
+    X(TICK_GRACE_RESUMES, "the grace period goes on when such a wait ends early")                  \
+    X(TICK_QUARANTINED, "the record shows that a tick waits for a quarantined lock")               \
+    X(TICK_READS_LEADER, "a standby with a waiting tick checks that its leader renews")            \
+    X(TICK_UNHEARD, "a leader that is not seen to renew is not taken to lack a job")               \
     X(TICK_HOLD_BACK, "a leader's first tick leaves a standby time to run the earlier ones")       \
     X(TICK_DEFER, "a process with one tick hands over to one that waits with an earlier tick")     \
     X(TICK_DEFER_LIMIT, "but only for a limited time, since that one may be frozen")               \

@@ -570,6 +570,11 @@ IRX_API int irx_election_once_fail(irx_election *election, uint64_t ticket, cons
  * -1 if there is none. Any thread. */
 IRX_API int64_t irx_election_once_last_success(irx_election *election, uint64_t ticket);
 
+/* For a scheduler that judges by itself whether a tick is too old: the milliseconds to add to a grace
+ * period. That is how long this member last waited for a silent holder's lease or a quarantine, of the
+ * election or one of its locks. It is 0 if that wait ended more than `grace_ms` ago. Any thread. */
+IRX_API int64_t irx_election_grace_extension_ms(irx_election *election, int64_t grace_ms);
+
 /* The delay of a job with this jitter: from 0 to `jitter_ms` - 1, and the same on every member. It is 0
  * without a jitter or a name. Any thread may call it. */
 IRX_API int64_t irx_jitter_offset(const char *election, const char *job, int64_t jitter_ms);

@@ -1,5 +1,5 @@
 /* Decides whose exit is watched, and passes each exit on to the engines. Only a process that was watching
- * beforehand has the proof, so a member also watches those whose leases it may want later. */
+ * beforehand hears of it at once, so a member also watches those whose leases it may want later. */
 #include "runtime/deaths.h"
 
 #include "engine/eviction.h"
@@ -50,19 +50,36 @@ static void on_process_exit(void *owner)
     irx__hub_end(hub);
 }
 
+/* Without a watch, leases still run out. */
+static bool open_watch(irx__hub *hub)
+{
+    if (!hub->exits && hub->class->has_steady && hub->access.links != IRX_LINKS_OFF) {
+        hub->exits = irx__exit_watch_new(hub->loop->ev, on_process_exit, hub);
+    }
+    return hub->exits;
+}
+
+void irx__deaths_note_presence(irx__hub *hub, irx_id process)
+{
+    if (!irx_id_none(process) && open_watch(hub)) {
+        irx__exit_watch_register(hub->exits, process);
+    }
+}
+
+bool irx__deaths_is_proven(irx__hub *hub, irx_id process)
+{
+    if (open_watch(hub)) {
+        irx__exit_watch_add(hub->exits, process);
+    }
+    return irx__exit_watch_has_exited(hub->exits, process);
+}
+
 void irx__deaths_look(irx_election *e)
 {
     irx__hub *hub = e->hub;
     const bool matters = e->is_steady || irx__session_is_steady(e->holder) || hub->watches_exits;
-    if (!matters || !e->active || e->options.hidden || !e->class->has_steady ||
-        hub->access.links == IRX_LINKS_OFF) {
+    if (!matters || !e->active || e->options.hidden || !open_watch(hub)) {
         return;
-    }
-    if (!hub->exits) {
-        hub->exits = irx__exit_watch_new(hub->loop->ev, on_process_exit, hub);
-    }
-    if (!hub->exits) {
-        return; /* the lease still runs out */
     }
     irx__exit_watch_offer(hub->exits, irx__own_process(e));
     for (size_t i = 0; atomic_load(&e->tracks_members) && i < e->seat.member_count; i++) {
@@ -72,10 +89,8 @@ void irx__deaths_look(irx_election *e)
     if (evicts_on_exit(e) && evict_exited(e)) {
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
     }
-    if (!irx_id_equal(e->holder, e->session)) {
-        irx__exit_watch_add(hub->exits, e->holder_process);
-        if (note_holder(e)) {
-            irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
-        }
+    if (!irx_id_equal(e->holder, e->session) && irx__deaths_is_proven(hub, e->holder_process) &&
+        note_holder(e)) {
+        irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
     }
 }

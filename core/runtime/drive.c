@@ -73,6 +73,7 @@ static void set_deadline(irx_election *e, int64_t flow_ns)
 {
     int64_t at_ns = irx_engine_deadline(e->engine);
     at_ns = e->start_deadline_ns < at_ns ? e->start_deadline_ns : at_ns;
+    at_ns = e->waits.read_at_ns > 0 && e->waits.read_at_ns < at_ns ? e->waits.read_at_ns : at_ns;
     at_ns = flow_ns < at_ns ? flow_ns : at_ns;
     irx__heap_move(&e->loop->deadlines, &e->due, at_ns);
 }
@@ -124,6 +125,10 @@ void irx__drive_feed(irx_election *e, irx_input *input)
     }
     irx_engine_step(e->engine, input, outputs);
     note(e);
+    if (input->kind == IRX_IN_START || input->kind == IRX_IN_MEDIUM_DOWN ||
+        input->kind == IRX_IN_STOP) {
+        e->waits.sight_ns = e->waits.read_at_ns = 0;
+    }
     for (size_t i = 0; i < outputs->count; i++) {
         carry_out(e, &outputs->list[i], input);
     }
@@ -160,6 +165,9 @@ void irx__drive_due(irx__due *due)
     irx__hub_begin(e->hub);
     if (irx__clock_boot_ns() >= e->start_deadline_ns) {
         start_timed_out(e);
+    } else if (e->waits.read_at_ns > 0 && irx__clock_boot_ns() >= e->waits.read_at_ns) {
+        e->waits.read_at_ns = 0;
+        irx__drive_feed(e, &(irx_input){.kind = IRX_IN_HINT});
     } else {
         irx_input input = {.kind = IRX_IN_TIMEOUT};
         irx__drive_feed(e, &input);
@@ -276,6 +284,10 @@ void irx__drive_result(irx_election *e, const irx_result *result)
     irx__value_tell(e);
     irx__features_notify(e, IRX__ON_ANSWER, NULL);
     irx__deaths_look(e);
+    irx__waits_look(e);
+    if (e->waits.read_at_ns > 0) {
+        set_deadline(e, irx__flow_deadline(e, irx__clock_boot_ns()));
+    }
     if (result->id == renewal_id && result->status == IRX_RESULT_OK) {
         irx__publishes_renewed(e, result->record.value);
     }

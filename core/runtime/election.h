@@ -22,6 +22,7 @@
 #include "runtime/signs.h"
 #include "runtime/snapshot.h"
 #include "runtime/succession.h"
+#include "runtime/waits.h"
 
 /* Written by the loop thread, read by anyone; each by itself. */
 typedef struct irx__counters {
@@ -155,6 +156,7 @@ struct irx_election {
     irx_id epoch;                 /* the store's, as last heard */
     irx_id holder;                /* session and process of the record last received */
     irx_id holder_process;
+    irx__waits waits;
     irx_id last_followed;     /* the last leader other than this member; none: nobody */
     irx_id held;              /* its incarnation */
     uint64_t op_before_start; /* the id of the last operation of earlier starts */

@@ -1,9 +1,11 @@
 /* A watcher holds a local socket to the other process. That process sends HELLO when it accepts, and BYE
  * before it closes the socket for any reason. So an end of file right after HELLO is the kernel's doing.
+ * A watcher that comes too late for that finds the process's lock file abandoned.
  * Nothing else may count as an exit: a refused connection also looks the same from another host. */
 #include "runtime/exit_watch.h"
 
 #include "os/clock.h"
+#include "os/exit_file.h"
 #include "os/listener.h"
 #include "os/rendezvous.h"
 #include "os/socket.h"
@@ -21,6 +23,7 @@ typedef struct target {
     irx__rendezvous_owner owner;
     int64_t changed_ns;
     bool is_greeted;
+    bool has_file; /* which was locked at the last look */
     bool has_exited;
 } target;
 
@@ -29,6 +32,7 @@ struct irx__exit_watch {
     void (*exited)(void *owner);
     void *owner;
     irx_id offered;
+    irx__exit_files files;
     irx__listener listener;
     ev_io watchers[SOCKETS_MAX];
     target targets[SOCKETS_MAX];
@@ -98,6 +102,13 @@ static void withdraw(irx__exit_watch *watch)
     }
 }
 
+void irx__exit_watch_register(irx__exit_watch *watch, irx_id process)
+{
+    char name[NAME_SIZE];
+    name_of(process, name);
+    irx__exit_file_hold(&watch->files, name);
+}
+
 void irx__exit_watch_offer(irx__exit_watch *watch, irx_id process)
 {
     static const irx__listener_hooks hooks = {on_accepted, NULL};
@@ -115,6 +126,15 @@ void irx__exit_watch_offer(irx__exit_watch *watch, irx_id process)
 }
 
 /* ---- watching -------------------------------------------------------------------------------- */
+
+static void probe_file(const irx__exit_watch *watch, target *it)
+{
+    char name[NAME_SIZE];
+    name_of(it->process, name);
+    const irx__exit_file_state state = irx__exit_file_probe(&watch->files, name);
+    it->has_file = state == IRX__EXIT_FILE_HELD;
+    it->has_exited = state == IRX__EXIT_FILE_ABANDONED;
+}
 
 static void on_target(struct ev_loop *loop, ev_io *socket, int events)
 {
@@ -137,6 +157,9 @@ static void on_target(struct ev_loop *loop, ev_io *socket, int events)
     it->changed_ns = irx__clock_boot_ns();
     it->has_exited =
         length <= 0 && it->is_greeted && irx__rendezvous_has_exited(it->owner, length == 0);
+    if (!it->has_exited) {
+        probe_file(watch, it);
+    }
     if (it->has_exited) {
         watch->exited(watch->owner);
     }
@@ -167,6 +190,9 @@ void irx__exit_watch_add(irx__exit_watch *watch, irx_id process)
     }
     const int64_t now_ns = irx__clock_boot_ns();
     if (now_ns - it->changed_ns < CONNECT_AGAIN_NS) {
+        if (it->has_file && irx_id_equal(it->process, process)) {
+            probe_file(watch, it);
+        }
         return;
     }
     *it = (target){.process = process, .changed_ns = now_ns};
@@ -175,6 +201,8 @@ void irx__exit_watch_add(irx__exit_watch *watch, irx_id process)
     const int fd = irx__rendezvous_connect(name);
     if (fd >= 0) {
         open_socket(watch, &it->socket, fd, on_target);
+    } else {
+        probe_file(watch, it);
     }
 }
 
@@ -197,6 +225,7 @@ irx__exit_watch *irx__exit_watch_new(struct ev_loop *loop, void (*exited)(void *
         watch->loop = loop;
         watch->exited = exited;
         watch->owner = owner;
+        irx__exit_files_init(&watch->files);
     }
     return watch;
 }
@@ -210,6 +239,7 @@ void irx__exit_watch_free(irx__exit_watch *watch)
     for (size_t i = 0; i < SOCKETS_MAX; i++) {
         close_socket(watch->loop, &watch->targets[i].socket);
     }
+    irx__exit_file_hold(&watch->files, NULL);
     free(watch);
 }
 
@@ -218,6 +248,7 @@ void irx__exit_watch_forked(irx__exit_watch *watch)
     if (!watch) {
         return;
     }
+    irx__exit_files_forked(&watch->files);
     irx__listener_forked(&watch->listener);
     for (size_t i = 0; i < SOCKETS_MAX; i++) {
         if (ev_is_active(&watch->watchers[i])) {

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "medium/seat.h"
 #include "os/clock.h"
+#include "runtime/deaths.h"
 #include "runtime/drive.h"
 #include "runtime/election.h"
 #include "runtime/inbox.h"
@@ -83,6 +84,9 @@ static void on_up(void *owner, irx_channel channel, uint64_t generation, irx_id 
     }
     end_silence(hub);
     at->id = id;
+    if (channel == IRX_CHANNEL_PRESENCE) {
+        irx__deaths_note_presence(hub, id);
+    }
     for (irx_election *e = hub->elections; e; e = e->next_in_hub) {
         if (at->state != IRX__HUB_UP || at->generation != generation) {
             break;

@@ -68,6 +68,7 @@ static void set_watching(irx__ticks *ticks, irx__call *call, bool is_watching)
 {
     if (is_watching || call->is_watching) {
         call->deadline_ms = ticks->facts.now_ms + call->once.grace_ms;
+        call->excused_until_ms = 0;
     }
     call->is_watching = is_watching;
 }
@@ -183,10 +184,7 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
         }
         return false;
     }
-    if (call->leader_term != facts->leader_term) {
-        call->leader_term = facts->leader_term;
-        call->leaves_ms = irx__scheduled_wait_ends(job, facts);
-    }
+    irx__scheduled_note_leader(call, facts);
     const irx__verdict verdict = irx__tick_judge(call, job->page ? &job->record : NULL, facts);
     call->is_judged = true;
     call->is_first = call->is_first || !job->page;
@@ -231,6 +229,7 @@ static void expire(irx__ticks *ticks, irx__job *job)
         next = call->next;
         const bool waits = call->state == IRX__CALL_WAITING;
         irx_error error;
+        irx__grace_advance(ticks, call);
         const bool is_kept = waits && call->once.mode == IRX_ONCE_KEEP && IRX__RULE(TICK_KEPT);
         if (is_kept || call->is_written || call->state == IRX__CALL_RUNNING) {
             continue;

@@ -48,11 +48,15 @@ typedef struct irx__call {
     int64_t duration_ms;
     irx_job_outcome outcome;
     int64_t deadline_ms;
-    int64_t kept_until_ms;   /* the end of the first grace period of IRX_ONCE_KEEP; else 0 */
-    bool is_late;            /* its election was started after that */
-    uint64_t leader_term;    /* under which it was last judged */
-    uint64_t lacking_term;   /* of the leader that lacked its job while it waited; 0: none */
-    int64_t lacking_tick;    /* the last one that was started or skipped by then */
+    int64_t excused_until_ms; /* the end of the wait that was last added to `deadline_ms` */
+    int64_t reads_at_ms;      /* when it next has the leader's record read; 0: not planned */
+    int64_t led_since_ms;     /* when `leader_term` was set */
+    bool was_unheard;         /* that leader, when the call was last judged */
+    int64_t kept_until_ms;    /* the end of the first grace period of IRX_ONCE_KEEP; else 0 */
+    bool is_late;             /* its election was started after that */
+    uint64_t leader_term;     /* under which it was last judged */
+    uint64_t lacking_term;    /* of the leader that lacked its job while it waited; 0: none */
+    int64_t lacking_tick;     /* the last one that was started or skipped by then */
     uint64_t held_back_term; /* the leadership in which it waited for an older candidate; 0: none */
     uint64_t searched_term;  /* the leadership in which `has_former` was set; 0: none */
     bool has_former;         /* its tick has run under a former name of the job */
@@ -143,6 +147,7 @@ struct irx__ticks {
     bool declares;                 /* any job with a schedule */
     int64_t schedules_since_ms;    /* by the wall clock */
     bool has_stranded;
+    bool reads_leader;       /* in this step */
     irx__job_set listed;     /* by the standbys */
     uint64_t lost_lock_term; /* of the last leadership in which a run lost its lock; 0: none */
     uint64_t missed;
@@ -314,8 +319,8 @@ void irx__scheduled_mark(irx__ticks *ticks, irx__job *job);
 bool irx__scheduled_holds_back(irx__ticks *ticks, irx__call *call);
 /* A call is about to be ended or cancelled by its caller. */
 void irx__scheduled_note_end(const irx__call *call, int64_t now_ms);
-/* The `leaves_ms` of a call that is judged under this leader for the first time. */
-int64_t irx__scheduled_wait_ends(const irx__job *job, const irx__tick_facts *facts);
+/* Sets the `leaves_ms` of a call that is about to be judged. */
+void irx__scheduled_note_leader(irx__call *call, const irx__tick_facts *facts);
 /* A standby's call waits for the leader. */
 void irx__scheduled_wait(irx__ticks *ticks, irx__call *call);
 /* Sets `seeks_leadership` and `conflict`. */
@@ -355,6 +360,11 @@ int irx__record_stage(irx__ticks *ticks, irx__call *call, irx_error *error);
 /* Carry out IRX_ONCE_RESET and IRX_ONCE_WITHDRAW. True: there is nothing to write. */
 bool irx__record_reset(irx__ticks *ticks, irx__call *call);
 bool irx__record_withdraw(irx__ticks *ticks, irx__call *call);
+
+/* grace.c */
+
+/* Brings the call's deadline up to date. */
+void irx__grace_advance(irx__ticks *ticks, irx__call *call);
 
 /* kept.c */
 

@@ -151,7 +151,8 @@ irx__verdict irx__overlap_judge(irx__ticks *ticks, irx__call *call, irx_error *w
         if (!job->lock) {
             irx__ticks_wake_by(ticks, ticks->facts.now_ms + REQUEST_AGAIN_MS);
         }
-        return IRX__WAIT;
+        return ticks->facts.lock_wait_ends_ms > 0 && IRX__RULE(TICK_QUARANTINED) ? IRX__OUTWAIT
+                                                                                 : IRX__WAIT;
     case IRX__LOCK_SILENT: return IRX__RULE(TICK_OUTWAITS) ? IRX__OUTWAIT : IRX__WAIT;
     case IRX__LOCK_BUSY: break;
     }

@@ -188,12 +188,27 @@ void irx__scheduled_note_end(const irx__call *call, int64_t now_ms)
 
 /* A scheduler that coalesces replaces its waiting tick at each run time. If the wait began anew each
  * time, a standby would never take over for a job whose period is shorter than its patience. */
-int64_t irx__scheduled_wait_ends(const irx__job *job, const irx__tick_facts *facts)
+static int64_t wait_ends(const irx__job *job, const irx__tick_facts *facts)
 {
     const bool replaces =
         job->cancelled.lacking_term > 0 && job->cancelled.lacking_term == facts->leader_term &&
         facts->now_ms < job->cancelled.at_ms + REPLACED_MS && IRX__RULE(TICK_COALESCED);
     return replaces ? job->cancelled.leaves_ms : facts->now_ms + facts->patience_ms;
+}
+
+/* A steady leader outlasts an outage that is longer than the patience, and must not be replaced for it. */
+void irx__scheduled_note_leader(irx__call *call, const irx__tick_facts *facts)
+{
+    if (call->leader_term != facts->leader_term) {
+        call->leader_term = facts->leader_term;
+        call->led_since_ms = facts->now_ms;
+        call->leaves_ms = wait_ends(call->job, facts);
+    } else if ((facts->leader_is_unheard || call->was_unheard) &&
+               facts->now_ms < call->led_since_ms + facts->unheard_limit_ms &&
+               IRX__RULE(TICK_UNHEARD)) {
+        call->leaves_ms = facts->now_ms + facts->patience_ms;
+    }
+    call->was_unheard = facts->leader_is_unheard;
 }
 
 void irx__scheduled_wait(irx__ticks *ticks, irx__call *call)

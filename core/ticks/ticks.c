@@ -111,13 +111,16 @@ static bool is_alike(const irx__tick_facts *a, const irx__tick_facts *b)
     return a->leads == b->leads && a->holds == b->holds && a->token.term == b->token.term &&
            a->leader_term == b->leader_term && a->is_stopping == b->is_stopping &&
            a->is_closing == b->is_closing && a->may_take_over == b->may_take_over &&
-           a->leader_lives == b->leader_lives;
+           a->leader_lives == b->leader_lives && a->leader_is_unheard == b->leader_is_unheard &&
+           (a->lease_wait_ends_ms > 0) == (b->lease_wait_ends_ms > 0) &&
+           (a->lock_wait_ends_ms > 0) == (b->lock_wait_ends_ms > 0);
 }
 
 irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *facts)
 {
     const bool stirs_all = !is_alike(facts, &ticks->facts) || facts->now_ms >= ticks->deadline_ms;
     ticks->facts = *facts;
+    ticks->reads_leader = false;
     for (size_t i = 0; i < ticks->page_count; i++) {
         look_at(ticks, i);
         if (stirs_all) {
@@ -135,6 +138,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
     irx__tick_needs needs = {
         .pages = ticks->page_count,
         .is_busy = ticks->busy > 0,
+        .reads_leader = ticks->reads_leader,
         .resets = ticks->resets > 0,
         .has_lost_lock = facts->holds && ticks->lost_lock_term == facts->token.term,
     };

@@ -98,12 +98,17 @@ typedef struct irx__tick_facts {
     bool leads; /* may start work */
     bool holds; /* leads, or is draining */
     irx_token token;
-    uint64_t leader_term;  /* of whoever is known to lead; 0: nobody */
-    bool leader_is_silent; /* another member leads, and was not seen to open the ledger */
-    bool leader_is_old;    /* and it is of a release that runs ticks without recording them */
-    bool follows_old;      /* so was the last other leader that was seen */
-    int64_t patience_ms;   /* how long a call waits for a silent leader */
-    bool leader_lives;     /* another member leads, and was seen to renew */
+    uint64_t leader_term;       /* of whoever is known to lead; 0: nobody */
+    bool leader_is_silent;      /* another member leads, and was not seen to open the ledger */
+    bool leader_is_old;         /* and it is of a release that runs ticks without recording them */
+    bool follows_old;           /* so was the last other leader that was seen */
+    int64_t patience_ms;        /* how long a call waits for a silent leader */
+    bool leader_is_unheard;     /* its steady lease lasts, but it was not seen to renew lately */
+    int64_t unheard_limit_ms;   /* for how long that can make a call's patience begin anew */
+    int64_t lease_wait_ends_ms; /* of a wait for a silent leader or a quarantine; 0: none */
+    int64_t lock_wait_ends_ms;  /* likewise, for any of this member's locks */
+    int64_t read_every_ms;      /* how often a waiting tick sets `reads_leader`; 0: never */
+    bool leader_lives;          /* another member leads, and was seen to renew */
     bool may_take_over; /* this member could lead instead, and that leader records what it runs */
     bool has_elder;     /* a candidate that does not lead joined before this member */
     bool asks_once;     /* this member leaves after one tick, as the command does */
@@ -188,6 +193,7 @@ typedef struct irx__tick_needs {
     bool is_busy;          /* a graceful end of the leadership has to wait */
     bool resets;           /* pages are to be owned even without leadership */
     bool has_lost_lock;    /* of a run of this leadership, whose end alone can tell that run */
+    bool reads_leader;     /* the election's record is to be read now */
     bool seeks_leadership; /* the leader lacks a job that is due here */
     irx_error conflict;    /* it does, and has one that this member lacks; code 0: no */
 } irx__tick_needs;

@@ -144,7 +144,7 @@ def test_a_run_from_several_periods_before_the_join_is_retried(name, period):
 @pytest.mark.parametrize(("overlap", "count"), [("wait", 3), ("skip", 1), ("allow", 1)])
 def test_a_frozen_leader_asks_for_all_ticks_only_if_they_wait(overlap, count):
     plan = Plan("billing", Once("each", overlap=Overlap.named(overlap)), id, 1, 0, catch_up=False)
-    cursor = Cursor(plan, 0)
+    cursor = Cursor(plan, 0, lambda _: 0)
     first = cursor.expected
     assert [once.tick for once in cursor.advance(first, own_term=1)] == [first]
     assert len(list(cursor.advance(first + 3000, own_term=1))) == count

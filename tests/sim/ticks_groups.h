@@ -11,6 +11,8 @@ int run_work_cases(void);
 int run_page_cases(void);
 int run_history_cases(void);
 int run_kept_cases(void);
+int run_wait_cases(void);
+int run_recovery_worlds(void);
 int run_scripted_worlds(void);
 int run_lock_worlds(void);
 int run_seeded_worlds(void);

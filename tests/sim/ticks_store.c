@@ -1,6 +1,11 @@
 /* The pages in the simulated store, and the claims, writes and answers on their way. */
 #include "ticks_world.h"
 
+static int64_t latency_ms(void)
+{
+    return w.is_near ? 0 : 1 + draw(20);
+}
+
 static flight *send_off(const flight *what, int64_t after_ms)
 {
     flight *free_one = w.flights;
@@ -35,7 +40,7 @@ void write_page(void *owner, size_t page, const char *text, size_t length)
     write.data.term = m->views[page].term;
     write.kind = WRITE;
     if (!happens(UNSURE, 12)) {
-        send_off(&write, 1 + draw(20));
+        send_off(&write, latency_ms());
         return;
     }
     write.outcome = IRX__WRITE_UNKNOWN;
@@ -77,7 +82,7 @@ static void apply(flight *f)
         f->data = *page;
         f->data.term = refuses ? 0 : page->term;
         f->kind = CLAIMED;
-        send_off(f, 1 + draw(20));
+        send_off(f, latency_ms());
         return;
     }
     const bool is_answered = f->outcome != IRX__WRITE_UNKNOWN;
@@ -90,7 +95,7 @@ static void apply(flight *f)
     }
     if (is_answered) {
         f->kind = WRITTEN;
-        send_off(f, 1 + draw(20));
+        send_off(f, latency_ms());
     }
 }
 
@@ -143,7 +148,7 @@ void tend_pages(member *m, bool owns)
         if (owns) {
             flight claim = from(m, i);
             m->is_claiming[i] = true;
-            send_off(&claim, 1 + draw(20));
+            send_off(&claim, latency_ms());
         } else if (is_in_touch(m) && draw(2)) {
             if (!m->is_read[i] || m->views[i].version.index != w.pages[i].version.index) {
                 m->is_poked = true;

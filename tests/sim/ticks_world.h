@@ -138,6 +138,7 @@ typedef struct tally {
 typedef struct world {
     uint64_t seed, random;
     unsigned faults;
+    bool is_near;     /* the pages answer within a step or two, and not a third of a heartbeat */
     bool is_scripted; /* the test makes the calls, and passes the leadership on */
     int64_t now_ms;
     stored pages[PAGES];
@@ -153,6 +154,7 @@ typedef struct world {
     int leader; /* -1: nobody */
     uint64_t term;
     int64_t elect_at_ms;
+    int64_t lease_ends_ms; /* until then the members wait for a lease or a quarantine */
     int64_t refuses_until_ms;
     int64_t patience_ms;
     tally tallies[JOBS][TICKS];

@@ -378,6 +378,10 @@ class StandIn {
     return this.#ticks.lastSuccess(ticket);
   }
 
+  graceExtension() {
+    return 0;
+  }
+
   /** @param {number} ticket @param {string} name @param {string} message */
   onceFail(ticket, name, message) {
     this.#ticks.explain(ticket, name, this.#storesJobErrors ? message : '');

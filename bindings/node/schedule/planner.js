@@ -7,6 +7,7 @@ const { hasCode } = require('../error.js');
 const { isInterruption } = require('../interruption.js');
 const native = require('../native.js');
 const { SCHEDULER, failedAt } = require('../once.js');
+const { extendedGrace, hasElder } = require('./lateness.js');
 
 /** @import { Election, JobRun } from '../index.js' */
 /** @import { Calendar, JobPolicy, ScheduledJob, Thrown, Ticks } from '../internal.js' */
@@ -97,13 +98,13 @@ class TickPlanner {
     const calendar = this.#job.calendar();
     if (calendar === undefined || (!isLeader && this.#election.leader === null)) return;
     const retrying = this.#askForUnfinishedTick(calendar, isFirst && isLeader);
-    this.#joined ??= Promise.all([retrying, isLeader || this.#askForEarlierTicks(calendar)]);
+    this.#joined ??= Promise.all([retrying, this.#askForEarlierTicks(calendar, isLeader)]);
     await this.#joined;
     await retrying;
     if (isFirst) await pacer.turn();
     const ticks = calendar.ticksAt(Date.now());
     this.#askForDroppedTicks(calendar, ticks);
-    const isRecent = Date.now() - ticks.tick <= this.#policy.grace;
+    const isRecent = Date.now() - ticks.tick <= extendedGrace(this.#election, this.#policy.grace);
     // A tick that was asked for is waiting still, or was left to a leader that keeps no ledger.
     if (ticks.tick === this.#asked && isRecent) return;
     // A standby chooses as a leader does, because it may be one by the time that its request is judged.
@@ -135,9 +136,17 @@ class TickPlanner {
     this.ask(calendar, { tick, next }, 'run');
   }
 
-  /** If this clock is ahead of the leader's, no timer here fires for the leader's next ticks. It may stop before them. @param {Calendar} calendar */
-  async #askForEarlierTicks(calendar) {
-    if (this.#mayRunUnrecorded(this.#election.leader)) return;
+  /**
+   * If this clock is ahead of the leader's, no timer here fires for the leader's next ticks. It may stop before them.
+   * A leader that has just booted runs the ticks that older candidates wait with, so that they need not take over.
+   *
+   * @param {Calendar} calendar @param {boolean} isLeader
+   */
+  async #askForEarlierTicks(calendar, isLeader) {
+    const election = this.#election;
+    if (isLeader && !hasElder(election)) return;
+    const runners = isLeader ? election.members() : [election.leader];
+    if (runners.some((it) => this.#mayRunUnrecorded(it))) return;
     const asked = this.#asked;
     const now = Date.now();
     const record = await this.#table.record(this.#job.name);
@@ -176,7 +185,8 @@ class TickPlanner {
   #ticksIn(calendar, first, last) {
     if (first > last) return [];
     const now = Date.now();
-    const from = Math.max(first, now - this.#policy.grace, calendar.backlogStart?.(now) ?? 0);
+    const grace = extendedGrace(this.#election, this.#policy.grace);
+    const from = Math.max(first, now - grace, calendar.backlogStart?.(now) ?? 0);
     const found = [];
     let ticks = calendar.ticksAt(last);
     while (ticks.tick >= from && found.length < EARLIER_TICKS_MAX) {

@@ -56,6 +56,7 @@ bool irx__py_is_handle(PyObject *object);
     _(set_voters, irx__py_set_voters, METH_VARARGS)                                                \
     _(once_begin, irx__py_once_begin, METH_VARARGS)                                                \
     _(once_fail, irx__py_once_fail, METH_VARARGS)                                                  \
+    _(grace_extension, irx__py_grace_extension, METH_VARARGS)                                      \
     _(once_last_success, irx__py_once_last_success, METH_VARARGS)                                  \
     _(once_end, irx__py_once_end, METH_VARARGS)                                                    \
     _(has_running_jobs, irx__py_has_running_jobs, METH_NOARGS)                                     \

@@ -80,6 +80,18 @@ PyObject *irx__py_once_last_success(PyObject *object, PyObject *args)
     return tick < 0 ? Py_NewRef(Py_None) : PyLong_FromLongLong(tick);
 }
 
+/* grace_extension(grace): both in seconds. */
+PyObject *irx__py_grace_extension(PyObject *object, PyObject *args)
+{
+    double grace;
+    if (!PyArg_ParseTuple(args, "d:grace_extension", &grace)) {
+        return NULL;
+    }
+    const int64_t grace_ms = grace >= 0 && grace < INT32_MAX ? (int64_t)(grace * 1000) : 0;
+    irx_election *election = ((irx__py_handle *)object)->election;
+    return PyFloat_FromDouble((double)irx_election_grace_extension_ms(election, grace_ms) / 1000);
+}
+
 PyObject *irx__py_has_running_jobs(PyObject *object, PyObject *unused)
 {
     (void)unused;

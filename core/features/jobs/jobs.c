@@ -11,11 +11,15 @@
 #include "os/clock.h"
 #include "runtime/deaths.h"
 #include "runtime/drive.h"
+#include "runtime/state.h"
 
 #include <stdlib.h>
 
 /* The event queue keeps only its newest warnings, so reports wait here until it has room. */
 enum { WARNINGS_QUEUED_MAX = IRX__EVENTS_KIND / 2, REPORTS_MAX = IRX_JOBS_MAX, AGAIN_MS = 100 };
+
+/* Each of these reads comes with a visit to every waiting tick. */
+enum { READ_LEAST_MS = 250 };
 
 typedef irx__job_report report;
 
@@ -118,11 +122,12 @@ static bool init(void *state, irx_election *e)
     return jobs->ticks && pthread_mutex_init(&jobs->lock, NULL) == 0;
 }
 
-void irx__jobs_ask_once(irx_election *e)
+void irx__jobs_ask_once(irx_election *e, bool has_deadline)
 {
     irx__jobs *jobs = irx__feature_open(e, IRX__FEATURE_JOBS);
     if (jobs) {
         atomic_store(&jobs->asks_once, true);
+        atomic_store(&jobs->has_deadline, has_deadline);
     }
 }
 
@@ -165,6 +170,11 @@ irx__tick_facts irx__jobs_leadership(const irx_election *e)
     };
 }
 
+static int64_t if_ahead(int64_t at_ns, const irx__tick_facts *facts)
+{
+    return at_ns / 1000000 > facts->now_ms ? at_ns / 1000000 : 0;
+}
+
 static irx__tick_facts facts_of(irx__jobs *jobs)
 {
     irx_election *e = jobs->owner;
@@ -180,9 +190,16 @@ static irx__tick_facts facts_of(irx__jobs *jobs)
         is_led && !facts.holds && !irx_id_equal(e->leader.session, jobs->pages.writer);
     facts.leader_is_old = facts.leader_is_silent && !irx__session_is_marked(e->leader.session);
     facts.follows_old = !irx_id_none(e->last_followed) && !irx__session_is_marked(e->last_followed);
-    facts.patience_ms = 2 * e->options.timeout_ns / 1000000; /* a dead leader is noticed sooner */
     facts.asks_once = atomic_load(&jobs->asks_once);
     irx__job_takeover_facts(e, &facts);
+    if (!atomic_load(&jobs->has_deadline) && e->active && atomic_load(&e->connected)) {
+        facts.lease_wait_ends_ms = if_ahead(irx__waits_end(e), &facts);
+        facts.lock_wait_ends_ms = if_ahead(e->waits.locks_end_ns, &facts);
+    }
+    const int64_t half_beat_ms = e->options.heartbeat_ns / 2000000;
+    facts.read_every_ms = e->class->kernel               ? 0
+                          : half_beat_ms > READ_LEAST_MS ? half_beat_ms
+                                                         : READ_LEAST_MS;
     facts.label = e->settings.label;
     const irx_error *trouble = atomic_load(&e->connected) ? &jobs->pages.trouble : &e->story;
     facts.trouble = trouble->code ? trouble->text : NULL;
@@ -277,6 +294,9 @@ static void advance(void *state)
     }
     pthread_mutex_unlock(&jobs->lock);
 
+    if (needs.reads_leader && e->active) {
+        irx__state_look_again(e);
+    }
     if (needs.has_lost_lock) {
         end_leadership(e, &facts);
     }

@@ -10,8 +10,9 @@
 
 typedef struct irx__jobs irx__jobs;
 
-/* Opens the ledger before the first start. This member leaves after one tick, so it waits for its turn to lead. */
-void irx__jobs_ask_once(irx_election *election);
+/* Opens the ledger before the first start. This member leaves after one tick, so it waits for its turn to lead.
+ * With `has_deadline`, a wait for a lease counts toward the grace period. */
+void irx__jobs_ask_once(irx_election *election, bool has_deadline);
 
 /* From any thread. Visits the jobs as last received; returns how many ticks this member reported. */
 uint64_t irx__jobs_each(irx_election *election, irx__tick_visit *visit, void *argument);

@@ -17,7 +17,8 @@ typedef struct irx__job_report {
 
 struct irx__jobs {
     irx_election *owner;
-    _Atomic bool asks_once; /* see irx__tick_facts */
+    _Atomic bool asks_once;    /* see irx__tick_facts */
+    _Atomic bool has_deadline; /* see irx__jobs_ask_once */
     pthread_mutex_t lock;
     irx__ticks *ticks;       /* under the lock */
     uint64_t resigning_term; /* likewise: it is given up once it has no run; 0: none */

@@ -338,6 +338,9 @@ class StandIn(Calling):
                 timer = self._later(grace_ms, lambda: self._ticks.dismiss(ticket, late))
                 self._graces[ticket] = timer
 
+    def grace_extension(self, _grace: float) -> float:
+        return 0.0
+
     def once_last_success(self, ticket: int) -> int | None:
         with self._lock:
             return self._ticks.last_success(ticket)

@@ -94,13 +94,16 @@ class Runs:
     def add_manual(self, request: RunRequest, run: Run) -> None:
         self._manual.append((request, run))
 
+    def _grace_extension(self, grace: float) -> float:
+        return self._election._life.handle.grace_extension(grace)
+
     def _coalesce(self, queue: collections.deque[Run], run: Run) -> None:
         """Let a run stand for those that wait."""
         record = self.record_of(run.once.job) if queue and run.once.retry else None
         started = [queue.popleft()] if record and record.tick == queue[0].once.tick else []
         run.since = min((each.since for each in self._drop_unrecorded(queue)), default=run.since)
         queue.extendleft(started)  # it may need another attempt
-        if now() - run.since > run.once.grace:
+        if now() - run.since > run.once.grace + self._grace_extension(run.once.grace):
             text = "%s: %s was not run for %d s: check that there is a leader with this job"
             LOGGER.warning(text, self._election.name, run.job, now() - run.since)
             run.since = now()
@@ -280,7 +283,8 @@ class Runs:
         self._catching_up.started(run.job.id, run.time, run.due, is_late=run.is_late)
         if run.once.retry:
             self._attempts[run.job.id] = run.once.tick, run.call.attempt
-        job = JobView(run.job, func, run.lag)
+        waited = self._grace_extension((run.job.misfire_grace_time or 0) + run.lag)
+        job = JobView(run.job, func, run.lag + waited)
         if not run.may_misfire:
             job.misfire_grace_time = None
         run.submit(job, [run.time])

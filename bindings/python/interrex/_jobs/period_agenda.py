@@ -115,6 +115,10 @@ class Agenda:
     def _leader_term(self) -> int | None:
         return self._life.status().term or None
 
+    def _has_elder(self) -> bool:
+        rows = self._life.handle.members()
+        return next((not is_self for _, _, _, candidate, is_self, _, _ in rows if candidate), False)
+
     def _follow_plans(self) -> None:
         self.has_changed = False
         plans = self._plans.copy()
@@ -126,14 +130,17 @@ class Agenda:
                 self._ask(plan, Once(plan.once.job, mode=Mode.WITHDRAW))
         for plan in plans.values():
             if plan not in self._cursors:
-                self._cursors[plan] = Cursor(plan, self._started_at)
+                self._cursors[plan] = Cursor(
+                    plan, self._started_at, self._life.handle.grace_extension
+                )
 
     def _ask_for_ticks(self) -> None:
         term = self._term = self._leader_term()
         own_term = term if self._life.handle.leads() else None
         unannounced = {it for it in self._cursors.values() if term and it.announced_to != term}
+        follows = own_term is None or (bool(unannounced) and self._has_elder())
         needs_records = any(
-            plan.once.retry or (it.announced_to is None and own_term is None)
+            plan.once.retry or (it.announced_to is None and follows)
             for plan, it in self._cursors.items()
             if it in unannounced
         )
@@ -144,7 +151,9 @@ class Agenda:
         now = now_ms()
         for plan, cursor in self._cursors.items():
             if term and cursor in unannounced:
-                requests = cursor.announce(now, term, own_term, known.get(plan.once.job))
+                requests = cursor.announce(
+                    now, term, own_term, known.get(plan.once.job), follows=follows
+                )
             else:
                 requests = cursor.advance(now, own_term)
             for once in requests:

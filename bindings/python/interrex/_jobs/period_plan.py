@@ -80,18 +80,23 @@ class Plan:
 class Cursor:
     """How far a job's ticks have been asked for, since its election was started."""
 
-    def __init__(self, plan: Plan, started_at: int) -> None:
+    def __init__(self, plan: Plan, started_at: int, extension: Callable[[float], float]) -> None:
         self._plan = plan
+        self._extension = extension
         self.expected = plan.due(max(plan.made_at, started_at)) + plan.period
         self.announced_to: int | None = None  # a leader's term
         self._asked = -1
         self._own_term: int | None = None  # as leader, when `expected` was set
 
+    def _grace_ms(self) -> float:
+        grace = self._plan.once.grace
+        return (grace + self._extension(grace)) * 1000
+
     def advance(self, now: int, own_term: int | None) -> Iterator[Once]:
         """Yield the requests for the ticks that have become due, oldest first."""
         plan = self._plan
         if self.expected <= now:
-            since = int(max(self.expected, now - plan.once.grace * 1000))
+            since = int(max(self.expected, now - self._grace_ms()))
             queues = plan.once.retry or plan.once.overlap == Overlap.WAIT
             # A job that blocks its leader for longer than its period would build up a backlog.
             if not queues and own_term is not None and own_term == self._own_term:
@@ -103,12 +108,15 @@ class Cursor:
         self._own_term = own_term
 
     def announce(
-        self, now: int, term: int, own_term: int | None, record: JobRecord | None
+        self, now: int, term: int, own_term: int | None, record: JobRecord | None, *, follows: bool
     ) -> Iterator[Once]:
-        """Declare the job. A leader also makes up the latest tick, or has it reported."""
+        """Declare the job. A leader also makes up the latest tick, or has it reported.
+
+        ``follows`` says that this member is a standby, or joined after another candidate.
+        """
         plan, tick = self._plan, self._plan.due(now)
-        is_recent = now - tick <= plan.once.grace * 1000
-        is_new_standby = self.announced_to is None and own_term is None
+        is_recent = now - tick <= self._grace_ms()
+        is_newcomer = self.announced_to is None and follows
         is_new_leader = self.announced_to is None and own_term is not None
         self.announced_to = term
         next_tick = record.next if record and record.schedule == plan.once.schedule else None
@@ -119,7 +127,8 @@ class Cursor:
         if plan.once.retry and unfinished is not None and unfinished <= now:
             yield replace(plan.request(unfinished, Mode.RUN), next=next_tick or tick + plan.period)
         # A leader whose clock is behind may stop before ticks that have already passed here.
-        if is_new_standby and is_recent and next_tick:
+        # A leader that has just booted runs the ticks that older candidates wait with.
+        if is_newcomer and is_recent and next_tick:
             self.expected = min(self.expected, next_tick)
         yield from self.advance(now, own_term)
         if not (tick == self._asked and is_recent):

@@ -1,0 +1,72 @@
+/* A lock file is abandoned by an exit, and by nothing else. */
+#include "cmocka_all.h"
+#include "os/exit_file.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static irx__exit_files files;
+static char name[33];
+
+static int hold(void **state)
+{
+    (void)state;
+    snprintf(name, sizeof name, "test%d", (int)getpid());
+    irx__exit_files_init(&files);
+    irx__exit_file_hold(&files, name);
+    return irx__exit_file_probe(&files, name) == IRX__EXIT_FILE_HELD ? 0 : -1;
+}
+
+static void run_child(const char *held)
+{
+    const pid_t child = fork();
+    if (child == 0) {
+        irx__exit_files_forked(&files);
+        irx__exit_file_hold(&files, held);
+        _exit(0);
+    }
+    assert_int_equal(waitpid(child, NULL, 0), child);
+}
+
+static void a_release_or_the_exit_of_a_child_proves_nothing(void **state)
+{
+    (void)state;
+    run_child(NULL);
+    assert_int_equal(irx__exit_file_probe(&files, name), IRX__EXIT_FILE_HELD);
+    irx__exit_file_hold(&files, NULL);
+    assert_int_equal(irx__exit_file_probe(&files, name), IRX__EXIT_FILE_UNKNOWN);
+}
+
+static void an_exit_is_proved_only_within_its_boot(void **state)
+{
+    (void)state;
+    irx__exit_files elsewhere = files;
+    elsewhere.scope[0] = 'x';
+    irx__exit_file_hold(&files, NULL);
+    run_child(name);
+    assert_int_equal(irx__exit_file_probe(&files, name), IRX__EXIT_FILE_ABANDONED);
+    assert_int_equal(irx__exit_file_probe(&elsewhere, name), IRX__EXIT_FILE_UNKNOWN);
+    assert_int_equal(unlink(elsewhere.own), 0);
+}
+
+static void a_file_that_cannot_be_removed_stays_locked(void **state)
+{
+    (void)state;
+    irx__exit_files copy = files;
+    files.own[strlen(files.own) - 1] = 'x'; /* as after a change of the root */
+    irx__exit_file_hold(&files, NULL);
+    assert_int_equal(irx__exit_file_probe(&files, name), IRX__EXIT_FILE_HELD);
+    irx__exit_file_hold(&copy, NULL);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_release_or_the_exit_of_a_child_proves_nothing, hold),
+        cmocka_unit_test_setup(an_exit_is_proved_only_within_its_boot, hold),
+        cmocka_unit_test_setup(a_file_that_cannot_be_removed_stays_locked, hold),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -98,10 +98,11 @@ static pid_t holder(const char *key, const char *timeout_ms)
     return child;
 }
 
+/* Without links, so that its death is only a silence. */
 static int hold(char **arguments)
 {
     irx_election *e = open_election(arguments[1], "billing", "candidate", "false", "timeout_ms",
-                                    arguments[3], NULL);
+                                    arguments[3], "links", "off", NULL);
     irx_election_start(e);
     if (answer(e, ask(e, arguments[2], -1)) > 0 && write(STDOUT_FILENO, "!", 1) == 1) {
         pause();

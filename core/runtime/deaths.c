@@ -66,7 +66,7 @@ void irx__deaths_note_presence(irx__hub *hub, irx_id process)
     }
 }
 
-bool irx__deaths_is_proven(irx__hub *hub, irx_id process)
+static bool has_exited(irx__hub *hub, irx_id process)
 {
     if (open_watch(hub)) {
         irx__exit_watch_add(hub->exits, process);
@@ -89,7 +89,7 @@ void irx__deaths_look(irx_election *e)
     if (evicts_on_exit(e) && evict_exited(e)) {
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
     }
-    if (!irx_id_equal(e->holder, e->session) && irx__deaths_is_proven(hub, e->holder_process) &&
+    if (!irx_id_equal(e->holder, e->session) && has_exited(hub, e->holder_process) &&
         note_holder(e)) {
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
     }

@@ -10,7 +10,5 @@ void irx__deaths_look(irx_election *election);
 struct irx__hub;
 /* Makes this process's exit provable, before any record names its new presence. */
 void irx__deaths_note_presence(struct irx__hub *hub, irx_id process);
-/* Has the process behind this presence provably exited? It needs no election. */
-bool irx__deaths_is_proven(struct irx__hub *hub, irx_id process);
 
 #endif

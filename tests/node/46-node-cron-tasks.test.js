@@ -41,6 +41,24 @@ describe('a task of node-cron', { concurrency: true }, () => {
     });
   }
 
+  it('on a leader that has just booted runs the ticks that a standby waits with', async (t) => {
+    const same = place({ timeout: 600_000 });
+    const [old, fresh] = [await leading(t, same), await started(t, same)];
+    const ticks = [];
+    const note = () => void ticks.push(current().tick);
+    schedule(t, old, EVERY_SECOND, note);
+    await until(() => ticks.length > 0, 'it runs');
+    await old.transfer(fresh.id);
+    await until(() => Date.now() > ticks.at(-1) + 2200, 'two ticks wait');
+    const count = ticks.length + 3;
+    schedule(t, fresh, EVERY_SECOND, note);
+    await until(() => ticks.length >= count, 'it has caught up');
+    assert.deepEqual(
+      ticks,
+      ticks.map((_, index) => ticks[0] + 1000 * index),
+    );
+  });
+
   it('gets its own tick from current(), and its error is recorded', async (t) => {
     const election = await leading(t, place());
     const seen = [];

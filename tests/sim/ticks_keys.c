@@ -17,6 +17,11 @@ static irx_id process_of(const member *m)
     return (irx_id){(uint64_t)(m - w.members) + 1, m->life};
 }
 
+static bool is_gone(irx_id process)
+{
+    return irx_id_none(process) || !irx_id_equal(process, process_of(&w.members[process.hi - 1]));
+}
+
 /* ---- the engine and its store ---------------------------------------------------------------- */
 
 static void apply(const member *m, lock_key *key, irx_result *result)
@@ -29,6 +34,7 @@ static void apply(const member *m, lock_key *key, irx_result *result)
                                      .label = "",
                                      .process = op->process,
                                      .sender_present = true,
+                                     .holder_gone = is_gone(lock->ledger.record.process),
                                      .deserted = lock->table.count == 0};
     bool has_changed = false;
     irx__ledger_answer(&lock->ledger, op,
@@ -253,6 +259,8 @@ void abandon_locks(member *m)
         irx_engine_init(&key->engine, &options, seed);
         irx__engine_make_lock(&key->engine, true);
         irx__engine_make_steady(&key->engine);
+        key->observations.has_store_clock = true;
+        irx__engine_share(&key->engine, &key->observations);
     }
 }
 

@@ -68,6 +68,7 @@ typedef struct lock_key {
     uint64_t term; /* under which the request was granted; 0: it waits */
     irx__contender contender;
     irx__sight sight;
+    irx__observations observations; /* each key has a store of its own */
     irx_engine engine;
     irx_snapshot snapshot;
     irx_op op;

@@ -7,13 +7,30 @@ const { checkNeed } = require('./arguments.js');
 const { SOURCE, noteAwareness, progressOfCaller } = require('./current.js');
 const { InterrexError } = require('./error.js');
 const { show } = require('./show.js');
-const { Flag, onAbort } = require('./signals.js');
+const { Flag, LazyController, onAbort } = require('./signals.js');
+const { shown } = require('./values.js');
 
 /** What a leadership writes to: `source` identifies its election. A lock has none. */
 const NO_ELECTION = {
   publish() {
     const message = "a lock has no published value: call the election's publish()";
     return Promise.reject(new InterrexError(message, 'UNSUPPORTED'));
+  },
+};
+
+const ENDS = Symbol('ends');
+/** The signals of a lock. These getters work through a Proxy, which private fields do not. */
+const LAZY_SIGNAL = {
+  enumerable: true,
+  get() {
+    return this[ENDS].over.signal;
+  },
+};
+const LAZY_DRAINING = {
+  enumerable: true,
+  get() {
+    noteAwareness();
+    return this[ENDS].draining.signal;
   },
 };
 
@@ -49,8 +66,12 @@ class Leadership {
       signal: { value: over.signal, enumerable: true },
       draining: { get: () => (noteAwareness(), draining.signal), enumerable: true },
     });
-    Object.defineProperties(this, over instanceof Flag ? Leadership.#SIGNALS : own());
-    Object.defineProperty(this, SOURCE, { value: target.source });
+    if (over instanceof LazyController) {
+      Object.defineProperty(this, ENDS, { value: { over, draining } });
+      Object.defineProperty(this, 'signal', LAZY_SIGNAL);
+      Object.defineProperty(this, 'draining', LAZY_DRAINING);
+    } else Object.defineProperties(this, over instanceof Flag ? Leadership.#SIGNALS : own());
+    if (target.source !== undefined) Object.defineProperty(this, SOURCE, { value: target.source });
     if (target.release) {
       const method = { value: target.release };
       Object.defineProperties(this, { release: method, [Symbol.asyncDispose]: method });
@@ -108,23 +129,44 @@ function sameToken(a, b) {
   return a.term === b.term && a.incarnation === b.incarnation;
 }
 
+function lossOf(subject, verb, reason) {
+  const error = new InterrexError(`${subject} ${verb}: ${reason}`, 'NOT_LEADER');
+  error.reason = reason;
+  return error;
+}
+
 /** A leadership with the means to end it, for the election alone. Both `drain` and `end` may be called again. */
 function grant(handle, token, subject, target = NO_ELECTION) {
   const over = new AbortController();
   const draining = new AbortController();
   const leadership = new Leadership(handle, token, over, draining, target);
-  const why = (verb, reason) => {
-    const error = new InterrexError(`${subject} ${verb}: ${reason}`, 'NOT_LEADER');
-    error.reason = reason;
-    return error;
-  };
   return {
     leadership,
     is: (other) => sameToken(other, token),
-    drain: (reason) => draining.abort(why('is being given up', reason)),
+    drain: (reason) => draining.abort(lossOf(subject, 'is being given up', reason)),
     end: (reason) => {
       if (over.signal.aborted) return;
-      const error = why('is over', reason); // its stack trace is a large part of a lock's cost
+      const error = lossOf(subject, 'is over', reason);
+      draining.abort(error);
+      over.abort(error);
+    },
+  };
+}
+
+/** As grant(). Most locks end without anybody having read their signals, which cost more than the lock. */
+function grantLock(lease, token, key, release) {
+  const over = new LazyController();
+  const draining = new LazyController();
+  const target = release ? { ...NO_ELECTION, release } : NO_ELECTION;
+  const why = (verb, reason) => {
+    let error;
+    return () => (error ??= lossOf(`the lock ${shown(key)}`, verb, reason));
+  };
+  return {
+    leadership: new Leadership(lease, token, over, draining, target),
+    drain: (reason) => draining.abort(why('is being given up', reason)),
+    end: (reason) => {
+      const error = why('is over', reason);
       draining.abort(error);
       over.abort(error);
     },
@@ -170,4 +212,4 @@ class Scope {
 const electionOf = (leadership) =>
   leadership instanceof Leadership ? targetOf(leadership).election : undefined;
 
-module.exports = { NO_ELECTION, Scope, electionOf, grant, sameToken };
+module.exports = { NO_ELECTION, Scope, electionOf, grant, grantLock, sameToken };

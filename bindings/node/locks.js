@@ -7,7 +7,7 @@ const { checkName, checkOptions, refusal, withTypedErrors } = require('./argumen
 const { frameOf, heldLocks } = require('./current.js');
 const { InterrexError } = require('./error.js');
 const { checkFunction, settle } = require('./lead.js');
-const { NO_ELECTION, grant } = require('./leadership.js');
+const { grantLock } = require('./leadership.js');
 const { asNumber } = require('./settings.js');
 const { shown } = require('./values.js');
 
@@ -15,7 +15,7 @@ const { shown } = require('./values.js');
 /**
  * @typedef {{ taken: number, ended: number }} Tickets
  * @typedef {{ ticket: number, token: Token | null, holder: LockHolder | null, reason: string, error: Error | null }} Settled
- * @typedef {{ lock?: ReturnType<typeof grant>, wasAwaited?: true, release?: () => Promise<void> }} Call
+ * @typedef {{ lock?: ReturnType<typeof grantLock>, wasAwaited?: true, release?: () => Promise<void> }} Call
  * @typedef {{ key: string, waitMs: number, leaseMs: number, isFast: boolean, signal: AbortSignal | undefined }} Request
  * @typedef {object} Handle
  * @property {(key: string, waitMs: number, leaseMs: number, isFast: boolean) => Tickets} lock
@@ -229,7 +229,7 @@ class Locks {
     this.#receiveEvents();
     const [taken, ended] = [this.#event(tickets.taken), this.#event(tickets.ended)];
     const unlock = () => this.#handle.unlock(tickets);
-    /** @type {ReturnType<typeof grant> | undefined} */
+    /** @type {ReturnType<typeof grantLock> | undefined} */
     let lock;
     signal?.addEventListener('abort', unlock, { once: true });
     try {
@@ -261,8 +261,7 @@ class Locks {
         return false;
       },
     };
-    const target = { ...NO_ELECTION, release };
-    const lock = grant(lease, token, `the lock ${shown(key)}`, target);
+    const lock = grantLock(lease, token, key, release);
     const drain = () => lock.drain('stopped');
     /** @type {NodeJS.Timeout | undefined} */
     let timer;

@@ -40,6 +40,29 @@ class Flag {
   }
 }
 
+/** An AbortController that makes its signal, and the reason of an abort, only when `signal` is read. */
+class LazyController {
+  /** @type {AbortController | null} */
+  #controller = null;
+  /** @type {(() => unknown) | null} */
+  #makeReason = null;
+
+  get signal() {
+    if (!this.#controller) {
+      this.#controller = new AbortController();
+      if (this.#makeReason) this.#controller.abort(this.#makeReason());
+    }
+    return this.#controller.signal;
+  }
+
+  /** @param {() => unknown} makeReason */
+  abort(makeReason) {
+    if (this.#makeReason) return;
+    this.#makeReason = makeReason;
+    this.#controller?.abort(makeReason());
+  }
+}
+
 /**
  * Calls back when the signal aborts, or at once if it has. Returns a function that cancels the call.
  *
@@ -68,4 +91,4 @@ function abortedOr(signal, promise) {
   });
 }
 
-module.exports = { Flag, abortedOr, onAbort };
+module.exports = { Flag, LazyController, abortedOr, onAbort };

@@ -235,4 +235,8 @@ void irx__watch_advance(irx_engine *e);
 void irx__guard_clock(irx_engine *e, int64_t passed_ns);
 void irx__guard_application(irx_engine *e);
 
+/* ---- adoption.c: a lock that was taken without an engine ------------------------------------- */
+
+void irx__adopt_grant(irx_engine *e);
+
 #endif

@@ -201,6 +201,16 @@
     X(LOCK_ROWLESS, "a free key is taken, and a taken one refused, without a member row")          \
     X(LOCK_QUEUES, "but a key with a record is claimed only in the order of the rows")             \
     X(LOCK_AFRESH, "a record deleted before the row was written is no loss of data")               \
+    X(LOCK_DIRECT, "a free key is taken with one request, and released with another")              \
+    X(LOCK_ADOPTS, "an election renews a direct lock that is held for a heartbeat")                \
+    X(LOCK_ADOPTS_LEASE, "its lease still counts from the request that took it")                   \
+    X(LOCK_UNDOES, "an attempt whose answer was lost is released")                                 \
+    X(LOCK_CARRIES, "a release carries the record into a new epoch")                               \
+    X(LOCK_CARRIES_ONCE, "unless an earlier release may have landed")                              \
+    X(LOCK_FREE_IN_LEASE, "after its lease, it leaves an earlier epoch's record alone")            \
+    X(LOCK_AFTER_STEP, "no lock counts as abandoned just after a step of the clock")               \
+    X(LOCK_LOST, "a lock that was lost stops competing")                                           \
+    X(LOCK_OUTAGE, "a silent store fails a request within six seconds of its wait")                \
     X(LOCK_LIMIT, "a request fails if the store gives no verdict")                                 \
     X(TICK_COVERED, "a tick at or below the recorded one is not started")                          \
     X(TICK_LEADER, "only a leader records a run")                                                  \

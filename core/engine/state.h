@@ -237,6 +237,7 @@ struct irx_engine {
     int64_t rest_until_ns;  /* no claims before */
     bool succeeded;         /* since it gave up somebody else was seen to lead */
     bool stalled;
+    irx__grant grant;  /* to adopt at the start */
     bool is_rowless;   /* see rowless.c */
     bool only_tries;   /* the caller does not wait for the lock */
     bool is_lock;      /* see register.h */

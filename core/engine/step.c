@@ -137,6 +137,7 @@ static void start(irx_engine *e)
         .overtakes = e->overtakes,
         .observations = e->observations,
         .recalled = e->recalled,
+        .grant = e->grant,
         .is_rowless = e->is_rowless,
         .only_tries = e->only_tries,
         .is_lock = e->is_lock,
@@ -154,6 +155,7 @@ static void start(irx_engine *e)
     irx__life_renew(e);
     irx__connections_start(e);
     irx__set_role(e, IRX_ROLE_FOLLOWER);
+    irx__adopt_grant(e);
 }
 
 /* Nobody strikes in a steady group, so a row that is left behind keeps its partitions from the others. */

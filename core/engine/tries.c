@@ -5,6 +5,13 @@
 #include "engine/engine.h"
 #include "engine/session.h"
 
+bool irx__beat_is_recent(uint64_t beat, int64_t hold_ns, int64_t wall_ns)
+{
+    const int64_t age_ms = wall_ns / IRX__MILLISECOND_NS - (int64_t)beat;
+    const int64_t hold_ms = hold_ns / IRX__MILLISECOND_NS;
+    return age_ms < hold_ms && (age_ms > -hold_ms || IRX__LEFT_OUT(LOCK_STAMP_AHEAD));
+}
+
 bool irx__engine_sees_recent_beat(const irx_engine *e)
 {
     const irx_record *record = &e->record;
@@ -12,9 +19,7 @@ bool irx__engine_sees_recent_beat(const irx_engine *e)
         irx_id_equal(e->dead, record->session) || e->now_ns >= e->sight_ns + irx__hold(e)) {
         return false;
     }
-    const int64_t age_ms = e->wall_ns / IRX__MILLISECOND_NS - (int64_t)record->beat;
-    const int64_t hold_ms = record->hold_ns / IRX__MILLISECOND_NS;
-    return age_ms < hold_ms && (age_ms > -hold_ms || IRX__LEFT_OUT(LOCK_STAMP_AHEAD));
+    return irx__beat_is_recent(record->beat, record->hold_ns, e->wall_ns);
 }
 
 /* The holder's heartbeat is not recorded, and may be longer than this member's. Glances pause just

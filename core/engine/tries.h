@@ -13,6 +13,18 @@ typedef struct irx__sight {
     int64_t at_ns;
 } irx__sight;
 
+/* A lock that was taken without an engine. All zero is none. */
+typedef struct irx__grant {
+    irx_id session; /* also the incarnation */
+    irx_id epoch;
+    uint64_t term;
+    int64_t sent_ns;
+    int64_t wall_ns; /* at sent_ns; the beat is this in milliseconds */
+} irx__grant;
+
+/* At its next start, a stopped contender continues as the holder of this lock. */
+void irx__engine_adopt(irx_engine *e, irx__grant grant);
+
 /* At its next start, a stopped contender writes a member row only if it has to wait for the lock, or
  * holds it for a heartbeat. */
 void irx__engine_begin_rowless(irx_engine *e, bool waits);
@@ -21,6 +33,7 @@ void irx__engine_begin_rowless(irx_engine *e, bool waits);
 void irx__engine_save_sight(const irx_engine *e, irx__sight *sight);
 /* Gives a stopped member a sight by the same clock. One of another election does no harm. */
 void irx__engine_recall(irx_engine *e, irx__sight sight);
+bool irx__beat_is_recent(uint64_t beat, int64_t hold_ns, int64_t wall_ns);
 /* Does another holder's lease seem to last, as of the last step? */
 bool irx__engine_sees_recent_beat(const irx_engine *e);
 /* Did the last reading show that the holder has missed a renewal? */

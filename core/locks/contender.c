@@ -34,7 +34,8 @@ static bool sees_run(const irx__contender *c)
 static bool is_taken(const irx__contender *c, const irx__lock_facts *facts, bool is_for_job)
 {
     const bool has_evidence = is_for_job ? sees_run(c) : c->sees_life;
-    return facts->is_granted || (c->competes && (has_evidence || facts->is_vouched)) ||
+    return facts->is_granted || (facts->is_taken && !is_for_job) ||
+           (c->competes && (has_evidence || facts->is_vouched)) ||
            (sees_holder(c) && IRX__LEFT_OUT(LOCK_LIFE));
 }
 
@@ -85,7 +86,7 @@ static bool looks_for_life(irx__contender *c, const irx__lock_facts *facts, int6
 irx__lock_move irx__contender_move(irx__contender *c, const irx__lock_facts *facts,
                                    int64_t *wake_ns)
 {
-    if (!facts->is_wanted) {
+    if (!facts->is_wanted || (facts->is_lost && IRX__RULE(LOCK_LOST))) {
         return IRX__RULE(LOCK_WITHDRAWS) ? IRX__LOCK_WITHDRAW : IRX__LOCK_STAY;
     }
     if (facts->is_at_rest) {
@@ -107,8 +108,28 @@ bool irx__lock_ends_election(uint64_t term)
 
 static bool may_have(const irx__contender *c, const irx__lock_facts *facts, bool is_first)
 {
-    return c->competes && facts->holds && !facts->is_unfit &&
+    return (c->competes || facts->is_direct) && facts->holds && !facts->is_unfit &&
            (is_first || IRX__LEFT_OUT(LOCK_FIRST));
+}
+
+int64_t irx__lock_patience(int64_t timeout_ns)
+{
+    const int64_t most_ns = INT64_C(5900000000); /* the caller has its error within 6 s */
+    const int64_t patience_ns = VERDICT_TIMEOUTS * timeout_ns;
+    return patience_ns > most_ns && IRX__RULE(LOCK_OUTAGE) ? most_ns : patience_ns;
+}
+
+/* A silent holder has to be outlasted, and a silent store does not. */
+static int64_t limit_of(const irx__lock_facts *facts, int64_t deadline_ns)
+{
+    const int64_t patience_ns = irx__lock_patience(facts->timeout_ns);
+    if (!facts->is_connected) {
+        return deadline_ns + patience_ns;
+    }
+    const int64_t asked_ns = facts->asked_ns != 0 ? facts->asked_ns : facts->now_ns;
+    int64_t limit_ns = deadline_ns + VERDICT_TIMEOUTS * facts->lease_ns;
+    wake_by(&limit_ns, (asked_ns > deadline_ns ? asked_ns : deadline_ns) + patience_ns);
+    return limit_ns;
 }
 
 irx__lock_verdict irx__lock_judge(const irx__contender *c, const irx__lock_facts *facts,
@@ -131,10 +152,7 @@ irx__lock_verdict irx__lock_judge(const irx__contender *c, const irx__lock_facts
     if (is_taken(c, facts, false) || (sees_holder(c) && (facts->is_recent || !is_first))) {
         return IRX__LOCK_TAKEN;
     }
-    /* A silent holder has to be outlasted, and a silent store does not. */
-    const int64_t limit_ns =
-        deadline_ns +
-        VERDICT_TIMEOUTS * (facts->is_connected ? facts->lease_ns : facts->timeout_ns);
+    const int64_t limit_ns = limit_of(facts, deadline_ns);
     if (facts->now_ns >= limit_ns && IRX__RULE(LOCK_LIMIT)) {
         return IRX__LOCK_UNANSWERED;
     }

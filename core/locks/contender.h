@@ -25,11 +25,15 @@ typedef struct irx__lock_facts {
     int64_t heartbeat_ns;
     int64_t lease_ns;   /* this member's or the holder's, whichever is longer */
     int64_t timeout_ns; /* of the application's election */
+    int64_t asked_ns;   /* since when the store owes that election an answer; 0: it owes none */
     bool is_wanted;     /* the key has a request, and the member is not closing */
     bool has_job;       /* a job has one of them; only irx__contender_move reads this */
     bool is_at_rest;    /* the key's election is stopped */
     bool is_connected;  /* it has joined, and reaches the store */
     bool holds;         /* it leads */
+    bool is_direct;     /* or else a direct lock `holds` */
+    bool is_taken;      /* a direct attempt has just met a live holder */
+    bool is_lost;       /* the first request had the lock, and has not been ended yet */
     bool is_unfit;      /* it has another lease than the first request asks for */
     bool is_granted;    /* the first request has the lock */
     bool is_vouched;    /* the kernel shows that another holder lives */
@@ -70,6 +74,8 @@ typedef enum irx__lock_verdict {
     IRX__LOCK_UNANSWERED
 } irx__lock_verdict;
 
+/* How long a request waits for a store that does not answer. */
+int64_t irx__lock_patience(int64_t timeout_ns);
 /* For a waiting request of the application. With WAITS, lowers *wake_ns to when that may change. */
 irx__lock_verdict irx__lock_judge(const irx__contender *contender, const irx__lock_facts *facts,
                                   bool is_first, int64_t deadline_ns, int64_t *wake_ns);

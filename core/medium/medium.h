@@ -15,6 +15,7 @@
 #include "medium/access.h"
 
 struct ev_loop;
+struct irx__lock_batch;
 typedef struct irx_medium irx_medium;
 
 /* An election's place at a medium. The runtime makes and frees it; `data` is the medium's own, made
@@ -188,6 +189,9 @@ typedef struct irx_medium_class {
     /* Only while the command channel is up. The result comes soon but never from within
      * the call. */
     void (*submit)(irx_medium *medium, irx_seat *seat, const irx_op *op);
+    /* As `submit`, for ledger/lock_batch.h. It calls the batch's `answered` once, unless the channel
+     * goes down or the seat is detached first, and keeps no deadline. Null: each lock is an election. */
+    void (*submit_locks)(irx_medium *medium, irx_seat *seat, struct irx__lock_batch *batch);
     /* True while a JOIN, LEAVE or STRIKE of this seat should wait for the result of another seat's. May be null. */
     bool (*delays_join)(const irx_medium *medium, const irx_seat *seat);
     /* Do the stores, this process's own among them, agree on a leader and its value? Only answers to

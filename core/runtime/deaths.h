@@ -7,4 +7,7 @@
 /* After each answer of the store, on the loop thread. */
 void irx__deaths_look(irx_election *election);
 
+/* Lets others watch for this process's exit, although it holds a lease without an election. */
+void irx__deaths_offer(irx_election *election);
+
 #endif

@@ -13,6 +13,7 @@ int run_history_cases(void);
 int run_kept_cases(void);
 int run_scripted_worlds(void);
 int run_lock_worlds(void);
+int run_direct_lock_worlds(void);
 int run_seeded_worlds(void);
 int run_policy_worlds(void);
 

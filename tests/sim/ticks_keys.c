@@ -7,6 +7,8 @@
 
 enum { LATENCY_MS = 10, ROWS_MAX = 1000 };
 
+bool has_plain_store;
+
 static irx_id epoch_of(const member *m, const lock_key *key)
 {
     return (irx_id){1, w.locks[key - m->locks].restarts};
@@ -17,11 +19,6 @@ static irx_id process_of(const member *m)
     return (irx_id){(uint64_t)(m - w.members) + 1, m->life};
 }
 
-static bool is_gone(irx_id process)
-{
-    return irx_id_none(process) || !irx_id_equal(process, process_of(&w.members[process.hi - 1]));
-}
-
 /* ---- the engine and its store ---------------------------------------------------------------- */
 
 static void apply(const member *m, lock_key *key, irx_result *result)
@@ -30,7 +27,7 @@ static void apply(const member *m, lock_key *key, irx_result *result)
     const irx_id epoch = epoch_of(m, key);
     const irx_op *op = &key->op;
     const irx__ledger_facts facts = {.epoch = epoch,
-                                     .unix_ms = EPOCH_MS + w.now_ms,
+                                     .unix_ms = EPOCH_MS + w.now_ms + lock->skew_ms,
                                      .label = "",
                                      .process = op->process,
                                      .sender_present = true,
@@ -86,10 +83,49 @@ static void operate(const member *m, lock_key *key)
     }
 }
 
+static irx__direct_facts direct_facts(const member *m, const lock_key *key)
+{
+    return (irx__direct_facts){w.now_ms * MS, (EPOCH_MS + w.now_ms + m->skew_ms) * MS,
+                               TIMEOUT_MS * MS, &key->engine.options};
+}
+
+static void send_direct(const member *m, lock_key *key, irx__lock_op op)
+{
+    const irx__direct_facts facts = direct_facts(m, key);
+    if (!key->observations.knows_wall) { /* as the application's election does */
+        key->observations.knows_wall = true;
+        key->observations.wall_offset_ns = facts.wall_ns - facts.now_ns;
+    }
+    key->batch = (irx__lock_batch){.op = op,
+                                   .epoch = epoch_of(m, key),
+                                   .process = process_of(m),
+                                   .count = 1,
+                                   .items = &key->item};
+    irx__direct_date(&key->batch, &facts, &key->observations);
+    irx__direct_send(&key->direct, &key->batch, &key->item, &facts,
+                     (irx_id){(uint64_t)draw(INT32_MAX) << 32, (uint64_t)draw(INT32_MAX) << 32});
+    key->lands_ms = w.now_ms + (draw(3) == 0 ? draw(LATENCY_MS) : 0);
+}
+
+static void land_direct(const member *m, lock_key *key)
+{
+    const irx__direct_facts facts = direct_facts(m, key);
+    if (is_in_touch(m) || draw(2) == 0) {
+        const irx__item_status status = apply_direct(&w.locks[key - m->locks], &key->batch);
+        key->item.status = is_in_touch(m) && !key->loses_answer ? status : IRX__ITEM_UNKNOWN;
+    }
+    key->loses_answer = false;
+    irx__direct_answer(&key->direct, &key->item, &facts, &key->sight);
+}
+
 /* False if nothing was due. */
 static bool exchange(const member *m, lock_key *key)
 {
     const irx_engine *engine = &key->engine;
+    if (key->direct.is_sent && w.now_ms >= key->lands_ms) {
+        land_direct(m, key);
+        return true;
+    }
     if (!engine->running) {
         return false;
     }
@@ -117,8 +153,15 @@ static bool exchange(const member *m, lock_key *key)
 
 /* ---- the rules ------------------------------------------------------------------------------- */
 
+uint64_t term_of_key(const lock_key *key)
+{
+    return key->direct.state == IRX__DIRECT_HELD ? key->direct.grant.term
+                                                 : key->snapshot.token.term;
+}
+
 irx__lock_facts facts_of_key(const lock_key *key)
 {
+    const bool is_direct = irx__direct_holds(&key->direct, w.now_ms * MS);
     return (irx__lock_facts){
         .now_ns = w.now_ms * MS,
         .heartbeat_ns = HEARTBEAT_MS * MS,
@@ -128,7 +171,11 @@ irx__lock_facts facts_of_key(const lock_key *key)
         .has_job = key->cookie,
         .is_at_rest = !key->engine.running,
         .is_connected = key->engine.channel[IRX_CHANNEL_COMMAND].up,
-        .holds = w.now_ms * MS < key->snapshot.valid_until_ns,
+        .is_direct = is_direct,
+        .is_unfit = is_direct && key->cookie,
+        .is_taken = key->direct.is_taken,
+        .is_lost = key->is_lost,
+        .holds = is_direct || w.now_ms * MS < key->snapshot.valid_until_ns,
         .is_granted = key->term > 0,
         .is_recent = irx__engine_sees_recent_beat(&key->engine),
         .is_refused = w.faults & NO_LOCKS,
@@ -158,22 +205,52 @@ static void judge(member *m, lock_key *key)
     } else if (key->tried_ms > 0 && key->term == 0) {
         key->verdict =
             irx__lock_judge(&key->contender, &facts, true, key->tried_ms * MS, &(int64_t){0});
-        key->term = key->verdict == IRX__LOCK_GRANTED ? key->snapshot.token.term : 0;
+        key->term = key->verdict == IRX__LOCK_GRANTED ? term_of_key(key) : 0;
         key->tried_ms = key->term > 0 || key->verdict == IRX__LOCK_WAITS ? key->tried_ms : 0;
+    } else if (key->term > 0 && !facts.holds) {
+        key->is_lost = true;
     }
+    key->direct.is_taken = false;
+}
+
+static void start(const member *m, lock_key *key)
+{
+    irx__contender_begin(&key->contender, w.now_ms * MS);
+    key->lands_ms = 0;
+    key->is_hinted = key->direct.needs_election = false;
+    feed(m, key, (irx_input){.kind = IRX_IN_START});
+}
+
+/* True if the key has no use for an election now. */
+static bool move_directly(const member *m, lock_key *key)
+{
+    key->direct.needs_election &= key->tried_ms > 0;
+    if (key->tried_ms == 0 || key->is_lost) {
+        irx__direct_release(&key->direct);
+    } else if (key->term == 0 && !has_plain_store) {
+        irx__direct_want(&key->direct);
+    }
+    const irx__direct_move next = irx__direct_next(&key->direct, w.now_ms * MS);
+    if (next == IRX__DIRECT_ADOPT) {
+        irx__engine_adopt(&key->engine, key->direct.grant);
+        start(m, key);
+    } else if ((next == IRX__DIRECT_TAKE || next == IRX__DIRECT_FREE) && is_in_touch(m)) {
+        send_direct(m, key, next == IRX__DIRECT_TAKE ? IRX__OP_TAKE : IRX__OP_FREE);
+    }
+    return key->direct.state != IRX__DIRECT_IDLE;
 }
 
 static void move(const member *m, lock_key *key)
 {
+    if (!key->engine.running && move_directly(m, key)) {
+        return;
+    }
     const irx__lock_facts facts = facts_of_key(key);
     switch (irx__contender_move(&key->contender, &facts, &(int64_t){0})) {
     case IRX__LOCK_COMPETE:
-        irx__contender_begin(&key->contender, facts.now_ns);
         irx__engine_recall(&key->engine, key->sight);
         irx__engine_begin_rowless(&key->engine, key->cookie || key->tried_ms > w.now_ms);
-        key->lands_ms = 0;
-        key->is_hinted = false;
-        feed(m, key, (irx_input){.kind = IRX_IN_START});
+        start(m, key);
         break;
     case IRX__LOCK_WITHDRAW: withdraw(m, key); break;
     case IRX__LOCK_LOOK: key->is_hinted |= key->lands_ms == 0; break;
@@ -182,6 +259,17 @@ static void move(const member *m, lock_key *key)
 }
 
 /* ---- the member ------------------------------------------------------------------------------ */
+
+irx__lock_verdict try_lock(member *m, int64_t within_ms)
+{
+    const int64_t until_ms = w.now_ms + within_ms;
+    m->locks->tried_ms = w.now_ms;
+    m->locks->verdict = IRX__LOCK_WAITS;
+    while (m->locks->verdict == IRX__LOCK_WAITS && w.now_ms < until_ms) {
+        run_for(STEP_MS);
+    }
+    return m->locks->verdict;
+}
 
 void tend_locks(member *m)
 {
@@ -193,7 +281,8 @@ void tend_locks(member *m)
             }
         }
         if (w.now_ms >= m->asleep_until_ms &&
-            (key->cookie || key->tried_ms > 0 || key->engine.running)) {
+            (key->cookie || key->tried_ms > 0 || key->engine.running ||
+             key->direct.state != IRX__DIRECT_IDLE)) {
             do {
                 judge(m, key);
                 move(m, key);
@@ -235,9 +324,11 @@ void give_lock_back(void *owner, void *lock)
     lock_key *key = lock;
     assert_true(key->cookie || key->tried_ms > 0);
     if (irx__lock_ends_election(key->term)) {
+        irx__direct_release(&key->direct);
         withdraw(owner, key);
     }
     key->cookie = NULL;
+    key->is_lost = false;
     key->tried_ms = 0;
     key->term = 0;
 }
@@ -259,7 +350,7 @@ void abandon_locks(member *m)
         irx_engine_init(&key->engine, &options, seed);
         irx__engine_make_lock(&key->engine, true);
         irx__engine_make_steady(&key->engine);
-        key->observations.has_store_clock = true;
+        key->observations.has_store_clock = !has_plain_store;
         irx__engine_share(&key->engine, &key->observations);
     }
 }

@@ -4,17 +4,6 @@
 
 static member *const holder = &w.members[0], *const caller = &w.members[1];
 
-static irx__lock_verdict try_lock(member *m, int64_t within_ms)
-{
-    const int64_t until_ms = w.now_ms + within_ms;
-    m->locks->tried_ms = w.now_ms;
-    m->locks->verdict = IRX__LOCK_WAITS;
-    while (m->locks->verdict == IRX__LOCK_WAITS && w.now_ms < until_ms) {
-        run_for(STEP_MS);
-    }
-    return m->locks->verdict;
-}
-
 static int begin_held(void **state)
 {
     (void)state;
@@ -110,13 +99,13 @@ static void a_dead_holder_leaves_nothing_once_its_key_was_used(void **state)
     }
 }
 
-static void a_free_key_costs_four_operations_and_a_refusal_one(void **state)
+static void a_free_key_costs_two_operations_or_four_and_a_refusal_one(void **state)
 {
     (void)state;
     assert_int_equal(try_lock(caller, HEARTBEAT_MS), IRX__LOCK_TAKEN);
     give_lock_back(holder, holder->locks);
     run_for(TIMEOUT_MS);
-    assert_int_equal(w.locks->operations, 4 + 1);
+    assert_int_equal(w.locks->operations, (has_plain_store ? 4 : 2) + 1);
 }
 
 static void a_newcomer_joins_behind_a_waiter(void **state)
@@ -298,8 +287,8 @@ static void no_fault_and_no_wall_clock_gives_a_key_two_holders(void **state)
             run_for(STEP_MS);
             for (member *m = w.members; m < w.members + MEMBERS; m++) {
                 if (facts_of_key(m->locks).holds) {
-                    CHECK(++holders == 1 && m->locks->snapshot.token.term >= term, 0, 0);
-                    term = m->locks->snapshot.token.term;
+                    CHECK(++holders == 1 && term_of_key(m->locks) >= term, 0, 0);
+                    term = term_of_key(m->locks);
                     held_ms = w.now_ms;
                 }
                 if (w.now_ms >= m->asleep_until_ms) {
@@ -333,12 +322,15 @@ int run_lock_worlds(void)
         HELD(nor_on_a_stale_replica),
         HELD(a_clock_that_was_far_ahead_keeps_no_key_taken),
         cmocka_unit_test_teardown(a_dead_holder_leaves_nothing_once_its_key_was_used, end_world),
-        HELD(a_free_key_costs_four_operations_and_a_refusal_one),
+        HELD(a_free_key_costs_two_operations_or_four_and_a_refusal_one),
         HELD(a_newcomer_joins_behind_a_waiter),
         cmocka_unit_test_teardown(a_key_that_is_deleted_while_a_waiter_joins_is_free_at_once,
                                   end_world),
         HELD(a_silent_store_fails_the_call),
         cmocka_unit_test_teardown(no_fault_and_no_wall_clock_gives_a_key_two_holders, end_world),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    has_plain_store = true;
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    has_plain_store = false;
+    return failed + cmocka_run_group_tests(tests, NULL, NULL) + run_direct_lock_worlds();
 }

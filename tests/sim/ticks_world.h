@@ -8,6 +8,7 @@
 #include "engine/state.h"
 #include "ledger/ledger.h"
 #include "ledger/table.h"
+#include "locks/direct.h"
 #include "ticks/ticks.h"
 
 #include <inttypes.h>
@@ -74,6 +75,11 @@ typedef struct lock_key {
     irx_op op;
     int64_t lands_ms; /* when `op` reaches the store; 0: it has */
     bool is_hinted;
+    bool is_lost;
+    irx__direct direct;
+    irx__lock_batch batch; /* of `direct`; it lands at lands_ms too */
+    irx__lock_item item;
+    bool loses_answer; /* to the next one */
 } lock_key;
 
 typedef struct stored_lock {
@@ -81,6 +87,7 @@ typedef struct stored_lock {
     irx__table table;
     uint64_t restarts; /* of the store, each with a new epoch */
     int operations;
+    int64_t skew_ms; /* of the store's clock */
 } stored_lock;
 
 typedef struct member {
@@ -200,8 +207,18 @@ void release(void *owner, size_t page);
 void carry(void);
 void tend_pages(member *m, bool owns);
 
+/* ticks_key_store.c */
+
+bool is_gone(irx_id process);
+irx__item_status apply_direct(stored_lock *lock, const irx__lock_batch *batch);
+
 /* ticks_keys.c */
 
+/* Like etcd, the store of the next world has no clock and no direct locks. */
+extern bool has_plain_store;
+
+irx__lock_verdict try_lock(member *m, int64_t within_ms);
+uint64_t term_of_key(const lock_key *key);
 irx__lock_facts facts_of_key(const lock_key *key);
 bool is_locked(int job);
 irx__lock_state take_lock(void *owner, const char *job, void *cookie, void **lock, irx_error *why);

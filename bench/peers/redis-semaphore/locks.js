@@ -3,7 +3,7 @@
 //
 //     node locks.js cost URL SAMPLES      milliseconds to take and release a free lock
 //     node locks.js refusal URL SAMPLES   milliseconds to be refused a lock that another member holds
-//     node locks.js rate URL COUNT        distinct free keys per second, with 16 callers
+//     node locks.js rate URL COUNT N      distinct free keys per second, with N callers
 //     node locks.js keys URL COUNT        resident bytes before and after that many distinct keys
 //     node locks.js hold URL KEY          takes the lock, prints the monotonic time, and keeps it
 
@@ -14,7 +14,7 @@ const { Election } = require('interrex');
 
 // The type checker cannot resolve these: they are installed only when the benchmark runs.
 const load = require('node:module').createRequire(__filename);
-const [mode, url = '', argument = ''] = process.argv.slice(2);
+const [mode, url = '', argument = '', callers = '16'] = process.argv.slice(2);
 const election = new Election({ name: 'bench', url, candidate: false });
 
 /** @param {string} key */
@@ -93,7 +93,7 @@ async function rate(count) {
         while (next < count) await lock(`key-${round}-${next++}`);
       };
       const begun = performance.now();
-      await Promise.all(Array.from({ length: 16 }, caller));
+      await Promise.all(Array.from({ length: Number(callers) }, caller));
       if (round >= 0) (perSecond[name] ??= []).push((1000 * count) / (performance.now() - begun));
     }
   }

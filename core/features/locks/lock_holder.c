@@ -7,11 +7,22 @@
 #include "runtime/drive.h"
 #include "runtime/state.h"
 
+#include <string.h>
+
 /* Queries share their owner's connection, so a burst of them must not delay its renewals. */
 enum { READING_MAX = 32, TURN_NS = 5000000, ANSWER_TIMEOUTS = 4, READS_PER_HEARTBEAT = 4 };
 
 irx_leader irx__lock_holder(const irx__lock_key *key)
 {
+    const irx__lock *first = key->requests.first;
+    if (key->direct.is_taken) {
+        return key->holder;
+    }
+    if (first && first->term > 0 && first->term == key->direct.grant.term && !first->is_lost) {
+        irx_leader own = {.session = key->direct.grant.session, .term = first->term};
+        memcpy(own.label, key->locks->owner->seat.label, sizeof own.label);
+        return own;
+    }
     return key->election ? key->election->leader : (irx_leader){0};
 }
 
@@ -93,10 +104,11 @@ static void advance(irx__lock *query, bool is_closing)
     irx__locks *locks = key->locks;
     const int64_t now_ns = irx__clock_boot_ns();
     if (query->deadline_ns == IRX_NEVER) {
-        query->deadline_ns = now_ns + ANSWER_TIMEOUTS * locks->owner->options.timeout_ns;
+        query->deadline_ns = now_ns + irx__lock_patience(locks->owner->options.timeout_ns);
     }
     if (key->election && key->election->started && key->first_read_ns == 0) {
         key->first_read_ns = now_ns;
+        query->deadline_ns = now_ns + ANSWER_TIMEOUTS * locks->owner->options.timeout_ns;
     }
     if (query->taken ? find_answer(query, is_closing, now_ns)
                      : take_sight(query, is_closing, now_ns)) {

@@ -1,17 +1,9 @@
-/* Runs the election of one key and answers its requests, as locks/contender.c decides. */
-#include "base/digits.h"
+/* Answers the requests for one key, as locks/contender.c and locks/direct.c decide. */
 #include "base/error.h"
-#include "engine/register.h"
 #include "features/locks/lock_table.h"
 #include "os/clock.h"
 #include "runtime/drive.h"
 #include "runtime/state.h"
-
-#include <string.h>
-
-/* Keys share their owner's connection. Thousands of first claims at once would delay every answer beyond
- * the timeout, the owner's renewals too, and would all be sent again after each reconnect. */
-enum { OPENING_MAX = 32 };
 
 static void settle(irx__locks *locks, irx__event_slot **slot, const irx_error *error)
 {
@@ -31,141 +23,18 @@ static void end_request(irx__lock *lock, const irx_error *error)
     irx__lock_remove(lock);
 }
 
-/* ---- a key's election ------------------------------------------------------------------------ */
+/* ---- events ---------------------------------------------------------------------------------- */
 
-static void wake(void *argument)
-{
-    irx__lock_key *key = argument;
-    irx_election *owner = key->locks->owner;
-    pthread_mutex_lock(&key->locks->mutex);
-    irx__lock_key_mark(key);
-    pthread_mutex_unlock(&key->locks->mutex);
-    irx__loop_poke(owner->loop, owner);
-}
-
-static void notice(void *state, irx__notice what, const void *data)
-{
-    irx__lock_key *key = *(irx__lock_key **)state;
-    const irx_election *e = key->election;
-    (void)data;
-    if (what != IRX__ON_ANSWER) {
-        return;
-    }
-    pthread_mutex_lock(&key->locks->mutex);
-    irx__contender_see(&key->contender, e->session, e->holder, e->beat);
-    pthread_mutex_unlock(&key->locks->mutex);
-    /* A holder's renewals change nothing. */
-    if (!irx__holds(e, NULL)) {
-        wake(key);
-    }
-}
-
-const irx__feature irx__lock_key_feature = {.size = sizeof(irx__lock_key *), .notice = notice};
-
-irx_election *irx__lock_key_open(irx__lock_key *key, irx__lease lease)
-{
-    irx_election *e = irx__election_beside(key->locks->owner, key->name, 0, lease, &key->refusal);
-    irx__lock_key **state =
-        e ? (irx__lock_key **)irx__feature_open(e, IRX__FEATURE_LOCK_KEY) : NULL;
-    if (state) {
-        *state = key;
-        key->election = e;
-        /* Without its lock, under which `wake` takes the mutex that is held here. No other thread
-         * knows this election yet. */
-        e->events.ready = wake;
-        e->events.ready_argument = key;
-    } else if (e) {
-        irx__election_retire(e);
-        irx__error_set(&key->refusal, IRX_ENOMEM, "out of memory for a lock");
-    }
-    return key->election;
-}
-
-irx__sight *irx__lock_sight(const irx__lock_key *key)
-{
-    const uint64_t hash = irx__fnv1a(IRX__FNV1A, key->name, strlen(key->name));
-    return &key->locks->sights[hash % IRX__LOCK_SIGHTS];
-}
-
-static void compete(irx__lock_key *key)
-{
-    irx_election *e = key->election;
-    if (!e) {
-        e = irx__lock_key_open(key, key->requests.first->lease);
-        if (!e) {
-            return;
-        }
-        e->options.ephemeral = e->class->forgets;
-        irx__election_recast(e, true, false);
-        irx__engine_make_lock(e->engine, e->options.ephemeral);
-    }
-    irx__lock_apply_lease(key->requests.first);
-    e->holder = (irx_id){0};
-    atomic_store(&e->sees_life, false);
-    irx__contender_begin(&key->contender, irx__clock_boot_ns());
-    key->locks->opening_count += key->opens_until_ns == 0;
-    key->opens_until_ns = irx__clock_boot_ns() + e->owner->options.timeout_ns;
-    irx__engine_recall(e->engine, *irx__lock_sight(key));
-    if (e->class->has_steady) {
-        irx__engine_begin_rowless(e->engine,
-                                  key->requests.first->deadline_ns > irx__clock_boot_ns());
-    }
-    irx_election_start(e);
-}
-
-static void compete_in_turn(irx__lock_key *key)
-{
-    irx__locks *locks = key->locks;
-    if (key->is_queued) {
-        return;
-    }
-    if (locks->opening_count < OPENING_MAX) {
-        compete(key);
-        return;
-    }
-    key->is_queued = true;
-    key->next_queued = NULL;
-    *(locks->first_queued ? &locks->last_queued->next_queued : &locks->first_queued) = key;
-    locks->last_queued = key;
-}
-
-bool irx__lock_key_admit(irx__locks *locks)
-{
-    irx__lock_key *key = locks->first_queued;
-    if (!key || locks->opening_count >= OPENING_MAX) {
-        return false;
-    }
-    locks->first_queued = key->next_queued;
-    key->is_queued = false;
-    irx__lock_key_mark(key);
-    return true;
-}
-
-static void end_opening(irx__lock_key *key)
-{
-    key->locks->opening_count -= key->opens_until_ns != 0;
-    key->opens_until_ns = 0;
-}
-
-static void withdraw(irx__lock_key *key)
-{
-    end_opening(key);
-    if (key->contender.competes) {
-        key->contender.competes = false;
-        irx__engine_save_sight(key->election->engine, irx__lock_sight(key));
-        irx_election_stop(key->election);
-    }
-}
-
-static void note_loss(irx__lock_key *key, const irx_event *event)
+static void note_loss(irx__lock_key *key, uint64_t term, irx_reason reason)
 {
     irx__lock *first = key->requests.first;
-    if (first && first->term == event->token.term) {
+    if (first && first->term == term) {
+        first->is_lost = first->ticket > 0; /* a job's run goes on, and wants it back */
+        first->until_ns = 0;
         irx_error error;
-        irx__error_set(&error, IRX_ENOTLEADER, "the lock was lost: %s",
-                       irx_reason_text(event->reason));
+        irx__error_set(&error, IRX_ENOTLEADER, "the lock was lost: %s", irx_reason_text(reason));
         if (first->ended) {
-            first->ended->event.reason = event->reason;
+            first->ended->event.reason = reason;
         }
         settle(key->locks, &first->ended, &error);
     }
@@ -199,7 +68,7 @@ static void take_events(irx__lock_key *key)
     irx_event *event;
     while (key->election && irx_election_next_event(key->election, &event, 0) == 0) {
         if (event->kind == IRX_DEFEATED) {
-            note_loss(key, event);
+            note_loss(key, event->token.term, event->reason);
         } else if (event->kind == IRX_ERROR && key->contender.competes &&
                    irx__lock_is_refusal(event->error.code)) {
             irx__error_set(&key->refusal, event->error.code, "the lock %s: %s", key->name,
@@ -211,12 +80,22 @@ static void take_events(irx__lock_key *key)
             irx__drive_tell(key->locks->owner, event);
         } else if (event->kind == IRX_ELECTED) {
             key->refusal.code = 0;
+            if (key->requests.first && key->requests.first->term == event->token.term) {
+                key->requests.first->until_ns = 0;
+            }
         }
         irx_event_free(event);
     }
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
+
+/* A job watches its holder's renewals, and a fast lock has to end with its presence. */
+static bool may_be_direct(const irx__lock *lock)
+{
+    return lock && lock->ticket > 0 && lock->lease.is_steady &&
+           lock->key->locks->owner->class->submit_locks;
+}
 
 /* *token is the key's, if it `holds`. */
 static irx__lock_facts facts_of(const irx__lock_key *key, irx_token *token)
@@ -230,10 +109,17 @@ static irx__lock_facts facts_of(const irx__lock_key *key, irx_token *token)
         .is_wanted = first,
         .is_at_rest = irx__election_is_at_rest(e),
         .is_granted = first && first->term > 0,
+        .is_lost = first && first->is_lost,
+        .is_taken = key->direct.is_taken,
         .is_refused = key->refusal.code != 0,
         .is_stopping = key->locks->was_stopping,
     };
-    if (e) {
+    if (irx__direct_holds(&key->direct, facts.now_ns)) {
+        facts.holds = facts.is_direct = true;
+        facts.is_unfit = !may_be_direct(first) || first->lease.timeout_ns != key->lease.timeout_ns;
+        *token = (irx_token){key->direct.grant.term, key->direct.grant.session};
+    } else if (e) {
+        facts.asked_ns = atomic_load(&e->is_asking) ? e->last_op.sent_ns : 0;
         facts.lease_ns = irx__engine_hold(e->engine);
         facts.is_recent = irx__engine_sees_recent_beat(e->engine);
         facts.is_connected = e->started && atomic_load(&e->connected);
@@ -273,15 +159,17 @@ static void advance_waiting(irx__lock *lock)
     const irx__lock_facts facts = facts_of(key, &token);
     irx_error error;
     /* The wait for a turn is not the store's silence. */
-    if (facts.now_ns >= lock->deadline_ns && key->is_queued &&
-        facts.now_ns - owner->hub->answered_ns < facts.timeout_ns) {
-        lock->deadline_ns = facts.now_ns;
+    const bool is_queued = key->is_queued || (key->route && key->route->generation != 0 &&
+                                              key->entry.queue == &key->route->takes);
+    if (is_queued && owner->hub->answered_ns > lock->deadline_ns) {
+        lock->deadline_ns = owner->hub->answered_ns;
     }
     switch (irx__lock_judge(&key->contender, &facts, lock == key->requests.first, lock->deadline_ns,
                             &key->locks->wake_ns)) {
     case IRX__LOCK_WAITS: break;
     case IRX__LOCK_GRANTED:
         lock->term = token.term;
+        lock->until_ns = facts.is_direct ? key->direct.until_ns : 0;
         lock->taken->event.token = token;
         settle(key->locks, &lock->taken, NULL);
         break;
@@ -302,53 +190,8 @@ static void advance_waiting(irx__lock *lock)
     }
 }
 
-static void end_unlocked(irx__lock_key *key)
+static void advance_requests(irx__lock_key *key)
 {
-    for (irx__lock *lock = key->requests.first, *next; lock; lock = next) {
-        next = lock->next;
-        if (lock->is_unlocked && irx__lock_ends_election(lock->term)) {
-            key->released = lock->ended;
-            lock->ended = NULL;
-            withdraw(key);
-        }
-        if (lock->is_unlocked) {
-            end_request(lock, NULL);
-        }
-    }
-}
-
-static void move(irx__lock_key *key, bool is_closing)
-{
-    irx__lock_facts facts = facts_of(key, NULL);
-    facts.is_wanted = facts.is_wanted && !is_closing;
-    for (const irx__lock *lock = key->requests.first; lock && !facts.has_job; lock = lock->next) {
-        facts.has_job = lock->ticket == 0;
-    }
-    switch (irx__contender_move(&key->contender, &facts, &key->locks->wake_ns)) {
-    case IRX__LOCK_STAY: break;
-    case IRX__LOCK_COMPETE: compete_in_turn(key); break;
-    case IRX__LOCK_WITHDRAW: withdraw(key); break;
-    case IRX__LOCK_LOOK: irx__state_look_again(key->election); break;
-    }
-}
-
-void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
-{
-    const int64_t now_ns = irx__clock_boot_ns();
-    take_events(key);
-    end_unlocked(key);
-    irx_election *e = key->election;
-    /* In an outage the release goes on in the background. */
-    if (key->released && (irx__election_is_at_rest(e) || !atomic_load(&e->connected) ||
-                          !irx_id_equal(e->holder, e->session))) {
-        settle(key->locks, &key->released, NULL);
-    }
-    if (key->contender.competes && (!irx_id_none(e->holder) || now_ns >= key->opens_until_ns)) {
-        end_opening(key);
-    }
-    if (irx__election_is_at_rest(e)) { /* first, because a start may be refused */
-        move(key, is_closing);
-    }
     for (irx__lock *lock = key->requests.first, *next; lock; lock = next) {
         next = lock->next;
         if (lock->ticket == 0) {
@@ -357,11 +200,123 @@ void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
             advance_waiting(lock);
         }
     }
-    move(key, is_closing);
+    key->direct.is_taken = false;
+}
+
+static void end_unlocked(irx__lock_key *key)
+{
+    for (irx__lock *lock = key->requests.first, *next; lock; lock = next) {
+        next = lock->next;
+        if (lock->is_unlocked && irx__lock_ends_election(lock->term)) {
+            key->released = lock->ended;
+            lock->ended = NULL;
+            irx__direct_release(&key->direct);
+            irx__lock_key_withdraw(key);
+        }
+        if (lock->is_unlocked) {
+            end_request(lock, NULL);
+        }
+    }
+}
+
+/* True if the key has no use for an election now. */
+static bool move_directly(irx__lock_key *key, bool is_closing, int64_t now_ns)
+{
+    irx__direct *direct = &key->direct;
+    const irx__lock *first = is_closing ? NULL : key->requests.first;
+    const bool wants =
+        may_be_direct(first) && first->term == 0 && !key->is_queued && irx__route_find(key);
+    const bool keeps = first && first->until_ns > 0;
+    if (direct->state == IRX__DIRECT_HELD ? !keeps : !wants) {
+        irx__direct_release(direct);
+    }
+    if (!key->route) {
+        return false;
+    }
+    const bool is_cut_off = direct->state >= IRX__DIRECT_FREEING && key->route->generation == 0;
+    if (is_cut_off && now_ns >= direct->until_ns && !key->route->via->started) {
+        direct->state = IRX__DIRECT_IDLE; /* nothing else would reconnect */
+    }
+    if (wants) {
+        irx__direct_want(direct);
+    }
+    const irx__direct_move next = irx__direct_next(direct, now_ns);
+    irx__route_place(key, next);
+    if (next == IRX__DIRECT_TAKE && wants) {
+        key->lease = first->lease;
+    } else if (next == IRX__DIRECT_ADOPT) {
+        irx__lock_key_adopt(key);
+        if (!keeps) {
+            irx__lock_key_withdraw(key);
+        }
+    }
+    return direct->state != IRX__DIRECT_IDLE;
+}
+
+static void move(irx__lock_key *key, bool is_closing)
+{
+    irx__lock_facts facts = facts_of(key, &(irx_token){0});
+    facts.is_wanted = facts.is_wanted && !is_closing;
+    for (const irx__lock *lock = key->requests.first; lock && !facts.has_job; lock = lock->next) {
+        facts.has_job = lock->ticket == 0;
+    }
+    switch (irx__contender_move(&key->contender, &facts, &key->locks->wake_ns)) {
+    case IRX__LOCK_STAY: break;
+    case IRX__LOCK_COMPETE: irx__lock_key_compete_in_turn(key); break;
+    case IRX__LOCK_WITHDRAW: irx__lock_key_withdraw(key); break;
+    case IRX__LOCK_LOOK: irx__state_look_again(key->election); break;
+    }
+}
+
+/* In an outage the release goes on in the background. */
+static bool awaits_release(const irx__lock_key *key)
+{
+    const irx_election *e = key->election;
+    if (key->direct.state == IRX__DIRECT_FREEING) {
+        return key->route->generation != 0 && !key->direct.may_be_free;
+    }
+    return !irx__election_is_at_rest(e) &&
+           (!e->active || (atomic_load(&e->connected) && irx_id_equal(e->holder, e->session)));
+}
+
+/* A direct lock's lease can run out before an election has adopted it. */
+static void check_lease(irx__lock_key *key, int64_t now_ns)
+{
+    const irx__lock *first = key->requests.first;
+    if (!first || first->until_ns == 0) {
+        return;
+    }
+    if (now_ns >= first->until_ns) {
+        note_loss(key, first->term, IRX_REASON_EXPIRED);
+    } else if (first->until_ns < key->locks->wake_ns) {
+        key->locks->wake_ns = first->until_ns;
+    }
+}
+
+void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
+{
+    const int64_t now_ns = irx__clock_boot_ns();
+    take_events(key);
+    check_lease(key, now_ns);
+    end_unlocked(key);
+    irx_election *e = key->election;
+    if (key->released && !awaits_release(key)) {
+        settle(key->locks, &key->released, NULL);
+    }
+    if (key->contender.competes && (!irx_id_none(e->holder) || now_ns >= key->opens_until_ns)) {
+        irx__lock_key_end_opening(key);
+    }
+    advance_requests(key);
+    if (!irx__election_is_at_rest(e)) {
+        move(key, is_closing);
+    } else if (!move_directly(key, is_closing, now_ns) && key->requests.first) {
+        move(key, is_closing);
+        advance_requests(key); /* the start may have been refused */
+    }
     if (key->opens_until_ns > 0 && key->opens_until_ns < key->locks->wake_ns) {
         key->locks->wake_ns = key->opens_until_ns;
     }
-    if (!key->requests.first && !key->is_queued && irx__election_is_at_rest(key->election)) {
+    if (!key->requests.first && !key->is_queued && irx__lock_key_is_at_rest(key)) {
         irx__lock_key_retire(key);
     }
 }

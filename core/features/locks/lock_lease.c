@@ -71,12 +71,10 @@ static int64_t heartbeat_of(const irx_election *owner, irx__lease lease)
     return has_slack && owner->hub->active >= CROWD_MIN ? beats * own_ns : own_ns;
 }
 
-void irx__lock_apply_lease(const irx__lock *lock)
+void irx__lock_apply_lease(irx_election *e, irx__lease lease)
 {
-    irx_election *e = lock->key->election;
-    e->options.timeout_ns = e->seat.timeout_ns = lock->lease.timeout_ns;
-    e->is_steady = lock->lease.is_steady;
-    e->options.heartbeat_ns = heartbeat_of(e->owner, lock->lease);
-    irx__engine_set_lease(e->engine, e->options.heartbeat_ns, lock->lease.timeout_ns,
-                          lock->lease.is_steady);
+    e->options.timeout_ns = e->seat.timeout_ns = lease.timeout_ns;
+    e->is_steady = lease.is_steady;
+    e->options.heartbeat_ns = heartbeat_of(e->owner, lease);
+    irx__engine_set_lease(e->engine, e->options.heartbeat_ns, lease.timeout_ns, lease.is_steady);
 }

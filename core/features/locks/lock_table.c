@@ -273,8 +273,9 @@ static int request(irx_election *e, const char *key, irx_lock_options options, b
     irx__event_slot *ended = irx__event_new(IRX_SETTLED, NULL, 0);
     irx__lock *lock = NULL;
     irx_error why;
-    irx__error_set(&why, IRX_ENOMEM, "out of memory for a lock");
-    if (locks && taken && ended) {
+    if (!locks || !taken || !ended) {
+        irx__error_set(&why, IRX_ENOMEM, "out of memory for a lock");
+    } else {
         taken->event.ticket = tickets->taken;
         ended->event.ticket = tickets->ended;
         pthread_mutex_lock(&locks->mutex);
@@ -349,7 +350,10 @@ int64_t irx_election_lock_remaining_ms(irx_election *e, irx_lock tickets)
     }
     pthread_mutex_lock(&locks->mutex);
     const irx__lock *lock = irx__lock_find(locks, tickets.taken);
-    if (lock && lock->term > 0 && !lock->is_unlocked) {
+    const bool is_held = lock && lock->term > 0 && !lock->is_unlocked && !lock->is_lost;
+    if (is_held && lock->until_ns > 0) {
+        remaining_ns = lock->until_ns - irx__clock_boot_ns();
+    } else if (is_held) {
         const irx__view view = irx__snapshot_read(&lock->key->election->snapshot);
         if (view.token.term == lock->term && view.valid_until_ns > 0) {
             remaining_ns =

@@ -5,11 +5,10 @@
 #include "base/queue.h"
 #include "engine/tries.h"
 #include "features/features.h"
+#include "features/locks/lock_route.h"
 #include "features/locks/locks.h"
 
 enum { IRX__LOCK_BUCKETS = 1024, IRX__LOCK_SIGHTS = 256 };
-
-typedef struct irx__lock_key irx__lock_key;
 
 /* One request for a key: the application's, or with a cookie a job's. */
 struct irx__lock {
@@ -22,7 +21,9 @@ struct irx__lock {
     irx__lease lease;
     irx__event_slot *taken; /* the two answers; null once given */
     irx__event_slot *ended;
-    uint64_t term; /* under which it was granted; 0: it waits */
+    uint64_t term;    /* under which it was granted; 0: it waits */
+    int64_t until_ns; /* the end of its lease, until an election renews it; else 0 */
+    bool is_lost;
     bool is_unlocked;
     void *cookie;
     irx__lock_state state; /* a job's, as last noted */
@@ -42,6 +43,11 @@ struct irx__lock_key {
     IRX__QUEUE(irx__lock) requests;
     irx_election *election; /* null: not opened yet */
     irx__contender contender;
+    irx__direct direct;     /* idle unless the election is at rest */
+    irx__lease lease;       /* of `direct` */
+    irx_leader holder;      /* as its last answer named it */
+    irx__lock_route *route; /* null: it was never tried directly */
+    irx__route_entry entry;
     irx__event_slot *released; /* an `ended` that waits for the store to confirm the release */
     bool is_for_application;   /* and not for jobs alone, which are few */
     irx_error refusal;         /* why the lock cannot be had at all; code 0: none */
@@ -64,6 +70,8 @@ struct irx__locks {
     _Atomic bool outlasts_stop; /* locks can be taken even while the election is stopped */
 
     /* the loop thread's own */
+    irx__lock_route *routes;
+    char prefix[IRX_NAME_MAX + sizeof ".lock."]; /* of the keys' names */
     bool was_stopping;
     bool has_warned; /* that released locks cannot be deleted */
     size_t opening_count;
@@ -87,14 +95,27 @@ void irx__lock_key_retire(irx__lock_key *key);
 
 /* lock_key.c, on the loop thread: does what is due for one key, which it may retire. */
 void irx__lock_key_advance(irx__lock_key *key, bool is_closing);
+/* Is this an error that waiting does not cure? */
+bool irx__lock_is_refusal(int code);
+
+static inline bool irx__lock_key_is_at_rest(const irx__lock_key *key)
+{
+    return key->direct.state == IRX__DIRECT_IDLE && irx__election_is_at_rest(key->election);
+}
+
+/* lock_election.c, on the loop thread. */
+
+void irx__lock_key_compete_in_turn(irx__lock_key *key);
+/* Starts the election as the holder of the key's direct lock. */
+void irx__lock_key_adopt(irx__lock_key *key);
+void irx__lock_key_end_opening(irx__lock_key *key);
+void irx__lock_key_withdraw(irx__lock_key *key);
 /* Opens the key's election, whose news mark the key. Null, with its `refusal`, where that fails. */
 irx_election *irx__lock_key_open(irx__lock_key *key, irx__lease lease);
 /* Marks the key whose turn it is to open. False if there is none. */
 bool irx__lock_key_admit(irx__locks *locks);
 /* Where the sight of this key's holder is kept between requests. */
 irx__sight *irx__lock_sight(const irx__lock_key *key);
-/* Is this an error that waiting does not cure? */
-bool irx__lock_is_refusal(int code);
 
 /* lock_lease.c */
 
@@ -102,8 +123,8 @@ int irx__lock_check_options(const irx_election *owner, irx_lock_options options,
 irx__lease irx__lock_lease(const irx_election *owner, irx_lock_options options);
 /* Does the key's election have this request's lease? Only then may the request be granted. */
 bool irx__lock_has_lease(const irx__lock *lock);
-/* Gives that lease to the key's election, which is at rest. */
-void irx__lock_apply_lease(const irx__lock *lock);
+/* Gives a lease to a key's election, which is at rest. */
+void irx__lock_apply_lease(irx_election *e, irx__lease lease);
 
 /* lock_holder.c, on the loop thread. */
 

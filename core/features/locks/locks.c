@@ -4,6 +4,7 @@
 #include "features/locks/lock_table.h"
 #include "os/clock.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 static void mark_all(irx__locks *locks)
@@ -17,6 +18,7 @@ static bool init(void *state, irx_election *e)
 {
     irx__locks *locks = state;
     locks->owner = e;
+    snprintf(locks->prefix, sizeof locks->prefix, "%s.lock.", e->settings.name);
     locks->wake_ns = IRX_NEVER;
     return pthread_mutex_init(&locks->mutex, NULL) == 0;
 }
@@ -36,6 +38,9 @@ static void advance(void *state)
         locks->was_stopping = is_stopping;
         mark_all(locks);
     }
+    for (irx__lock_route *route = locks->routes; route; route = route->next) {
+        irx__route_mark(route);
+    }
     while (locks->due || irx__lock_key_admit(locks)) {
         irx__lock_key *key = locks->due;
         locks->due = key->next_due;
@@ -46,8 +51,14 @@ static void advance(void *state)
             irx__lock_key_advance(key, is_closing);
         }
     }
+    for (irx__lock_route *route = locks->routes; route; route = route->next) {
+        irx__route_send(route);
+    }
     irx__feature_wake_by(e, locks->wake_ns);
     pthread_mutex_unlock(&locks->mutex);
+    for (irx__lock_route *route = locks->routes; route; route = route->next) {
+        irx__route_tend(route);
+    }
     irx__hub_touch(e); /* a close may be waiting for the keys */
 }
 
@@ -59,7 +70,7 @@ static bool is_busy(void *state, irx__wait wait)
     }
     pthread_mutex_lock(&locks->mutex);
     const irx__lock_key *key = locks->keys.first;
-    while (key && irx__election_is_at_rest(key->election)) {
+    while (key && irx__lock_key_is_at_rest(key)) {
         key = key->next;
     }
     pthread_mutex_unlock(&locks->mutex);
@@ -81,12 +92,17 @@ static void destroy(void *state)
         free(key->released);
         free(key);
     }
+    for (irx__lock_route *route = locks->routes, *next; route; route = next) {
+        next = route->next;
+        irx__route_free(route);
+    }
     pthread_mutex_unlock(&locks->mutex);
     pthread_mutex_destroy(&locks->mutex);
 }
 
 const irx__feature irx__locks_feature = {
     .size = sizeof(irx__locks),
+    .wakes_on = IRX__ON_CONNECTION,
     .init = init,
     .advance = advance,
     .is_busy = is_busy,

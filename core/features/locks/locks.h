@@ -1,5 +1,6 @@
-/* Locks by key. Each key that this member holds or waits for is an ephemeral election beside the
- * application's. The member's own requests for a key queue here, and only the first takes part. */
+/* Locks by key. A key that this member waits for or renews is an ephemeral election beside the
+ * application's, and a free one is taken directly where the backend can.
+ * The member's own requests for a key queue here, and only the first takes part. */
 #ifndef IRX_LOCKS_H
 #define IRX_LOCKS_H
 

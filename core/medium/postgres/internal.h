@@ -148,6 +148,7 @@ void irx__pg_settle(irx_medium *medium, irx__pg_connection *connection, int64_t 
 /* ---- operation.c: operations, messages out, and what became of them -------------------------- */
 
 void irx__pg_submit(irx_medium *medium, irx_seat *seat, const irx_op *op);
+void irx__pg_submit_locks(irx_medium *medium, irx_seat *seat, struct irx__lock_batch *batch);
 void irx__pg_send(irx_medium *medium, irx_seat *seat, irx_id to, irx_id process, uint64_t ticket,
                   const void *bytes, size_t length);
 /* Asks the next of what waits, if nothing is under way. */

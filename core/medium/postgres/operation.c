@@ -210,6 +210,10 @@ void irx__pg_pump(irx_medium *medium)
             medium->asked_count = 0; /* nothing is asked, so the next one may */
             irx__pg_tell_sent(medium, first, IRX_EFULL);
             free(first);
+        } else if (first->locks) {
+            if (!irx__pg_ask_locks(medium, first)) {
+                fail(medium, IRX_ENOMEM, "out of memory for a statement");
+            }
         } else if (first->is_send) {
             ask_send(medium, first);
         } else {
@@ -311,6 +315,18 @@ void irx__pg_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
         task->since = medium->answers;
         task->limit_ns = op->deadline_ns - irx__clock_boot_ns();
         task->latest_ns = op->deadline_ns + seat->patience_ns;
+        irx__pg_append_task(medium, task);
+        irx__pg_later(medium);
+    }
+}
+
+void irx__pg_submit_locks(irx_medium *medium, irx_seat *seat, struct irx__lock_batch *batch)
+{
+    const bool is_ready = irx__pg_command(medium)->state == IRX_PG_READY;
+    irx__pg_task *task = is_ready ? new_task(medium, seat, 0) : NULL;
+    if (task) {
+        task->is_send = true;
+        task->locks = batch;
         irx__pg_append_task(medium, task);
         irx__pg_later(medium);
     }

@@ -246,6 +246,7 @@ const irx_medium_class irx__medium_postgres = {
     .attach = postgres_attach,
     .detach = postgres_detach,
     .submit = irx__pg_submit,
+    .submit_locks = irx__pg_submit_locks,
     .watch = irx__pg_watch,
     .unwatch = irx__pg_unwatch,
     .send = irx__pg_send,

@@ -99,26 +99,13 @@ static void put_row(irx__pg_text *text, const irx__pg_question *question)
 
 /* ---- arrays: a parameter that has a value for each question ---------------------------------- */
 
-/* One element, in quotes: so that whatever is in a name, it is one. */
-static void put_element(writer *to, size_t index, const char *text)
-{
-    put(to, index == 0 ? "{\"" : ",\"");
-    for (; *text != '\0'; text++) {
-        if (*text == '"' || *text == '\\') {
-            put(to, "\\");
-        }
-        irx__pg_text_put(&to->text, text, 1);
-    }
-    put(to, "\"");
-}
-
 static void put_row_element(writer *to, size_t index, const irx__pg_question *question)
 {
     irx__pg_text text = {0};
     put_row(&text, question);
     char *row = irx__pg_text_end(&text);
     if (row) {
-        put_element(to, index, row);
+        irx__pg_text_put_element(&to->text, index, row);
     } else {
         to->text.failed = true;
     }
@@ -157,9 +144,9 @@ static void put_element_of(writer *to, size_t index, const irx__pg_question *que
     char text[33] = "";
     uint64_t number = 0;
     switch (which) {
-    case NAME: put_element(to, index, question->name); return;
-    case CHANNEL: put_element(to, index, question->channel); return;
-    case MEMBERS_VERSION: put_element(to, index, version_of(question)); return;
+    case NAME: irx__pg_text_put_element(&to->text, index, question->name); return;
+    case CHANNEL: irx__pg_text_put_element(&to->text, index, question->channel); return;
+    case MEMBERS_VERSION: irx__pg_text_put_element(&to->text, index, version_of(question)); return;
     case ROW: put_row_element(to, index, question); return;
     case VALUE: put_value_element(to, index, question->op); return;
     case INCARNATION: irx__id_text(question->op->incarnation, text); break;
@@ -177,7 +164,7 @@ static void put_element_of(writer *to, size_t index, const irx__pg_question *que
     if (which != INCARNATION && which != SESSION && which != PROCESS) {
         snprintf(text, sizeof text, "%" PRIu64, number);
     }
-    put_element(to, index, text);
+    irx__pg_text_put_element(&to->text, index, text);
 }
 
 static void add_arrays(writer *to, const irx__pg_question *questions, size_t count,

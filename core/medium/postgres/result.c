@@ -294,7 +294,10 @@ void irx__pg_answered(irx_medium *medium, const irx__pg_outcome *outcome)
     if (medium->asked_count == 1 && medium->asked[0]->is_send) {
         irx__pg_task *task = medium->asked[0];
         medium->asked_count = 0;
-        if (task->seat) {
+        if (task->seat && task->locks) {
+            medium->told_ns = irx__clock_boot_ns();
+            another = irx__pg_tell_locks(task->locks, outcome);
+        } else if (task->seat) {
             told_send(medium, task, outcome);
         }
         free(task);

@@ -15,7 +15,8 @@ enum {
     IRX_PG_NAMES,                  /* of all elections */
     IRX_PG_JOIN_MANY,              /* JOIN of several members of one election */
     IRX_PG_PUBLISH_MANY,           /* PUBLISH for several elections */
-    IRX_PG_STATEMENTS
+    IRX_PG_LOCKS,                  /* one for each irx__lock_op */
+    IRX_PG_STATEMENTS = IRX_PG_LOCKS + 3
 };
 
 /* Texts with the table's name in place. */

@@ -10,6 +10,7 @@ struct irx__pg_task {
     irx_seat *seat;   /* null: detached, nobody is to be told */
     irx__pg_ear *ear; /* of its election, which outlasts the seat while it has others; else null */
     bool is_send;
+    struct irx__lock_batch *locks; /* with is_send, since it takes its turn as a message does */
     /* an operation */
     irx_op op;
     uint64_t since;    /* medium->answers when it joined the line */
@@ -51,6 +52,10 @@ void irx__pg_settle_asked(irx_medium *medium, size_t index);
 void irx__pg_tell_failure(irx_medium *medium, const irx__pg_task *task, irx_outcome status,
                           const irx_error *why);
 void irx__pg_tell_sent(irx_medium *medium, const irx__pg_task *task, int code);
+
+/* locks.c. The first is false without memory, and the second true if the store has another epoch. */
+bool irx__pg_ask_locks(irx_medium *medium, const irx__pg_task *task);
+bool irx__pg_tell_locks(struct irx__lock_batch *batch, const irx__pg_outcome *outcome);
 
 /* result.c: may a renewal wait for a row that somebody holds? */
 bool irx__pg_may_wait(const irx_medium *medium);

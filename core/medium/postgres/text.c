@@ -74,3 +74,15 @@ char *irx__pg_text_end(irx__pg_text *text)
     *text = (irx__pg_text){0};
     return bytes;
 }
+
+void irx__pg_text_put_element(irx__pg_text *text, size_t index, const char *value)
+{
+    irx__pg_text_put(text, index == 0 ? "{\"" : ",\"", 2);
+    for (; *value != '\0'; value++) {
+        if (*value == '"' || *value == '\\') {
+            irx__pg_text_put(text, "\\", 1);
+        }
+        irx__pg_text_put(text, value, 1);
+    }
+    irx__pg_text_put(text, "\"", 1);
+}

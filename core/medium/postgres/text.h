@@ -21,6 +21,8 @@ void irx__pg_text_put_hex(irx__pg_text *text, const void *bytes, size_t length);
  * standard_conforming_strings says. */
 void irx__pg_text_put_quoted(irx__pg_text *text, const char *name, char quote);
 void irx__pg_text_put_literal(irx__pg_text *text, const char *value);
+/* An element of an array, in quotes, after the opening brace or a comma. */
+void irx__pg_text_put_element(irx__pg_text *text, size_t index, const char *value);
 /* The text, malloc'ed, with a final zero; null, and nothing to free, where memory was out. */
 char *irx__pg_text_end(irx__pg_text *text);
 

@@ -15,12 +15,21 @@
 #include <string.h>
 
 static const char *const scripts[IRX_REDIS_SCRIPTS] = {
-    [IRX_OP_READ] = irx__lua_read,     [IRX_OP_CREATE] = irx__lua_create,
-    [IRX_OP_JOIN] = irx__lua_join,     [IRX_OP_LEAVE] = irx__lua_leave,
-    [IRX_OP_CLAIM] = irx__lua_claim,   [IRX_OP_CLAIM_IF_GONE] = irx__lua_claim_if_gone,
-    [IRX_OP_RENEW] = irx__lua_renew,   [IRX_OP_RELEASE] = irx__lua_release,
-    [IRX_OP_STRIKE] = irx__lua_strike, [IRX_OP_PUBLISH] = irx__lua_publish,
-    [IRX_OP_FORGET] = irx__lua_forget, [IRX_REDIS_GONE] = irx__lua_gone,
+    [IRX_OP_READ] = irx__lua_read,
+    [IRX_OP_CREATE] = irx__lua_create,
+    [IRX_OP_JOIN] = irx__lua_join,
+    [IRX_OP_LEAVE] = irx__lua_leave,
+    [IRX_OP_CLAIM] = irx__lua_claim,
+    [IRX_OP_CLAIM_IF_GONE] = irx__lua_claim_if_gone,
+    [IRX_OP_RENEW] = irx__lua_renew,
+    [IRX_OP_RELEASE] = irx__lua_release,
+    [IRX_OP_STRIKE] = irx__lua_strike,
+    [IRX_OP_PUBLISH] = irx__lua_publish,
+    [IRX_OP_FORGET] = irx__lua_forget,
+    [IRX_REDIS_GONE] = irx__lua_gone,
+    [IRX_REDIS_LOCKS] = irx__lua_lock_take,
+    irx__lua_lock_free,
+    irx__lua_lock_sweep,
 };
 
 static void fail(irx_medium *medium, irx_channel channel, int code, const char *what)

@@ -19,8 +19,8 @@ enum {
     IRX_REDIS_CHANNELS = 3 /* of one election, at most */
 };
 
-/* One for each kind of operation, in its order, and the watch's. */
-enum { IRX_REDIS_GONE = IRX_OP_KINDS, IRX_REDIS_SCRIPTS };
+/* One for each kind of operation, in its order, the watch's, and one for each irx__lock_op. */
+enum { IRX_REDIS_GONE = IRX_OP_KINDS, IRX_REDIS_LOCKS, IRX_REDIS_SCRIPTS = IRX_REDIS_LOCKS + 3 };
 
 /* Redis serves nobody else during a script: this many take it about a millisecond. */
 enum { IRX_REDIS_BATCH_MAX = 100 };
@@ -134,6 +134,11 @@ void irx__redis_submit(irx_medium *medium, irx_seat *seat, const irx_op *op);
 bool irx__redis_delays_join(const irx_medium *medium, const irx_seat *seat);
 /* Requests under way are not to tell this seat anything. */
 void irx__redis_forget_seat(irx_medium *medium, const irx_seat *seat);
+
+/* ---- locks.c: direct locks ------------------------------------------------------------------- */
+
+void irx__redis_submit_locks(irx_medium *medium, irx_seat *seat, struct irx__lock_batch *batch);
+void irx__redis_forget_locks(irx_medium *medium, const irx_seat *seat);
 
 /* ---- request.c: what leaves together --------------------------------------------------------- */
 

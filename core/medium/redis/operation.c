@@ -146,7 +146,7 @@ static void tell_whole(irx_medium *medium, const irx__redis_op *request, const r
 
 /* What too few replicas have may be lost with the server, or be said by one that another has replaced
  * already: it counts for nothing, what was read as well. */
-static bool is_replicated(irx_medium *medium, const redisReply *count, irx_error *why)
+bool irx__redis_is_replicated(irx_medium *medium, const redisReply *count, irx_error *why)
 {
     const char *shown = medium->server.config.url->shown;
     unsigned wanted = irx__redis_target_of(medium->server.config.url)->replicas;
@@ -197,7 +197,7 @@ static bool answered(void *owner, irx__redis_request *base, const redisReply *re
     }
     irx_error why;
     if (reply->type != REDIS_REPLY_ERROR && base->second &&
-        !is_replicated(medium, base->second, &why)) {
+        !irx__redis_is_replicated(medium, base->second, &why)) {
         irx__redis_new_reader(medium);
         tell_failure(medium, request, unclear(request), &why);
         return false;

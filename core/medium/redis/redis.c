@@ -364,6 +364,7 @@ static void redis_detach(irx_medium *medium, irx_seat *seat)
     irx__redis_unsubscribe(medium, seat);
     irx__redis_forget_seat(medium, seat);
     irx__redis_forget_sends(medium, seat);
+    irx__redis_forget_locks(medium, seat);
     irx__redis_leave_table(medium, seat);
     irx__server_detach(medium, seat);
 }
@@ -394,6 +395,7 @@ const irx_medium_class irx__medium_redis = {
     .attach = redis_attach,
     .detach = redis_detach,
     .submit = irx__redis_submit,
+    .submit_locks = irx__redis_submit_locks,
     .delays_join = irx__redis_delays_join,
     .watch = irx__redis_watch,
     .unwatch = irx__redis_unwatch,

@@ -37,7 +37,7 @@ static unsigned replicas_of(const irx_medium *medium)
 /* Behind the operation, on the same connection: the answer counts the replicas that have all that the
  * server held then, since the script has written something in any case. Half of the time is left for it
  * to arrive. */
-static void ask_replicas(irx_medium *medium, int64_t deadline_ns)
+void irx__redis_ask_replicas(irx_medium *medium, int64_t deadline_ns)
 {
     if (replicas_of(medium) == 0) {
         return;
@@ -75,7 +75,7 @@ void irx__redis_send_op(irx_medium *medium, irx__redis_op *request)
     irx__redis_arguments to;
     write_call(&to, medium, request);
     irx__redis_send(irx__redis_command(medium), &request->base, to.count, to.list, to.lengths);
-    ask_replicas(medium, deadline_ns);
+    irx__redis_ask_replicas(medium, deadline_ns);
 }
 
 /* ---- batches --------------------------------------------------------------------------------- */
@@ -109,7 +109,7 @@ static bool send_together(irx_medium *medium, irx__redis_op *const *requests, si
     for (size_t i = 1; i < count; i++) {
         irx__redis_await(connection, &requests[i]->base);
     }
-    ask_replicas(medium, deadline_ns);
+    irx__redis_ask_replicas(medium, deadline_ns);
     free(joined);
     free(calls);
     return true;

@@ -21,4 +21,8 @@ typedef struct irx__redis_op {
 void irx__redis_send_op(irx_medium *medium, irx__redis_op *request);
 void irx__redis_gather(irx_medium *medium, irx__redis_op *request);
 
+/* With `replicas`: sends the WAIT that follows a script, and judges its answer. */
+void irx__redis_ask_replicas(irx_medium *medium, int64_t deadline_ns);
+bool irx__redis_is_replicated(irx_medium *medium, const redisReply *count, irx_error *why);
+
 #endif

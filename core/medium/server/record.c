@@ -109,3 +109,15 @@ bool irx__read_field(irx__field field, irx__span text, irx_record *record)
 {
     return read_field(field, text, record) || record->format > IRX_FORMAT;
 }
+
+bool irx__read_holder(const irx__span fields[IRX__HOLDER_FIELDS], irx__lock_item *item)
+{
+    uint64_t hold_ns = 0;
+    const bool good = irx__read_id(fields[0], false, &item->holder.session) &&
+                      irx__read_exact_number(fields[1], IRX__NUMBER_MAX, &item->holder.term) &&
+                      irx__read_exact_number(fields[2], IRX__NUMBER_MAX, &item->beat) &&
+                      irx__read_exact_number(fields[3], INT64_MAX, &hold_ns) &&
+                      irx__read_label(fields[4], item->holder.label);
+    item->hold_ns = (int64_t)hold_ns;
+    return good;
+}

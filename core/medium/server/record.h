@@ -4,6 +4,7 @@
 
 #include "base/digits.h"
 #include "interrex_engine.h"
+#include "ledger/lock_batch.h"
 
 /* Terms and beats stay under 2^53, so that every language can hold them. */
 #define IRX__NUMBER_MAX ((UINT64_C(1) << 53) - 1)
@@ -48,5 +49,9 @@ const char *irx__id_text(irx_id id, char digits[33]);
 
 /* Up to IRX_LABEL_MAX bytes, and no zero among them. */
 bool irx__read_label(irx__span text, char label[IRX_LABEL_MAX + 1]);
+
+/* Reads whom a TAKE has met: the session, term, beat, hold and label. */
+enum { IRX__HOLDER_FIELDS = 5 };
+bool irx__read_holder(const irx__span fields[IRX__HOLDER_FIELDS], irx__lock_item *item);
 
 #endif

@@ -15,5 +15,8 @@ return run_each(function(epoch)
         'process', '', 'label', '', 'beat', '0', 'hold', '0', 'protocol', ARGV[5], 'takeover',
         ARGV[6], 'presence_seen', '0', 'epoch', epoch, 'successor', '', 'value_term', '0',
         'value_index', '0', 'list', '0', 'voters', '')
+    if string.find(record_key, '.lock.', 1, true) then -- for lock_sweep.lua
+        redis.pcall('HSET', store_key, record_key, string.format('%.0f', unix_ms() + 1000))
+    end
     return answer('OK', epoch, 0)
 end, ARGV[3])

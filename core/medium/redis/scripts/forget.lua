@@ -16,6 +16,7 @@ return run_each(function(epoch)
     end
     if record then
         call('HDEL', record_key, 'value', 'used', unpack(FIELDS))
+        redis.pcall('HDEL', store_key, record_key) -- see lock_common.lua
         hint()
     end
     if deserted then

@@ -1,0 +1,157 @@
+/* Opens, starts and stops the election of one key. It decides only how many keys start at once. */
+#include "base/digits.h"
+#include "base/error.h"
+#include "engine/register.h"
+#include "features/locks/lock_table.h"
+#include "os/clock.h"
+
+#include <string.h>
+
+/* Keys share their owner's connection. Thousands of first claims at once would delay every answer beyond
+ * the timeout, the owner's renewals too, and would all be sent again after each reconnect. */
+enum { OPENING_MAX = 32 };
+
+static void wake(void *argument)
+{
+    irx__lock_key *key = argument;
+    irx_election *owner = key->locks->owner;
+    pthread_mutex_lock(&key->locks->mutex);
+    irx__lock_key_mark(key);
+    pthread_mutex_unlock(&key->locks->mutex);
+    irx__loop_poke(owner->loop, owner);
+}
+
+static void notice(void *state, irx__notice what, const void *data)
+{
+    irx__lock_key *key = *(irx__lock_key **)state;
+    const irx_election *e = key->election;
+    (void)data;
+    if (what != IRX__ON_ANSWER) {
+        return;
+    }
+    pthread_mutex_lock(&key->locks->mutex);
+    irx__contender_see(&key->contender, e->session, e->holder, e->beat);
+    pthread_mutex_unlock(&key->locks->mutex);
+    /* A holder's renewals change nothing. */
+    if (!irx__holds(e, NULL)) {
+        wake(key);
+    }
+}
+
+const irx__feature irx__lock_key_feature = {.size = sizeof(irx__lock_key *), .notice = notice};
+
+irx_election *irx__lock_key_open(irx__lock_key *key, irx__lease lease)
+{
+    irx_election *e = irx__election_beside(key->locks->owner, key->name, 0, lease, &key->refusal);
+    irx__lock_key **state =
+        e ? (irx__lock_key **)irx__feature_open(e, IRX__FEATURE_LOCK_KEY) : NULL;
+    if (state) {
+        *state = key;
+        key->election = e;
+        /* Without its lock, under which `wake` takes the mutex that is held here. No other thread
+         * knows this election yet. */
+        e->events.ready = wake;
+        e->events.ready_argument = key;
+    } else if (e) {
+        irx__election_retire(e);
+        irx__error_set(&key->refusal, IRX_ENOMEM, "out of memory for a lock");
+    }
+    return key->election;
+}
+
+irx__sight *irx__lock_sight(const irx__lock_key *key)
+{
+    const uint64_t hash = irx__fnv1a(IRX__FNV1A, key->name, strlen(key->name));
+    return &key->locks->sights[hash % IRX__LOCK_SIGHTS];
+}
+
+/* False, with the key's `refusal`, if its election cannot be opened. */
+static bool prepare(irx__lock_key *key, irx__lease lease)
+{
+    irx_election *e = key->election;
+    if (!e) {
+        e = irx__lock_key_open(key, lease);
+        if (!e) {
+            return false;
+        }
+        e->options.ephemeral = e->class->forgets;
+        irx__election_recast(e, true, false);
+        irx__engine_make_lock(e->engine, e->options.ephemeral);
+    }
+    irx__lock_apply_lease(e, lease);
+    e->holder = (irx_id){0};
+    atomic_store(&e->sees_life, false);
+    irx__contender_begin(&key->contender, irx__clock_boot_ns());
+    return true;
+}
+
+/* A lease is running, so this does not wait for a turn. */
+void irx__lock_key_adopt(irx__lock_key *key)
+{
+    if (prepare(key, key->lease)) {
+        key->election->holder = key->direct.grant.session;
+        irx__engine_adopt(key->election->engine, key->direct.grant);
+        irx_election_start(key->election);
+    }
+}
+
+static void compete(irx__lock_key *key)
+{
+    if (!prepare(key, key->requests.first->lease)) {
+        return;
+    }
+    irx_election *e = key->election;
+    key->direct.needs_election = false;
+    key->locks->opening_count += key->opens_until_ns == 0;
+    key->opens_until_ns = irx__clock_boot_ns() + e->owner->options.timeout_ns;
+    irx__engine_recall(e->engine, *irx__lock_sight(key));
+    if (e->class->has_steady) {
+        irx__engine_begin_rowless(e->engine,
+                                  key->requests.first->deadline_ns > irx__clock_boot_ns());
+    }
+    irx_election_start(e);
+}
+
+void irx__lock_key_compete_in_turn(irx__lock_key *key)
+{
+    irx__locks *locks = key->locks;
+    if (key->is_queued) {
+        return;
+    }
+    if (locks->opening_count < OPENING_MAX) {
+        compete(key);
+        return;
+    }
+    key->is_queued = true;
+    key->next_queued = NULL;
+    *(locks->first_queued ? &locks->last_queued->next_queued : &locks->first_queued) = key;
+    locks->last_queued = key;
+}
+
+bool irx__lock_key_admit(irx__locks *locks)
+{
+    irx__lock_key *key = locks->first_queued;
+    if (!key || locks->opening_count >= OPENING_MAX) {
+        return false;
+    }
+    locks->first_queued = key->next_queued;
+    key->is_queued = false;
+    irx__lock_key_mark(key);
+    return true;
+}
+
+void irx__lock_key_end_opening(irx__lock_key *key)
+{
+    key->locks->opening_count -= key->opens_until_ns != 0;
+    key->opens_until_ns = 0;
+}
+
+void irx__lock_key_withdraw(irx__lock_key *key)
+{
+    irx__lock_key_end_opening(key);
+    if (key->contender.competes) {
+        key->contender.competes = false;
+        irx__engine_save_sight(key->election->engine, irx__lock_sight(key));
+        irx_election_stop(key->election);
+    }
+}

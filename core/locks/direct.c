@@ -1,0 +1,188 @@
+/* Decides what a direct lock asks of the store, and what each answer means. It must never use a session
+ * for two attempts: one whose outcome is unknown is released, and the next begins anew. */
+#include "locks/direct.h"
+
+#include "engine/rules.h"
+#include "engine/session.h"
+
+#define MILLISECOND_NS INT64_C(1000000)
+#define MILLION INT64_C(1000000)
+/* Deletions wait for a multiple of this, so that they share a request. */
+#define DELETION_GRID_NS (4 * MILLISECOND_NS)
+
+static void enter(irx__direct *d, irx__direct_state state, int64_t due_ns)
+{
+    d->state = state;
+    d->due_ns = due_ns;
+}
+
+void irx__direct_want(irx__direct *d)
+{
+    const bool is_free = d->state == IRX__DIRECT_IDLE || d->state == IRX__DIRECT_DELETING;
+    if (is_free && !d->is_sent && !d->needs_election && IRX__RULE(LOCK_DIRECT)) {
+        enter(d, IRX__DIRECT_TAKING, 0);
+    }
+}
+
+void irx__direct_release(irx__direct *d)
+{
+    if (d->state == IRX__DIRECT_HELD) {
+        enter(d, IRX__DIRECT_FREEING, 0);
+    } else if (d->state == IRX__DIRECT_TAKING && !d->is_sent) {
+        enter(d, IRX__DIRECT_IDLE, 0);
+    }
+}
+
+bool irx__direct_holds(const irx__direct *d, int64_t now_ns)
+{
+    return d->state == IRX__DIRECT_HELD && now_ns < d->until_ns;
+}
+
+/* An election needs fewer rights to release, and reports why the store refuses. */
+static bool releases_by_election(const irx__direct *d)
+{
+    return d->state == IRX__DIRECT_FREEING && d->has_failed && !d->may_be_free && d->grant.term > 0;
+}
+
+irx__direct_move irx__direct_next(irx__direct *d, int64_t now_ns)
+{
+    if (d->state == IRX__DIRECT_IDLE || d->is_sent) {
+        return IRX__DIRECT_STAY;
+    }
+    const bool is_held = d->state == IRX__DIRECT_HELD;
+    if ((is_held && now_ns >= d->due_ns && IRX__RULE(LOCK_ADOPTS)) || releases_by_election(d)) {
+        enter(d, IRX__DIRECT_IDLE, 0);
+        return IRX__DIRECT_ADOPT;
+    }
+    if (is_held || now_ns < d->due_ns) {
+        return IRX__DIRECT_WAIT;
+    }
+    return d->state == IRX__DIRECT_TAKING ? IRX__DIRECT_TAKE : IRX__DIRECT_FREE;
+}
+
+/* ---- requests -------------------------------------------------------------------------------- */
+
+/* The conditions are those of engine/expiry.c, for a record that only the store will see. */
+void irx__direct_date(irx__lock_batch *batch, const irx__direct_facts *facts,
+                      const irx__observations *seen)
+{
+    const int64_t margin_ns = facts->options->heartbeat_ns / 2;
+    batch->takeover = facts->options->takeover;
+    batch->hold_ns = facts->lease_ns / MILLION * (MILLION + facts->options->drift_ppm);
+    batch->deadline_ns = facts->now_ns + facts->lease_ns / 3;
+    batch->wall_ms = facts->wall_ns / MILLISECOND_NS;
+    batch->expired_by_ms = (facts->wall_ns - margin_ns) / MILLISECOND_NS;
+    batch->clock_age_ms = INT32_MAX;
+    if (!seen->has_store_clock || batch->takeover != IRX_TAKEOVER_FAST) {
+        batch->clock_age_ms = 0;
+    } else if (seen->knows_wall && IRX__RULE(LOCK_AFTER_STEP)) {
+        if (facts->wall_ns - facts->now_ns - seen->wall_offset_ns > margin_ns) {
+            batch->clock_age_ms = 0;
+        } else if (seen->stepped_ns != 0) {
+            batch->clock_age_ms = (facts->now_ns - seen->stepped_ns) / MILLISECOND_NS;
+        }
+    }
+    const bool knows_epoch = irx_id_equal(seen->epoch, batch->epoch);
+    batch->epoch_age_ms = knows_epoch ? (facts->now_ns - seen->epoch_ns) / MILLISECOND_NS : 0;
+}
+
+/* Carrying ends the record's quarantine, which is safe only while nobody else can have held the key. */
+static irx__free_mode mode_of(const irx__direct *d, int64_t now_ns)
+{
+    if (now_ns >= d->until_ns && IRX__RULE(LOCK_FREE_IN_LEASE)) {
+        return IRX__FREE_SKIPS;
+    }
+    const bool is_first = !d->may_be_free || IRX__LEFT_OUT(LOCK_CARRIES_ONCE);
+    return is_first && IRX__RULE(LOCK_CARRIES) ? IRX__FREE_CARRIES : IRX__FREE_VACATES;
+}
+
+void irx__direct_send(irx__direct *d, const irx__lock_batch *batch, irx__lock_item *item,
+                      const irx__direct_facts *facts, irx_id random)
+{
+    if (d->state == IRX__DIRECT_TAKING) {
+        d->grant = (irx__grant){.session = irx__session_marked(random),
+                                .epoch = batch->epoch,
+                                .sent_ns = facts->now_ns,
+                                .wall_ns = facts->wall_ns};
+        d->grant.session.hi |= IRX__SESSION_STEADY;
+        d->until_ns =
+            facts->now_ns + facts->lease_ns / MILLION * (MILLION - facts->options->drift_ppm);
+        d->may_be_free = d->has_failed = false;
+    }
+    d->is_sent = true;
+    item->session = d->grant.session;
+    item->mode = mode_of(d, facts->now_ns);
+    item->status = IRX__ITEM_UNKNOWN;
+}
+
+/* ---- answers --------------------------------------------------------------------------------- */
+
+static bool seems_alive(const irx__direct *d, const irx__lock_item *item,
+                        const irx__direct_facts *facts, irx__sight *sight)
+{
+    const irx_leader *holder = &item->holder;
+    if (!irx_id_equal(sight->session, holder->session) || sight->term != holder->term ||
+        sight->beat != item->beat || !irx_id_equal(sight->epoch, d->grant.epoch)) {
+        *sight =
+            (irx__sight){d->grant.epoch, holder->session, holder->term, item->beat, facts->now_ns};
+    }
+    return irx__session_is_steady(holder->session) &&
+           facts->now_ns - sight->at_ns < item->hold_ns &&
+           irx__beat_is_recent(item->beat, item->hold_ns, facts->wall_ns);
+}
+
+static void answer_take(irx__direct *d, const irx__lock_item *item, const irx__direct_facts *facts,
+                        irx__sight *sight)
+{
+    switch (item->status) {
+    case IRX__ITEM_DONE:
+        d->grant.term = item->holder.term;
+        enter(d, IRX__DIRECT_HELD, d->grant.sent_ns + facts->options->heartbeat_ns);
+        break;
+    case IRX__ITEM_VOID:
+        d->grant.term = item->holder.term;
+        d->needs_election = true;
+        enter(d, IRX__DIRECT_FREEING, 0);
+        break;
+    case IRX__ITEM_UNKNOWN:
+        enter(d, IRX__RULE(LOCK_UNDOES) ? IRX__DIRECT_FREEING : IRX__DIRECT_IDLE, 0);
+        break;
+    case IRX__ITEM_EARLY:
+    case IRX__ITEM_EPOCH: d->due_ns = facts->now_ns + MILLISECOND_NS; break;
+    case IRX__ITEM_HELD:
+    case IRX__ITEM_CONTENDED:
+    case IRX__ITEM_FAILED:
+        d->is_taken = item->status == IRX__ITEM_HELD && seems_alive(d, item, facts, sight);
+        d->needs_election = true;
+        enter(d, IRX__DIRECT_IDLE, 0);
+        break;
+    }
+}
+
+/* What is given up here is left to a sweep. */
+static void answer_free(irx__direct *d, irx__item_status status, const irx__direct_facts *facts)
+{
+    const int64_t now_ns = facts->now_ns;
+    d->may_be_free = d->may_be_free || (status != IRX__ITEM_FAILED && status != IRX__ITEM_EPOCH);
+    d->has_failed = status == IRX__ITEM_FAILED;
+    if (status == IRX__ITEM_DONE || now_ns >= d->until_ns ||
+        (d->has_failed && d->state == IRX__DIRECT_DELETING)) {
+        enter(d, IRX__DIRECT_IDLE, 0);
+    } else if (status == IRX__ITEM_EARLY) {
+        const int64_t slot = (now_ns + MILLISECOND_NS) / DELETION_GRID_NS + 1;
+        enter(d, IRX__DIRECT_DELETING, slot * DELETION_GRID_NS);
+    } else {
+        d->due_ns = now_ns + (status == IRX__ITEM_EPOCH ? 0 : facts->options->heartbeat_ns / 8);
+    }
+}
+
+void irx__direct_answer(irx__direct *d, const irx__lock_item *item, const irx__direct_facts *facts,
+                        irx__sight *sight)
+{
+    d->is_sent = false;
+    if (d->state == IRX__DIRECT_TAKING) {
+        answer_take(d, item, facts, sight);
+    } else {
+        answer_free(d, item->status, facts);
+    }
+}

@@ -1,0 +1,64 @@
+/* The rules of a direct lock: one that a single request takes and another releases. It becomes an election
+ * only to wait or to renew. Like contender.h, these rules read no clock and do no I/O. */
+#ifndef IRX_DIRECT_H
+#define IRX_DIRECT_H
+
+#include "engine/expiry.h"
+#include "engine/tries.h"
+#include "ledger/lock_batch.h"
+
+typedef enum irx__direct_state {
+    IRX__DIRECT_IDLE,
+    IRX__DIRECT_TAKING,
+    IRX__DIRECT_HELD,
+    IRX__DIRECT_FREEING,
+    IRX__DIRECT_DELETING /* released, but the record stays until the store's clock passes its term */
+} irx__direct_state;
+
+/* All zero is idle. */
+typedef struct irx__direct {
+    irx__direct_state state;
+    bool is_sent;        /* a request is unanswered */
+    bool needs_election; /* until the caller starts one, or nobody wants the key */
+    bool is_taken;       /* the last answer showed a live holder; the caller clears it */
+    bool may_be_free;    /* a FREE may have landed */
+    bool has_failed;     /* the store has refused a FREE */
+    irx__grant grant;
+    int64_t until_ns; /* the end of its lease */
+    int64_t due_ns;   /* of the next move */
+} irx__direct;
+
+/* The member's situation at one moment. */
+typedef struct irx__direct_facts {
+    int64_t now_ns;
+    int64_t wall_ns;
+    int64_t lease_ns;
+    const irx_engine_options *options; /* of the application's election */
+} irx__direct_facts;
+
+typedef enum irx__direct_move {
+    IRX__DIRECT_STAY,
+    IRX__DIRECT_WAIT, /* until `due_ns` */
+    IRX__DIRECT_TAKE,
+    IRX__DIRECT_FREE,
+    IRX__DIRECT_ADOPT /* start the key's election with `grant`; the lock is idle again */
+} irx__direct_move;
+
+/* Begins to take the key, unless that needs an election or an earlier lock is in the way. */
+void irx__direct_want(irx__direct *direct);
+/* Gives up the lock, or the attempt. One whose answer is awaited has to be given up again after it. */
+void irx__direct_release(irx__direct *direct);
+irx__direct_move irx__direct_next(irx__direct *direct, int64_t now_ns);
+bool irx__direct_holds(const irx__direct *direct, int64_t now_ns);
+
+/* Fills in the times of a batch that has its epoch. */
+void irx__direct_date(irx__lock_batch *batch, const irx__direct_facts *facts,
+                      const irx__observations *seen);
+/* The request is about to leave in this batch. */
+void irx__direct_send(irx__direct *direct, const irx__lock_batch *batch, irx__lock_item *item,
+                      const irx__direct_facts *facts, irx_id random);
+/* *sight is as irx__engine_save_sight keeps it. */
+void irx__direct_answer(irx__direct *direct, const irx__lock_item *item,
+                        const irx__direct_facts *facts, irx__sight *sight);
+
+#endif

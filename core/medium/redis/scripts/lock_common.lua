@@ -1,0 +1,45 @@
+-- Included by the scripts of direct locks (ledger/lock_batch.h), never run alone.
+--
+-- KEYS: the store's identity, perhaps the key for WAIT, and then the record and the members of each lock.
+-- ARGV: 1 namespace, 2 epoch, then the script's own. The answer is the epoch and, if that is the sender's, an
+-- element for each lock.
+--
+-- The store's hash has a field for each lock's record, with the Unix time from which a sweep should look at it.
+--#include record.lua
+--#include identity.lua
+
+local DONE, EARLY, CONTENDED, FAILED = -1, -2, -4, -6 -- irx__item_status, negated
+local first_key = 3 - #KEYS % 2
+replicas_key = first_key == 3 and KEYS[2]
+
+local function has_rows()
+    return call('HLEN', members_key) > 2 -- #joins and #version are no rows
+end
+
+-- The documented ACL has no DEL.
+local may_delete = nil
+local function delete(key)
+    if may_delete == nil then
+        may_delete = rawget(redis, 'acl_check_cmd') and select(2, pcall(redis.acl_check_cmd, 'DEL', key)) == true or false
+    end
+    if may_delete then
+        return call('DEL', key)
+    elseif key == record_key then
+        return call('HDEL', key, 'value', 'used', unpack(FIELDS))
+    end
+    local fields = call('HGETALL', key)
+    for at = 1, #fields, 2 do
+        call('HDEL', key, fields[at])
+    end
+end
+
+-- An error is that lock's answer, and does not stop the others.
+local function each_lock(epoch, body)
+    local answers = {epoch}
+    for at = first_key, epoch == ARGV[2] and #KEYS or 0, 2 do
+        record_key, members_key = KEYS[at], KEYS[at + 1]
+        local done, result = pcall(body, #answers)
+        answers[#answers + 1] = done and result or FAILED
+    end
+    return answers
+end

@@ -1,0 +1,50 @@
+-- TAKE: makes the sender the holder of each lock that is free or abandoned. Answers with the term, with a status, or
+-- with the holder's {session, term, beat, hold, label}.
+-- ARGV: 3 to 6 as in lock_abandoned.lua, 7 beat, 8 process, 9 label, 10 takeover, then the session of each lock.
+--#include lock_common.lua
+--#include lock_abandoned.lua
+
+-- Terms must stay close to the clock, from which they continue if the record is lost.
+local LEAD_MS = 10
+
+-- The term that follows what is stored, or else nil and the answer.
+local function next_term(now)
+    local record = read_record()
+    if not record or not record.ours then
+        return not record and not has_rows() and now, CONTENDED
+    end
+    local lead = record.term - now
+    if record.session ~= '' or has_rows() then
+        if not is_abandoned(record, now) then
+            local lives = record.session ~= '' and (record.process == '' or is_present(record.process))
+            return nil, lives and {record.session, record.term, record.beat, record.hold, record.label} or CONTENDED
+        end
+        delete(members_key)
+    end
+    return lead < LEAD_MS and math.max(now, record.term + 1), lead < 2 * LEAD_MS and EARLY or CONTENDED
+end
+
+return run(function()
+    local epoch, now = identified_epoch(ARGV[11]), unix_ms()
+    local used, due, index = string.format('%.0f', now), string.format('%.0f', now + ARGV[3] / 1000000), {}
+    local answers = each_lock(epoch, function(at)
+        local session, term, refusal = ARGV[10 + at], now, nil
+        if call('EXISTS', record_key, members_key) > 0 then
+            term, refusal = next_term(now)
+        end
+        if not term then
+            return refusal
+        end
+        call('HSET', record_key, 'format', '1', 'incarnation', session, 'term',
+            term == now and used or string.format('%.0f', term), 'session', session, 'epoch', epoch,
+            'process', ARGV[8], 'label', ARGV[9], 'beat', ARGV[7], 'hold', ARGV[3], 'protocol', 'lease',
+            'takeover', ARGV[10], 'presence_seen', '0', 'successor', '', 'value_term', '0', 'value_index', '0',
+            'list', '0', 'voters', '', 'used', used)
+        index[#index + 1], index[#index + 2] = record_key, due
+        return term
+    end)
+    if #index > 0 then
+        redis.pcall('HSET', store_key, unpack(index))
+    end
+    return answers
+end)

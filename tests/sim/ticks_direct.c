@@ -1,0 +1,222 @@
+/* Direct locks in the simulated world, and how soon a key is in use again after a fault. */
+#include "ticks_groups.h"
+#include "ticks_world.h"
+
+static member *const holder = &w.members[0], *const caller = &w.members[1],
+                     *const third = &w.members[2];
+
+static bool holds(const member *m)
+{
+    return facts_of_key(m->locks).holds;
+}
+
+static void begin_scripted(uint64_t seed)
+{
+    begin_world(seed, 0);
+    w.is_scripted = true;
+    holder->skew_ms = caller->skew_ms = third->skew_ms = 0;
+}
+
+static void run_exclusively(int64_t ms)
+{
+    for (const int64_t until_ms = w.now_ms + ms; w.now_ms < until_ms;) {
+        run_for(STEP_MS);
+        CHECK(holds(holder) + holds(caller) + holds(third) <= 1, 0, 0);
+    }
+}
+
+static int begin_held(void **state)
+{
+    (void)state;
+    begin_scripted(1);
+    return try_lock(holder, HEARTBEAT_MS) != IRX__LOCK_GRANTED;
+}
+
+static void await_row(member *m)
+{
+    m->locks->tried_ms = DAY_MS;
+    for (int i = 0; i < 10 && !m->locks->engine.joined; i++) {
+        run_for(STEP_MS);
+    }
+}
+
+static void a_try_long_after_a_crash_is_one_request(void **state)
+{
+    (void)state;
+    run_for(TIMEOUT_MS);
+    restart(holder);
+    run_for(2 * TIMEOUT_MS);
+    w.locks->operations = 0;
+    assert_int_equal(try_lock(caller, HEARTBEAT_MS), IRX__LOCK_GRANTED);
+    assert_int_equal(w.locks->operations, 1);
+}
+
+static void an_adopted_lock_keeps_its_term(void **state)
+{
+    (void)state;
+    run_for(3 * TIMEOUT_MS);
+    assert_true(holds(holder) && holder->locks->snapshot.token.term == holder->locks->term);
+}
+
+static void one_that_is_cut_off_ends_in_time_and_stops_competing(void **state)
+{
+    (void)state;
+    holder->cut_until_ms = w.now_ms + 2 * TIMEOUT_MS;
+    caller->locks->tried_ms = DAY_MS;
+    run_exclusively(3 * TIMEOUT_MS);
+    assert_true(holds(caller));
+    give_lock_back(caller, caller->locks);
+    run_for(TIMEOUT_MS);
+    assert_int_equal(try_lock(third, HEARTBEAT_MS), IRX__LOCK_GRANTED);
+}
+
+static void an_attempt_without_an_answer_blocks_nobody(void **state)
+{
+    (void)state;
+    give_lock_back(holder, holder->locks);
+    run_for(HEARTBEAT_MS);
+    caller->locks->loses_answer = true;
+    assert_int_equal(try_lock(caller, HEARTBEAT_MS), IRX__LOCK_GRANTED);
+}
+
+static void a_release_after_a_restart_spares_the_waiter_its_quarantine(void **state)
+{
+    (void)state;
+    await_row(caller);
+    w.locks->restarts++;
+    give_lock_back(holder, holder->locks);
+    run_for(HEARTBEAT_MS);
+    assert_true(holds(caller));
+}
+
+/* The store comes back with the first holder's record, while the second is cut off and still works. */
+static void check_stale_replica(irx__ledger stale)
+{
+    assert_true(holds(caller));
+    caller->cut_until_ms = INT64_MAX;
+    w.locks->ledger = stale;
+    w.locks->restarts++;
+    holder->cut_until_ms = 0;
+    run_for(HEARTBEAT_MS / 2);
+    third->locks->tried_ms = DAY_MS;
+    run_exclusively(2 * TIMEOUT_MS);
+    assert_true(holds(third));
+}
+
+static void but_not_one_that_is_repeated(void **state)
+{
+    (void)state;
+    const irx__ledger stale = w.locks->ledger;
+    await_row(caller);
+    holder->locks->loses_answer = true;
+    give_lock_back(holder, holder->locks);
+    for (int i = 0; i < 10 && holder->locks->loses_answer; i++) {
+        run_for(STEP_MS);
+    }
+    holder->cut_until_ms = INT64_MAX;
+    run_for(HEARTBEAT_MS);
+    check_stale_replica(stale);
+}
+
+static void nor_one_after_the_lease(void **state)
+{
+    (void)state;
+    const irx__ledger stale = w.locks->ledger;
+    holder->cut_until_ms = INT64_MAX;
+    give_lock_back(holder, holder->locks);
+    await_row(caller);
+    run_for(2 * TIMEOUT_MS);
+    check_stale_replica(stale);
+}
+
+static void a_step_of_one_clock_admits_no_second_holder(void **state)
+{
+    (void)state;
+    enum { OF_CALLER = 1, OF_STORE = 2 }; /* or one that they share */
+    for (int clock = 1; clock <= (OF_CALLER | OF_STORE); clock++) {
+        assert_int_equal(begin_held(NULL), 0);
+        assert_int_equal(try_lock(caller, HEARTBEAT_MS), IRX__LOCK_TAKEN);
+        holder->cut_until_ms = INT64_MAX;
+        w.locks->ledger.record.process = (irx_id){0};
+        caller->skew_ms = clock & OF_CALLER ? DAY_MS : 0;
+        w.locks->skew_ms = clock & OF_STORE ? DAY_MS : 0;
+        caller->locks->tried_ms = DAY_MS;
+        run_exclusively(2 * TIMEOUT_MS);
+        assert_true(holds(caller));
+    }
+}
+
+static void an_outage_fails_a_request_within_six_seconds_whatever_the_timeout(void **state)
+{
+    (void)state;
+    for (int is_connected = 0; is_connected < 2; is_connected++) {
+        const irx__lock_facts facts = {.now_ns = 6000 * MS,
+                                       .lease_ns = 15000 * MS,
+                                       .timeout_ns = 15000 * MS,
+                                       .asked_ns = 1,
+                                       .is_connected = is_connected};
+        assert_int_equal(irx__lock_judge(&(irx__contender){0}, &facts, true, 0, &(int64_t){0}),
+                         IRX__LOCK_UNANSWERED);
+    }
+}
+
+/* Returns when the holder last renewed, or when the store is back if that is later. */
+static int64_t fail_holder(void)
+{
+    const int64_t fault = draw(3), outage_ms = draw(2) * draw(2 * TIMEOUT_MS);
+    if (fault == 0) {
+        restart(holder);
+    } else {
+        *(fault == 1 ? &holder->asleep_until_ms : &holder->cut_until_ms) = INT64_MAX;
+    }
+    caller->cut_until_ms = w.now_ms + outage_ms;
+    run_exclusively(outage_ms + STEP_MS);
+    if (outage_ms == 0) {
+        return w.locks->ledger.renewed_ms - EPOCH_MS;
+    }
+    if (draw(2) == 0) { /* the application's election sees the restart */
+        caller->locks->observations.epoch = (irx_id){1, ++w.locks->restarts};
+        caller->locks->observations.epoch_ns = w.now_ms * MS;
+        caller->locks->is_hinted = true;
+    }
+    return w.now_ms;
+}
+
+static void a_key_is_held_again_within_one_lease_and_three_heartbeats(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 4 * seed_count(8); seed++) {
+        begin_scripted(seed);
+        assert_int_equal(try_lock(holder, HEARTBEAT_MS), IRX__LOCK_GRANTED);
+        caller->locks->tried_ms = draw(3) == 0 ? DAY_MS : 0;
+        run_for(draw(3 * HEARTBEAT_MS));
+        const int64_t from_ms = fail_holder(), comes_ms = from_ms + draw(TIMEOUT_MS);
+        const int64_t wait_ms = draw(2) * DAY_MS;
+        while (!holds(caller)) {
+            CHECK(w.now_ms < from_ms + TIMEOUT_MS + 3 * HEARTBEAT_MS, 0, 0);
+            if (caller->locks->tried_ms == 0 && w.now_ms >= comes_ms) {
+                caller->locks->tried_ms = w.now_ms + wait_ms;
+            }
+            run_exclusively(STEP_MS);
+        }
+    }
+}
+
+#define HELD(name) cmocka_unit_test_setup_teardown(name, begin_held, end_world)
+
+int run_direct_lock_worlds(void)
+{
+    static const struct CMUnitTest tests[] = {
+        HELD(a_try_long_after_a_crash_is_one_request),
+        HELD(an_adopted_lock_keeps_its_term),
+        HELD(one_that_is_cut_off_ends_in_time_and_stops_competing),
+        HELD(an_attempt_without_an_answer_blocks_nobody),
+        HELD(a_release_after_a_restart_spares_the_waiter_its_quarantine),
+        HELD(but_not_one_that_is_repeated),
+        HELD(nor_one_after_the_lease),
+        HELD(a_step_of_one_clock_admits_no_second_holder),
+        cmocka_unit_test(an_outage_fails_a_request_within_six_seconds_whatever_the_timeout),
+        HELD(a_key_is_held_again_within_one_lease_and_three_heartbeats),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

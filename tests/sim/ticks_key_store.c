@@ -1,0 +1,88 @@
+/* The store's half of direct locks, as lock_take.lua and lock_free.lua have it. */
+#include "ticks_world.h"
+
+bool is_gone(irx_id process)
+{
+    return irx_id_none(process) || w.members[process.hi - 1].life != process.lo;
+}
+
+static bool is_abandoned(const stored_lock *lock, const irx__lock_batch *batch, int64_t now_ms)
+{
+    const irx_record *record = &lock->ledger.record;
+    const int64_t hold_ms = record->hold_ns / MS + 1;
+    bool is_deserted = lock->ledger.has_record && is_gone(record->process);
+    for (size_t i = 0; i < lock->table.count; i++) {
+        is_deserted = is_deserted && is_gone(lock->table.rows[i].process);
+    }
+    if (!irx_id_equal(record->epoch, batch->epoch)) {
+        return is_deserted && batch->epoch_age_ms > hold_ms &&
+               batch->epoch_age_ms > batch->hold_ns / MS + 1;
+    }
+    return is_deserted && now_ms - lock->ledger.renewed_ms > hold_ms &&
+           (irx_id_none(record->session) ||
+            ((int64_t)record->beat + hold_ms <= batch->expired_by_ms &&
+             batch->clock_age_ms > hold_ms));
+}
+
+static irx__item_status take(stored_lock *lock, const irx__lock_batch *batch, int64_t now_ms)
+{
+    irx_record *record = &lock->ledger.record;
+    irx__lock_item *item = batch->items;
+    if ((!irx_id_none(record->session) || lock->table.count > 0) &&
+        !is_abandoned(lock, batch, now_ms)) {
+        item->holder = (irx_leader){.session = record->session, .term = record->term};
+        item->beat = record->beat;
+        item->hold_ns = record->hold_ns;
+        return is_gone(record->process) ? IRX__ITEM_CONTENDED : IRX__ITEM_HELD;
+    }
+    while (lock->table.count > 0) {
+        irx__table_remove(&lock->table, lock->table.rows[0].session);
+    }
+    item->holder.term = record->term < (uint64_t)now_ms ? (uint64_t)now_ms : record->term + 1;
+    *record = (irx_record){.format = IRX_FORMAT,
+                           .protocol = IRX_PROTOCOL_LEASE,
+                           .takeover = batch->takeover,
+                           .incarnation = item->session,
+                           .term = item->holder.term,
+                           .session = item->session,
+                           .process = batch->process,
+                           .beat = (uint64_t)batch->wall_ms,
+                           .hold_ns = batch->hold_ns,
+                           .epoch = batch->epoch};
+    lock->ledger.has_record = true;
+    lock->ledger.renewed_ms = now_ms;
+    return IRX__ITEM_DONE;
+}
+
+static irx__item_status set_free(stored_lock *lock, const irx__lock_batch *batch, int64_t now_ms)
+{
+    irx_record *record = &lock->ledger.record;
+    const irx__lock_item *item = batch->items;
+    const bool is_own =
+        irx_id_equal(record->session, item->session) &&
+        (irx_id_equal(record->epoch, batch->epoch) || item->mode != IRX__FREE_SKIPS);
+    if (!irx_id_equal(record->incarnation, item->session) ||
+        !(is_own || irx_id_none(record->session))) {
+        return IRX__ITEM_DONE;
+    }
+    if (lock->table.count == 0 && record->term < (uint64_t)now_ms) {
+        lock->ledger = (irx__ledger){0};
+        return IRX__ITEM_DONE;
+    }
+    record->session = record->process = (irx_id){0};
+    record->epoch = is_own && item->mode == IRX__FREE_CARRIES ? batch->epoch : record->epoch;
+    for (member *m = w.members; m < w.members + MEMBERS; m++) {
+        m->locks[lock - w.locks].is_hinted = true;
+    }
+    return lock->table.count == 0 ? IRX__ITEM_EARLY : IRX__ITEM_DONE;
+}
+
+irx__item_status apply_direct(stored_lock *lock, const irx__lock_batch *batch)
+{
+    const int64_t now_ms = EPOCH_MS + w.now_ms + lock->skew_ms;
+    lock->operations++;
+    if (batch->epoch.lo != lock->restarts) {
+        return IRX__ITEM_EPOCH;
+    }
+    return (batch->op == IRX__OP_TAKE ? take : set_free)(lock, batch, now_ms);
+}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import subprocess
+import sys
 import time
 from typing import Any
 
@@ -11,6 +12,12 @@ from harness.failover import BENCH
 from harness.results import Results, percentile, text
 from harness.server import redis
 
+sys.path.append(str(BENCH.parent / "tests/support"))
+
+from relay import Relay  # type: ignore[import-not-found]  # noqa: E402
+
+ROUND_TRIP_MS = 10
+PYTHON = [sys.executable, str(BENCH / "python/lock_cost.py")]
 PROGRAM = ["node", "--expose-gc", str(BENCH / "peers/redis-semaphore/locks.js")]
 
 
@@ -49,13 +56,32 @@ def _medians(samples: dict[str, list[float]]) -> tuple[float, float]:
     return percentile(samples["ours"], 0.5), percentile(samples["theirs"], 0.5)
 
 
-def _compared(measure: str, samples: dict[str, list[float]]) -> list[list[object]]:
+def _compared(
+    measure: str, samples: dict[str, list[float]], peer: str = "redis-semaphore"
+) -> list[list[object]]:
     ours, theirs = _medians(samples)
     return [
         [measure, text(ours)],
-        ["The same with redis-semaphore", text(theirs)],
+        [f"The same with {peer}", text(theirs)],
         ["Ratio", text(ours / theirs)],
     ]
+
+
+def _rate_rows(url: str, port: int, samples: int) -> list[list[object]]:
+    measure, away = "Distinct free keys per second", f"Redis {ROUND_TRIP_MS} ms away"
+    rows = _compared(f"{measure}, one caller", _ask("rate", url, 2 * samples, 1))
+    relay = Relay(port)
+    relay.delay_s = ROUND_TRIP_MS / 2000
+    distant = f"redis://127.0.0.1:{relay.port}"
+    try:
+        rows += _compared(f"{measure}, one caller, {away}", _ask("rate", distant, 25, 1))
+        rows += _compared(
+            f"{measure}, 200 callers, {away}", _ask("rate", distant, 2 * samples, 200)
+        )
+    finally:
+        relay.end()
+    python = json.loads(subprocess.check_output([*PYTHON, url, str(samples)]))
+    return rows + _compared(f"{measure}, one Python thread", python, "redis-py's `Lock`")
 
 
 def run(quick: bool, results: Results) -> None:
@@ -64,6 +90,7 @@ def run(quick: bool, results: Results) -> None:
         ms = _ask("cost", server.url, samples)
         refusals = _ask("refusal", server.url, samples)
         rates = _ask("rate", server.url, 5 * samples)
+        more_rates = _rate_rows(server.url, server.port, samples)
         kills = _kills_ms(server.url, rounds)
         stored = int(server.say("DBSIZE").lstrip(":"))
         resident = _ask("keys", server.url, count)
@@ -75,6 +102,7 @@ def run(quick: bool, results: Results) -> None:
         *_compared("Take and release a free lock, median ms", ms),
         *_compared("Try a taken lock, median ms", refusals),
         *_compared("Distinct free keys per second, 16 callers", rates),
+        *more_rates,
         ["Killed holder until its waiter has the lock, median ms", text(percentile(kills, 0.5))],
         ["The same, worst", text(max(kills))],
         [

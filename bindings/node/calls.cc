@@ -289,6 +289,16 @@ Napi::Value Handle::NextEvent(const Napi::CallbackInfo &info)
         return env.Null();
     }
     std::unique_ptr<irx_event, decltype(&irx_event_free)> owner(event, irx_event_free);
+    // JavaScript builds an object several times faster than Node-API, and each lock needs two.
+    if (event->kind == IRX_SETTLED && event->error.code == IRX_OK && info[0].IsFunction()) {
+        return info[0].As<Napi::Function>().Call(
+            {Napi::Number::New(env, Number(event->ticket)), Napi::Number::New(env, event->attempt),
+             Leader(env, event->leader), Napi::String::New(env, irx_reason_text(event->reason)),
+             Napi::Number::New(env, Number(event->token.term)),
+             event->token.term > 0 ? Napi::Value(Id(env, event->token.incarnation)) : env.Null(),
+             Napi::Number::New(env, Number(event->version.term)),
+             Napi::Number::New(env, Number(event->version.index))});
+    }
     return Event(env, make_error_, *event);
 }
 

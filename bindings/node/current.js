@@ -69,32 +69,42 @@ function outsideWork(fn) {
   else fn();
 }
 
+// Shared getters, because V8 keeps whatever an object's own closures refer to until a full collection.
+const FRAME = Symbol('frame');
+/** @param {(leadership: Leadership) => unknown} pick */
+const getterOf = (pick) => ({
+  enumerable: true,
+  configurable: true,
+  /** @this {{ [FRAME]: Frame & { leadership: Leadership } }} */
+  get() {
+    this[FRAME].mayKnowOfLoss = true;
+    return pick(this[FRAME].leadership);
+  },
+});
+const LEADERSHIP = getterOf((leadership) => leadership);
+const SIGNAL = getterOf((leadership) => leadership.signal);
+
+/** @param {Frame} frame @param {Partial<CurrentWork>} [details] */
+function workOf(frame, details) {
+  const work = Object.defineProperty({}, FRAME, { value: frame });
+  Object.defineProperty(work, 'leadership', LEADERSHIP);
+  Object.defineProperty(work, 'signal', SIGNAL);
+  return /** @type {CurrentWork} */ (Object.assign(work, details));
+}
+
 /**
  * @param {Leadership} leadership
- * @param {Partial<Omit<CurrentWork, 'leadership'>>} [details]
+ * @param {Partial<Omit<CurrentWork, 'leadership' | 'signal'>>} [details]
  * @param {Frame['lock']} [lock] - held while the function runs
  * @returns {Frame}
  */
 function frameOf(leadership, details, lock) {
   const outer = openFrames();
-  const read = () => {
-    frame.mayKnowOfLoss = true;
-    return leadership;
-  };
   // A leader-only function that a job calls is still part of that job.
   const isContinued = details === undefined && outer[0]?.leadership?.token === leadership.token;
-  const work = isContinued
-    ? outer[0].work
-    : {
-        get leadership() {
-          return read();
-        },
-        get signal() {
-          return read().signal;
-        },
-        ...details,
-      };
-  const frame = { work, outer, leadership, lock, isOpen: true, mayKnowOfLoss: false };
+  /** @type {Frame} */
+  const frame = { work: undefined, outer, leadership, lock, isOpen: true, mayKnowOfLoss: false };
+  frame.work = isContinued ? outer[0].work : workOf(frame, details);
   return frame;
 }
 

@@ -12,7 +12,7 @@ const { ASK_OWNER, Caller } = require('./ask.js');
 const { DEPENDENTS, Dependents } = require('./dependents.js');
 const { configError, tell } = require('./error.js');
 const { shape, openHandle } = require('./options.js');
-const { Events } = require('./events.js');
+const { Events, settledEvent } = require('./events.js');
 const { Periods } = require('./every.js');
 const { Handlers } = require('./handlers.js');
 const { Leaderships } = require('./leaderships.js');
@@ -72,7 +72,7 @@ class Election extends EventEmitter {
     const shaped = within?.shaped ?? shape(options);
     const { url, pairs, meta, stallLimitMs, name, mayLead } = shaped;
     this.#handle = openHandle(Handle, options, url, pairs);
-    this.#events = new Events(() => this.#handle.nextEvent());
+    this.#events = new Events(() => this.#handle.nextEvent(settledEvent));
     const source = (this[SOURCE] = within?.source ?? randomUUID());
     const publish = (value, as) => this.#conversation.publish(value, writerOf(source, as));
     const target = { source, publish, election: this };

@@ -25,4 +25,11 @@ class Events {
   }
 }
 
-module.exports = { Events };
+/** For the handle's nextEvent(), which has it build the event of a request that succeeded. */
+function settledEvent(ticket, attempt, holder, reason, term, incarnation, valueTerm, index) {
+  const version = { term: valueTerm, index };
+  const token = term > 0 ? { term, incarnation } : null;
+  return { kind: 'settled', ticket, attempt, holder, reason, token, version, error: null };
+}
+
+module.exports = { Events, settledEvent };

@@ -4,9 +4,9 @@
 
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
 const { checkName, checkOptions, refusal, withTypedErrors } = require('./arguments.js');
-const { frameOf, heldLocks } = require('./current.js');
+const { frameOf, heldLocks, runIn } = require('./current.js');
 const { InterrexError } = require('./error.js');
-const { checkFunction, settle } = require('./lead.js');
+const { checkFunction, checkResult } = require('./lead.js');
 const { grantLock } = require('./leadership.js');
 const { asNumber } = require('./settings.js');
 const { shown } = require('./values.js');
@@ -20,8 +20,8 @@ const { shown } = require('./values.js');
  * @typedef {object} Handle
  * @property {(key: string, waitMs: number, leaseMs: number, isFast: boolean) => Tickets} lock
  * @property {(key: string) => number} lockHolder
- * @property {(tickets: Tickets) => number} lockRemaining
- * @property {(tickets: Tickets) => void} unlock
+ * @property {(taken: number, ended: number) => number} lockRemaining
+ * @property {(taken: number, ended: number) => void} unlock
  * @property {(needMs: number) => boolean} leads
  * @property {(keeps: boolean) => void} keepLocks
  * @property {() => void} linger
@@ -74,7 +74,7 @@ class Locks {
   async run(key, fn, options) {
     checkName("the lock's key", key);
     checkFunction(fn, 'withLock');
-    return this.#hold({}, this.#request('withLock', key, options), fn);
+    return await this.#hold({}, this.#request('withLock', key, options), fn);
   }
 
   /** As a function that runs until release(). @param {string} key @param {WithLockOptions} options */
@@ -97,15 +97,19 @@ class Locks {
   }
 
   /** @param {string} key */
-  holder(key) {
-    return this.#during({}, async () => {
+  async holder(key) {
+    const call = {};
+    this.#calls.add(call);
+    try {
       checkName("the lock's key", key);
       const ticket = withTypedErrors(() => this.#handle.lockHolder(key));
       this.#receiveEvents();
-      const { holder, error } = await this.#keepingAlive(this.#event(ticket));
+      const { holder, error } = await this.#event(ticket);
       if (error) throw error;
       return holder && { id: holder.id, label: holder.label };
-    });
+    } finally {
+      this.#end(call);
+    }
   }
 
   /** @param {string} caller @param {string} key @param {WithLockOptions} options @returns {Request} */
@@ -125,32 +129,12 @@ class Locks {
     return { key, waitMs, leaseMs: Math.ceil(lease ?? 0), isFast: takeover === 'fast', signal };
   }
 
-  /** @param {Call} call @param {Request} request @param {(lock: Leadership) => unknown} fn */
-  #hold(call, request, fn) {
-    return this.#during(call, async () => {
-      for (;;) {
-        const result = await this.#attempt(call, request, fn);
-        if (result !== undefined) return result;
-      }
-    });
-  }
-
-  /**
-   * Events are delivered until `work` ends, even after a stop.
-   *
-   * @template T
-   * @param {Call} call @param {() => Promise<T>} work
-   */
-  async #during(call, work) {
-    this.#calls.add(call);
-    try {
-      return await work();
-    } finally {
-      this.#calls.delete(call);
-      this.#draining.delete(call);
-      // In a later turn, so that the caller gets its result before stop() resolves.
-      if (!this.#isStarted) setTimeout(() => this.#draining.size === 0 && this.#endDrain(), 0);
-    }
+  /** Events are delivered until the last call ends, even after a stop. @param {Call} call */
+  #end(call) {
+    this.#calls.delete(call);
+    this.#draining.delete(call);
+    // In a later turn, so that the caller gets its result before stop() resolves.
+    if (!this.#isStarted) setTimeout(() => this.#draining.size === 0 && this.#endDrain(), 0);
   }
 
   /** Whether the event belongs to a lock. @param {Settled} event */
@@ -219,40 +203,52 @@ class Locks {
   }
 
   /**
-   * Undefined if the lock was lost before the function could start.
+   * One function, because each promise is a measurable part of a lock's cost. It asks again if the lock was lost before
+   * `fn` could start.
    *
    * @param {Call} call @param {Request} request @param {(lock: Leadership) => unknown} fn
    */
-  async #attempt(call, { key, waitMs, leaseMs, isFast, signal }, fn) {
-    signal?.throwIfAborted();
-    const tickets = withTypedErrors(() => this.#handle.lock(key, waitMs, leaseMs, isFast));
-    this.#receiveEvents();
-    const [taken, ended] = [this.#event(tickets.taken), this.#event(tickets.ended)];
-    const unlock = () => this.#handle.unlock(tickets);
-    /** @type {ReturnType<typeof grantLock> | undefined} */
-    let lock;
-    signal?.addEventListener('abort', unlock, { once: true });
+  async #hold(call, { key, waitMs, leaseMs, isFast, signal }, fn) {
+    this.#calls.add(call);
     try {
-      const { token, error } = await this.#keepingAlive(taken);
-      signal?.removeEventListener('abort', unlock);
-      signal?.throwIfAborted();
-      if (error) throw error;
-      if (token === null) return null;
-      lock = call.lock = this.#grant(call, key, tickets, token, ended);
-      const leadership = /** @type {Leadership} */ (lock.leadership);
-      if (!leadership.check()) return undefined;
-      const frame = frameOf(leadership, { key }, { owner: this.#handle, key, isOfJob: false });
-      return { value: await settle(fn, leadership, frame) };
+      for (;;) {
+        signal?.throwIfAborted();
+        const tickets = withTypedErrors(() => this.#handle.lock(key, waitMs, leaseMs, isFast));
+        this.#receiveEvents();
+        const unlock = () => this.#handle.unlock(tickets.taken, tickets.ended);
+        /** @type {{ lock: ReturnType<typeof grantLock>, onEnded: (event: Settled) => void } | undefined} */
+        let held;
+        this.#waiting.set(tickets.ended, (event) => held?.onEnded(event));
+        signal?.addEventListener('abort', unlock, { once: true });
+        try {
+          const { token, error } = await this.#event(tickets.taken);
+          signal?.removeEventListener('abort', unlock);
+          signal?.throwIfAborted();
+          if (error) throw error;
+          if (token === null) return null;
+          if (this.#handle.lockRemaining(tickets.taken, tickets.ended) === 0) continue;
+          held = this.#grant(call, key, tickets, token);
+          call.lock = held.lock;
+          const leadership = /** @type {Leadership} */ (held.lock.leadership);
+          const frame = frameOf(leadership, { key }, { owner: this.#handle, key, isOfJob: false });
+          return { value: checkResult(await runIn(frame, () => fn(leadership))) };
+        } finally {
+          if (held?.lock.leadership.check()) held.lock.end('resigned');
+          unlock();
+          if (this.#waiting.has(tickets.ended)) {
+            const event = await this.#event(tickets.ended);
+            held?.onEnded(event);
+          }
+        }
+      }
     } finally {
-      if (lock?.leadership.check()) lock.end('resigned');
-      unlock();
-      await this.#keepingAlive(ended);
+      this.#end(call);
     }
   }
 
-  /** @param {Call} call @param {string} key @param {Tickets} tickets @param {Token} token @param {Promise<Settled>} ended */
-  #grant({ release }, key, tickets, token, ended) {
-    const remaining = () => this.#handle.lockRemaining(tickets);
+  /** @param {Call} call @param {string} key @param {Tickets} tickets @param {Token} token */
+  #grant({ release }, key, tickets, token) {
+    const remaining = () => this.#handle.lockRemaining(tickets.taken, tickets.ended);
     const lease = {
       status: () => ({ token, remainingMs: remaining() }),
       check: (/** @type {number} */ needMs) => {
@@ -268,24 +264,22 @@ class Locks {
     // A request that is served during a shutdown gets time to finish, but a loop must still end.
     if (this.#isStopping && this.#isKept) timer = setTimeout(drain, this.#drainLimitMs).unref();
     else if (this.#isStopping) drain();
-    void ended.then(({ error, reason }) => {
+    const onEnded = (/** @type {Settled} */ { error, reason }) => {
       clearTimeout(timer);
       lock.end(error ? reason : 'expired'); // a release in time has given its reason already
-    });
-    return lock;
+    };
+    return { lock, onEnded };
   }
 
-  /** @param {number} ticket @returns {Promise<Settled>} */
+  /** The event loop must not end under a caller, even after unref() or stop(). @param {number} ticket @returns {Promise<Settled>} */
   #event(ticket) {
-    return new Promise((resolve) => this.#waiting.set(ticket, resolve));
-  }
-
-  /** The event loop must not end under a caller, even after unref() or stop(). @param {Promise<Settled>} event */
-  async #keepingAlive(event) {
     if (this.#awaited++ === 0) this.#handle.awaited(true);
-    const settled = await event;
-    if (--this.#awaited === 0) this.#handle.awaited(false);
-    return settled;
+    return new Promise((resolve) =>
+      this.#waiting.set(ticket, (event) => {
+        if (--this.#awaited === 0) this.#handle.awaited(false);
+        resolve(event);
+      }),
+    );
   }
 }
 

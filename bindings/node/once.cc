@@ -94,11 +94,10 @@ Napi::Value Handle::JobConflict(const Napi::CallbackInfo &info)
                                                         : info.Env().Null();
 }
 
-static irx_lock LockOf(const Napi::Value &value)
+static irx_lock LockOf(const Napi::CallbackInfo &info)
 {
-    const auto tickets = value.As<Napi::Object>();
-    return {static_cast<uint64_t>(tickets.Get("taken").ToNumber().Int64Value()),
-            static_cast<uint64_t>(tickets.Get("ended").ToNumber().Int64Value())};
+    return {static_cast<uint64_t>(info[0].ToNumber().Int64Value()),
+            static_cast<uint64_t>(info[1].ToNumber().Int64Value())};
 }
 
 // lock(key, waitMs, leaseMs, isFast): its tickets, {taken, ended}.
@@ -140,7 +139,7 @@ Napi::Value Handle::LockHolder(const Napi::CallbackInfo &info)
 
 Napi::Value Handle::LockRemaining(const Napi::CallbackInfo &info)
 {
-    return Milliseconds(info.Env(), irx_election_lock_remaining_ms(election_, LockOf(info[0])));
+    return Milliseconds(info.Env(), irx_election_lock_remaining_ms(election_, LockOf(info)));
 }
 
 // A request that has ended already needs nothing.
@@ -151,7 +150,7 @@ void Handle::KeepLocks(const Napi::CallbackInfo &info)
 
 void Handle::Unlock(const Napi::CallbackInfo &info)
 {
-    (void)irx_election_unlock(election_, LockOf(info[0]));
+    (void)irx_election_unlock(election_, LockOf(info));
 }
 
 } // namespace interrex

@@ -12,6 +12,8 @@
 
 /* Keys share their owner's connection, so the window grows only while the store answers promptly. */
 enum { WINDOW_MIN = 32, WINDOW_MAX = 512 };
+/* Requests that follow an unanswered one wait for its answer, but no longer than this, to share a batch. */
+enum { GATHER_NS = 1000000 };
 
 struct irx__lock_flight {
     irx__lock_batch batch; /* first */
@@ -250,7 +252,13 @@ static size_t send_batch(irx__lock_route *route, irx__lock_op op, size_t most)
 
 void irx__route_send(irx__lock_route *route)
 {
-    if (route->generation == 0) {
+    if (route->generation == 0 || (!route->takes.first && !route->frees.first)) {
+        return;
+    }
+    const irx__lock_flight *last = route->flights.last;
+    if (last && last->batch.count > 0 && irx__clock_boot_ns() < last->facts.now_ns + GATHER_NS) {
+        irx__feature_wake_by(route->locks->owner, last->facts.now_ns + GATHER_NS);
+        route->locks->is_gathering = true;
         return;
     }
     while (send_batch(route, IRX__OP_FREE, IRX__LOCK_BATCH_MAX) > 0) {

@@ -272,6 +272,7 @@ static int request(irx_election *e, const char *key, irx_lock_options options, b
     irx__event_slot *taken = irx__event_new(IRX_SETTLED, NULL, 0);
     irx__event_slot *ended = irx__event_new(IRX_SETTLED, NULL, 0);
     irx__lock *lock = NULL;
+    bool wakes = true;
     irx_error why;
     if (!locks || !taken || !ended) {
         irx__error_set(&why, IRX_ENOMEM, "out of memory for a lock");
@@ -288,6 +289,7 @@ static int request(irx_election *e, const char *key, irx_lock_options options, b
         if (lock && options.wait_ms >= 0 && options.wait_ms < INT64_MAX / 4000000) {
             lock->deadline_ns = irx__clock_boot_ns() + options.wait_ms * 1000000;
         }
+        wakes = !locks->is_gathering;
         pthread_mutex_unlock(&locks->mutex);
     }
     if (!lock) {
@@ -295,7 +297,9 @@ static int request(irx_election *e, const char *key, irx_lock_options options, b
         free(ended);
         return irx__error_set(error, why.code, "%s", why.text);
     }
-    irx__loop_poke(e->loop, e);
+    if (wakes) {
+        irx__loop_poke(e->loop, e);
+    }
     return 0;
 }
 
@@ -380,7 +384,10 @@ int irx_election_unlock(irx_election *e, irx_lock tickets)
     if (is_open) {
         unlock(lock);
     }
+    const bool wakes = is_open && !locks->is_gathering;
     pthread_mutex_unlock(&locks->mutex);
-    irx__loop_poke(e->loop, e);
+    if (wakes) {
+        irx__loop_poke(e->loop, e);
+    }
     return is_open ? 0 : IRX_ESTATE;
 }

@@ -66,6 +66,7 @@ struct irx__locks {
     irx__lock_key *due; /* to be looked at */
     irx__lock *changed;
     size_t request_count;
+    bool is_gathering; /* a turn is about to come, so a call need not wake the loop thread */
     _Atomic size_t key_count;
     _Atomic bool outlasts_stop; /* locks can be taken even while the election is stopped */
 

@@ -32,6 +32,7 @@ static void advance(void *state)
     const bool is_stopping = is_closing || !(e->wanted || atomic_load(&locks->outlasts_stop));
     pthread_mutex_unlock(&e->lock);
     pthread_mutex_lock(&locks->mutex);
+    locks->is_gathering = false;
     if (is_stopping != locks->was_stopping || is_closing ||
         irx__clock_boot_ns() >= locks->wake_ns) {
         locks->wake_ns = IRX_NEVER;

@@ -24,8 +24,15 @@ local function next_term(now)
     return lead < LEAD_MS and math.max(now, record.term + 1), lead < 2 * LEAD_MS and EARLY or CONTENDED
 end
 
+-- A restart changes the replication id too, so an unchanged one spares the rest of the comparison.
+local function checked_epoch()
+    local stored = call('HMGET', store_key, 'epoch', 'replid')
+    local is_same = stored[2] and string.find(primary(), 'master_replid:' .. stored[2] .. '\r', 1, true)
+    return is_same and stored[1] or identified_epoch(ARGV[11])
+end
+
 return run(function()
-    local epoch, now = identified_epoch(ARGV[11]), unix_ms()
+    local epoch, now = checked_epoch(), unix_ms()
     local used, due, index = string.format('%.0f', now), string.format('%.0f', now + ARGV[3] / 1000000), {}
     local answers = each_lock(epoch, function(at)
         local session, term, refusal = ARGV[10 + at], now, nil

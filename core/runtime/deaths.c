@@ -50,17 +50,6 @@ static void on_process_exit(void *owner)
     irx__hub_end(hub);
 }
 
-void irx__deaths_offer(irx_election *e)
-{
-    irx__hub *hub = e->hub;
-    if (!hub->exits && hub->access.links != IRX_LINKS_OFF) {
-        hub->exits = irx__exit_watch_new(hub->loop->ev, on_process_exit, hub);
-    }
-    if (hub->exits) {
-        irx__exit_watch_offer(hub->exits, irx__own_process(e));
-    }
-}
-
 void irx__deaths_look(irx_election *e)
 {
     irx__hub *hub = e->hub;
@@ -88,5 +77,16 @@ void irx__deaths_look(irx_election *e)
         if (note_holder(e)) {
             irx__drive_feed(e, &(irx_input){.kind = IRX_IN_WAKE});
         }
+    }
+}
+
+void irx__deaths_offer(irx_election *e)
+{
+    irx__hub *hub = e->hub;
+    if (!hub->exits && hub->access.links != IRX_LINKS_OFF) {
+        hub->exits = irx__exit_watch_new(hub->loop->ev, on_process_exit, hub);
+    }
+    if (hub->exits) {
+        irx__exit_watch_offer(hub->exits, irx__own_process(e));
     }
 }

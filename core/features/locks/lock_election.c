@@ -82,10 +82,11 @@ static bool prepare(irx__lock_key *key, irx__lease lease)
     e->holder = (irx_id){0};
     atomic_store(&e->sees_life, false);
     irx__contender_begin(&key->contender, irx__clock_boot_ns());
+    key->locks->opening_count += key->opens_until_ns == 0;
+    key->opens_until_ns = irx__clock_boot_ns() + e->owner->options.timeout_ns;
     return true;
 }
 
-/* A lease is running, so this does not wait for a turn. */
 void irx__lock_key_adopt(irx__lock_key *key)
 {
     if (prepare(key, key->lease)) {
@@ -95,15 +96,13 @@ void irx__lock_key_adopt(irx__lock_key *key)
     }
 }
 
-static void compete(irx__lock_key *key)
+void irx__lock_key_compete(irx__lock_key *key)
 {
     if (!prepare(key, key->requests.first->lease)) {
         return;
     }
     irx_election *e = key->election;
     key->direct.needs_election = false;
-    key->locks->opening_count += key->opens_until_ns == 0;
-    key->opens_until_ns = irx__clock_boot_ns() + e->owner->options.timeout_ns;
     irx__engine_recall(e->engine, *irx__lock_sight(key));
     if (e->class->has_steady) {
         irx__engine_begin_rowless(e->engine,
@@ -112,20 +111,20 @@ static void compete(irx__lock_key *key)
     irx_election_start(e);
 }
 
-void irx__lock_key_compete_in_turn(irx__lock_key *key)
+bool irx__lock_key_has_turn(irx__lock_key *key)
 {
     irx__locks *locks = key->locks;
     if (key->is_queued) {
-        return;
+        return false;
     }
     if (locks->opening_count < OPENING_MAX) {
-        compete(key);
-        return;
+        return true;
     }
     key->is_queued = true;
     key->next_queued = NULL;
     *(locks->first_queued ? &locks->last_queued->next_queued : &locks->first_queued) = key;
     locks->last_queued = key;
+    return false;
 }
 
 bool irx__lock_key_admit(irx__locks *locks)

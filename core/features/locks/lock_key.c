@@ -219,6 +219,16 @@ static void end_unlocked(irx__lock_key *key)
     }
 }
 
+/* An adoption waits for its turn like any other start, but for half of the lease at most. */
+static void await_turn(irx__lock_key *key, int64_t now_ns)
+{
+    const int64_t sent_ns = key->direct.grant.sent_ns;
+    if (now_ns >= sent_ns + key->locks->owner->options.heartbeat_ns) {
+        key->direct.due_ns =
+            irx__lock_key_has_turn(key) ? now_ns : sent_ns + key->lease.timeout_ns / 2;
+    }
+}
+
 /* True if the key has no use for an election now. */
 static bool move_directly(irx__lock_key *key, bool is_closing, int64_t now_ns)
 {
@@ -239,6 +249,9 @@ static bool move_directly(irx__lock_key *key, bool is_closing, int64_t now_ns)
     }
     if (wants) {
         irx__direct_want(direct);
+    }
+    if (direct->state == IRX__DIRECT_HELD) {
+        await_turn(key, now_ns);
     }
     const irx__direct_move next = irx__direct_next(direct, now_ns);
     irx__route_place(key, next);
@@ -262,7 +275,11 @@ static void move(irx__lock_key *key, bool is_closing)
     }
     switch (irx__contender_move(&key->contender, &facts, &key->locks->wake_ns)) {
     case IRX__LOCK_STAY: break;
-    case IRX__LOCK_COMPETE: irx__lock_key_compete_in_turn(key); break;
+    case IRX__LOCK_COMPETE:
+        if (irx__lock_key_has_turn(key)) {
+            irx__lock_key_compete(key);
+        }
+        break;
     case IRX__LOCK_WITHDRAW: irx__lock_key_withdraw(key); break;
     case IRX__LOCK_LOOK: irx__state_look_again(key->election); break;
     }
@@ -293,6 +310,14 @@ static void check_lease(irx__lock_key *key, int64_t now_ns)
     }
 }
 
+/* An adoption knows its holder from the start, and is over once it has written its row. */
+static bool has_opened(const irx__lock_key *key)
+{
+    const irx_election *e = key->election;
+    return !irx_id_none(e->holder) &&
+           (e->started || !irx_id_equal(e->holder, key->direct.grant.session));
+}
+
 void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
 {
     const int64_t now_ns = irx__clock_boot_ns();
@@ -303,7 +328,7 @@ void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
     if (key->released && !awaits_release(key)) {
         settle(key->locks, &key->released, NULL);
     }
-    if (key->contender.competes && (!irx_id_none(e->holder) || now_ns >= key->opens_until_ns)) {
+    if (key->contender.competes && (has_opened(key) || now_ns >= key->opens_until_ns)) {
         irx__lock_key_end_opening(key);
     }
     advance_requests(key);

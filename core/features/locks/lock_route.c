@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 /* Keys share their owner's connection, so the window grows only while the store answers promptly. */
-enum { WINDOW_MIN = 32, WINDOW_MAX = 512 };
+enum { WINDOW_BEHIND = 4, WINDOW_MIN = 32, WINDOW_MAX = 512 };
 /* Requests that follow an unanswered one wait for its answer, but no longer than this, to share a batch. */
 enum { GATHER_NS = 1000000 };
 
@@ -256,6 +256,9 @@ void irx__route_send(irx__lock_route *route)
         return;
     }
     const irx__lock_flight *last = route->flights.last;
+    if (last && route->via->class->has_queue) {
+        return; /* they would wait in the backend, where no others can join them */
+    }
     if (last && last->batch.count > 0 && irx__clock_boot_ns() < last->facts.now_ns + GATHER_NS) {
         irx__feature_wake_by(route->locks->owner, last->facts.now_ns + GATHER_NS);
         route->locks->is_gathering = true;
@@ -264,8 +267,10 @@ void irx__route_send(irx__lock_route *route)
     while (send_batch(route, IRX__OP_FREE, IRX__LOCK_BATCH_MAX) > 0) {
         continue;
     }
-    while (route->takes_sent < route->window &&
-           send_batch(route, IRX__OP_TAKE, route->window - route->takes_sent) > 0) {
+    /* Locks must not be taken faster than elections can adopt them. */
+    const size_t window = route->locks->first_queued ? WINDOW_BEHIND : route->window;
+    while (route->takes_sent < window &&
+           send_batch(route, IRX__OP_TAKE, window - route->takes_sent) > 0) {
         continue;
     }
     if (route->takes_sent > 0 && irx__clock_boot_ns() >= route->sweep_at_ns) {

@@ -106,7 +106,9 @@ static inline bool irx__lock_key_is_at_rest(const irx__lock_key *key)
 
 /* lock_election.c, on the loop thread. */
 
-void irx__lock_key_compete_in_turn(irx__lock_key *key);
+/* May its election start now? If not, the key is marked when it may. */
+bool irx__lock_key_has_turn(irx__lock_key *key);
+void irx__lock_key_compete(irx__lock_key *key);
 /* Starts the election as the holder of the key's direct lock. */
 void irx__lock_key_adopt(irx__lock_key *key);
 void irx__lock_key_end_opening(irx__lock_key *key);

@@ -8,6 +8,7 @@ FROM (
         ('idle_in_transaction_session_timeout', '0'), ('lock_timeout', $1::text),
         ('default_transaction_isolation', 'read committed'), ('default_transaction_read_only', 'off'),
         ('plan_cache_mode', 'force_generic_plan'), ('jit', 'off'),
+        ('enable_seqscan', 'off'), -- a plan for a small table would stay while locks fill it with dead rows
         ('tcp_user_timeout', $2::text), ('tcp_keepalives_count', '2'),
         ('tcp_keepalives_idle', (($2::bigint + 999) / 1000)::text),
         ('tcp_keepalives_interval', (($2::bigint + 999) / 1000)::text)

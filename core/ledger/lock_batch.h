@@ -39,6 +39,7 @@ typedef struct irx__lock_item {
     /* the answer */
     irx__item_status status;
     irx_leader holder;
+    irx_id process;
     uint64_t beat;
     int64_t hold_ns;
 } irx__lock_item;

@@ -4,10 +4,11 @@
 
 #include "interrex.h"
 
+/* For a lock without an election: lets others watch for this process's exit, and watches for that of
+ * `holder`, which may be none. True if that one has exited. */
+bool irx__deaths_watch(irx_election *election, irx_id holder);
+
 /* After each answer of the store, on the loop thread. */
 void irx__deaths_look(irx_election *election);
-
-/* Lets others watch for this process's exit, although it holds a lease without an election. */
-void irx__deaths_offer(irx_election *election);
 
 #endif

@@ -46,9 +46,11 @@ def test_a_holder_is_found_by_its_key(url):
 
 
 def test_a_dead_holder_is_not_named_and_can_be_purged(url):
-    assert subprocess.run([sys.executable, "-c", CRASHES, url], check=False).returncode == -9
-    assert locks(url).returncode == 1
+    # The live lock comes first, because taking it would sweep the dead one away.
     with Election("billing", url=url, label="web-4") as election, election.lock("used") as used:
+        assert subprocess.run([sys.executable, "-c", CRASHES, url], check=False).returncode == -9
+        assert [line.split()[0] for line in locks(url).stdout.splitlines()] == ["used"]
+        assert locks(url, "left").returncode == 1
         assert interrex("purge", "--url", url, "billing.lock.*").stdout.splitlines() == [
             "billing.lock.left\tforgotten",
             "billing.lock.used\tkept, led by web-4",

@@ -1,12 +1,13 @@
 """The slow checks, for `scripts/compat.sh all`: they need built releases or a real API server."""
 
+import subprocess
 import sys
 
 import pytest
 
 from .examples import compile_demos, lay_out
 from .processes import Member, leader_of
-from .releases import BUILDS, RELEASES, ROOT, environment, run
+from .releases import BUILDS, RELEASES, ROOT, WITH_LOCKS, environment, run
 from .stored_elections import check_reading, check_succession, fixture
 from .stores import STORES, Kubernetes, backends
 
@@ -69,3 +70,31 @@ def test_the_nest_demos_run_to_their_end(tmp_path):
             "node", demo / "src/demo.js", env=environment(ROOT, DEMO_PYTHON=sys.executable)
         )
         assert "duplicates=0 lost=0" in output
+
+
+# Most turns end within a millisecond, and a few outlast a heartbeat. Two holders fail the mkdir.
+LOCKER = """
+import os, random, sys, time, interrex
+with interrex.Election("mixed", url=sys.argv[1], candidate=False, links="off") as election:
+    for turn in range(100):
+        with election.lock("key", timeout=None) as lock:
+            os.mkdir("inside")
+            with open("terms", "a") as terms:
+                print(lock.token.term, file=terms)
+            time.sleep(0.4 if turn == 50 else 0)
+            os.rmdir("inside")
+        time.sleep(random.random() / 25)
+"""
+
+
+@pytest.mark.parametrize("backend", ["redis", "postgres"])
+@pytest.mark.parametrize("release", RELEASES[RELEASES.index(WITH_LOCKS) :])
+def test_old_and_new_processes_share_a_lock(release, backend, stack, tmp_path):
+    command = [sys.executable, "-c", LOCKER, STORES[backend](stack, tmp_path).url]
+    lockers = []
+    for tree in (BUILDS / release, ROOT, ROOT):
+        lockers.append(subprocess.Popen(command, cwd=tmp_path, env=environment(tree)))
+        stack.callback(lockers[-1].kill)
+    assert [locker.wait(120) for locker in lockers] == [0, 0, 0]
+    terms = [int(line) for line in (tmp_path / "terms").read_text().split()]
+    assert len(terms) == 300 and terms == sorted(set(terms))

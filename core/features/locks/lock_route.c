@@ -132,6 +132,11 @@ static void on_answer(irx__lock_batch *batch)
     irx__lock_route *route = flight->route;
     route->epoch = batch->epoch;
     route->via->hub->answered_ns = irx__clock_boot_ns();
+    for (irx__lock_item *item = batch->items; item < batch->items + batch->count; item++) {
+        if (item->status == IRX__ITEM_HELD && irx__deaths_watch(route->via, item->process)) {
+            item->status = IRX__ITEM_CONTENDED; /* an election can use the proof */
+        }
+    }
     pthread_mutex_lock(&route->locks->mutex);
     if (batch->has_more) {
         sweep(route);
@@ -235,7 +240,7 @@ static size_t send_batch(irx__lock_route *route, irx__lock_op op, size_t most)
     }
     irx_id random[IRX__LOCK_BATCH_MAX] = {0};
     if (op == IRX__OP_TAKE) {
-        irx__deaths_offer(route->via);
+        irx__deaths_watch(route->via, (irx_id){0});
         irx__random(random, count * sizeof *random);
         route->takes_sent += count;
     }

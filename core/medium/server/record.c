@@ -117,7 +117,8 @@ bool irx__read_holder(const irx__span fields[IRX__HOLDER_FIELDS], irx__lock_item
                       irx__read_exact_number(fields[1], IRX__NUMBER_MAX, &item->holder.term) &&
                       irx__read_exact_number(fields[2], IRX__NUMBER_MAX, &item->beat) &&
                       irx__read_exact_number(fields[3], INT64_MAX, &hold_ns) &&
-                      irx__read_label(fields[4], item->holder.label);
+                      irx__read_label(fields[4], item->holder.label) &&
+                      irx__read_id(fields[5], true, &item->process);
     item->hold_ns = (int64_t)hold_ns;
     return good;
 }

@@ -50,8 +50,8 @@ const char *irx__id_text(irx_id id, char digits[33]);
 /* Up to IRX_LABEL_MAX bytes, and no zero among them. */
 bool irx__read_label(irx__span text, char label[IRX_LABEL_MAX + 1]);
 
-/* Reads whom a TAKE has met: the session, term, beat, hold and label. */
-enum { IRX__HOLDER_FIELDS = 5 };
+/* Reads whom a TAKE has met: the session, term, beat, hold, label and process. */
+enum { IRX__HOLDER_FIELDS = 6 };
 bool irx__read_holder(const irx__span fields[IRX__HOLDER_FIELDS], irx__lock_item *item);
 
 #endif

@@ -42,6 +42,6 @@ SELECT
         WHEN pg_try_advisory_xact_lock_shared(('x' || right(seen.process, 16))::bit(64)::bigint) THEN 4
         ELSE 3
     END,
-    seen.session, COALESCE(written.term, seen.term), seen.beat, seen.hold_ns, seen.label
+    seen.session, COALESCE(written.term, seen.term), seen.beat, seen.hold_ns, seen.label, seen.process
 FROM seen LEFT JOIN written ON written.name = seen.name
 ORDER BY seen.index

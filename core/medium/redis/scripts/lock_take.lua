@@ -1,5 +1,5 @@
 -- TAKE: makes the sender the holder of each lock that is free or abandoned. Answers with the term, with a status, or
--- with the holder's {session, term, beat, hold, label}.
+-- with the holder's {session, term, beat, hold, label, process}.
 -- ARGV: 3 to 6 as in lock_abandoned.lua, 7 beat, 8 process, 9 label, 10 takeover, then the session of each lock.
 --#include lock_common.lua
 --#include lock_abandoned.lua
@@ -17,7 +17,8 @@ local function next_term(now)
     if record.session ~= '' or has_rows() then
         if not is_abandoned(record, now) then
             local lives = record.session ~= '' and (record.process == '' or is_present(record.process))
-            return nil, lives and {record.session, record.term, record.beat, record.hold, record.label} or CONTENDED
+            local holder = {record.session, record.term, record.beat, record.hold, record.label, record.process}
+            return nil, lives and holder or CONTENDED
         end
         delete(members_key)
     end

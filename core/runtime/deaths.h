@@ -4,7 +4,15 @@
 
 #include "interrex.h"
 
+/* For a lock without an election: lets others watch for this process's exit, and watches for that of
+ * `holder`, which may be none. True if that one has exited. */
+bool irx__deaths_watch(irx_election *election, irx_id holder);
+
 /* After each answer of the store, on the loop thread. */
 void irx__deaths_look(irx_election *election);
+
+struct irx__hub;
+/* Makes this process's exit provable, before any record names its new presence. */
+void irx__deaths_note_presence(struct irx__hub *hub, irx_id process);
 
 #endif

@@ -138,8 +138,10 @@
     X(SHARE_OFFERED, "a partition that keeps failing goes to another member")                      \
     X(SHARE_REMEMBERED, "and does not return to one where it failed")                              \
     X(SHARE_RETRIED, "until a growing interval has passed")                                        \
-    X(SHARE_TOGETHER,                                                                              \
-      "the partitions of members that fell silent together are assigned in one step")              \
+    X(SHARE_STANDS_BY, "the partitions of a member that misses a sign get a standby")              \
+    X(SHARE_REPLACED, "which evicts that member once it has taken one over")                       \
+    X(SHARE_PROBATION, "a steady newcomer that finds such a member takes nothing at first")        \
+    X(SHARE_NEEDED, "unless no other member can take more")                                        \
     X(SHARE_WAITS, "with successor newest, a new member waits for the one that it replaces")       \
     X(SHARE_COVERS_OLD, "the partitions of earlier releases' members have a standby")              \
     X(SHARE_RESTARTS, "a partition's election that has ended by itself is started again")          \

@@ -74,7 +74,7 @@ static irx__contact *contact_of(irx__liveness *l, uint32_t key, int64_t now_ns)
             return NULL;
         }
         memmove(l->contacts + low + 1, l->contacts + low, (l->count - low) * sizeof *l->contacts);
-        l->contacts[low] = (irx__contact){.key = key};
+        l->contacts[low] = (irx__contact){.key = key, .hearing = IRX__UNHEARD};
         l->count++;
     }
     l->contacts[low].used_ns = now_ns;
@@ -118,6 +118,11 @@ void irx__liveness_hear(irx__liveness *l, const irx_message *sign, int64_t now_n
 {
     irx__contact *contact = contact_of(l, sign->presence, now_ns);
     if (contact) {
+        const int64_t interval_ns = now_ns - contact->heard_ns;
+        if (contact->heard_ns != 0 && interval_ns < sign->hold_ns / 2) {
+            contact->interval_ns = later(interval_ns, contact->interval_ns / 4 * 3);
+        }
+        contact->hearing = IRX__HEARD;
         contact->heard_ns = now_ns;
         contact->timeout_ns = sign->hold_ns;
     }
@@ -158,18 +163,29 @@ static bool owes_signs(const irx__liveness_view *view, const irx_member *row)
            (!view->broadcasts || view->broadcasts(view->argument, row->session));
 }
 
-/* After an outage the others may take a timeout to reconnect. A slow store earns them one timeout more,
- * and no fresh start, because it may be slow for ever. */
-static int64_t silent_at(irx__liveness *l, const irx__liveness_view *view, const irx_member *row)
+/* Silence counts only while signs are expected. */
+static irx__contact *expect_sign(irx__liveness *l, const irx__liveness_view *view,
+                                 const irx_member *row)
 {
     irx__contact *contact = contact_of(l, irx_presence_digest(row->process), view->now_ns);
     if (!contact) {
-        return IRX_NEVER;
+        return NULL;
     }
     if (view->now_ns - contact->checked_ns > view->timeout_ns) {
         contact->heard_ns = view->now_ns;
     }
     contact->checked_ns = view->now_ns;
+    return contact;
+}
+
+/* After an outage the others may take a timeout to reconnect. A slow store earns them one timeout more,
+ * and no fresh start, because it may be slow for ever. */
+static int64_t silent_at(irx__liveness *l, const irx__liveness_view *view, const irx_member *row)
+{
+    const irx__contact *contact = expect_sign(l, view, row);
+    if (!contact) {
+        return IRX_NEVER;
+    }
     const int64_t timeout_ns = later(contact->timeout_ns, irx__liveness_timeout(view));
     const int64_t limit_ns = view->broadcasts ? timeout_ns : timeout_ns / 4 * 9;
     const bool is_slow = l->late_ns != 0 && l->late_ns > contact->heard_ns - timeout_ns;
@@ -192,15 +208,40 @@ static int64_t delay_of(irx__liveness *l, const irx__liveness_view *view)
     return elders * (view->timeout_ns / 10);
 }
 
-bool irx__liveness_expects_eviction(irx__liveness *l, const irx__liveness_view *view)
+/* When that member's next sign should have been sent. One with a longer timeout, or of version 0.5 or
+ * older, may send as few as three per timeout. Only a steady one reconnects within a heartbeat. */
+static int64_t sign_due_at(const irx__liveness *l, const irx__liveness_view *view,
+                           const irx_member *row, const irx__contact *contact)
 {
-    for (const irx_member *row = view->rows; row && row < view->rows + view->row_count; row++) {
-        if (owes_signs(view, row) &&
-            silent_at(l, view, row) < view->now_ns + view->timeout_ns / 4) {
-            return true;
-        }
+    const int64_t timeout_ns = later(contact->timeout_ns, irx__liveness_timeout(view));
+    const bool is_alike = timeout_ns == irx__liveness_timeout(view) &&
+                          irx__session_revision(row->session) >= IRX__REVISION_DATES;
+    const int64_t period_ns =
+        later(contact->interval_ns, is_alike ? irx__liveness_period(view) : timeout_ns / 3);
+    const int64_t reconnect_ns = irx__session_is_steady(row->session) ? period_ns : timeout_ns;
+    return later(later(contact->heard_ns, l->late_ns) + period_ns,
+                 l->disturbed_ns == 0 ? 0 : l->disturbed_ns + reconnect_ns);
+}
+
+irx__hearing irx__liveness_hearing(irx__liveness *l, const irx__liveness_view *view,
+                                   const irx_member *row, int64_t *again_ns)
+{
+    irx__contact *contact = owes_signs(view, row) ? expect_sign(l, view, row) : NULL;
+    if (!contact) {
+        return IRX__HEARD;
     }
-    return false;
+    const int64_t due_ns = sign_due_at(l, view, row, contact);
+    const int64_t overdue_ns = due_ns + later(view->heartbeat_ns, view->timeout_ns / 15);
+    if (view->now_ns >= overdue_ns &&
+        (l->confirmed_ns >= due_ns || IRX__LEFT_OUT(ALIVE_UNLESS_HEARING))) {
+        contact->hearing = IRX__OVERDUE;
+    }
+    const int64_t next_ns =
+        view->now_ns < overdue_ns ? overdue_ns : view->now_ns + view->heartbeat_ns / 4;
+    if (contact->hearing != IRX__OVERDUE && next_ns < *again_ns) {
+        *again_ns = next_ns;
+    }
+    return contact->hearing;
 }
 
 irx__liveness_verdict irx__liveness_check(irx__liveness *l, const irx__liveness_view *view)

@@ -7,6 +7,12 @@
 
 #include "interrex_engine.h"
 
+typedef enum irx__hearing {
+    IRX__HEARD,   /* or it owes no signs */
+    IRX__UNHEARD, /* its first sign is not due yet */
+    IRX__OVERDUE, /* until its next sign */
+} irx__hearing;
+
 /* What is known of another process. */
 typedef struct irx__contact {
     uint32_t key;
@@ -15,6 +21,8 @@ typedef struct irx__contact {
     int64_t timeout_ns; /* as that sign named it */
     int64_t checked_ns; /* when a sign was last expected of it */
     int64_t used_ns;
+    int64_t interval_ns; /* the longest recent one between its signs */
+    irx__hearing hearing;
 } irx__contact;
 
 typedef struct irx__liveness {
@@ -69,8 +77,9 @@ void irx__liveness_hear_own(irx__liveness *liveness, const irx_message *sign, in
 /* A connection was lost, or is back. */
 void irx__liveness_disturb(irx__liveness *liveness, int64_t now_ns);
 
-/* In a group: has a listed member been silent for most of its time? */
-bool irx__liveness_expects_eviction(irx__liveness *liveness, const irx__liveness_view *view);
+/* In a group: has that member missed a sign? Lowers `again_ns` to when it next may have. */
+irx__hearing irx__liveness_hearing(irx__liveness *liveness, const irx__liveness_view *view,
+                                   const irx_member *row, int64_t *again_ns);
 
 /* To be called at least once per heartbeat by a leader, and by every member of a group. */
 irx__liveness_verdict irx__liveness_check(irx__liveness *liveness, const irx__liveness_view *view);

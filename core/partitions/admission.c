@@ -114,7 +114,7 @@ void irx__group_admit(irx__group *g, const irx__group_facts *facts)
     }
     /* A store that has just restarted does not list the running members yet. */
     if (!facts->is_connected || (facts->was_cut_off && a->not_before_ns == 0)) {
-        a->not_before_ns = facts->now_ns + RECONNECT * facts->timeout_ns;
+        a->not_before_ns = facts->now_ns + facts->timeout_ns + facts->heartbeat_ns;
         a->rivalled_ns = 0;
     }
     if (!is_listed || !facts->is_connected) {

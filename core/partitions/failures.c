@@ -4,15 +4,15 @@
 #include "engine/rules.h"
 #include "partitions/group.h"
 
-/* In timeouts. A short outage of something that all members use should move nothing. */
+/* In paces. A short outage of something that all members use should move nothing. */
 enum { PATIENCE = 2, FIRST_RETRY = 80, DOUBLINGS_MAX = 5 };
 
 /* A supervisor counts a handler as working once it has lasted 5 s, even if it then fails again. */
 #define PATIENCE_MAX_NS (3 * INT64_C(1000000000))
 
-static int64_t retry_interval(const irx__failures *f, int64_t timeout_ns)
+static int64_t retry_interval(const irx__failures *f, int64_t pace_ns)
 {
-    return (FIRST_RETRY * timeout_ns) << (f->retries < DOUBLINGS_MAX ? f->retries : DOUBLINGS_MAX);
+    return (FIRST_RETRY * pace_ns) << (f->retries < DOUBLINGS_MAX ? f->retries : DOUBLINGS_MAX);
 }
 
 void irx__group_note_failures(irx__group *g, const irx__group_facts *facts)
@@ -24,7 +24,7 @@ void irx__group_note_failures(irx__group *g, const irx__group_facts *facts)
     const bool is_retry = !had_none && facts->now_ns >= f->retry_at_ns && IRX__RULE(SHARE_RETRIED);
     const int64_t waited_ns = facts->now_ns - f->suspected_ns;
     const bool is_round_over =
-        waited_ns >= PATIENCE * facts->timeout_ns || waited_ns >= PATIENCE_MAX_NS;
+        waited_ns >= PATIENCE * irx__group_pace(facts) || waited_ns >= PATIENCE_MAX_NS;
     bool has_suspects = false;
     for (size_t i = 0; i < sizeof declines.bytes; i++) {
         const unsigned failing = facts->failing->bytes[i];
@@ -41,9 +41,9 @@ void irx__group_note_failures(irx__group *g, const irx__group_facts *facts)
     }
     if (is_retry || (had_none && !irx__set_equals(&declines, &NONE))) {
         const bool has_recovered =
-            facts->now_ns - f->retry_at_ns > retry_interval(f, facts->timeout_ns);
+            facts->now_ns - f->retry_at_ns > retry_interval(f, irx__group_pace(facts));
         f->retries = has_recovered ? 0 : f->retries + is_retry;
-        f->retry_at_ns = facts->now_ns + retry_interval(f, facts->timeout_ns);
+        f->retry_at_ns = facts->now_ns + retry_interval(f, irx__group_pace(facts));
     }
     g->is_planned = g->is_planned && irx__set_equals(&declines, &g->card.declines);
     g->card.declines = declines;

@@ -8,8 +8,7 @@
 
 #include <stdlib.h>
 
-/* In timeouts. */
-enum { DEPLOY_STEP = 20, CARD_SILENCE = 3 };
+enum { DEPLOY_STEP = 20 /* paces */, CARD_SILENCE = 3 /* timeouts */ };
 
 void irx__group_free(irx__group *g)
 {
@@ -53,9 +52,11 @@ static void note_disturbance(irx__group *g, const irx__group_facts *facts)
     const irx__group_facts *last = &g->last;
     const bool is_disturbed = !facts->is_connected || !irx_id_equal(facts->epoch, last->epoch) ||
                               (!irx_id_none(last->process) && irx_id_none(facts->process));
+    /* By then every member has tried to reconnect, and the leases of the others have run out. */
+    const int64_t wait_ns = facts->timeout_ns + facts->heartbeat_ns;
     if (g->is_admitted && is_disturbed && IRX__RULE(SHARE_FROZEN)) {
         g->disturbed_ns = facts->now_ns;
-        g->frozen_until_ns = facts->now_ns + 2 * facts->timeout_ns;
+        g->frozen_until_ns = facts->now_ns + wait_ns;
     }
     if (facts->now_ns >= g->frozen_until_ns) {
         g->incarnation = facts->incarnation;
@@ -67,7 +68,7 @@ static void note_disturbance(irx__group *g, const irx__group_facts *facts)
                          irx_id_equal(facts->incarnation, g->incarnation);
     const bool thaws =
         facts->reconnect_ns > 0 && (is_kept || IRX__LEFT_OUT(SHARE_KEPT)) && IRX__RULE(SHARE_THAWS);
-    g->frozen_until_ns = g->disturbed_ns + 2 * (thaws ? facts->reconnect_ns : facts->timeout_ns);
+    g->frozen_until_ns = g->disturbed_ns + (thaws ? 2 * facts->reconnect_ns : wait_ns);
     wake_at(g, g->frozen_until_ns);
 }
 
@@ -104,6 +105,7 @@ static void note_beats(irx__group *g, const irx__group_facts *facts)
         const int64_t timeout_ns = its_ns > facts->timeout_ns ? its_ns : facts->timeout_ns;
         peer->is_silent = peer->has_card && !peer->is_old &&
                           facts->read_ns - peer->beat_ns > CARD_SILENCE * timeout_ns;
+        peer->is_silent |= irx__group_has_replaced(facts, peer);
     }
 }
 
@@ -120,17 +122,21 @@ static void ask_application(irx__group *g, const irx__group_facts *facts)
 static bool has_responded(irx__group *g, const irx__group_facts *facts)
 {
     const int64_t ready_ns = g->admitted_ns + facts->timeout_ns / 10;
+    const bool is_on_probation = irx__group_is_on_probation(g, facts);
     const bool has_answer =
         (g->asked_ns != 0 && facts->responded_ns >= g->asked_ns) || IRX__LEFT_OUT(SHARE_RESPONDS);
     if (has_answer) {
         set_flag(g, &g->card.is_busy,
-                 g->card.is_busy && facts->responded_ns < ready_ns && IRX__RULE(SHARE_RESPONDS));
+                 g->card.is_busy && (facts->responded_ns < ready_ns || is_on_probation) &&
+                     IRX__RULE(SHARE_RESPONDS));
         g->is_planned = g->is_planned && g->asked_ns == 0;
         g->asked_ns = 0;
-    } else if (g->asked_ns != 0 && facts->now_ns - g->asked_ns >= facts->timeout_ns / 2) {
+    } else if (g->asked_ns != 0 && facts->now_ns - g->asked_ns >= irx__group_pace(facts) / 2) {
         set_flag(g, &g->card.is_busy, true);
     }
-    if (g->card.is_busy && facts->now_ns >= ready_ns) {
+    if (is_on_probation) {
+        wake_at(g, facts->now_ns + facts->heartbeat_ns / 4);
+    } else if (g->card.is_busy && facts->now_ns >= ready_ns) {
         ask_application(g, facts);
     } else if (g->card.is_busy) {
         wake_at(g, ready_ns);
@@ -147,7 +153,8 @@ static void note_age(irx__group *g, const irx__group_facts *facts)
     for (size_t i = 0; is_first_step && g->prefers_newest && i < g->peer_count; i++) {
         g->card.waits |= g->peers[i].card.is_settled && IRX__RULE(SHARE_WAITS);
     }
-    if (g->prefers_newest && facts->now_ns - g->admitted_ns >= DEPLOY_STEP * facts->timeout_ns) {
+    if (g->prefers_newest &&
+        facts->now_ns - g->admitted_ns >= DEPLOY_STEP * irx__group_pace(facts)) {
         set_flag(g, &g->card.is_settled, true);
         set_flag(g, &g->card.waits, false);
     }
@@ -160,7 +167,8 @@ static void list_claimants(irx__group *g)
     bool has_handler = false;
     for (size_t i = 0; i < g->peer_count; i++) {
         const irx__peer *peer = &g->peers[i];
-        const bool counts = (!peer->is_old || IRX__LEFT_OUT(SHARE_COVERS_OLD));
+        const bool counts = (!peer->is_old || IRX__LEFT_OUT(SHARE_COVERS_OLD)) &&
+                            (peer->hearing != IRX__OVERDUE || IRX__LEFT_OUT(SHARE_STANDS_BY));
         g->claimants[i] = (irx__claimant){.weight = counts ? peer->card.weight : 0,
                                           .claims = &peer->card.claims,
                                           .leads = &peer->card.leads,
@@ -258,17 +266,8 @@ static void note_keys(irx__group *g, const irx__group_facts *facts)
     if (was.are_known != now.are_known || was.running != now.running ||
         was.failing != now.failing) {
         g->card.keys = now;
-        write_card_by(g, facts->now_ns + facts->timeout_ns / 2);
+        write_card_by(g, facts->now_ns + irx__group_pace(facts) / 2);
     }
-}
-
-/* Members that are lost together are evicted one by one. A plan after each would give several members the same
- * partition and others none, and whoever gets one late has to watch its leader for a whole timeout. */
-static bool awaits_evictions(irx__group *g, const irx__group_facts *facts)
-{
-    const bool expects = facts->expects_eviction && IRX__RULE(SHARE_TOGETHER);
-    g->expected_ns = !expects ? 0 : g->expected_ns ? g->expected_ns : facts->now_ns;
-    return expects && facts->now_ns - g->expected_ns < facts->timeout_ns / 3 * 2;
 }
 
 static void decide(irx__group *g, const irx__group_facts *facts)
@@ -285,11 +284,10 @@ static void decide(irx__group *g, const irx__group_facts *facts)
     const bool may_grow = has_responded(g, facts);
     note_keys(g, facts);
     if (!g->is_planned) {
-        write_card_by(g, facts->now_ns + facts->timeout_ns / 10);
+        write_card_by(g, facts->now_ns + irx__group_pace(facts) / 10);
     }
     irx__peer *self = irx__group_find(g, facts->session);
-    if (!awaits_evictions(g, facts) && self && !g->is_planned &&
-        facts->now_ns >= g->frozen_until_ns) {
+    if (self && !g->is_planned && facts->now_ns >= g->frozen_until_ns) {
         plan(g, facts, self, may_grow);
     }
 }

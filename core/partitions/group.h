@@ -1,16 +1,18 @@
 /* One member of a group, as a state machine without I/O. The group is an ordinary election, whose
  * member table holds everybody's card. From it this decides which partitions' elections the member
  * takes part in. Those elections alone decide who leads, so nothing here matters for safety. Silent
- * members leave the table (core/liveness), so whoever is in it counts as alive. */
+ * members become suspects, and later leave the table (core/liveness). */
 #ifndef IRX_PARTITIONS_GROUP_H
 #define IRX_PARTITIONS_GROUP_H
 
 #include "interrex_engine.h"
+#include "liveness/liveness.h"
 #include "partitions/assign.h"
 #include "partitions/card.h"
 
 typedef struct irx__group_facts {
     int64_t now_ns;
+    int64_t heartbeat_ns;
     int64_t timeout_ns;
     int64_t reconnect_ns; /* steady: the longest pause between two attempts to connect; else 0 */
     int64_t read_ns;      /* when the member table was last read */
@@ -26,11 +28,19 @@ typedef struct irx__group_facts {
     bool was_cut_off; /* a connection has failed since the start */
     bool is_willing;  /* a candidate, eligible and not stalled */
     bool lacks_handler;
-    bool expects_eviction; /* of a member that is still listed */
     irx__key_counts keys;
     const irx__set *leads;   /* the partitions that this member leads */
     const irx__set *failing; /* those whose work fails here */
 } irx__group_facts;
+
+/* The unit of the waits that have nothing to do with a lease. A steady timeout is long only in order to
+ * outlast outages, so these keep the default's. */
+static inline int64_t irx__group_pace(const irx__group_facts *facts)
+{
+    const int64_t default_ns = INT64_C(1500000000);
+    return facts->reconnect_ns > 0 && facts->timeout_ns > default_ns ? default_ns
+                                                                     : facts->timeout_ns;
+}
 
 typedef struct irx__peer {
     irx_id session;
@@ -41,7 +51,8 @@ typedef struct irx__peer {
     bool is_candidate;
     bool is_old; /* of release 532043b or earlier, which gives no signs of life */
     bool is_present;
-    bool is_silent;  /* by its card, where signs cannot be sent */
+    irx__hearing hearing;
+    bool is_silent;  /* by its card where signs cannot be sent, or by a lease that it has lost */
     int64_t beat_ns; /* when its card's `life` was last seen to change; 0: just now */
     irx__card card;
 } irx__peer;
@@ -88,7 +99,8 @@ typedef struct irx__group {
     int64_t frozen_until_ns; /* the table may lack members that are alive */
     int64_t disturbed_ns;    /* when that wait began */
     irx_id incarnation;      /* of the group's record before that */
-    int64_t expected_ns;     /* since when an eviction has been expected; 0: none is */
+    irx_id missed;           /* the suspect that put this member on probation */
+    bool is_proven;          /* its probation is over, or it needed none */
     int64_t asked_ns;        /* since when a response of the application is awaited; 0: none is */
     int64_t beat_ns;         /* when `life` was last raised */
     irx__admission admission;
@@ -102,6 +114,9 @@ void irx__group_free(irx__group *group);
 
 /* Takes a new member table. False without memory: the last one stays. */
 bool irx__group_take(irx__group *group, const irx_member *rows, size_t count, const char *metas);
+/* Before each step, where signs can be sent: notes whose are overdue. Returns when to call again. */
+int64_t irx__group_listen(irx__group *group, irx__liveness *liveness,
+                          const irx__liveness_view *view);
 /* To be called when a fact changes, and at least once per heartbeat. */
 void irx__group_advance(irx__group *group, const irx__group_facts *facts);
 
@@ -123,5 +138,7 @@ bool irx__group_has_member(const void *group, irx_id session);
 irx__peer *irx__group_find(const irx__group *group, irx_id session);
 void irx__group_admit(irx__group *group, const irx__group_facts *facts);
 void irx__group_note_failures(irx__group *group, const irx__group_facts *facts);
+bool irx__group_has_replaced(const irx__group_facts *facts, const irx__peer *peer);
+bool irx__group_is_on_probation(irx__group *group, const irx__group_facts *facts);
 
 #endif

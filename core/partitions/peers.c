@@ -39,6 +39,7 @@ static void read_peer(const irx__group *g, const irx_member *row, const char *me
                                  .is_pending = peer->card.is_pending};
     }
     const irx__peer *before = irx__group_find(g, row->session);
+    peer->hearing = before ? before->hearing : IRX__HEARD;
     peer->beat_ns = before && before->card.life == peer->card.life ? before->beat_ns : 0;
 }
 

@@ -131,9 +131,9 @@ void irx__signs_answered(irx_election *e)
 irx__liveness_view irx__signs_broadcast_view(const irx_election *e)
 {
     irx__liveness_view view = view_of(e);
-    if (e->class->writes_messages && view.heartbeat_ns < view.timeout_ns / 3) {
-        view.heartbeat_ns =
-            view.timeout_ns / 3; /* each sign takes a round trip from other requests */
+    /* There each sign takes a round trip from other requests. A steady heartbeat is rare enough. */
+    if (e->class->writes_messages && !e->is_steady && view.heartbeat_ns < view.timeout_ns / 3) {
+        view.heartbeat_ns = view.timeout_ns / 3;
     }
     return view;
 }

@@ -41,11 +41,33 @@ static void a_long_timeout_does_not_hide_a_handler_that_fails_slowly(void **stat
     assert_true(irx__set_has(&group.card.declines, 0));
 }
 
+static void a_steady_timeout_does_not_lengthen_the_waits_that_protect_no_lease(void **state)
+{
+    (void)state;
+    const irx__set none = {0};
+    irx__group group = {.is_admitted = true, .prefers_newest = true, .card.waits = true};
+    irx__group_facts facts = {.heartbeat_ns = SECOND,
+                              .timeout_ns = 15 * SECOND,
+                              .reconnect_ns = SECOND,
+                              .is_connected = true,
+                              .leads = &none,
+                              .failing = &none};
+    group.asked_ns = 100 * SECOND;
+    for (int second = 0; second <= 30; second++) {
+        assert_true(group.card.waits);
+        facts.now_ns = (100 + second) * SECOND;
+        irx__group_advance(&group, &facts);
+        assert_int_equal(group.card.is_busy, second >= 1);
+    }
+    assert_false(group.card.waits);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_that_returns_beside_a_pending_rival_keeps_looking),
         cmocka_unit_test(a_long_timeout_does_not_hide_a_handler_that_fails_slowly),
+        cmocka_unit_test(a_steady_timeout_does_not_lengthen_the_waits_that_protect_no_lease),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

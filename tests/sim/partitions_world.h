@@ -18,6 +18,7 @@
 #include <stdlib.h>
 
 #define MS INT64_C(1000000)
+#define BOOT_UNIX_MS INT64_C(1900000000000)
 
 enum { MEMBERS = 10, MOST = 12, GROUP = MOST, SEATS, TICK_MS = 5, TIMEOUT_MS = 1500, SIGNS = 256 };
 
@@ -42,6 +43,7 @@ typedef struct member {
     irx__set broken; /* partitions whose work fails here */
     int64_t paused_until_ns, cut_until_ns, blocked_until_ns, responded_ns, read_ns, broadcast_ns;
     irx__liveness liveness;
+    irx__observations observations;
     struct {
         irx_message message;
         int64_t at_ns;
@@ -61,7 +63,7 @@ typedef struct member {
 } member;
 
 static struct world {
-    uint64_t random;
+    uint64_t seed, random;
     int64_t now_ns;
     irx_takeover takeover;
     size_t count;
@@ -69,6 +71,7 @@ static struct world {
     int64_t stalled_until_ns; /* the store answers nothing */
     bool is_pooled;           /* there is neither presence nor signs */
     bool prefers_newest;
+    bool has_clock; /* the store dates renewals */
     bool is_steady; /* members that join from now on are */
     irx_id exited;  /* the presence of a process whose exit the kernel has proved */
     unsigned evictions;
@@ -80,6 +83,9 @@ static struct world {
     int64_t overlap_until_ns; /* the guarantee of `fast` allows two leaders until then */
     unsigned elected;         /* leaderships of partitions so far */
     int unled_ms[MOST];
+    int64_t renewed_ns[MOST]; /* when the store last took a claim, a renewal or a release */
+    int64_t disturbed_ns;     /* the bound counts from no earlier than this */
+    int64_t bound_ns; /* how long after both a partition may lack an owner; 0: for any time */
 } w;
 
 static uint64_t draw(uint64_t below)
@@ -117,7 +123,10 @@ static void note_event(member *m, seat *s, const irx_output *output)
 static void feed(member *m, seat *s, irx_input input)
 {
     static irx_outputs outputs;
-    input.now_ns = input.wall_ns = input.pulse_ns = w.now_ns;
+    input.now_ns = input.pulse_ns = w.now_ns;
+    input.wall_ns = BOOT_UNIX_MS * MS + w.now_ns;
+    m->observations.has_store_clock = w.has_clock;
+    irx__engine_share(s->engine, m->is_old ? NULL : &m->observations);
     input.members = s->table.rows;
     input.member_count = s->table.count;
     irx__engine_note_metas(s->engine, s->table.metas);
@@ -248,7 +257,7 @@ static void serve(const member *m, seat *s)
     const irx_id former = ledger->record.session;
     const irx__ledger_facts facts = {
         .epoch = w.epoch,
-        .unix_ms = w.now_ns / MS,
+        .unix_ms = BOOT_UNIX_MS + w.now_ns / MS,
         .label = "",
         .process = s->op.process,
         .sender_present = is_present(s->op.process),
@@ -257,6 +266,9 @@ static void serve(const member *m, seat *s)
     bool changed = false;
     const irx_outcome status = irx__ledger_apply(ledger, &s->op, &facts, &changed);
     irx__ledger_answer(ledger, &s->op, status, w.epoch, &s->result);
+    if (s->election < GROUP && changed && ledger->record.term > 0) {
+        w.renewed_ns[s->election] = w.now_ns;
+    }
     changed = changed && s->op.kind != IRX_OP_RENEW;
     changed |= status != IRX_RESULT_EPOCH && change_table(m, s, former, status);
     irx__table_free(&s->arriving);
@@ -429,9 +441,11 @@ static void decide(member *m)
         m->responded_ns = w.now_ns;
     }
     const irx__liveness_view view = view_of(m);
+    if (!w.is_pooled && m->is_connected) {
+        irx__group_listen(&m->group, &m->liveness, &view);
+    }
     const irx__group_facts facts = {
-        .expects_eviction =
-            !w.is_pooled && m->is_connected && irx__liveness_expects_eviction(&m->liveness, &view),
+        .heartbeat_ns = heartbeat_of(m),
         .now_ns = w.now_ns,
         .timeout_ns = TIMEOUT_MS * MS,
         .reconnect_ns = m->is_steady ? heartbeat_of(m) : 0,
@@ -531,6 +545,11 @@ static void check_owners(void)
         }
         assert_true(owners <= 1 || w.now_ns < w.overlap_until_ns);
         w.unled_ms[p] += owners == 0 ? TICK_MS : 0;
+        if (owners == 0 && w.bound_ns > 0 && w.now_ns - w.renewed_ns[p] > w.bound_ns &&
+            w.now_ns - w.disturbed_ns > w.bound_ns) {
+            fail_msg("seed %u: partition %zu has no owner %d ms after its last renewal",
+                     (unsigned)w.seed, p, (int)((w.now_ns - w.renewed_ns[p]) / MS));
+        }
     }
 }
 
@@ -624,7 +643,8 @@ static void begin_world(uint64_t seed, size_t count, irx_takeover takeover)
 {
     end_world();
     memset(&w, 0, sizeof w);
-    w.random = seed;
+    w.seed = w.random = seed;
+    w.has_clock = true;
     w.now_ns = 1000000 * MS;
     w.count = count;
     w.takeover = takeover;

@@ -573,18 +573,6 @@ static void an_exit_just_after_an_outage_hands_over_soon(void **state)
     }
 }
 
-/* One timeout until the eviction, and one in which the next owner watches the record. */
-static void an_unproven_death_costs_a_steady_group_two_timeouts(void **state)
-{
-    (void)state;
-    gather_steady(1);
-    w.members[1].lives = false;
-    run(2 * TIMEOUT_MS - 2 * RECONNECT_MS);
-    assert_int_equal(w.elected, 0);
-    run(TIMEOUT_MS);
-    expect_moves(MOST / 4, 2 * TIMEOUT_MS + 2 * HANDOVER_MS);
-}
-
 /* The member that is still cut off has its leases, and another would claim the new records at once. */
 static void a_steady_group_waits_for_its_members_after_data_loss(void **state)
 {
@@ -597,7 +585,175 @@ static void a_steady_group_waits_for_its_members_after_data_loss(void **state)
     expect_moves(MOST, 2 * TIMEOUT_MS);
 }
 
+/* ---- how soon work resumes ------------------------------------------------------------------- */
+
+/* From now on every tick checks it. Without the store's clock, the requests of a standby come on top. */
+static void demand_the_bound(void)
+{
+    const bool is_dated = w.has_clock && w.takeover == IRX_TAKEOVER_FAST;
+    w.bound_ns = (TIMEOUT_MS + (is_dated ? 0 : HANDOVER_MS)) * MS + 3 * heartbeat_of(w.members);
+}
+
+static void reset_connections(int ms)
+{
+    w.disturbed_ns = w.now_ns + ms * MS;
+    for (member *m = w.members; m < w.members + MEMBERS; m++) {
+        m->cut_until_ns = m->cut_until_ns > w.disturbed_ns ? m->cut_until_ns : w.disturbed_ns;
+    }
+}
+
+static void lose(member *m)
+{
+    switch (draw(3)) {
+    case 0: m->lives = false; break;
+    case 1: m->paused_until_ns = IRX_NEVER; break;
+    default: m->cut_until_ns = IRX_NEVER;
+    }
+}
+
+static void a_lost_member_costs_one_lease_on_any_store(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds(); seed++) {
+        begin_world(seed, MOST, seed % 5 == 0 ? IRX_TAKEOVER_SAFE : IRX_TAKEOVER_FAST);
+        w.is_steady = seed % 5 > 2;
+        w.has_clock = seed % 2 == 0;
+        for (size_t i = 0; i < 4; i++) {
+            join_with(i, 1, MOST);
+        }
+        run(3 * TIMEOUT_MS + (int)draw(TIMEOUT_MS));
+        count_anew();
+        demand_the_bound();
+        lose(&w.members[draw(4)]);
+        run(2 * TIMEOUT_MS);
+        assert_int_equal(w.elected, MOST / 4);
+    }
+}
+
+static void a_second_fault_does_not_add_a_lease(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 3 * seeds(); seed++) {
+        if (seed % 3 == 0) {
+            gather(seed, MOST, 4);
+        } else {
+            gather_steady(seed);
+        }
+        demand_the_bound();
+        const size_t victim = draw(4);
+        lose(&w.members[victim]);
+        run((int)draw(TIMEOUT_MS * 4 / 5));
+        const int outage_ms = 2 * TICK_MS + (int)draw((uint64_t)TIMEOUT_MS * 2);
+        switch (seed % 7) {
+        case 0: reset_connections(outage_ms); break;
+        case 1:
+            w.epoch = fresh_id();
+            reset_connections(outage_ms);
+            break;
+        case 2:
+            wipe_store();
+            reset_connections(outage_ms);
+            break;
+        case 3: w.disturbed_ns = w.stalled_until_ns = w.now_ns + outage_ms * MS; break;
+        case 4: /* It may have been the standby, and the next one needs a few heartbeats. */
+            lose(&w.members[(victim + 1) % 4]);
+            w.disturbed_ns = w.now_ns + 5 * heartbeat_of(w.members) - w.bound_ns;
+            break;
+        case 5: w.members[(victim + 1) % 4].is_stopping = true; break;
+        default: join_with(4, 1, MOST);
+        }
+        run(4 * TIMEOUT_MS);
+        assert_int_equal(count_worked(), MOST);
+    }
+}
+
+static void a_reset_delays_neither_a_steady_takeover_nor_the_eviction(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds() / 4; seed++) {
+        gather_steady(seed);
+        w.has_clock = seed % 2 == 0;
+        w.members[seed % 4].lives = false;
+        run(OUTAGE_MS);
+        reset_connections(2 * TICK_MS);
+        run(TIMEOUT_MS);
+        expect_moves(MOST / 4, TIMEOUT_MS + 3 * RECONNECT_MS);
+        assert_int_equal(w.tables[GROUP].count, 3);
+    }
+}
+
+static void a_member_that_returns_alone_waits_for_no_new_lease(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds() / 4; seed++) {
+        gather_steady(seed);
+        for (size_t i = 0; i < 4; i++) {
+            w.members[i].lives = false;
+        }
+        run(2 * TIMEOUT_MS);
+        join_with(0, 1, MOST);
+        run(3 * RECONNECT_MS + HANDOVER_MS);
+        assert_int_equal(count_worked(), MOST);
+    }
+}
+
+static void partitions_stay_away_from_a_member_in_a_crash_loop(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds() / 2; seed++) {
+        gather_steady(seed);
+        demand_the_bound();
+        for (int crash = 0; crash < 6; crash++) {
+            w.members[seed % 4].lives = false;
+            run((int)draw(TIMEOUT_MS / 2));
+            join_with(seed % 4, 1, MOST);
+            run(RECONNECT_MS + (int)draw(TIMEOUT_MS * 3 / 2));
+        }
+        assert_int_equal(w.elected, MOST / 4);
+        run(3 * TIMEOUT_MS);
+        expect_balance();
+    }
+}
+
+static void a_probation_ends_when_the_others_are_blocked(void **state)
+{
+    (void)state;
+    gather_steady(1);
+    for (size_t i = 1; i < 4; i++) {
+        w.members[i].blocked_until_ns = IRX_NEVER;
+    }
+    demand_the_bound();
+    const member *restarted = join_with(0, 1, MOST);
+    run(2 * TIMEOUT_MS);
+    assert_int_equal(owned_by(restarted), MOST / 4);
+}
+
 /* ---- anything -------------------------------------------------------------------------------- */
+
+/* The bound counts from the end of the last fault that ends, and needs a member that can work. */
+static void demand_the_bound_after_faults(void)
+{
+    int64_t heartbeat_ns = 0;
+    bool has_worker = false;
+    w.disturbed_ns = w.now_ns;
+    for (const member *m = w.members; m < w.members + MEMBERS; m++) {
+        if (!m->lives) {
+            continue;
+        }
+        const int64_t ends[] = {m->paused_until_ns, m->cut_until_ns, m->blocked_until_ns};
+        for (size_t i = 0; i < 3; i++) {
+            w.disturbed_ns =
+                ends[i] != IRX_NEVER && ends[i] > w.disturbed_ns ? ends[i] : w.disturbed_ns;
+        }
+        heartbeat_ns = heartbeat_of(m) > heartbeat_ns ? heartbeat_of(m) : heartbeat_ns;
+        has_worker |= !m->is_stopping && !m->is_unwilling && m->paused_until_ns != IRX_NEVER;
+    }
+    /* Under `safe`, a record that the store has lost is watched for a timeout after the group's own wait. */
+    const int64_t leases = w.takeover == IRX_TAKEOVER_SAFE ? 2 : 1, round_trips = 8;
+    w.bound_ns = has_worker ? leases * TIMEOUT_MS * MS + 3 * heartbeat_ns +
+                                  round_trips * 2 * (w.distance_ns + TICK_MS * MS)
+                            : 0;
+}
 
 static void disturb(void)
 {
@@ -639,6 +795,7 @@ static void any_faults_end_in_balance_with_steady_members(void **state)
             }
             disturb();
             w.distance_ns %= RECONNECT_MS / 4 * MS; /* a round trip has to fit into a heartbeat */
+            demand_the_bound_after_faults();
             run((int)draw(fault % 3 == 0 ? 3000 : 400));
         }
         run(2 * SETTLE_MS);
@@ -653,6 +810,7 @@ static void any_faults_end_in_balance(void **state)
         begin_world(seed, 1 + seed % MOST, seed % 3 == 0 ? IRX_TAKEOVER_SAFE : IRX_TAKEOVER_FAST);
         for (int fault = 0; fault < 30; fault++) {
             disturb();
+            demand_the_bound_after_faults();
             run((int)draw(fault % 3 == 0 ? 3000 : 400));
         }
         run(2 * SETTLE_MS);
@@ -711,7 +869,12 @@ int main(void)
         cmocka_unit_test(an_outage_moves_nothing_in_a_steady_group),
         cmocka_unit_test(a_stop_around_an_outage_hands_over_soon),
         cmocka_unit_test(an_exit_just_after_an_outage_hands_over_soon),
-        cmocka_unit_test(an_unproven_death_costs_a_steady_group_two_timeouts),
+        cmocka_unit_test(a_lost_member_costs_one_lease_on_any_store),
+        cmocka_unit_test(a_second_fault_does_not_add_a_lease),
+        cmocka_unit_test(a_reset_delays_neither_a_steady_takeover_nor_the_eviction),
+        cmocka_unit_test(a_member_that_returns_alone_waits_for_no_new_lease),
+        cmocka_unit_test(partitions_stay_away_from_a_member_in_a_crash_loop),
+        cmocka_unit_test(a_probation_ends_when_the_others_are_blocked),
         cmocka_unit_test(a_steady_group_waits_for_its_members_after_data_loss),
         cmocka_unit_test(any_faults_end_in_balance_with_steady_members),
         cmocka_unit_test(any_faults_end_in_balance),

@@ -63,8 +63,9 @@ static int64_t exchange_signs(irx__grouping *g)
 
 /* ---- the step -------------------------------------------------------------------------------- */
 
-/* The loop thread runs a C group's elections itself, and needs no response. */
-static void decide(irx__grouping *g, irx__set *leads)
+/* The loop thread runs a C group's elections itself, and needs no response. Returns when a sign may
+ * next be overdue. */
+static int64_t decide(irx__grouping *g, irx__set *leads)
 {
     irx_election *e = g->election;
     if (g->has_new_rows) {
@@ -72,8 +73,10 @@ static void decide(irx__grouping *g, irx__set *leads)
             !irx__group_take(&g->group, e->seat.members, e->seat.member_count, e->seat.metas);
     }
     const irx__liveness_view view = liveness_view(g);
-    const bool expects_eviction =
-        irx__signs_can_send(e, &view) && irx__liveness_expects_eviction(&e->hub->liveness, &view);
+    /* Where the kernel excludes, a silent member keeps its partitions, so a standby would gain nothing. */
+    const int64_t listen_ns = irx__signs_can_send(e, &view) && !e->options.kernel
+                                  ? irx__group_listen(&g->group, &e->hub->liveness, &view)
+                                  : IRX_NEVER;
     irx_token token;
     pthread_mutex_lock(&e->lock);
     if (g->look) {
@@ -83,6 +86,7 @@ static void decide(irx__grouping *g, irx__set *leads)
     const irx__set failing = g->failing;
     const irx__group_facts facts = {
         .now_ns = irx__clock_boot_ns(),
+        .heartbeat_ns = e->options.heartbeat_ns,
         .timeout_ns = e->options.timeout_ns,
         .reconnect_ns = e->is_steady ? e->options.heartbeat_ns : 0,
         .read_ns = e->roster.read_ns,
@@ -99,13 +103,13 @@ static void decide(irx__grouping *g, irx__set *leads)
         .is_willing = e->options.candidate && e->standing.is_eligible && !e->stands_down &&
                       !atomic_load(&e->snapshot.stalled),
         .lacks_handler = g->lacks_handler,
-        .expects_eviction = expects_eviction,
         .keys = g->keys,
         .leads = leads,
         .failing = &failing,
     };
     pthread_mutex_unlock(&e->lock);
     irx__group_advance(&g->group, &facts);
+    return listen_ns;
 }
 
 /* Returns when the next step is due at the latest. */
@@ -204,8 +208,9 @@ static int64_t step(irx__grouping *g)
     int64_t wake_ns = IRX_NEVER;
     if (takes_part) {
         irx__set leads;
-        decide(g, &leads);
+        const int64_t listen_ns = decide(g, &leads);
         wake_ns = carry_out(g);
+        wake_ns = listen_ns < wake_ns ? listen_ns : wake_ns;
         return_memory(g, &leads);
     }
     if (takes_part && g->group.is_mismatched) {

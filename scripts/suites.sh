@@ -59,9 +59,10 @@ suite_types() {
 
 # Loading the plugins that these tests do not use would take a quarter of pytest's start-up time.
 pytest_files() {
-    local file
+    local file report
     for file in "$@"; do
-        waits "${file#tests/}" "${offline[@]}" pytest -q --durations=3 -pno:{cacheprovider,anyio,xdist,xdist.looponfail} "$file"
+        [[ $file == tests/recipes/* ]] && report=-rfEP || report= # trials print their figures
+        waits "${file#tests/}" "${offline[@]}" pytest -q ${report:+"$report"} --durations=3 -pno:{cacheprovider,anyio,xdist,xdist.looponfail} "$file"
     done
 }
 

@@ -26,7 +26,7 @@ from harness.silent import RIVAL, SEMAPHORE, lose
 
 Case = tuple[signal.Signals, str]
 FLOOR = (SIGKILL, "floor: the socket closes")
-POLLING = "Redis without links"
+LINKED = "Redis with same-host links"
 AFTER_LOSSES = "Redis, after five leaders froze for good"
 LANES = 5  # elections of the rival that wait for their timeout at once
 
@@ -90,7 +90,7 @@ def measure(rounds: int, log: pathlib.Path) -> dict[Case, list[float]]:
         starts: dict[Case, Callable[[], Member]] = {
             (SIGKILL, "Redis"): ours(redis, "kill"),
             (SIGKILL, AFTER_LOSSES): ours(redis, "losses"),
-            (SIGKILL, POLLING): ours(redis, "poll", LINKS="off"),
+            (SIGKILL, LINKED): ours(redis, "linked", LINKS="host"),
             (SIGKILL, "`local:`"): ours(local, "kill"),
             (SIGTERM, "Redis"): ours(redis, "term"),
             (SIGTERM, RIVAL): lambda: Member([*SEMAPHORE, redis, "term"], log=log),
@@ -126,8 +126,9 @@ def run(quick: bool, results: Results) -> None:
             results.round(section="handover", case=f"{sig.name} {name}", ms=ms)
         median = medians[sig, name]
         floors = text(median / medians[FLOOR]) if sig == SIGKILL else ""
-        rows.append([f"{sig.name}, {name}", text(median), text(percentile(values, 0.9)), floors])
-    columns = ["Signal, elector", "Median", "p90", "Median / floor"]
+        spread = (median, percentile(values, 0.9), max(values))
+        rows.append([f"{sig.name}, {name}", *map(text, spread), floors])
+    columns = ["Signal, elector", "Median", "p90", "Max", "Median / floor"]
     results.table(f"Milliseconds to the next leader, {rounds} rounds each", columns, rows)
     for scenario, sig, backend, rival in (
         ("Killed leader, Redis", SIGKILL, "Redis", RIVAL),

@@ -42,6 +42,7 @@ HEADLINE = (
         Section("etcd", "harness.etcd:failovers", 240),
     ),
     (Section("maintenance", "harness.maintenance:run", 180, (SEMAPHORE,)),),
+    (Section("recovery", "harness.recovery:run", 180),),
     (Section("idle", "harness.idle:run", 120, (SEMAPHORE,)),),
     (Section("elections", "harness.load:thousand", 180),),
     (Section("partitions", "harness.partitions:run", 300),),

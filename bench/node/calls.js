@@ -11,7 +11,7 @@ const PAYLOAD = { region: 'eu', item: 'x'.repeat(64) };
 const WARM_UP = 3000;
 const OPEN_CALLS = 512;
 
-const election = new Election({ name: 'bench', url, candidate: role === 'serve' });
+const election = new Election({ name: 'bench', url, links: 'off', candidate: role === 'serve' });
 /** @param {unknown} value */
 const say = (value) => console.log(JSON.stringify(value));
 

@@ -14,7 +14,7 @@ const { Pool } = require('pg');
 /** @typedef {{ name: string, table: string | null, after: string, end: string, select: string }} Task */
 
 const [url = '', connectionString] = process.argv.slice(2);
-const election = new Election({ name: 'sources', url, profile: 'steady' });
+const election = new Election({ name: 'sources', url, links: 'off', profile: 'steady' });
 const queue = new Queue('events', { connection: { url, db: 1 } });
 const redis = new Redis(url);
 const pool = new Pool({ connectionString });

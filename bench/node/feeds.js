@@ -13,7 +13,12 @@ const { feedQueue } = require('interrex/bullmq');
 const { Redis } = require('ioredis');
 
 const [mode = '', url = '', count = ''] = process.argv.slice(2);
-const election = new Election({ name: `bench-${process.pid}`, url, profile: 'steady' });
+const election = new Election({
+  name: `bench-${process.pid}`,
+  url,
+  links: 'off',
+  profile: 'steady',
+});
 const queue = new Queue('events', { connection: { url, db: 1 } });
 const redis = new Redis(url, { db: 1 });
 const BULK = 1000;

@@ -60,8 +60,7 @@ bool irx__group_is_on_probation(irx__group *g, const irx__group_facts *facts)
         awaits_sign |= is_older && peer->hearing == IRX__UNHEARD;
         g->missed = is_older && peer->hearing == IRX__OVERDUE ? peer->session : g->missed;
     }
-    g->is_proven = (is_needed && IRX__RULE(SHARE_NEEDED)) ||
-                   (!awaits_sign && irx_id_none(g->missed)) ||
+    g->is_proven = !g->card.is_busy || (!awaits_sign && irx_id_none(g->missed)) ||
                    facts->now_ns - g->admitted_ns >= PROBATION * facts->timeout_ns;
-    return !g->is_proven;
+    return !g->is_proven && (!is_needed || IRX__LEFT_OUT(SHARE_NEEDED));
 }

@@ -59,6 +59,14 @@ async function deploy(site) {
   }
 }
 
+function reportPauses(t, { journal }) {
+  for (const [list, keyOf] of Object.entries({ recurring: () => '', keyed: (run) => run.key })) {
+    for (const kind of gather(list)) {
+      t.diagnostic(`${kind}: at most ${journal.longestPause(kind, keyOf)} ms without work`);
+    }
+  }
+}
+
 const OUTCOMES = {
   'only the kill fails requests: those to its victim, and calls that it may have run'(site, t) {
     const { answers } = site.load;
@@ -115,6 +123,7 @@ test('a realistic application survives a kill and a rolling deploy', async (t) =
   await killTheLeader(site);
   await deploy(site);
 
+  reportPauses(t, site);
   await site.load.stop();
   await callHooks('finish', site);
   for (const replica of site.serving) await site.retire(replica);

@@ -33,6 +33,9 @@ class Site {
   /** The events of the jobs that Redis had before it was emptied. */
   completed = [];
   stops = 0;
+  /** The longest time in which no instance reported that it runs the feed without failing. */
+  longestPauseMs = 0;
+  #workedAt;
   #t;
   #plan;
   #launched = 0;
@@ -96,10 +99,17 @@ class Site {
         const line = JSON.parse(text);
         if (line.warning) this.warnings.push(line.warning);
         else instance.status = line;
+        if (line.isOwner && !line.isFailing && !line.isStopped) this.#noteWork();
       });
       this.instances.add(instance);
     }
     await this.#all(Boolean, 'the instances start');
+  }
+
+  #noteWork() {
+    const now = performance.now();
+    this.longestPauseMs = Math.max(this.longestPauseMs, now - (this.#workedAt ?? now));
+    this.#workedAt = now;
   }
 
   async end(instance, signal) {

@@ -40,5 +40,6 @@ describe(`${EVENTS} events`, { concurrency: 2 }, () => {
         t.diagnostic(
           `${site.written} events, ${site.destroyed.size} trimmed unread, ${site.stops} stops`,
         );
+        t.diagnostic(`at most ${(site.longestPauseMs / 1000).toFixed(1)} s without work`);
       });
 });

@@ -8,26 +8,11 @@ from itertools import pairwise
 
 import pytest
 from conftest import eventually
+from namespaces import HOST, SWITCH, permitted_way
 
 TIMEOUT = 1.0
 HOSTS = (1, 2, 3)
 Leadership = namedtuple("Leadership", "term begin end host")
-
-# How to make networks and how to enter them: in a user namespace anybody may, outside only root.
-WAYS = [
-    (["--map-root-user", "--net"], ["--user", "--preserve-credentials", "--net"]),
-    (["--net"], ["--net"]),
-]
-
-# None of the namespaces has a name, so each vanishes with its last process, however that ends.
-SWITCH = "ip link add name switch type bridge; ip link set switch up; echo up; exec cat"
-PROBE = "ip link add name a type bridge; ip link add name b type veth peer name c"
-HOST = """
-    ip link add name eth0 type veth peer name "port$1" netns "$2"
-    ip address add "10.0.0.$1/24" dev eth0
-    ip link set eth0 up; ip link set lo up
-    shift 2; exec "$@"
-"""
 
 # For each line that it reads it tells the term of the leader that it knows, and of each of its own
 # terms the first and the last moment at which it led for certain, by the clock that all share.
@@ -110,18 +95,6 @@ class Network:
 
         eventually(known)
         return self.leaderships()[-1]
-
-
-def permitted_way():
-    refusals = []
-    for way in WAYS:
-        tried = subprocess.run(
-            ["unshare", *way[0], "sh", "-ec", PROBE], capture_output=True, text=True
-        )
-        if tried.returncode == 0:
-            return way
-        refusals.append(tried.stderr.strip())
-    pytest.skip(f"this machine permits no network namespaces: {'; '.join(refusals)}")
 
 
 @pytest.fixture

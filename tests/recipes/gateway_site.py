@@ -17,6 +17,7 @@ import time
 
 import redis
 from gateway_audit import PARTITIONS, Connections, Request, audit, partition_of
+from pauses import Pauses
 from private_servers import RedisServer, eventually, free_port
 from tenant_site import PROBES, ROOT
 
@@ -73,6 +74,7 @@ class Site:
         self._changing = [f"changing-{n}" for n in range(tenants // 2)]  # about half are listed
         self._unanswered: set[str] = set()
         self._numbers = itertools.count()
+        self._reading = threading.Lock()
         self._balancer = threading.Lock()
         self._disturbances = 0  # odd from a kill or a freeze until the group has recovered
         self._is_over = threading.Event()
@@ -101,6 +103,7 @@ class Site:
             "MQTT_URL": f"mqtt://127.0.0.1:{port}",
             "HEARTBEAT_MS": str(round(TIMEOUT_S * 1000 / 6)),
             "TIMEOUT_MS": str(round(TIMEOUT_S * 1000)),
+            "LINKS": "off",
             "NO_COLOR": "1",
         }
 
@@ -113,6 +116,8 @@ class Site:
         self.wait("the devices subscribe", lambda: "subscribed" in said.read_text())
         self.heal()
         self._traffic.append(self._pool.submit(self._flow))
+        self._pauses = Pauses(self._served)
+        self._cleanup.callback(self._pauses.stop)
 
     def _own(self, process: subprocess.Popen) -> subprocess.Popen:
         self._cleanup.callback(process.wait)
@@ -234,10 +239,15 @@ class Site:
         return [int(it.rpartition(":")[2]) if it else 0 for it in batch.execute()]
 
     def _holders(self) -> dict[str, int]:
-        *lines, self._rest = (self._rest + self._lines.read()).split("\n")
-        for line in lines:
-            self.connections.read(line)
-        return self.connections.holders
+        with self._reading:
+            *lines, self._rest = (self._rest + self._lines.read()).split("\n")
+            for line in lines:
+                self.connections.read(line)
+            return dict(self.connections.holders)
+
+    def _served(self) -> list[str]:
+        holders, healthy = self._holders(), {instance.pid for instance in self.instances}
+        return [tenant for tenant in self._steady if holders.get(tenant) in healthy]
 
     def wait(self, what: str, look, *others: Instance) -> None:
         def is_done() -> bool:
@@ -283,6 +293,7 @@ class Site:
     def finish(self) -> dict[str, list]:
         """The violations that remain once messages in transit have had time to arrive."""
         self.heal()
+        self._pauses.stop()
         self._is_over.set()
         self._traffic[0].result()
         for work in self._traffic:
@@ -305,4 +316,5 @@ class Site:
             f"{dict(self.connections.counts)}, {len(self.requests) - len(commands)} changes, "
             f"commands by status {calm}, and during kills and freezes {disturbed}, "
             f"{len(self.received)} messages, {len(self.jobs)} jobs of which {repeated} repeat one"
+            f", {self._pauses}"
         )

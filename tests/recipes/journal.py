@@ -39,6 +39,10 @@ class Journal:
             self._lines.append(Line(what, job, *map(int, numbers)))
         return self._lines[mark:]
 
+    def news(self) -> list[Line]:
+        """The lines that this reader has not read yet."""
+        return self.since(len(self._lines))
+
     def mark(self) -> int:
         return len(self.since(0))
 

@@ -1,13 +1,14 @@
 """Every scheduling recipe of the docs, made ready to run.
 
-A recipe keeps the page's text but for the URL, the period and the job's body, and its job is
-repeated under several names. A variant adds the options that its page describes in prose. Where
-runs outlast their period, a short `drainLimit` makes them outlast a handover too.
+A recipe keeps the page's text but for the URL, the links, the period and the job's body, and its
+job is repeated under several names. A variant adds the options that its page describes in prose.
+Where runs outlast their period, a short `drainLimit` makes them outlast a handover too.
 """
 
 import dataclasses
 import functools
 import pathlib
+import re
 import shlex
 import subprocess
 import sys
@@ -27,6 +28,12 @@ NODE_PROBE = "import * as probe from './probe.mjs';"
 # The recipes for runOnce keep this profile. The others drop it, so that faults meet both profiles.
 STEADY = "profile: 'steady'"
 NODE_DRAIN = "name: 'billing', drainLimit: 300"
+WITHOUT_LINKS = {
+    r"(new Election|LeaderElectionModule\.forRoot)\(\{": r"\g<0> links: 'off',",
+    r'\bElection\("\w+"': r'\g<0>, links="off"',
+    r"app\.conf\.interrex_url =": r'app.conf.interrex_links = "off"\n\g<0>',
+    r"/interrex run ": r"\g<0>--links off ",
+}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -258,6 +265,17 @@ def crontab(site: Site, option: str = "") -> Program:
     page.swap("./nightly.sh", f"{script} nightly").repeat(page.text, "nightly", site.jobs)
     write = fence.redis.before("return redis.call('RPUSH', KEYS[1], ARGV[1])")
     return Program({"crontab": page.text, "write.lua": write}, [sys.executable, "crond.py"], None)
+
+
+def without_links(program: Program) -> Program:
+    """The machines share a kernel, which would report each death. In production they do not."""
+    files, found = dict(program.files), 0
+    for name in files:
+        for pattern, replacement in WITHOUT_LINKS.items():
+            files[name], count = re.subn(pattern, replacement, files[name])
+            found += count
+    assert found or not files, f"none of {list(files)} opens an election in a known way"
+    return dataclasses.replace(program, files=files)
 
 
 def install(program: Program, folder: pathlib.Path) -> None:

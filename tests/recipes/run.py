@@ -24,7 +24,16 @@ TESTS = pathlib.Path(__file__).absolute().parents[1]
 sys.path += [str(TESTS / "python"), str(TESTS / "support")]
 
 from faults import FAULTS, handover, jobless_leader, possible_on, sigstop  # noqa: E402
-from recipes import GATE_RECIPES, LONG_RECIPES, NAIVE, OVERLAPPING, PERIOD_RECIPES, RECIPES, Site  # noqa: E402
+from recipes import (  # noqa: E402
+    GATE_RECIPES,
+    LONG_RECIPES,
+    NAIVE,
+    OVERLAPPING,
+    PERIOD_RECIPES,
+    RECIPES,
+    Site,
+    without_links,
+)
 from stores import STORES, RedisStore  # noqa: E402
 from trial import Trial  # noqa: E402
 
@@ -110,7 +119,9 @@ def in_own_process(trial: Trial, cancelled: threading.Event) -> list[str]:
                 worker.wait()
     if worker.returncode != 0:
         return [f"its process ended with {worker.returncode}"]
-    problems, trial.verdict, trial.applied = pickle.loads((trial.folder / "result").read_bytes())
+    problems, trial.verdict, trial.applied, trial.pause_s = pickle.loads(
+        (trial.folder / "result").read_bytes()
+    )
     return problems
 
 
@@ -128,8 +139,10 @@ def results_of(
 
 
 def print_table(trials: list[Trial]) -> None:
-    print(f"| recipe | ticks | faults | {' | '.join(COLUMNS)} | rejected writes |")
-    print("| --- |" + " ---: |" * (len(COLUMNS) + 3))
+    print(
+        f"| recipe | ticks | faults | {' | '.join(COLUMNS)} | rejected writes | without work, s |"
+    )
+    print("| --- |" + " ---: |" * (len(COLUMNS) + 4))
     for name in dict.fromkeys(trial.recipe.name for trial in trials):
         rows = [
             (
@@ -142,7 +155,8 @@ def print_table(trials: list[Trial]) -> None:
             if trial.recipe.name == name and (v := trial.verdict)
         ]
         sums = [str(sum(column)) for column in zip(*rows, strict=True)]
-        print(f"| {name} | {' | '.join(sums)} |")
+        pause_s = max(trial.pause_s for trial in trials if trial.recipe.name == name)
+        print(f"| {name} | {' | '.join(sums)} | {pause_s:.1f} |")
 
 
 def main() -> int:
@@ -154,7 +168,7 @@ def main() -> int:
     # A page that no longer matches fails outside of the share, too.
     for recipe in RECIPES + LONG_RECIPES + GATE_RECIPES + PERIOD_RECIPES:
         for url in ("redis://store", "postgres://store"):
-            recipe.make(Site(url, "redis://broker", ["job00"]))
+            without_links(recipe.make(Site(url, "redis://broker", ["job00"])))
     trials = (in_full if IS_ALL else share)(options.seed)
     trials.append(trial_of(OVERLAPPING, RedisStore, [handover], options.seed, patience_s=0))
     trials.append(trial_of(NAIVE, RedisStore, [sigstop], options.seed, patience_s=0))
@@ -165,7 +179,7 @@ def main() -> int:
         signal.signal(number, lambda *_: cancelled.set())
     if options.worker:
         (trial,) = (trial for trial in trials if str(trial) == options.worker)
-        result = problems_of(trial, cancelled), trial.verdict, trial.applied
+        result = problems_of(trial, cancelled), trial.verdict, trial.applied, trial.pause_s
         (trial.folder / "result").write_bytes(pickle.dumps(result))
         return 0
     print(f"# seed {options.seed}", flush=True)

@@ -16,6 +16,7 @@ import time
 import zlib
 
 import redis
+from pauses import Pauses
 from private_servers import RedisServer, eventually
 from redis.backoff import NoBackoff
 from redis.retry import Retry
@@ -98,6 +99,14 @@ class Site:
         self._is_over = threading.Event()
         self._producer = threading.Thread(target=self._produce)
         self._producer.start()
+        self._seen = self._checkpoints()
+        self._pauses = Pauses(self._advanced)
+
+    def _advanced(self) -> list[str]:
+        before = self._seen
+        with contextlib.suppress(redis.ConnectionError):
+            self._seen = self._checkpoints()
+        return [tenant for tenant, at in self._seen.items() if at > before[tenant]]
 
     def _produce(self) -> None:
         while not self._is_over.wait(0.2):
@@ -108,6 +117,7 @@ class Site:
                 batch.execute()
 
     def close(self) -> None:
+        self._pauses.stop()
         self._is_over.set()
         self._producer.join()
         for worker in self.workers:
@@ -213,6 +223,7 @@ class Site:
 
     def finish(self) -> dict[str, int]:
         self.heal()
+        self._pauses.stop()
         self._is_over.set()
         self._producer.join()
         self.catch_up()
@@ -221,5 +232,5 @@ class Site:
         self.consume()
         events = {(it, at) for it in TENANTS for at, _ in self.redis.xrange(f"events:{it}")}
         counts = audit(events, self.jobs)
-        print(f"{len(events)} events: {counts}")
+        print(f"{len(events)} events: {counts}, {self._pauses}")
         return counts

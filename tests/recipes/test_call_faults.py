@@ -46,6 +46,7 @@ def audits(recipe, faults_by_store, folder, calls=0):
         list(pool.map(lambda trial: trial.run(threading.Event()), trials))
     for trial in trials:
         print(f"{trial}, seed {SEED}, {trial.applied} faults: {dict(trial.audit.outcomes)}")
+        print(f"at most {trial.pause_s:.1f} s without work")
     return [trial.audit for trial in trials]
 
 

@@ -14,8 +14,9 @@ import counts
 from faults import LOSSLESS, distant_deploy, distant_store
 from fleet import MACHINES, Fleet
 from journal import Journal
+from pauses import Pauses
 from private_servers import RedisServer
-from recipes import Recipe, Site, install
+from recipes import Recipe, Site, install, without_links
 from relay import Relay
 from verdict import PERIOD_MS, Verdict
 
@@ -31,6 +32,7 @@ class Trial:
     patience_s: float = 75  # for late reports: a tick times out after a grace period of 60 s
     limit_s: float = 150
     applied: int = 0
+    pause_s: float = 0  # the longest in which one job neither started nor advanced
     lossless: list[range] = dataclasses.field(default_factory=list)  # ticks that have to run
     verdict: Verdict = dataclasses.field(default_factory=Verdict)
 
@@ -54,7 +56,7 @@ class Trial:
                 url = url.replace(f":{self.store.server.port}", f":{self.relay.port}")
             self.site = Site(url, broker.url, jobs)
             self.journal = Journal(self.folder / "journal")
-            program = self.recipe.make(self.site)
+            program = without_links(self.recipe.make(self.site))
             install(program, self.folder)
             self.fleet = Fleet(program, self.site, self.folder)
             stack.callback(self.fleet.close)
@@ -63,7 +65,13 @@ class Trial:
             self.wait("all machines join", self.fleet.has_joined, every_s=0.25)
             self.work_goes_on("the start")
             self.first_ms = self._next_tick_ms()
+            reader = Journal(self.folder / "journal")
+            pauses = Pauses(
+                lambda: (it.job for it in reader.news() if it.what in ("start", "wrote"))
+            )
+            stack.callback(pauses.stop)
             self._disturb()
+            self.pause_s = pauses.longest_s
             self._settle()
 
     def _next_tick_ms(self) -> int:

@@ -630,6 +630,18 @@ static void a_lost_member_costs_one_lease_on_any_store(void **state)
     }
 }
 
+/* Under `fast`, an election that has just started claims a lost record at once. */
+static bool has_unread_election(void)
+{
+    for (size_t i = 0; i < (size_t)MEMBERS * SEATS; i++) {
+        const seat *s = &w.members[i / SEATS].seats[i % SEATS];
+        if (s->runs && !s->engine->life_seen) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void a_second_fault_does_not_add_a_lease(void **state)
 {
     (void)state;
@@ -651,6 +663,7 @@ static void a_second_fault_does_not_add_a_lease(void **state)
             reset_connections(outage_ms);
             break;
         case 2:
+            w.overlap_until_ns = has_unread_election() ? w.now_ns + TIMEOUT_MS * MS : 0;
             wipe_store();
             reset_connections(outage_ms);
             break;

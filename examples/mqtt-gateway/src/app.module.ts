@@ -18,6 +18,7 @@ const url = process.env.REDIS_URL ?? 'redis://localhost';
       profile: 'steady', // a restart or stall of Redis must not drop every connection
       heartbeat: process.env.HEARTBEAT_MS, // if set, these override the profile
       timeout: process.env.TIMEOUT_MS,
+      links: process.env.LINKS === 'off' ? 'off' : 'host',
     }),
     LeaderElectionModule.forPartitions({ name: 'tenants', partitions: 64 }),
     LeaderQueueModule.registerPartitionQueues({ name: 'events', group: 'tenants' }),

@@ -22,6 +22,8 @@ async function assertCommitted(site, kind, mayRepeat = []) {
   );
 }
 
+exports.keyed = ['lock'];
+
 exports.clients = [merge, merge, order, order];
 
 exports.finish = (site) => {

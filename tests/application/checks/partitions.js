@@ -13,6 +13,8 @@ const TASKS = {
   'tenant-below': TENANTS,
 };
 
+exports.keyed = Object.keys(TASKS);
+
 exports.clients = [(site, id) => site.request(`GET /tenants/tenant-${id % TENANTS}`)];
 
 exports.settled = async (site) => {

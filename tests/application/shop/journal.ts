@@ -6,7 +6,10 @@ import { current, type JobRun } from 'interrex';
 export const replica = process.env.REPLICA!;
 
 export function record(event: string, details: object = {}) {
-  appendFileSync(process.env.JOURNAL!, `${JSON.stringify({ event, replica, ...details })}\n`);
+  appendFileSync(
+    process.env.JOURNAL!,
+    `${JSON.stringify({ event, replica, time: Date.now(), ...details })}\n`,
+  );
 }
 
 /** Records the beginning and the end of work. The test fails if it throws, or outlives its leadership or lock. */

@@ -43,6 +43,7 @@ const url = process.env.REDIS_URL!;
       label: replica,
       profile: 'wide',
       drainLimit: 60_000,
+      links: 'off', // as between containers, whose kernel reports no death
     }),
     ...Object.values(features),
   ],

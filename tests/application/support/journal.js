@@ -38,6 +38,19 @@ class Journal {
       .map((run) => ({ ...run, ...ends.get(run.id) }));
   }
 
+  /** The longest time between two runs with one key, in milliseconds. */
+  longestPause(kind, keyOf) {
+    const entries = this.#read();
+    const lastEntry = new Map(entries.map(({ replica, at }) => [replica, at]));
+    const idleSince = new Map();
+    let longest = 0;
+    for (const run of this.runs(kind)) {
+      longest = Math.max(longest, run.time - (idleSince.get(keyOf(run)) ?? run.time));
+      idleSince.set(keyOf(run), entries[run.endedAt ?? lastEntry.get(run.replica)].time);
+    }
+    return longest;
+  }
+
   /** The runs that began before the previous one with their key had ended, or had written its replica's last entry. */
   overlaps(kind, keyOf = (run) => run.key) {
     const lastEntry = new Map(this.#read().map(({ replica, at }) => [replica, at]));

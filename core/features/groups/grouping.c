@@ -158,6 +158,7 @@ static void tell_share(irx__grouping *g, const irx__set *share)
     const irx__set runs = g->following.runs;
     g->unowned = g->group.unowned;
     g->unworked = g->group.unworked;
+    const bool has_new_routes = irx__owners_note_suspects(g);
     pthread_mutex_unlock(&e->lock);
     if (asks && g->follow) {
         wake(g);
@@ -165,7 +166,7 @@ static void tell_share(irx__grouping *g, const irx__set *share)
     if ((is_new || (asks && !g->follow)) && e->active) {
         irx__drive_tell(e, &(irx_event){.kind = IRX_MEMBERS});
     }
-    if (is_new || e->stands_down) {
+    if (is_new || has_new_routes || e->stands_down) {
         irx__loop_poke(e->loop, e); /* calls may be waiting for it */
     }
     if (is_new && g->follow) {

@@ -6,6 +6,11 @@
 #include "features/features.h"
 #include "partitions/group.h"
 
+/* Unused places are zero. Calls go to any further suspects until those are evicted. */
+typedef struct irx__suspects {
+    irx_id sessions[16];
+} irx__suspects;
+
 typedef struct irx__grouping {
     /* fixed */
     irx_election *election;
@@ -28,6 +33,8 @@ typedef struct irx__grouping {
     int64_t responded_ns;
     size_t unowned;
     size_t unworked;
+    irx__suspects suspects;
+    uint64_t suspects_version;
 
     /* the loop thread's own */
     irx__group group;
@@ -46,5 +53,8 @@ static inline irx__grouping *irx__grouping_of(const irx_election *e)
 {
     return atomic_load(&e->tracks_members) ? irx__feature_state(e, IRX__FEATURE_GROUP) : NULL;
 }
+
+/* owners.c, on the loop thread and under the lock: true if the suspects have changed. */
+bool irx__owners_note_suspects(irx__grouping *grouping);
 
 #endif

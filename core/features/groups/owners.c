@@ -8,11 +8,13 @@
 #include "partitions/routes.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* Under the election's lock. */
 typedef struct route_cache {
     irx__routes *routes;
     uint64_t version; /* of the roster */
+    uint64_t suspects_version;
 } route_cache;
 
 static void destroy(void *state)
@@ -43,17 +45,46 @@ static irx__routes *new_routes(const irx_election *e)
     return is_card ? irx__routes_new(card.count, card.digest) : NULL;
 }
 
+bool irx__owners_note_suspects(irx__grouping *g)
+{
+    irx__suspects found = {0};
+    const size_t room = sizeof found.sessions / sizeof *found.sessions;
+    for (size_t i = 0, count = 0; i < g->group.peer_count && count < room; i++) {
+        if (g->group.peers[i].hearing == IRX__OVERDUE) {
+            found.sessions[count++] = g->group.peers[i].session;
+        }
+    }
+    const bool is_new = memcmp(&found, &g->suspects, sizeof found) != 0;
+    g->suspects = found;
+    g->suspects_version += is_new;
+    return is_new;
+}
+
+/* A call to a suspect would probably end with an unknown outcome, so it waits for the next owner. */
+static void drop_claims_of_suspect(const irx__grouping *g, irx_id session, irx__card *card)
+{
+    for (size_t i = 0; g && i < sizeof g->suspects.sessions / sizeof session; i++) {
+        if (irx_id_equal(g->suspects.sessions[i], session)) {
+            card->claims = (irx__set){0};
+        }
+    }
+}
+
 /* Under the lock. */
 static irx__route route_of(irx_election *e, const void *key, size_t length)
 {
     route_cache *cache = irx__feature_open(e, IRX__FEATURE_ROUTES);
-    if (cache && (!cache->routes || cache->version != e->roster.version)) {
+    const irx__grouping *g = irx__grouping_of(e);
+    const uint64_t suspects_version = g ? g->suspects_version : 0;
+    if (cache && (!cache->routes || cache->suspects_version != suspects_version ||
+                  cache->version != e->roster.version)) {
         free(cache->routes);
-        *cache = (route_cache){new_routes(e), e->roster.version};
+        *cache = (route_cache){new_routes(e), e->roster.version, suspects_version};
         for (size_t i = 0; cache->routes && i < e->roster.count; i++) {
             const irx_member *row = &e->roster.members[i];
             irx__card card;
             if (!irx_id_equal(row->session, e->session) && read_card(e, row, &card)) {
+                drop_claims_of_suspect(g, row->session, &card);
                 irx__routes_add(cache->routes, row->session, &card);
             }
         }

@@ -556,6 +556,7 @@ static void a_stop_around_an_outage_hands_over_soon(void **state)
         w.members[seed % 4].is_stopping = true;
         run(3 * TIMEOUT_MS);
         expect_moves(MOST / 4, 4 * RECONNECT_MS + HANDOVER_MS);
+        assert_int_equal(w.evictions, 0);
     }
 }
 
@@ -736,9 +737,10 @@ static void a_probation_ends_when_the_others_are_blocked(void **state)
         w.members[i].blocked_until_ns = IRX_NEVER;
     }
     demand_the_bound();
+    w.members[1].lives = false;
     const member *restarted = join_with(0, 1, MOST);
     run(2 * TIMEOUT_MS);
-    assert_int_equal(owned_by(restarted), MOST / 4);
+    assert_int_equal(owned_by(restarted), MOST / 2);
 }
 
 /* ---- anything -------------------------------------------------------------------------------- */

@@ -97,4 +97,5 @@ def test_old_and_new_processes_share_a_lock(release, backend, stack, tmp_path):
         stack.callback(lockers[-1].kill)
     assert [locker.wait(120) for locker in lockers] == [0, 0, 0]
     terms = [int(line) for line in (tmp_path / "terms").read_text().split()]
-    assert len(terms) == 300 and terms == sorted(set(terms))
+    assert len(terms) == 300
+    assert terms == sorted(set(terms))

@@ -98,13 +98,9 @@ void irx__deaths_look(irx_election *e)
 bool irx__deaths_watch(irx_election *e, irx_id holder)
 {
     irx__hub *hub = e->hub;
-    if (!hub->exits && hub->access.links != IRX_LINKS_OFF) {
-        hub->exits = irx__exit_watch_new(hub->loop->ev, on_process_exit, hub);
-    }
-    if (!hub->exits) {
+    if (!open_watch(hub)) {
         return false;
     }
     irx__exit_watch_offer(hub->exits, irx__own_process(e));
-    irx__exit_watch_add(hub->exits, holder);
-    return !irx_id_none(holder) && irx__exit_watch_has_exited(hub->exits, holder);
+    return !irx_id_none(holder) && has_exited(hub, holder);
 }

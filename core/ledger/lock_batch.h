@@ -27,7 +27,6 @@ typedef enum irx__item_status {
     IRX__ITEM_EARLY,     /* the term is ahead of the store's clock; a FREE has only vacated */
     IRX__ITEM_HELD,      /* by `holder`, whose presence the store has not seen to end */
     IRX__ITEM_CONTENDED, /* only an election can decide */
-    IRX__ITEM_VOID,      /* written, but its term may not be the highest */
     IRX__ITEM_FAILED,    /* surely not applied */
     IRX__ITEM_EPOCH      /* not applied, because the store has another epoch */
 } irx__item_status;

@@ -139,11 +139,6 @@ static void answer_take(irx__direct *d, const irx__lock_item *item, const irx__d
         d->grant.term = item->holder.term;
         enter(d, IRX__DIRECT_HELD, d->grant.sent_ns + facts->options->heartbeat_ns);
         break;
-    case IRX__ITEM_VOID:
-        d->grant.term = item->holder.term;
-        d->needs_election = true;
-        enter(d, IRX__DIRECT_FREEING, 0);
-        break;
     case IRX__ITEM_UNKNOWN:
         enter(d, IRX__RULE(LOCK_UNDOES) ? IRX__DIRECT_FREEING : IRX__DIRECT_IDLE, 0);
         break;

@@ -105,7 +105,7 @@ static irx__span cell_of(const irx__pg_rows *rows, int row, int column)
 static irx__item_status read_item(const irx__pg_rows *rows, int row, irx__lock_op op,
                                   irx__lock_item *item)
 {
-    const uint64_t most = op == IRX__OP_TAKE ? IRX__ITEM_VOID : IRX__ITEM_EARLY;
+    const uint64_t most = op == IRX__OP_TAKE ? IRX__ITEM_CONTENDED : IRX__ITEM_EARLY;
     uint64_t status;
     if (!irx__read_exact_number(cell_of(rows, row, COLUMN_STATUS), most, &status)) {
         return IRX__ITEM_UNKNOWN;

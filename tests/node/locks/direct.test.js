@@ -77,6 +77,42 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
 
     if (kind === 'cluster') return;
 
+    if (kind === 'postgres')
+      it('a request that the server delays stores no term below a later holder', async (t) => {
+        const options = optionsOf({ namespace: 'delayed' });
+        const [slow, quick] = [
+          await started(t, { ...options, label: 'slow', heartbeat: 110 }), // on its own connection
+          await started(t, options),
+        ];
+        const say = (sql) => store.server.say(sql);
+        await say(`
+          CREATE TABLE terms (term bigint);
+          CREATE TABLE go ();
+          CREATE FUNCTION delay() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+            WHILE NOT EXISTS (SELECT FROM go) LOOP PERFORM pg_sleep(0.02); END LOOP;
+            INSERT INTO terms VALUES (NEW.term);
+            RETURN NEW;
+          END $$;
+          CREATE TRIGGER delay BEFORE INSERT ON delayed_ledger FOR EACH ROW WHEN (NEW.label = 'slow') EXECUTE FUNCTION delay()`);
+        const late = slow.withLock('key', ({ term }) => term, { wait: Infinity });
+        await until(
+          async () => /PgSleep/.test(await say('SELECT wait_event FROM pg_stat_activity')),
+          'it is delayed',
+        );
+        const { value: term } = await quick.withLock('key', (lock) => lock.term);
+        await until(
+          async () => !/\.lock\./.test(await say('SELECT name FROM delayed_ledger')),
+          'it is deleted',
+        );
+        await say('INSERT INTO go DEFAULT VALUES');
+        assert.ok((await late).value > term);
+        assert.doesNotMatch(await say(`SELECT 'stale' FROM terms WHERE term <= ${term}`), /stale/);
+        assert.deepEqual(
+          slow.log.filter(([event]) => event === 'error'),
+          [],
+        );
+      });
+
     it('short locks go on after a restart, although their lease outlasts the test', async (t) => {
       const election = await started(t, optionsOf());
       const rounds = Array(8).fill(0);

@@ -16,6 +16,7 @@ seen AS MATERIALIZED (
 ),
 -- Others may take and delete the lock between the reading of the clock and the insertion. Their terms are below the time
 -- after it, so a term counts only if it has not fallen behind by then. It begins one ahead to make that the rule.
+-- One that has fallen behind must not be committed, because the next holder would count on from it.
 written AS (
     INSERT INTO {ledger} AS l (name, incarnation, term, session, process, label, beat, hold_ns, takeover, epoch,
         renewed_at, created_at)
@@ -35,7 +36,8 @@ SELECT
     (SELECT present FROM store),
     CASE
         WHEN written.is_highest THEN 1
-        WHEN NOT written.is_highest THEN 5
+        -- Plain SQL cannot raise an error, so a cast does. The elections of the batch's keys then take over.
+        WHEN NOT written.is_highest THEN ('interrex: delayed, and repeated without harm: ' || written.term)::integer
         WHEN seen.is_unused AND seen.lead_ms BETWEEN 10 AND 19 THEN 2
         WHEN seen.is_unused OR seen.session = '' THEN 4
         WHEN seen.process = '' THEN 3

@@ -78,7 +78,8 @@ static bool prepare(irx__lock_key *key, irx__lease lease)
         irx__election_recast(e, true, false);
         irx__engine_make_lock(e->engine, e->options.ephemeral);
     }
-    irx__lock_apply_lease(e, lease);
+    /* Elections that start in the same turn belong to the crowd before they are active. */
+    irx__lock_apply_lease(e, lease, key->locks->opening_count);
     e->holder = (irx_id){0};
     atomic_store(&e->sees_life, false);
     irx__contender_begin(&key->contender, irx__clock_boot_ns());

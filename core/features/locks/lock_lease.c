@@ -61,20 +61,20 @@ enum { CROWD_MIN = 64, RENEWALS_PER_LEASE = 15 };
 
 /* Frequent renewals show others sooner that a lock's holder lives, but those of a crowd would fill the
  * connection. A multiple of the owner's heartbeat keeps them in the owner's batches. */
-static int64_t heartbeat_of(const irx_election *owner, irx__lease lease)
+static int64_t heartbeat_of(const irx_election *owner, irx__lease lease, size_t opening)
 {
     const int64_t own_ns = owner->options.heartbeat_ns;
     const int64_t enough_ns = lease.timeout_ns / RENEWALS_PER_LEASE;
     const int64_t most_ns = IRX__STEADY_LEASE_MS * MILLISECOND_NS / RENEWALS_PER_LEASE;
     const int64_t beats = (enough_ns < most_ns ? enough_ns : most_ns) / own_ns;
     const bool has_slack = lease.timeout_ns > owner->options.timeout_ns && beats > 1;
-    return has_slack && owner->hub->active >= CROWD_MIN ? beats * own_ns : own_ns;
+    return has_slack && owner->hub->active + opening >= CROWD_MIN ? beats * own_ns : own_ns;
 }
 
-void irx__lock_apply_lease(irx_election *e, irx__lease lease)
+void irx__lock_apply_lease(irx_election *e, irx__lease lease, size_t opening)
 {
     e->options.timeout_ns = e->seat.timeout_ns = lease.timeout_ns;
     e->is_steady = lease.is_steady;
-    e->options.heartbeat_ns = heartbeat_of(e->owner, lease);
+    e->options.heartbeat_ns = heartbeat_of(e->owner, lease, opening);
     irx__engine_set_lease(e->engine, e->options.heartbeat_ns, lease.timeout_ns, lease.is_steady);
 }

@@ -3,6 +3,7 @@
  * comes from the last report instead is always marked as such. */
 #include "base/written.h"
 #include "cli/backends.h"
+#include "cli/feed_request.h"
 #include "cli/position.h"
 #include "os/terminal.h"
 #include "ticks/ticks.h"
@@ -13,6 +14,8 @@
 
 /* An owner that cannot reach its queue does not answer, and then its last error is wanted soon. */
 enum { READ_MS = 3000 };
+/* Besides the exit statuses: the store carries no calls, which was not reported. */
+enum { NO_CALLS = -1 };
 
 typedef struct listing {
     cli_arguments *arguments;
@@ -106,19 +109,25 @@ static void print_feed(const listing *l, const feed *f)
 
 /* ---- asking the owner ------------------------------------------------------------------------ */
 
-/* Returns the exit status; a failure was reported. `answer` may be null. */
-static int ask(const feed *f, const irx_call *call, yyjson_doc **answer)
+/* Returns the exit status or NO_CALLS; a failure was reported. `answer` may be null. */
+static int call_owner(const feed *f, const irx_call *call, yyjson_doc **answer)
 {
     uint64_t ticket;
     irx_error error;
     if (irx_election_ask(f->election, call, &ticket, &error) != 0) {
+        if (error.code == IRX_EUNSUPPORTED) {
+            return NO_CALLS;
+        }
         cli_say_error(&error);
         return error.code == IRX_ETOOLARGE ? CLI_USAGE : CLI_UNAVAILABLE;
     }
     irx_event *event;
     while (irx_election_next_event(f->election, &event, -1) == 0) {
         if (event->kind == IRX_ANSWERED && event->ticket == ticket) {
-            const int status = event->error.code != 0 ? cli_call_failed(event) : CLI_DONE;
+            int status = CLI_DONE;
+            if (event->error.code != 0) {
+                status = event->error.code == IRX_EUNSUPPORTED ? NO_CALLS : cli_call_failed(event);
+            }
             if (status == CLI_DONE && answer) {
                 /* Python sends None as no bytes. */
                 *answer = event->length > 0 ? yyjson_read(event->data, event->length, 0)
@@ -132,6 +141,14 @@ static int ask(const feed *f, const irx_call *call, yyjson_doc **answer)
     return CLI_INTERNAL;
 }
 
+static int ask(const listing *l, const feed *f, irx_call call, yyjson_doc **answer)
+{
+    call.timeout_ms = cli_call_wait(l->arguments, IRX_CALL_DEFAULT_MS);
+    const int status = call_owner(f, &call, answer);
+    return status == NO_CALLS ? cli_feed_request(l->arguments, f->owner.session, &call, answer)
+                              : status;
+}
+
 /* An answer shows that the owner lives, which saves waiting for its next renewal. */
 static void find_owner(const listing *l, feed *f)
 {
@@ -139,7 +156,7 @@ static void find_owner(const listing *l, feed *f)
     const irx_call call = {.name = "position", .timeout_ms = cli_call_wait(l->arguments, READ_MS)};
     irx_status status;
     irx_election_status(f->election, &status);
-    if (!irx_id_none(status.leader.session) && ask(f, &call, &f->answer) == CLI_DONE) {
+    if (!irx_id_none(status.leader.session) && call_owner(f, &call, &f->answer) == CLI_DONE) {
         f->is_exact = irx__position_read(yyjson_doc_get_root(f->answer), &f->report.position);
         irx_election_status(f->election, &status);
     } else {
@@ -159,13 +176,20 @@ static bool has_owner(const feed *f)
 
 static int unfence(const listing *l, const feed *f)
 {
-    const irx_call call = {.name = "unfence",
-                           .timeout_ms = cli_call_wait(l->arguments, IRX_CALL_DEFAULT_MS)};
-    return has_owner(f) ? ask(f, &call, NULL) : CLI_UNAVAILABLE;
+    return has_owner(f) ? ask(l, f, (irx_call){.name = "unfence"}, NULL) : CLI_UNAVAILABLE;
 }
 
 static int seek(const listing *l, feed *f)
 {
+    /* A report without a position may be out of date, and the type must be kept. */
+    if (!f->answer && f->report.position.kind == IRX__POSITION_NONE &&
+        !irx_id_none(f->owner.session)) {
+        const int status = ask(l, f, (irx_call){.name = "position"}, &f->answer);
+        if (status != CLI_DONE) {
+            return status;
+        }
+        irx__position_read(yyjson_doc_get_root(f->answer), &f->report.position);
+    }
     const char *typed = l->arguments->given[CLI_SEEK];
     irx__position position = {0};
     if (typed &&
@@ -186,11 +210,8 @@ static int seek(const listing *l, feed *f)
     if (!irx__written_end(&payload, to)) {
         return CLI_INTERNAL;
     }
-    const irx_call call = {.name = "seek",
-                           .data = payload.text,
-                           .length = payload.length,
-                           .timeout_ms = cli_call_wait(l->arguments, IRX_CALL_DEFAULT_MS)};
-    const int status = ask(f, &call, NULL);
+    const irx_call call = {.name = "seek", .data = payload.text, .length = payload.length};
+    const int status = ask(l, f, call, NULL);
     free(payload.text);
     if (status == CLI_DONE) {
         if (f->report.position.kind !=

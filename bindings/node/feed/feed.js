@@ -17,6 +17,7 @@ const { answerTo } = require('./reach.js');
 const { RedisStore } = require('./redis-store.js');
 const { Remedies } = require('./remedies.js');
 const { Report } = require('./report.js');
+const { answerRequests } = require('./requests.js');
 const { Runner } = require('./runner.js');
 
 /** @import { Dependents } from '../dependents.js' */
@@ -75,7 +76,7 @@ class Feed {
     ));
     const place = shape(inherited);
     const url = place.url ?? process.env.INTERREX_URL ?? 'local:';
-    const remedies = new Remedies(this.#answerCalls() ? { ...place, url } : null, name);
+    const remedies = new Remedies({ ...place, url }, name);
     const isOnRedis = /^(redis|valkey)/i.test(url);
     this.#runner = new Runner({
       ...settings,
@@ -88,6 +89,7 @@ class Feed {
       remedies,
       warn,
     });
+    this.#answerCommand(url);
     this.#forwardTrouble();
     this.#restartAfterErrors(settings.policy);
   }
@@ -147,20 +149,16 @@ class Feed {
     return this.#dependents.close(this.#electionName, this.#election);
   }
 
-  /** For the command, which has no client of the queue. False if the store carries no calls. */
-  #answerCalls() {
-    try {
-      this.#election.handle('position', async () => toJson(await this.position()));
-      this.#election.handle('seek', async (/** @type {any} */ payload) => {
+  /** @param {string} url */
+  #answerCommand(url) {
+    answerRequests(this.#election, this.#report.memory, url, {
+      position: async () => toJson(await this.position()),
+      seek: async (payload) => {
         if (payload?.position === undefined) throw argumentError('seek takes { position }');
         await this.seek(fromJson(payload.position));
-      });
-      this.#election.handle('unfence', async () => void (await answerTo(this.#store.unfence())));
-      return true;
-    } catch (error) {
-      if (!(error instanceof InterrexError && error.code === 'UNSUPPORTED')) throw error;
-      return false;
-    }
+      },
+      unfence: async () => void (await answerTo(this.#store.unfence())),
+    });
   }
 
   /** The application cannot reach this election to start it again. @param {Pick<Policy, 'restartDelay' | 'maxRestartDelay'>} policy */

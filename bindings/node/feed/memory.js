@@ -27,6 +27,10 @@ class Memory {
   mark = null;
   /** @type {Mark | null} What the owner of `#term` found stored. A standby that knew more sees the loss by it. */
   #start = null;
+  /** @type {[Mark, Mark] | null} A report of version 0.5 and the stored mark, while it is unknown which is later. */
+  #unordered = null;
+  /** @type {object | undefined} To the command, by the ids of its requests. */
+  #answers;
   #term = 0;
   #isOwn = false;
   #isShared = false;
@@ -50,8 +54,18 @@ class Memory {
     if (!known) return null;
     // Version 0.5 moves the position without counting.
     if (isUncounted && isLower(mark, known)) return known;
+    if (isUncounted && differ(mark, known)) this.#unordered = [known, mark];
+    else if (mark.seeks !== known.seeks) this.#unordered = null;
     const order = compare(mark, known);
     return (order < 0 || (order === 0 && isContinued)) && differ(mark, known) ? known : null;
+  }
+
+  /** A reported position that the source yields again was the later one. Returns both marks then. @param {unknown} position */
+  noteRead(position) {
+    const marks = this.#unordered;
+    if (!marks || marks[0].position !== position) return null;
+    this.#unordered = null;
+    return marks;
   }
 
   /** Takes an owner's report. Returns the marks before and after a loss that it reveals. @param {any} report */
@@ -83,6 +97,12 @@ class Memory {
     return this.mark;
   }
 
+  /** They go with the mark, because a member's metadata is one value. @param {object} answers */
+  shareAnswers(answers) {
+    this.#answers = answers;
+    this.#share();
+  }
+
   toJSON() {
     return { term: this.#term, start: this.#start ?? this.mark, mark: this.mark };
   }
@@ -90,18 +110,20 @@ class Memory {
   /** @param {Mark} mark @param {number} term @param {boolean} isOwn */
   #keep(mark, term, isOwn) {
     [this.mark, this.#term, this.#isOwn] = [mark, term, isOwn];
-    if (!this.#isShared) this.#share();
+    if (!this.#isShared && mark.position != null) this.#share();
   }
 
   #share() {
     const election = this.#election;
-    if (!election || this.mark?.position == null) return;
-    this.#isShared = true;
+    const mark = this.mark?.position == null ? null : this.mark;
+    const answers = this.#answers;
+    if (!election || !(mark || answers)) return;
+    this.#isShared = mark !== null;
     const { meta } = election;
     const own = { ...(typeof meta === 'object' && meta), interrexFeed: undefined };
-    const kept = Buffer.byteLength(JSON.stringify(own)) <= OWN_META_MAX ? own : {};
+    const kept = Buffer.byteLength(JSON.stringify([own, answers])) <= OWN_META_MAX ? own : {};
     election
-      .setMeta({ ...kept, interrexFeed: { key: this.#key, mark: this.mark } })
+      .setMeta({ ...kept, interrexFeed: { key: this.#key, mark, answers } })
       .catch(() => (this.#isShared = false));
   }
 }

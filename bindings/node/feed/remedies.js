@@ -35,9 +35,9 @@ class Remedies {
   #place;
   #feed;
 
-  /** @param {Place | null} place - null if the store carries no calls @param {string} feed */
+  /** @param {Place} place @param {string} feed */
   constructor(place, feed) {
-    this.#place = place && wordsOf(place);
+    this.#place = wordsOf(place);
     this.#feed = feed;
   }
 

@@ -153,6 +153,12 @@ class Report {
     else if (known && events > known.events) this.note({ needsProgress: false });
   }
 
+  /** @param {FeedPosition} position - of an event that the source has yielded */
+  noteRead(position) {
+    const loss = this.memory.noteRead(position);
+    if (loss) this.#tellOfLoss(loss[0], loss[1]);
+  }
+
   /** @param {Mark} from @param {Mark} to */
   #tellOfLoss(from, to) {
     const [later, earlier] = [from, to].map(({ position }) => describe(fromJson(position)));
@@ -271,4 +277,4 @@ class Report {
   }
 }
 
-module.exports = { Report, withRemedy };
+module.exports = { Report, publishable, withRemedy };

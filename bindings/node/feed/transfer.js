@@ -159,9 +159,10 @@ class Transfer {
 
   /** @param {FeedItem} item @param {Entry} entry */
   #append(item, entry) {
-    const { activity, warnOnce } = this.#parts;
+    const { activity, report, warnOnce } = this.#parts;
     const verdict = this.#order.admit(item);
     if (verdict === 'disordered') throw this.#stopAt(item.position);
+    if (verdict === 'next') report.noteRead(item.position);
     if (verdict === 'unmoved') activity.noteIdle();
     if (verdict === 'redelivered') {
       entry = { ...entry, jobs: [], bytes: 0 };

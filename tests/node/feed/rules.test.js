@@ -13,6 +13,7 @@ const { FeedStop } = require('../../../bindings/node/feed/stop.js');
 const cases = require('../../feed/cases.json');
 const { load } = require('../queues/libraries.js');
 const { freshName, until } = require('../support/elections.js');
+const { startPostgres } = require('../support/postgres.js');
 const { startProxy } = require('../support/proxy.js');
 const { startRedis } = require('../support/redis.js');
 
@@ -63,6 +64,7 @@ function stepsOn(server, closers) {
   const [log, instances] = [[], {}];
   let relay;
   let direct;
+  let elsewhere;
   const queueAt = (port) => {
     const queue = load('bullmq-6')
       .open(name, { host: '127.0.0.1', port })
@@ -96,7 +98,11 @@ function stepsOn(server, closers) {
       const portOf = (user) => (relayed === user ? relay : server).port;
       const queue = queueAt(portOf('queue'));
       const url = `redis://127.0.0.1:${portOf('election')}/${store ? 1 : 0}`;
-      const election = join({ url, ...(steady && { profile: 'steady', timeout: 600_000 }) });
+      const election = join({
+        url,
+        ...elsewhere,
+        ...(steady && { profile: 'steady', timeout: 600_000 }),
+      });
       const warnings = [];
       election.on('warning', ({ feed, message }) => feed && warnings.push(message));
       const all = { name: 'orders', restartDelay: 20, maxRestartDelay: 200, ...options };
@@ -117,6 +123,16 @@ function stepsOn(server, closers) {
       await election.stop();
     },
     digest: async (hash) => assert.ok((await server.command('HGET', key, 'digest')).includes(hash)),
+    async electOn(kind) {
+      const servers = await Promise.all(
+        kind === 'pooler'
+          ? [startPostgres({ pgbouncer: true })]
+          : [1, 2, 3].map(() => startRedis()),
+      );
+      closers.push(...servers.map((each) => () => each.stop()));
+      const hosts = servers.map(({ port }) => `127.0.0.1:${port}`);
+      elsewhere = { url: servers[0].poolerUrl ?? `redis+quorum://${hosts}`, namespace: 'shop' };
+    },
     async ownRedis() {
       server = await startRedis();
       closers.push(() => server.stop());

@@ -15,7 +15,7 @@ import pytest
 from bullmq import Queue
 from feeds import until
 from pages import ROOT
-from private_servers import RedisServer
+from private_servers import PostgresServer, RedisServer
 from relay import Relay
 
 import interrex
@@ -87,6 +87,7 @@ class Steps:
         self.name = f"test-{uuid.uuid4().hex}"
         self.key = f"bull:{self.name}:interrex:feed:orders:position"
         self.log, self.elections, self.feeds, self.warnings = [], {}, {}, {}
+        self.elsewhere = {}
 
     def queue_at(self, port):
         queue = Queue(self.name, {"connection": f"redis://127.0.0.1:{port}"})
@@ -113,7 +114,7 @@ class Steps:
         queue = self.queue_at(ports["queue"])
         url = f"redis://127.0.0.1:{ports['election']}/{1 if store else 0}"
         pace = {"profile": "steady", "timeout": 600} if steady else {}
-        election = self.join(who, self.name, url=url, **pace)
+        election = self.join(who, self.name, **{"url": url} | pace | self.elsewhere)
         if relayed:  # before the stop, which would wait for a silent store
             self.stack.callback(self.relay.end)
         events, warnings = election.events(), []
@@ -146,6 +147,19 @@ class Steps:
 
     async def digest(self, expected):
         assert expected in await self.queue_at(self.server.port).client.hget(self.key, "digest")
+
+    def elect_on(self, kind):
+        if kind == "pooler":
+            servers = [PostgresServer("--pgbouncer")]
+            url = servers[0].pooler_url
+        else:
+            for folder in "abc":
+                (self.directory / folder).mkdir()
+            servers = [RedisServer(self.directory / folder) for folder in "abc"]
+            url = "redis+quorum://" + ",".join(f"127.0.0.1:{it.port}" for it in servers)
+        for server in servers:
+            self.stack.callback(server.end)
+        self.elsewhere = {"url": url, "namespace": "shop"}
 
     def own_redis(self):
         (self.directory / self.name).mkdir()

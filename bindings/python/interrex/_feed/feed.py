@@ -9,10 +9,11 @@ from interrex._feed import FeedStatus
 from interrex._feed.options import Plan
 from interrex._feed.position import Position, decode, encode, from_json, to_json
 from interrex._feed.remedies import Remedies
+from interrex._feed.requests import Handler, Requests
 from interrex._feed.runner import Runner
 from interrex._feed.store import Store
 from interrex._types import Json
-from interrex.aio import Call, Election
+from interrex.aio import Election
 
 
 class Feed:
@@ -25,16 +26,14 @@ class Feed:
         self._store = store
         self._dependents = parent._dependents
         self._election = self._dependents.open(plan.title, election_name, own, self)
-        place: dict[str, Any] | None = {**self._dependents.options, "name": parent.name}
-        try:  # for the command, which has no client of the queue
-            self._election.handle("position", self._answer_position)
-            self._election.handle("seek", self._answer_seek)
-            self._election.handle("unfence", self._answer_unfence)
-        except InterrexError as error:
-            if error.code != "UNSUPPORTED":
-                raise
-            place = None
-        self._runner = Runner(plan, store, self._election, parent._wait, Remedies(place, plan.name))
+        remedies = Remedies({**self._dependents.options, "name": parent.name}, plan.name)
+        self._runner = Runner(plan, store, self._election, parent._wait, remedies)
+        handlers: dict[str, Handler] = {
+            "position": self._answer_position,
+            "seek": self._answer_seek,
+            "unfence": self._answer_unfence,
+        }
+        Requests(self._election, self._runner.report.memory, handlers).listen()
         self._dependents.start()
 
     def __repr__(self) -> str:
@@ -83,13 +82,13 @@ class Feed:
     def _note_end(self, error: InterrexError) -> float:
         return self._runner.note_end(error)
 
-    async def _answer_unfence(self, payload: Json, call: Call) -> None:
+    async def _answer_unfence(self, payload: Json) -> None:
         await self._store.unfence()
 
-    async def _answer_position(self, payload: Json, call: Call) -> Json:
+    async def _answer_position(self, payload: Json) -> Json:
         return to_json((await self._store.read()).position)
 
-    async def _answer_seek(self, payload: Json, call: Call) -> None:
+    async def _answer_seek(self, payload: Json) -> None:
         if not isinstance(payload, dict) or "position" not in payload:
             raise TypeError('seek takes {"position": …}')
         await self._runner.seek(from_json(payload["position"]))

@@ -45,12 +45,14 @@ class Memory:
         self.mark: Mark | None = None
         # What the owner of the term found stored. A standby that knew more sees the loss by it.
         self._start: Mark | None = None
+        # A report of version 0.5 and the stored mark, while it is unknown which is later.
+        self._unordered: tuple[Mark, Mark] | None = None
+        self._answers: dict[str, Json] = {}  # to the command, by the ids of its requests
         self._term = 0
         self._is_own = self._is_shared = False
         self._wait = wait
         self._key = key
-        fits = isinstance(meta, dict) and len(json.dumps(meta)) <= _OWN_META_MAX
-        self._meta = meta if fits else {}
+        self._meta = meta if isinstance(meta, dict) else {}
 
     def note(self, mark: Mark, term: int) -> Mark | None:
         """Take what this owner has read; return the earlier mark if Redis has gone back from it."""
@@ -61,10 +63,22 @@ class Memory:
         self._keep(mark, term, is_own=True)
         if known and is_uncounted and _is_lower(mark, known):
             return known
+        if known and is_uncounted and known.position != mark.position:
+            self._unordered = known, mark
+        elif known and known.seeks != mark.seeks:
+            self._unordered = None
         if known is None or known.position == mark.position or _is_before(known, mark):
             return None
         # Version 0.5 moves the position without counting.
         return known if is_continued or _is_before(mark, known) else None
+
+    def note_read(self, position: str) -> tuple[Mark, Mark] | None:
+        """A reported position that the source yields again was the later one: return both marks."""
+        marks = self._unordered
+        if marks is None or marks[0].position != position:
+            return None
+        self._unordered = None
+        return marks
 
     def adopt(self, report: dict[str, Any]) -> tuple[Mark, Mark] | None:
         """Take an owner's report; return the marks before and after a loss that it reveals."""
@@ -96,15 +110,23 @@ class Memory:
         start = self._start or self.mark
         return {"term": self._term, "start": _written(start), "mark": _written(self.mark)}
 
+    def share_answers(self, answers: dict[str, Json]) -> None:
+        """They go with the mark, because a member's metadata is one value."""
+        self._answers = answers
+        self.share()
+
     def share(self) -> None:
-        if self.mark is None or not self.mark.position:
+        mark = self.mark if self.mark and self.mark.position else None
+        if not mark and not self._answers:
             return
-        meta = {**self._meta, "interrexFeed": {"key": self._key, "mark": _written(self.mark)}}
+        fits = len(json.dumps([self._meta, self._answers])) <= _OWN_META_MAX
+        ours = {"key": self._key, "mark": _written(mark), "answers": self._answers}
+        meta = {**(self._meta if fits else {}), "interrexFeed": ours}
         with contextlib.suppress(InterrexError):
             self._wait.ask(self._wait.life.conversation.set_meta(meta))
-            self._is_shared = True
+            self._is_shared = mark is not None
 
     def _keep(self, mark: Mark, term: int, *, is_own: bool) -> None:
         self.mark, self._term, self._is_own = mark, term, is_own
-        if not self._is_shared:
+        if not self._is_shared and mark.position:
             self.share()

@@ -37,9 +37,9 @@ def _words_of(options: dict[str, Any]) -> str:
 
 
 class Remedies:
-    def __init__(self, options: dict[str, Any] | None, feed: str) -> None:
-        """Take the parent election's options, or None if its store carries no calls."""
-        self._place = _words_of(options) if options else ""
+    def __init__(self, options: dict[str, Any], feed: str) -> None:
+        """Take the parent election's options."""
+        self._place = _words_of(options)
         self._feed = feed
 
     def seek(self, target: str, stored: str = "") -> str:

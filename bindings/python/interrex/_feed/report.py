@@ -69,6 +69,10 @@ class Report:
         elif known and mark.events > known.events:
             self.note(needs_progress=False)
 
+    def note_read(self, position: str) -> None:
+        if loss := self.memory.note_read(position):
+            self._tell_of_loss(*loss)
+
     def note_running(self) -> None:
         """Note that the queue answers, and nothing keeps the source from running."""
         self.note(is_stopped=False, stop=None, is_failing=self.state.needs_progress)

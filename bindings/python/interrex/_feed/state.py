@@ -61,8 +61,8 @@ class State:
     stop: tuple[str, int] | None = None
 
     def record(self, message: str, trouble: Trouble, at_ms: int | None) -> None:
-        self.error, self.error_ms = _publishable(message, _MESSAGE_MAX), at_ms
-        self.trouble = trouble._replace(cause=_publishable(trouble.cause, _CAUSE_MAX))
+        self.error, self.error_ms = publishable(message, _MESSAGE_MAX), at_ms
+        self.trouble = trouble._replace(cause=publishable(trouble.cause, _CAUSE_MAX))
 
     def lag(self, has_owner: bool) -> float | None:
         if has_owner and not (self.is_failing or self.is_hung or self.is_full):
@@ -115,7 +115,7 @@ def _is_count(value: object) -> bool:
     return is_whole(value) and 0 <= value < 2**53
 
 
-def _publishable(text: str, size: int) -> str:
+def publishable(text: str, size: int) -> str:
     masked = re.sub(r"://\S*@", "://***@", text[: 2 * size])
     encoded = re.sub(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]", "?", masked).encode(errors="replace")
     rest = "... (the log has the rest)" if len(encoded) > size else ""

@@ -29,13 +29,14 @@ docs: build ## the manual and the API references as a searchable site, in build/
 	@scripts/bootstrap.sh doxygen
 	@scripts/site/build.sh
 
-test: build ## linters and the tests of every language, with one line of totals at the end
-	@scripts/test.sh
+test: build ## linters and the quick tests of every language; FEATURE=locks runs all tests of one feature
+	@scripts/test.sh $(if $(FEATURE),feature,quick)
 
 TOOLS = valgrind spin clang-14 libclang-rt-14-dev clang-tidy-14 shellcheck abigail-tools libfaketime
 
-test-more: build ## the rest of CI: compatibility, a realistic application, and a share of sanitizers, packaging and fault trials
+test-more: build ## the rest of CI: long tests, the manual, compatibility, a realistic application, and a share of sanitizers, packaging and fault trials
 	@scripts/bootstrap.sh $(TOOLS)
+	@scripts/test.sh long
 	@scripts/test.sh compat package packed application new sanitize recipes
 
 test-all: bootstrap ## every suite in full, except those that have passed on this code; ROWS names some

@@ -148,10 +148,10 @@ setup(
     ext_modules=[
         Extension(
             "interrex._interrex",
-            sources=found("bindings/python/interrex/*.c") + core_sources(),
+            sources=found("bindings/python/interrex/_native/*.c") + core_sources(),
             depends=found(
                 *("core/**/*.h", "core/**/*.lua", "core/**/*.sql", "core/**/*.html"),
-                "bindings/python/interrex/*.h",
+                "bindings/python/interrex/_native/*.h",
             )
             + ["core/flags.txt", "third_party/.pins"],
             include_dirs=INCLUDES,

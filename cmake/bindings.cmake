@@ -16,7 +16,7 @@ endfunction()
 
 if(INTERREX_NODE_HEADERS)
   enable_language(CXX)
-  file(GLOB sources CONFIGURE_DEPENDS bindings/node/*.cc)
+  file(GLOB sources CONFIGURE_DEPENDS bindings/node/native/*.cc)
   file(STRINGS core/flags.txt flags REGEX "^all ")
   list(TRANSFORM flags REPLACE "^all +" "")
   interrex_binding(interrex_node "${PROJECT_BINARY_DIR}/Release" interrex.node ${sources})
@@ -33,7 +33,7 @@ if(INTERREX_NODE_HEADERS)
 endif()
 
 if(INTERREX_PYTHON_HEADERS)
-  file(GLOB sources CONFIGURE_DEPENDS bindings/python/interrex/*.c)
+  file(GLOB sources CONFIGURE_DEPENDS bindings/python/interrex/_native/*.c)
   set(folder "${PROJECT_SOURCE_DIR}/bindings/python/interrex")
   if(INTERREX_PORTABLE) # leaves the checkout's own extension alone
     set(folder "${PROJECT_BINARY_DIR}/python/interrex")

@@ -50,7 +50,7 @@ endfunction()
 file(STRINGS "${root}/core/flags.txt" flags_all REGEX "^all ")
 list(TRANSFORM flags_all REPLACE "^[a-z]+ +" "")
 
-file(GLOB addon_sources CONFIGURE_DEPENDS "${root}/bindings/node/*.cc")
+file(GLOB addon_sources CONFIGURE_DEPENDS "${root}/bindings/node/native/*.cc")
 published_module(interrex "${CMAKE_BINARY_DIR}/node"
                  "napi_register_module_v1;node_api_module_get_api_version_v1" ${addon_sources})
 # Most of the time goes into napi.h, which one translation unit reads once.
@@ -60,7 +60,7 @@ target_compile_definitions(interrex PRIVATE NAPI_VERSION=8 NODE_API_SWALLOW_UNTH
 target_include_directories(interrex SYSTEM PRIVATE "${root}/third_party/node-addon-api"
                                                    "${NODE_HEADERS}")
 
-file(GLOB extension_sources CONFIGURE_DEPENDS "${root}/bindings/python/interrex/*.c")
+file(GLOB extension_sources CONFIGURE_DEPENDS "${root}/bindings/python/interrex/_native/*.c")
 function(python_extension name folder suffix headers)
   published_module(${name} "${CMAKE_BINARY_DIR}/${folder}" PyInit__interrex ${extension_sources})
   set_target_properties(${name} PROPERTIES OUTPUT_NAME _interrex SUFFIX ${suffix})

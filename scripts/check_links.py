@@ -69,9 +69,9 @@ def complaints(root: pathlib.Path) -> list[str]:
             path, _, anchor = urllib.parse.unquote(link).partition("#")
             target = posixpath.normpath(posixpath.join(posixpath.dirname(page), path))
             target = page if not path else target
-            # tests/recipe mirrors the root: its files stand there as they are to be added.
+            # tests/package/recipe mirrors the root: its files stand there as they are to be added.
             if target not in there:
-                target = target.removeprefix("tests/recipe/")
+                target = target.removeprefix("tests/package/recipe/")
             if target not in there and target not in folders:
                 found.append(f"{page}: {link}: there is no {target}")
             elif anchor and anchor not in anchors(pages.get(target, "")):

@@ -211,16 +211,16 @@ RULES = [
             "bindings/node/feed/report.js",  # the times that a status shows
             "bindings/node/partitions/reports.js",  # when a repeated error is news again
             "nestjs-module/src/compat/fxdigital/service.ts",  # answers with dates, as the old one
-            "nestjs-module/src/cron-job.ts",  # ticks go by the clock of the package cron
+            "nestjs-module/src/jobs/cron-job.ts",  # ticks go by the clock of the package cron
             "nestjs-module/src/schedule.ts",
-            "bindings/node/node-cron-tasks.js",  # and likewise by these schedulers' clocks
+            "bindings/node/jobs/node-cron-tasks.js",  # and likewise by these schedulers' clocks
             "bindings/node/keys/slices.js",  # how long it has held the event loop
             "bindings/python/interrex/_apscheduler/*",
             "bindings/python/interrex/_feed/state.py",  # the times that a status shows
-            "bindings/node/schedule/*",  # their ticks are times of the wall clock
+            "bindings/node/jobs/schedule/*",  # their ticks are times of the wall clock
             "bindings/python/interrex/_jobs/period_plan.py",
-            "nestjs-module/src/cron-jitter.ts",
-            "nestjs-module/src/job-decorator.ts",
+            "nestjs-module/src/jobs/cron-jitter.ts",
+            "nestjs-module/src/jobs/job-decorator.ts",
         ),
         forbidden=r"\b(clock_gettime|gettimeofday|timespec_get|ftime|ev_now|ev_time)\s*\("
         r"|(?<![\w.>])time\s*\(\s*(NULL|nullptr|0|&)"
@@ -264,7 +264,7 @@ RULES = [
         "bindings decide nothing: roles",
         "A binding asks the core whether it leads; it does not conclude so from a role.",
         where=NODE + PYTHON,
-        besides=(*STAND_INS, "bindings/node/node-cron-tasks.js"),  # asks only if it is stopped
+        besides=(*STAND_INS, "bindings/node/jobs/node-cron-tasks.js"),  # asks only if it is stopped
         forbidden=r"(?i:role\w*(\(\))?\s*[=!]==?\s*(['\"]|IRX_ROLE_))|[=!]=\s*IRX_ROLE_",
     ),
     Rule(
@@ -281,19 +281,19 @@ RULES = [
             "bindings/*/status.js",  # they tell at a pace
             "bindings/*/*/status.py",
             "bindings/*/once.*",  # they pass the job ledger's option `retry` on
-            "bindings/node/every.js",
-            "bindings/node/schedule/planner.js",
+            "bindings/node/jobs/every.js",
+            "bindings/node/jobs/schedule/planner.js",
             "bindings/python/interrex/_jobs/every.py",
             "bindings/python/interrex/_jobs/period_*.py",
             "bindings/python/interrex/_jobs/once.py",
             "bindings/python/interrex/_jobs/methods.py",
-            "bindings/python/interrex/once.c",
+            "bindings/python/interrex/_native/once.c",
             "bindings/python/interrex/apscheduler.py",
             "bindings/python/interrex/_apscheduler/*",
             "bindings/python/interrex/_partitions/*",  # they restart a partition's failed handler
             "bindings/python/interrex/_feed/mock_store.py",  # sleep(0) lets the test run
             "bindings/node/compat/raftq.js",  # raftq sends its data with every heartbeat
-            "nestjs-module/src/cron-job.ts",
+            "nestjs-module/src/jobs/cron-job.ts",
             "nestjs-module/src/schedule.ts",
         ),
         forbidden=r"(?i:\bretr(y|ies)|back_?off)|\bsleep\s*\(",

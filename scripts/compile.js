@@ -9,7 +9,7 @@ const { spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
-const { platform } = require('../bindings/node/platform.js');
+const { platform } = require('../bindings/node/native/platform.js');
 
 const root = path.dirname(__dirname);
 

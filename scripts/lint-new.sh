@@ -57,7 +57,7 @@ check_clang_tidy() {
     local file flags dialect options
     scripts/embed.py "$work/interrex_embedded.h" || return
     mapfile -t flags < <(sed -nE 's/^(all|own) +(-[DU])/\2/p' core/flags.txt)
-    flags+=(-Icore/include -Icore -Itests -Itests/support -Itests/sim -Itests/recipe/core -I"$work"
+    flags+=(-Icore/include -Icore -Itests -Itests/support -Itests/sim -Itests/package/recipe/core -I"$work"
         -isystemthird_party{,/libev,/node-addon-api} -DINTERREX_{SOURCE_DIR,CORPUS}'="."'
         -isystem "$(node -p 'path.resolve(process.execPath, "../../include/node")')"
         -isystem "$(python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')")
@@ -66,8 +66,8 @@ check_clang_tidy() {
         [ "$(language "$file")" = c ] || dialect=(-xc++ -std=c++17 -DNAPI_VERSION=8)
         # cmocka does not declare that a failed assertion ends the test, so the analyser walks on past assert_non_null.
         ! is_test "$file" || options=('--checks=-clang-analyzer-core.NullDereference,-clang-analyzer-core.NonNullParamChecker')
-        # Following calls through a test's helpers takes half of the whole check's time.
-        ! is_test "$file" || [ "${INTERREX_TESTS:-}" = all ] || dialect+=(-Xclang -analyzer-config -Xclang mode=shallow)
+        # Following calls into other functions takes most of the whole check's time.
+        [ "${INTERREX_TESTS:-}" = all ] || dialect+=(-Xclang -analyzer-config -Xclang mode=shallow)
         printf '%q ' clang-tidy-14 --quiet "${options[@]}" "$file" -- "${dialect[@]}" "${flags[@]}"
         printf '\0'
     done | huge_pages xargs -0 -n 1 -P "$(nproc)" bash -c
@@ -96,6 +96,7 @@ check_mypy() {
     local -A groups=()
     for file; do
         if [[ $file = *.py ]]; then group=$(dirname "$file"); else group=$file; fi
+        [[ $file != bindings/python/*.py ]] || group=bindings/python # one package
         groups[$group]+=$file$'\n'
     done
     for group in "${!groups[@]}"; do

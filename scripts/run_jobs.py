@@ -45,7 +45,8 @@ def of_ctest(prefix: str, directory: str, left_out: str, *launcher: str) -> list
     jobs = []
     for test in json.loads(subprocess.check_output(command))["tests"]:
         has = {each["name"]: each["value"] for each in test["properties"]}
-        words = [*has.get("ENVIRONMENT", []), *launcher, *test["command"]]
+        program = test.get("command", ["false"])  # which CTest omits if it was not built
+        words = [*has.get("ENVIRONMENT", []), *launcher, *program]
         jobs.append(Job(prefix + test["name"], words, set(has.get("LABELS", []))))
     return jobs
 
@@ -60,18 +61,21 @@ def with_needs(jobs: list[Job]) -> list[Job]:
 def read_plan(text: str, wanted: str) -> list[Job]:
     """The jobs whose names match, and those that they need."""
     jobs: dict[str, Job] = {}
+    left_out: set[str] = set()
     for line in text.splitlines():
         verb, name, *words = line.split("\t")
         if verb == "job":
             jobs[name] = Job(name, words)
         elif verb == "ctest":
             jobs |= {job.name: job for job in of_ctest(name, *words)}
+        elif verb == "only":
+            left_out = {other for other in jobs if not re.search(name, other)}
         elif verb == "needs":
             jobs[name].needs += [jobs[word] for word in words]
         else:
             for marked in (name, *words):
                 jobs[marked].marks.add(verb)
-    chosen = with_needs([job for job in jobs.values() if re.search(wanted, job.name)])
+    chosen = with_needs([jobs[it] for it in jobs if it not in left_out and re.search(wanted, it)])
     return sorted(chosen, key=lambda job: ("alone" not in job.marks, "early" not in job.marks))
 
 

@@ -1,16 +1,58 @@
 # shellcheck shell=bash
-# The suites of scripts/test.sh, which defines waits, computes, busy, alone, needs, early and c_tests. Version matrices and long runs have
+# The suites of scripts/test.sh, which defines waits, computes, busy, alone, needs, early, only and c_tests. Version matrices and long runs have
 # a fixed share that is always run; INTERREX_TESTS=all runs the rest too.
 
 # The limit only ends a hang. In full, the simulation of groups under ASan takes half an hour of a core.
 limited=(timeout --verbose --kill-after 10 "$(share 900 7200)")
 # Tests trust none of the machine's authorities, and loading them triples the start-up time of each Node.js.
 offline=(-u NODE_EXTRA_CA_CERTS "${limited[@]}")
-# Tests are in the language's folder, or in a feature's folder inside it.
-mapfile -t node_tests < <(find tests/node -maxdepth 2 -name '*.test.js' -o -name '*.test.mjs' | sort)
-mapfile -t python_tests < <(find tests/python -maxdepth 2 -name 'test_*.py' | sort)
+tests_in() { find "$1" -name node_modules -prune -o -name "$2" -print | sort; } # FOLDER PATTERN, at any depth
+mapfile -t node_tests < <(tests_in tests/node '*.test.*js')
+mapfile -t python_tests < <(tests_in tests/python 'test_*.py')
+mapfile -t docs_tests < <(tests_in tests/docs 'test_*.py' && tests_in tests/docs '*.test.*js')
+long_tests="^($(grep '^[^#]' scripts/long-tests.txt | paste -sd '|'))"
 
 # ---- make test ---------------------------------------------------------------------------------------
+
+languages() {
+    local suite
+    for suite in c node python cli nest docs tooling; do "suite_$suite"; done
+}
+
+suite_quick() {
+    suite_lint
+    suite_types
+    c_left_out=$long_tests languages
+    only "^(?!$long_tests)"
+}
+
+suite_long() {
+    languages
+    only "$long_tests"
+}
+
+# The tests of C and of the command are filed by layer and by verb, so their names are listed here.
+declare -A other_tests_of=(
+    [backends]='medium/|chaos/|sim/(several|changes|heritage)|cli/test_(doctor|etcd|hosted|busy)'
+    [calls]='(runtime|sim|fuzz)/calls|runtime/owners$|cli/test_ask'
+    [election]='engine/|runtime/(?!calls|job|locks|once|owners$|partitions)|sim/(drains|preferences|scenarios|seeds)|cli/test_(look|run|transfer)'
+    [feed]='cli/test_feeds'
+    [jobs]='runtime/(job|once)|sim/ticks|fuzz/tick|medium/host_jobs|cli/test_(cron|job|steering|tick)'
+    [locks]='runtime/locks|sim/ticks|cli/test_locks'
+    [monitoring]='runtime/(samples|state)|cli/test_http'
+    [partitions]='(runtime|sim)/partitions|engine/(assignment|group)|fuzz/card'
+    [supervision]='cli/test_unrelated'
+)
+
+suite_feature() {
+    local features wanted
+    features=$(printf '%s\n' "${node_tests[@]}" "${python_tests[@]}" | cut -d / -f 3 | sort -u)
+    grep -qxF -- "${FEATURE:-}" <<<"$features" ||
+        { echo "test: no feature is called ${FEATURE:-}; there are: $(xargs <<<"$features")" >&2; exit 2; }
+    wanted="(node|python|nest|cli)/$FEATURE/|${other_tests_of[$FEATURE]:-$}"
+    c_left_out="^(?!$wanted)" languages
+    only "^($wanted)"
+}
 
 suite_lint() {
     local sources
@@ -28,7 +70,9 @@ suite_lint() {
 }
 
 suite_c() {
-    scripts/build.sh all
+    local programs=(all)
+    [ -z "${c_left_out:-}" ] || mapfile -t programs < <(test_programs build "$c_left_out")
+    scripts/build.sh "${programs[@]}"
     c_tests '' build '^$' "$(share "INTERREX_SEEDS=${INTERREX_SEEDS:-60}" env)" "${limited[@]}"
 }
 
@@ -39,17 +83,19 @@ install_queues() {
     computes node/install-queues nestjs-module/smoke/locked.sh ../../tests/node/queues
 }
 
+node_file() { waits "${1#tests/}" "${offline[@]}" node --test --test-reporter=spec "$1"; }
+
 suite_node() {
     local file
     install_queues
     for file in "${node_tests[@]}"; do
-        waits "${file#tests/}" "${offline[@]}" node --test --test-reporter=spec "$file"
+        node_file "$file"
         if grep -q queues/ "$file"; then needs "${file#tests/}" node/install-queues; fi
     done
     computes node/install-browser scripts/bootstrap.sh chromium-headless-shell
-    needs node/50-status.test.js node/install-browser
-    busy node/{25-test-runners,50-status,64-compat-raftq,93-feed-sources,94-feed-faults}.test.js
-    early node/install-{queues,browser} node/{09-event-loop,10-exit}.test.js
+    needs node/monitoring/50-status.test.js node/install-browser
+    busy node/{package/25-test-runners,monitoring/50-status,compat/64-compat-raftq,feed/93-feed-sources,feed/94-feed-faults}.test.js
+    early node/install-{queues,browser} node/election/{09-event-loop,10-exit}.test.js
 }
 
 suite_types() {
@@ -67,20 +113,35 @@ pytest_files() {
 }
 
 suite_python() {
-    local nest
     pytest_files "${python_tests[@]}"
-    for nest in $(share 12 '10 11 12'); do
-        computes "python/install-nest-$nest" nestjs-module/smoke/locked.sh "../../tests/nest-apps/$nest"
-        early "python/install-nest-$nest"
-        needs python/test_pages_nest.py "python/install-nest-$nest"
-    done
-    busy python/test_{typing,pages_nest}.py
-    early python/test_pages.py
+    busy python/package/test_typing.py
 }
+
+suite_docs() {
+    local file nest
+    for file in "${docs_tests[@]}"; do
+        if [[ $file = *.py ]]; then pytest_files "$file"; else node_file "$file"; fi
+    done
+    for nest in $(share 12 '10 11 12'); do
+        computes "docs/install-nest-$nest" nestjs-module/smoke/locked.sh "../../tests/nest-apps/$nest"
+        early "docs/install-nest-$nest"
+        needs docs/test_pages_nest.py "docs/install-nest-$nest"
+    done
+    busy docs/test_pages_nest.py
+    early docs/test_pages{,_nest}.py
+}
+
+pytest_folder() {
+    local files
+    mapfile -t files < <(tests_in "$1" 'test_*.py')
+    pytest_files "${files[@]}"
+}
+
+suite_tooling() { pytest_folder tests/tooling; }
 
 suite_cli() {
     scripts/build.sh interrex-portable
-    pytest_files tests/cli/test_*.py
+    pytest_folder tests/cli
 }
 
 suite_nest() {
@@ -89,14 +150,14 @@ suite_nest() {
     computes nest/compile tsc -p nestjs-module/test
     computes nest/compile-example tsc -p examples/bull-producer
     early nest/compile nest/compile-example
-    for file in nestjs-module/test/*.test.ts; do
-        name=$(basename "$file" .test.ts)
+    for file in $(tests_in nestjs-module/test '*.test.ts'); do
+        name=${file#nestjs-module/test/} name=${name%.test.ts}
         waits "nest/$name" -C nestjs-module "${offline[@]}" \
             mocha --timeout 180000 --forbid-only --forbid-pending ".test/$name.test.js"
         needs "nest/$name" nest/compile
     done
-    needs nest/feeds node/install-queues
-    early nest/schedule # it mostly waits, and would be the last to end
+    needs nest/feed/feeds node/install-queues
+    early nest/jobs/schedule # it mostly waits, and would be the last to end
     waits nest/example "${offline[@]}" sh -c 'node --test --test-reporter=spec examples/bull-producer/dist/*.test.js'
     needs nest/example nest/compile-example
 }
@@ -160,7 +221,7 @@ suite_application() {
 # test_programs BUILD-DIRECTORY LEFT-OUT-REGEX: the targets that c_tests runs.
 test_programs() {
     compile "$1" build.ninja >&2 # listing targets does not pick up new test files
-    ninja -C "$1" -t targets all | sed -nE 's,^test_([a-z]+)_([a-z0-9_]+): phony$,\1/\2,p' | grep -Ev "$2" | sed 's,^,test_,; s,/,_,'
+    ninja -C "$1" -t targets all | sed -nE 's,^test_([a-z]+)_([a-z0-9_]+): phony$,\1/\2,p' | grep -Pv "$2" | sed 's,^,test_,; s,/,_,'
     ninja -C "$1" -t targets all | sed -nE 's,^(example_[a-z0-9_]+): phony$,\1,p'
 }
 
@@ -194,7 +255,7 @@ suite_compat() {
 
 # In full it takes minutes and has limits of its own.
 suite_recipes() {
-    pytest_files tests/recipes/test_*.py
+    pytest_folder tests/recipes
     computes recipes/install-mosquitto scripts/bootstrap.sh mosquitto
     needs recipes/test_mqtt_gateway.py recipes/install-mosquitto
     install_queues
@@ -248,10 +309,10 @@ over_build() {
 suite_portable() {
     local build=$PWD/build/portable file programs=() files=()
     if [ "${INTERREX_TESTS:-}" = all ]; then
-        programs=(all) files=("${node_tests[@]}" "${python_tests[@]}")
+        programs=(all) files=("${node_tests[@]}" "${python_tests[@]}" "${docs_tests[@]}")
     else
         programs=(interrex_{node,python} test_os_{child,endpoint,file,exit_file} test_medium_local_{death,messages} test_runtime_fork)
-        files=(tests/node/04-hand-over.test.js tests/python/test_loops.py)
+        files=(tests/node/election/04-hand-over.test.js tests/python/election/test_loops.py)
     fi
     echo 'build: the portable POSIX implementation'
     configure build/portable -DINTERREX_PORTABLE=ON "$(quickly -O0)" -DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0 \
@@ -282,7 +343,7 @@ suite_published() {
     tar -C "$build/Release" --strip-components=1 -xf "$build/dist/interrex-linux-$target"-*.tgz
     python -m zipfile -e "$build"/dist/*-abi3-*.whl "$build/python"
     computes package/published.sh DIST="$build/dist" tests/package/published.sh
-    INTERREX_TESTS=all over_build published "$build" "${node_tests[@]}" "${python_tests[@]}"
+    INTERREX_TESTS=all over_build published "$build" "${node_tests[@]}" "${python_tests[@]}" "${docs_tests[@]}"
 }
 
 suite_binaries() {

@@ -18,6 +18,7 @@ computes() { waits "$@" && busy "$1"; }          # NAME COMMAND...
 alone() { plan alone "$@"; }                     # NAME...: short jobs that miss deadlines on a shared core
 early() { plan early "$@"; }                     # NAME...: long jobs, and those that others need, begin first
 needs() { plan needs "$@"; }                     # NAME EARLIER...
+only() { plan only "$1"; }                       # REGEX: of the jobs so far, these run, with those that they need
 c_tests() { plan ctest "$@"; }                   # PREFIX BUILD-DIRECTORY LEFT-OUT-REGEX LAUNCHER...
 
 # ---- the run -----------------------------------------------------------------------------------------
@@ -29,7 +30,7 @@ while [ $# -gt 0 ] && [[ $1 != -* ]]; do
     suites+=("$1")
     shift
 done
-[ ${#suites[@]} != 0 ] || suites=(lint c node types python cli nest)
+[ ${#suites[@]} != 0 ] || suites=(quick)
 for suite in "${suites[@]}"; do
     declare -F "suite_$suite" >/dev/null ||
         { echo "test: no suite is called $suite; there are: $(compgen -A function suite_ | cut -c 7- | xargs)" >&2; exit 2; }

@@ -52,7 +52,7 @@
     {
       "target_name": "interrex",
       "dependencies": ["interrex_settings", "interrex_core"],
-      "sources": ["<!@(ls bindings/node/*.cc)"],
+      "sources": ["<!@(ls bindings/node/native/*.cc)"],
       "include_dirs": ["third_party/node-addon-api"],
       "defines": ["NAPI_VERSION=8", "NODE_API_SWALLOW_UNTHROWABLE_EXCEPTIONS"],
       "cflags_cc!": ["-fno-exceptions"],

@@ -2,7 +2,7 @@
 // Fenced queues of Bull 4. Its producing methods are called on a stand-in for the queue whose Redis client is fenced; what
 // processes jobs goes on with the queue itself, so that a worker's next repetition is not the leader's matter.
 
-const { configError } = require('./error.js');
+const { configError } = require('./common/error.js');
 const { Feed } = require('./feed/feed.js');
 const { fence } = require('./queue/client.js');
 const { CLAIMING, Gate, gateOf, claim, during, origin, resourceOf } = require('./queue/gate.js');

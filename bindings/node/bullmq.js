@@ -3,7 +3,7 @@
 // the client that a RedisConnection gives out, and calls them by their names there; so that client is what is exchanged.
 // Where a version does otherwise, fencedQueue() throws: nothing is ever added past the fence.
 
-const { configError } = require('./error.js');
+const { configError } = require('./common/error.js');
 const { Feed } = require('./feed/feed.js');
 const { fence } = require('./queue/client.js');
 const { CLAIMING, Gate, gateOf, claim, during, origin, resourceOf } = require('./queue/gate.js');

@@ -1,9 +1,9 @@
 /// <reference types="node" />
 import { EventEmitter } from 'node:events';
-import type { ElectionOptions, SchemaOptions } from './option-types.js';
-import type { AskOptions, CallHandler } from './call-types.js';
-import type { InterrexError } from './error-types.js';
-import type { LeadOptions } from './lead-types.js';
+import type { ElectionOptions, SchemaOptions } from './election/option-types.js';
+import type { AskOptions, CallHandler } from './calls/call-types.js';
+import type { InterrexError } from './common/error-types.js';
+import type { LeadOptions } from './supervision/lead-types.js';
 import type {
   EveryOptions,
   JobRecord,
@@ -13,12 +13,12 @@ import type {
   PeriodicJob,
   RunOnceOptions,
   WithLockOptions,
-} from './job-types.js';
-import type { Succession } from './succession-types.js';
+} from './jobs/job-types.js';
+import type { Succession } from './election/succession-types.js';
 
-export type { AskOptions, CallContext, CallHandler } from './call-types.js';
-export type { Succession, SuccessionReason } from './succession-types.js';
-export { InterrexError, type ErrorCode } from './error-types.js';
+export type { AskOptions, CallContext, CallHandler } from './calls/call-types.js';
+export type { Succession, SuccessionReason } from './election/succession-types.js';
+export { InterrexError, type ErrorCode } from './common/error-types.js';
 export {
   current,
   type CurrentWork,
@@ -28,9 +28,9 @@ export {
   type Overlap,
   type PeriodicJob,
   type WithLockOptions,
-} from './job-types.js';
-export type { LeadOptions, RunOptions } from './lead-types.js';
-export type { JobOutcome, JobRecord, JobRun, RunOnceOptions } from './job-types.js';
+} from './jobs/job-types.js';
+export type { LeadOptions, RunOptions } from './supervision/lead-types.js';
+export type { JobOutcome, JobRecord, JobRun, RunOnceOptions } from './jobs/job-types.js';
 export {
   Partitions,
   type Assignment,
@@ -50,7 +50,7 @@ export type {
   SchemaOptions,
   TlsOptions,
   Transport,
-} from './option-types.js';
+} from './election/option-types.js';
 
 /** A JSON value: the type of metadata, messages and the published value. */
 export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };

@@ -1,13 +1,13 @@
 'use strict';
 // Interrex for Node: leader election.
 
-const native = require('./native.js');
-const { current } = require('./current.js');
-const { Election } = require('./election.js');
-const { InterrexError } = require('./error.js');
+const native = require('./native/native.js');
+const { current } = require('./supervision/current.js');
+const { Election } = require('./election/election.js');
+const { InterrexError } = require('./common/error.js');
 const { Partitions } = require('./partitions/group.js');
-const { schema } = require('./schema.js');
-const { versions } = require('./versions.js');
+const { schema } = require('./election/schema.js');
+const { versions } = require('./native/versions.js');
 
 module.exports = {
   Election,

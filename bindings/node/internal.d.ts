@@ -1,6 +1,6 @@
 // The contract between this package and @interrex/nestjs. It is not public, and may change in any minor version.
 import type * as api from './index.js';
-import type { Policy, Problem, Task } from './supervisor-types.js';
+import type { Policy, Problem, Task } from './supervision/supervisor-types.js';
 
 export type { Policy, Problem };
 

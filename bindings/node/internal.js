@@ -2,30 +2,30 @@
 // All that @interrex/nestjs uses beyond the public API; internal.d.ts describes it. An election may come from another copy
 // of this package, as under a test runner, so its private parts are reached through registered symbols.
 
-const { ASK_OWNER } = require('./ask.js');
-const { DETAILS } = require('./call-data.js');
-const current = require('./current.js');
-const { IS_STARTED, JITTER_OFFSET } = require('./election.js');
-const { hasCode } = require('./error.js');
-const { JOB_NAME_RULE, isJobName } = require('./every.js');
-const { IS_LISTED } = require('./handlers.js');
-const { isEnding, isInterruption } = require('./interruption.js');
+const { ASK_OWNER } = require('./calls/ask.js');
+const { DETAILS } = require('./calls/call-data.js');
+const current = require('./supervision/current.js');
+const { IS_STARTED, JITTER_OFFSET } = require('./election/election.js');
+const { hasCode } = require('./common/error.js');
+const { JOB_NAME_RULE, isJobName } = require('./jobs/every.js');
+const { IS_LISTED } = require('./calls/handlers.js');
+const { isEnding, isInterruption } = require('./supervision/interruption.js');
 const { REFRESH } = require('./keys/keys.js');
-const { LOCKS } = require('./locks.js');
-const native = require('./native.js');
-const { metaOf } = require('./options.js');
+const { LOCKS } = require('./locks/locks.js');
+const native = require('./native/native.js');
+const { metaOf } = require('./election/options.js');
 const { ONLY_LOGS } = require('./partitions/ability.js');
 const { SUPERVISE, SUPERVISE_KEYS } = require('./partitions/group.js');
-const { Period } = require('./schedule/period.js');
-const { TickPlanner } = require('./schedule/planner.js');
-const { ScheduleTable } = require('./schedule/table.js');
-const { asBoolean, asName, asNumber, asSwitch, asText } = require('./settings.js');
-const { shown } = require('./values.js');
-const { WORK } = require('./work.js');
+const { Period } = require('./jobs/schedule/period.js');
+const { TickPlanner } = require('./jobs/schedule/planner.js');
+const { ScheduleTable } = require('./jobs/schedule/table.js');
+const { asBoolean, asName, asNumber, asSwitch, asText } = require('./common/settings.js');
+const { shown } = require('./common/values.js');
+const { WORK } = require('./supervision/work.js');
 
 /** @import { ElectionInternals, GroupInternals } from './internal.js' */
-/** @import { Work } from './work.js' */
-/** @import { Locks } from './locks.js' */
+/** @import { Work } from './supervision/work.js' */
+/** @import { Locks } from './locks/locks.js' */
 /** @import { Leadership } from './index.js' */
 
 const { defaults } = native;

@@ -2,8 +2,8 @@
 // Metrics for Prometheus and OpenTelemetry. Which there are, and what each of them says, is the core's; this file only
 // hands it over whenever somebody collects. It covers all elections of the process that are started, now and later.
 
-const native = require('./native.js');
-const { configError } = require('./error.js');
+const native = require('./native/native.js');
+const { configError } = require('./common/error.js');
 
 /** What the core tells at this moment. All metrics of a collection are asked for one after another, and share it. */
 let samples = null;

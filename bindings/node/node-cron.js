@@ -2,12 +2,12 @@
 // A run coordinator for node-cron: every instance asks the job ledger for the same tick, and the leader gets it. The run
 // counts as leader work from node-cron's question until its end.
 
-const { reserveFrame } = require('./current.js');
-const { configError, tell } = require('./error.js');
-const { failure } = require('./interruption.js');
-const { Tasks } = require('./node-cron-tasks.js');
-const { SCHEDULER, failedAt } = require('./once.js');
-const { shown } = require('./values.js');
+const { reserveFrame } = require('./supervision/current.js');
+const { configError, tell } = require('./common/error.js');
+const { failure } = require('./supervision/interruption.js');
+const { Tasks } = require('./jobs/node-cron-tasks.js');
+const { SCHEDULER, failedAt } = require('./jobs/once.js');
+const { shown } = require('./common/values.js');
 
 const AS_SCHEDULER = { [SCHEDULER]: { trustLeader: true } };
 

@@ -2,8 +2,8 @@
 // The status page: who leads, as one member sees it. It only reads, and shows all of it to whoever may open its address.
 
 const { setTimeout: sleep } = require('node:timers/promises');
-const { configError } = require('./error.js');
-const native = require('./native.js');
+const { configError } = require('./common/error.js');
+const native = require('./native/native.js');
 
 const TELL_EVERY_MS = 500;
 // A stream that never ends would keep its server from closing; the browser comes again at once.

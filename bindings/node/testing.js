@@ -3,12 +3,12 @@
 // and again from depose() on. So all that the code under test is told, and its order, is the core's.
 
 const { randomUUID } = require('node:crypto');
-const { DEPENDENTS } = require('./dependents.js');
-const { Election } = require('./election.js');
-const { InterrexError } = require('./error.js');
+const { DEPENDENTS } = require('./election/dependents.js');
+const { Election } = require('./election/election.js');
+const { InterrexError } = require('./common/error.js');
 const { PATIENT, Handle, LosingHandle, checkLoss } = require('./testing/losing.js');
 const { TestPartitions } = require('./testing/partitions.js');
-const { AS_RIVAL } = require('./run-now.js');
+const { AS_RIVAL } = require('./jobs/run-now.js');
 
 class TestHandle extends LosingHandle {
   rival; // leads before this member takes part

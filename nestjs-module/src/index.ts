@@ -10,7 +10,7 @@ export type {
   FeedPosition,
   FeedStatus,
 } from 'interrex/bullmq';
-export { getElectionToken, getPartitionsToken } from './constants.js';
+export { getElectionToken, getPartitionsToken } from './common/constants.js';
 export {
   type AsyncMethodDecorator,
   InjectElection,
@@ -23,12 +23,12 @@ export {
   OnLeaderMessage,
   WhileLeader,
   WhileOwner,
-} from './decorators.js';
-export { LeaderExceptionFilter } from './exception-filter.js';
-export { FeedQueue, type FeedQueueOptions, LeaderFeeds } from './feed-queue.js';
-export { ForEachKey, type ForEachKeyOptions } from './for-each-key.js';
-export { LeaderGuard } from './guard.js';
-export { LeaderInterval, type LeaderIntervalOptions } from './leader-interval.js';
+} from './common/decorators.js';
+export { LeaderExceptionFilter } from './calls/exception-filter.js';
+export { FeedQueue, type FeedQueueOptions, LeaderFeeds } from './feed/feed-queue.js';
+export { ForEachKey, type ForEachKeyOptions } from './keys/for-each-key.js';
+export { LeaderGuard } from './election/guard.js';
+export { LeaderInterval, type LeaderIntervalOptions } from './jobs/leader-interval.js';
 export { LeaderElectionModule } from './module.js';
 export type {
   LeaderElectionFeatureOptions,
@@ -36,14 +36,14 @@ export type {
   LeaderElectionOptionsFactory,
   LeaderPartitionsAsyncOptions,
   LeaderPartitionsOptions,
-} from './options.js';
+} from './election/options.js';
 export {
   RunOnLeader,
   type RunOnLeaderOptions,
   RunOnOwner,
   type RunOnOwnerOptions,
-} from './remote.js';
+} from './calls/remote.js';
 export { LeaderElectionService } from './service.js';
-export { LeaderStatusModule, type LeaderStatusOptions } from './status.js';
-export type { WhileLeaderOptions, WhileOwnerOptions } from './supervision.js';
+export { LeaderStatusModule, type LeaderStatusOptions } from './election/status.js';
+export type { WhileLeaderOptions, WhileOwnerOptions } from './supervision/supervision.js';
 export { LeaderElectionTestingModule, type LeaderElectionTestingOptions } from './testing.js';

@@ -6,11 +6,11 @@
 import { type DynamicModule, Inject, Module, Optional, type Provider } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { InterrexError } from 'interrex';
-import { getElectionToken, getPartitionsToken } from './constants.js';
-import { discovery } from './discovery.js';
-import { LeaderElectionExplorer } from './explorer.js';
-import { LeaderFeeds } from './feed-queue.js';
-import { ElectionLife, LastInLineModule, placeAtTheEdges } from './life.js';
+import { getElectionToken, getPartitionsToken } from './common/constants.js';
+import { discovery } from './common/discovery.js';
+import { LeaderElectionExplorer } from './common/explorer.js';
+import { LeaderFeeds } from './feed/feed-queue.js';
+import { ElectionLife, LastInLineModule, placeAtTheEdges } from './election/life.js';
 import {
   type ASYNC_OPTIONS_TYPE,
   checkAsync,
@@ -24,10 +24,10 @@ import {
   type LeaderPartitionsOptions,
   madePartitions,
   type OPTIONS_TYPE,
-} from './options.js';
-import { ElectionRegistry } from './registry.js';
+} from './election/options.js';
+import { ElectionRegistry } from './election/registry.js';
 import { LeaderElectionService } from './service.js';
-import { Shared } from './shared.js';
+import { Shared } from './common/shared.js';
 
 /** What works with a registry, whichever that is. */
 export const parts: Provider[] = [

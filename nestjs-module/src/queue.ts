@@ -14,16 +14,16 @@ import { type DynamicModule, type FactoryProvider, Module } from '@nestjs/common
 import type { Queue } from 'bullmq';
 import { type Election, InterrexError, type Partitions } from 'interrex';
 import { type FencedQueueOptions, fencedQueue } from 'interrex/bullmq';
-import { getElectionToken, getPartitionsToken } from './constants.js';
-import type { Partition } from './group.js';
-import { getPartitionQueuesToken, PartitionQueues } from './partition-queues.js';
-import { ElectionRegistry } from './registry.js';
+import { getElectionToken, getPartitionsToken } from './common/constants.js';
+import type { Partition } from './partitions/group.js';
+import { getPartitionQueuesToken, PartitionQueues } from './partitions/partition-queues.js';
+import { ElectionRegistry } from './election/registry.js';
 
 export {
   getPartitionQueuesToken,
   InjectPartitionQueues,
   type PartitionQueues,
-} from './partition-queues.js';
+} from './partitions/partition-queues.js';
 
 /** What stands beside the options of `BullModule`. */
 export interface LeaderQueueOptions extends FencedQueueOptions {

@@ -7,24 +7,24 @@
 import { Logger } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { Cron, SchedulerRegistry } from '@nestjs/schedule';
-import { LOG_CONTEXT } from './constants.js';
-import { CRON_OPTIONS } from './cron-method.js';
+import { LOG_CONTEXT } from './common/constants.js';
+import { CRON_OPTIONS } from './jobs/cron-method.js';
 import {
   badArgument,
   type JobOptions,
   jobOptionsOf,
   type LeaderCronOptions,
-} from './cron-options.js';
-import type { AsyncMethodDecorator } from './decorators.js';
-import { type Method, onInjection } from './instance-state.js';
-import { decorateJob } from './job-decorator.js';
-import { copyIdentity } from './metadata.js';
-import { ElectionRegistry } from './registry.js';
-import { asText } from './settings.js';
+} from './jobs/cron-options.js';
+import type { AsyncMethodDecorator } from './common/decorators.js';
+import { type Method, onInjection } from './common/instance-state.js';
+import { decorateJob } from './jobs/job-decorator.js';
+import { copyIdentity } from './common/metadata.js';
+import { ElectionRegistry } from './election/registry.js';
+import { asText } from './common/settings.js';
 
-export type { LeaderCronOptions, LeaderScheduleOptions } from './cron-options.js';
-export { LeaderInterval, type LeaderIntervalOptions } from './leader-interval.js';
-export { LeaderScheduler } from './leader-scheduler.js';
+export type { LeaderCronOptions, LeaderScheduleOptions } from './jobs/cron-options.js';
+export { LeaderInterval, type LeaderIntervalOptions } from './jobs/leader-interval.js';
+export { LeaderScheduler } from './jobs/leader-scheduler.js';
 
 type CronTime = Parameters<typeof Cron>[0];
 

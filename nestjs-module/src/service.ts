@@ -23,8 +23,8 @@ import type {
   Succession,
   Version,
 } from 'interrex';
-import { getElectionToken } from './constants.js';
-import { Shared } from './shared.js';
+import { getElectionToken } from './common/constants.js';
+import { Shared } from './common/shared.js';
 
 @Shared('LeaderElectionService')
 @Injectable()

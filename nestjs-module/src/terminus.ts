@@ -7,9 +7,9 @@ import { ModuleRef } from '@nestjs/core';
 import * as terminus from '@nestjs/terminus';
 import type { HealthIndicatorResult } from '@nestjs/terminus';
 import { InterrexError } from 'interrex';
-import { electionIn, registryIn } from './leader-only.js';
-import { asText, shown } from './settings.js';
-import { Shared } from './shared.js';
+import { electionIn, registryIn } from './supervision/leader-only.js';
+import { asText, shown } from './common/settings.js';
+import { Shared } from './common/shared.js';
 
 /** What of it there is depends on its version. */
 const installed = terminus as unknown as {

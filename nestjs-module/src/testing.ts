@@ -8,20 +8,20 @@ import { type DynamicModule, Inject, Module, Optional } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import type { Election, ElectionOptions, Json, Partitions } from 'interrex';
 import { TestElection, TestPartitions } from 'interrex/testing';
-import { getElectionToken, LEADER_ELECTION_OPTIONS } from './constants.js';
-import { LeaderFeeds } from './feed-queue.js';
-import type { Partition } from './group.js';
-import { LastInLineModule, placeAtTheEdges } from './life.js';
+import { getElectionToken, LEADER_ELECTION_OPTIONS } from './common/constants.js';
+import { LeaderFeeds } from './feed/feed-queue.js';
+import type { Partition } from './partitions/group.js';
+import { LastInLineModule, placeAtTheEdges } from './election/life.js';
 import { parts } from './module.js';
 import {
   type LeaderElectionFeatureOptions,
   type LeaderElectionOptions,
   type LeaderPartitionsOptions,
-} from './options.js';
-import { ElectionRegistry } from './registry.js';
+} from './election/options.js';
+import { ElectionRegistry } from './election/registry.js';
 import { LeaderElectionService } from './service.js';
-import { booleanOf } from './settings.js';
-import { Shared } from './shared.js';
+import { booleanOf } from './common/settings.js';
+import { Shared } from './common/shared.js';
 
 /** What {@link LeaderElectionTestingModule.forRoot} takes. */
 export interface LeaderElectionTestingOptions<Text = never> {

@@ -5,7 +5,7 @@ set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/../../scripts/env.sh"
 cd "$root"
 archives=$root/build/application/archives
-binaries=$archives/prebuilds/$(node -p 'require("./bindings/node/platform.js").platform()')
+binaries=$archives/prebuilds/$(node -p 'require("./bindings/node/native/platform.js").platform()')
 rm -rf "$archives"
 mkdir -p "$binaries"
 cp build/Release/interrex.node build/interrex "$binaries"

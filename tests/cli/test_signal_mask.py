@@ -15,7 +15,7 @@ CALL = re.compile(rf"\b(?:{FUNCTIONS.replace(' ', '|')})\(")
 
 def test_no_source_sets_the_signal_mask_of_the_process():
     sources = [*ROOT.glob("core/**/*.[ch]"), *ROOT.glob("bindings/**/*.[ch]")]
-    sources += ROOT.glob("bindings/node/*.cc")
+    sources += ROOT.glob("bindings/node/native/*.cc")
     assert ROOT / "core/os/posix/trust.c" in sources
     calls = [(path.name, call) for path in sources for call in CALL.findall(path.read_text())]
     assert calls == []

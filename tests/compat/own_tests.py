@@ -1,6 +1,6 @@
 """Runs the latest release's own tests on a copy of this build: own_tests.py SUITE [-k REGEX].
 
-The tests, their runner, the manual and the examples are the release's. Private Python modules that
+The tests, their runner, the manual and the examples are the release's. Private modules that
 have moved get aliases, so that the files which import them still run.
 """
 
@@ -36,22 +36,30 @@ MOVED_NAMES = {
 DELETED_SCRIPTS = ["bindings/node/partitions/once.js"]
 
 
-def moved_modules():
+def moved_modules(pattern):
     """The last path of each renamed module, by its first path."""
     origins = {}
     renames = ["--reverse", "-M", "--diff-filter=R", "--name-status", "--format="]
-    log = run("git", "-C", ROOT, "log", *renames, f"{COMMITS[RELEASE]}..", "--", f"{PACKAGE}/*.py")
+    log = run("git", "-C", ROOT, "log", *renames, f"{COMMITS[RELEASE]}..", "--", pattern)
     for _, old, new in map(str.split, log.splitlines()):
         origins[new] = origins.pop(old, old)
     return {old: new for new, old in origins.items()}
 
 
 def add_aliases(tree):
-    for old, new in moved_modules().items():
+    for old, new in moved_modules(f"{PACKAGE}/*.py").items():
         if not (tree / old).exists() and not (tree / old).with_suffix("").exists():
             module = ".".join(PurePath(new).with_suffix("").parts[2:])
             # A deleted module stays importable, so that only the tests that use it fail.
             (tree / old).write_text(ALIAS.format(module) if (tree / new).exists() else "")
+    moved = moved_modules("bindings/node/*.js")
+    for paths in moved_modules("nestjs-module/src/*.ts").items():
+        old, new = (it.replace("/src/", "/dist/cjs/").removesuffix("ts") + "js" for it in paths)
+        moved[old] = new
+    for old, new in moved.items():
+        if not (tree / old).exists():
+            (tree / old).parent.mkdir(exist_ok=True)
+            (tree / old).write_text(f"module.exports = require('{tree / new}');\n")
     for name in DELETED_SCRIPTS:
         (tree / name).touch()
     for name, target in MOVED_NAMES.items():

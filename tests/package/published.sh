@@ -37,12 +37,12 @@ claim 'the stand-in for node-raft-redis' plainly node --input-type=module -e \
 
 cd "$root" || exit 1
 tls() { # the system's OpenSSL would only be named once it is loaded
-    node -e 'if (!require(".").versions.openssl) process.exit(1)' && node --test tests/node/60-tls.test.js
+    node -e 'if (!require(".").versions.openssl) process.exit(1)' && node --test tests/node/backends/60-tls.test.js
 }
 INTERREX_ADDON=$work/addon.node claim 'it has an OpenSSL of its own, by which it reaches Redis' tls
 postgres() { # likewise
-    node -e 'if (!require(".").versions.libpq) process.exit(1)' && node --test tests/node/20-postgres.test.js &&
-        node --test --test-name-pattern='asks for the name' tests/node/21-libpq.test.js
+    node -e 'if (!require(".").versions.libpq) process.exit(1)' && node --test tests/node/backends/20-postgres.test.js &&
+        node --test --test-name-pattern='asks for the name' tests/node/backends/21-libpq.test.js
 }
 INTERREX_ADDON=$work/addon.node claim 'and a libpq of its own, by which it reaches PostgreSQL' postgres
 claim 'which waits by poll(): select() ends at 1024 descriptors' bash -c '

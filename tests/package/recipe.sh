@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# CONTRIBUTING's recipe for a medium is complete: tests/recipe holds one in the form in which it
+# CONTRIBUTING's recipe for a medium is complete: tests/package/recipe holds one in the form in which it
 # would be added, and with its files in place and its line in the registry, nothing else edited, a
 # copy of this tree builds, holds it to the contract, and breaks no rule.
 . "$(dirname "$0")/lib.sh"
@@ -9,7 +9,7 @@ tree=$work/tree
 mkdir "$tree"
 tar -c --exclude node_modules CMakeLists.txt bindings cmake core docs scripts tests | tar -x -C "$tree"
 ln -s "$root/third_party" "$tree/third_party"
-mv "$tree/tests/recipe" "$work/recipe"
+mv "$tree/tests/package/recipe" "$work/recipe"
 
 claim 'the medium is files that are not there yet' bash -c '
     cd "$0"; find . -type f | while read -r file; do [ ! -e "$1/$file" ] || exit 1; done' \

@@ -4,7 +4,7 @@
 # shellcheck disable=SC2016,SC2317 # claim calls the functions
 # shellcheck source=lib.sh
 . "$(dirname "$0")/lib.sh"
-here=$(node -p 'require("./bindings/node/platform.js").platform()')
+here=$(node -p 'require("./bindings/node/native/platform.js").platform()')
 if [ -z "${DIST:-}" ]; then
     export DIST=$work/dist
     for platform in linux-{x64,arm64}{,-musl} darwin-{x64,arm64} win32-x64; do

@@ -74,19 +74,19 @@ planted 'the election names no feature' core/runtime/election.h 'struct irx__loc
 planted 'features in one direction' core/features/locks/locks.c '#include "features/jobs/jobs.h"'
 planted 'features in one direction' core/features/groups/owners.c '#include "features/calls/calls.h"'
 planted 'one OS layer: conditions' core/runtime/loop.c '#ifdef __linux__'
-planted 'one OS layer: conditions' bindings/node/addon.cc '#if defined(_WIN32)'
+planted 'one OS layer: conditions' bindings/node/native/addon.cc '#if defined(_WIN32)'
 planted 'one OS layer: conditions' core/cli/run.c '#ifndef IRX_OS_POSIX'
 planted 'one OS layer: conditions' core/medium/local/link.c '#ifndef MSG_NOSIGNAL'
 planted 'one OS layer: headers' core/runtime/loop.c '#include <sys/eventfd.h>'
-planted 'one OS layer: headers' bindings/python/interrex/wait.c '#include <unistd.h>'
+planted 'one OS layer: headers' bindings/python/interrex/_native/wait.c '#include <unistd.h>'
 planted 'one OS layer: headers' core/base/error.c '#include "os/windows/system.h"'
 planted 'one OS layer: calls' core/runtime/options.c 'url = getenv("INTERREX_URL");'
 planted 'one OS layer: streams' core/runtime/state.c 'fputs("null", to);'
 planted 'one clock' core/runtime/loop.c 'clock_gettime(CLOCK_BOOTTIME, &t);'
 planted 'one clock' core/medium/redis/redis.c 'double t = ev_now(loop);'
 planted 'one clock' core/engine/lease.c 'srand(time(NULL));'
-planted 'one clock' bindings/node/addon.cc 'auto t = std::chrono::steady_clock::now();'
-planted 'one clock' bindings/node/election.js 'const t = Date.now()'
+planted 'one clock' bindings/node/native/addon.cc 'auto t = std::chrono::steady_clock::now();'
+planted 'one clock' bindings/node/election/election.js 'const t = Date.now()'
 planted 'one clock' bindings/python/interrex/aio.py 'deadline = time.monotonic() + 1'
 planted 'one clock' bindings/python/interrex/aio.py 'from time import monotonic'
 planted 'one clock' nestjs-module/src/service.ts 'const t = performance.now();'
@@ -99,20 +99,20 @@ planted 'media decide nothing: timers' core/medium/redis/redis.c 'ev_timer_start
 planted 'media decide nothing: timers' core/medium/local/local.c 'usleep(1000);'
 planted 'media decide nothing: roles' core/medium/redis/redis.c 'if (role == IRX_ROLE_LEADER) claim();'
 planted 'media decide nothing: roles' core/medium/redis/redis.c 'retry_later(m);'
-planted 'bindings decide nothing: roles' bindings/node/election.js "if (this.role === 'leader') run()"
+planted 'bindings decide nothing: roles' bindings/node/election/election.js "if (this.role === 'leader') run()"
 planted 'bindings decide nothing: roles' bindings/python/interrex/_x.c 'if (s.role == IRX_ROLE_LEADER)'
 planted 'bindings decide nothing: retries' bindings/python/interrex/aio.py 'await asyncio.sleep(1)'
 planted 'bindings decide nothing: retries' nestjs-module/src/module.ts 'this.retries += 1;'
 planted 'one null test' core/medium/seat.c 'if (seat != NULL) return;'
-planted 'one entry for Nest' nestjs-module/src/log.ts "const WORK = Symbol.for('interrex.work');"
-planted 'one entry for Nest' nestjs-module/src/log.ts 'Reflect.get(this.election, key);'
-planted 'one entry for Nest' nestjs-module/src/log.ts "import '../../bindings/node/work.js';"
-planted 'one entry for Nest' nestjs-module/src/log.ts "id.endsWith('10b51ed6');"
+planted 'one entry for Nest' nestjs-module/src/election/log.ts "const WORK = Symbol.for('interrex.work');"
+planted 'one entry for Nest' nestjs-module/src/election/log.ts 'Reflect.get(this.election, key);'
+planted 'one entry for Nest' nestjs-module/src/election/log.ts "import '../../bindings/node/supervision/work.js';"
+planted 'one entry for Nest' nestjs-module/src/election/log.ts "id.endsWith('10b51ed6');"
 planted 'scripts have files of their own' core/medium/redis/redis.c 'c = "return redis.call(1)";'
 planted 'scripts have files of their own' core/medium/postgres/postgres.c 'q = "SELECT term FROM record";'
 planted 'files that comments name' core/medium/seat.c '/* As medium/hat.h says. */'
 planted 'files that comments name' core/medium/redis/scripts/read.lua '-- See copy.lua.'
-planted 'files that comments name' bindings/node/election.js '// The rest is in crew.js.'
+planted 'files that comments name' bindings/node/election/election.js '// The rest is in crew.js.'
 planted 'files that comments name' bindings/python/interrex/aio.py '"""As `_tasks.py` does."""'
 
 harmless core/medium/seat.c '/* As medium/seat.c, seat.c and <ev.h> say, and Node.js; medium/*/watch.c too. */'
@@ -126,4 +126,4 @@ harmless core/engine/lease.c '#include "engine/engine.h"'
 harmless core/medium/redis/redis.c '#include "medium/redis/reply.h"'
 harmless core/medium/redis/redis.c '#include "medium/server/resolve.h"'
 harmless core/medium/server/resolve.c '#include "medium/server/resolve.h"'
-harmless bindings/node/error.js "message = 'not reachable; the engine will retry'"
+harmless bindings/node/common/error.js "message = 'not reachable; the engine will retry'"

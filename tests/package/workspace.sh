@@ -2,7 +2,7 @@
 # The README's install script works in a member of an npm workspace, whose packages are hoisted to the root.
 # shellcheck source=lib.sh
 . "$(dirname "$0")/lib.sh"
-prebuild=$work/prebuilds/$(node -p 'require("./bindings/node/platform.js").platform()')
+prebuild=$work/prebuilds/$(node -p 'require("./bindings/node/native/platform.js").platform()')
 mkdir -p "$prebuild" "$work/shop/api/vendor"
 strip -o "$prebuild/interrex.node" build/Release/interrex.node
 claim 'the packages' node packaging/npm.js "$work/prebuilds" "$work/shop/api/vendor"

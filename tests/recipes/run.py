@@ -21,7 +21,7 @@ import traceback
 from collections.abc import Iterator
 
 TESTS = pathlib.Path(__file__).absolute().parents[1]
-sys.path += [str(TESTS / "python"), str(TESTS / "support")]
+sys.path.append(str(TESTS / "support"))
 
 from faults import FAULTS, handover, jobless_leader, possible_on, sigstop  # noqa: E402
 from recipes import (  # noqa: E402

@@ -11,7 +11,7 @@ import threading
 
 import pytest
 
-sys.path.append(str(pathlib.Path(__file__).parents[1] / "python"))
+sys.path.append(str(pathlib.Path(__file__).parents[1] / "support"))
 
 from call_trial import CallTrial, askers, audit
 from faults import (

@@ -3,7 +3,7 @@
 // the core throws the reason why the addon is missing.
 
 const { crc32 } = require('node:zlib');
-const { InterrexError } = require('../error.js');
+const { InterrexError } = require('../common/error.js');
 
 // The rows of the core's option table that a test election uses.
 const OPTIONS = [

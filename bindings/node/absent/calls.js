@@ -2,8 +2,8 @@
 // Stands in for the core's calls between a test election and its rival: a call waits for a leader, and runs there.
 
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
-const { InterrexError } = require('../error.js');
-const { RUN_NOW } = require('../run-now.js');
+const { InterrexError } = require('../common/error.js');
+const { RUN_NOW } = require('../jobs/run-now.js');
 
 /** @import { Token } from '../index.js' */
 /**

@@ -6,7 +6,7 @@ const { randomBytes } = require('node:crypto');
 const os = require('node:os');
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
 const { MessageChannel } = require('node:worker_threads');
-const { InterrexError } = require('../error.js');
+const { InterrexError } = require('../common/error.js');
 const { Calls } = require('./calls.js');
 const { FAILED, KEEP, Ticks } = require('./ticks.js');
 

@@ -3,7 +3,7 @@
 // may retry; a standby waits. Nothing is caught up or reported as missed: those rules are the core's. Nor are errors masked or cut.
 
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
-const { InterrexError } = require('../error.js');
+const { InterrexError } = require('../common/error.js');
 
 /** @import { JobOutcome, JobRecord, Token } from '../index.js' */
 /**

@@ -4,9 +4,9 @@
 // Messages travel in an envelope that says for whom they were, because the old events tell apart by it.
 
 const { EventEmitter } = require('node:events');
-const { Election } = require('../election.js');
-const { InterrexError, configError, warn } = require('../error.js');
-const { asBoolean, asName } = require('../settings.js');
+const { Election } = require('../election/election.js');
+const { InterrexError, configError, warn } = require('../common/error.js');
+const { asBoolean, asName } = require('../common/settings.js');
 const { findListened } = require('./predecessor.js');
 
 // The roles of an election in which it is trying to lead.

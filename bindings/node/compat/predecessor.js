@@ -4,7 +4,7 @@
 // holds up nothing, keeps no process alive, and where it can't know it finds nobody: it must never be needed.
 
 const net = require('node:net');
-const { urlOf } = require('../place.js');
+const { urlOf } = require('../election/place.js');
 
 const LIMIT_MS = 2000;
 

@@ -2,8 +2,8 @@
 // The listeners of a Raftq. As in the package raftq, each runs in a microtask of its own, never inside the call that
 // announces the event.
 
-const { configError } = require('../error.js');
-const { shown } = require('../values.js');
+const { configError } = require('../common/error.js');
+const { shown } = require('../common/values.js');
 
 /** @typedef {(message: any) => unknown} Listener */
 

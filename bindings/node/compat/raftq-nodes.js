@@ -2,8 +2,8 @@
 // The nodes that a Raftq knows, and their names in the election. The application gets its own node objects back, so
 // numeric ids and extra fields such as an address survive.
 
-const { configError } = require('../error.js');
-const { shown } = require('../values.js');
+const { configError } = require('../common/error.js');
+const { shown } = require('../common/values.js');
 
 /** @typedef {import('interrex/compat/raftq').RaftNode} RaftNode */
 

@@ -5,9 +5,9 @@
 
 const { once } = require('node:events');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { Election } = require('../election.js');
-const { InterrexError, configError } = require('../error.js');
-const { asNumber, converted } = require('../settings.js');
+const { Election } = require('../election/election.js');
+const { InterrexError, configError } = require('../common/error.js');
+const { asNumber, converted } = require('../common/settings.js');
 const { EVENTS, Listeners, RECEIVED, destructuresRole } = require('./raftq-listeners.js');
 const { Nodes, checkNode, isNode, nameOf } = require('./raftq-nodes.js');
 const { Storage, isNewer } = require('./raftq-storage.js');

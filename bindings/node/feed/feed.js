@@ -2,13 +2,13 @@
 // A feed as the application and the command see it, and the election that it has to itself. runner.js runs its source.
 
 const { setTimeout: sleep } = require('node:timers/promises');
-const { argumentError, refusal } = require('../arguments.js');
-const { outsideWork } = require('../current.js');
-const { DEPENDENTS } = require('../dependents.js');
-const { InterrexError, configError, tell } = require('../error.js');
-const { failure } = require('../interruption.js');
-const { shape } = require('../options.js');
-const { shown } = require('../values.js');
+const { argumentError, refusal } = require('../common/arguments.js');
+const { outsideWork } = require('../supervision/current.js');
+const { DEPENDENTS } = require('../election/dependents.js');
+const { InterrexError, configError, tell } = require('../common/error.js');
+const { failure } = require('../supervision/interruption.js');
+const { shape } = require('../election/options.js');
+const { shown } = require('../common/values.js');
 const { MockStore } = require('./mock-store.js');
 const { electionOptions, readOptions } = require('./options.js');
 const { ANY } = require('./order.js');
@@ -20,9 +20,9 @@ const { Report } = require('./report.js');
 const { answerRequests } = require('./requests.js');
 const { Runner } = require('./runner.js');
 
-/** @import { Dependents } from '../dependents.js' */
+/** @import { Dependents } from '../election/dependents.js' */
 /** @import { Election } from '../index.js' */
-/** @import { Policy } from '../supervisor-types.js' */
+/** @import { Policy } from '../supervision/supervisor-types.js' */
 /** @import { Library, Store } from './store-types.js' */
 /** @import { FeedOptions, FeedPosition, FeedSource, FeedStatus } from './types.js' */
 

@@ -2,8 +2,8 @@
 // Refuses an item that would lose or repeat a job, before any of it is sent.
 
 const { isDate } = require('node:util/types');
-const { argumentError, refusal } = require('../arguments.js');
-const { shown } = require('../values.js');
+const { argumentError, refusal } = require('../common/arguments.js');
+const { shown } = require('../common/values.js');
 
 /** @import { FeedItem } from './types.js' */
 

@@ -3,7 +3,7 @@
 
 const { randomUUID } = require('node:crypto');
 const { setImmediate } = require('node:timers'); // taken now, before a test fakes it
-const { configError } = require('../error.js');
+const { configError } = require('../common/error.js');
 
 /** @import { Store, Stored } from './store-types.js' */
 

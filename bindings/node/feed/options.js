@@ -1,9 +1,9 @@
 'use strict';
 // A feed's options, with their defaults.
 
-const { checkName, checkOptions, refusal } = require('../arguments.js');
-const { asBoolean, asNumber, asText } = require('../settings.js');
-const { readProgressTimeout } = require('../supervisor.js');
+const { checkName, checkOptions, refusal } = require('../common/arguments.js');
+const { asBoolean, asNumber, asText } = require('../common/settings.js');
+const { readProgressTimeout } = require('../supervision/supervisor.js');
 
 /** @import { FeedOptions } from './types.js' */
 

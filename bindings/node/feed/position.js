@@ -1,7 +1,7 @@
 'use strict';
 // A position's stored form is JSON that keeps its type: "a", 7 or {"bigint":"7"}. Python shares it, so it must never change.
 
-const { refusal } = require('../arguments.js');
+const { refusal } = require('../common/arguments.js');
 
 /** @import { FeedPosition } from './types.js' */
 

@@ -2,8 +2,8 @@
 // Bounds each request to the queue's Redis, and notices an owner that gets no answers, however its client fails.
 
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
-const { InterrexError } = require('../error.js');
-const { onAbort } = require('../signals.js');
+const { InterrexError } = require('../common/error.js');
+const { onAbort } = require('../common/signals.js');
 
 /** @import { Leadership } from '../index.js' */
 /** @import { Report } from './report.js' */

@@ -3,8 +3,8 @@
 // defaults and checks, on a client that only records the calls. The queue itself is left as it is.
 
 const { createHash, randomUUID } = require('node:crypto');
-const { refusal } = require('../arguments.js');
-const { configError } = require('../error.js');
+const { refusal } = require('../common/arguments.js');
+const { configError } = require('../common/error.js');
 const fences = require('../fence/redis.js');
 const { withTexts } = require('../fence/texts.js');
 const tokens = require('../fence/token.js');

@@ -4,8 +4,8 @@
 
 const { randomUUID } = require('node:crypto');
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
-const { outsideWork } = require('../current.js');
-const { InterrexError } = require('../error.js');
+const { outsideWork } = require('../supervision/current.js');
+const { InterrexError } = require('../common/error.js');
 const { Memory } = require('./memory.js');
 const { decode, describe, fromJson, toJson } = require('./position.js');
 

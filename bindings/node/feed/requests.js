@@ -2,7 +2,7 @@
 // Answers the command, which has no client of the queue. Where the store carries no calls, the command puts its request
 // into the metadata of an observer (core/cli/feed_request.c).
 
-const { hasCode } = require('../error.js');
+const { hasCode } = require('../common/error.js');
 const { publishable } = require('./report.js');
 
 /** @import { Election } from '../index.js' */

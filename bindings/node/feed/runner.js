@@ -3,10 +3,10 @@
 // in the queue's Redis says where the source starts.
 
 const { setTimeout: sleep } = require('node:timers/promises');
-const { InterrexError, configError, hasCode } = require('../error.js');
-const { failure, isEnding } = require('../interruption.js');
-const { onAbort } = require('../signals.js');
-const { WORK } = require('../work.js');
+const { InterrexError, configError, hasCode } = require('../common/error.js');
+const { failure, isEnding } = require('../supervision/interruption.js');
+const { onAbort } = require('../common/signals.js');
+const { WORK } = require('../supervision/work.js');
 const { Activity } = require('./activity.js');
 const { toJson } = require('./position.js');
 const { Reach } = require('./reach.js');
@@ -16,8 +16,8 @@ const { FeedStop } = require('./stop.js');
 const { IDLE_POLL_MS, Transfer, preventStall } = require('./transfer.js');
 
 /** @import { Election, Leadership } from '../index.js' */
-/** @import { Problem } from '../supervisor-types.js' */
-/** @import { Work } from '../work.js' */
+/** @import { Problem } from '../supervision/supervisor-types.js' */
+/** @import { Work } from '../supervision/work.js' */
 /** @import { readOptions } from './options.js' */
 /** @import { Remedies } from './remedies.js' */
 /** @import { Report, Trouble } from './report.js' */

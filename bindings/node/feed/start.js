@@ -1,7 +1,7 @@
 'use strict';
 // Decides whether an owner may read on from the stored position, or has to wait for a seek.
 
-const { shown } = require('../values.js');
+const { shown } = require('../common/values.js');
 const { decode, describe, fromJson } = require('./position.js');
 
 /** @import { Leadership } from '../index.js' */

@@ -1,7 +1,7 @@
 'use strict';
 // The error that stops a feed on every instance until a seek, because a restart could pass over events.
 
-const { InterrexError } = require('../error.js');
+const { InterrexError } = require('../common/error.js');
 
 /** @import { FeedPosition } from './types.js' */
 

@@ -4,10 +4,10 @@
 
 const { randomUUID } = require('node:crypto');
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
-const { refusal } = require('../arguments.js');
-const { WRITE } = require('../current.js');
-const { failure } = require('../interruption.js');
-const { onAbort } = require('../signals.js');
+const { refusal } = require('../common/arguments.js');
+const { WRITE } = require('../supervision/current.js');
+const { failure } = require('../supervision/interruption.js');
+const { onAbort } = require('../common/signals.js');
 const { checkItem, timeOf } = require('./item.js');
 const { ANY, Order } = require('./order.js');
 const { decode, describe, encode, toJson } = require('./position.js');

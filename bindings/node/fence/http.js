@@ -2,8 +2,8 @@
 // The fence of a service: requests say which leadership sends them, and the service refuses those of a deposed leader. The
 // greatest token is remembered in this process or, where several serve, in Redis.
 
-const { configError } = require('../error.js');
-const { refuseUnknown, shown } = require('../values.js');
+const { configError } = require('../common/error.js');
+const { refuseUnknown, shown } = require('../common/values.js');
 const { FencedError, parse, print } = require('./token.js');
 const redisFence = require('./redis.js');
 

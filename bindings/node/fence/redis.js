@@ -1,8 +1,8 @@
 'use strict';
 // The fence of what lives in Redis: the core's Lua text, where its register is, and a way to run a script behind it.
 
-const { configError } = require('../error.js');
-const { shown } = require('../values.js');
+const { configError } = require('../common/error.js');
+const { shown } = require('../common/values.js');
 const { withTexts } = require('./texts.js');
 const { print, refusal } = require('./token.js');
 

@@ -2,7 +2,7 @@
 // The core's fencing scripts as properties. Without an addon, reading one throws; importing its module must not.
 
 /** @type {{ isAbsent?: boolean, fence(store: string): string }} */
-const native = require('../native.js');
+const native = require('../native/native.js');
 
 /**
  * @template {object} T

@@ -2,8 +2,8 @@
 // A fencing token as one text, `<term>-<incarnation>`: what a resource keeps and compares, in Redis, SQL and HTTP alike.
 // Also the error by which a resource refuses one.
 
-const { InterrexError, configError } = require('../error.js');
-const { shown } = require('../values.js');
+const { InterrexError, configError } = require('../common/error.js');
+const { shown } = require('../common/values.js');
 
 const TEXT = /^([1-9]\d{0,15})-([0-9a-f]{32})$/;
 

@@ -2,9 +2,9 @@
 import type { Leadership } from '../index.js';
 import type { Ability } from '../partitions/ability.js';
 import type { List } from '../partitions/list.js';
-import type { Policy, Problem } from '../supervisor-types.js';
-import type { Waiters } from '../waiters.js';
-import type { Work } from '../work.js';
+import type { Policy, Problem } from '../supervision/supervisor-types.js';
+import type { Waiters } from '../election/waiters.js';
+import type { Work } from '../supervision/work.js';
 import type { Pacer } from './pacer.js';
 import type { Slices } from './slices.js';
 import type { KeyTask } from './task.js';

@@ -1,16 +1,16 @@
 'use strict';
 // The runners of one group: tells them of assignments and refreshes, counts their keys, and makes calls wait for them.
 
-const { checkFunction } = require('../lead.js');
-const { onAbort } = require('../signals.js');
-const { WORK } = require('../work.js');
+const { checkFunction } = require('../supervision/lead.js');
+const { onAbort } = require('../common/signals.js');
+const { WORK } = require('../supervision/work.js');
 const { keyHandlerOf, readSettings } = require('./options.js');
 const { KeyRunner } = require('./runner.js');
 const { Slices } = require('./slices.js');
 
-/** @import { Election } from '../election.js' */
+/** @import { Election } from '../election/election.js' */
 /** @import { Leadership } from '../index.js' */
-/** @import { Policy } from '../supervisor-types.js' */
+/** @import { Policy } from '../supervision/supervisor-types.js' */
 /** @import { Ability } from '../partitions/ability.js' */
 /** @import { List } from '../partitions/list.js' */
 /** @import { Reports } from '../partitions/reports.js' */

@@ -2,10 +2,10 @@
 // Asks the application for its keys, one listing at a time, and sorts them into partitions. A listing that fails is
 // reported and has no other effect.
 
-const { argumentError } = require('../arguments.js');
-const { InterrexError } = require('../error.js');
-const { failure } = require('../interruption.js');
-const { shown } = require('../values.js');
+const { argumentError } = require('../common/arguments.js');
+const { InterrexError } = require('../common/error.js');
+const { failure } = require('../supervision/interruption.js');
+const { shown } = require('../common/values.js');
 
 /** @import { List } from '../partitions/list.js' */
 /** @import { Slices } from './slices.js' */

@@ -1,14 +1,14 @@
 'use strict';
 // Checks the arguments of runKeys(), and makes the handler that reports by the group's events.
 
-const { argumentError, checkOptions, refusal } = require('../arguments.js');
-const { failure } = require('../interruption.js');
-const { asNumber } = require('../settings.js');
-const { DEFAULTS, readProgressTimeout } = require('../supervisor.js');
-const { shown } = require('../values.js');
+const { argumentError, checkOptions, refusal } = require('../common/arguments.js');
+const { failure } = require('../supervision/interruption.js');
+const { asNumber } = require('../common/settings.js');
+const { DEFAULTS, readProgressTimeout } = require('../supervision/supervisor.js');
+const { shown } = require('../common/values.js');
 
 /** @import { Reports } from '../partitions/reports.js' */
-/** @import { Policy } from '../supervisor-types.js' */
+/** @import { Policy } from '../supervision/supervisor-types.js' */
 /** @import { Key, KeyHandler, KeySettings } from './key-types.js' */
 
 const OPTIONS = ['keys', 'refresh', 'concurrency', 'startLimit', 'progressTimeout'];

@@ -1,5 +1,5 @@
-import type { CallContext } from '../call-types.js';
-import type { RunOptions } from '../lead-types.js';
+import type { CallContext } from '../calls/call-types.js';
+import type { RunOptions } from '../supervision/lead-types.js';
 
 /** An integer is the same key as its decimal text. */
 export type Key = string | number | bigint;

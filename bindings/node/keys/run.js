@@ -1,10 +1,10 @@
 'use strict';
 // A key under one leadership of its partition, until it is removed. To the supervisor it is a leadership.
 
-const { Flag } = require('../signals.js');
+const { Flag } = require('../common/signals.js');
 
 /** @import { Leadership } from '../index.js' */
-/** @import { Work } from '../work.js' */
+/** @import { Work } from '../supervision/work.js' */
 
 class Run {
   draining = new Flag();

@@ -1,16 +1,16 @@
 'use strict';
 // One call of runKeys(): makes the tasks of each owned partition match the last listing.
 
-const { InterrexError } = require('../error.js');
+const { InterrexError } = require('../common/error.js');
 const { OpenCalls } = require('../partitions/open-calls.js');
-const { abortedOr, onAbort } = require('../signals.js');
-const { Waiters } = require('../waiters.js');
+const { abortedOr, onAbort } = require('../common/signals.js');
+const { Waiters } = require('../election/waiters.js');
 const { Listing } = require('./listing.js');
 const { Pacer } = require('./pacer.js');
 const { KeyTask } = require('./task.js');
 
 /** @import { Leadership } from '../index.js' */
-/** @import { Work } from '../work.js' */
+/** @import { Work } from '../supervision/work.js' */
 /** @import { Key, KeyGroup, KeyHandler, KeyHost, KeySettings, Listed, Shard } from './key-types.js' */
 
 /** How long a new partition waits for a fresh listing before it makes do with the last. */

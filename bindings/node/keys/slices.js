@@ -5,7 +5,7 @@
 const { AsyncResource } = require('node:async_hooks');
 const { performance } = require('node:perf_hooks');
 const { setImmediate } = require('node:timers'); // taken now, before a test fakes them
-const { outsideWork } = require('../current.js');
+const { outsideWork } = require('../supervision/current.js');
 
 const SLICE_MS = 4;
 const STEPS_PER_TURN = 32;

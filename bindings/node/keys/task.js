@@ -2,18 +2,18 @@
 // One key in one member: has its task supervised while the key is listed and its partition is owned. It outlasts both for
 // as long as a call of the task does, so that two calls never overlap.
 
-const { enter } = require('../current.js');
-const { failure, isEnding } = require('../interruption.js');
-const { checkResult } = require('../lead.js');
+const { enter } = require('../supervision/current.js');
+const { failure, isEnding } = require('../supervision/interruption.js');
+const { checkResult } = require('../supervision/lead.js');
 const { CALLS_SHARE, OpenCalls } = require('../partitions/open-calls.js');
-const { Supervisor } = require('../supervisor.js');
-const { shown } = require('../values.js');
-const { Waiters } = require('../waiters.js');
+const { Supervisor } = require('../supervision/supervisor.js');
+const { shown } = require('../common/values.js');
+const { Waiters } = require('../election/waiters.js');
 const { Run } = require('./run.js');
 
 /** @import { Leadership } from '../index.js' */
-/** @import { Problem } from '../supervisor-types.js' */
-/** @import { Work } from '../work.js' */
+/** @import { Problem } from '../supervision/supervisor-types.js' */
+/** @import { Work } from '../supervision/work.js' */
 /** @import { Key, KeyHost, Shard } from './key-types.js' */
 
 /** After this many failures without a start, calls no longer wait for it. */

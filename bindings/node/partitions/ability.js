@@ -1,7 +1,7 @@
 'use strict';
 // Tells the core which partitions this member can work on. It only reports: the core decides what moves.
 
-const { InterrexError } = require('../error.js');
+const { InterrexError } = require('../common/error.js');
 
 /** @import { Reports } from './reports.js' */
 

@@ -1,16 +1,16 @@
 'use strict';
 // Calls to a key's owner. The core routes them over the group's election; here each becomes work of its partition.
 
-const native = require('../native.js');
-const { argumentError, checkName } = require('../arguments.js');
-const { ASK_OWNER } = require('../ask.js');
-const { SOURCE, openFrames } = require('../current.js');
+const native = require('../native/native.js');
+const { argumentError, checkName } = require('../common/arguments.js');
+const { ASK_OWNER } = require('../calls/ask.js');
+const { SOURCE, openFrames } = require('../supervision/current.js');
 const { isKey } = require('../keys/listing.js');
-const { shown } = require('../values.js');
-const { WORK } = require('../work.js');
+const { shown } = require('../common/values.js');
+const { WORK } = require('../supervision/work.js');
 const { OpenCalls } = require('./open-calls.js');
 
-/** @import { Call, Work } from '../handlers.js' */
+/** @import { Call, Work } from '../calls/handlers.js' */
 /** @import { AskOptions } from '../index.js' */
 /** @import { Group as Parts, Keys } from '../keys/keys.js' */
 /** @import { Slot } from './slot.js' */

@@ -1,10 +1,10 @@
 /// <reference types="node" />
 import { EventEmitter } from 'node:events';
 import type { Election, ErrorCode, Json, Leadership, LossReason, Member } from '../index.js';
-import type { AskOptions, CallHandler } from '../call-types.js';
+import type { AskOptions, CallHandler } from '../calls/call-types.js';
 import type { Key, Owner, OwnerCallContext, RunKeysOptions } from '../keys/public-types.js';
-import type { RunOptions } from '../lead-types.js';
-import type { ElectionOptions } from '../option-types.js';
+import type { RunOptions } from '../supervision/lead-types.js';
+import type { ElectionOptions } from '../election/option-types.js';
 
 type Without<Options, Key extends PropertyKey> = Options extends unknown
   ? Omit<Options, Key>

@@ -4,19 +4,19 @@
 const { randomUUID } = require('node:crypto');
 const { EventEmitter } = require('node:events');
 const { inspect } = require('node:util');
-const native = require('../native.js');
-const { Election } = require('../election.js');
-const { configError } = require('../error.js');
+const native = require('../native/native.js');
+const { Election } = require('../election/election.js');
+const { configError } = require('../common/error.js');
 const { Keys } = require('../keys/keys.js');
-const { checkFunction } = require('../lead.js');
-const { stopped } = require('../life.js');
-const { shape } = require('../options.js');
-const { begins, over } = require('../process.js');
-const { Pulse } = require('../pulse.js');
-const { asNumber, asText } = require('../settings.js');
-const { show } = require('../show.js');
-const { shown } = require('../values.js');
-const { deferred } = require('../waiters.js');
+const { checkFunction } = require('../supervision/lead.js');
+const { stopped } = require('../election/life.js');
+const { shape } = require('../election/options.js');
+const { begins, over } = require('../election/process.js');
+const { Pulse } = require('../election/pulse.js');
+const { asNumber, asText } = require('../common/settings.js');
+const { show } = require('../common/show.js');
+const { shown } = require('../common/values.js');
+const { deferred } = require('../election/waiters.js');
 const { Ability } = require('./ability.js');
 const { askOwner, beginCall } = require('./calls.js');
 const { KeptCalls } = require('./kept.js');
@@ -26,8 +26,8 @@ const { Runner, handlerOf, policyOf } = require('./runner.js');
 const { Slot } = require('./slot.js');
 
 /** @import { Defeat, Leadership, Member } from '../index.js' */
-/** @import { Deferred } from '../life.js' */
-/** @import { Policy } from '../supervisor-types.js' */
+/** @import { Deferred } from '../election/life.js' */
+/** @import { Policy } from '../supervision/supervisor-types.js' */
 /** @import { Handler } from './runner.js' */
 /** @typedef {{ joined: Promise<void>, ended: Deferred }} Session */
 

@@ -2,13 +2,13 @@
 // The runOnce() calls that found their partition elsewhere, and have returned. The job ledger keeps their ticks and decides
 // which of them run. This waits for it in the callers' place, and limits how many of their functions stay in memory.
 
-const { InterrexError } = require('../error.js');
-const { failure } = require('../interruption.js');
-const { SCHEDULER } = require('../once.js');
-const { onAbort } = require('../signals.js');
-const { shown } = require('../values.js');
+const { InterrexError } = require('../common/error.js');
+const { failure } = require('../supervision/interruption.js');
+const { SCHEDULER } = require('../jobs/once.js');
+const { onAbort } = require('../common/signals.js');
+const { shown } = require('../common/values.js');
 
-/** @import { Election } from '../election.js' */
+/** @import { Election } from '../election/election.js' */
 /** @import { Reports } from './reports.js' */
 /** @import { Slot } from './slot.js' */
 

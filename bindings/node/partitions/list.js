@@ -3,11 +3,11 @@
 // judges the values.
 
 const { isUint8Array } = require('node:util/types');
-const native = require('../native.js');
-const { argumentError } = require('../arguments.js');
-const { configError } = require('../error.js');
-const { asNumber } = require('../settings.js');
-const { shown } = require('../values.js');
+const native = require('../native/native.js');
+const { argumentError } = require('../common/arguments.js');
+const { configError } = require('../common/error.js');
+const { asNumber } = require('../common/settings.js');
+const { shown } = require('../common/values.js');
 
 /** @typedef {number | string} Partition */
 

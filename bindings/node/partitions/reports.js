@@ -2,7 +2,7 @@
 // Passes a group's warnings and errors on. Its elections share a backend, so most problems are reported by all of them;
 // the application hears of each once.
 
-const { tell } = require('../error.js');
+const { tell } = require('../common/error.js');
 
 /** @import { EventEmitter } from 'node:events' */
 /** @typedef {'warning' | 'error'} Kind */

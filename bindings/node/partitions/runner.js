@@ -2,17 +2,17 @@
 // One handler of a group: has it supervised in each partition that is assigned here. A partition is never given up by
 // resigning, because it would be assigned here again. It is declared not working, and the core offers it to others.
 
-const { checkOptions } = require('../arguments.js');
-const { supervisedFrame } = require('../current.js');
-const { InterrexError } = require('../error.js');
-const { failure, isEnding } = require('../interruption.js');
-const { settle } = require('../lead.js');
-const { DEFAULTS, Supervisor, readProgressTimeout } = require('../supervisor.js');
-const { WORK } = require('../work.js');
+const { checkOptions } = require('../common/arguments.js');
+const { supervisedFrame } = require('../supervision/current.js');
+const { InterrexError } = require('../common/error.js');
+const { failure, isEnding } = require('../supervision/interruption.js');
+const { settle } = require('../supervision/lead.js');
+const { DEFAULTS, Supervisor, readProgressTimeout } = require('../supervision/supervisor.js');
+const { WORK } = require('../supervision/work.js');
 
 /** @import { Leadership } from '../index.js' */
-/** @import { Policy, Problem, Task } from '../supervisor-types.js' */
-/** @import { Work } from '../work.js' */
+/** @import { Policy, Problem, Task } from '../supervision/supervisor-types.js' */
+/** @import { Work } from '../supervision/work.js' */
 /** @import { Group } from '../keys/keys.js' */
 /** @import { Partition } from './list.js' */
 /** @import { Reports } from './reports.js' */

@@ -2,11 +2,11 @@
 // One partition in one member. Its election runs only while the partition is assigned here, but to the application it
 // looks like an election that runs as long as the group does.
 
-const { checkWaiting } = require('../arguments.js');
-const { Election, IS_STARTED } = require('../election.js');
-const { InterrexError } = require('../error.js');
-const { stopped } = require('../life.js');
-const { Waiters } = require('../waiters.js');
+const { checkWaiting } = require('../common/arguments.js');
+const { Election, IS_STARTED } = require('../election/election.js');
+const { InterrexError } = require('../common/error.js');
+const { stopped } = require('../election/life.js');
+const { Waiters } = require('../election/waiters.js');
 
 /** @import { Leadership } from '../index.js' */
 /** @import { KeptCalls } from './kept.js' */

@@ -4,9 +4,9 @@
 // Only a person can know that no later leader is left, so this says what is wrong, and deletes nothing.
 
 const { EventEmitter } = require('node:events');
-const { tell } = require('../error.js');
+const { tell } = require('../common/error.js');
 const { FencedError } = require('../fence/token.js');
-const { sameToken } = require('../leadership.js');
+const { sameToken } = require('../election/leadership.js');
 
 class Ahead {
   #election;

@@ -3,8 +3,8 @@
 // leader's heartbeat, so a large one is worth a warning. A bulk is never split unless the option `chunk` asks for it, and a
 // flow never is.
 
-const { configError } = require('../error.js');
-const { shown } = require('../values.js');
+const { configError } = require('../common/error.js');
+const { shown } = require('../common/values.js');
 
 /** More jobs than this keep Redis busy for a good part of an election's default timeout. */
 const LARGE = 5000;

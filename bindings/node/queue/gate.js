@@ -3,14 +3,20 @@
 // holds for every kind of queue; how a queue reaches Redis, its own file knows.
 
 const { AsyncLocalStorage } = require('node:async_hooks');
-const { argumentError } = require('../arguments.js');
-const { SOURCE, WRITE, noteAwareness, progressOfCaller, writerOf } = require('../current.js');
-const { InterrexError, configError, tell } = require('../error.js');
+const { argumentError } = require('../common/arguments.js');
+const {
+  SOURCE,
+  WRITE,
+  noteAwareness,
+  progressOfCaller,
+  writerOf,
+} = require('../supervision/current.js');
+const { InterrexError, configError, tell } = require('../common/error.js');
 const fences = require('../fence/redis.js');
 const { print } = require('../fence/token.js');
-const { sameToken } = require('../leadership.js');
-const { asNumber } = require('../settings.js');
-const { refuseUnknown, shown } = require('../values.js');
+const { sameToken } = require('../election/leadership.js');
+const { asNumber } = require('../common/settings.js');
+const { refuseUnknown, shown } = require('../common/values.js');
 const { Ahead } = require('./ahead.js');
 const { Bulks } = require('./bulk.js');
 const { watchPrefix } = require('./prefixes.js');

@@ -6,7 +6,7 @@
 
 const { EventEmitter } = require('node:events');
 const { setTimeout } = require('node:timers'); // not the fake timers of an application's test
-const { configError, tell } = require('../error.js');
+const { configError, tell } = require('../common/error.js');
 const { hasFlag, setFlag } = require('./script-cache.js');
 
 /**

@@ -2,10 +2,10 @@
 // What all sources share: a bounded wait, and the call of the application's `toJobs`. Nothing here retries, because the feed does.
 
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
-const { refusal } = require('../arguments.js');
-const { InterrexError } = require('../error.js');
-const { failure } = require('../interruption.js');
-const { onAbort } = require('../signals.js');
+const { refusal } = require('../common/arguments.js');
+const { InterrexError } = require('../common/error.js');
+const { failure } = require('../supervision/interruption.js');
+const { onAbort } = require('../common/signals.js');
 
 /** @import { FeedContext, FeedJob, FeedPosition } from '../feed/types.js' */
 

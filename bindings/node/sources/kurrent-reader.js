@@ -4,8 +4,8 @@
 
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
 const { FeedStop } = require('../feed/stop.js');
-const { failure } = require('../interruption.js');
-const { abortedOr } = require('../signals.js');
+const { failure } = require('../supervision/interruption.js');
+const { abortedOr } = require('../common/signals.js');
 const { IDLE_MS, bounded } = require('./common.js');
 
 /** @import { KurrentEvent } from './stream-types.js' */

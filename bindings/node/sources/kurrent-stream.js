@@ -4,7 +4,7 @@
 // A position is `REVISION/ID`, because a restored server gives the same revisions to other events. In a projection's stream it ends
 // with `/EPOCH`, because a reset writes the whole history again under the next revisions.
 
-const { argumentError, checkOptions, refusal } = require('../arguments.js');
+const { argumentError, checkOptions, refusal } = require('../common/arguments.js');
 const { FeedStop } = require('../feed/stop.js');
 const { checkContext, checkToJobs, jobsOf } = require('./common.js');
 const { KurrentReader } = require('./kurrent-reader.js');

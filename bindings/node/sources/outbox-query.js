@@ -2,7 +2,7 @@
 // Runs one request of the outbox on the application's pool. A connection whose request has failed or was given up is closed,
 // so that the application never gets it in an unknown state.
 
-const { failure } = require('../interruption.js');
+const { failure } = require('../supervision/interruption.js');
 const { bounded } = require('./common.js');
 
 /** @import { OutboxPool } from './outbox-types.js' */

@@ -1,7 +1,7 @@
 'use strict';
 // Fills a table's names and a request into the outbox's SQL, which Python shares. Neither can become SQL itself.
 
-const { refusal } = require('../arguments.js');
+const { refusal } = require('../common/arguments.js');
 const { withTexts } = require('../fence/texts.js');
 
 const texts = withTexts(

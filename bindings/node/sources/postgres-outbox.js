@@ -2,9 +2,9 @@
 // The source for a PostgreSQL outbox. Its rules are in core/fence/outbox_advance.sql; this file turns pages of rows into items.
 
 const { setTimeout: pause } = require('node:timers/promises');
-const { argumentError, checkOptions, refusal } = require('../arguments.js');
+const { argumentError, checkOptions, refusal } = require('../common/arguments.js');
 const { FeedStop } = require('../feed/stop.js');
-const { electionOf } = require('../leadership.js');
+const { electionOf } = require('../election/leadership.js');
 const { IDLE_MS, checkContext, checkToJobs, jobsOf } = require('./common.js');
 const { query } = require('./outbox-query.js');
 const { namesOf, sqlOf } = require('./outbox-sql.js');

@@ -1,7 +1,7 @@
 'use strict';
 // A feed's source for a Redis Stream. It yields no entry of a page before it has checked that the page continues from the position.
 
-const { argumentError, checkOptions, refusal } = require('../arguments.js');
+const { argumentError, checkOptions, refusal } = require('../common/arguments.js');
 const { checkContext, checkToJobs, jobsOf } = require('./common.js');
 const { check, format, parse, remaining, timeOf } = require('./stream-position.js');
 const { StreamReader, toObject } = require('./stream-reader.js');

@@ -4,7 +4,7 @@
 // A trim leaves no trace but in the stream's counters, so a position is `ID/COUNT`: exactly `entries-added` minus COUNT entries
 // must follow ID. A third part is the highest id ahead that had been deleted before the feed was told to start there.
 
-const { refusal } = require('../arguments.js');
+const { refusal } = require('../common/arguments.js');
 const { FeedStop } = require('../feed/stop.js');
 
 /** @import { FeedPosition } from '../feed/types.js' */

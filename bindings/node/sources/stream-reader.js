@@ -2,9 +2,9 @@
 // Reads a Redis Stream over a connection of its own, because a blocking read would hold up the application's client. It never
 // repeats a request, and judges nothing that it reads.
 
-const { InterrexError } = require('../error.js');
-const { failure } = require('../interruption.js');
-const { onAbort } = require('../signals.js');
+const { InterrexError } = require('../common/error.js');
+const { failure } = require('../supervision/interruption.js');
+const { onAbort } = require('../common/signals.js');
 const { IDLE_MS, bounded } = require('./common.js');
 const { ZERO } = require('./stream-position.js');
 

@@ -2,11 +2,11 @@
 // What the test doubles share. The core cannot be made to lose a leadership, only to give it up: LosingHandle reports that
 // as a loss. Without an addon, absent/handle.js stands in for the core.
 
-const native = require('../native.js');
-const { argumentError } = require('../arguments.js');
-const { NOTHING } = require('../call-data.js');
-const handlers = require('../handlers.js');
-const { INTERRUPTED } = require('../once.js');
+const native = require('../native/native.js');
+const { argumentError } = require('../common/arguments.js');
+const { NOTHING } = require('../calls/call-data.js');
+const handlers = require('../calls/handlers.js');
+const { INTERRUPTED } = require('../jobs/once.js');
 
 // A test may stand still for long, in a debugger above all. The heartbeat is short because setMeta() waits for one.
 const PATIENT = { url: 'memory:', heartbeat: 100, timeout: 600_000, stallLimit: 0 };

@@ -2,7 +2,7 @@
 // TestPartitions: a real group in memory, with one member, whose share is what the test says.
 
 const { randomUUID } = require('node:crypto');
-const { InterrexError } = require('../error.js');
+const { InterrexError } = require('../common/error.js');
 const { Partitions } = require('../partitions/group.js');
 const { List } = require('../partitions/list.js');
 const { PATIENT, Handle, LosingHandle, checkLoss } = require('./losing.js');

@@ -1,4 +1,4 @@
-// Turns the folder's TypeScript into JavaScript. tests/python/test_pages_nest.py checks the types.
+// Turns the folder's TypeScript into JavaScript. tests/docs/test_pages_nest.py checks the types.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 

@@ -3,9 +3,9 @@
  * old providers. So the application's election is one, and `@OnElected()` and its kin work beside the old helper.
  */
 import { type DynamicModule, Module } from '@nestjs/common';
-import { discovery } from '../../discovery.js';
+import { discovery } from '../../common/discovery.js';
 import { LeaderElectionModule as Elections } from '../../module.js';
-import { Shared } from '../../shared.js';
+import { Shared } from '../../common/shared.js';
 import { OldInstances } from './old-instances.js';
 import { electionOptions, GIVEN, GivenOptions, type LeaderElectionOptions } from './options.js';
 import { LeaderElectionHelper, LeaderElectionService } from './service.js';

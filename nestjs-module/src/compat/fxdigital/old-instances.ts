@@ -5,7 +5,7 @@
 import { Inject, Injectable, Logger, type OnModuleDestroy } from '@nestjs/common';
 import type { Election } from 'interrex';
 import { findListened } from 'interrex/compat/predecessor';
-import { getElectionToken, LOG_CONTEXT } from '../../constants.js';
+import { getElectionToken, LOG_CONTEXT } from '../../common/constants.js';
 import { electionOptions, GIVEN, type LeaderElectionOptions } from './options.js';
 
 @Injectable()

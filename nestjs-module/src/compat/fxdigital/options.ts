@@ -4,7 +4,7 @@
  */
 import { ConfigurableModuleBuilder, Module } from '@nestjs/common';
 import { type ElectionOptions, type Json, InterrexError, type RedisOptions } from 'interrex';
-import { asName } from '../../settings.js';
+import { asName } from '../../common/settings.js';
 
 export type LeaderElectionOptions<Text = never> = RedisOptions<Text> & {
   /** Instances with the same server, `db` and prefix elect one leader. */

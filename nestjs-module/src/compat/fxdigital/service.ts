@@ -4,8 +4,8 @@
  */
 import { Inject, Injectable } from '@nestjs/common';
 import type { Election } from 'interrex';
-import { getElectionToken } from '../../constants.js';
-import { Shared } from '../../shared.js';
+import { getElectionToken } from '../../common/constants.js';
+import { Shared } from '../../common/shared.js';
 
 export interface LeaderElectionStatus {
   /** New at each start; empty before the first. */

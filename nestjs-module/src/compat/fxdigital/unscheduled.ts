@@ -5,7 +5,7 @@
  */
 import { Inject, Injectable, Logger, type OnApplicationBootstrap } from '@nestjs/common';
 import { DiscoveryService, MetadataScanner } from '@nestjs/core';
-import { LOG_CONTEXT } from '../../constants.js';
+import { LOG_CONTEXT } from '../../common/constants.js';
 
 /** The key that `@nestjs/schedule` marks its methods with. That package is optional, so it is not imported. */
 const SCHEDULED = 'SCHEDULER_TYPE';

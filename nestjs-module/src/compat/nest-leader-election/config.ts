@@ -4,7 +4,7 @@
  * the core. A lease is never shortened or lengthened: where the two durations do not fit, renewals come more often.
  */
 import { type ElectionOptions, InterrexError } from 'interrex';
-import { asBoolean, asName, asNumber, asText } from '../../settings.js';
+import { asBoolean, asName, asNumber, asText } from '../../common/settings.js';
 
 export interface LeaderElectorConfig<Text = never> {
   /** The lease, in milliseconds: a leader that does not renew is succeeded after it. Default 10000. */

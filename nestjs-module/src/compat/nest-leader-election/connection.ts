@@ -5,7 +5,7 @@
  */
 import { existsSync } from 'node:fs';
 import type { DataSourceOptions } from 'typeorm';
-import { asNumber } from '../../settings.js';
+import { asNumber } from '../../common/settings.js';
 import { configError } from './config.js';
 
 export type Password = string | (() => string | Promise<string>);

@@ -6,13 +6,13 @@
 import { type BeforeApplicationShutdown, Logger, type OnModuleDestroy } from '@nestjs/common';
 import { Election, InterrexError } from 'interrex';
 import type { DataSource, Repository } from 'typeorm';
-import { Shared } from '../../shared.js';
-import { asName } from '../../settings.js';
+import { Shared } from '../../common/shared.js';
+import { asName } from '../../common/settings.js';
 import { checkShape, type LeaderElectorConfig, type Settings, settingsOf } from './config.js';
 import { type Connection, connectionOf } from './connection.js';
 import { createLeaderLeaseEntity, LeaderLease } from './entities.js';
 import { LeaseTable } from './lease-table.js';
-import { whomItReplaced } from '../../log.js';
+import { whomItReplaced } from '../../election/log.js';
 
 const ASKED_ONCE =
   ' (the password function is called once, at startup: if the password expires, give the elector a url and a passfile)';

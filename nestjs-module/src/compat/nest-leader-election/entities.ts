@@ -3,7 +3,7 @@
  * neither make nor drop anything of that name.
  */
 import { Column, Entity, EntitySchema, PrimaryColumn, Table } from 'typeorm';
-import { Shared } from '../../shared.js';
+import { Shared } from '../../common/shared.js';
 import { DEFAULT_SCHEMA } from './config.js';
 
 /** Who holds a lock, and until when. */

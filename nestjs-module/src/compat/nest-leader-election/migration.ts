@@ -1,6 +1,6 @@
 /** The migration for `createTableOnInit: false`: it makes what an elector would make, and nothing else. */
 import type { MigrationInterface, QueryRunner } from 'typeorm';
-import { Shared } from '../../shared.js';
+import { Shared } from '../../common/shared.js';
 import { DEFAULT_SCHEMA } from './config.js';
 import { dropSql, migrationSql } from './sql.js';
 

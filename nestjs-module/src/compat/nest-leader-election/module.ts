@@ -12,9 +12,9 @@ import {
 } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
 import { TypeOrmModule } from '@nestjs/typeorm';
-import { LastInLine, LastInLineModule, placeAtTheEdges } from '../../life.js';
-import { asName } from '../../settings.js';
-import { Shared } from '../../shared.js';
+import { LastInLine, LastInLineModule, placeAtTheEdges } from '../../election/life.js';
+import { asName } from '../../common/settings.js';
+import { Shared } from '../../common/shared.js';
 import { checkShape, configError, DEFAULT_SCHEMA, type LeaderElectorConfig } from './config.js';
 import { createLeaderLeaseEntity } from './entities.js';
 import { LEADER_ELECTOR_CONFIG, LeaderElectorService } from './service.js';

@@ -5,7 +5,7 @@
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { InjectRepository } from '@nestjs/typeorm';
 import { Repository } from 'typeorm';
-import { Shared } from '../../shared.js';
+import { Shared } from '../../common/shared.js';
 import type { LeaderElectorConfig } from './config.js';
 import { LeaderElectorCore } from './core.js';
 import { LeaderLease } from './entities.js';

@@ -1,0 +1,44 @@
+import type { LossReason } from '../index.js';
+
+/** The codes of {@link InterrexError}. */
+export type ErrorCode =
+  | 'CONFIG'
+  | 'MISMATCH'
+  | 'UNSUPPORTED'
+  | 'NO_MEMORY'
+  | 'FORKED'
+  | 'STATE'
+  | 'STOPPED'
+  | 'NOT_LEADER'
+  | 'NO_MEMBER'
+  | 'TIMEOUT'
+  | 'UNREACHABLE'
+  | 'AUTH'
+  | 'UNAVAILABLE'
+  | 'FULL'
+  | 'FOREIGN'
+  | 'PROTOCOL'
+  | 'SYSTEM'
+  | 'OVERFLOW'
+  | 'TOO_LARGE'
+  | 'TLS'
+  | 'MISSED'
+  | 'SKIPPED'
+  | 'JOB_CONFLICT'
+  | 'NO_HANDLER'
+  | 'HANDLER_FAILED'
+  | 'OUTCOME_UNKNOWN'
+  | 'CANCELLED'
+  | 'FENCED';
+
+export class InterrexError extends Error {
+  constructor(message: string, code: ErrorCode);
+  readonly name: string;
+  readonly code: ErrorCode;
+  /** The option that caused the error, if any. */
+  readonly option?: string;
+  /** On a warning about a feed: its name. */
+  readonly feed?: string;
+  /** On the abort reason of a leadership's signals: why the leadership ended. */
+  readonly reason?: LossReason;
+}

@@ -1,0 +1,180 @@
+import type { ConnectionOptions } from 'node:tls';
+import type { Json } from '../index.js';
+
+/**
+ * A Redis server, in place of a `redis:` URL: the connection settings of a BullMQ or Bull queue, or an ioredis client,
+ * whose options are read. The constructor rejects unsupported settings.
+ */
+export interface RedisOptions<Text = never> {
+  /** Default `localhost`. Present but undefined, null or empty is an error. */
+  host?: string | undefined;
+  /** Default 6379. */
+  port?: number | string | undefined;
+  username?: string | null | undefined;
+  password?: string | null | undefined;
+  /** Default 0. */
+  db?: number | string | undefined;
+  /** A Unix socket, in place of host and port. */
+  path?: string | undefined;
+  /** The sentinels that locate the primary, in place of host and port. */
+  sentinels?: RedisHost[] | null | undefined;
+  /** The primary's name in Sentinel. */
+  name?: string | undefined;
+  /** The credentials for the sentinels, if they require any. */
+  sentinelUsername?: string | null | undefined;
+  sentinelPassword?: string | null | undefined;
+  /** Some nodes of a Redis Cluster, in place of host and port. In an ioredis client this is a function. */
+  nodes?: (RedisHost | string | number)[] | ((role?: any) => unknown) | null | undefined;
+  /** `redis://…` or `rediss://…`, which takes precedence over the other fields. */
+  url?: string | undefined;
+  /** Like the option `tls`: any object, even an empty one, enables TLS. Unsupported fields are rejected by name. */
+  tls?: boolean | Text | TlsOptions<Text> | ConnectionOptions | null | undefined;
+  /** Does not apply to an election's keys. If it is set, the option `namespace` must be set too. */
+  keyPrefix?: string | undefined;
+  /** Other ioredis settings (`maxRetriesPerRequest`, `lazyConnect`, …) are ignored. */
+  [other: string]: any;
+}
+
+interface RedisHost {
+  host?: string | undefined;
+  port?: number | string | undefined;
+}
+
+/** A certificate or key: PEM text, or the path of a PEM file, which is reread for each connection. */
+type Pem = string | Uint8Array | (string | Uint8Array)[];
+
+/** TLS settings, named as in `tls.connect()`. */
+export interface TlsOptions<Text = never> {
+  /** The CA certificates that verify the server. Default: those that Node.js trusts. */
+  ca?: Pem | undefined;
+  /** The client certificate and its key, if the server requires one. */
+  cert?: Pem | undefined;
+  key?: Pem | undefined;
+  /** The name in the server's certificate. Default: the host of the URL. */
+  servername?: string | undefined;
+  /** False: do not verify the server's certificate, and emit a warning. Default true. */
+  rejectUnauthorized?: boolean | Text | undefined;
+}
+
+/**
+ * The options of every backend. With `Text` = `string`, a number or boolean may be a string, such as `'3000'` or
+ * `'false'`.
+ */
+export interface CommonOptions<Meta, Text = never> {
+  /** Members with the same backend, namespace and name compete. 1 to 128 printable bytes of UTF-8. */
+  name: string;
+  /** Prefix of keys, channels and files. Default `interrex`. */
+  namespace?: string | undefined;
+  /** The election protocol; `quorum` is available on Redis, etcd and `memory:`. Default `lease`. */
+  protocol?: 'lease' | 'quorum' | undefined;
+  /** A pair of heartbeat and timeout: `swift` is 50 and 250 ms, `wide` is 1000 and 6000 ms. `steady` is 1000 and 15,000 ms, and its lease outlives connections and restarts of the store. Default `default`. */
+  profile?: 'default' | 'swift' | 'wide' | 'steady' | undefined;
+  /** How often a leader renews, in milliseconds. Default 300. */
+  heartbeat?: number | Text | undefined;
+  /** How long a leadership lasts without a renewal, in milliseconds; at least three heartbeats. Default 1500. */
+  timeout?: number | Text | undefined;
+  /**
+   * `fast` replaces a leader as soon as its process ends; `safe` waits for its lease to expire. Default `fast` where
+   * the backend has presence.
+   */
+  takeover?: 'fast' | 'safe' | undefined;
+  /** How often the first standby checks the leader's presence, in milliseconds (Redis, PostgreSQL). Default 25. */
+  probe?: number | Text | undefined;
+  /**
+   * How members detect that the leader's process has ended (Redis). `host`: at once on the same machine, through a
+   * direct connection; `tcp`: on other machines too; `off`: only through the backend. Default `host`.
+   */
+  links?: 'host' | 'tcp' | 'off' | undefined;
+  /** With `links: 'tcp'`: the port to listen on; 0: any. Default 0. */
+  linksPort?: number | Text | undefined;
+  /** This member's display name. Default `host:pid`, in a worker thread `host:pid:w<threadId>`. */
+  label?: string | undefined;
+  /** This member's metadata, visible to all members: any JSON value, up to 4 KiB. Default null. */
+  meta?: Meta | undefined;
+  /** False: only observe and exchange messages; never lead, vote or count toward a quorum. Default true. */
+  candidate?: boolean | Text | undefined;
+  /** Candidates with a higher priority are elected first; an integer within ±1,000,000. Default 0. */
+  priority?: number | Text | undefined;
+  /** True: the leader drains and hands over to a candidate of higher priority once that is stable. Default false. */
+  preempt?: boolean | Text | undefined;
+  /** Which candidate of equal priority is elected first; `newest` suits rolling deploys. Default `oldest`. */
+  successor?: 'oldest' | 'newest' | undefined;
+  /** True: observe without appearing in the member list. Default false. */
+  hidden?: boolean | Text | undefined;
+  /** True: delete the election when its last member stops. Default false. */
+  ephemeral?: boolean | Text | undefined;
+  /** How long the event loop may stall before leadership is given up, in milliseconds; 0: no limit. Default 30000. */
+  stallLimit?: number | Text | undefined;
+  /** How long leader work may continue after leadership is given up, in milliseconds. Default 5000. */
+  drainLimit?: number | Text | undefined;
+  /** `start()` rejects if this member has not joined by then, in milliseconds; 0: no limit. Default 0. */
+  startTimeout?: number | Text | undefined;
+  /** The maximum error in any member's clock rate. Default 0.005. */
+  drift?: number | Text | undefined;
+  /** The maximum number of members. Default 1024. */
+  maxMembers?: number | Text | undefined;
+  /** False: record a job's failure without the error's message. Default true. */
+  storeJobErrors?: boolean | Text | undefined;
+  /** False: do not create the PostgreSQL table; `schema()` returns the SQL for it. Default true. */
+  createTable?: boolean | Text | undefined;
+  /** Enables TLS, as `rediss://` does, and holds its settings. Default false. */
+  tls?: boolean | Text | TlsOptions<Text> | undefined;
+}
+
+/** Credentials for the backend. */
+export interface Credentials<Text = never> {
+  /** Default: the URL's. */
+  username?: string | undefined;
+  password: string;
+  /** How long they are valid; they are refreshed after three quarters of that. Default 0: at each connect. */
+  expiresInMs?: number | Text | undefined;
+}
+
+interface Login<Text> {
+  /**
+   * Supplies credentials that change. It is called before each connect, and before its last result expires. Open
+   * connections then continue with the new credentials. If it throws, an `error` with the code `AUTH` is emitted and it
+   * is called again.
+   */
+  credentials?: (() => Credentials<Text> | Promise<Credentials<Text>>) | undefined;
+}
+
+/** Carries packets between the members of a `host:` election. */
+export interface Transport {
+  /**
+   * Must cause `election.receive(self, bytes)` to be called at `to`. Lost, duplicated and late packets are harmless.
+   */
+  send(to: string, bytes: Uint8Array): unknown;
+  /**
+   * Replaces this voter's saved state, and returns or resolves once that is durable. Calls do not overlap. To save to a
+   * file, add `&dir=` to the URL instead.
+   */
+  persist?(state: Uint8Array): unknown;
+  /** Returns what `persist` last saved, or nothing. The first `start()` waits for it. */
+  restore?(): Uint8Array | null | undefined | Promise<Uint8Array | null | undefined>;
+}
+
+interface Carried {
+  /** Only for a `url` such as `host:a,b,c?self=a`. */
+  transport?: Transport | undefined;
+  /** The voters of a `host:` URL that lists none. This process is the URL's `self`, or else its `label`. */
+  voters?: readonly string[] | undefined;
+}
+
+/**
+ * Give `url` or `redis`. With neither, the default is `$INTERREX_URL`, or else `local:` with a warning. A key that is
+ * present but undefined or empty is an error. For a variable that may be missing, `url: process.env.REDIS_URL ?? ''`
+ * also compiles under `exactOptionalPropertyTypes`.
+ */
+export type ElectionOptions<Meta = Json, Text = never> = CommonOptions<Meta, Text> &
+  Login<Text> &
+  Carried &
+  ({ url?: string | URL; redis?: never } | { url?: never; redis: RedisOptions<Text> });
+
+/** The location of the table in {@link schema}: the URL's `?schema=` and the option `namespace`. */
+export interface SchemaOptions {
+  /** Default: the first schema of the search path. */
+  schema?: string | undefined;
+  /** Default `interrex`, which names the table `interrex_ledger`. */
+  namespace?: string | undefined;
+}

@@ -1,0 +1,32 @@
+'use strict';
+// What the end of this process means for its elections. How an election ends is its own to know.
+
+const cluster = require('node:cluster');
+const native = require('../native/native.js');
+
+const running = new Set();
+
+// process.exit() runs no clean-up hooks on the main thread, so that leaders release here: those of every copy of this file,
+// which share the addon, and may share the process object or have one each.
+function releaseAtExit() {
+  native.watched ??= new WeakSet();
+  if (native.watched.has(process)) return;
+  native.watched.add(process);
+  process.on('exit', () => native.closeAll());
+}
+
+// A worker of a cluster is disconnected to let it end: its elections stop, as its servers are closed for it.
+cluster.worker?.on('disconnect', () => {
+  for (const election of running) election.stop();
+});
+
+/** From start() on; `over` once it has stopped. */
+function begins(election) {
+  running.add(election);
+}
+
+function over(election) {
+  running.delete(election);
+}
+
+module.exports = { releaseAtExit, begins, over };

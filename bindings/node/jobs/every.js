@@ -1,0 +1,124 @@
+'use strict';
+// every(): checks its arguments, and keeps the periodic jobs of one election, whose timers run while it is started.
+
+const { argumentError, checkOptions, refusal } = require('../common/arguments.js');
+const { outsideWork } = require('../supervision/current.js');
+const { InterrexError, tell } = require('../common/error.js');
+const { failure } = require('../supervision/interruption.js');
+const { checkFunction } = require('../supervision/lead.js');
+const native = require('../native/native.js');
+const { readOptions } = require('./once.js');
+const { Period } = require('./schedule/period.js');
+const { TickPlanner } = require('./schedule/planner.js');
+const { ScheduleTable } = require('./schedule/table.js');
+const { asBoolean, asNumber } = require('../common/settings.js');
+const { shown } = require('../common/values.js');
+
+/** @import { Election, EveryOptions, JobRun, Overlap, PeriodicJob } from '../index.js' */
+/** @import { ScheduledJob } from '../internal.js' */
+
+const OPTIONS = ['overlap', 'retry', 'catchUp', 'grace', 'jitter'];
+const JOB_NAME_RULE = `a string of 1 to ${native.limits.jobName} bytes, without control characters`;
+
+/** @param {string} name @param {unknown} value @param {number} least @param {number} most @param {string} limit - `most` in words */
+function milliseconds(name, value, least, most, limit) {
+  const ms = asNumber(value);
+  if (typeof ms === 'number' && Number.isInteger(ms) && ms >= least && ms <= most) return ms;
+  throw refusal(name, value, `a whole number of milliseconds, from ${least} to ${limit}`, 'number');
+}
+
+/** The core would refuse a bad name only at the first tick. @param {unknown} job */
+function isJobName(job) {
+  const isText = typeof job === 'string' && /^[^\p{Cc}\p{Surrogate}]+$/u.test(job);
+  return isText && Buffer.byteLength(job) <= native.limits.jobName;
+}
+
+class Periods {
+  /** @type {ScheduleTable<{ period: Period, ticks: TickPlanner, start(): void }> | undefined} From the first job on. */
+  #table;
+  #isStarted = false;
+  #election;
+  #name;
+
+  /** @param {Election} election @param {string} name - the election's */
+  constructor(election, name) {
+    this.#election = election;
+    this.#name = name;
+  }
+
+  /** @param {string} job @param {unknown} ms @param {(run: JobRun) => unknown} fn @param {EveryOptions} options @returns {PeriodicJob} */
+  add(job, ms, fn, options) {
+    const { period, ...policy } = this.#plan(job, ms, options);
+    checkFunction(fn, 'every');
+    const { jobs } = (this.#table ??= new ScheduleTable(this.#election));
+    if (jobs.has(job)) {
+      const message = `every() already has a job named ${shown(job)}: stop it first, or use another name`;
+      throw argumentError(message, 'ERR_INVALID_ARG_VALUE');
+    }
+    /** @type {ScheduledJob} */
+    const scheduled = {
+      name: job,
+      calendar: () => (period.isActive ? period : undefined),
+      run: (run) => fn(run),
+      failed: (story, error) =>
+        tell(this.#election, 'error', failure(story, error, 'HANDLER_FAILED')),
+      refused: (error) => this.#report(job, error),
+    };
+    const ticks = new TickPlanner(this.#table, scheduled, policy);
+    const start = () =>
+      ticks.restart(period.start((due) => ticks.fire(period, due).catch(scheduled.refused)));
+    jobs.set(job, { period, ticks, start });
+    if (this.#isStarted) outsideWork(start);
+    const stop = () => {
+      if (jobs.get(job)?.ticks !== ticks) return;
+      jobs.delete(job);
+      period.stop();
+      ticks.withdraw();
+    };
+    return { name: job, stop };
+  }
+
+  start() {
+    this.#isStarted = true;
+    this.#table?.jobs.forEach(({ start }) => outsideWork(start));
+  }
+
+  /** The jobs are not withdrawn: the next leader needs their schedules to find missed ticks. */
+  stop() {
+    this.#isStarted = false;
+    this.#table?.jobs.forEach(({ period }) => period.stop());
+  }
+
+  leaderChanged() {
+    this.#table?.leaderChanged();
+  }
+
+  /** @param {string} job @param {unknown} given @param {EveryOptions} options */
+  #plan(job, given, options) {
+    if (!isJobName(job)) throw refusal('the job name', job, JOB_NAME_RULE, 'string');
+    const period = milliseconds('the period', given, Period.MIN_MS, Period.MAX_MS, '366 days');
+    checkOptions(options, 'every', OPTIONS);
+    const { catchUp: givenCatchUp, jitter: givenJitter, ...others } = options;
+    const jitter = milliseconds('jitter', asNumber(givenJitter) ?? 0, 0, period, 'the period');
+    const catchUp = asBoolean(givenCatchUp) ?? false;
+    if (typeof catchUp !== 'boolean') throw refusal('catchUp', catchUp, 'true or false', 'boolean');
+    const { retry = false, overlap, grace } = readOptions(others);
+    const offset = native.jitterOffset(this.#name, job, jitter);
+    return {
+      period: new Period(period, offset),
+      catchUp,
+      retry,
+      overlap: /** @type {Overlap} */ (overlap),
+      grace,
+    };
+  }
+
+  /** @param {string} job @param {any} error */
+  #report(job, error) {
+    const code = error instanceof InterrexError ? error.code : 'SYSTEM';
+    const story = `job ${shown(job)} cannot run`;
+    tell(this.#election, 'error', code === 'TIMEOUT' ? error : failure(story, error, code));
+  }
+}
+
+module.exports = { JOB_NAME_RULE, Periods, isJobName };

@@ -1,0 +1,142 @@
+import type { Leadership } from '../index.js';
+
+/** The leader work or lock that the calling code runs under. */
+export interface CurrentWork {
+  /** Inside `withLock()`, the lock. */
+  readonly leadership: Leadership;
+  /** The same as `leadership.signal`. */
+  readonly signal: AbortSignal;
+  /** In a job. */
+  readonly tick?: number;
+  readonly attempt?: number;
+  readonly lastSuccess?: number | null;
+  /** In a partition's handler. */
+  readonly partition?: string | number;
+  /** Inside `withLock()`, and as text in a key's task or call. */
+  readonly key?: string;
+}
+
+/** Returns the innermost leader work or lock around the caller, at any call depth; undefined if there is none. */
+export function current(): CurrentWork | undefined;
+
+export interface WithLockOptions {
+  /** How long to wait while the key is taken, in milliseconds. Default 0; Infinity has no limit. */
+  wait?: number | string | undefined;
+  /** Ends the wait. It does not interrupt the function. */
+  signal?: AbortSignal | undefined;
+  /**
+   * How long the lock lasts without a renewal, in milliseconds: from three heartbeats to ten minutes. It is renewed, so it
+   * need not cover the work. On Redis, PostgreSQL and etcd the default is 15,000, unless the election sets `timeout`.
+   */
+  lease?: number | string | undefined;
+  /** Ends the lock with its holder's connection. A crash then frees it sooner, but a reset can let a second caller in. */
+  takeover?: 'fast' | undefined;
+}
+
+/** A lock that is held until `release()`, or to the end of its `await using` block. */
+export interface Lock extends Leadership, AsyncDisposable {
+  /** Never rejects. It may be called again, and is needed after a loss too. */
+  release(): Promise<void>;
+}
+
+export interface LockHolder {
+  /** Identifies this hold of the lock. It is not the `id` of the holder's election. */
+  readonly id: string;
+  /** The `label` of the holder's election. */
+  readonly label: string;
+}
+
+/** What becomes of a tick while the job is still running on any member. */
+export type Overlap = 'allow' | 'skip' | 'wait';
+
+/** The argument of the function passed to `runOnce()`, which `current()` also returns. */
+export interface JobRun extends CurrentWork {
+  readonly tick: number;
+  /** Starts at 1, and increases each time `retry` runs the tick again. */
+  readonly attempt: number;
+  /**
+   * The latest tick that any member ran to its end without an error; null if none is recorded. Every run has it. It is
+   * optional only for tests that build a run by hand.
+   */
+  readonly lastSuccess?: number | null;
+}
+
+export interface RunOnceOptions {
+  /** False (default): the tick starts at most once. True: it is run again until an attempt has finished. */
+  retry?: boolean | string | undefined;
+  /** Default 'allow'. The others run the job under the lock whose key is its name. */
+  overlap?: Overlap | undefined;
+  /** How long to wait for any member to run the tick, in milliseconds. Default 60,000. */
+  grace?: number | string | undefined;
+  /** The following tick. With it, a gap is reported even if no instance was running, and the job can be overdue. */
+  next?: number | string | undefined;
+  /** Ends the wait. It does not interrupt a run. */
+  signal?: AbortSignal | undefined;
+}
+
+export interface EveryOptions extends Omit<RunOnceOptions, 'next' | 'signal'> {
+  /** True: the latest missed tick is made up by the next leader, however late. */
+  catchUp?: boolean | string | undefined;
+  /** Delays all ticks by one offset below this many milliseconds, the same on every member. At most the period. */
+  jitter?: number | string | undefined;
+}
+
+/** A job of `every()`. */
+export interface PeriodicJob {
+  readonly name: string;
+  /** Removes the job from this member. A run in progress continues. */
+  stop(): void;
+}
+
+export type JobOutcome = 'none' | 'running' | 'done' | 'failed' | 'interrupted';
+
+/** A job's last run. Times are Unix milliseconds. */
+export interface JobRecord {
+  readonly job: string;
+  /** Null before the first run. */
+  readonly tick: number | null;
+  readonly outcome: JobOutcome;
+  readonly attempt: number;
+  /** The label of the member that ran it. */
+  readonly runner: string | null;
+  readonly startedAt: number | null;
+  readonly durationMs: number | null;
+  /** Before the first run: the time from which its scheduler counts. */
+  readonly since: number | null;
+  /** When it is next due, if its scheduler reports that. */
+  readonly next: number | null;
+  readonly schedule: string | null;
+  /** The last tick that was skipped, because the job was running or paused. */
+  readonly skippedTick: number | null;
+  /** How many ticks were skipped because the job was running. */
+  readonly skips: number;
+  readonly paused: boolean;
+  /** When the pause ends, or when the last one did. */
+  readonly pausedUntil: number | null;
+  /** True if no live member schedules the job. False also where that is unknown. */
+  readonly unscheduled: boolean;
+  /** The latest tick whose run was done. */
+  readonly lastSuccess: number | null;
+  /** The last run that threw, which later successes leave in place. */
+  readonly lastFailure: {
+    /** For a manual run, the time of its start. */
+    readonly tick: number;
+    readonly runner: string | null;
+    readonly name: string | null;
+    /** Up to 200 bytes, with credentials in URLs masked. Null with `storeJobErrors: false`. */
+    readonly message: string | null;
+  } | null;
+  /** Up to 20 scheduled runs, oldest first. The last one is the run that this record describes. */
+  readonly recent: readonly {
+    readonly tick: number;
+    readonly outcome: JobOutcome;
+    readonly durationMs: number | null;
+  }[];
+  /** The last run outside the schedule (`IRX_ONCE_MANUAL` in C), which changes no other field but `lastFailure`. */
+  readonly manual: {
+    readonly outcome: JobOutcome;
+    readonly runner: string | null;
+    readonly startedAt: number;
+    readonly durationMs: number | null;
+  } | null;
+}

@@ -1,0 +1,194 @@
+'use strict';
+// runOnce(), jobs() and the changes to a job's record: the core's job ledger as promises. The core decides who runs a
+// tick, and how a run ended.
+
+const { isDate } = require('node:util').types;
+const { checkName, checkOptions, refusal, withTypedErrors } = require('../common/arguments.js');
+const { frameOf, heldLocks } = require('../supervision/current.js');
+const { tell } = require('../common/error.js');
+const { describeThrown, lateFailure } = require('../supervision/interruption.js');
+const { checkFunction, settle } = require('../supervision/lead.js');
+const { reentered } = require('../locks/locks.js');
+const { asBoolean, asNumber, asText } = require('../common/settings.js');
+const { shown } = require('../common/values.js');
+
+/** @import { Frame } from '../supervision/current.js' */
+/** @import { JobRecord, JobRun, Leadership, RunOnceOptions, Token } from '../index.js' */
+/** @import { Requests } from '../election/requests.js' */
+/**
+ * @typedef {{ onceBegin(request: object): number, onceEnd(ticket: number, outcome: number, isComplete?: boolean): boolean, onceFail(ticket: number, name: string, message: string): boolean, onceLastSuccess(ticket: number): number | null, jobs(): string }} Handle
+ * @typedef {{ attempt: number, token: Token }} Answer
+ */
+
+// As irx_once_mode, irx_overlap and irx_job_outcome number them.
+const MODES = [
+  'run',
+  'catch-up',
+  'announce',
+  'reset',
+  'read',
+  'withdraw',
+  'pause',
+  'resume',
+  'manual',
+  'omit',
+  'keep',
+];
+const OVERLAPS = ['allow', 'skip', 'wait', 'prefer-skip', 'prefer-wait'];
+const PUBLIC_OVERLAPS = OVERLAPS.slice(0, 3);
+const [DONE, INTERRUPTED] = [2, 4];
+
+// For our own schedulers, which may use another copy of this package: { mode, schedule, trustLeader, overlap }.
+const SCHEDULER = Symbol.for('interrex.scheduler');
+const OPTIONS = ['retry', 'overlap', 'grace', 'next', 'signal'];
+const LEDGER_GRACE_MS = 30_000;
+
+/** @param {string} name @param {unknown} tick */
+function checkTick(name, tick) {
+  if (!Number.isSafeInteger(tick) || Number(tick) < 0)
+    throw refusal(name, tick, 'an integer, 0 or more, such as date.getTime()', 'number');
+}
+
+/** @param {RunOnceOptions} options */
+function readOptions(options) {
+  checkOptions(options, 'runOnce', OPTIONS);
+  const retry = asBoolean(options.retry);
+  const [grace, next] = [options.grace, options.next].map(asNumber);
+  if (retry !== undefined && typeof retry !== 'boolean')
+    throw refusal('retry', retry, 'true or false', 'boolean');
+  if (grace !== undefined && !(typeof grace === 'number' && grace > 0))
+    throw refusal('grace', grace, 'a number of milliseconds above 0', 'number');
+  if (next !== undefined) checkTick('next', next);
+  const overlap = asText(options.overlap) ?? 'allow';
+  if (!PUBLIC_OVERLAPS.includes(overlap))
+    throw refusal('overlap', overlap, "'allow', 'skip' or 'wait'", 'string');
+  return { retry, overlap, next, grace: Math.min(Math.ceil(grace ?? 0), Number.MAX_SAFE_INTEGER) };
+}
+
+/** 0 stands for no end. The core refuses a time in the past. @param {unknown} until */
+function endOfPause(until) {
+  if (until === undefined || until === null) return 0;
+  const ms = isDate(until) ? until.getTime() : asNumber(until);
+  if (typeof ms === 'number' && ms > 0 && ms <= Number.MAX_SAFE_INTEGER) return Math.ceil(ms);
+  throw refusal(
+    'until',
+    isDate(until) ? String(until) : until,
+    'a Date or Unix milliseconds, in the future',
+    isDate(until) ? 'string' : 'number',
+  );
+}
+
+/** @param {string} job @param {number} [tick] - a time; a manual run has none */
+function failedAt(job, tick) {
+  return `job ${shown(job)} failed${tick === undefined ? '' : ` at tick ${new Date(tick).toISOString()}`}`;
+}
+
+/** @type {Set<Frame>} The running jobs that other leader work has started. */
+const nestedRuns = new Set();
+
+/** Whether a job that this supervised call has started is still running. @param {() => void} onProgress - the call's */
+function isInsideJob(onProgress) {
+  return [...nestedRuns].some(({ outer }) => outer.some((it) => it.onProgress === onProgress));
+}
+
+class Jobs {
+  #handle;
+  #requests;
+  #leaderships;
+  #election;
+
+  /**
+   * @param {Handle} handle
+   * @param {Requests} requests
+   * @param {{ of(token: Token): Leadership }} leaderships
+   * @param {import('node:events').EventEmitter} election - emits the warnings
+   */
+  constructor(handle, requests, leaderships, election) {
+    this.#handle = handle;
+    this.#requests = requests;
+    this.#leaderships = leaderships;
+    this.#election = election;
+  }
+
+  /** @param {string} job @param {number} tick @param {(run: JobRun) => unknown} fn @param {RunOnceOptions} options */
+  async run(job, tick, fn, options) {
+    checkName('the job name', job);
+    checkTick('the tick', tick);
+    checkFunction(fn, 'runOnce');
+    const { retry, overlap, next, grace } = readOptions(options);
+    const { signal } = options;
+    const request = { job, tick, retry, next, grace, ...Reflect.get(options, SCHEDULER) };
+    if (overlap !== 'allow') request.overlap = overlap; // else the scheduler's preference applies
+    // A run may ask for its own next tick without awaiting it.
+    if (overlap === 'wait' && heldLocks(this.#handle, job).some(({ isOfJob }) => !isOfJob))
+      throw reentered(job, 'runOnce');
+    const takesLock = retry || (request.overlap ?? 'allow') !== 'allow';
+    const lock = takesLock ? { owner: this.#handle, key: job, isOfJob: true } : undefined;
+    for (;;) {
+      const { ticket, attempt, leadership } = await this.#ask(request, signal);
+      if (leadership === null) return null;
+      if (!leadership.check()) {
+        // The event loop stood still for longer than the leadership lasted.
+        this.#handle.onceEnd(ticket, INTERRUPTED);
+        if (retry) continue;
+        return null;
+      }
+      const lastSuccess = this.#handle.onceLastSuccess(ticket);
+      const frame = frameOf(leadership, { tick, attempt, lastSuccess }, lock);
+      if (frame.outer.length > 0) nestedRuns.add(frame);
+      try {
+        const value = await settle(fn, frame.work, frame);
+        if (!this.#handle.onceEnd(ticket, DONE, !frame.mayKnowOfLoss) || !retry) return { value };
+      } catch (error) {
+        const [name, message] = describeThrown(error).map((text) => text.replaceAll('\0', '?'));
+        if (!this.#handle.onceFail(ticket, name, message) || !retry) throw error;
+        const warning = lateFailure(`the job ${shown(job)}`, error, leadership);
+        if (warning) queueMicrotask(() => tell(this.#election, 'warning', warning));
+      } finally {
+        nestedRuns.delete(frame);
+      }
+    }
+  }
+
+  /** @returns {Promise<JobRecord[]>} */
+  async list() {
+    await this.#ask({ mode: 'read', grace: LEDGER_GRACE_MS });
+    return JSON.parse(this.#handle.jobs());
+  }
+
+  /** @param {'reset' | 'pause' | 'resume'} mode @param {string} job @param {{ until?: unknown }} [options] */
+  async edit(mode, job, options = {}) {
+    checkName('the job name', job);
+    if (isDate(options)) throw refusal('the second argument', options, '{ until: date }', 'object');
+    checkOptions(options, 'pauseJob', ['until']);
+    await this.#ask({ job, mode, tick: endOfPause(options.until), grace: LEDGER_GRACE_MS });
+  }
+
+  /** @param {{ mode?: string, overlap?: string, [key: string]: unknown }} request @param {AbortSignal} [signal] */
+  async #ask(request, signal) {
+    signal?.throwIfAborted();
+    const mode = MODES.indexOf(request.mode ?? 'run');
+    const overlap = OVERLAPS.indexOf(request.overlap ?? 'allow');
+    const ticket = withTypedErrors(() => this.#handle.onceBegin({ ...request, mode, overlap }));
+    const withdraw = () => this.#handle.onceEnd(ticket, INTERRUPTED);
+    signal?.addEventListener('abort', withdraw, { once: true });
+    const shape = (/** @type {Answer} */ event) => ({
+      ticket,
+      attempt: event.attempt,
+      // Now, in the order of events: by the next turn its end may have been announced.
+      leadership: event.attempt > 0 ? this.#leaderships.of(event.token) : null,
+    });
+    try {
+      const answer = await this.#requests.wait(ticket, shape, request.mode === 'keep');
+      signal?.throwIfAborted();
+      return answer;
+    } catch (error) {
+      withdraw();
+      throw error;
+    } finally {
+      signal?.removeEventListener('abort', withdraw);
+    }
+  }
+}
+
+module.exports = { Jobs, SCHEDULER, INTERRUPTED, failedAt, isInsideJob, readOptions };

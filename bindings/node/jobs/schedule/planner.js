@@ -1,0 +1,242 @@
+'use strict';
+// Decides which ticks of one job a timer, a new schedule or a new leadership asks the job ledger for. The ledger decides
+// who runs them. every() and all jobs of @interrex/nestjs use it.
+
+const { setMaxListeners } = require('node:events');
+const { hasCode } = require('../../common/error.js');
+const { isInterruption } = require('../../supervision/interruption.js');
+const native = require('../../native/native.js');
+const { SCHEDULER, failedAt } = require('../once.js');
+const { extendedGrace, hasElder } = require('./lateness.js');
+
+/** @import { Election, JobRun } from '../../index.js' */
+/** @import { Calendar, JobPolicy, ScheduledJob, Thrown, Ticks } from '../../internal.js' */
+/** @import { ScheduleTable } from './table.js' */
+
+/** Five minutes of a job that runs every second: the ledger tolerates no larger difference between clocks. */
+const EARLIER_TICKS_MAX = 300;
+
+class TickPlanner {
+  #table;
+  #election;
+  #job;
+  #policy;
+  /** The last tick that was asked for to be run here. */
+  #asked = -1;
+  /** The tick that the running timer is to fire next, once that is known. */
+  #expected = Infinity;
+  /** @type {Election['leader']} Who led when `expected` was set. */
+  #lastLeader = null;
+  /** @type {Promise<unknown> | undefined} Set once a leader is known. Later ticks wait for it, or they would cover earlier ones. */
+  #joined;
+  #waiting = new AbortController();
+
+  /** @param {ScheduleTable<any>} table @param {ScheduledJob} job @param {JobPolicy} policy */
+  constructor(table, job, policy) {
+    this.#table = table;
+    this.#election = table.election;
+    this.#job = job;
+    this.#policy = { ...policy, grace: policy.grace || native.defaults.grace };
+  }
+
+  /** The election has started, and the timer will fire `first`. @param {number} first */
+  restart(first) {
+    this.#expected = first;
+    this.#asked = -1;
+    this.#joined = undefined;
+    this.announce();
+  }
+
+  timerStopped() {
+    this.#expected = Infinity;
+  }
+
+  /** @param {Calendar} calendar @param {Ticks} ticks */
+  async fire(calendar, ticks, isTimer = true) {
+    if (isTimer && ticks.tick === this.#asked) return undefined;
+    if (isTimer) this.#asked = ticks.tick;
+    await this.#joined;
+    if (isTimer) this.#askForDroppedTicks(calendar, ticks);
+    return this.#request(calendar, ticks, 'run');
+  }
+
+  announce() {
+    this.#announce().catch((error) => this.#job.refused(error));
+  }
+
+  /** @param {Calendar} calendar @param {Ticks} ticks @param {string} mode */
+  ask(calendar, ticks, mode) {
+    this.#request(calendar, ticks, mode).catch((error) => this.#job.refused(error));
+  }
+
+  /** The leader's part of runNow(). It rejects only if the run does not start. @param {AbortSignal} signal @param {() => void} onStart */
+  runManually(signal, onStart) {
+    const { overlap, retry } = this.#policy;
+    const policy = overlap === 'allow' && retry ? 'prefer-wait' : overlap;
+    const options = { signal, grace: Infinity, [SCHEDULER]: { mode: 'manual', overlap: policy } };
+    return this.#run(undefined, options, onStart);
+  }
+
+  cancel() {
+    this.#waiting.abort();
+  }
+
+  withdraw() {
+    this.cancel();
+    this.#run(0, { [SCHEDULER]: { mode: 'withdraw' } }).catch((error) => {
+      if (!hasCode(error, 'STOPPED', 'UNSUPPORTED')) this.#job.refused(error);
+    });
+  }
+
+  async #announce() {
+    const { pacer } = this.#table;
+    this.#expectFirstTick();
+    // The first announcements must not wait here, because they share one read of the ledger.
+    const isFirst = this.#joined === undefined;
+    if (!isFirst) await pacer.turn();
+    const isLeader = this.#election.isLeader();
+    const calendar = this.#job.calendar();
+    if (calendar === undefined || (!isLeader && this.#election.leader === null)) return;
+    const retrying = this.#askForUnfinishedTick(calendar, isFirst && isLeader);
+    this.#joined ??= Promise.all([retrying, this.#askForEarlierTicks(calendar, isLeader)]);
+    await this.#joined;
+    await retrying;
+    if (isFirst) await pacer.turn();
+    const ticks = calendar.ticksAt(Date.now());
+    this.#askForDroppedTicks(calendar, ticks);
+    const isRecent = Date.now() - ticks.tick <= extendedGrace(this.#election, this.#policy.grace);
+    // A tick that was asked for is waiting still, or was left to a leader that keeps no ledger.
+    if (ticks.tick === this.#asked && isRecent) return;
+    // A standby chooses as a leader does, because it may be one by the time that its request is judged.
+    const makesUp = this.#policy.catchUp || isRecent;
+    if (!makesUp && !isFirst && !isLeader) return; // the core knows already that this standby has the job
+    this.ask(calendar, ticks, makesUp ? 'catch-up' : 'announce');
+  }
+
+  /** An instance that has just booted may block before its timer has fired once, and before it knows a leader. */
+  #expectFirstTick() {
+    const { retry, overlap } = this.#policy;
+    if (this.#expected !== Infinity || !(retry || overlap === 'wait')) return;
+    this.#expected = this.#job.calendar()?.ticksAt(Date.now()).next ?? Infinity;
+  }
+
+  /** An unfinished run may be from before this member's start, or from another schedule. @param {Calendar} calendar @param {boolean} startsAsLeader */
+  async #askForUnfinishedTick(calendar, startsAsLeader) {
+    const record = this.#policy.retry ? await this.#table.record(this.#job.name) : undefined;
+    if (record?.outcome !== 'running' && record?.outcome !== 'interrupted') return;
+    const { tick, schedule } = record;
+    // Only a scheduler's tick is certain to be a time.
+    if (!schedule || tick === null || tick > Date.now()) return;
+    const latest = calendar.ticksAt(Date.now());
+    const wasPaused = (record.pausedUntil ?? 0) > (record.startedAt ?? 0);
+    if (wasPaused && record.outcome === 'interrupted' && tick !== latest.tick) return; // a pause drops the retry
+    const next = (schedule === calendar.schedule && record.next) || latest.next;
+    // After all were down, the tick to catch up must not time out behind an older one.
+    if (startsAsLeader && this.#policy.catchUp && next <= latest.tick) return;
+    this.ask(calendar, { tick, next }, 'run');
+  }
+
+  /**
+   * If this clock is ahead of the leader's, no timer here fires for the leader's next ticks. It may stop before them.
+   * A leader that has just booted runs the ticks that older candidates wait with, so that they need not take over.
+   *
+   * @param {Calendar} calendar @param {boolean} isLeader
+   */
+  async #askForEarlierTicks(calendar, isLeader) {
+    const election = this.#election;
+    if (isLeader && !hasElder(election)) return;
+    const runners = isLeader ? election.members() : [election.leader];
+    if (runners.some((it) => this.#mayRunUnrecorded(it))) return;
+    const asked = this.#asked;
+    const now = Date.now();
+    const record = await this.#table.record(this.#job.name);
+    if (!record?.next || record.schedule !== calendar.schedule) return;
+    const earlier = this.#ticksIn(calendar, record.next, now).filter(({ tick }) => tick !== asked);
+    for (const ticks of earlier) this.ask(calendar, ticks, 'run');
+    this.#asked = Math.max(this.#asked, earlier.at(-1)?.tick ?? -1);
+  }
+
+  /** The timer of a frozen process drops ticks. They may still be open when this member takes over. @param {Calendar} calendar @param {Ticks} latest */
+  #askForDroppedTicks(calendar, { tick, next }) {
+    if (this.#job.calendar() !== calendar) return;
+    const asks = this.#expected < tick && this.#wantsDroppedTicks();
+    const dropped = asks ? this.#ticksIn(calendar, this.#expected, tick - 1) : [];
+    this.#expected = next;
+    this.#lastLeader = this.#election.leader;
+    for (const ticks of dropped) this.ask(calendar, ticks, 'run');
+  }
+
+  #wantsDroppedTicks() {
+    const election = this.#election;
+    if (this.#policy.retry) return true;
+    // A job that blocks its leader for longer than its period would build up a backlog.
+    const stillLeads = election.isLeader() && election.leader?.term === this.#lastLeader?.term;
+    if (stillLeads && this.#policy.overlap !== 'wait') return false;
+    if (!this.#policy.trustLeader) return true; // members() can block
+    return ![this.#lastLeader, ...election.members()].some((it) => this.#mayRunUnrecorded(it));
+  }
+
+  /** A member of 0.2 may have run ticks that the ledger lacks. @param {{ id: string } | null} member */
+  #mayRunUnrecorded(member) {
+    return this.#policy.trustLeader && member?.id.endsWith(native.sessionMark) === false;
+  }
+
+  /** Those within the grace period, oldest first. @param {Calendar} calendar @param {number} first @param {number} last */
+  #ticksIn(calendar, first, last) {
+    if (first > last) return [];
+    const now = Date.now();
+    const grace = extendedGrace(this.#election, this.#policy.grace);
+    const from = Math.max(first, now - grace, calendar.backlogStart?.(now) ?? 0);
+    const found = [];
+    let ticks = calendar.ticksAt(last);
+    while (ticks.tick >= from && found.length < EARLIER_TICKS_MAX) {
+      found.unshift(ticks);
+      ticks = calendar.ticksAt(ticks.tick - 1);
+    }
+    return found;
+  }
+
+  /** @param {Calendar} calendar @param {Ticks} ticks @param {string} mode */
+  async #request({ schedule }, { tick, next }, mode) {
+    // The application may start a timer again that it had deleted.
+    if (this.#waiting.signal.aborted && this.#job.calendar()) this.#waiting = new AbortController();
+    const { signal } = this.#waiting;
+    setMaxListeners(0, signal); // one for each waiting tick
+    const { retry, grace, overlap, trustLeader } = this.#policy;
+    const scheduler = { mode, schedule, trustLeader, overlap };
+    const strict = overlap === 'prefer-skip' ? 'allow' : overlap;
+    const options = { retry, grace, next, signal, overlap: strict, [SCHEDULER]: scheduler };
+    try {
+      return await this.#run(Math.max(tick, 0), options); // a fake clock may start at 0
+    } catch (error) {
+      // A member that stops leaves the tick to the others, who report it if it is missed.
+      if (hasCode(error, 'STOPPED') || error === signal.reason) return undefined;
+      throw error;
+    }
+  }
+
+  /** Reports and returns what the job throws, and rejects with the ledger's errors. @param {number | undefined} tick @param {object} options */
+  async #run(tick, options, onStart = () => {}) {
+    /** @type {Thrown | undefined} */
+    let thrown;
+    const call = async (/** @type {JobRun} */ run) => {
+      onStart();
+      try {
+        await this.#job.run(run);
+      } catch (error) {
+        thrown = { error, isInterruption: isInterruption(error, run.leadership) };
+        throw error;
+      }
+    };
+    try {
+      await this.#election.runOnce(this.#job.name, tick ?? Date.now(), call, options);
+      return undefined;
+    } catch (error) {
+      if (!thrown || thrown.error !== error) throw error;
+      if (!thrown.isInterruption) this.#job.failed(failedAt(this.#job.name, tick), error);
+      return thrown;
+    }
+  }
+}
+
+module.exports = { TickPlanner };

@@ -1,0 +1,286 @@
+'use strict';
+// The core's locks as promises. The core decides who holds a key; this file decides how long stop() waits for
+// the functions that run under one.
+
+const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
+const { checkName, checkOptions, refusal, withTypedErrors } = require('../common/arguments.js');
+const { frameOf, heldLocks, runIn } = require('../supervision/current.js');
+const { InterrexError } = require('../common/error.js');
+const { checkFunction, checkResult } = require('../supervision/lead.js');
+const { grantLock } = require('../election/leadership.js');
+const { asNumber } = require('../common/settings.js');
+const { shown } = require('../common/values.js');
+
+/** @import { Leadership, LockHolder, Token, WithLockOptions } from '../index.js' */
+/**
+ * @typedef {{ taken: number, ended: number }} Tickets
+ * @typedef {{ ticket: number, token: Token | null, holder: LockHolder | null, reason: string, error: Error | null }} Settled
+ * @typedef {{ lock?: ReturnType<typeof grantLock>, wasAwaited?: true, release?: () => Promise<void> }} Call
+ * @typedef {{ key: string, waitMs: number, leaseMs: number, isFast: boolean, signal: AbortSignal | undefined }} Request
+ * @typedef {object} Handle
+ * @property {(key: string, waitMs: number, leaseMs: number, isFast: boolean) => Tickets} lock
+ * @property {(key: string) => number} lockHolder
+ * @property {(taken: number, ended: number) => number} lockRemaining
+ * @property {(taken: number, ended: number) => void} unlock
+ * @property {(needMs: number) => boolean} leads
+ * @property {(keeps: boolean) => void} keepLocks
+ * @property {() => void} linger
+ * @property {() => void} idle
+ * @property {(isAwaited: boolean) => void} awaited
+ */
+
+/** An election's Locks, for @interrex/nestjs, which calls keep() and drain(). */
+const LOCKS = Symbol.for('interrex.locks');
+const OPTIONS = ['wait', 'signal', 'lease', 'takeover'];
+
+/** @param {string} key @param {string} caller */
+function reentered(key, caller) {
+  return new InterrexError(
+    `${caller}() would wait for the lock ${shown(key)}, which its own caller holds. Locks are not re-entrant: ` +
+      'use the outer lock, which current() returns, or another key',
+    'STATE',
+  );
+}
+
+class Locks {
+  #handle;
+  #drainLimitMs;
+  /** @type {Map<number, (event: Settled) => void>} */
+  #waiting = new Map();
+  /** @type {Set<Call>} */
+  #calls = new Set();
+  /** @type {Set<Call>} Those that stop() waits for. */
+  #draining = new Set();
+  #awaited = 0;
+  #isKept = false;
+  #isStarted = false;
+  #isStopping = false;
+  /** The handle delivers no events. */
+  #isIdle = true;
+  /** @type {NodeJS.Timeout | undefined} From stop() until the drain limit. */
+  #timer;
+  /** @type {(() => void)[]} They resolve stop() and drain(). */
+  #onDrained = [];
+  /** @type {(() => void) | null} Ends the delivery of events. */
+  #onUnused = null;
+
+  /** @param {Handle} handle @param {number} drainLimitMs */
+  constructor(handle, drainLimitMs) {
+    this.#handle = handle;
+    this.#drainLimitMs = drainLimitMs;
+  }
+
+  /** @param {string} key @param {(lock: Leadership) => unknown} fn @param {WithLockOptions} options */
+  async run(key, fn, options) {
+    checkName("the lock's key", key);
+    checkFunction(fn, 'withLock');
+    return await this.#hold({}, this.#request('withLock', key, options), fn);
+  }
+
+  /** As a function that runs until release(). @param {string} key @param {WithLockOptions} options */
+  take(key, options) {
+    return new Promise((resolve, reject) => {
+      checkName("the lock's key", key);
+      /** @type {(value: null) => void} */
+      let finish;
+      const finished = new Promise((done) => (finish = done));
+      const release = async () => {
+        finish(null);
+        await held;
+      };
+      const held = this.#hold({ release }, this.#request('lock', key, options), (lock) => {
+        resolve(lock);
+        return finished;
+      });
+      held.then(() => resolve(null), reject);
+    });
+  }
+
+  /** @param {string} key */
+  async holder(key) {
+    const call = {};
+    this.#calls.add(call);
+    try {
+      checkName("the lock's key", key);
+      const ticket = withTypedErrors(() => this.#handle.lockHolder(key));
+      this.#receiveEvents();
+      const { holder, error } = await this.#event(ticket);
+      if (error) throw error;
+      return holder && { id: holder.id, label: holder.label };
+    } finally {
+      this.#end(call);
+    }
+  }
+
+  /** @param {string} caller @param {string} key @param {WithLockOptions} options @returns {Request} */
+  #request(caller, key, options) {
+    checkOptions(options, caller, OPTIONS);
+    const { signal, takeover } = options;
+    const wait = asNumber(options.wait) ?? 0;
+    const lease = asNumber(options.lease);
+    if (!(typeof wait === 'number' && wait >= 0))
+      throw refusal('wait', wait, 'a number of milliseconds, 0 or more, or Infinity', 'number');
+    if (lease !== undefined && !(typeof lease === 'number' && lease > 0 && lease < Infinity))
+      throw refusal('lease', lease, 'a positive number of milliseconds', 'number');
+    if (takeover !== undefined && takeover !== 'fast')
+      throw refusal('takeover', takeover, "'fast', or left out", 'string');
+    if (wait > 0 && heldLocks(this.#handle, key).length > 0) throw reentered(key, caller);
+    const waitMs = wait > Number.MAX_SAFE_INTEGER ? -1 : Math.ceil(wait);
+    return { key, waitMs, leaseMs: Math.ceil(lease ?? 0), isFast: takeover === 'fast', signal };
+  }
+
+  /** Events are delivered until the last call ends, even after a stop. @param {Call} call */
+  #end(call) {
+    this.#calls.delete(call);
+    this.#draining.delete(call);
+    // In a later turn, so that the caller gets its result before stop() resolves.
+    if (!this.#isStarted) setTimeout(() => this.#draining.size === 0 && this.#endDrain(), 0);
+  }
+
+  /** Whether the event belongs to a lock. @param {Settled} event */
+  settle(event) {
+    this.#waiting.get(event.ticket)?.(event);
+    return this.#waiting.delete(event.ticket);
+  }
+
+  start() {
+    this.#isStarted = true;
+    this.#isStopping = this.#isIdle = false;
+    this.#onUnused = null;
+  }
+
+  stop() {
+    this.#isStarted = false;
+    this.#isStopping = true;
+    for (const call of this.#calls) {
+      call.lock?.drain('stopped');
+      if (!call.wasAwaited && (call.lock || !this.#isKept)) this.#draining.add(call);
+    }
+    if (this.#draining.size > 0)
+      this.#timer ??= setTimeout(() => this.#endDrain(), this.#drainLimitMs);
+  }
+
+  /** See irx_election_keep_locks. @param {boolean} keeps */
+  keep(keeps) {
+    this.#isKept = keeps;
+    this.#handle.keepLocks(keeps);
+  }
+
+  /** What a stop does to the locks, for an election that is not started. */
+  async drain() {
+    if (this.#isStarted) return;
+    this.stop();
+    if (this.#timer) await new Promise((resolve) => this.#onDrained.push(() => resolve(null)));
+  }
+
+  /** The core's election has stopped, and a lock may outlast it. @param {() => void} onUnused @param {() => void} onDrained */
+  stopped(onUnused, onDrained) {
+    this.#isStarted = false;
+    this.#isStopping = true;
+    this.#onUnused = onUnused;
+    this.#onDrained.push(onDrained);
+    if (this.#timer === undefined) this.#endDrain();
+  }
+
+  #endDrain() {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    for (const call of this.#draining) call.wasAwaited = true;
+    this.#draining.clear();
+    if (this.#onUnused && this.#calls.size === 0) {
+      this.#onUnused();
+      this.#onUnused = null;
+      this.#isIdle = true;
+    } else if (this.#onUnused) this.#handle.linger();
+    for (const onDrained of this.#onDrained.splice(0)) onDrained();
+  }
+
+  #receiveEvents() {
+    if (!this.#isIdle) return;
+    this.#handle.linger();
+    this.#isIdle = false;
+    this.#onUnused = () => this.#handle.idle();
+  }
+
+  /**
+   * One function, because each promise is a measurable part of a lock's cost. It asks again if the lock was lost before
+   * `fn` could start.
+   *
+   * @param {Call} call @param {Request} request @param {(lock: Leadership) => unknown} fn
+   */
+  async #hold(call, { key, waitMs, leaseMs, isFast, signal }, fn) {
+    this.#calls.add(call);
+    try {
+      for (;;) {
+        signal?.throwIfAborted();
+        const tickets = withTypedErrors(() => this.#handle.lock(key, waitMs, leaseMs, isFast));
+        this.#receiveEvents();
+        const unlock = () => this.#handle.unlock(tickets.taken, tickets.ended);
+        /** @type {{ lock: ReturnType<typeof grantLock>, onEnded: (event: Settled) => void } | undefined} */
+        let held;
+        this.#waiting.set(tickets.ended, (event) => held?.onEnded(event));
+        signal?.addEventListener('abort', unlock, { once: true });
+        try {
+          const { token, error } = await this.#event(tickets.taken);
+          signal?.removeEventListener('abort', unlock);
+          signal?.throwIfAborted();
+          if (error) throw error;
+          if (token === null) return null;
+          if (this.#handle.lockRemaining(tickets.taken, tickets.ended) === 0) continue;
+          held = this.#grant(call, key, tickets, token);
+          call.lock = held.lock;
+          const leadership = /** @type {Leadership} */ (held.lock.leadership);
+          const frame = frameOf(leadership, { key }, { owner: this.#handle, key, isOfJob: false });
+          return { value: checkResult(await runIn(frame, () => fn(leadership))) };
+        } finally {
+          if (held?.lock.leadership.check()) held.lock.end('resigned');
+          unlock();
+          if (this.#waiting.has(tickets.ended)) {
+            const event = await this.#event(tickets.ended);
+            held?.onEnded(event);
+          }
+        }
+      }
+    } finally {
+      this.#end(call);
+    }
+  }
+
+  /** @param {Call} call @param {string} key @param {Tickets} tickets @param {Token} token */
+  #grant({ release }, key, tickets, token) {
+    const remaining = () => this.#handle.lockRemaining(tickets.taken, tickets.ended);
+    const lease = {
+      status: () => ({ token, remainingMs: remaining() }),
+      check: (/** @type {number} */ needMs) => {
+        if (remaining() >= Math.max(needMs, 1)) return true;
+        this.#handle.leads(needMs); // so that the core warns of a need that no lease can meet
+        return false;
+      },
+    };
+    const lock = grantLock(lease, token, key, release);
+    const drain = () => lock.drain('stopped');
+    /** @type {NodeJS.Timeout | undefined} */
+    let timer;
+    // A request that is served during a shutdown gets time to finish, but a loop must still end.
+    if (this.#isStopping && this.#isKept) timer = setTimeout(drain, this.#drainLimitMs).unref();
+    else if (this.#isStopping) drain();
+    const onEnded = (/** @type {Settled} */ { error, reason }) => {
+      clearTimeout(timer);
+      lock.end(error ? reason : 'expired'); // a release in time has given its reason already
+    };
+    return { lock, onEnded };
+  }
+
+  /** The event loop must not end under a caller, even after unref() or stop(). @param {number} ticket @returns {Promise<Settled>} */
+  #event(ticket) {
+    if (this.#awaited++ === 0) this.#handle.awaited(true);
+    return new Promise((resolve) =>
+      this.#waiting.set(ticket, (event) => {
+        if (--this.#awaited === 0) this.#handle.awaited(false);
+        resolve(event);
+      }),
+    );
+  }
+}
+
+module.exports = { LOCKS, Locks, reentered };

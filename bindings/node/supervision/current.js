@@ -1,0 +1,180 @@
+'use strict';
+// current(): the leader work or lock that the calling code runs under, at any call depth. Every copy of this package uses
+// one store, so the shape of a Frame must stay compatible.
+
+const { AsyncLocalStorage } = require('node:async_hooks');
+
+/** @import { CurrentWork, Leadership } from '../index.js' */
+/**
+ * @typedef {object} Frame
+ * @property {CurrentWork | undefined} work
+ * @property {Frame[]} outer - the frames that were open around it when it began
+ * @property {boolean} isOpen - its function has not settled; timers that it set keep the frame after that
+ * @property {boolean} mayKnowOfLoss - its function may have returned early because the leadership ended
+ * @property {Leadership} [leadership]
+ * @property {((cause?: symbol) => void) | undefined} [onProgress] - tells the supervisor of its function
+ * @property {{ owner: object, key: string, isOfJob: boolean } | undefined} [lock]
+ */
+
+/** On an election and on each of its leaderships: the same string. A partition's does not change when it is reopened. */
+const SOURCE = Symbol.for('interrex.source');
+/** The cause of progress that the application has not reported itself: a publish or a fenced add. */
+const WRITE = Symbol.for('interrex.write');
+const STORE = Symbol.for('interrex.current');
+if (!(STORE in globalThis))
+  Object.defineProperty(globalThis, STORE, { value: new AsyncLocalStorage(), configurable: true });
+/** @type {AsyncLocalStorage<Frame | undefined>} */
+const store = Reflect.get(globalThis, STORE);
+
+function current() {
+  return store.getStore()?.work;
+}
+
+/** The work that the caller is part of, innermost first. */
+function openFrames() {
+  const frame = store.getStore();
+  return frame ? [frame, ...frame.outer].filter(({ isOpen }) => isOpen) : [];
+}
+
+/** The caller was given a way to learn of a loss other than its own run's `leadership`. */
+function noteAwareness() {
+  if (store.getStore()) for (const frame of openFrames()) frame.mayKnowOfLoss = true;
+}
+
+/** Returns a function that counts as progress of the caller's work, wherever it is called. @returns {(cause?: symbol) => void} */
+function progressOfCaller() {
+  const frames = openFrames();
+  return (cause) => frames.forEach((frame) => frame.onProgress?.(cause));
+}
+
+/**
+ * The leadership to which the caller's write to an election belongs: `given`, or else that of the innermost work of that
+ * election. Undefined outside such work.
+ *
+ * @param {string | undefined} source @param {Leadership} [given]
+ */
+function writerOf(source, given) {
+  if (source === undefined) return given;
+  const around = openFrames().flatMap(({ leadership }) =>
+    leadership && Reflect.get(leadership, SOURCE) === source ? [leadership] : [],
+  );
+  const writer = given ?? around.at(0);
+  // A call that its supervisor has aborted must not write through tryLead(), which still has the same term.
+  return around.find(({ term, signal }) => term === writer?.term && signal.aborted) ?? writer;
+}
+
+/** Calls `fn` as no part of the caller's work. @param {() => void} fn */
+function outsideWork(fn) {
+  if (store.getStore()) store.run(undefined, fn);
+  else fn();
+}
+
+// Shared getters, because V8 keeps whatever an object's own closures refer to until a full collection.
+const FRAME = Symbol('frame');
+/** @param {(leadership: Leadership) => unknown} pick */
+const getterOf = (pick) => ({
+  enumerable: true,
+  configurable: true,
+  /** @this {{ [FRAME]: Frame & { leadership: Leadership } }} */
+  get() {
+    this[FRAME].mayKnowOfLoss = true;
+    return pick(this[FRAME].leadership);
+  },
+});
+const LEADERSHIP = getterOf((leadership) => leadership);
+const SIGNAL = getterOf((leadership) => leadership.signal);
+
+/** @param {Frame} frame @param {Partial<CurrentWork>} [details] */
+function workOf(frame, details) {
+  const work = Object.defineProperty({}, FRAME, { value: frame });
+  Object.defineProperty(work, 'leadership', LEADERSHIP);
+  Object.defineProperty(work, 'signal', SIGNAL);
+  return /** @type {CurrentWork} */ (Object.assign(work, details));
+}
+
+/**
+ * @param {Leadership} leadership
+ * @param {Partial<Omit<CurrentWork, 'leadership' | 'signal'>>} [details]
+ * @param {Frame['lock']} [lock] - held while the function runs
+ * @returns {Frame}
+ */
+function frameOf(leadership, details, lock) {
+  const outer = openFrames();
+  // A leader-only function that a job calls is still part of that job.
+  const isContinued = details === undefined && outer[0]?.leadership?.token === leadership.token;
+  /** @type {Frame} */
+  const frame = { work: undefined, outer, leadership, lock, isOpen: true, mayKnowOfLoss: false };
+  frame.work = isContinued ? outer[0].work : workOf(frame, details);
+  return frame;
+}
+
+/** @param {Leadership} leadership @param {() => void} onProgress @param {Parameters<typeof frameOf>[1]} details */
+function supervisedFrame(leadership, onProgress, details = {}) {
+  return Object.assign(frameOf(leadership, details), { onProgress });
+}
+
+/** @template T @param {Frame} frame @param {() => T} fn @returns {Promise<Awaited<T>>} */
+async function runIn(frame, fn) {
+  noteAwareness();
+  try {
+    return await store.run(frame, fn);
+  } finally {
+    frame.isOpen = false;
+  }
+}
+
+/**
+ * For a scheduler that calls its task itself, after awaiting an answer. This gives the caller an empty frame, and returns a
+ * function that copies the running work's frame into it.
+ */
+function reserveFrame() {
+  /** @type {Frame} */
+  const frame = { work: undefined, outer: [], isOpen: false, mayKnowOfLoss: false };
+  store.enterWith(frame);
+  return () => Object.assign(frame, store.getStore());
+}
+
+/** The locks of this key that the caller runs under. @param {object} owner @param {string} key */
+function heldLocks(owner, key) {
+  return openFrames().flatMap(({ lock }) =>
+    lock?.owner === owner && lock.key === key ? [lock] : [],
+  );
+}
+
+/** Returns what `fn` returns, without a promise of its own. @param {CurrentWork} work @param {() => unknown} fn @param {() => void} [onProgress] */
+function enter(work, fn, onProgress) {
+  const { leadership } = work;
+  const frame = {
+    work,
+    outer: openFrames(),
+    leadership,
+    onProgress,
+    isOpen: true,
+    mayKnowOfLoss: false,
+  };
+  const close = () => void (frame.isOpen = false);
+  let result;
+  try {
+    return (result = store.run(frame, fn));
+  } finally {
+    if (result instanceof Promise) result.then(close, close);
+    else close();
+  }
+}
+
+module.exports = {
+  SOURCE,
+  WRITE,
+  current,
+  enter,
+  frameOf,
+  heldLocks,
+  noteAwareness,
+  openFrames,
+  outsideWork,
+  progressOfCaller,
+  reserveFrame,
+  runIn,
+  supervisedFrame,
+  writerOf,
+};

@@ -1,0 +1,64 @@
+// The contract between supervisor.js and its callers. It is not public.
+import type { Leadership } from '../index.js';
+
+/** Times are in milliseconds. */
+export interface Policy {
+  /** The delay after the first failure. It doubles up to `maxRestartDelay`. */
+  readonly restartDelay: number;
+  readonly maxRestartDelay: number;
+  /** A call that lasts this long resets the delay and the failures. */
+  readonly resetAfter: number;
+  /** The delay outlasts a leadership, so that members that all fail cannot pass it around in a tight loop. */
+  readonly keepsDelay: boolean;
+  /** The work is given up after this many consecutive failures in one leadership. */
+  readonly resignAfter: number;
+  readonly progressTimeout: number | undefined;
+  /** Each call has a leadership of its own, which ends when the call fails. A `progressTimeout` implies it. */
+  readonly isScoped: boolean;
+  readonly drainLimit: number;
+  /** A call from an earlier leadership is overdue after this long. */
+  readonly patience: number;
+  /** Each `patience` spent waiting for such a call counts as a failure. */
+  readonly isOverdueFailure: boolean;
+  /** The work is declared not working after this many failures without progress in between. */
+  readonly failingAfter: number;
+  /** It is declared working again once a call has lasted this long. */
+  readonly workingAfter: number;
+}
+
+export interface Problem {
+  readonly kind: 'error' | 'timeout' | 'overdue';
+  /** What the handler threw, or an `InterrexError` with the code `TIMEOUT`. */
+  readonly error: unknown;
+  readonly leadership: Leadership;
+  /** Absent if it does not count as one, as after an abort. */
+  readonly failure?: {
+    readonly attempt: number;
+    readonly delay: number;
+    /** `stay` is a restart where the member would resign if another could lead, and `defer` if no job were running. */
+    readonly next: 'restart' | 'stay' | 'defer' | 'resign';
+  };
+}
+
+export interface Task {
+  /** Names the work in errors. */
+  readonly name: string;
+  /** Calls the handler. Progress that is made anywhere inside it goes to `onProgress`. */
+  call(leadership: Leadership, onProgress: () => void): Promise<unknown>;
+  /** Asked before each call. After a promise, it is asked again. */
+  pace?(leadership: Leadership): Promise<void> | undefined;
+  /** The handler has called `progress()`. A write does not count. */
+  progressed?(): void;
+  /** Makes a drain wait until the result is called. Null if the leadership takes no more work. */
+  hold(leadership: Leadership): (() => void) | null;
+  report(problem: Problem): void;
+  /** Whether no other member could take the work over. */
+  isAlone(): boolean;
+  /** Whether giving up now would abort a job. */
+  hasRunningJobs?(): boolean;
+  giveUp(why: 'failures' | 'stalled'): void;
+  /** Called at each change; the work is working at first. */
+  noteWorking?(isWorking: boolean): void;
+  /** The handler has returned, or has run for `resetAfter`. */
+  recovered?(leadership: Leadership): void;
+}

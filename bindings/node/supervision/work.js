@@ -1,0 +1,137 @@
+'use strict';
+// The leader work of one election: counts it, so that a drain waits for it, and puts handlers under a supervisor.
+
+const { supervisedFrame } = require('./current.js');
+const { InterrexError } = require('../common/error.js');
+const { settle } = require('./lead.js');
+const { isInsideJob } = require('../jobs/once.js');
+const { DEFAULTS, Supervisor } = require('./supervisor.js');
+
+/** @import { JobRecord, Leadership, Member } from '../index.js' */
+/** @import { Leaderships } from '../election/leaderships.js' */
+/** @import { Policy, Task } from './supervisor-types.js' */
+/**
+ * @typedef {object} Handle
+ * @property {() => void} workEnd
+ * @property {() => void} workFailed
+ * @property {() => string} jobs
+ * @property {() => void} resign
+ * @property {() => void} resignAfterJobs
+ * @property {() => boolean} hasRunningJobs
+ * @property {() => boolean} isLeader
+ * @property {(name: string, hasWork: boolean) => void} workDeclare
+ * @property {() => Member[]} members
+ * @property {() => { id: string | null }} status
+ */
+
+/** The property of an election that holds its Work. @interrex/nestjs uses it too. */
+const WORK = Symbol.for('interrex.work');
+
+class Work {
+  #handle;
+  #leaderships;
+  #drainLimit;
+
+  /** @param {Handle} handle @param {Leaderships} leaderships @param {number} drainLimit */
+  constructor(handle, leaderships, drainLimit) {
+    this.#handle = handle;
+    this.#leaderships = leaderships;
+    this.#drainLimit = drainLimit;
+  }
+
+  /** Begins a piece of work, and returns its leadership. @returns {Leadership | null} */
+  begin() {
+    return this.#leaderships.beginWork();
+  }
+
+  end() {
+    this.#handle.workEnd();
+  }
+
+  /** From the ledger as last received, for a run that is not recorded. @param {string} job */
+  lastSuccess(job) {
+    /** @type {JobRecord[]} */
+    const records = JSON.parse(this.#handle.jobs());
+    return records.find((record) => record.job === job)?.lastSuccess ?? null;
+  }
+
+  /** Counts a failure in the metrics. */
+  failed() {
+    this.#handle.workFailed();
+  }
+
+  /** Makes a drain wait until the result is called. @param {Leadership} leadership */
+  hold(leadership, joinsDrain = false) {
+    const now = this.#leaderships.beginWork(joinsDrain);
+    if (now === leadership) return () => this.end();
+    // A newer leadership may have begun before its event arrived. That event starts its own call.
+    if (now !== null) this.end();
+    return null;
+  }
+
+  /** A supervisor's call of a handler. @param {(leadership: Leadership) => unknown} handler @returns {Task['call']} */
+  callOf(handler) {
+    return (leadership, onProgress) =>
+      settle(handler, leadership, supervisedFrame(leadership, onProgress));
+  }
+
+  /** Whether the application itself has ended this leadership. @param {Leadership} leadership */
+  wasEndedByCaller(leadership) {
+    return this.#leaderships.wasEndedByCaller(leadership);
+  }
+
+  /** Declares work that the leader should have too, until the result is called. @param {string} [name] */
+  declare(name = '') {
+    this.#handle.workDeclare(name, true);
+    return () => this.#handle.workDeclare(name, false);
+  }
+
+  hasRunningJobs() {
+    return this.#handle.hasRunningJobs();
+  }
+
+  isAlone() {
+    const { id } = this.#handle.status();
+    return !this.#handle.members().some((member) => member.candidate && member.id !== id);
+  }
+
+  /**
+   * A supervisor that resigns when it gives up.
+   *
+   * @param {Partial<Policy>} policy
+   * @param {Pick<Task, 'name' | 'call' | 'report'> & Partial<Task>} task
+   */
+  supervisor(policy, task) {
+    /** @type {() => void} Identifies the latest call. */
+    let latest;
+    return new Supervisor(
+      { ...DEFAULTS, drainLimit: this.#drainLimit, ...policy },
+      {
+        hold: (leadership) => this.hold(leadership),
+        isAlone: () => this.isAlone(),
+        hasRunningJobs: () => this.hasRunningJobs(),
+        // A call that hangs in a job of its own would wait for itself.
+        giveUp: () => this.resign({ afterJobs: !isInsideJob(latest) }),
+        ...task,
+        call: (leadership, onProgress) => task.call(leadership, (latest = onProgress)),
+        report: (problem) => {
+          this.failed();
+          task.report(problem);
+        },
+      },
+    );
+  }
+
+  /** Gives the leadership up because work has failed. @param {{ afterJobs: boolean }} options */
+  resign({ afterJobs }) {
+    try {
+      if (afterJobs) this.#handle.resignAfterJobs();
+      else this.#handle.resign();
+      if (!this.#handle.isLeader()) this.#leaderships.givenUp('resigned', false);
+    } catch (error) {
+      if (!(error instanceof InterrexError)) throw error; // else the leadership is ending already
+    }
+  }
+}
+
+module.exports = { WORK, Work };

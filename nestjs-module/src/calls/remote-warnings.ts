@@ -1,0 +1,81 @@
+/** What cannot travel with a remote method's call. Each kind of loss is logged once per method, with its fix. */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { Readable } from 'node:stream';
+import * as common from '@nestjs/common';
+import { InterrexError } from 'interrex';
+import { LOG_CONTEXT } from '../common/constants.js';
+import type { Provider } from '../common/provider-copies.js';
+import type { LostClass } from './remote-values.js';
+
+export class RemoteWarnings {
+  private readonly logged = new Set<string>();
+  /** Whether the application keeps a request's context in an `AsyncLocalStorage`. */
+  usesContext = false;
+
+  constructor(
+    private readonly where: string,
+    private readonly isQuiet: boolean,
+  ) {}
+
+  ofCall(): void {
+    if (!this.usesContext) return;
+    this.once(
+      'context',
+      "the caller's context (nestjs-cls, AsyncLocalStorage) and its open transaction do not reach the method. " +
+        'Pass what it needs as arguments',
+    );
+  }
+
+  ofArgument({ name, hasMethods }: LostClass): void {
+    if (!hasMethods) return;
+    this.once('argument', `an argument's ${name} arrives without its class. Pass plain data`);
+  }
+
+  ofResult({ name, hasMethods, hasRules }: LostClass): void {
+    if (hasRules && !hasMethods) return;
+    this.once(
+      'result',
+      `the result's ${name} arrives without its class. Return plain data, and create the ${name} in the caller`,
+    );
+  }
+
+  ofError(error: unknown): void {
+    if (!(error instanceof Error) || error instanceof InterrexError) return;
+    const { name } = error.constructor;
+    if (name in globalThis || Reflect.get(common, name) === error.constructor) return;
+    this.once(
+      'error',
+      `its ${name} arrives without its class, so instanceof and @Catch(${name}) do not match it. ` +
+        "Throw one of Nest's exceptions, or convert the error by its name or code in the caller",
+    );
+  }
+
+  /** As JSON, a stream is its internal state: a wrong result, which must not pass for a download. */
+  refuseStream(result: unknown): void {
+    const stream = result instanceof common.StreamableFile ? result.getStream() : result;
+    if (!(stream instanceof Readable) && !(stream instanceof ReadableStream)) return;
+    if (stream instanceof Readable) stream.on('error', () => {}).destroy();
+    throw new TypeError(
+      `${this.where} returned a file or stream, which cannot travel between instances. ` +
+        'Return its content or location, and create the stream in the caller',
+    );
+  }
+
+  private once(kind: string, text: string): void {
+    if (this.isQuiet || this.logged.has(kind)) return;
+    this.logged.add(kind);
+    new common.Logger(LOG_CONTEXT).warn(`${this.where}: ${text}. To accept this, set quiet: true.`);
+  }
+}
+
+/** By tokens alone. Monitoring libraries provide an `AsyncLocalStorage` too, so that counts only where it is injected. */
+export function usesContext(provider: Provider, all: Provider[]): boolean {
+  const dependencies = new Set([provider]);
+  for (const it of dependencies)
+    for (const dependency of it.getCtorMetadata() ?? [])
+      if (dependency) dependencies.add(dependency);
+  return (
+    all.some(({ name }) => name === 'ClsService') ||
+    [...dependencies].some(({ token }) => token === AsyncLocalStorage)
+  );
+}

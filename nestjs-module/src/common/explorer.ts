@@ -1,0 +1,225 @@
+/**
+ * Finds the decorated methods of an application's providers and controllers before anything is
+ * started, and those of a lazily loaded module when it is there, and ties them to their elections. A
+ * method that names an election nobody set up fails the boot. Request-scoped and transient providers
+ * have no one instance to call: a handler there is named in a warning. `@LeaderOnly` needs no tie, and
+ * works there too.
+ */
+import { Inject, Injectable, Logger, OnModuleInit, Optional } from '@nestjs/common';
+import { DiscoveryService, LazyModuleLoader, ModuleRef } from '@nestjs/core';
+import { type Election, InterrexError } from 'interrex';
+import {
+  FEED_QUEUE,
+  FOR_EACH_KEY,
+  LEADER_CRON,
+  LEADER_ONLY,
+  LOG_CONTEXT,
+  ON_DEFEATED,
+  ON_ELECTED,
+  ON_LEADER_MESSAGE,
+  WHILE_LEADER,
+  WHILE_OWNER,
+} from './constants.js';
+import { CronExplorer } from '../jobs/cron-explorer.js';
+import type { CronMethod } from '../jobs/cron-method.js';
+import { findEventBus, tellEventBus } from '../election/events.js';
+import type { FeedMethod } from '../feed/feeds.js';
+import { type KeyMethod, superviseKeys } from '../keys/for-each-key.js';
+import { type Method, stateOf } from './instance-state.js';
+import { methodsOf } from './metadata.js';
+import { ElectionRegistry } from '../election/registry.js';
+import { remoteMethodsOf } from '../calls/remote-method.js';
+import { usesContext } from '../calls/remote-warnings.js';
+import { refuseRemoteMethods } from '../calls/remote.js';
+import { Shared } from './shared.js';
+import type { Supervision } from '../supervision/supervision.js';
+import { refuseSecondTimer, timerWarning } from '../jobs/timer-warnings.js';
+
+type InstanceWrapper = ReturnType<DiscoveryService['getProviders']>[number];
+
+/** `event`: the election's event that calls the method; LeaderOnly is called by the application. */
+const DECORATORS = [
+  { metadataKey: WHILE_LEADER, decorator: 'WhileLeader', event: 'elected' },
+  { metadataKey: WHILE_OWNER, decorator: 'WhileOwner', event: 'assigned' },
+  { metadataKey: FOR_EACH_KEY, decorator: 'ForEachKey', event: 'assigned' },
+  { metadataKey: FEED_QUEUE, decorator: 'FeedQueue', event: 'elected' },
+  { metadataKey: ON_ELECTED, decorator: 'OnElected', event: 'elected' },
+  { metadataKey: ON_DEFEATED, decorator: 'OnDefeated', event: 'defeated' },
+  { metadataKey: ON_LEADER_MESSAGE, decorator: 'OnLeaderMessage', event: 'message' },
+  { metadataKey: LEADER_CRON, decorator: 'LeaderCron', event: 'tick' },
+  { metadataKey: LEADER_ONLY, decorator: 'LeaderOnly', event: null },
+] as const;
+
+@Shared('LeaderElectionExplorer')
+@Injectable()
+export class LeaderElectionExplorer implements OnModuleInit {
+  private readonly logger = new Logger(LOG_CONTEXT);
+  /** A provider that several modules know under an alias is one instance, and is tied once. */
+  private readonly seen = new Set<unknown>();
+  /** The elections whose events the event bus has. */
+  private readonly told = new Set<Election>();
+  /** By module and token. Nest 10 makes the providers of a lazy module anew at each load: the first ones are tied. */
+  private readonly places = { providers: new Places(), controllers: new Places() };
+  private readonly jobs: CronExplorer;
+  /** The remote methods that are not ready for calls yet. */
+  private readonly preparing: Promise<void>[] = [];
+
+  constructor(
+    @Inject(DiscoveryService) private readonly discovery: DiscoveryService,
+    @Optional() @Inject(LazyModuleLoader) private readonly loader: LazyModuleLoader,
+    @Inject(ElectionRegistry) private readonly registry: ElectionRegistry,
+    @Optional() @Inject(ModuleRef) private readonly module: ModuleRef,
+  ) {
+    this.jobs = new CronExplorer(discovery, registry);
+  }
+
+  async onModuleInit(): Promise<void> {
+    const registries = this.discovery
+      .getProviders()
+      .filter(({ token }) => token === ElectionRegistry);
+    if (registries.length > 1) {
+      throw new InterrexError(
+        'LeaderElectionModule.forRoot is imported twice in this application: use forFeature for further elections',
+        'CONFIG',
+      );
+    }
+    await this.explore();
+    this.exploreWhatIsLoaded();
+    this.registry.explored = true;
+  }
+
+  onModuleDestroy(): void {
+    this.jobs.endPeriods();
+  }
+
+  private async explore(): Promise<void> {
+    this.exploreAll(this.discovery.getProviders(), this.places.providers);
+    this.exploreAll(this.discovery.getControllers(), this.places.controllers);
+    this.tellEvents();
+    await Promise.all(this.preparing.splice(0));
+  }
+
+  private tellEvents(): void {
+    const bus = findEventBus(this.discovery);
+    if (bus === undefined) return;
+    for (const name of this.registry.names) {
+      const election = this.registry.find(name)!;
+      if (this.told.has(election)) continue;
+      this.told.add(election);
+      tellEventBus(bus, election, this.registry.handlers(election));
+    }
+  }
+
+  private exploreAll(wrappers: InstanceWrapper[], places: Places): void {
+    for (const wrapper of wrappers) {
+      if (wrapper.isAlias) continue;
+      const isNew = places.add(wrapper);
+      if (wrapper.isTransient || !wrapper.isDependencyTreeStatic()) {
+        if (isNew) this.lookAtScoped(wrapper);
+        continue;
+      }
+      const instance = wrapper.instance as unknown;
+      if (typeof instance !== 'object' || instance === null) continue;
+      const state = stateOf(instance);
+      if (this.seen.has(state ?? instance)) continue;
+      this.seen.add(state ?? instance);
+      if (state) state.module ??= this.module; // Nest injects nothing into a value or a factory's result
+      if (isNew) this.tie(instance, wrapper);
+    }
+  }
+
+  /** Nest calls no hook of a module that is loaded lazily, and tells nobody of it. */
+  private exploreWhatIsLoaded(): void {
+    const { loader } = this;
+    const load = loader.load.bind(loader);
+    loader.load = async (...args) => {
+      const loaded = await load(...args);
+      await this.explore();
+      return loaded;
+    };
+  }
+
+  private tie(instance: object, wrapper: InstanceWrapper): void {
+    const prototype = Reflect.getPrototypeOf(instance);
+    for (const remote of remoteMethodsOf(prototype)) {
+      remote.warnings.usesContext ||= usesContext(wrapper, this.discovery.getProviders());
+      this.preparing.push(remote.serve(instance, this.registry));
+    }
+    for (const { decorator, event, method, name, key, options } of this.decorated(prototype)) {
+      const call: Method = (...args) => (instance as Record<string, Method>)[key]!(...args);
+      const where = `@${decorator} on ${String(wrapper.name)}.${key}`;
+      if (decorator === 'ForEachKey') {
+        const { partitions } = this.registry.namedGroup(name!, where);
+        superviseKeys(partitions, { instance, call, where }, options as KeyMethod, this.logger);
+        continue;
+      }
+      if (event === 'assigned') {
+        const supervised = { where, call, options: options as Supervision };
+        this.registry.namedGroup(name!, where).supervise(supervised);
+        continue;
+      }
+      const election = this.registry.named(name, where);
+      if (decorator === 'FeedQueue') {
+        const source = { where, call, election, provider: wrapper };
+        this.registry.feeds.add(source, options as FeedMethod);
+        continue;
+      }
+      if (decorator === 'LeaderInterval') refuseSecondTimer(method, where);
+      if (event === 'tick') this.jobs.add(wrapper, options as CronMethod);
+      const warning = decorator === 'LeaderOnly' && timerWarning(method, where);
+      if (warning) this.logger.warn(warning);
+      if (event === null || event === 'tick') continue;
+      const handlers = this.registry.handlers(election);
+      if (decorator !== 'WhileLeader') {
+        handlers.add(event, { where, call, isLeaderWork: decorator === 'OnElected' });
+      } else if (method.optionsOf(ON_ELECTED)) {
+        throw new InterrexError(
+          `${where} also has @OnElected, so it would run twice: remove @OnElected`,
+          'CONFIG',
+        );
+      } else {
+        handlers.supervise({ where, call }, options as Supervision);
+      }
+    }
+  }
+
+  private lookAtScoped(wrapper: InstanceWrapper): void {
+    const metatype = wrapper.metatype as { prototype?: object } | null;
+    refuseRemoteMethods(metatype?.prototype);
+    for (const { decorator, event, name, key } of this.decorated(metatype?.prototype ?? null)) {
+      const where = `@${decorator} on ${String(wrapper.name)}.${key}`;
+      if (event === 'assigned') this.registry.namedGroup(name!, where);
+      else this.registry.named(name, where);
+      if (event === null) continue;
+      const problem =
+        `${where} is never called: ${String(wrapper.name)} is request-scoped or transient, so it has no single instance. ` +
+        'Move the method to a provider of the default scope.';
+      if (decorator === 'FeedQueue') throw new InterrexError(problem, 'CONFIG');
+      this.logger[event === 'tick' ? 'error' : 'warn'](problem);
+    }
+  }
+
+  private *decorated(prototype: object | null) {
+    for (const method of methodsOf(prototype)) {
+      for (const { metadataKey, decorator, event } of DECORATORS) {
+        const options = method.optionsOf<{ name?: string; election?: string }>(metadataKey);
+        if (options === undefined) continue;
+        const name = options.name ?? options.election;
+        const written = 'periodMs' in options ? 'LeaderInterval' : decorator;
+        yield { decorator: written, event, key: method.key, method, name, options };
+      }
+    }
+  }
+}
+
+class Places {
+  private readonly tokens = new Map<unknown, Set<unknown>>();
+
+  /** Whether there was none here before. */
+  add({ host, token }: InstanceWrapper): boolean {
+    const tokens = this.tokens.get(host) ?? new Set();
+    const isNew = !tokens.has(token);
+    this.tokens.set(host, tokens.add(token));
+    return isNew;
+  }
+}

@@ -1,0 +1,29 @@
+/**
+ * What elections tell, on the application's event bus: where it has `EventEmitterModule`, its `EventEmitter2` emits
+ * `interrex.elected` and the like. Nothing of `@nestjs/event-emitter` is loaded for it; the module is known by its name.
+ */
+import type { DiscoveryService } from '@nestjs/core';
+import type { Election } from 'interrex';
+import { EVENTS, type Handlers } from '../supervision/handlers.js';
+
+interface EventBus {
+  emit(event: string, ...values: unknown[]): boolean;
+}
+
+/** The `EventEmitter2` of the application, if it has one: the one provider of that module that emits. */
+export function findEventBus(discovery: DiscoveryService): EventBus | undefined {
+  return discovery
+    .getProviders()
+    .filter(({ host }) => host?.name === 'EventEmitterModule')
+    .map(({ instance }) => instance as Partial<EventBus> | undefined)
+    .find((instance): instance is EventBus => typeof instance?.emit === 'function');
+}
+
+/** Each event has what the election's own event has, and then the election's name. */
+export function tellEventBus(bus: EventBus, election: Election, handlers: Handlers): void {
+  const { name } = election.toJSON();
+  for (const event of EVENTS) {
+    const call = (argument: unknown) => bus.emit(`interrex.${event}`, argument, name);
+    handlers.add(event, { where: `A listener of interrex.${event}`, call });
+  }
+}

@@ -1,0 +1,75 @@
+/**
+ * `LeaderStatusModule`: the status page of `interrex/status` at a path of the application. There is none where it is not
+ * imported. It serves the page, and decides nothing but which election that is of.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import {
+  type CanActivate,
+  Controller,
+  type DynamicModule,
+  Get,
+  Inject,
+  Module,
+  type OnModuleInit,
+  Req,
+  Res,
+  type Type,
+  UseGuards,
+} from '@nestjs/common';
+import { InterrexError } from 'interrex';
+import { statusPage } from 'interrex/status';
+import { ElectionRegistry } from './registry.js';
+import { asText } from '../common/settings.js';
+import { Shared } from '../common/shared.js';
+
+export interface LeaderStatusOptions {
+  /** Where the page is, as a controller's path: `'leader'`. */
+  path: string;
+  /** The name of an election or a group; that of `forRoot` if absent. */
+  election?: string;
+  /** Who may see it, beside the application's global guards. */
+  guards?: (CanActivate | Type<CanActivate>)[];
+}
+
+/** Fastify's request and reply have Node's inside; Express's are Node's. */
+interface Wrapped<T> {
+  raw?: T;
+  hijack?(): void;
+}
+
+@Shared('LeaderStatusModule')
+@Module({})
+export class LeaderStatusModule {
+  /** The page at `path`, as this instance sees its election. Whoever may open it sees every member's label and meta. */
+  static forRoot({ path, election: name, guards = [] }: LeaderStatusOptions): DynamicModule {
+    @Controller(asText(path))
+    @UseGuards(...guards)
+    class LeaderStatusController implements OnModuleInit {
+      private page!: ReturnType<typeof statusPage>;
+
+      constructor(@Inject(ElectionRegistry) private readonly registry: ElectionRegistry) {}
+
+      onModuleInit(): void {
+        const election = this.registry.find(name) ?? this.registry.findGroup(name)?.partitions;
+        if (election === undefined) {
+          throw new InterrexError(
+            `LeaderStatusModule.forRoot({ election: '${name}' }): there is no election of this name; ` +
+              `the elections are ${this.registry.names.join(', ')}`,
+            'CONFIG',
+          );
+        }
+        this.page = statusPage(election);
+      }
+
+      @Get()
+      show(
+        @Req() request: IncomingMessage & Wrapped<IncomingMessage>,
+        @Res() response: ServerResponse & Wrapped<ServerResponse>,
+      ): void {
+        response.hijack?.();
+        this.page(request.raw ?? request, response.raw ?? response);
+      }
+    }
+    return { module: LeaderStatusModule, controllers: [LeaderStatusController] };
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * Schedules the `@LeaderCron` methods that the explorer finds. Each job asks `@nestjs/schedule` for a timer under a name
+ * that it knows, so `SchedulerRegistry` lists it as usual. A job that cannot be scheduled logs an error.
+ */
+import { randomUUID } from 'node:crypto';
+import { Logger } from '@nestjs/common';
+import type { DiscoveryService } from '@nestjs/core';
+import type { SchedulerRegistry } from '@nestjs/schedule';
+import { LOG_CONTEXT } from '../common/constants.js';
+import type { LedgerJob } from './cron-job.js';
+import {
+  createJob,
+  CRON_OPTIONS,
+  type CronMethod,
+  defaultNameOf,
+  SCHEDULER_NAME,
+  setJob,
+} from './cron-method.js';
+import { badArgument } from './cron-options.js';
+import { JobTable } from './cron-table.js';
+import { copyIdentity } from '../common/metadata.js';
+import { areCopies, type Provider } from '../common/provider-copies.js';
+import type { ElectionRegistry } from '../election/registry.js';
+
+interface ScheduleExplorer {
+  lookupSchedulers(instance: object, key: string): void;
+}
+
+interface Scheduled {
+  readonly provider: Provider;
+  readonly method: CronMethod;
+  readonly job: LedgerJob;
+  readonly timerName: string;
+  copies: number;
+}
+
+export class CronExplorer {
+  private readonly logger = new Logger(LOG_CONTEXT);
+  /** By the timer's name. */
+  private readonly scheduled = new Map<string, Scheduled>();
+
+  constructor(
+    private readonly discovery: DiscoveryService,
+    private readonly registry: ElectionRegistry,
+  ) {}
+
+  add(provider: Provider, method: CronMethod): void {
+    const { where, cron, election } = method;
+    const instance = provider.instance as object;
+    const first = [...this.scheduled.values()].find(
+      (it) => it.method === method && areCopies(it.provider, provider),
+    );
+    if (first) {
+      first.copies++;
+      setJob(instance, method, first.job);
+      return;
+    }
+    const table = JobTable.of(this.registry.named(election, where));
+    const name = cron.name || table.freeName(defaultNameOf(instance, method));
+    if (table.jobs.get(name)?.settings) {
+      throw badArgument(`${where}: LeaderScheduler already has a job named '${name}'`);
+    }
+    const namesake = this.scheduled.get(name)?.method;
+    if (namesake && (namesake.periodMs || method.periodMs)) {
+      throw badArgument(`${where}: ${namesake.where} already has the name '${name}'`);
+    }
+    const job = createJob(instance, method, table, name);
+    table.jobs.set(name, job);
+    const entry = { provider, method, job, timerName: cron.name || randomUUID(), copies: 1 };
+    if (!this.canSchedule(entry)) return;
+    if (!method.periodMs) this.requestTimers(entry);
+    // Before version 12, @nestjs/schedule lets the last timer of a name replace the others.
+    const replaced = this.scheduled.get(entry.timerName);
+    replaced?.job.reportOnce(`${replaced.method.where} will not run: ${where} has the same name`);
+    this.scheduled.set(entry.timerName, entry);
+    this.registry.whenBooted(() => void job.logged(this.start(entry)));
+  }
+
+  /** `@nestjs/schedule` stops the timers of the cron jobs. */
+  endPeriods(): void {
+    for (const [name, { job, method }] of this.scheduled) {
+      if (!method.periodMs) continue;
+      this.scheduled.delete(name);
+      job.end();
+    }
+  }
+
+  private canSchedule({ job, method: { where, cron, ledger, periodMs } }: Scheduled): boolean {
+    if (periodMs) return !cron.disabled;
+    const { isBooted, isForTests } = this.registry;
+    if (!isBooted && this.explorers.length > 0) return true;
+    if (cron.disabled || (isForTests && !ledger.catchUp)) return false;
+    const cause = isBooted
+      ? 'its module was loaded lazily. Import that module at startup, or use LeaderScheduler'
+      : 'import ScheduleModule.forRoot(), with { cronJobs: false } where no job is meant to run';
+    job.reportOnce(`${where} will not run: ${cause}`);
+    return false;
+  }
+
+  private requestTimers(entry: Scheduled): void {
+    const { method, job, timerName } = entry;
+    const tick = copyIdentity(method.guarded, () => this.fire(entry));
+    const options = Reflect.getMetadata(CRON_OPTIONS, tick) as object;
+    Reflect.defineMetadata(CRON_OPTIONS, { ...options, name: timerName }, tick);
+    Reflect.defineMetadata(SCHEDULER_NAME, job.name, tick); // what monitoring libraries show
+    for (const explorer of this.explorers) explorer.lookupSchedulers({ tick }, 'tick');
+  }
+
+  private async start(entry: Scheduled): Promise<void> {
+    const { method, job, copies, timerName } = entry;
+    if (this.scheduled.get(timerName) !== entry) return;
+    if (copies > 1) {
+      this.logger.warn(
+        `${method.where}: the class is provided ${copies} times, and only its first instance runs the job. ` +
+          'Provide it in one module, or make a subclass for each job.',
+      );
+    }
+    if (method.periodMs) job.startPeriod(method.periodMs);
+    else this.findTimers(entry);
+    // Nest has set the timeout that starts the job, so this one comes after it.
+    const { initialDelay } = method.cron;
+    if (initialDelay) setTimeout(() => job.ticks.announce(), initialDelay).unref();
+    job.ticks.announce();
+  }
+
+  private async fire(entry: Scheduled): Promise<void> {
+    const { job, method } = entry;
+    // A timer that starts just as a tick is due fires before Nest has registered it.
+    if (!job.hasTimer) await Promise.resolve().then(() => this.findTimers(entry));
+    if (job.hasTimer) {
+      const thrown = await job.fire();
+      if (thrown) throw thrown.error; // for the error trackers around the timer
+      return;
+    }
+    job.reportOnce(
+      'its timer was taken out of SchedulerRegistry during startup, so its ticks are ' +
+        (method.ledger.catchUp ? 'not run' : 'not recorded, and a failover can lose one'),
+    );
+    if (!method.ledger.catchUp) await job.runNow();
+  }
+
+  /** There are none where the application has removed them or switched them off. */
+  private findTimers({ job, timerName }: Scheduled): void {
+    for (const registry of this.ofScheduleModule<SchedulerRegistry>('getCronJobs')) {
+      const timer = registry.getCronJobs().get(timerName);
+      if (timer) job.addTimer(timer, () => registry.getCronJobs().get(timerName) === timer);
+    }
+  }
+
+  private get explorers(): ScheduleExplorer[] {
+    return this.ofScheduleModule<ScheduleExplorer>('lookupSchedulers');
+  }
+
+  /** `@nestjs/schedule` is optional and may be installed twice, so its classes are known by their methods. */
+  private ofScheduleModule<T>(method: keyof T): T[] {
+    const having = (name: PropertyKey) =>
+      this.discovery
+        .getProviders()
+        .filter(({ token }) => typeof token === 'function' && name in Object(token.prototype));
+    const hosts = having('lookupSchedulers').map(({ host }) => host);
+    return having(method).flatMap((it) => (hosts.includes(it.host) ? [it.instance as T] : []));
+  }
+}

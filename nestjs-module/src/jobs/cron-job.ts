@@ -1,0 +1,226 @@
+/**
+ * Joins the timers of one job to the `TickPlanner` of `interrex`, which asks the job ledger for their ticks. This file follows
+ * what the application does to a timer, logs, and runs the job where there is no ledger.
+ */
+import { Logger } from '@nestjs/common';
+import type { Election, JobRun, Overlap } from 'interrex';
+import type { Calendar, JobPolicy, ScheduledJob, Thrown, Ticks } from 'interrex/internal';
+import { hasCode, ofElection, Period, shown, TickPlanner } from 'interrex/internal';
+import { LOG_CONTEXT, TIMER_MAX_MS } from '../common/constants.js';
+import { type CronJob, type CronTime, isRunning } from './cron-calendar.js';
+import { applyJitter } from './cron-jitter.js';
+import { type JobFunction, Runs } from './cron-runs.js';
+import type { JobTable } from './cron-table.js';
+import { calendarOf, successor } from './cron-times.js';
+import { describe } from '../supervision/failures.js';
+
+/** Only later versions of `cron` have these. */
+interface CronState {
+  readonly isCallbackRunning?: boolean;
+  readonly waitForCompletion?: boolean;
+}
+
+/** What `@LeaderCron` and `LeaderScheduler` both take. */
+export interface CommonOptions<Text> {
+  /** The election's name; that of `forRoot` if absent. */
+  election?: string;
+  /** True: a run that is interrupted by a crash or a loss of leadership is run again by the next leader. */
+  retry?: boolean | string;
+  /** How late a tick may start after a failover, in milliseconds. Default 60,000. */
+  grace?: number | string;
+  /** Delays all ticks by one offset below this many milliseconds, the same on every instance. */
+  jitter?: number | string;
+  /** What becomes of a tick while the job is still running, on any instance. Default `allow`. */
+  overlap?: Overlap | (Text & {});
+  /** As `overlap: 'skip'`, but a backend without locks is accepted, with a warning. */
+  waitForCompletion?: boolean | Text;
+}
+
+export interface LedgerOptions extends JobPolicy {
+  readonly jitter?: number | undefined;
+}
+
+export function msToNextTick(time: CronTime): number {
+  const nowMs = Date.now();
+  return successor(time)(nowMs) - nowMs;
+}
+
+export class LedgerJob implements ScheduledJob {
+  readonly ticks: TickPlanner;
+  /** Of a job of `LeaderScheduler`: its expression and options, for comparison. */
+  settings: object | undefined;
+  private readonly election: Election;
+  private readonly runs: Runs;
+  /** Each timer, with the date of its last firing. A job that is registered twice has two. */
+  private readonly timers = new Map<CronJob, Date | null>();
+  /** The timer of a `@LeaderInterval`. */
+  private period: Period | undefined;
+  /** While the application has the timers stopped: fires when they would. */
+  private omitting: NodeJS.Timeout | undefined;
+  private hasWarnedOfCall = false;
+  private readonly reported: string[] = [];
+  private isEnded = false;
+
+  /** @param call - calls the job's function, whoever leads */
+  constructor(
+    table: JobTable,
+    readonly name: string,
+    public call: JobFunction,
+    private readonly options: LedgerOptions,
+    private readonly loadedMs = Date.now(),
+  ) {
+    const { overlap, retry } = options;
+    const skips = overlap === 'skip' || overlap === 'prefer-skip';
+    const waits = overlap === 'wait' || retry === true;
+    const policy = skips ? 'skip' : waits ? 'wait' : 'allow';
+    this.election = table.election;
+    this.runs = new Runs(table.election, name, policy, (problem) => this.reportOnce(problem));
+    // A leader of 0.2 records ticks only with catchUp.
+    this.ticks = new TickPlanner(table, this, { ...options, trustLeader: !options.catchUp });
+  }
+
+  get hasTimer(): boolean {
+    return this.timers.size > 0;
+  }
+
+  addTimer(timer: CronJob, isRegistered = () => true): void {
+    if (this.timers.has(timer)) return;
+    this.timers.set(timer, null);
+    if (this.options.jitter) applyJitter(timer, this.offsetMs);
+    const state = timer as CronState;
+    const stop = timer.stop.bind(timer);
+    timer.stop = () => {
+      this.ticks.timerStopped();
+      if (this.calendar() && !this.isEnded) this.omitTicks(calendarOf(timer.cronTime));
+      // deleteCronJob() stops the timer first, and then removes it.
+      queueMicrotask(() => isRegistered() || this.withdrawDeleted());
+      return stop();
+    };
+    if (!state.waitForCompletion) return;
+    // cron would drop a tick during a run, and the ledger would take it for a missed one.
+    const fireOnTick = timer.fireOnTick.bind(timer);
+    timer.fireOnTick = async () =>
+      state.isCallbackRunning ? this.logged(this.fire()) : fireOnTick();
+  }
+
+  startPeriod(periodMs: number): void {
+    const period = (this.period = new Period(periodMs, this.offsetMs));
+    period.start((ticks) => void this.logged(this.runTick(period, ticks, true)));
+  }
+
+  /** Undefined for a job that is disabled or stopped, or that runs at one date. */
+  calendar(): Calendar | undefined {
+    if (this.period?.isActive) return this.period;
+    const time = [...this.timers.keys()].find(isRunning)?.cronTime;
+    return typeof time?.source === 'string' ? calendarOf(time) : undefined;
+  }
+
+  run(run: JobRun): Promise<unknown> {
+    return this.runs.inTurn(() => this.call(run));
+  }
+
+  /** A run that the application asks for. Null if it did not run. */
+  runNow(call = this.call): Promise<{ value: unknown } | null> {
+    return this.runs.unrecorded(call, Date.now());
+  }
+
+  /** The method was called. Programs may call it on every instance, so a standby neither forwards nor rejects the call. */
+  runCalled(call: JobFunction): Promise<{ value: unknown } | null> {
+    if (!this.election.isLeader() && !this.hasWarnedOfCall) {
+      this.hasWarnedOfCall = true;
+      new Logger(LOG_CONTEXT).warn(
+        `job ${shown(this.name)}: a call was skipped, because this instance is not the leader. ` +
+          `To run it from any instance, call LeaderElectionService.runNow(${shown(this.name)})`,
+      );
+    }
+    return this.runNow(call);
+  }
+
+  /** A timer has fired, or the application has called `fireOnTick()`. What it resolves with is logged already. */
+  async fire(): Promise<Thrown | undefined> {
+    const [fired] = [...this.timers].find(([timer, last]) => timer.lastDate() !== last) ?? [];
+    // A timer that is overtaken by the next tick fires twice in a row, with one date. Neither call is the application's.
+    if (fired) queueMicrotask(() => this.timers.set(fired, fired.lastDate()));
+    if (!fired && this.options.catchUp !== true) {
+      await this.runNow();
+      return;
+    }
+    const calendar = calendarOf((fired ?? [...this.timers.keys()][0]!).cronTime);
+    const nowMs = Date.now();
+    const ticks = calendar.ticksAt(nowMs);
+    // The timer also fires at times that are none of the expression's: see cron-times.ts.
+    const isFromBefore = ticks.tick < this.loadedMs && this.loadedMs <= nowMs;
+    if (!fired || !isFromBefore) return this.runTick(calendar, ticks, fired !== undefined);
+  }
+
+  /** Stops the timers, and gives up the ticks that wait. A run in progress continues. */
+  end(): void {
+    this.isEnded = true;
+    this.ticks.cancel();
+    this.period?.stop();
+    for (const timer of this.timers.keys()) void timer.stop();
+  }
+
+  /** For a call whose failure no caller would see. */
+  async logged(call: Promise<unknown>): Promise<void> {
+    await call.catch((error: unknown) => this.failed(`job ${shown(this.name)} failed`, error));
+  }
+
+  failed(story: string, error: unknown): void {
+    new Logger(LOG_CONTEXT).error(`${story}: ${describe(error)}`);
+  }
+
+  refused(error: unknown): void {
+    if (!this.doesWithoutLedger(error)) this.failed(`job ${shown(this.name)} failed`, error);
+  }
+
+  /** For a guarantee that this job cannot have. */
+  reportOnce(problem: string): void {
+    if (this.reported.includes(problem)) return;
+    this.reported.push(problem);
+    new Logger(LOG_CONTEXT).error(`job ${shown(this.name)}: ${problem}`);
+  }
+
+  private get offsetMs(): number {
+    return ofElection(this.election).jitterOffset(this.name, this.options.jitter ?? 0);
+  }
+
+  private async runTick(calendar: Calendar, ticks: Ticks, isTimer: boolean) {
+    return this.ticks.fire(calendar, ticks, isTimer).catch(async (error: unknown) => {
+      if (!this.doesWithoutLedger(error)) throw error;
+      await this.runs.unrecorded(this.call, ticks.tick);
+      return undefined;
+    });
+  }
+
+  /** True, and logged, if the error says that the backend has no ledger, and no option needs one. */
+  private doesWithoutLedger(error: unknown): boolean {
+    const { catchUp, retry, overlap } = this.options;
+    const needsLedger = catchUp || retry || overlap === 'skip' || overlap === 'wait';
+    if (needsLedger || !hasCode(error, 'UNSUPPORTED')) return false;
+    this.reportOnce(
+      `its ticks are not recorded, so a failover can lose or repeat one: ${(error as Error).message}`,
+    );
+    return true;
+  }
+
+  /** Nest also deletes all timers at a shutdown, when the next leader still needs their schedules. */
+  private withdrawDeleted(): void {
+    if (this.calendar() || !ofElection(this.election).isStarted) return;
+    clearTimeout(this.omitting);
+    this.ticks.withdraw();
+  }
+
+  /** A leader whose timer is stopped records its ticks as skipped. Otherwise its successor would run them all at once. */
+  private omitTicks(calendar: Calendar, dueMs = calendar.ticksAt(Date.now()).next): void {
+    clearTimeout(this.omitting);
+    if (this.isEnded || !ofElection(this.election).isStarted) return;
+    const omit = () => {
+      if (this.calendar()) return;
+      const ticks = calendar.ticksAt(Date.now());
+      if (ticks.tick >= dueMs) this.ticks.ask(calendar, ticks, 'omit');
+      this.omitTicks(calendar, ticks.next);
+    };
+    this.omitting = setTimeout(omit, Math.min(dueMs - Date.now(), TIMER_MAX_MS)).unref();
+  }
+}

@@ -1,0 +1,50 @@
+/** One `@LeaderCron` method: what the decorator leaves for the explorer, and the job that it has on each instance. */
+import type { JobRun } from 'interrex';
+import { LedgerJob } from './cron-job.js';
+import type { JobOptions } from './cron-options.js';
+import type { JobTable } from './cron-table.js';
+import { type Method, stateOf } from '../common/instance-state.js';
+import { whileGranted } from '../supervision/leader-only.js';
+
+/** The metadata keys of `@nestjs/schedule`, which it does not export. */
+export const SCHEDULER_TYPE = 'SCHEDULER_TYPE';
+export const SCHEDULER_NAME = 'SCHEDULER_NAME';
+export const CRON_OPTIONS = 'SCHEDULE_CRON_OPTIONS';
+
+export interface CronMethod extends JobOptions {
+  readonly key: string | symbol;
+  /** For the log: the decorator, the class and the method. */
+  readonly where: string;
+  /** The function behind the leadership check. It has the metadata of `@Cron`. */
+  readonly guarded: Method;
+  /** Only for `@LeaderInterval`. */
+  readonly periodMs?: number;
+  readonly loadedMs: number;
+  argumentsOf(run: JobRun): unknown[];
+}
+
+export function jobOn(instance: object, method: CronMethod): LedgerJob | undefined {
+  return stateOf(instance)?.jobs.get(method) as LedgerJob | undefined;
+}
+
+export function setJob(instance: object, method: CronMethod, job: LedgerJob): LedgerJob {
+  stateOf(instance)?.jobs.set(method, job);
+  return job;
+}
+
+export function defaultNameOf(instance: object, { key }: CronMethod): string {
+  return `${instance.constructor.name}.${String(key)}`;
+}
+
+/** Every run goes through the instance's method, with all its decorators and proxies. */
+export function createJob(
+  instance: object,
+  method: CronMethod,
+  table: JobTable,
+  name: string,
+): LedgerJob {
+  const methods = instance as Record<string | symbol, Method>;
+  const call = (run: JobRun) =>
+    whileGranted(method.guarded, () => methods[method.key]!(...method.argumentsOf(run)));
+  return setJob(instance, method, new LedgerJob(table, name, call, method.ledger, method.loadedMs));
+}

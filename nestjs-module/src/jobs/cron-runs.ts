@@ -1,0 +1,91 @@
+/**
+ * Keeps the runs of a job apart where the ledger does not: a call of the method or of `fireOnTick()`, and any run on a
+ * backend that has no ledger or no locks. Such a run is never recorded.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { Logger } from '@nestjs/common';
+import type { Election, JobRun, Overlap } from 'interrex';
+import { enter, hasCode, ofElection, shown } from 'interrex/internal';
+import { LOG_CONTEXT } from '../common/constants.js';
+import { shared } from '../common/shared.js';
+
+export type JobFunction = (run: JobRun) => unknown;
+type Result = { value: unknown } | null;
+
+interface Exclusive {
+  readonly election: Election;
+  readonly name: string;
+  isOver: boolean;
+}
+
+/** The exclusive runs that the caller is part of. */
+const enclosing = shared('exclusive-runs', () => new AsyncLocalStorage<Exclusive[]>());
+
+export class Runs {
+  private readonly skips: boolean;
+  private readonly isExclusive: boolean;
+  /** Resolves when the runs that are in progress or queued here have ended; undefined if there are none. */
+  private queue: Promise<unknown> | undefined;
+
+  constructor(
+    private readonly election: Election,
+    private readonly name: string,
+    overlap: Overlap,
+    private readonly report: (problem: string) => void,
+  ) {
+    this.skips = overlap === 'skip';
+    this.isExclusive = overlap !== 'allow';
+  }
+
+  /** Calls `fn` after this instance's other runs, if the job must not overlap. */
+  async inTurn<T>(fn: () => T | PromiseLike<T>): Promise<T> {
+    if (!this.isExclusive) return fn();
+    const mine = { election: this.election, name: this.name, isOver: false };
+    const outer = (enclosing.getStore() ?? []).filter(({ isOver }) => !isOver);
+    const start = async () => enclosing.run([...outer, mine], fn);
+    const run = this.queue?.then(start) ?? start();
+    const queue = (this.queue = run.catch(() => {}));
+    try {
+      return await run;
+    } finally {
+      mine.isOver = true;
+      if (this.queue === queue) this.queue = undefined;
+    }
+  }
+
+  /** Runs `fn` on the leader, under the job's lock if it needs one. Null if it did not run. */
+  async unrecorded(fn: JobFunction, tick: number): Promise<Result> {
+    const { election, name, skips } = this;
+    const { work } = ofElection(election);
+    const details = () => ({ tick, attempt: 1, lastSuccess: work.lastSuccess(name) });
+    const lead = () => election.tryLead((it) => enter(it, details(), fn));
+    // A standby must not take the lock: the leader would skip a tick for it.
+    if (!this.isExclusive || !election.isLeader() || this.isNested()) return lead();
+    if (skips && this.queue) return this.skipped();
+    let isLocked = false;
+    const locked = () => ((isLocked = true), this.inTurn(lead));
+    try {
+      const held = await election.withLock(name, locked, { wait: skips ? 0 : Infinity });
+      return held === null ? this.skipped() : held.value;
+    } catch (error) {
+      if (isLocked || !hasCode(error, 'STOPPED', 'UNSUPPORTED', 'AUTH')) throw error;
+      if (!hasCode(error, 'STOPPED'))
+        this.report(`this run can overlap one on another instance: ${(error as Error).message}`);
+      return skips && this.queue ? this.skipped() : this.inTurn(lead);
+    }
+  }
+
+  /** A method that calls itself, or `super`, would wait for its own run. */
+  private isNested(): boolean {
+    const isOwn = ({ election, name, isOver }: Exclusive) =>
+      election === this.election && name === this.name && !isOver;
+    return enclosing.getStore()?.some(isOwn) ?? false;
+  }
+
+  private skipped(): null {
+    new Logger(LOG_CONTEXT).warn(
+      `job ${shown(this.name)}: a call was skipped, because the job is still running`,
+    );
+    return null;
+  }
+}

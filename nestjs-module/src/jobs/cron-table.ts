@@ -1,0 +1,29 @@
+/** The scheduled jobs of one election on this instance, by name. Each is announced again when the leader changes. */
+import type { Election } from 'interrex';
+import { ScheduleTable } from 'interrex/internal';
+import type { LedgerJob } from './cron-job.js';
+import { shared } from '../common/shared.js';
+
+const tables = shared('job-tables', () => new WeakMap<Election, JobTable>());
+
+export class JobTable extends ScheduleTable<LedgerJob> {
+  private constructor(election: Election) {
+    super(election);
+    election.on('elected', () => this.leaderChanged());
+    election.on('leader', (leader) => {
+      if (leader !== null && leader.id !== election.id) this.leaderChanged();
+    });
+  }
+
+  static of(election: Election): JobTable {
+    if (!tables.has(election)) tables.set(election, new JobTable(election));
+    return tables.get(election)!;
+  }
+
+  /** Two classes may have one name, and one class two configurations: each has a job of its own. */
+  freeName(wanted: string): string {
+    let name = wanted;
+    for (let count = 2; this.jobs.has(name); count++) name = `${wanted} #${count}`;
+    return name;
+  }
+}

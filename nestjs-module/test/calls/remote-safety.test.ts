@@ -1,0 +1,272 @@
+/** A remote method with what applications put around it: transactions, serializers, filters and contexts. */
+import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import {
+  Controller,
+  Get,
+  Inject,
+  Injectable,
+  Module,
+  Param,
+  type Provider,
+  StreamableFile,
+  type Type,
+} from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
+import { ExpressAdapter } from '@nestjs/platform-express';
+import {
+  LeaderElectionModule,
+  LeaderElectionService,
+  LeaderExceptionFilter,
+  LeaderOnly,
+  RunOnLeader,
+} from '@interrex/nestjs';
+import { Exclude, Expose, instanceToPlain, plainToInstance, Transform } from 'class-transformer';
+import { type ErrorCode, InterrexError } from 'interrex';
+import { bootWith, closeAll, RecordingLogger, uniqueName, wrapping } from '../support.js';
+
+async function instances<T>(type: Type<T>, ...more: Provider[]) {
+  const [name, logger] = [uniqueName(), new RecordingLogger()];
+  const first = await bootWith({ name }, { providers: [type, ...more] }, logger);
+  await first.get(LeaderElectionService).whenLeader();
+  const second = await bootWith({ name }, { providers: [type, ...more] }, logger);
+  return {
+    leader: first.get(type),
+    standby: second.get(type),
+    service: second.get(LeaderElectionService),
+    logger,
+  };
+}
+
+describe('a decorator around a remote method', () => {
+  afterEach(closeAll);
+
+  const transaction = new AsyncLocalStorage<string>();
+  const Transactional = wrapping((call, instance) => {
+    (instance as Payments).transactions++;
+    return transaction.run('covered', call);
+  });
+  @Injectable()
+  class Payments {
+    transactions = 0;
+    @Transactional
+    @RunOnLeader()
+    async above() {
+      return transaction.getStore();
+    }
+    @RunOnLeader()
+    @Transactional
+    async below() {
+      return transaction.getStore();
+    }
+    @LeaderOnly({ else: 'skipped' })
+    @Transactional
+    @RunOnLeader()
+    async guarded() {
+      return transaction.getStore();
+    }
+  }
+
+  it('runs once, on the leader, in either order and for any caller', async () => {
+    const { leader, standby, service } = await instances(Payments);
+    const calls = [leader, standby].flatMap((it) => [it.above(), it.below()]);
+    assert.deepEqual(
+      await Promise.all([...calls, service.ask('Payments.above')]),
+      Array(5).fill('covered'),
+    );
+    assert.deepEqual([leader.transactions, standby.transactions], [5, 0]);
+  });
+
+  it('leaves @LeaderOnly on the caller', async () => {
+    const { leader, standby } = await instances(Payments);
+    assert.deepEqual([await leader.guarded(), await standby.guarded()], ['covered', 'skipped']);
+  });
+
+  it('runs on the caller if the leader has only the plain handler, as one of 0.4 has', async () => {
+    const name = uniqueName();
+    const old = (await bootWith({ name })).get(LeaderElectionService);
+    old.handle('Payments.above', (payload) => ({ payload }));
+    await old.whenLeader();
+    const payments = (await bootWith({ name }, { providers: [Payments] })).get(Payments);
+    assert.deepEqual([await payments.above(), payments.transactions], [{ payload: [] }, 1]);
+    await assert.rejects(payments.below(), { code: 'NO_HANDLER' });
+  });
+});
+
+describe("a remote method's result", () => {
+  afterEach(closeAll);
+
+  class Account {
+    name = 'acme';
+    since = new Date(0);
+    @Exclude() password = 'secret';
+    @Expose({ groups: ['admin'] }) notes = 'secret';
+    @Expose({ name: 'uid' }) id = 7;
+    @Transform(({ value }) => `****${value.slice(-4)}`) card = 'secret-1234';
+    @Transform(({ value }) => value.map(({ name }: Account) => name)) roles = [
+      { name: 'owner', key: 'secret' },
+    ];
+    @Expose() get title() {
+      return this.name.toUpperCase();
+    }
+  }
+  @Exclude()
+  class Team {
+    @Expose() members = [new Account(), new Account()];
+    budget = 'secret';
+  }
+  class Entity {
+    id = 1;
+    @Exclude() hash = 'secret';
+    @Transform(() => '***') pin = 'secret';
+    owner = new Account();
+    toJSON() {
+      return { ...this, owner: { ...this.owner } };
+    }
+  }
+  const page = () => ({ 2: new Entity(), password: 'public', teams: [new Team(), null] });
+  const response = (value: unknown): unknown => JSON.parse(JSON.stringify(instanceToPlain(value)));
+
+  let cancelled = 0;
+  class Ticket {
+    @Exclude() key = 'secret';
+    @Transform(({ value }) => value.split(',')) tags = ['parsed already'];
+    cancel = () => cancelled++;
+  }
+  class OutOfStock extends Error {}
+
+  @Injectable()
+  class Accounts {
+    @RunOnLeader() async page() {
+      return page();
+    }
+    @RunOnLeader({ quiet: true }) async echo<T>(value: T) {
+      return value;
+    }
+    @RunOnLeader() async index() {
+      return new Map();
+    }
+    @RunOnLeader() async order() {
+      throw new OutOfStock();
+    }
+    @RunOnLeader() async file() {
+      return new StreamableFile(Buffer.from('a,b'));
+    }
+  }
+
+  it('is serialized as the original would be, also after travelling as an argument', async () => {
+    const { leader, standby } = await instances(Accounts);
+    assert.doesNotMatch(JSON.stringify(response(page())), /secret/);
+    for (const result of [await leader.page(), await standby.page(), await standby.echo(page())]) {
+      assert.deepEqual(response(result), response(page()));
+      assert.equal(JSON.stringify(result), JSON.stringify(page())); // code still reads every field
+    }
+  });
+
+  it('keeps its exclusions in a copy for a response type, and for a field that is set later', async () => {
+    class Page {}
+    class Session {
+      @Exclude() token?: string;
+    }
+    const { standby } = await instances(Accounts);
+    assert.deepEqual(response(plainToInstance(Page, await standby.page())), response(page()));
+    const session = await standby.echo(new Session());
+    session.token = 'secret';
+    assert.deepEqual(response(session), {});
+  });
+
+  it("obeys a route's excludeExtraneousValues, and omits a masked field that the caller changes", async () => {
+    const { standby, logger } = await instances(Accounts);
+    const account = await standby.echo(new Account());
+    assert.deepEqual(instanceToPlain(account, { excludeExtraneousValues: true }), {
+      uid: 7,
+      title: 'ACME',
+    });
+    account.card = 'secret-5678';
+    assert.equal(instanceToPlain(account).card, undefined);
+    assert.match(logger.problems.join(), /the field card is left out/);
+  });
+
+  it('keeps an exclusion beside a function and a rule for requests, and calls no function', async () => {
+    const { standby } = await instances(Accounts);
+    assert.deepEqual(
+      [response(await standby.echo(new Ticket())), cancelled],
+      [{ tags: ['parsed already'] }, 0],
+    );
+  });
+
+  it('names a lost class once, and refuses a stream', async () => {
+    const { standby, logger } = await instances(Accounts);
+    for (let round = 0; round < 2; round++) {
+      await standby.index();
+      await standby.echo(new Map());
+      await assert.rejects(standby.order());
+      await assert.rejects(standby.file(), /Accounts\.file returned a file or stream/);
+    }
+    assert.equal(logger.problems.length, 2);
+    assert.match(logger.problems[0]!, /Accounts\.index: the result's Map .* Return plain data/);
+    assert.match(logger.problems[1]!, /Accounts\.order: .* @Catch\(OutOfStock\)/);
+  });
+
+  it("does not depend on the caller's context, which is said once", async () => {
+    @Injectable()
+    class Tenants {
+      constructor(@Inject(AsyncLocalStorage) readonly context: AsyncLocalStorage<string>) {}
+      @RunOnLeader() async current() {
+        return this.context.getStore();
+      }
+    }
+    const context = new AsyncLocalStorage<string>();
+    const { leader, logger } = await instances(Tenants, {
+      provide: AsyncLocalStorage,
+      useValue: context,
+    });
+    for (const tenant of ['a', 'b'])
+      assert.equal(await context.run(tenant, () => leader.current()), undefined);
+    assert.equal(logger.problems.length, 1);
+    assert.match(logger.problems[0]!, /Tenants\.current: the caller's context .* as arguments/);
+  });
+});
+
+describe('LeaderExceptionFilter', () => {
+  it('maps our codes, hides their messages, and leaves other codes to other filters', async () => {
+    @Controller()
+    class Routes {
+      @Get(':code')
+      @RunOnLeader()
+      async fail(@Param('code') code: ErrorCode) {
+        throw new InterrexError('internal', code);
+      }
+    }
+    const imports = [LeaderElectionModule.forRoot({ name: uniqueName(), url: 'memory:' })];
+    @Module({ imports, controllers: [Routes] })
+    class Shop {}
+    const app = await NestFactory.create(Shop, new ExpressAdapter(), { logger: false });
+    await app.useGlobalFilters(new LeaderExceptionFilter()).listen(0, '127.0.0.1');
+    const statuses = {
+      SKIPPED: 409,
+      STOPPED: 503,
+      NO_HANDLER: 503,
+      TIMEOUT: 504,
+      OUTCOME_UNKNOWN: 504,
+      CONFIG: 500,
+    };
+    try {
+      for (const [code, status] of Object.entries(statuses)) {
+        const answer = await fetch(`${await app.getUrl()}/${code}`);
+        const body = await answer.text();
+        assert.deepEqual(
+          [
+            answer.status,
+            answer.headers.has('retry-after'),
+            body.includes(code),
+            body.includes('internal'),
+          ],
+          [status, status === 503, status !== 500, false],
+        );
+      }
+    } finally {
+      await app.close();
+    }
+  });
+});

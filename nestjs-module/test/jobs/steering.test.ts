@@ -1,0 +1,142 @@
+/** An operator pauses a job, stops its timer or runs it now. */
+import assert from 'node:assert/strict';
+import { Injectable, Logger } from '@nestjs/common';
+import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
+import { LeaderElectionService } from '@interrex/nestjs';
+import { LeaderCron, LeaderScheduler } from '@interrex/nestjs/schedule';
+import type { JobRecord, JobRun } from 'interrex';
+import { bootWith, closeAll, RecordingLogger, tick, until, uniqueName } from '../support.js';
+
+const EACH_SECOND = '* * * * * *';
+const YEARLY = '0 0 1 1 *';
+
+async function instance(
+  name: string,
+  work: (run: JobRun) => unknown,
+  time = EACH_SECOND,
+  overlap = 'allow',
+) {
+  @Injectable()
+  class Jobs {
+    @LeaderCron(time, { name: 'export', catchUp: true, overlap })
+    async run(run: JobRun) {
+      await work(run);
+    }
+  }
+  const logger = new RecordingLogger();
+  const metadata = { imports: [ScheduleModule.forRoot()], providers: [Jobs, LeaderScheduler] };
+  const app = await bootWith({ name }, metadata, logger);
+  const service = app.get(LeaderElectionService);
+  await service.whenCaughtUp();
+  async function recorded(isAwaited: (record: JobRecord) => boolean): Promise<JobRecord> {
+    for (; ; await tick()) {
+      const found = (await service.jobs()).find(isAwaited);
+      if (found) return found;
+    }
+  }
+  return { app, service, logger, recorded, jobs: app.get(Jobs) };
+}
+
+describe('steering a job', () => {
+  afterEach(closeAll);
+
+  it('keeps a pause through a deploy, and neither runs nor reports its ticks', async () => {
+    const name = uniqueName();
+    const ticks: number[] = [];
+    const old = await instance(name, (run) => ticks.push(run.tick));
+    await old.service.pauseJob('export');
+    const fromMs = Date.now();
+    await old.app.close();
+    await until('two ticks have passed', () => Date.now() > fromMs + 2000);
+    const next = await instance(name, (run) => ticks.push(run.tick));
+    await next.recorded(({ skippedTick }) => Number(skippedTick) > fromMs + 1000);
+    const toMs = Date.now();
+    await next.service.resumeJob('export');
+    await until('it runs again', () => ticks.at(-1)! >= toMs);
+    assert.deepEqual(
+      ticks.filter((it) => it > fromMs && it < toMs),
+      [],
+    );
+    assert.deepEqual(next.logger.problems, []);
+  });
+
+  it('runs a paused job now on the leader, once, and logs its error', async () => {
+    const name = uniqueName();
+    let fail = (_: Error) => {};
+    const leader = await instance(
+      name,
+      () => new Promise((_, reject) => (fail = reject)),
+      YEARLY,
+      'skip',
+    );
+    await leader.service.whenLeader();
+    const standby = await instance(name, () => assert.fail('on a standby'), YEARLY, 'skip');
+    await standby.service.pauseJob('export');
+    await standby.service.runNow('export');
+    await assert.rejects(standby.service.runNow('export'), { code: 'SKIPPED' });
+    await assert.rejects(leader.service.runNow('other'), { code: 'NO_HANDLER' });
+    fail(new Error('no disk'));
+    const record = await standby.recorded(({ manual }) => manual?.outcome === 'failed');
+    assert.deepEqual([record.tick, record.paused], [null, true]);
+    assert.match(standby.logger.problems.join(), /^error job "export" failed: Error: no disk/);
+  });
+
+  it('names runNow when a standby first skips a call of the method', async () => {
+    const name = uniqueName();
+    await (await instance(name, () => {}, YEARLY)).service.whenLeader();
+    const { jobs, logger } = await instance(name, () => assert.fail('on a standby'), YEARLY);
+    for (let calls = 0; calls < 2; calls++) await jobs.run({} as JobRun);
+    assert.equal(logger.problems.length, 1);
+    assert.match(logger.problems[0]!, /^warn job "export": a call was skipped.*runNow\("export"\)/);
+  });
+
+  it('warns of an option that no cron knows', () => {
+    const logger = new RecordingLogger();
+    Logger.overrideLogger(logger);
+    const options = { name: 'export', overlapp: 'skip' };
+    class Jobs {
+      @LeaderCron(YEARLY, options)
+      async run() {}
+    }
+    assert.match(logger.problems.join(), new RegExp(`${Jobs.name}.run: unknown option overlapp`));
+  });
+
+  it('gives a manual run that waits for its turn to the next leader, unless it has timed out', async () => {
+    const name = uniqueName();
+    const runs: string[] = [];
+    let finish = () => {};
+    const finished = new Promise<void>((resolve) => (finish = resolve));
+    const both = [await instance(name, () => {}, YEARLY)];
+    await both[0]!.service.whenLeader();
+    both.push(await instance(name, () => {}, YEARLY));
+    both.forEach(({ app }, index) => {
+      const work = () => (runs.push(`on ${index}`), finished);
+      app.get(LeaderScheduler).add('digest', YEARLY, work, { overlap: 'wait' });
+    });
+    const { service } = both[1]!;
+    await service.runNow('digest');
+    const waiting = service.runNow('digest');
+    await assert.rejects(service.runNow('digest', { timeout: 100 }), { code: 'TIMEOUT' });
+    const closing = both[0]!.app.close();
+    await until('it drains', () => !both[0]!.service.isLeader());
+    finish();
+    await Promise.all([waiting, closing]);
+    await both[1]!.recorded(({ manual }) => manual?.outcome === 'done' && runs.length > 1);
+    assert.deepEqual(runs, ['on 0', 'on 1']);
+  });
+
+  it('does not leave the ticks of a stopped timer to the next leader', async () => {
+    const name = uniqueName();
+    const ticks: number[] = [];
+    const leader = await instance(name, () => {});
+    await leader.service.whenLeader();
+    const standby = await instance(name, (run) => ticks.push(run.tick));
+    await leader.app.get(SchedulerRegistry).getCronJob('export').stop();
+    const stoppedMs = Date.now();
+    const last = await standby.recorded((it) => Number(it.skippedTick) > stoppedMs + 1000);
+    await leader.app.close();
+    await until('the successor runs it', () => ticks.length > 0);
+    assert.ok(ticks[0]! > last.skippedTick!);
+    assert.deepEqual(standby.logger.problems, []);
+  });
+});

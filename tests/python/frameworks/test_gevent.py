@@ -1,0 +1,116 @@
+"""Under gevent's monkey patches: whoever waits for an election lets the other greenlets go on."""
+
+import signal
+
+from conftest import LIMIT
+from election import test_interrupt
+
+PATCHED = """
+    from gevent import monkey; monkey.patch_all()
+"""
+
+GIVES_WAY = """
+    import sys, time
+    import gevent, gevent.event
+    from interrex import Election, ElectionTimeout
+
+    ticks = 0
+    begun = gevent.event.Event()
+
+    def tick():
+        global ticks
+        while True:
+            gevent.sleep(0.01)
+            ticks += 1
+
+    def gives_way(call, *arguments):
+        before = ticks
+        result = call(*arguments)
+        assert ticks - before >= 2, (call, ticks - before)
+        return result
+
+    def times_out():
+        try:
+            with second.lead(timeout=0.4):
+                raise AssertionError("two leaders")
+        except ElectionTimeout:
+            return time.monotonic()
+
+    def work(leadership):
+        begun.set()
+        leadership.draining.wait()
+        gevent.sleep(0.2)
+
+    gevent.spawn(tick)
+    url, name = sys.argv[1:]
+    first, second = (Election(name, url=url, heartbeat=0.05, timeout=5) for _ in range(2))
+    with first, second:
+        with first.lead():
+            since = time.monotonic()
+            waiting = [gevent.spawn(times_out) for _ in range(5)]
+            gives_way(gevent.joinall, waiting)
+            assert all(0.4 <= one.get() - since < 3 for one in waiting)
+            with gevent.Timeout(0.2, False):
+                gives_way(list, second.events())
+            gives_way(list, second.events(timeout=0.2))
+            working = gevent.spawn(second.run, work)
+            gevent.sleep(0.1)
+            second.set_meta("asks while another waits", timeout=20)
+        begun.wait()
+        gives_way(second.resign)
+    assert working.get() is None
+    print(first.role, second.role)
+"""
+
+
+def test_whoever_waits_gives_way(programs, shared_redis, name):
+    """Each call that can wait, in greenlets that wait for the same elections and for each other."""
+    program = programs(PATCHED + GIVES_WAY, shared_redis.url, name)
+    assert program.finish() == "stopped stopped"
+
+
+def test_signals_are_what_they_are_to_threads(programs, shared_redis, name):
+    """Ctrl-C ends a wait, and a handler stops the election that is waited for."""
+
+    def start(text, calls, call):
+        code = PATCHED + text.replace("{statement}", calls[call])
+        return programs(code, call, shared_redis.url, f"{name}-{call}-{len(text)}")
+
+    ended = [
+        start(test_interrupt.PROGRAM, test_interrupt.CALLS, call)
+        for call in ("lead", "draining", "stop")
+    ]
+    stopped = [
+        start(test_interrupt.STOPPED, test_interrupt.HANDLED, call)
+        for call in ("lead", "work", "is_leader")
+    ]
+    for program in ended + stopped:
+        assert program.line() == "waits"
+    test_interrupt.wait_a_little()
+    for program in ended:
+        program.signal(signal.SIGINT)
+    for program in stopped:
+        program.signal(signal.SIGTERM)
+    for program in ended:
+        assert program.line().startswith("interrupted ")
+        assert program.line() == "stopped"
+        assert program.process.wait(LIMIT) == 0  # gevent says on stderr what a handler raised
+    for program in stopped:
+        assert program.line() == "asked"
+        assert program.finish() == "stopped"
+
+
+BRIEF_WAITS = """
+    import sys
+    from interrex import Election
+
+    with Election(sys.argv[1], url="memory:", candidate=False) as election:
+        for _ in range(20):
+            list(election.events(timeout=0.0009))
+    print(election.role)
+"""
+
+
+def test_a_wait_below_a_millisecond_gives_no_warning(programs, name):
+    """libuv, gevent's loop on Windows, warns of such timers. Any wait can have that little left."""
+    assert programs(PATCHED + BRIEF_WAITS, name).finish() == "stopped"

@@ -1,0 +1,119 @@
+"""Without its compiled part the package imports, and test elections work."""
+
+import itertools
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import sysconfig
+
+import pytest
+
+import interrex
+from interrex import _interrex
+from interrex._absent import extension as _absent
+
+HERE = pathlib.Path(__file__).parent
+PACKAGE = pathlib.Path(interrex.__file__).parent
+
+
+@pytest.fixture(scope="module")
+def bare(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("bare")
+    shutil.copytree(PACKAGE, folder / "interrex", ignore=shutil.ignore_patterns("*.so", "*.pyd"))
+    return folder
+
+
+def output(code, first_on_path):
+    folders = (first_on_path, HERE, HERE.parent, HERE.parents[1] / "support")
+    folders += (os.environ.get("PYTHONPATH", HERE),)
+    path = os.pathsep.join(map(str, folders))
+    done = subprocess.run(
+        [sys.executable, "-W", "error::ResourceWarning", "-c", code],
+        env={**os.environ, "PYTHONPATH": path},
+        capture_output=True,
+        text=True,
+    )
+    assert done.returncode == 0, done.stderr
+    assert "ResourceWarning" not in done.stderr
+    return done.stdout.splitlines()
+
+
+def test_every_module_imports_and_what_needs_the_core_says_why_it_is_missing(bare):
+    lines = output(
+        """if True:
+        import importlib, pkgutil
+        import interrex
+        for module in pkgutil.walk_packages(interrex.__path__, "interrex."):
+            importlib.import_module(module.name)
+        print(interrex.versions["extension"])
+        for call in (
+            lambda: interrex.Election("billing", url="memory:", timeout=3),
+            lambda: interrex.aio.Election("billing"),
+            lambda: interrex.Partitions("billing", partitions=2),
+            lambda: interrex._settings.refuse_unknown(["timeout"], "{}"),
+            interrex.schema,
+            lambda: interrex.fence.redis.lua,
+            lambda: interrex.fence.redis.before("return 1"),
+            lambda: interrex.fence.sql.postgres,
+        ):
+            try:
+                print(call())
+            except interrex.ConfigError as error:
+                print(error.code, error)
+        """,
+        bare,
+    )
+    assert lines[0] == "None"
+    assert len(lines) == 9
+    for line in lines[1:]:
+        assert line.startswith("UNSUPPORTED interrex cannot load its extension module for ")
+        assert sysconfig.get_platform() in line
+        assert "Reinstall interrex" in line
+
+
+def test_a_test_election_gives_and_tells_the_same_as_with_it(bare):
+    code = "import transcript, interrex; print(interrex.versions['extension'] is None)"
+    *real, is_absent = output(code, PACKAGE.parent)
+    assert is_absent == "False"
+    assert real[-1] == "a tick of a standby ('ElectionTimeout', 'TIMEOUT') False"
+    assert output(code, bare) == [*real, "True"]
+
+
+def test_the_tests_of_test_elections_pass(bare):
+    code = """if True:
+        import interrex, test_testing, test_testing_partitions
+        found = vars(test_testing) | vars(test_testing_partitions)
+        tests = [test for name, test in found.items() if name.startswith("test_")]
+        for test in tests:
+            test()
+        print(interrex.versions["extension"], len(tests) > 0)
+    """
+    assert output(code, bare) == ["None True"]
+
+
+def test_a_moved_partition_keeps_its_ticks(bare):
+    code = """if True:
+        import asyncio, partitions.test_partitions_once as it
+        asyncio.run(it.test_a_tick_that_a_move_cut_short_is_retried_when_the_partition_returns())
+    """
+    output(code, bare)
+
+
+def test_failed_work_spares_a_running_job(bare):
+    code = "import supervision.test_unrelated_work as it; it.test_a_test_election_does_the_same()"
+    output(code, bare)
+
+
+def test_the_constants_that_stand_in_for_the_core_are_the_same():
+    assert {row[:3] for row in _absent.options()} < {row[:3] for row in _interrex.options()}
+    assert _absent.FORKED == _interrex.FORKED
+    for text in ("a", " a \r\n", '\ufeff"5"', "' true '", '"a', '\n"a" '):
+        for is_name in (False, True):
+            assert _absent.trim(text, is_name) == _interrex.trim(text, is_name)
+
+
+def test_calls_are_admitted_in_a_drain_as_by_the_core():
+    for facts in itertools.product(range(4), *[(False, True)] * 3):
+        assert _absent.drain_admit(*facts) == _interrex.drain_admit(*facts), facts

@@ -16,7 +16,7 @@ const unsupported = (message) => new InterrexError(message, 'UNSUPPORTED');
 // Where this package is; null where a bundler has put this file into one of its own, away from the addon.
 function findPackage() {
   try {
-    const root = path.join(__dirname, '..', '..', '..', '..');
+    const root = path.join(__dirname, '..', '..', '..');
     const manifest = JSON.parse(fs.readFileSync(path.join(root, 'package.json'), 'utf8'));
     const { name, version, optionalDependencies = {} } = manifest;
     return name === 'interrex' ? { root, version, optionalDependencies } : null;

@@ -19,14 +19,15 @@ languages() {
     for suite in c node python cli nest docs tooling; do "suite_$suite"; done
 }
 
-suite_quick() {
+# A selection takes some jobs from several suites.
+selection_quick() {
     suite_lint
     suite_types
     c_left_out=$long_tests languages
     only "^(?!$long_tests)"
 }
 
-suite_long() {
+selection_long() {
     languages
     only "$long_tests"
 }
@@ -44,7 +45,7 @@ declare -A other_tests_of=(
     [supervision]='cli/test_unrelated'
 )
 
-suite_feature() {
+selection_feature() {
     local features wanted
     features=$(printf '%s\n' "${node_tests[@]}" "${python_tests[@]}" | cut -d / -f 3 | sort -u)
     grep -qxF -- "${FEATURE:-}" <<<"$features" ||

@@ -32,9 +32,9 @@ while [ $# -gt 0 ] && [[ $1 != -* ]]; do
 done
 [ ${#suites[@]} != 0 ] || suites=(quick)
 for suite in "${suites[@]}"; do
-    declare -F "suite_$suite" >/dev/null ||
+    function=$(declare -F "suite_$suite" || declare -F "selection_$suite") ||
         { echo "test: no suite is called $suite; there are: $(compgen -A function suite_ | cut -c 7- | xargs)" >&2; exit 2; }
-    "suite_$suite"
+    "$function"
 done
 
 # On a disk, one fsync of a database can wait seconds for what another job has written.

@@ -26,8 +26,8 @@ def bare(tmp_path_factory):
 
 
 def output(code, first_on_path):
-    folders = (first_on_path, HERE, HERE.parent, HERE.parents[1] / "support")
-    folders += (os.environ.get("PYTHONPATH", HERE),)
+    tests = [HERE.parent / it for it in ("testing", "partitions", "supervision", ".", "../support")]
+    folders = (first_on_path, *tests, os.environ.get("PYTHONPATH", HERE))
     path = os.pathsep.join(map(str, folders))
     done = subprocess.run(
         [sys.executable, "-W", "error::ResourceWarning", "-c", code],
@@ -95,15 +95,14 @@ def test_the_tests_of_test_elections_pass(bare):
 
 def test_a_moved_partition_keeps_its_ticks(bare):
     code = """if True:
-        import asyncio, partitions.test_partitions_once as it
+        import asyncio, test_partitions_once as it
         asyncio.run(it.test_a_tick_that_a_move_cut_short_is_retried_when_the_partition_returns())
     """
     output(code, bare)
 
 
 def test_failed_work_spares_a_running_job(bare):
-    code = "import supervision.test_unrelated_work as it; it.test_a_test_election_does_the_same()"
-    output(code, bare)
+    output("import test_unrelated_work as it; it.test_a_test_election_does_the_same()", bare)
 
 
 def test_the_constants_that_stand_in_for_the_core_are_the_same():

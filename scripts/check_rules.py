@@ -282,10 +282,12 @@ RULES = [
             "bindings/*/*/status.py",
             "bindings/*/once.*",  # they pass the job ledger's option `retry` on
             "bindings/node/jobs/every.js",
+            "bindings/node/jobs/options.js",
             "bindings/node/jobs/schedule/planner.js",
             "bindings/python/interrex/_jobs/every.py",
             "bindings/python/interrex/_jobs/period_*.py",
             "bindings/python/interrex/_jobs/once.py",
+            "bindings/python/interrex/_jobs/options.py",
             "bindings/python/interrex/_jobs/methods.py",
             "bindings/python/interrex/_native/once.c",
             "bindings/python/interrex/apscheduler.py",

@@ -8,12 +8,10 @@ import type {
   EveryOptions,
   JobRecord,
   JobRun,
-  Lock,
-  LockHolder,
   PeriodicJob,
   RunOnceOptions,
-  WithLockOptions,
 } from './jobs/job-types.js';
+import type { Lock, LockHolder, WithLockOptions } from './locks/lock-types.js';
 import type { Succession } from './election/succession-types.js';
 
 export type { AskOptions, CallContext, CallHandler } from './calls/call-types.js';
@@ -23,12 +21,10 @@ export {
   current,
   type CurrentWork,
   type EveryOptions,
-  type Lock,
-  type LockHolder,
   type Overlap,
   type PeriodicJob,
-  type WithLockOptions,
 } from './jobs/job-types.js';
+export type { Lock, LockHolder, WithLockOptions } from './locks/lock-types.js';
 export type { LeadOptions, RunOptions } from './supervision/lead-types.js';
 export type { JobOutcome, JobRecord, JobRun, RunOnceOptions } from './jobs/job-types.js';
 export {

@@ -95,10 +95,31 @@ export interface Calendar {
   backlogStart?(now: number): number;
 }
 
-export interface JobPolicy {
-  readonly catchUp?: boolean | undefined;
-  readonly retry?: boolean | undefined;
-  readonly grace?: number | undefined;
+export interface JobOption {
+  /** Schedulers take both kinds, and `runOnce()` only those of a run. */
+  readonly scope: 'run' | 'schedule';
+  readonly type: 'boolean' | 'number' | 'string';
+  /** A time is rounded up for the core. */
+  readonly unit?: 'milliseconds';
+  /** It also replaces null. Without one, the core's default applies. */
+  readonly default?: unknown;
+  /** Completes "it must be" in an error. */
+  readonly rule: string;
+  /** Is given a value of the right type. */
+  readonly accepts?: (value: never) => boolean;
+}
+
+export const JOB_OPTIONS: Record<string, JobOption>;
+export function jobOptionNames(): string[];
+export function isAccepted(option: JobOption, value: unknown): boolean;
+export function needsLedger(policy: JobPolicy): boolean;
+export function effectiveOverlap(policy: JobPolicy): api.Overlap;
+
+type WithoutAnyString<T> = T extends unknown ? (string extends T ? never : T) : never;
+type Converted<Options> = { readonly [Name in keyof Options]: WithoutAnyString<Options[Name]> };
+
+/** A job's options, converted from strings and checked. */
+export interface JobPolicy extends Converted<Omit<api.EveryOptions, 'overlap'>> {
   /** `prefer-skip` accepts a backend without locks. */
   readonly overlap: api.Overlap | 'prefer-skip';
   /** A leader that keeps no ledger is taken to run the job. */

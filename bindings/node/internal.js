@@ -8,6 +8,13 @@ const current = require('./supervision/current.js');
 const { IS_STARTED, JITTER_OFFSET } = require('./election/election.js');
 const { hasCode } = require('./common/error.js');
 const { JOB_NAME_RULE, isJobName } = require('./jobs/every.js');
+const {
+  JOB_OPTIONS,
+  effectiveOverlap,
+  isAccepted,
+  jobOptionNames,
+  needsLedger,
+} = require('./jobs/options.js');
 const { IS_LISTED } = require('./calls/handlers.js');
 const { isEnding, isInterruption } = require('./supervision/interruption.js');
 const { REFRESH } = require('./keys/keys.js');
@@ -62,6 +69,7 @@ const setDetails = (error, value) =>
 
 module.exports = {
   JOB_NAME_RULE,
+  JOB_OPTIONS,
   Period,
   ScheduleTable,
   TickPlanner,
@@ -71,13 +79,17 @@ module.exports = {
   asSwitch,
   asText,
   defaults,
+  effectiveOverlap,
   enter,
   hasCode,
   hasListedKey,
+  isAccepted,
   isEnding,
   isInterruption,
   isJobName,
+  jobOptionNames,
   metaOf,
+  needsLedger,
   ofElection,
   ofGroup,
   setDetails,

@@ -17,8 +17,11 @@ static int ask(irx_election *election, irx_once_mode mode, const char *job, int6
 {
     uint64_t ticket;
     irx_error error = {0};
-    const irx_once once = {.job = job, .tick = until_ms, .mode = mode, .grace_ms = GRACE_MS};
-    bool is_settled = irx_election_once_begin(election, &once, &ticket, &error) != 0;
+    const irx_once_request request = {
+        .size = sizeof request,
+        .once = {.job = job, .tick = until_ms, .mode = mode, .grace_ms = GRACE_MS},
+    };
+    bool is_settled = irx_election_once_request(election, &request, &ticket, &error) != 0;
     irx_event *event;
     while (!is_settled && irx_election_next_event(election, &event, -1) == 0) {
         is_settled = event->kind == IRX_SETTLED && event->ticket == ticket;

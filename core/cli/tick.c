@@ -94,9 +94,12 @@ int cli_tick_ask(cli_tick *tick, const cli_arguments *arguments, irx_election *e
     if (!arguments->given[CLI_TICK]) {
         tick->once.tick = irx__clock_wall_ns() / 1000000;
     }
-    const irx_overlap overlap = (irx_overlap)read_overlap(arguments->given[CLI_OVERLAP]);
-    const int code =
-        irx_election_once_begin_with(election, &tick->once, overlap, &tick->ticket, &error);
+    const irx_once_request request = {
+        .size = sizeof request,
+        .overlap = (irx_overlap)read_overlap(arguments->given[CLI_OVERLAP]),
+        .once = tick->once,
+    };
+    const int code = irx_election_once_request(election, &request, &tick->ticket, &error);
     if (code == IRX_EUNSUPPORTED && !arguments->given[CLI_TICK]) {
         tick->is_used = false; /* --at-least still holds the leadership */
     } else if (code != 0) {

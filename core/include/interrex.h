@@ -550,6 +550,22 @@ IRX_API int irx_election_once_begin(irx_election *election, const irx_once *once
 IRX_API int irx_election_once_begin_with(irx_election *election, const irx_once *once,
                                          irx_overlap overlap, uint64_t *ticket, irx_error *error);
 
+/* A request with every option of a job. Set `size` to sizeof(irx_once_request), and leave the fields that
+ * you do not need zero.
+ *
+ * Later releases append fields, whose default is zero. A newer library gives the default to those that
+ * the program's header lacks. An older one fails with IRX_EUNSUPPORTED if a field that it does not know
+ * is set. */
+typedef struct irx_once_request {
+    size_t size;
+    irx_overlap overlap;
+    irx_once once;
+} irx_once_request;
+
+/* As irx_election_once_begin, which is a short form of this. IRX_ECONFIG also for a bad `size`. */
+IRX_API int irx_election_once_request(irx_election *election, const irx_once_request *request,
+                                      uint64_t *ticket, irx_error *error);
+
 /* Ends a run as IRX_JOB_DONE, IRX_JOB_FAILED or IRX_JOB_INTERRUPTED, or withdraws a request that still
  * waits. The outcome is recorded in the background; a stop and a close wait for that. IRX_ENOTLEADER:
  * it counts as interrupted, as it does when its leadership is over or when it fails during a handover.
@@ -655,6 +671,19 @@ typedef struct irx_lock_options {
 /* As irx_election_lock, with options. Callers with different options exclude each other. */
 IRX_API int irx_election_lock_with(irx_election *election, const char *key,
                                    irx_lock_options options, irx_lock *lock, irx_error *error);
+
+/* A request with every option of a lock. Set `size` to sizeof(irx_lock_request). It grows as
+ * irx_once_request does. */
+typedef struct irx_lock_request {
+    size_t size;
+    const char *key;
+    irx_lock_options options;
+} irx_lock_request;
+
+/* As irx_election_lock, which is a short form of this. It copies the request. IRX_ECONFIG also for a bad
+ * `size`, and IRX_EUNSUPPORTED if a field that this library does not know is set. */
+IRX_API int irx_election_lock_request(irx_election *election, const irx_lock_request *request,
+                                      irx_lock *lock, irx_error *error);
 
 /* Asks who holds the lock of `key`, without taking it; returns at once. One IRX_SETTLED event with *ticket
  * follows. Its `leader` is the holder, with no session if the key is free or its lease is over. Threads and

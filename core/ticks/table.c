@@ -150,9 +150,10 @@ static void drop_tick(irx__call *call)
     *once = (irx_once){.job = once->job, .mode = once->mode, .grace_ms = once->grace_ms};
 }
 
-int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, irx_overlap overlap, uint64_t ticket,
+int irx__ticks_begin(irx__ticks *ticks, const irx_once_request *request, uint64_t ticket,
                      void *cookie, int64_t now_ms, irx_error *error)
 {
+    const irx_once *once = &request->once;
     /* A binding withdraws kept requests at the same limit, which takes effect only at the next step. */
     if (ticks->call_count >= (once->mode == IRX_ONCE_KEEP ? 2 * CALLS_MAX : CALLS_MAX)) {
         return irx__error_set(error, IRX_EFULL, "%d ticks are waiting or running already",
@@ -168,7 +169,7 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, irx_overlap overla
     call->job = job;
     call->once = *once;
     call->once.job = job->name;
-    call->overlap = overlap;
+    call->overlap = request->overlap;
     call->once.schedule = size > 0 ? memcpy(call->schedule, once->schedule, size) : NULL;
     call->once.grace_ms = once->grace_ms > 0 ? once->grace_ms : IRX_GRACE_DEFAULT_MS;
     call->ticket = ticket;

@@ -172,7 +172,7 @@ int irx__tick_check_text(const char *what, const char *text, irx_error *error);
 /* Refuses a bad job name, tick or option, and names it. */
 int irx__once_check(const irx_once *once, irx_error *error);
 /* Takes a checked request, and copies it. IRX_EFULL, IRX_ENOMEM. */
-int irx__ticks_begin(irx__ticks *ticks, const irx_once *once, irx_overlap overlap, uint64_t ticket,
+int irx__ticks_begin(irx__ticks *ticks, const irx_once_request *request, uint64_t ticket,
                      void *cookie, int64_t now_ms, irx_error *error);
 /* As irx_election_once_end. */
 int irx__ticks_end(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome,

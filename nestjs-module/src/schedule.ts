@@ -35,7 +35,7 @@ const logger = new Logger(LOG_CONTEXT);
  * `retry` has an interrupted run repeated. The method receives its `JobRun`, and must return a promise.
  *
  * @param cronTime - as for `@Cron`
- * @param options - those of `@Cron`, `election`, `overlap`, `catchUp`, `retry`, `grace`, `jitter` and `passRun`
+ * @param options - those of `@Cron` and of `every()`, and also `election` and `passRun`
  */
 export function LeaderCron(
   cronTime: CronTime,

@@ -20,6 +20,7 @@ from .releases import FIRST, environment, run
 
 # Only the library allocates these, one at a time, so they may grow at the end.
 GROWING = {"irx_event", "irx_option", "irx_metric"}
+GROWING |= {"irx_once_request", "irx_lock_request"}  # these carry their size
 # Programs get these objects from an election and never construct them.
 INTERNAL_CONSTRUCTORS = (".Leadership.__init__", ".Draining.__init__")
 

@@ -140,8 +140,10 @@ call *ask_with(member *m, int job, irx_once once, irx_overlap overlap)
         w.tallies[job][index].is_asked = true;
     }
     assert_int_equal(irx__once_check(&once, NULL), 0);
-    assert_int_equal(
-        irx__ticks_begin(m->ticks, &once, overlap, (uint64_t)m->call_count, c, w.now_ms, NULL), 0);
+    assert_int_equal(irx__ticks_begin(m->ticks,
+                                      &(irx_once_request){.overlap = overlap, .once = once},
+                                      (uint64_t)m->call_count, c, w.now_ms, NULL),
+                     0);
     m->is_poked = true;
     return c;
 }

@@ -7,7 +7,7 @@ const { InterrexError } = require('../common/error.js');
 
 /** @import { JobOutcome, JobRecord, Token } from '../index.js' */
 /**
- * @typedef {{ job: string, tick: number, mode: number, grace: number, retry?: boolean, overlap: number, next?: number, schedule?: string }} Request
+ * @typedef {{ job: string, tick: number, mode: number, grace?: number, retry?: boolean, overlap: number, next?: number, schedule?: string }} Request
  * @typedef {{ -readonly [Key in keyof JobRecord]: JobRecord[Key] }} Row
  * @typedef {Pick<Row, 'outcome' | 'startedAt' | 'durationMs'> & { tick?: number | null }} Run
  */

@@ -7,17 +7,16 @@ const { InterrexError, tell } = require('../common/error.js');
 const { failure } = require('../supervision/interruption.js');
 const { checkFunction } = require('../supervision/lead.js');
 const native = require('../native/native.js');
-const { readOptions } = require('./once.js');
+const { jobOptionNames, readJobOptions } = require('./options.js');
 const { Period } = require('./schedule/period.js');
 const { TickPlanner } = require('./schedule/planner.js');
 const { ScheduleTable } = require('./schedule/table.js');
-const { asBoolean, asNumber } = require('../common/settings.js');
+const { asNumber } = require('../common/settings.js');
 const { shown } = require('../common/values.js');
 
-/** @import { Election, EveryOptions, JobRun, Overlap, PeriodicJob } from '../index.js' */
+/** @import { Election, EveryOptions, JobRun, PeriodicJob } from '../index.js' */
 /** @import { ScheduledJob } from '../internal.js' */
 
-const OPTIONS = ['overlap', 'retry', 'catchUp', 'grace', 'jitter'];
 const JOB_NAME_RULE = `a string of 1 to ${native.limits.jobName} bytes, without control characters`;
 
 /** @param {string} name @param {unknown} value @param {number} least @param {number} most @param {string} limit - `most` in words */
@@ -97,19 +96,12 @@ class Periods {
   #plan(job, given, options) {
     if (!isJobName(job)) throw refusal('the job name', job, JOB_NAME_RULE, 'string');
     const period = milliseconds('the period', given, Period.MIN_MS, Period.MAX_MS, '366 days');
-    checkOptions(options, 'every', OPTIONS);
-    const { catchUp: givenCatchUp, jitter: givenJitter, ...others } = options;
-    const jitter = milliseconds('jitter', asNumber(givenJitter) ?? 0, 0, period, 'the period');
-    const catchUp = asBoolean(givenCatchUp) ?? false;
-    if (typeof catchUp !== 'boolean') throw refusal('catchUp', catchUp, 'true or false', 'boolean');
-    const { retry = false, overlap, grace } = readOptions(others);
-    const offset = native.jitterOffset(this.#name, job, jitter);
+    checkOptions(options, 'every', jobOptionNames());
+    const jitter = milliseconds('jitter', asNumber(options.jitter) ?? 0, 0, period, 'the period');
     return {
-      period: new Period(period, offset),
-      catchUp,
-      retry,
-      overlap: /** @type {Overlap} */ (overlap),
-      grace,
+      ...readJobOptions(options, 'schedule'),
+      ...readJobOptions({ ...options }, 'run'),
+      period: new Period(period, native.jitterOffset(this.#name, job, jitter)),
     };
   }
 

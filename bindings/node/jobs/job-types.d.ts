@@ -19,33 +19,6 @@ export interface CurrentWork {
 /** Returns the innermost leader work or lock around the caller, at any call depth; undefined if there is none. */
 export function current(): CurrentWork | undefined;
 
-export interface WithLockOptions {
-  /** How long to wait while the key is taken, in milliseconds. Default 0; Infinity has no limit. */
-  wait?: number | string | undefined;
-  /** Ends the wait. It does not interrupt the function. */
-  signal?: AbortSignal | undefined;
-  /**
-   * How long the lock lasts without a renewal, in milliseconds: from three heartbeats to ten minutes. It is renewed, so it
-   * need not cover the work. On Redis, PostgreSQL and etcd the default is 15,000, unless the election sets `timeout`.
-   */
-  lease?: number | string | undefined;
-  /** Ends the lock with its holder's connection. A crash then frees it sooner, but a reset can let a second caller in. */
-  takeover?: 'fast' | undefined;
-}
-
-/** A lock that is held until `release()`, or to the end of its `await using` block. */
-export interface Lock extends Leadership, AsyncDisposable {
-  /** Never rejects. It may be called again, and is needed after a loss too. */
-  release(): Promise<void>;
-}
-
-export interface LockHolder {
-  /** Identifies this hold of the lock. It is not the `id` of the holder's election. */
-  readonly id: string;
-  /** The `label` of the holder's election. */
-  readonly label: string;
-}
-
 /** What becomes of a tick while the job is still running on any member. */
 export type Overlap = 'allow' | 'skip' | 'wait';
 

@@ -9,7 +9,8 @@ const { tell } = require('../common/error.js');
 const { describeThrown, lateFailure } = require('../supervision/interruption.js');
 const { checkFunction, settle } = require('../supervision/lead.js');
 const { reentered } = require('../locks/locks.js');
-const { asBoolean, asNumber, asText } = require('../common/settings.js');
+const { jobOptionNames, readJobOptions } = require('./options.js');
+const { asNumber } = require('../common/settings.js');
 const { shown } = require('../common/values.js');
 
 /** @import { Frame } from '../supervision/current.js' */
@@ -35,12 +36,10 @@ const MODES = [
   'keep',
 ];
 const OVERLAPS = ['allow', 'skip', 'wait', 'prefer-skip', 'prefer-wait'];
-const PUBLIC_OVERLAPS = OVERLAPS.slice(0, 3);
 const [DONE, INTERRUPTED] = [2, 4];
 
 // For our own schedulers, which may use another copy of this package: { mode, schedule, trustLeader, overlap }.
 const SCHEDULER = Symbol.for('interrex.scheduler');
-const OPTIONS = ['retry', 'overlap', 'grace', 'next', 'signal'];
 const LEDGER_GRACE_MS = 30_000;
 
 /** @param {string} name @param {unknown} tick */
@@ -51,18 +50,11 @@ function checkTick(name, tick) {
 
 /** @param {RunOnceOptions} options */
 function readOptions(options) {
-  checkOptions(options, 'runOnce', OPTIONS);
-  const retry = asBoolean(options.retry);
-  const [grace, next] = [options.grace, options.next].map(asNumber);
-  if (retry !== undefined && typeof retry !== 'boolean')
-    throw refusal('retry', retry, 'true or false', 'boolean');
-  if (grace !== undefined && !(typeof grace === 'number' && grace > 0))
-    throw refusal('grace', grace, 'a number of milliseconds above 0', 'number');
+  checkOptions(options, 'runOnce', [...jobOptionNames('run'), 'next', 'signal']);
+  const policy = readJobOptions(options, 'run');
+  const next = asNumber(options.next);
   if (next !== undefined) checkTick('next', next);
-  const overlap = asText(options.overlap) ?? 'allow';
-  if (!PUBLIC_OVERLAPS.includes(overlap))
-    throw refusal('overlap', overlap, "'allow', 'skip' or 'wait'", 'string');
-  return { retry, overlap, next, grace: Math.min(Math.ceil(grace ?? 0), Number.MAX_SAFE_INTEGER) };
+  return { ...policy, next };
 }
 
 /** 0 stands for no end. The core refuses a time in the past. @param {unknown} until */
@@ -115,9 +107,10 @@ class Jobs {
     checkName('the job name', job);
     checkTick('the tick', tick);
     checkFunction(fn, 'runOnce');
-    const { retry, overlap, next, grace } = readOptions(options);
+    const checked = readOptions(options);
+    const { retry, overlap } = checked;
     const { signal } = options;
-    const request = { job, tick, retry, next, grace, ...Reflect.get(options, SCHEDULER) };
+    const request = { job, tick, ...checked, ...Reflect.get(options, SCHEDULER) };
     if (overlap !== 'allow') request.overlap = overlap; // else the scheduler's preference applies
     // A run may ask for its own next tick without awaiting it.
     if (overlap === 'wait' && heldLocks(this.#handle, job).some(({ isOfJob }) => !isOfJob))
@@ -191,4 +184,4 @@ class Jobs {
   }
 }
 
-module.exports = { Jobs, SCHEDULER, INTERRUPTED, failedAt, isInsideJob, readOptions };
+module.exports = { Jobs, SCHEDULER, INTERRUPTED, failedAt, isInsideJob };

@@ -3,12 +3,12 @@
 // the functions that run under one.
 
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
-const { checkName, checkOptions, refusal, withTypedErrors } = require('../common/arguments.js');
+const { checkName, withTypedErrors } = require('../common/arguments.js');
 const { frameOf, heldLocks, runIn } = require('../supervision/current.js');
 const { InterrexError } = require('../common/error.js');
 const { checkFunction, checkResult } = require('../supervision/lead.js');
 const { grantLock } = require('../election/leadership.js');
-const { asNumber } = require('../common/settings.js');
+const { readLockOptions } = require('./options.js');
 const { shown } = require('../common/values.js');
 
 /** @import { Leadership, LockHolder, Token, WithLockOptions } from '../index.js' */
@@ -16,9 +16,9 @@ const { shown } = require('../common/values.js');
  * @typedef {{ taken: number, ended: number }} Tickets
  * @typedef {{ ticket: number, token: Token | null, holder: LockHolder | null, reason: string, error: Error | null }} Settled
  * @typedef {{ lock?: ReturnType<typeof grantLock>, wasAwaited?: true, release?: () => Promise<void> }} Call
- * @typedef {{ key: string, waitMs: number, leaseMs: number, isFast: boolean, signal: AbortSignal | undefined }} Request
+ * @typedef {{ key: string, options: ReturnType<typeof readLockOptions>, signal: AbortSignal | undefined }} Request
  * @typedef {object} Handle
- * @property {(key: string, waitMs: number, leaseMs: number, isFast: boolean) => Tickets} lock
+ * @property {(key: string, options: ReturnType<typeof readLockOptions>) => Tickets} lock
  * @property {(key: string) => number} lockHolder
  * @property {(taken: number, ended: number) => number} lockRemaining
  * @property {(taken: number, ended: number) => void} unlock
@@ -31,7 +31,6 @@ const { shown } = require('../common/values.js');
 
 /** An election's Locks, for @interrex/nestjs, which calls keep() and drain(). */
 const LOCKS = Symbol.for('interrex.locks');
-const OPTIONS = ['wait', 'signal', 'lease', 'takeover'];
 
 /** @param {string} key @param {string} caller */
 function reentered(key, caller) {
@@ -114,19 +113,10 @@ class Locks {
 
   /** @param {string} caller @param {string} key @param {WithLockOptions} options @returns {Request} */
   #request(caller, key, options) {
-    checkOptions(options, caller, OPTIONS);
-    const { signal, takeover } = options;
-    const wait = asNumber(options.wait) ?? 0;
-    const lease = asNumber(options.lease);
-    if (!(typeof wait === 'number' && wait >= 0))
-      throw refusal('wait', wait, 'a number of milliseconds, 0 or more, or Infinity', 'number');
-    if (lease !== undefined && !(typeof lease === 'number' && lease > 0 && lease < Infinity))
-      throw refusal('lease', lease, 'a positive number of milliseconds', 'number');
-    if (takeover !== undefined && takeover !== 'fast')
-      throw refusal('takeover', takeover, "'fast', or left out", 'string');
-    if (wait > 0 && heldLocks(this.#handle, key).length > 0) throw reentered(key, caller);
-    const waitMs = wait > Number.MAX_SAFE_INTEGER ? -1 : Math.ceil(wait);
-    return { key, waitMs, leaseMs: Math.ceil(lease ?? 0), isFast: takeover === 'fast', signal };
+    const checked = readLockOptions(options, caller);
+    if (checked.waitMs !== 0 && heldLocks(this.#handle, key).length > 0)
+      throw reentered(key, caller);
+    return { key, options: checked, signal: options.signal };
   }
 
   /** Events are delivered until the last call ends, even after a stop. @param {Call} call */
@@ -208,12 +198,12 @@ class Locks {
    *
    * @param {Call} call @param {Request} request @param {(lock: Leadership) => unknown} fn
    */
-  async #hold(call, { key, waitMs, leaseMs, isFast, signal }, fn) {
+  async #hold(call, { key, options, signal }, fn) {
     this.#calls.add(call);
     try {
       for (;;) {
         signal?.throwIfAborted();
-        const tickets = withTypedErrors(() => this.#handle.lock(key, waitMs, leaseMs, isFast));
+        const tickets = withTypedErrors(() => this.#handle.lock(key, options));
         this.#receiveEvents();
         const unlock = () => this.#handle.unlock(tickets.taken, tickets.ended);
         /** @type {{ lock: ReturnType<typeof grantLock>, onEnded: (event: Settled) => void } | undefined} */

@@ -1,4 +1,4 @@
-// The calls for jobs and locks. JavaScript has checked the types; the core checks the values.
+// The calls for jobs. JavaScript has checked the types; the core checks the values.
 #include "handle.h"
 
 #include <string>
@@ -6,7 +6,7 @@
 namespace interrex
 {
 
-// onceBegin({job, tick, grace, retry, mode, next, schedule, window, trustLeader, overlap}): a ticket.
+// onceBegin(request): a ticket.
 Napi::Value Handle::OnceBegin(const Napi::CallbackInfo &info)
 {
     if (election_ == nullptr) {
@@ -16,7 +16,10 @@ Napi::Value Handle::OnceBegin(const Napi::CallbackInfo &info)
     auto number = [&given](const char *key) { return given.Get(key).ToNumber().Int64Value(); };
     const std::string job = given.Get("job").ToString();
     const std::string schedule = given.Get("schedule").ToString();
-    irx_once once{};
+    irx_once_request request{};
+    request.size = sizeof request;
+    request.overlap = static_cast<irx_overlap>(number("overlap"));
+    irx_once &once = request.once;
     once.job = job.c_str();
     once.tick = number("tick");
     once.grace_ms = number("grace");
@@ -28,8 +31,7 @@ Napi::Value Handle::OnceBegin(const Napi::CallbackInfo &info)
     once.trust_leader = given.Get("trustLeader").ToBoolean();
     uint64_t ticket = 0;
     irx_error error{};
-    const auto overlap = static_cast<irx_overlap>(number("overlap"));
-    if (irx_election_once_begin_with(election_, &once, overlap, &ticket, &error) != IRX_OK) {
+    if (irx_election_once_request(election_, &request, &ticket, &error) != IRX_OK) {
         return Throw(info.Env(), make_error_, error);
     }
     return Ticket(info.Env(), IRX_OK, ticket);
@@ -99,65 +101,6 @@ Napi::Value Handle::JobConflict(const Napi::CallbackInfo &info)
     irx_error error{};
     return irx_election_job_conflict(election_, &error) ? Napi::String::New(info.Env(), error.text)
                                                         : info.Env().Null();
-}
-
-static irx_lock LockOf(const Napi::CallbackInfo &info)
-{
-    return {static_cast<uint64_t>(info[0].ToNumber().Int64Value()),
-            static_cast<uint64_t>(info[1].ToNumber().Int64Value())};
-}
-
-// lock(key, waitMs, leaseMs, isFast): its tickets, {taken, ended}.
-Napi::Value Handle::Lock(const Napi::CallbackInfo &info)
-{
-    if (election_ == nullptr) {
-        return Answer(info.Env(), IRX_ESTOPPED);
-    }
-    const std::string key = info[0].ToString();
-    irx_lock_options options{};
-    options.wait_ms = info[1].ToNumber().Int64Value();
-    options.lease_ms = info[2].ToNumber().Int64Value();
-    options.fast_takeover = info[3].ToBoolean();
-    irx_lock lock{};
-    irx_error error{};
-    if (irx_election_lock_with(election_, key.c_str(), options, &lock, &error) != IRX_OK) {
-        return Throw(info.Env(), make_error_, error);
-    }
-    Napi::Object tickets = Napi::Object::New(info.Env());
-    tickets.Set("taken", Number(lock.taken));
-    tickets.Set("ended", Number(lock.ended));
-    return tickets;
-}
-
-// lockHolder(key): a ticket.
-Napi::Value Handle::LockHolder(const Napi::CallbackInfo &info)
-{
-    if (election_ == nullptr) {
-        return Answer(info.Env(), IRX_ESTOPPED);
-    }
-    const std::string key = info[0].ToString();
-    uint64_t ticket = 0;
-    irx_error error{};
-    if (irx_election_lock_holder(election_, key.c_str(), &ticket, &error) != IRX_OK) {
-        return Throw(info.Env(), make_error_, error);
-    }
-    return Napi::Value::From(info.Env(), Number(ticket));
-}
-
-Napi::Value Handle::LockRemaining(const Napi::CallbackInfo &info)
-{
-    return Milliseconds(info.Env(), irx_election_lock_remaining_ms(election_, LockOf(info)));
-}
-
-// A request that has ended already needs nothing.
-void Handle::KeepLocks(const Napi::CallbackInfo &info)
-{
-    (void)irx_election_keep_locks(election_, info[0].ToBoolean());
-}
-
-void Handle::Unlock(const Napi::CallbackInfo &info)
-{
-    (void)irx_election_unlock(election_, LockOf(info));
 }
 
 } // namespace interrex

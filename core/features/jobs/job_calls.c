@@ -1,20 +1,30 @@
 /* The application's calls to the job ledger, from any thread. They change it under its lock, and leave
  * the rest to the loop thread, in jobs.c. */
 #include "base/error.h"
+#include "base/sized.h"
 #include "features/jobs/jobs_state.h"
 #include "features/work/declared_work.h"
 #include "os/clock.h"
 
 #include <stdlib.h>
 
-static int check(irx_election *e, const irx_once *once, irx_overlap overlap, const uint64_t *ticket,
-                 irx_error *error)
+static int read_request(irx_election *e, const irx_once_request *given, irx_once_request *request,
+                        irx_error *error)
 {
-    int failed = irx__enter(e);
+    const int failed = irx__enter(e);
     if (failed) {
         return irx__error_set(error, failed, "%s", irx_error_text(failed));
     }
-    failed = irx__once_check(once, error);
+    const size_t first_size = offsetof(irx_once_request, once) + sizeof(irx_once);
+    return irx__sized_read(request, sizeof *request, first_size, given, error);
+}
+
+static int check(irx_election *e, const irx_once_request *request, const uint64_t *ticket,
+                 irx_error *error)
+{
+    const irx_once *once = &request->once;
+    const irx_overlap overlap = request->overlap;
+    const int failed = irx__once_check(once, error);
     if (failed) {
         return failed;
     }
@@ -52,12 +62,26 @@ int irx_election_once_begin(irx_election *e, const irx_once *once, uint64_t *tic
 int irx_election_once_begin_with(irx_election *e, const irx_once *once, irx_overlap overlap,
                                  uint64_t *ticket, irx_error *error)
 {
-    int failed = check(e, once, overlap, ticket, error);
+    if (!once) {
+        return irx_election_once_request(e, NULL, ticket, error);
+    }
+    const irx_once_request request = {.size = sizeof request, .overlap = overlap, .once = *once};
+    return irx_election_once_request(e, &request, ticket, error);
+}
+
+int irx_election_once_request(irx_election *e, const irx_once_request *given, uint64_t *ticket,
+                              irx_error *error)
+{
+    irx_once_request request = {0};
+    int failed = read_request(e, given, &request, error);
+    if (!failed) {
+        failed = check(e, &request, ticket, error);
+    }
     if (failed) {
         return failed;
     }
     pthread_mutex_lock(&e->lock);
-    const bool is_wanted = e->wanted || once->mode == IRX_ONCE_KEEP;
+    const bool is_wanted = e->wanted || request.once.mode == IRX_ONCE_KEEP;
     const uint64_t number = ++e->outbox.last_number;
     irx__jobs *jobs = is_wanted ? irx__feature_open(e, IRX__FEATURE_JOBS) : NULL;
     pthread_mutex_unlock(&e->lock);
@@ -72,8 +96,8 @@ int irx_election_once_begin_with(irx_election *e, const irx_once *once, irx_over
         *ticket = number;
     }
     pthread_mutex_lock(&jobs->lock);
-    failed = irx__ticks_begin(jobs->ticks, once, overlap, number, told,
-                              irx__clock_boot_ns() / 1000000, error);
+    failed = irx__ticks_begin(jobs->ticks, &request, number, told, irx__clock_boot_ns() / 1000000,
+                              error);
     pthread_mutex_unlock(&jobs->lock);
     if (failed) {
         free(told);

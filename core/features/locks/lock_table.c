@@ -4,6 +4,7 @@
 
 #include "base/digits.h"
 #include "base/error.h"
+#include "base/sized.h"
 #include "os/clock.h"
 
 #include <inttypes.h>
@@ -257,9 +258,10 @@ static int check(irx_election *e, const char *key, const void *output, irx_error
     return failed ? failed : irx__locks_check_backend(e->class, error);
 }
 
-static int request(irx_election *e, const char *key, irx_lock_options options, bool is_query,
-                   irx_lock *tickets, irx_error *error)
+static int request(irx_election *e, const irx_lock_request *asked, bool is_query, irx_lock *tickets,
+                   irx_error *error)
 {
+    const irx_lock_options options = asked->options;
     irx__locks *locks = irx__feature_open(e, IRX__FEATURE_LOCKS);
     pthread_mutex_lock(&e->lock);
     const bool is_wanted = e->wanted || (locks && atomic_load(&locks->outlasts_stop));
@@ -280,7 +282,7 @@ static int request(irx_election *e, const char *key, irx_lock_options options, b
         taken->event.ticket = tickets->taken;
         ended->event.ticket = tickets->ended;
         pthread_mutex_lock(&locks->mutex);
-        lock = irx__lock_add(locks, key, tickets->taken, is_query, &why);
+        lock = irx__lock_add(locks, asked->key, tickets->taken, is_query, &why);
         if (lock) {
             lock->taken = taken;
             lock->ended = ended;
@@ -303,14 +305,26 @@ static int request(irx_election *e, const char *key, irx_lock_options options, b
     return 0;
 }
 
+int irx_election_lock_request(irx_election *e, const irx_lock_request *given, irx_lock *tickets,
+                              irx_error *error)
+{
+    irx_lock_request asked;
+    const size_t first_size = offsetof(irx_lock_request, options) + sizeof(irx_lock_options);
+    int failed = irx__sized_read(&asked, sizeof asked, first_size, given, error);
+    if (!failed) {
+        failed = check(e, asked.key, tickets, error);
+    }
+    if (!failed) {
+        failed = irx__lock_check_options(e, asked.options, error);
+    }
+    return failed ? failed : request(e, &asked, false, tickets, error);
+}
+
 int irx_election_lock_with(irx_election *e, const char *key, irx_lock_options options,
                            irx_lock *tickets, irx_error *error)
 {
-    int failed = check(e, key, tickets, error);
-    if (!failed) {
-        failed = irx__lock_check_options(e, options, error);
-    }
-    return failed ? failed : request(e, key, options, false, tickets, error);
+    const irx_lock_request asked = {.size = sizeof asked, .key = key, .options = options};
+    return irx_election_lock_request(e, &asked, tickets, error);
 }
 
 int irx_election_lock(irx_election *e, const char *key, int64_t wait_ms, irx_lock *tickets,
@@ -324,7 +338,8 @@ int irx_election_lock_holder(irx_election *e, const char *key, uint64_t *ticket,
     int failed = check(e, key, ticket, error);
     if (!failed) {
         irx_lock tickets;
-        failed = request(e, key, (irx_lock_options){.wait_ms = -1}, true, &tickets, error);
+        const irx_lock_request query = {.key = key, .options.wait_ms = -1};
+        failed = request(e, &query, true, &tickets, error);
         *ticket = tickets.taken;
     }
     return failed;

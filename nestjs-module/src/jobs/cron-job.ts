@@ -3,9 +3,17 @@
  * what the application does to a timer, logs, and runs the job where there is no ledger.
  */
 import { Logger } from '@nestjs/common';
-import type { Election, JobRun, Overlap } from 'interrex';
+import type { Election, EveryOptions, JobRun, Overlap } from 'interrex';
 import type { Calendar, JobPolicy, ScheduledJob, Thrown, Ticks } from 'interrex/internal';
-import { hasCode, ofElection, Period, shown, TickPlanner } from 'interrex/internal';
+import {
+  effectiveOverlap,
+  hasCode,
+  needsLedger,
+  ofElection,
+  Period,
+  shown,
+  TickPlanner,
+} from 'interrex/internal';
 import { LOG_CONTEXT, TIMER_MAX_MS } from '../common/constants.js';
 import { type CronJob, type CronTime, isRunning } from './cron-calendar.js';
 import { applyJitter } from './cron-jitter.js';
@@ -21,23 +29,13 @@ interface CronState {
 }
 
 /** What `@LeaderCron` and `LeaderScheduler` both take. */
-export interface CommonOptions<Text> {
+export interface CommonOptions<Text> extends Omit<EveryOptions, 'catchUp' | 'overlap'> {
   /** The election's name; that of `forRoot` if absent. */
   election?: string;
-  /** True: a run that is interrupted by a crash or a loss of leadership is run again by the next leader. */
-  retry?: boolean | string;
-  /** How late a tick may start after a failover, in milliseconds. Default 60,000. */
-  grace?: number | string;
-  /** Delays all ticks by one offset below this many milliseconds, the same on every instance. */
-  jitter?: number | string;
   /** What becomes of a tick while the job is still running, on any instance. Default `allow`. */
   overlap?: Overlap | (Text & {});
   /** As `overlap: 'skip'`, but a backend without locks is accepted, with a warning. */
   waitForCompletion?: boolean | Text;
-}
-
-export interface LedgerOptions extends JobPolicy {
-  readonly jitter?: number | undefined;
 }
 
 export function msToNextTick(time: CronTime): number {
@@ -66,13 +64,10 @@ export class LedgerJob implements ScheduledJob {
     table: JobTable,
     readonly name: string,
     public call: JobFunction,
-    private readonly options: LedgerOptions,
+    private readonly options: JobPolicy,
     private readonly loadedMs = Date.now(),
   ) {
-    const { overlap, retry } = options;
-    const skips = overlap === 'skip' || overlap === 'prefer-skip';
-    const waits = overlap === 'wait' || retry === true;
-    const policy = skips ? 'skip' : waits ? 'wait' : 'allow';
+    const policy = effectiveOverlap(options);
     this.election = table.election;
     this.runs = new Runs(table.election, name, policy, (problem) => this.reportOnce(problem));
     // A leader of 0.2 records ticks only with catchUp.
@@ -195,9 +190,7 @@ export class LedgerJob implements ScheduledJob {
 
   /** True, and logged, if the error says that the backend has no ledger, and no option needs one. */
   private doesWithoutLedger(error: unknown): boolean {
-    const { catchUp, retry, overlap } = this.options;
-    const needsLedger = catchUp || retry || overlap === 'skip' || overlap === 'wait';
-    if (needsLedger || !hasCode(error, 'UNSUPPORTED')) return false;
+    if (needsLedger(this.options) || !hasCode(error, 'UNSUPPORTED')) return false;
     this.reportOnce(
       `its ticks are not recorded, so a failover can lose or repeat one: ${(error as Error).message}`,
     );

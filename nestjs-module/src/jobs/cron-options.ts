@@ -1,8 +1,9 @@
 /** The options of `@LeaderCron` and `LeaderScheduler.add`: their types, and their conversion from strings. */
 import { Logger } from '@nestjs/common';
 import type { Cron } from '@nestjs/schedule';
+import { isAccepted, JOB_OPTIONS, jobOptionNames, type JobPolicy } from 'interrex/internal';
 import { LOG_CONTEXT } from '../common/constants.js';
-import type { CommonOptions, LedgerOptions } from './cron-job.js';
+import type { CommonOptions } from './cron-job.js';
 import { asName, asNumber, asText, booleanOf, shown } from '../common/settings.js';
 
 export type CronOptions = NonNullable<Parameters<typeof Cron>[1]>;
@@ -39,17 +40,14 @@ export interface LeaderScheduleOptions<Text = never> extends CommonOptions<Text>
 export interface JobOptions {
   readonly election: string | undefined;
   readonly passRun: boolean | undefined;
-  readonly ledger: LedgerOptions;
+  readonly ledger: JobPolicy;
   /** What `@nestjs/schedule` is given. */
   readonly cron: CronOptions & { initialDelay?: number };
 }
 
-const BOOLEANS = ['catchUp', 'retry', 'passRun', 'disabled', 'waitForCompletion', 'unrefTimeout'];
-const NUMBERS = ['grace', 'jitter', 'utcOffset', 'threshold', 'initialDelay'];
-const FOR_LEDGER = ['jitter', 'catchUp', 'retry', 'grace', 'overlap'];
-const KNOWN = ['name', 'election', 'overlap', 'timeZone', ...BOOLEANS, ...NUMBERS];
-const JITTER_MAX_MS = 366 * 86_400_000;
-const OVERLAPS = ['allow', 'skip', 'wait'];
+// The options of this module and of `@Cron`. `interrex` defines those of the job.
+const BOOLEANS = ['passRun', 'disabled', 'waitForCompletion', 'unrefTimeout'];
+const NUMBERS = ['utcOffset', 'threshold', 'initialDelay'];
 
 export function badArgument(message: string, options?: ErrorOptions): TypeError {
   return Object.assign(new TypeError(message, options), { code: 'ERR_INVALID_ARG_VALUE' });
@@ -63,31 +61,18 @@ export function jobOptionsOf(options: object | null, where: string): JobOptions 
   );
   const part = (isForLedger: boolean) =>
     Object.fromEntries(
-      Object.entries(given).filter(([name]) => FOR_LEDGER.includes(name) === isForLedger),
+      Object.entries(given).filter(([name]) => Object.hasOwn(JOB_OPTIONS, name) === isForLedger),
     );
-  const ledger = part(true) as Partial<LedgerOptions>;
+  const ledger = part(true) as Partial<JobPolicy>;
   const cron = part(false);
+  const known = ['name', 'election', ...jobOptionNames(), 'timeZone', ...BOOLEANS, ...NUMBERS];
   // Only a warning: earlier releases ignored it, and a later @nestjs/schedule may know it.
-  for (const name of Object.keys(cron).filter((it) => !KNOWN.includes(it)))
+  for (const name of Object.keys(cron).filter((it) => !known.includes(it)))
     new Logger(LOG_CONTEXT).warn(
-      `${where}: unknown option ${name} (the options are ${KNOWN.join(', ')})`,
+      `${where}: unknown option ${name} (the options are ${known.join(', ')})`,
     );
-  const { grace, overlap } = ledger;
-  if (grace !== undefined && !(typeof grace === 'number' && grace > 0)) {
-    throw badArgument(`${where}: grace must be a number of milliseconds above 0`);
-  }
-  const { jitter = 0 } = ledger;
-  if (!Number.isInteger(jitter) || jitter < 0 || jitter > JITTER_MAX_MS) {
-    throw badArgument(
-      `${where}: jitter is ${shown(jitter)}, but must be a whole number of milliseconds, from 0 to 366 days`,
-    );
-  }
-  if (overlap !== undefined && !OVERLAPS.includes(overlap)) {
-    throw badArgument(
-      `${where}: overlap is ${shown(overlap)}, but must be 'allow', 'skip' or 'wait'`,
-    );
-  }
-  const policy = overlap ?? (cron.waitForCompletion ? 'prefer-skip' : 'allow');
+  for (const [name, value] of Object.entries(ledger)) check(name, value, where);
+  const policy = ledger.overlap ?? (cron.waitForCompletion ? 'prefer-skip' : 'allow');
   return {
     election: election as string | undefined,
     passRun: passRun as boolean | undefined,
@@ -96,14 +81,25 @@ export function jobOptionsOf(options: object | null, where: string): JobOptions 
   };
 }
 
+function check(name: string, value: unknown, where: string): void {
+  const option = JOB_OPTIONS[name]!;
+  if (value === undefined || isAccepted(option, value)) return;
+  // The released message for grace does not show the value.
+  const subject = name === 'grace' ? name : `${name} is ${shown(value)}, but`;
+  throw badArgument(`${where}: ${subject} must be ${option.rule}`);
+}
+
 /** `@Cron` takes any string for true, so that `disabled: 'false'` would disable the job. */
 function converted(name: string, value: unknown, where: string): unknown {
-  if (BOOLEANS.includes(name)) return booleanOf(`${where}: ${name}`, value);
-  if (NUMBERS.includes(name)) {
+  const option = JOB_OPTIONS[name];
+  if (option?.type === 'boolean' || BOOLEANS.includes(name))
+    return booleanOf(`${where}: ${name}`, value);
+  if (option?.type === 'number' || NUMBERS.includes(name)) {
     const number = asNumber(value);
     // cron reads an offset such as '+02:00' itself.
     if (typeof number !== 'string' || name === 'utcOffset') return asText(number);
-    throw badArgument(`${where}: ${name} must be a number of milliseconds, not ${shown(value)}`);
+    const rule = option && !option.unit ? option.rule : 'a number of milliseconds';
+    throw badArgument(`${where}: ${name} must be ${rule}, not ${shown(value)}`);
   }
-  return name === 'timeZone' || name === 'overlap' ? asText(value) : asName(value);
+  return name === 'timeZone' || option?.type === 'string' ? asText(value) : asName(value);
 }

@@ -1,15 +1,12 @@
 /** `@LeaderInterval`: a job that is due once per period. Neither its code nor its types may need `@nestjs/schedule`. */
 import type { EveryOptions } from 'interrex';
-import { Period } from 'interrex/internal';
+import { jobOptionNames, Period } from 'interrex/internal';
 import { badArgument, jobOptionsOf } from './cron-options.js';
 import type { AsyncMethodDecorator } from '../common/decorators.js';
 import { decorateJob } from './job-decorator.js';
 import { asNumber, refuseUnknown, shown } from '../common/settings.js';
 
-const OPTIONS = [
-  ...['name', 'election', 'overlap', 'catchUp', 'retry', 'grace', 'jitter'],
-  ...['passRun', 'disabled', 'waitForCompletion'],
-];
+const OWN_OPTIONS = ['name', 'election', 'passRun', 'disabled', 'waitForCompletion'];
 
 /** What {@link LeaderInterval} takes. */
 export interface LeaderIntervalOptions extends EveryOptions {
@@ -42,7 +39,7 @@ export function LeaderInterval(
         `${where}: the period comes first, as in @LeaderInterval(${Number(options)}, { name: ${shown(period)} })`,
       );
     const periodMs = periodOf(period, where);
-    refuseUnknown(options, OPTIONS, where, badArgument);
+    refuseUnknown(options, [...OWN_OPTIONS, ...jobOptionNames()], where, badArgument);
     const job = jobOptionsOf(options, where);
     if ((job.ledger.jitter ?? 0) > periodMs)
       throw badArgument(`${where}: jitter is ${job.ledger.jitter}, but must not exceed the period`);

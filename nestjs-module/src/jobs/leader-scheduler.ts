@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import type { JobRun } from 'interrex';
-import { isJobName, JOB_NAME_RULE } from 'interrex/internal';
+import { isJobName, JOB_NAME_RULE, jobOptionNames } from 'interrex/internal';
 import type { CronJob } from './cron-calendar.js';
 import { LedgerJob, msToNextTick } from './cron-job.js';
 import { badArgument, jobOptionsOf, type LeaderScheduleOptions } from './cron-options.js';
@@ -12,10 +12,7 @@ import { ElectionRegistry } from '../election/registry.js';
 import { asText, refuseUnknown, shown } from '../common/settings.js';
 import { Shared } from '../common/shared.js';
 
-const OPTIONS = [
-  ...['election', 'overlap', 'catchUp', 'retry', 'grace', 'jitter'],
-  ...['timeZone', 'utcOffset', 'waitForCompletion'],
-];
+const OWN_OPTIONS = ['election', 'timeZone', 'utcOffset', 'waitForCompletion'];
 
 /** List it in the `providers` of a module. If several modules do, they share the jobs. */
 @Shared('LeaderScheduler')
@@ -41,7 +38,7 @@ export class LeaderScheduler implements OnModuleDestroy {
     const where = `LeaderScheduler.add(${shown(name)})`;
     if (!isJobName(name)) throw badArgument(`${where}: the name must be ${JOB_NAME_RULE}`);
     if (typeof fn !== 'function') throw badArgument(`${where}: the job must be a function`);
-    refuseUnknown(options, OPTIONS, where, badArgument);
+    refuseUnknown(options, [...OWN_OPTIONS, ...jobOptionNames()], where, badArgument);
     const { election, ledger, cron } = jobOptionsOf(options, where);
     const table = JobTable.of(this.registry.named(election, where));
     const known = table.jobs.get(name);

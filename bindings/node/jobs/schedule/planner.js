@@ -7,6 +7,7 @@ const { hasCode } = require('../../common/error.js');
 const { isInterruption } = require('../../supervision/interruption.js');
 const native = require('../../native/native.js');
 const { SCHEDULER, failedAt } = require('../once.js');
+const { runOptionsOf } = require('../options.js');
 const { extendedGrace, hasElder } = require('./lateness.js');
 
 /** @import { Election, JobRun } from '../../index.js' */
@@ -15,6 +16,8 @@ const { extendedGrace, hasElder } = require('./lateness.js');
 
 /** Five minutes of a job that runs every second: the ledger tolerates no larger difference between clocks. */
 const EARLIER_TICKS_MAX = 300;
+/** A manual run is never repeated, and waits as long as its caller. The scheduler's preference carries its overlap. */
+const MANUAL = { retry: false, grace: Infinity, overlap: 'allow' };
 
 class TickPlanner {
   #table;
@@ -73,7 +76,12 @@ class TickPlanner {
   runManually(signal, onStart) {
     const { overlap, retry } = this.#policy;
     const policy = overlap === 'allow' && retry ? 'prefer-wait' : overlap;
-    const options = { signal, grace: Infinity, [SCHEDULER]: { mode: 'manual', overlap: policy } };
+    const options = {
+      ...runOptionsOf(this.#policy),
+      ...MANUAL,
+      signal,
+      [SCHEDULER]: { mode: 'manual', overlap: policy },
+    };
     return this.#run(undefined, options, onStart);
   }
 
@@ -202,10 +210,16 @@ class TickPlanner {
     if (this.#waiting.signal.aborted && this.#job.calendar()) this.#waiting = new AbortController();
     const { signal } = this.#waiting;
     setMaxListeners(0, signal); // one for each waiting tick
-    const { retry, grace, overlap, trustLeader } = this.#policy;
+    const { overlap, trustLeader } = this.#policy;
     const scheduler = { mode, schedule, trustLeader, overlap };
     const strict = overlap === 'prefer-skip' ? 'allow' : overlap;
-    const options = { retry, grace, next, signal, overlap: strict, [SCHEDULER]: scheduler };
+    const options = {
+      ...runOptionsOf(this.#policy),
+      next,
+      signal,
+      overlap: strict,
+      [SCHEDULER]: scheduler,
+    };
     try {
       return await this.#run(Math.max(tick, 0), options); // a fake clock may start at 0
     } catch (error) {

@@ -313,10 +313,9 @@ class StandIn(Calling):
             self._tell("value", rest=self._value)
             return self._done(self._value[0])
 
-    def once_begin(
-        self, job: str, tick: int, grace_ms: int, retry: bool, mode: int, *rest: Any
-    ) -> None:
-        next_tick, schedule, _window, _trust_leader, overlap, tickets = rest
+    def once_begin(self, once: Tick, tickets: list[int] | None) -> None:
+        job, tick, mode = once.job, once.tick, once.mode
+        overlap, grace_ms = once.overlap, once.grace_ms
         with self._lock:
             if mode != Mode.KEEP and (self._is_stopping or self._role == "stopped"):
                 raise error_for("STOPPED", "the election is stopped")
@@ -328,7 +327,7 @@ class StandIn(Calling):
                 return
             ticket = self._tickets = self._tickets + 1
             tickets.append(ticket)
-            self._ticks.waiting[ticket] = Tick(job, tick, retry, next_tick, schedule, overlap, mode)
+            self._ticks.waiting[ticket] = once
             self._ticks.advance(self.leads())
             has_started = self._ticks.records.get(job, {}).get("tick") == tick
             stays = has_started if mode == Mode.KEEP else overlap == Overlap.WAIT and self.leads()

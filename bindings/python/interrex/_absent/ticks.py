@@ -10,7 +10,7 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable
-from typing import Any, NamedTuple
+from typing import Any, Protocol
 
 from interrex._errors import error_for
 from interrex._once import Mode, Outcome, Overlap
@@ -20,9 +20,12 @@ Settle = Callable[[int, RawToken | None, int, RawError | None], None]  # ticket,
 _RUNS_KEPT = 20
 
 
-class Tick(NamedTuple):
+class Tick(Protocol):
+    """What the stand-in reads of a request."""
+
     job: str
     tick: int
+    grace_ms: int
     retry: bool
     next: int
     schedule: str | None

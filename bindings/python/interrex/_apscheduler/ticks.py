@@ -128,4 +128,4 @@ class Ticks:
         rest["retry"] = self.policy.retries(job)
         if job.max_instances == 1:
             rest["overlap"] = Overlap.PREFER_SKIP
-        return Once(name, max(tick, 0), grace, trust_leader=True, **rest), lag_ms / 1000
+        return Once(name, max(tick, 0), grace=grace, trust_leader=True, **rest), lag_ms / 1000

@@ -280,7 +280,7 @@ class Ledger:
         tick = max(now_ms, (last or 0) + 1)
         due_again = 0 if is_one_off(entry) or not next_in else tick + math.ceil(next_in * 1000)
         window = _AHEAD_MS if last is None else tick - last - 1
-        once = Once(name, tick, _GRACE_S, next=due_again, schedule=schedule, window=window)
+        once = Once(name, tick, grace=_GRACE_S, next=due_again, schedule=schedule, window=window)
         if self.leads():  # first: the claim's record hides the gap from successors
             self._report_gap(entry, known, now_ms)
         wait = self._election._wait
@@ -310,7 +310,9 @@ class Ledger:
     def manual_run(self, entry: Any, request: RunRequest) -> Iterator[Call | None]:
         """Record a run outside the schedule, and lend it; None if it is not to be sent here."""
         wait = self._election._wait
-        call = Call(wait.life, Once(name_of(entry), self._now_ms(), _GRACE_S, mode=Mode.MANUAL))
+        call = Call(
+            wait.life, Once(name_of(entry), self._now_ms(), grace=_GRACE_S, mode=Mode.MANUAL)
+        )
         wait.take_ready()  # the caller may have given up while this beat was busy
         if request.is_aborted:
             yield None

@@ -86,7 +86,7 @@ class Standby:
     def _look_for_beat(self, leader: Leader) -> None:
         name = fit(f"celery beat ({self._scheduler.__name__})")
         if not self._is_beat(leader):
-            self._ask(Once(name, self._now_ms(), _GRACE_S), None)
+            self._ask(Once(name, self._now_ms(), grace=_GRACE_S), None)
         elif claim := self._claims.pop(name, None):
             claim.call.end()
             Once(name, mode=Mode.WITHDRAW).send(self._election._life)
@@ -124,7 +124,7 @@ class Standby:
             self._check_at[name] = following
         elif last < now_ms:
             rest: dict[str, Any] = {"next": following, "schedule": schedule_of(entry)}
-            self._ask(Once(name, now_ms, _GRACE_S, window=now_ms - last - 1, **rest), record)
+            self._ask(Once(name, now_ms, grace=_GRACE_S, window=now_ms - last - 1, **rest), record)
 
     def _ask(self, once: Once, record: JobRecord | None) -> None:
         if once.job not in self._claims and len(self._claims) < _CLAIMS_MAX:

@@ -17,12 +17,12 @@ from interrex._common.wrappers import awaited
 from interrex._errors import error_for
 from interrex._jobs.methods import TaskJobs, ThreadJobs, check_function
 from interrex._jobs.once import Once
+from interrex._jobs.options import job_options
 from interrex._jobs.period_agenda import Agenda, Turn
 from interrex._jobs.period_plan import Plan
 from interrex._member.lead import Leadership
 from interrex._member.life import Life
 from interrex._member.threads import Threads
-from interrex._once import Overlap
 from interrex._once_calls import JobRun
 
 if TYPE_CHECKING:  # asyncio is loaded by those who use it
@@ -154,7 +154,8 @@ class ThreadPeriods(ThreadJobs):
         jitter : float or timedelta, default 0
             Delays all ticks by one offset below this many seconds, the same on every member.
         """
-        once = Once(job, grace=_seconds(grace), retry=retry, overlap=Overlap.named(overlap))
+        grace = _seconds(grace)
+        once = Once(job, **job_options(locals()))
         _check_job(fn)
         if inspect.iscoroutinefunction(fn):
             raise TypeError("every can't await a coroutine here: use interrex.aio")
@@ -206,7 +207,8 @@ class TaskPeriods(TaskJobs):
         ``job``, ``overlap``, ``retry``, ``catch_up``, ``grace`` and ``jitter`` are as in
         `interrex.Election.every`. Each run is a task, and is cancelled when the leadership is lost.
         """
-        once = Once(job, grace=_seconds(grace), retry=retry, overlap=Overlap.named(overlap))
+        grace = _seconds(grace)
+        once = Once(job, **job_options(locals()))
         _check_job(fn)
         if not self._life.is_ending():
             self._wait.bind()

@@ -14,12 +14,13 @@ from interrex._common.background import spawn
 from interrex._common.wrappers import finished, report_unstarted
 from interrex._jobs.kept import Kept
 from interrex._jobs.once import Call, Once, end_of_pause, records
+from interrex._jobs.options import job_options
 from interrex._member.lead import Leadership
 from interrex._member.life import Life
 from interrex._member.requests import Pending
 from interrex._member.threads import Threads
 from interrex._member.work import Work, running_here
-from interrex._once import JobRecord, Mode, Overlap
+from interrex._once import JobRecord, Mode
 from interrex._once_calls import JobRun, Ran
 from interrex._supervision.supervisor import is_interruption
 from interrex._types import Token
@@ -55,7 +56,7 @@ class _Jobs:
             work.note_end_seen()
 
     def _edit(self, job: str, mode: Mode, until: object = None) -> Call:
-        return Call(self._life, Once(job, end_of_pause(until), _LEDGER_GRACE_S, mode=mode))
+        return Call(self._life, Once(job, end_of_pause(until), grace=_LEDGER_GRACE_S, mode=mode))
 
     def _start_earlier(self) -> None:
         """Start the kept calls before this one, so that ticks start oldest first."""
@@ -128,7 +129,7 @@ class ThreadJobs(_Jobs):
         InterrexError
             With the code ``"STOPPED"``, ``"FULL"`` or ``"UNSUPPORTED"``.
         """
-        once = Once(job, tick, grace, retry, next=next, overlap=Overlap.named(overlap))
+        once = Once(job, tick, next=next, **job_options(locals()))
         check_function(fn)
         if inspect.iscoroutinefunction(fn):
             raise TypeError(_NO_LOOP)
@@ -231,7 +232,7 @@ class TaskJobs(_Jobs):
         `interrex.Election.run_once`. A run is cancelled when the leadership is lost. Without
         ``retry`` that raises LeadershipLost.
         """
-        once = Once(job, tick, grace, retry, next=next, overlap=Overlap.named(overlap))
+        once = Once(job, tick, next=next, **job_options(locals()))
         check_function(fn)
         return await self._run_once(once, fn)
 

@@ -21,10 +21,11 @@ from interrex._common.option_values import (
     with_value_errors,
 )
 from interrex._errors import InterrexError
+from interrex._jobs.options import JobOptions
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
 from interrex._member.work import CurrentWork, Work
-from interrex._once import JobFailure, JobRecord, ManualRun, Mode, Outcome, Overlap, RecentRun
+from interrex._once import JobFailure, JobRecord, ManualRun, Mode, Outcome, RecentRun
 from interrex._types import Token
 
 R = TypeVar("R")
@@ -90,35 +91,26 @@ def end_of_pause(until: object) -> int:
 
 
 @dataclass(frozen=True)
-class Once:
-    """As irx_once, with ``grace`` in seconds."""
+class Once(JobOptions):
+    """As irx_once_request."""
 
     job: str
     tick: int = 0
-    grace: float = 60.0
-    retry: bool = False
     mode: Mode = Mode.RUN
     next: int = 0
     schedule: str | None = None
     window: int = 0
     trust_leader: bool = False
-    overlap: Overlap = Overlap.ALLOW
 
     def __post_init__(self) -> None:
         check_text("job name", self.job)
         _check_tick("the tick", self.tick)
         _check_tick("next", self.next)
-        if not isinstance(self.retry, bool):
-            raise TypeError(f"retry is {self.retry!r}: it must be True or False")
-        rule = f"grace is {self.grace!r}: it must be a number of seconds above 0"
-        checked_number(self.grace, lambda it: it > 0, rule)
+        super().__post_init__()
 
     def send(self, life: Life, tickets: list[int] | None = None) -> None:
         """Hand it to the core. Whoever waits for the answer gives a list for its ticket."""
-        grace_ms = math.ceil(min(self.grace * 1000, _TICK_MAX))
-        rest = (self.retry, self.mode, self.next, self.schedule, self.window, self.trust_leader)
-        begin = life.handle.once_begin
-        with_value_errors(begin, self.job, self.tick, grace_ms, *rest, self.overlap, tickets)
+        with_value_errors(life.handle.once_begin, self, tickets)
 
 
 class Call(Work):

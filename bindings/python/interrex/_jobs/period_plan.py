@@ -74,7 +74,9 @@ class Plan:
 
     def manual_request(self) -> Once:
         overlap = self.once.overlap or (Overlap.PREFER_WAIT if self.once.retry else Overlap.ALLOW)
-        return Once(self.once.job, now_ms(), float("inf"), mode=Mode.MANUAL, overlap=overlap)
+        # A manual run is never repeated, and waits as long as its caller.
+        once = replace(self.once, retry=False, grace=float("inf"), overlap=overlap)
+        return replace(once, tick=now_ms(), mode=Mode.MANUAL, schedule=None)
 
 
 class Cursor:

@@ -5,50 +5,20 @@ The core decides who holds a lock. How one waits is in `threads`.
 
 from __future__ import annotations
 
-import math
 import re
 import weakref
 from collections.abc import Callable
-from typing import Literal, NamedTuple, TypeVar
+from typing import TypeVar
 
-from interrex._common.option_values import check_text, checked_number
+from interrex._common.option_values import check_text
 from interrex._errors import ConfigError, InterrexError, LeadershipLost, LockTaken
+from interrex._locks.options import Arguments
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
 from interrex._member.work import Work
 from interrex._types import LockHolder, Token
 
-_WAIT_MAX_MS = 2**53
 _T = TypeVar("_T")
-
-
-class Arguments(NamedTuple):
-    """What `lock` was called with."""
-
-    key: str
-    timeout: float | None
-    lease: float | None
-    takeover: Literal["fast"] | None
-
-    def checked(self) -> Arguments:
-        check_text("lock's key", self.key)
-        _check_seconds("timeout", self.timeout, allows_zero=True)
-        _check_seconds("lease", self.lease, allows_zero=False)
-        if self.takeover not in ("fast", None):
-            raise ValueError(f"takeover is {self.takeover!r}: it must be 'fast' or None")
-        return self
-
-
-def _check_seconds(name: str, value: float | None, *, allows_zero: bool) -> None:
-    if value is None:
-        return
-    least = "0 or more" if allows_zero else "more than 0"
-    rule = f"{name} is {value!r}: it must be a number of seconds, {least}, or None"
-    checked_number(value, lambda it: it >= 0 if allows_zero else it > 0, rule)
-
-
-def _milliseconds(seconds: float) -> int:
-    return math.ceil(min(seconds * 1000, _WAIT_MAX_MS))
 
 
 def _with_value_errors(call: Callable[[], _T]) -> _T:
@@ -125,10 +95,7 @@ class Hold(Work):
 
     def _ask(self) -> int:
         life, lock = self._life, self.lock
-        key, timeout, lease, takeover = self._arguments
-        wait_ms = -1 if timeout is None else _milliseconds(timeout)
-        lease_ms, is_fast = _milliseconds(lease or 0), takeover == "fast"
-        _with_value_errors(lambda: life.handle.lock(key, wait_ms, lease_ms, is_fast, lock.tickets))
+        _with_value_errors(lambda: life.handle.lock(self._arguments, lock.tickets))
         taken, ended = lock.tickets[0]
         lock.ended = life.conversation.requests.begin(Request("", lambda: ended, lock.tell_ended))
         life.locks.add(lock)

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Literal
 
 from interrex._errors import LeadershipLost
-from interrex._locks.lock import Arguments, Hold, holder_request
+from interrex._locks.lock import Hold, holder_request
+from interrex._locks.options import Arguments, lock_arguments
 from interrex._member.lead_aio import Body, Leadership
 from interrex._member.tasks import Tasks
 from interrex._types import LockHolder, Token
@@ -78,7 +79,7 @@ class TaskLocks:
         the lock is lost, the block is cancelled at its next ``await``, and LeadershipLost is
         raised in place of that.
         """
-        return Locking(self._wait, Arguments(key, timeout, lease, takeover).checked())
+        return Locking(self._wait, lock_arguments(locals()))
 
     async def lock_holder(self, key: str) -> LockHolder | None:
         """Ask the store who holds the lock of ``key``, without taking it; None if nobody does."""

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Literal
 
-from interrex._locks.lock import Arguments, Hold, holder_request
+from interrex._locks.lock import Hold, holder_request
+from interrex._locks.options import Arguments, lock_arguments
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
 from interrex._member.work import chain
@@ -97,7 +98,7 @@ class ThreadLocks:
             The lock was lost before the block was over. An exception of the block wins, with this
             one at the end of its chain.
         """
-        return Locking(self._wait, Arguments(key, timeout, lease, takeover).checked())
+        return Locking(self._wait, lock_arguments(locals()))
 
     def lock_holder(self, key: str) -> LockHolder | None:
         """Ask the store who holds the lock of ``key``, without taking it; None if nobody does."""

@@ -100,6 +100,11 @@ irx_election *irx__py_opened(PyObject *object);
 /* The same, after PyArg_ParseTuple, which may let another thread in that closes the handle. */
 irx_election *irx__py_parsed(PyObject *object, PyObject *args, const char *format, ...);
 
+/* An attribute of a request. They do nothing once an exception is set, so check for one after the last.
+ * They may let another thread in. The text is null for None, and must be one that `request` keeps. */
+int64_t irx__py_number_field(PyObject *request, const char *name);
+const char *irx__py_text_field(PyObject *request, const char *name);
+
 /* Reads a number of seconds, rounded up to whole milliseconds; false with an exception. */
 bool irx__py_need_ms(PyObject *value, int64_t *need_ms);
 

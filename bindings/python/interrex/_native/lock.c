@@ -1,23 +1,28 @@
-/* The calls for locks by key. lock.py has checked the types; the core checks the values. */
+/* The calls for locks by key. options.py has checked the types; the core checks the values. */
 #include "binding.h"
 
-/* lock(key, wait_ms, lease_ms, is_fast, requests). The pair of tickets goes into that list, where no signal handler can
+/* lock(arguments, requests). The pair of tickets goes into that list, where no signal handler can
  * lose it. */
 PyObject *irx__py_lock(PyObject *object, PyObject *args)
 {
-    const char *key;
-    long long wait_ms, lease_ms;
-    int is_fast;
-    PyObject *requests;
-    irx_election *election =
-        irx__py_parsed(object, args, "sLLpO:lock", &key, &wait_ms, &lease_ms, &is_fast, &requests);
+    PyObject *given, *requests;
+    if (!PyArg_ParseTuple(args, "OO:lock", &given, &requests)) {
+        return NULL;
+    }
+    const irx_lock_request request = {
+        .size = sizeof request,
+        .key = irx__py_text_field(given, "key"),
+        .options.wait_ms = irx__py_number_field(given, "wait_ms"),
+        .options.lease_ms = irx__py_number_field(given, "lease_ms"),
+        .options.fast_takeover = irx__py_number_field(given, "is_fast") != 0,
+    };
+    irx_election *election = PyErr_Occurred() ? NULL : irx__py_opened(object);
     if (!election) {
         return NULL;
     }
     irx_lock lock;
     irx_error error;
-    const irx_lock_options options = {wait_ms, lease_ms, is_fast};
-    if (irx_election_lock_with(election, key, options, &lock, &error) != 0) {
+    if (irx_election_lock_request(election, &request, &lock, &error) != 0) {
         return irx__py_raise_error(&error);
     }
     if (!irx__py_append(requests, Py_BuildValue("(KK)", (unsigned long long)lock.taken,

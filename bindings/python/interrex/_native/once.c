@@ -1,32 +1,35 @@
 /* The job ledger's calls. once.py has checked the types; the core checks the values. */
 #include "binding.h"
 
-/* once_begin(job, tick, grace_ms, retry, mode, next, schedule, window, trust_leader, overlap, tickets).
+/* once_begin(once, tickets).
  * The ticket goes into that list, where no signal handler can lose it; None: nobody waits. */
 PyObject *irx__py_once_begin(PyObject *object, PyObject *args)
 {
-    irx_once once = {0};
-    long long tick, grace_ms, next, window;
-    int retry, mode, trust_leader, overlap;
-    PyObject *tickets;
-    irx_election *election =
-        irx__py_parsed(object, args, "sLLpiLzLpiO:once_begin", &once.job, &tick, &grace_ms, &retry,
-                       &mode, &next, &once.schedule, &window, &trust_leader, &overlap, &tickets);
+    PyObject *given, *tickets;
+    if (!PyArg_ParseTuple(args, "OO:once_begin", &given, &tickets)) {
+        return NULL;
+    }
+    const irx_once_request request = {
+        .size = sizeof request,
+        .overlap = (irx_overlap)irx__py_number_field(given, "overlap"),
+        .once.job = irx__py_text_field(given, "job"),
+        .once.tick = irx__py_number_field(given, "tick"),
+        .once.grace_ms = irx__py_number_field(given, "grace_ms"),
+        .once.retry = irx__py_number_field(given, "retry") != 0,
+        .once.mode = (irx_once_mode)irx__py_number_field(given, "mode"),
+        .once.next = irx__py_number_field(given, "next"),
+        .once.schedule = irx__py_text_field(given, "schedule"),
+        .once.window = irx__py_number_field(given, "window"),
+        .once.trust_leader = irx__py_number_field(given, "trust_leader") != 0,
+    };
+    irx_election *election = PyErr_Occurred() ? NULL : irx__py_opened(object);
     if (!election) {
         return NULL;
     }
-    once.tick = tick;
-    once.grace_ms = grace_ms;
-    once.retry = retry;
-    once.mode = (irx_once_mode)mode;
-    once.next = next;
-    once.window = window;
-    once.trust_leader = trust_leader;
     const bool waits = tickets != Py_None;
     uint64_t ticket = 0;
     irx_error error;
-    if (irx_election_once_begin_with(election, &once, (irx_overlap)overlap, waits ? &ticket : NULL,
-                                     &error) != 0) {
+    if (irx_election_once_request(election, &request, waits ? &ticket : NULL, &error) != 0) {
         return irx__py_raise_error(&error);
     }
     if (!waits) {

@@ -1,0 +1,92 @@
+'use strict';
+// The one definition of a job's options, for runOnce(), every() and @interrex/nestjs. Their types are in job-types.d.ts.
+
+const { refusal } = require('../common/arguments.js');
+const { asBoolean, asNumber, asText } = require('../common/settings.js');
+const { Period } = require('./schedule/period.js');
+
+/** @import { JobOption, JobPolicy } from '../internal.js' */
+/** @import { Overlap } from '../index.js' */
+
+const FROM_STRING = { boolean: asBoolean, number: asNumber, string: asText };
+
+/** @type {Record<string, JobOption>} */
+const JOB_OPTIONS = {
+  overlap: {
+    scope: 'run',
+    type: 'string',
+    default: 'allow',
+    rule: "'allow', 'skip' or 'wait'",
+    accepts: (word) => ['allow', 'skip', 'wait'].includes(word),
+  },
+  retry: { scope: 'run', type: 'boolean', rule: 'true or false' },
+  catchUp: { scope: 'schedule', type: 'boolean', default: false, rule: 'true or false' },
+  grace: {
+    scope: 'run',
+    type: 'number',
+    unit: 'milliseconds',
+    rule: 'a number of milliseconds above 0',
+    accepts: (ms) => ms > 0,
+  },
+  jitter: {
+    scope: 'schedule',
+    type: 'number',
+    unit: 'milliseconds',
+    default: 0,
+    rule: 'a whole number of milliseconds, from 0 to 366 days',
+    accepts: (ms) => Number.isInteger(ms) && ms >= 0 && ms <= Period.MAX_MS,
+  },
+};
+
+/** @param {JobOption['scope']} [scope] - all if absent */
+function jobOptionNames(scope) {
+  return Object.keys(JOB_OPTIONS).filter((name) => !scope || JOB_OPTIONS[name].scope === scope);
+}
+
+/** @param {JobOption} option @param {unknown} value */
+function isAccepted({ type, accepts }, value) {
+  return typeof value === type && (accepts?.(/** @type {never} */ (value)) ?? true);
+}
+
+/** Converts and checks the options of one scope. @param {object} given @param {JobOption['scope']} scope */
+function readJobOptions(given, scope) {
+  /** @type {Partial<JobPolicy> & Record<string, unknown>} */
+  const read = {};
+  for (const name of jobOptionNames(scope)) {
+    const option = JOB_OPTIONS[name];
+    let value = FROM_STRING[option.type](Reflect.get(given, name));
+    if ('default' in option) value ??= option.default;
+    if (value === undefined) continue;
+    if (!isAccepted(option, value)) throw refusal(name, value, option.rule, option.type);
+    const isTime = option.unit === 'milliseconds';
+    read[name] = isTime ? Math.min(Math.ceil(value), Number.MAX_SAFE_INTEGER) : value;
+  }
+  return /** @type {JobPolicy} */ (read);
+}
+
+/** What a scheduler passes on to runOnce(). @param {JobPolicy} policy */
+function runOptionsOf(policy) {
+  const names = jobOptionNames('run');
+  return Object.fromEntries(Object.entries(policy).filter(([name]) => names.includes(name)));
+}
+
+/** Whether the job must not run on a backend without a job ledger. @param {JobPolicy} policy */
+function needsLedger({ catchUp, retry, overlap }) {
+  return catchUp || retry || overlap === 'skip' || overlap === 'wait';
+}
+
+/** A job with `retry` never overlaps, whatever its `overlap` is. @param {JobPolicy} policy @returns {Overlap} */
+function effectiveOverlap({ overlap, retry }) {
+  if (overlap === 'prefer-skip') return 'skip';
+  return overlap === 'allow' && retry ? 'wait' : overlap;
+}
+
+module.exports = {
+  JOB_OPTIONS,
+  effectiveOverlap,
+  isAccepted,
+  jobOptionNames,
+  needsLedger,
+  readJobOptions,
+  runOptionsOf,
+};

@@ -105,7 +105,9 @@ static void claimed(irx_engine *e, const irx_result *result)
     }
     if (e->flight.op.if_expired) {
         e->unexpired = e->flight.op.expected.session;
-        e->unexpired_ns = e->now_ns;
+        /* A holder that is still present says nothing against this member's clock. */
+        const bool may_be_present = e->flight.op.if_absent && IRX__RULE(TICK_FROZEN_HOLDER);
+        e->unexpired_ns = may_be_present ? e->sight_ns : e->now_ns;
     }
     irx__trace(e, "claim refused");
     if (e->sight_ns != e->now_ns) {

@@ -147,6 +147,10 @@
     X(SHARE_RESTARTS, "a partition's election that has ended by itself is started again")          \
     X(SHARE_PAUSES, "but only after a pause")                                                      \
     X(SHARE_BEATS, "without presence, cards carry the signs of life")                              \
+    X(SHARE_BEAT_MISSED, "a member whose card misses a beat is a suspect")                         \
+    X(SHARE_BEAT_READS, "the table is read as soon as a beat is overdue")                          \
+    X(SHARE_BEAT_DATED, "a newcomer counts from the date of a card's last beat")                   \
+    X(SHARE_BEAT_OUTAGE, "the wait for a beat begins anew after an outage")                        \
     X(SHARE_WATCHES, "each member of a group watches the presence of the one before it")           \
     X(ADMIT_FROM_DRAIN, "a draining partition takes calls from work that is draining too")         \
     X(ADMIT_NO_OTHERS, "and no others")                                                            \
@@ -249,6 +253,8 @@
     X(TICK_NO_BOUNCE, "nor is a leader that has jobs which the standby lacks")                     \
     X(TICK_CATCHING_UP, "or one that has recorded an earlier tick of the job meanwhile")           \
     X(TICK_GROWING, "or one that is still adding pages for its new jobs")                          \
+    X(TICK_NO_OLD_BACKOFF, "a new leadership does not wait out the backoff of an earlier one")     \
+    X(TICK_FROZEN_HOLDER, "a claim that met its holder's presence costs no further heartbeat")     \
     X(TICK_GRACE_LEASE, "the wait for a leader's lease or a quarantine costs no grace")            \
     X(TICK_GRACE_LOCK, "nor does that for the job's lock")                                         \
     X(TICK_GRACE_RESUMES, "the grace period goes on when such a wait ends early")                  \

@@ -24,7 +24,7 @@ typedef struct irx__card {
     size_t count; /* of partitions */
     uint64_t digest;
     uint32_t weight;
-    uint32_t life;
+    uint32_t life; /* changes with each beat, to the low bits of its Unix time in milliseconds */
     uint32_t timeout_ms; /* 0: unknown */
     irx__set claims;
     irx__set leads;

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum { DEPLOY_STEP = 20 /* paces */, CARD_SILENCE = 3 /* timeouts */ };
+enum { DEPLOY_STEP = 20 /* paces */ };
 
 void irx__group_free(irx__group *g)
 {
@@ -38,11 +38,6 @@ static void set_flag(irx__group *g, bool *flag, bool value)
     *flag = value;
 }
 
-static void wake_at(irx__group *g, int64_t at_ns)
-{
-    g->wake_ns = at_ns < g->wake_ns ? at_ns : g->wake_ns;
-}
-
 /* ---- who is alive ---------------------------------------------------------------------------- */
 
 /* After a store's restart the members come back one by one, and the first must not take everything. If
@@ -69,44 +64,7 @@ static void note_disturbance(irx__group *g, const irx__group_facts *facts)
     const bool thaws =
         facts->reconnect_ns > 0 && (is_kept || IRX__LEFT_OUT(SHARE_KEPT)) && IRX__RULE(SHARE_THAWS);
     g->frozen_until_ns = g->disturbed_ns + (thaws ? 2 * facts->reconnect_ns : wait_ns);
-    wake_at(g, g->frozen_until_ns);
-}
-
-static bool is_reported(const irx__group *g, irx_id session, uint32_t life)
-{
-    for (size_t i = 0; i < g->peer_count; i++) {
-        if (irx__card_reports(&g->peers[i].card, session, life)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Behind a transaction pooler there is neither presence nor messages. While such a member is listed,
- * all raise `life` once per timeout as their sign. Raising it also refutes an old member's report. */
-static void note_beats(irx__group *g, const irx__group_facts *facts)
-{
-    bool beats = false;
-    for (size_t i = 0; i < g->peer_count; i++) {
-        beats |= g->peers[i].has_card && !g->peers[i].is_old && !g->peers[i].is_present;
-    }
-    beats = beats && g->peer_count > 1 && IRX__RULE(SHARE_BEATS);
-    if ((beats && facts->now_ns - g->beat_ns >= facts->timeout_ns) ||
-        is_reported(g, facts->session, g->card.life)) {
-        g->card.life++;
-        g->beat_ns = g->card_at_ns = facts->now_ns;
-    }
-    const bool can_tell = beats && facts->is_connected && facts->now_ns >= g->frozen_until_ns &&
-                          facts->now_ns - g->last.now_ns <= facts->timeout_ns;
-    for (size_t i = 0; i < g->peer_count; i++) {
-        irx__peer *peer = &g->peers[i];
-        peer->beat_ns = can_tell && peer->beat_ns != 0 ? peer->beat_ns : facts->now_ns;
-        const int64_t its_ns = peer->card.timeout_ms * INT64_C(1000000);
-        const int64_t timeout_ns = its_ns > facts->timeout_ns ? its_ns : facts->timeout_ns;
-        peer->is_silent = peer->has_card && !peer->is_old &&
-                          facts->read_ns - peer->beat_ns > CARD_SILENCE * timeout_ns;
-        peer->is_silent |= irx__group_has_replaced(facts, peer);
-    }
+    irx__group_wake_at(g, g->frozen_until_ns);
 }
 
 /* ---- the application ------------------------------------------------------------------------- */
@@ -135,11 +93,11 @@ static bool has_responded(irx__group *g, const irx__group_facts *facts)
         set_flag(g, &g->card.is_busy, true);
     }
     if (is_on_probation) {
-        wake_at(g, facts->now_ns + facts->heartbeat_ns / 4);
+        irx__group_wake_at(g, facts->now_ns + facts->heartbeat_ns / 4);
     } else if (g->card.is_busy && facts->now_ns >= ready_ns) {
         ask_application(g, facts);
     } else if (g->card.is_busy) {
-        wake_at(g, ready_ns);
+        irx__group_wake_at(g, ready_ns);
     }
     return has_answer;
 }
@@ -215,7 +173,7 @@ static void count_uncovered(irx__group *g)
     irx__set led = {0}, worked = {0};
     for (size_t i = 0; i < g->peer_count; i++) {
         const irx__peer *peer = &g->peers[i];
-        if (!peer->is_old || !is_reported(g, peer->session, peer->card.life)) {
+        if (!peer->is_old || !irx__group_is_reported(g, peer->session, peer->card.life)) {
             irx__set_add(&led, &peer->card.leads);
             irx__card_add_worked(&peer->card, &worked);
         }
@@ -273,7 +231,7 @@ static void note_keys(irx__group *g, const irx__group_facts *facts)
 static void decide(irx__group *g, const irx__group_facts *facts)
 {
     note_disturbance(g, facts);
-    note_beats(g, facts);
+    irx__group_note_beats(g, facts);
     irx__group_admit(g, facts);
     note_self(g, facts);
     if (!g->is_admitted) {
@@ -296,11 +254,11 @@ static void decide(irx__group *g, const irx__group_facts *facts)
  * or a new weight is written at once. */
 void irx__group_advance(irx__group *g, const irx__group_facts *facts)
 {
-    g->needs_response = g->resigns = false;
+    g->needs_response = g->needs_read = g->resigns = false;
     g->wake_ns = IRX_NEVER;
     decide(g, facts);
     g->last = *facts;
     g->is_card_due = facts->now_ns >= g->card_at_ns;
     g->card_at_ns = g->is_card_due ? IRX_NEVER : g->card_at_ns;
-    wake_at(g, g->card_at_ns);
+    irx__group_wake_at(g, g->card_at_ns);
 }

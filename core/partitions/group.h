@@ -12,6 +12,7 @@
 
 typedef struct irx__group_facts {
     int64_t now_ns;
+    int64_t wall_ms;
     int64_t heartbeat_ns;
     int64_t timeout_ns;
     int64_t reconnect_ns; /* steady: the longest pause between two attempts to connect; else 0 */
@@ -52,8 +53,9 @@ typedef struct irx__peer {
     bool is_old; /* of release 532043b or earlier, which gives no signs of life */
     bool is_present;
     irx__hearing hearing;
-    bool is_silent;  /* by its card where signs cannot be sent, or by a lease that it has lost */
-    int64_t beat_ns; /* when its card's `life` was last seen to change; 0: just now */
+    bool is_silent;     /* by its card where signs cannot be sent, or by a lease that it has lost */
+    int64_t beat_ns;    /* when its card's `life` was last seen to change; 0: just now */
+    int64_t overdue_ns; /* when the next change is overdue; 0: it is not heard by its card */
     irx__card card;
 } irx__peer;
 
@@ -82,6 +84,7 @@ typedef struct irx__group {
     int64_t wake_ns;     /* when to advance again at the latest */
     bool is_card_due;    /* the step has found that it is time to write it */
     bool needs_response; /* the step asks the application to fetch its share */
+    bool needs_read;     /* the step asks for the member table */
     bool resigns;        /* the step gives up the leadership of the group's election */
     bool is_admitted;    /* no live member has other partitions */
     bool is_mismatched;
@@ -102,7 +105,8 @@ typedef struct irx__group {
     irx_id missed;           /* the suspect that put this member on probation */
     bool is_proven;          /* its probation is over, or it needed none */
     int64_t asked_ns;        /* since when a response of the application is awaited; 0: none is */
-    int64_t beat_ns;         /* when `life` was last raised */
+    int64_t beat_ns;         /* when `life` was last changed */
+    int64_t read_asked_ns;   /* when `needs_read` was last set */
     irx__admission admission;
     irx__failures failures;
 } irx__group;
@@ -134,8 +138,15 @@ bool irx__following_advance(irx__following *following, const irx__set *share, in
 /* Does this session have a card, with any list? `group` is an irx__group. */
 bool irx__group_has_member(const void *group, irx_id session);
 
+static inline void irx__group_wake_at(irx__group *group, int64_t at_ns)
+{
+    group->wake_ns = at_ns < group->wake_ns ? at_ns : group->wake_ns;
+}
+
 /* The steps of irx__group_advance that have files of their own. */
 irx__peer *irx__group_find(const irx__group *group, irx_id session);
+bool irx__group_is_reported(const irx__group *group, irx_id session, uint32_t life);
+void irx__group_note_beats(irx__group *group, const irx__group_facts *facts);
 void irx__group_admit(irx__group *group, const irx__group_facts *facts);
 void irx__group_note_failures(irx__group *group, const irx__group_facts *facts);
 bool irx__group_has_replaced(const irx__group_facts *facts, const irx__peer *peer);

@@ -20,6 +20,16 @@ bool irx__group_has_member(const void *group, irx_id session)
     return peer && peer->has_card;
 }
 
+bool irx__group_is_reported(const irx__group *g, irx_id session, uint32_t life)
+{
+    for (size_t i = 0; i < g->peer_count; i++) {
+        if (irx__card_reports(&g->peers[i].card, session, life)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void read_peer(const irx__group *g, const irx_member *row, const char *metas,
                       irx__peer *peer)
 {
@@ -40,6 +50,7 @@ static void read_peer(const irx__group *g, const irx_member *row, const char *me
     }
     const irx__peer *before = irx__group_find(g, row->session);
     peer->hearing = before ? before->hearing : IRX__HEARD;
+    peer->overdue_ns = before ? before->overdue_ns : 0;
     peer->beat_ns = before && before->card.life == peer->card.life ? before->beat_ns : 0;
 }
 

@@ -12,7 +12,7 @@ int64_t irx__group_listen(irx__group *g, irx__liveness *liveness, const irx__liv
     int64_t again_ns = IRX_NEVER;
     for (size_t i = 0; i < g->peer_count && i < view->row_count; i++) {
         irx__peer *peer = &g->peers[i];
-        if (irx_id_equal(peer->session, view->rows[i].session)) {
+        if (peer->overdue_ns == 0 && irx_id_equal(peer->session, view->rows[i].session)) {
             const irx__hearing was = peer->hearing;
             peer->hearing = irx__liveness_hearing(liveness, view, &view->rows[i], &again_ns);
             g->is_planned &= (was == IRX__OVERDUE) == (peer->hearing == IRX__OVERDUE);

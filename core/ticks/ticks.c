@@ -119,10 +119,15 @@ static bool is_alike(const irx__tick_facts *a, const irx__tick_facts *b)
 irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *facts)
 {
     const bool stirs_all = !is_alike(facts, &ticks->facts) || facts->now_ms >= ticks->deadline_ms;
+    const bool is_elected = facts->leads && facts->token.term != ticks->facts.token.term;
     ticks->facts = *facts;
     ticks->reads_leader = false;
     for (size_t i = 0; i < ticks->page_count; i++) {
         look_at(ticks, i);
+        if (is_elected && IRX__RULE(TICK_NO_OLD_BACKOFF)) { /* the store has just taken a claim */
+            ticks->pages[i].paused_until_ms = 0;
+            ticks->pages[i].refusals = 0;
+        }
         if (stirs_all) {
             irx__jobs_stir(ticks, &ticks->pages[i].jobs);
         }

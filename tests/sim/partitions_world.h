@@ -38,7 +38,9 @@ typedef struct member {
     bool lives, is_stopping, is_unwilling, is_connected, has_joined, sees_life, was_refused;
     bool is_old; /* of an earlier release: it gives no signs, and keeps a fixed share */
     bool is_steady;
-    bool is_deaf; /* it receives no signs */
+    bool is_pooled;  /* it has neither presence nor signs nor hints */
+    int64_t skew_ms; /* of the dates on its card */
+    bool is_deaf;    /* it receives no signs */
     bool lacks_handler, was_cut_off, is_asked;
     irx__set broken; /* partitions whose work fails here */
     int64_t paused_until_ns, cut_until_ns, blocked_until_ns, responded_ns, read_ns, broadcast_ns;
@@ -69,12 +71,14 @@ static struct world {
     size_t count;
     int64_t distance_ns;      /* one way to the store */
     int64_t stalled_until_ns; /* the store answers nothing */
-    bool is_pooled;           /* there is neither presence nor signs */
+    bool is_pooled;           /* members that join from now on are */
     bool prefers_newest;
     bool has_clock; /* the store dates renewals */
     bool is_steady; /* members that join from now on are */
     irx_id exited;  /* the presence of a process whose exit the kernel has proved */
     unsigned evictions;
+    unsigned requests; /* to the group's election, other than renewals */
+    unsigned starts;   /* of partitions' elections */
     irx_id epoch;
     irx__ledger ledgers[GROUP + 1];
     irx__table tables[GROUP + 1];
@@ -150,7 +154,7 @@ static void feed(member *m, seat *s, irx_input input)
 static void tell_connection(member *m, seat *s)
 {
     for (int channel = 0; channel < 2 && s->runs; channel++) {
-        const bool is_up = m->is_connected && !(w.is_pooled && channel == IRX_CHANNEL_PRESENCE);
+        const bool is_up = m->is_connected && !(m->is_pooled && channel == IRX_CHANNEL_PRESENCE);
         irx_input input = {.kind = is_up ? IRX_IN_MEDIUM_UP : IRX_IN_MEDIUM_DOWN};
         if (is_up) {
             input.up.channel = (irx_channel)channel;
@@ -276,9 +280,10 @@ static void serve(const member *m, seat *s)
         const char *meta = row->meta_length > 0 ? table->metas + row->meta_at : "";
         assert_int_equal(irx__table_put(&s->arriving, row, meta, NULL), 0);
     }
+    w.requests += s->election == GROUP && s->op.kind != IRX_OP_RENEW;
     s->op_at_ns = 0;
     s->result_at_ns = w.now_ns + w.distance_ns + 1;
-    for (size_t i = 0; changed && !w.is_pooled && i < (size_t)MEMBERS * SEATS; i++) {
+    for (size_t i = 0; changed && i < (size_t)MEMBERS * SEATS; i++) {
         seat *other = &w.members[i / SEATS].seats[i % SEATS];
         other->is_hinted |= other != s && other->election == s->election;
     }
@@ -386,8 +391,12 @@ static void receive(member *m, seat *s)
         m->beat = s->result.record.beat;
         m->holder = holder;
         m->holder_process = s->result.record.process;
-        m->read_ns = w.now_ns;
         m->epoch = s->result.epoch;
+    }
+    const irx_op_kind kind = s->op.kind;
+    const bool brings_rows = kind == IRX_OP_READ || kind == IRX_OP_JOIN || kind == IRX_OP_STRIKE;
+    if (s == &m->seats[GROUP] && (brings_rows || !m->is_pooled)) {
+        m->read_ns = w.now_ns;
         assert_true(irx__group_take(&m->group, s->table.rows, s->table.count, s->table.metas));
     }
     feed(m, s, (irx_input){.kind = IRX_IN_RESULT, .result = &s->result});
@@ -414,7 +423,7 @@ static void run_seat(member *m, seat *s)
     if (s->result_at_ns != 0 && s->result_at_ns <= w.now_ns) {
         receive(m, s);
     }
-    if (s->is_hinted && m->is_connected) {
+    if (s->is_hinted && m->is_connected && !m->is_pooled) {
         feed(m, s, (irx_input){.kind = IRX_IN_HINT});
     }
     s->is_hinted = false;
@@ -441,13 +450,14 @@ static void decide(member *m)
         m->responded_ns = w.now_ns;
     }
     const irx__liveness_view view = view_of(m);
-    if (!w.is_pooled && m->is_connected) {
+    if (!m->is_pooled && m->is_connected) {
         irx__group_listen(&m->group, &m->liveness, &view);
     }
     const irx__group_facts facts = {
         .heartbeat_ns = heartbeat_of(m),
         .now_ns = w.now_ns,
         .timeout_ns = TIMEOUT_MS * MS,
+        .wall_ms = BOOT_UNIX_MS + w.now_ns / MS + m->skew_ms,
         .reconnect_ns = m->is_steady ? heartbeat_of(m) : 0,
         .read_ns = m->read_ns,
         .responded_ns = m->responded_ns,
@@ -475,6 +485,9 @@ static void decide(member *m)
         m->card_length = length;
         feed(m, own, (irx_input){.kind = IRX_IN_META});
     }
+    if (m->group.needs_read) {
+        feed(m, own, (irx_input){.kind = IRX_IN_HINT});
+    }
     if (m->group.resigns) {
         feed(m, own, (irx_input){.kind = IRX_IN_RESIGN});
     }
@@ -494,7 +507,7 @@ static void run_member(member *m)
     if (is_connected != m->is_connected) {
         m->is_connected = is_connected;
         m->generation += is_connected;
-        m->process = is_connected && !w.is_pooled ? fresh_id() : (irx_id){0, 0};
+        m->process = is_connected && !m->is_pooled ? fresh_id() : (irx_id){0, 0};
         m->sign_count = 0;
         if (m->was_cut_off) {
             irx__liveness_disturb(&m->liveness, w.now_ns);
@@ -529,6 +542,7 @@ static void run_member(member *m)
             m->refusals++;
             irx__following_note_ended(&m->following, p, w.now_ns);
         } else if (!m->seats[p].runs) {
+            w.starts++;
             start_seat(m, &m->seats[p], p);
         }
     }
@@ -588,6 +602,7 @@ static member *prepare(size_t index, uint32_t weight, size_t count)
     clear_member(m);
     m->lives = true;
     m->is_steady = w.is_steady;
+    m->is_pooled = w.is_pooled;
     m->weight = weight;
     if (count > 0) {
         assert_int_equal(irx__partition_list_make(&m->list, "group", NULL, count, NULL), 0);

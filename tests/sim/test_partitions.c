@@ -643,6 +643,37 @@ static bool has_unread_election(void)
     return false;
 }
 
+static void lose_one_and_add_a_fault(uint64_t seed)
+{
+    demand_the_bound();
+    const size_t victim = draw(4);
+    lose(&w.members[victim]);
+    run((int)draw(TIMEOUT_MS * 4 / 5));
+    const int outage_ms = 2 * TICK_MS + (int)draw((uint64_t)TIMEOUT_MS * 2);
+    switch (seed % 7) {
+    case 0: reset_connections(outage_ms); break;
+    case 1:
+        w.epoch = fresh_id();
+        reset_connections(outage_ms);
+        break;
+    case 2:
+        w.overlap_until_ns = has_unread_election() ? w.now_ns + TIMEOUT_MS * MS : 0;
+        wipe_store();
+        reset_connections(outage_ms);
+        break;
+    case 3: w.disturbed_ns = w.stalled_until_ns = w.now_ns + outage_ms * MS; break;
+    case 4: /* It may have been the standby, and the next one has to miss its sign or its beat. */
+        lose(&w.members[(victim + 1) % 4]);
+        w.disturbed_ns = w.now_ns + 5 * heartbeat_of(w.members) - w.bound_ns;
+        w.disturbed_ns += w.is_pooled ? TIMEOUT_MS * MS * 2 / 3 : 0;
+        break;
+    case 5: w.members[(victim + 1) % 4].is_stopping = true; break;
+    default: join_with(4, 1, MOST);
+    }
+    run(4 * TIMEOUT_MS);
+    assert_int_equal(count_worked(), MOST);
+}
+
 static void a_second_fault_does_not_add_a_lease(void **state)
 {
     (void)state;
@@ -652,32 +683,7 @@ static void a_second_fault_does_not_add_a_lease(void **state)
         } else {
             gather_steady(seed);
         }
-        demand_the_bound();
-        const size_t victim = draw(4);
-        lose(&w.members[victim]);
-        run((int)draw(TIMEOUT_MS * 4 / 5));
-        const int outage_ms = 2 * TICK_MS + (int)draw((uint64_t)TIMEOUT_MS * 2);
-        switch (seed % 7) {
-        case 0: reset_connections(outage_ms); break;
-        case 1:
-            w.epoch = fresh_id();
-            reset_connections(outage_ms);
-            break;
-        case 2:
-            w.overlap_until_ns = has_unread_election() ? w.now_ns + TIMEOUT_MS * MS : 0;
-            wipe_store();
-            reset_connections(outage_ms);
-            break;
-        case 3: w.disturbed_ns = w.stalled_until_ns = w.now_ns + outage_ms * MS; break;
-        case 4: /* It may have been the standby, and the next one needs a few heartbeats. */
-            lose(&w.members[(victim + 1) % 4]);
-            w.disturbed_ns = w.now_ns + 5 * heartbeat_of(w.members) - w.bound_ns;
-            break;
-        case 5: w.members[(victim + 1) % 4].is_stopping = true; break;
-        default: join_with(4, 1, MOST);
-        }
-        run(4 * TIMEOUT_MS);
-        assert_int_equal(count_worked(), MOST);
+        lose_one_and_add_a_fault(seed);
     }
 }
 
@@ -711,21 +717,26 @@ static void a_member_that_returns_alone_waits_for_no_new_lease(void **state)
     }
 }
 
+static void crash_in_a_loop(uint64_t seed)
+{
+    demand_the_bound();
+    for (int crash = 0; crash < 6; crash++) {
+        w.members[seed % 4].lives = false;
+        run((int)draw(TIMEOUT_MS / 2));
+        join_with(seed % 4, 1, MOST);
+        run(RECONNECT_MS + (int)draw(TIMEOUT_MS * 3 / 2));
+    }
+    assert_int_equal(w.elected, MOST / 4);
+    run(3 * TIMEOUT_MS);
+    expect_balance();
+}
+
 static void partitions_stay_away_from_a_member_in_a_crash_loop(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= seeds() / 2; seed++) {
         gather_steady(seed);
-        demand_the_bound();
-        for (int crash = 0; crash < 6; crash++) {
-            w.members[seed % 4].lives = false;
-            run((int)draw(TIMEOUT_MS / 2));
-            join_with(seed % 4, 1, MOST);
-            run(RECONNECT_MS + (int)draw(TIMEOUT_MS * 3 / 2));
-        }
-        assert_int_equal(w.elected, MOST / 4);
-        run(3 * TIMEOUT_MS);
-        expect_balance();
+        crash_in_a_loop(seed);
     }
 }
 
@@ -741,6 +752,95 @@ static void a_probation_ends_when_the_others_are_blocked(void **state)
     const member *restarted = join_with(0, 1, MOST);
     run(2 * TIMEOUT_MS);
     assert_int_equal(owned_by(restarted), MOST / 2);
+}
+
+/* ---- behind a transaction pooler ------------------------------------------------------------- */
+
+/* The first `direct` members bypass the pooler. */
+static void gather_pooled(uint64_t seed, bool is_steady, size_t direct)
+{
+    begin_world(seed, MOST, IRX_TAKEOVER_FAST);
+    w.is_steady = is_steady;
+    for (size_t i = 0; i < 4; i++) {
+        w.is_pooled = i >= direct;
+        join_with(i, 1, MOST);
+        run((int)draw(500));
+    }
+    run(4 * TIMEOUT_MS + (int)draw(TIMEOUT_MS));
+    expect_balance();
+    count_anew();
+    w.requests = w.starts = 0;
+}
+
+static void behind_a_pooler_a_lost_member_costs_one_lease(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds(); seed++) {
+        gather_pooled(seed, seed % 2 == 0, seed % 3);
+        demand_the_bound();
+        member *victim = &w.members[draw(4)];
+        for (int ms = 0; ms < TIMEOUT_MS && victim->group.beat_ns != w.now_ns; ms += TICK_MS) {
+            run(TICK_MS);
+        }
+        run(4 * TICK_MS); /* a loss just after a beat is noticed last */
+        lose(victim);
+        run(TIMEOUT_MS * 2 / 3 + (int)(heartbeat_of(w.members) / MS));
+        assert_true(w.starts >= MOST / 4); /* the next owners stand by */
+        run(TIMEOUT_MS);
+        assert_int_equal(w.elected, MOST / 4);
+        assert_int_equal(w.tables[GROUP].count, 3);
+    }
+}
+
+static void behind_a_pooler_a_second_fault_does_not_add_a_lease(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds(); seed++) {
+        gather_pooled(seed, seed % 3 != 0, 0);
+        lose_one_and_add_a_fault(seed);
+    }
+}
+
+static void behind_a_pooler_a_crash_loop_moves_partitions_once(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds() / 4; seed++) {
+        gather_pooled(seed, true, 0);
+        crash_in_a_loop(seed);
+    }
+}
+
+static void behind_a_pooler_a_newcomer_waits_only_for_the_rest_of_the_lease(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seeds() / 4; seed++) {
+        gather_pooled(seed, true, 0);
+        demand_the_bound();
+        freeze(0, 4);
+        run(TIMEOUT_MS - RECONNECT_MS - (int)draw(seed % 2 == 0 ? TIMEOUT_MS : 1));
+        join_with(4, 1, MOST);
+        run(2 * TIMEOUT_MS);
+    }
+}
+
+/* Three requests per timeout are what a steady member's polls cost anyway. */
+static void behind_a_pooler_an_idle_group_suspects_nobody_and_asks_little(void **state)
+{
+    (void)state;
+    uint64_t requests = 0, member_timeouts = 0;
+    for (uint64_t seed = 1; seed <= seeds() / 4; seed++) {
+        gather_pooled(seed, true, 0);
+        w.members[seed % 4].skew_ms = seed % 2 == 0 ? 60000 : -60000;
+        run(10 * TIMEOUT_MS);
+        requests += w.requests;
+        member_timeouts += 10 * w.tables[GROUP].count;
+        restart_with_data(OUTAGE_MS);
+        w.members[seed % 4].cut_until_ns += MS * 2 * RECONNECT_MS;
+        run(3 * TIMEOUT_MS);
+        assert_int_equal(w.starts, 0);
+        expect_moves(0, 0);
+    }
+    assert_in_range(requests, 0, member_timeouts * 7 / 2);
 }
 
 /* ---- anything -------------------------------------------------------------------------------- */
@@ -891,6 +991,11 @@ int main(void)
         cmocka_unit_test(partitions_stay_away_from_a_member_in_a_crash_loop),
         cmocka_unit_test(a_probation_ends_when_the_others_are_blocked),
         cmocka_unit_test(a_steady_group_waits_for_its_members_after_data_loss),
+        cmocka_unit_test(behind_a_pooler_a_lost_member_costs_one_lease),
+        cmocka_unit_test(behind_a_pooler_a_second_fault_does_not_add_a_lease),
+        cmocka_unit_test(behind_a_pooler_a_crash_loop_moves_partitions_once),
+        cmocka_unit_test(behind_a_pooler_a_newcomer_waits_only_for_the_rest_of_the_lease),
+        cmocka_unit_test(behind_a_pooler_an_idle_group_suspects_nobody_and_asks_little),
         cmocka_unit_test(any_faults_end_in_balance_with_steady_members),
         cmocka_unit_test(any_faults_end_in_balance),
     };

@@ -109,6 +109,10 @@ static void settle(void *owner, void *cookie, const irx_event *event)
     if (c->index >= 0) {
         w.tallies[c->job][c->index].is_answered = true;
     }
+    if (c->index >= 0 && (event->attempt > 0 ||
+                          (m - w.members == w.leader && w.tallies[c->job][c->index].is_skipped))) {
+        w.served_ms[c->job] = w.now_ms;
+    }
     if (event->attempt == 0) {
         return;
     }

@@ -7,8 +7,6 @@
 enum { FAULTS_PER_WORLD = 8, GRACE_MS = 4 * HEARTBEAT_MS };
 enum { KILL, FREEZE, ISOLATE, KILL_ALL, OUTAGE, LAGGING_FAILOVER, KINDS };
 
-#define BOUND_MS (TIMEOUT_MS + 3 * HEARTBEAT_MS)
-
 /* The jobs have no policy, `skip`, `wait` and `retry`. The ticks are counters, and have no tallies. */
 static void ask_for_all(member *m, int64_t tick, int64_t grace_ms, call *calls[JOBS])
 {
@@ -84,14 +82,14 @@ static void inject(int kind, call *runs[JOBS])
     }
 }
 
-/* The simulated store evicts nobody. Nobody competes now, so every row is a dead member's. */
-static void evict_rows(void)
+/* This store strikes no rows, so those of dead members pile up. Each gets two round trips to go first. */
+static int64_t stagger_ms(const member *m)
 {
-    for (stored_lock *lock = w.locks; lock < w.locks + JOBS; lock++) {
-        while (lock->table.count > 0) {
-            irx__table_remove(&lock->table, lock->table.rows[0].session);
-        }
+    int64_t rank = 0;
+    for (const lock_key *key = m->locks; key < m->locks + JOBS; key++) {
+        rank = key->engine.rank > rank ? key->engine.rank : rank;
     }
+    return rank * 2 * STEP_MS;
 }
 
 static void recover_from(int kind, int64_t tick)
@@ -105,7 +103,8 @@ static void recover_from(int kind, int64_t tick)
     ask_for_all(&w.members[successor], tick + 1, GRACE_MS, next);
     run_for(TIMEOUT_MS);
     elect(successor);
-    run_for(BOUND_MS - TIMEOUT_MS);
+    run_for(BOUND_MS - TIMEOUT_MS + (w.is_near ? 0 : ROUND_TRIP_MS));
+    run_for(stagger_ms(&w.members[successor]));
     for (int job = 0; job < JOBS; job++) {
         if (next[job]->attempt != 1) {
             fail_msg("seed %" PRIu64 ", fault %d: job %d has not resumed (%s)", w.seed, kind, job,
@@ -116,7 +115,6 @@ static void recover_from(int kind, int64_t tick)
         end_runs(runs);
     }
     run_for(4 * BOUND_MS);
-    evict_rows();
 }
 
 static void jobs_resume_within_a_lease_and_three_heartbeats(void **state)
@@ -124,7 +122,8 @@ static void jobs_resume_within_a_lease_and_three_heartbeats(void **state)
     (void)state;
     for (uint64_t seed = 1; seed <= seed_count(4); seed++) {
         begin_world(seed, 0);
-        w.is_scripted = w.is_near = true;
+        w.is_scripted = true;
+        w.is_near = seed % 2 == 0;
         for (member *m = w.members; m < w.members + MEMBERS; m++) {
             m->skew_ms = draw(HEARTBEAT_MS / 4);
         }

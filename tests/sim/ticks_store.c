@@ -1,6 +1,8 @@
 /* The pages in the simulated store, and the claims, writes and answers on their way. */
 #include "ticks_world.h"
 
+enum { YIELD_MS = 100 };
+
 static int64_t latency_ms(void)
 {
     return w.is_near ? 0 : 1 + draw(20);
@@ -43,6 +45,7 @@ void write_page(void *owner, size_t page, const char *text, size_t length)
         send_off(&write, latency_ms());
         return;
     }
+    note_fault(w.now_ms);
     write.outcome = IRX__WRITE_UNKNOWN;
     if (draw(3) > 0) { /* it lands, before the member gives up or long after */
         send_off(&write, draw(2) ? 1 : 50 + draw(400));
@@ -53,7 +56,12 @@ void write_page(void *owner, size_t page, const char *text, size_t length)
 
 void release(void *owner, size_t page)
 {
-    ((member *)owner)->views[page].term = 0;
+    member *m = owner;
+    const uint64_t term = m->views[page].term;
+    if (term > 0 && term != w.pages[page].term && w.now_ms < m->holds_until_ms) {
+        m->yields_until_ms = w.now_ms + YIELD_MS;
+    }
+    m->views[page].term = 0;
 }
 
 static void note_skips(const char *text)
@@ -139,10 +147,10 @@ void tend_pages(member *m, bool owns)
     assert_true(m->needs.pages <= PAGES);
     for (size_t i = 0; i < m->needs.pages; i++) {
         if (m->views[i].term > 0 && (!owns || (m->views[i].term != w.pages[i].term && !draw(8)))) {
-            m->views[i].term = 0;
+            release(m, i);
             m->is_poked = true;
         }
-        if (m->views[i].term > 0 || m->is_claiming[i]) {
+        if (m->views[i].term > 0 || m->is_claiming[i] || (owns && w.now_ms < m->yields_until_ms)) {
             continue;
         }
         if (owns) {

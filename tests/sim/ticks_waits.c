@@ -104,11 +104,25 @@ static void a_leader_that_renews_rarely_is_asked_in_the_end(void **state)
     assert_true(f.needs.seeks_leadership);
 }
 
+static void a_new_leadership_ends_the_backoff_after_a_refused_write(void **state)
+{
+    (void)state;
+    f.delays_writes = true;
+    const request *run = ASK(.tick = 1);
+    f.delays_writes = false;
+    answer_write(IRX__WRITE_REFUSED);
+    assert_true(run->is_open);
+    follow(0);
+    lead(TERM + 1);
+    assert_true(has_started(run, 1));
+}
+
 int run_wait_cases(void)
 {
     static const struct CMUnitTest tests[] = {
         CASE(a_quarantine_after_an_outage_costs_no_grace),
         CASE(the_rest_of_the_grace_follows_a_wait_that_ends_early),
+        CASE(a_new_leadership_ends_the_backoff_after_a_refused_write),
         CASE(a_freeze_beyond_the_wait_counts),
         CASE(a_quarantined_lock_costs_no_grace_and_shows_in_the_record),
         CASE(only_a_tick_that_is_kept_waiting_has_the_leader_read),

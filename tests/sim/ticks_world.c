@@ -63,6 +63,7 @@ static void strike(member *m, unsigned fault)
     if (m->asleep_until_ms == INT64_MAX) {
         return;
     }
+    note_fault(w.now_ms);
     if (m - w.members == w.leader) {
         depose(fault == CRASH ? 0 : fault == PAUSE ? 50 : draw(TIMEOUT_MS));
     }
@@ -111,6 +112,7 @@ static void disturb(void)
     member *m = &w.members[who], *leader = w.leader < 0 ? NULL : &w.members[w.leader];
     if (happens(REFUSE, 150)) {
         w.refuses_until_ms = w.now_ms + draw(600);
+        note_fault(w.refuses_until_ms);
     }
     if (!leader) {
         const bool is_sound = m->skew_ms < DAY_MS || w.now_ms < FAULTS_END_MS - 1000;
@@ -128,6 +130,7 @@ static void disturb(void)
                (leader->skew_ms >= DAY_MS && w.now_ms > FAULTS_END_MS - 1000)) {
         drain();
     } else if (happens(DEPOSE, 80)) {
+        note_fault(w.now_ms);
         depose(draw(2) * draw(400));
     } else {
         strike_at_random(m);
@@ -146,6 +149,9 @@ void run_for(int64_t ms)
             if (w.now_ms >= m->asleep_until_ms && !m->is_idle) {
                 step(m);
             }
+        }
+        if (!w.is_scripted) {
+            check_bound();
         }
     }
 }

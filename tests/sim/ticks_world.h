@@ -36,6 +36,8 @@ enum { SKIPS, WAITS, RETRIES, SKIPS_AND_RETRIES }; /* the jobs, with LONG */
 
 #define TIMEOUT_MS INT64_C(500)
 #define HEARTBEAT_MS INT64_C(100)
+#define BOUND_MS (TIMEOUT_MS + 3 * HEARTBEAT_MS)
+#define ROUND_TRIP_MS INT64_C(40) /* to the pages, at most */
 #define MS INT64_C(1000000)
 #define EPOCH_MS INT64_C(1800000000000)
 #define DAY_MS INT64_C(86400000)
@@ -96,6 +98,7 @@ typedef struct member {
     stored views[PAGES]; /* `term` is that of its own claim */
     bool is_read[PAGES];
     bool is_claiming[PAGES];
+    int64_t yields_until_ms; /* to a member that has taken a page from it */
     unsigned life;
     uint64_t term; /* of the leadership that it believes in */
     int64_t holds_until_ms;
@@ -163,6 +166,8 @@ typedef struct world {
     int64_t elect_at_ms;
     int64_t lease_ends_ms; /* until then the members wait for a lease or a quarantine */
     int64_t refuses_until_ms;
+    int64_t disturbed_ms;    /* the last fault, or the store's return from it */
+    int64_t served_ms[JOBS]; /* when the job last started or skipped a tick, or had none to start */
     int64_t patience_ms;
     tally tallies[JOBS][TICKS];
     int reports;
@@ -193,6 +198,11 @@ void run_for(int64_t ms);
 int end_world(void **state);
 /* INTERREX_SEEDS / `divisor`, within bounds. */
 uint64_t seed_count(uint64_t divisor);
+
+/* ticks_bound.c */
+
+void note_fault(int64_t until_ms);
+void check_bound(void);
 
 /* ticks_members.c */
 

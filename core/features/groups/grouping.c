@@ -86,6 +86,7 @@ static int64_t decide(irx__grouping *g, irx__set *leads)
     const irx__set failing = g->failing;
     const irx__group_facts facts = {
         .now_ns = irx__clock_boot_ns(),
+        .wall_ms = irx__clock_wall_ns() / 1000000,
         .heartbeat_ns = e->options.heartbeat_ns,
         .timeout_ns = e->options.timeout_ns,
         .reconnect_ns = e->is_steady ? e->options.heartbeat_ns : 0,
@@ -118,6 +119,9 @@ static int64_t carry_out(irx__grouping *g)
     irx_election *e = g->election;
     if (g->group.is_card_due) {
         write_card(g);
+    }
+    if (g->group.needs_read) {
+        irx__drive_feed(e, &(irx_input){.kind = IRX_IN_HINT});
     }
     if (g->group.resigns) {
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_RESIGN});

@@ -30,6 +30,10 @@ QUARANTINE_GONE         exclusion           lease  fast store,network     5000  
 QUARANTINE_INCARNATION  tokens              lease  safe store             5000  0
 QUARANTINE_ONCE         -
 QUARANTINE_EACH_EPOCH   exclusion           lease  safe store,network,clocks 5000 0
+SIGHTING                -
+SIGHTING_BY_STAMP       exclusion           lease  fast back,network,steady,clocks 5000 0
+SIGHTING_BY_STORE       exclusion           lease  fast back,network,steady,clocks 5000 0
+SIGHTING_AFTER_STEP     exclusion           lease  fast back,network,steady,clocks 5000 0
 EXPIRY                  liveness            lease  fast steady,clocks     5000  0
 EXPIRY_BY_BEAT          exclusion           lease  fast network,steady,clocks 5000 0
 EXPIRY_BY_STORE         exclusion           lease  fast network,steady,clocks 5000 0

@@ -32,6 +32,37 @@ void irx__observe_wall(irx_engine *e)
     seen->wall_offset_ns = offset_ns;
 }
 
+static int64_t later(int64_t a_ns, int64_t b_ns)
+{
+    return a_ns > b_ns ? a_ns : b_ns;
+}
+
+static int64_t lesser(int64_t a_ns, int64_t b_ns)
+{
+    return a_ns < b_ns ? a_ns : b_ns;
+}
+
+/* Whichever clock has stepped, one of these ages is no more than the true one. */
+static int64_t sighting_age(const irx_engine *e)
+{
+    const irx__observations *seen = e->observations;
+    const irx__sighting *first = &seen->sighting;
+    if (!irx_id_equal(first->epoch, e->epoch) || IRX__LEFT_OUT(SIGHTING)) {
+        return 0;
+    }
+    int64_t age_ns = IRX_NEVER;
+    if (IRX__RULE(SIGHTING_BY_STAMP)) {
+        age_ns = e->wall_ns - (int64_t)first->wall_ms * IRX__MILLISECOND_NS - margin(e);
+    }
+    if (IRX__RULE(SIGHTING_BY_STORE)) { /* less what rounding may have added */
+        age_ns = lesser(age_ns, ((int64_t)first->store_age_ms - 1) * IRX__MILLISECOND_NS);
+    }
+    if (seen->stepped_ns != 0 && IRX__RULE(SIGHTING_AFTER_STEP)) {
+        age_ns = lesser(age_ns, e->now_ns - seen->stepped_ns);
+    }
+    return later(age_ns, 0);
+}
+
 void irx__observe_epoch(irx_engine *e)
 {
     irx__observations *seen = e->observations;
@@ -39,22 +70,26 @@ void irx__observe_epoch(irx_engine *e)
         const bool restarts = irx_id_none(seen->epoch) || IRX__RULE(QUARANTINE_EACH_EPOCH);
         seen->epoch_ns = restarts ? e->now_ns : seen->epoch_ns;
         seen->epoch = e->epoch;
+        seen->prior_ns = sighting_age(e);
     }
-}
-
-int64_t irx__hold_end(const irx_engine *e)
-{
-    const irx__observations *seen = e->observations;
-    const bool is_shared = seen && !irx__same_epoch(e) && irx_id_equal(seen->epoch, e->epoch) &&
-                           seen->epoch_ns < e->sight_ns && IRX__RULE(QUARANTINE_ONCE);
-    const int64_t end_ns = (is_shared ? seen->epoch_ns : e->sight_ns) + irx__hold(e);
-    return end_ns > e->sight_ns ? end_ns : e->sight_ns;
 }
 
 static bool uses_clocks(const irx_engine *e)
 {
     return e->observations && e->observations->has_store_clock &&
            (e->options.takeover == IRX_TAKEOVER_FAST || IRX__LEFT_OUT(EXPIRY_FAST_ONLY));
+}
+
+int64_t irx__hold_end(const irx_engine *e)
+{
+    const irx__observations *seen = e->observations;
+    int64_t start_ns = e->sight_ns;
+    if (seen && !irx__same_epoch(e) && irx_id_equal(seen->epoch, e->epoch) &&
+        IRX__RULE(QUARANTINE_ONCE)) {
+        const bool is_sighted = uses_clocks(e) && e->record.takeover == e->options.takeover;
+        start_ns = lesser(start_ns, seen->epoch_ns - (is_sighted ? seen->prior_ns : 0));
+    }
+    return later(start_ns + irx__hold(e), e->sight_ns);
 }
 
 uint64_t irx__stamped_beat(const irx_engine *e, uint64_t least)
@@ -66,11 +101,6 @@ uint64_t irx__stamped_beat(const irx_engine *e, uint64_t least)
     }
     /* Voters take turns by the parity of the beat. */
     return (uint64_t)wall_ms + (irx__quorum(e) ? ((uint64_t)wall_ms ^ least) & 1 : 0);
-}
-
-static int64_t later(int64_t a_ns, int64_t b_ns)
-{
-    return a_ns > b_ns ? a_ns : b_ns;
 }
 
 /* Earlier releases do not have Redis date their renewals, and a beat below 2001 is a mere count. */

@@ -4,13 +4,25 @@
 
 #include "interrex_engine.h"
 
+/* The store's note of when a process first saw its epoch. */
+typedef struct irx__sighting {
+    irx_id epoch;
+    uint64_t wall_ms;      /* that process's Unix time, read after it had learned the epoch */
+    uint64_t store_age_ms; /* how long ago that was by the store's clock */
+} irx__sighting;
+
+/* The limit of both numbers, so that they fit in nanoseconds. */
+#define IRX__SIGHTING_MAX_MS UINT64_C(8000000000000)
+
 /* What the elections of one process have seen of one store, and of their wall clock. Their engines
  * write it. All zero is nothing; times are of the boot-time clock. */
 typedef struct irx__observations {
     /* Set by the owner: the store dates each renewal, and never loses one within an epoch. */
     bool has_store_clock;
+    irx__sighting sighting; /* set by the owner, before an engine learns that epoch */
     irx_id epoch;
     int64_t epoch_ns; /* when it was first seen */
+    int64_t prior_ns; /* how long it had lasted by then, according to the sighting */
     bool knows_wall;
     int64_t wall_offset_ns;
     int64_t stepped_ns; /* when it was last seen to step forward; 0: never */

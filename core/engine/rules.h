@@ -28,6 +28,10 @@
     X(QUARANTINE_INCARNATION, "a record of another epoch gets a new incarnation")                  \
     X(QUARANTINE_ONCE, "a process waits for a new epoch once, for all its elections")              \
     X(QUARANTINE_EACH_EPOCH, "but again for each epoch")                                           \
+    X(SIGHTING, "a quarantine counts from the first process that saw the epoch")                   \
+    X(SIGHTING_BY_STAMP, "no further back than by that process's and the claimant's clocks")       \
+    X(SIGHTING_BY_STORE, "or than by the store's")                                                 \
+    X(SIGHTING_AFTER_STEP, "or than the last step of the claimant's clock")                        \
     X(EXPIRY, "a lease that has run out is claimed without watching it")                           \
     X(EXPIRY_BY_BEAT, "only if it has by the holder's and the claimant's clocks")                  \
     X(EXPIRY_BY_STORE, "and by the store's")                                                       \

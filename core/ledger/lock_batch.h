@@ -54,7 +54,7 @@ typedef struct irx__lock_batch {
     /* What the sender contributes to finding a record abandoned. Each is compared with its hold. */
     int64_t expired_by_ms; /* the Unix time by which its lease must have run out */
     int64_t clock_age_ms;  /* since the sender's clock last stepped; 0: no clock may decide */
-    int64_t epoch_age_ms;  /* since the sender first saw this epoch */
+    int64_t epoch_age_ms;  /* since the sender saw this epoch, or anyone if clocks may decide */
     const char *prefix;
     bool has_more; /* the answer to a SWEEP that has reached its limit */
     size_t count;

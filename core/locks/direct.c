@@ -83,7 +83,8 @@ void irx__direct_date(irx__lock_batch *batch, const irx__direct_facts *facts,
         }
     }
     const bool knows_epoch = irx_id_equal(seen->epoch, batch->epoch);
-    batch->epoch_age_ms = knows_epoch ? (facts->now_ns - seen->epoch_ns) / MILLISECOND_NS : 0;
+    const int64_t began_ns = seen->epoch_ns - (batch->clock_age_ms > 0 ? seen->prior_ns : 0);
+    batch->epoch_age_ms = knows_epoch ? (facts->now_ns - began_ns) / MILLISECOND_NS : 0;
 }
 
 /* Carrying ends the record's quarantine, which is safe only while nobody else can have held the key. */

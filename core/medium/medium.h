@@ -11,6 +11,7 @@
 #define IRX_MEDIUM_H
 
 #include "base/url.h"
+#include "engine/expiry.h"
 #include "interrex_engine.h"
 #include "medium/access.h"
 
@@ -99,6 +100,9 @@ typedef struct irx_sink {
     /* The store can lose its last writes without a new epoch, so a term that was counted up could be
      * handed out twice. Told before a command channel's `up`. May be null. */
     void (*may_roll_back)(void *owner);
+    /* Another connection has seen this epoch before. Told before a command channel's `up`. If this is
+     * null, the medium stores no sighting either. */
+    void (*sighted)(void *owner, const irx__sighting *sighting);
     /* Has the application carry these bytes to another of its processes, as that one is called there. Only
      * from a medium with `receive`. */
     void (*carry)(void *owner, const char *to, const void *bytes, size_t length);

@@ -231,6 +231,11 @@ static void on_may_roll_back(void *owner)
     ((irx__hub *)owner)->may_roll_back = true;
 }
 
+static void on_sighted(void *owner, const irx__sighting *sighting)
+{
+    ((irx__hub *)owner)->observations.sighting = *sighting;
+}
+
 /* Its election has this hub for itself. */
 static void on_carry(void *owner, const char *to, const void *bytes, size_t length)
 {
@@ -283,6 +288,7 @@ irx_sink irx__hub_sink(irx__hub *hub)
         .sent = on_sent,
         .promise = on_promise,
         .may_roll_back = on_may_roll_back,
+        .sighted = on_sighted,
         .carry = on_carry,
         .persist = on_persist,
         .warning = on_warning,

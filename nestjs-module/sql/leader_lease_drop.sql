@@ -10,7 +10,7 @@ BEGIN
     IF to_regclass({ledger_literal}) IS NULL THEN
         RETURN;
     END IF;
-    IF NOT EXISTS (SELECT FROM {schema}.interrex_ledger WHERE name NOT LIKE 'nest-leader-election:%') THEN
+    IF NOT EXISTS (SELECT FROM {schema}.interrex_ledger WHERE name <> '' AND name NOT LIKE 'nest-leader-election:%') THEN
         DROP TABLE {schema}.interrex_ledger;
     END IF;
 END

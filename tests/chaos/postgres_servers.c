@@ -174,7 +174,8 @@ static void fail_over(bool losing)
                                     IRX_REASON_STORE_CHANGED);
     unsigned next = troop_await_leader(members, TROOP_MAX);
     troop_assert_no_overlap(members);
-    const char *now = postgres_server_say(standby, "SELECT incarnation FROM interrex_ledger");
+    const char *now =
+        postgres_server_say(standby, "SELECT incarnation FROM interrex_ledger WHERE name <> ''");
     assert_int_equal(strlen(now), 32);
     assert_string_not_equal(now, incarnation);
     assert_true(members->members[next].reigns >= 1);

@@ -159,6 +159,70 @@ static void each_epoch_has_its_own_quarantine_however_old_the_record(void **stat
     join_and_lead_after(HOLD_MS);
 }
 
+static void sight_epoch(int64_t by_stamp_ms, uint64_t by_store_ms)
+{
+    ledger.record.epoch = id_of(77);
+    seen.sighting =
+        (irx__sighting){d->epoch, (uint64_t)(d->wall_ns / MS - by_stamp_ms), by_store_ms};
+}
+
+static void a_quarantine_counts_from_the_sighting_of_another_process(void **state)
+{
+    (void)state;
+    sight_epoch(10000, 10000);
+    join_and_lead_after(HOLD_MS - 10000 + HEARTBEAT_MS / 2);
+}
+
+static void a_sighting_that_is_old_by_one_clock_ends_no_quarantine(void **state)
+{
+    sight_epoch(HOUR_MS, 0);
+    join_and_lead_after(HOLD_MS);
+    teardown(state);
+    setup(state);
+    sight_epoch(-HOUR_MS, HOUR_MS);
+    join_and_lead_after(HOLD_MS);
+}
+
+static void a_sighting_counts_only_back_to_a_step_of_the_members_clock(void **state)
+{
+    (void)state;
+    sight_epoch(HOUR_MS, HOUR_MS);
+    seen.knows_wall = true;
+    seen.wall_offset_ns = d->wall_ns - d->now_ns - HOUR_MS * MS;
+    join_and_lead_after(HOLD_MS);
+}
+
+static void a_sighting_of_another_epoch_is_ignored(void **state)
+{
+    (void)state;
+    sight_epoch(HOUR_MS, HOUR_MS);
+    seen.sighting.epoch = id_of(78);
+    join_and_lead_after(HOLD_MS);
+}
+
+static void no_sighting_shortens_the_quarantine_of_a_safe_record(void **state)
+{
+    for (int is_safe = 0; is_safe < 2; is_safe++) {
+        teardown(state);
+        open_member(is_safe ? IRX_TAKEOVER_SAFE : IRX_TAKEOVER_FAST);
+        ledger.record.takeover = IRX_TAKEOVER_SAFE;
+        sight_epoch(HOUR_MS, HOUR_MS);
+        join_and_lead_after(HOLD_MS);
+    }
+}
+
+/* Its first claim is refused, because the holder is still connected. */
+static void a_frozen_holder_costs_a_newcomer_only_the_wait_for_its_silence(void **state)
+{
+    for (int rest_ms = 0; rest_ms < HEARTBEAT_MS; rest_ms += 100) {
+        teardown(state);
+        setup(state);
+        is_holder_present = true;
+        renew(HOLD_MS - rest_ms);
+        join_and_lead_after(HEARTBEAT_MS * 3 / 2);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -174,6 +238,12 @@ int main(void)
         TEST(a_safe_takeover_trusts_no_wall_clock),
         TEST(a_quarantine_counts_from_the_first_sight_in_its_process),
         TEST(each_epoch_has_its_own_quarantine_however_old_the_record),
+        TEST(a_quarantine_counts_from_the_sighting_of_another_process),
+        TEST(a_sighting_that_is_old_by_one_clock_ends_no_quarantine),
+        TEST(a_sighting_counts_only_back_to_a_step_of_the_members_clock),
+        TEST(a_sighting_of_another_epoch_is_ignored),
+        TEST(no_sighting_shortens_the_quarantine_of_a_safe_record),
+        TEST(a_frozen_holder_costs_a_newcomer_only_the_wait_for_its_silence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,17 @@
 
 #include <string.h>
 
+static void share_sighting(sim_world *w, int who)
+{
+    const int64_t store_ms = w->now_ns / SIM_MS - w->clock_back_ms;
+    if (!irx_id_equal(w->sighting.epoch, w->epoch)) {
+        w->sighting = (irx__sighting){w->epoch, (uint64_t)(sim_wall(w, who) / SIM_MS), 0};
+        w->sighted_ms = store_ms;
+    }
+    w->sighting.store_age_ms = store_ms > w->sighted_ms ? (uint64_t)(store_ms - w->sighted_ms) : 0;
+    w->members[who].observations.sighting = w->sighting;
+}
+
 static void come_up(sim_world *w, const sim_post *p)
 {
     sim_member *m = &w->members[p->member];
@@ -24,6 +35,7 @@ static void come_up(sim_world *w, const sim_post *p)
         input.up.id = m->process;
     } else {
         input.up.id = m->epoch = sim_store_identify(w);
+        share_sighting(w, p->member);
     }
     sim_step(w, p->member, &input);
 }

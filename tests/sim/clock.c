@@ -43,3 +43,9 @@ void sim_clock_changed(sim_world *w, sim_member *m)
     m->valid_true_ns = until_ns == 0 ? INT64_MIN : sim_true(m, until_ns);
     m->due_ns = m->handle ? sim_true(m, irx_engine_deadline(m->engine)) : IRX_NEVER;
 }
+
+/* A member's Unix time, in a plan with clocks. */
+int64_t sim_wall(const sim_world *w, int who)
+{
+    return w->now_ns + (INT64_C(1900000000000) + w->stepped_ms[who]) * SIM_MS;
+}

@@ -208,7 +208,7 @@ void sim_step(sim_world *w, int who, irx_input *input)
     input->now_ns = sim_local(w, m);
     input->wall_ns = input->now_ns + m->wall_ahead_ns;
     if (w->plan->has_clocks) {
-        input->wall_ns = w->now_ns + (INT64_C(1900000000000) + w->stepped_ms[who]) * SIM_MS;
+        input->wall_ns = sim_wall(w, who);
         irx__engine_share(m->engine, &m->observations);
     }
     input->pulse_ns = m->silent ? m->pulse_ns : input->now_ns;

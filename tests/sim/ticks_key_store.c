@@ -16,7 +16,8 @@ static bool is_abandoned(const stored_lock *lock, const irx__lock_batch *batch, 
     }
     if (!irx_id_equal(record->epoch, batch->epoch)) {
         return is_deserted && batch->epoch_age_ms > hold_ms &&
-               batch->epoch_age_ms > batch->hold_ns / MS + 1;
+               batch->epoch_age_ms > batch->hold_ns / MS + 1 &&
+               (record->takeover == IRX_TAKEOVER_FAST || batch->clock_age_ms == 0);
     }
     return is_deserted && now_ms - lock->ledger.renewed_ms > hold_ms &&
            (irx_id_none(record->session) ||

@@ -257,9 +257,11 @@ typedef struct sim_world {
     /* the quiet time */
     bool calm;
     int64_t calm_ns;
-    int64_t quiet_ns;   /* liveness is measured from here */
-    int64_t ready_ns;   /* the last connection, epoch or member that came since */
-    int64_t led_ns;     /* when somebody last led */
+    int64_t quiet_ns; /* liveness is measured from here */
+    int64_t ready_ns; /* the last connection, epoch or member that came since */
+    int64_t led_ns;   /* when somebody last led */
+    irx__sighting sighting;
+    int64_t sighted_ms; /* by the store's clock */
     int64_t epoch_ns;   /* the last change of epoch */
     int64_t settled_ns; /* since when the same one leads */
     int leader;
@@ -316,6 +318,7 @@ void sim_say(sim_world *w, const char *format, ...) __attribute__((format(printf
 void sim_name(sim_world *w, irx_id id, char kind, int member);
 
 /* clock.c */
+int64_t sim_wall(const sim_world *w, int who);
 int64_t sim_local(const sim_world *w, const sim_member *m);
 int64_t sim_true(const sim_member *m, int64_t local_ns);
 void sim_clock_rebase(const sim_world *w, sim_member *m);

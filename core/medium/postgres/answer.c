@@ -217,3 +217,10 @@ int irx__pg_read_greeting(const irx__pg_rows *rows, irx__pg_greeting *greeting, 
     copy_text(part[GREETING_REMEDY], greeting->remedy, sizeof greeting->remedy);
     return 0;
 }
+
+bool irx__pg_read_sighting(const irx__pg_rows *rows, irx__sighting *sighting)
+{
+    return rows->rows == 1 && rows->columns >= 2 &&
+           irx__read_number(cell_of(rows, 0, 0), IRX__SIGHTING_MAX_MS, &sighting->wall_ms) &&
+           irx__read_number(cell_of(rows, 0, 1), IRX__SIGHTING_MAX_MS, &sighting->store_age_ms);
+}

@@ -34,5 +34,7 @@ int irx__pg_read_answer(const irx__pg_rows *rows, int row, size_t count, const c
                         const char *name, irx__pg_whose *whose, irx__answer *answer,
                         irx_error *error);
 int irx__pg_read_greeting(const irx__pg_rows *rows, irx__pg_greeting *greeting, irx_error *error);
+/* Fills in the times from the answer of IRX_PG_SIGHTING. False if it has none that can be used. */
+bool irx__pg_read_sighting(const irx__pg_rows *rows, irx__sighting *sighting);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "medium/postgres/internal.h"
 #include "medium/postgres/target.h"
+#include "os/clock.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -130,6 +131,27 @@ static void command_ready(irx_medium *medium)
     irx__server_up(medium, IRX_CHANNEL_COMMAND, medium->epoch);
 }
 
+static void ask_sighting(irx_medium *medium)
+{
+    const irx__pg_statement statement = irx__pg_statement_of(medium, IRX_PG_SIGHTING);
+    char epoch[33], wall_ms[24];
+    irx_id_print(medium->epoch, epoch);
+    snprintf(wall_ms, sizeof wall_ms, "%lld", (long long)(irx__clock_wall_ns() / 1000000));
+    medium->steps[IRX_CHANNEL_COMMAND] = IRX_PG_STEP_SIGHTING;
+    irx__pg_ask(irx__pg_command(medium), &statement, 2, (const char *const[]){epoch, wall_ms});
+}
+
+static void take_sighting(irx_medium *medium, const irx__pg_rows *rows)
+{
+    const irx_sink *sink = &medium->server.config.sink;
+    irx__sighting sighting = {.epoch = medium->epoch};
+    medium->sighted_epoch = medium->epoch;
+    if (irx__pg_read_sighting(rows, &sighting)) {
+        sink->sighted(sink->owner, &sighting);
+    }
+    command_ready(medium);
+}
+
 /* What was found will do. */
 static void go_on(irx_medium *medium, irx_channel channel)
 {
@@ -150,7 +172,11 @@ static void go_on(irx_medium *medium, irx_channel channel)
         bool whole = greeting->durable && !irx__pg_place_is_plural(medium->place);
         sink->promise(sink->owner, whole ? IRX_GUARANTEE_EXCLUSIVE : IRX_GUARANTEE_TERM);
     }
-    command_ready(medium);
+    if (sink->sighted && !irx_id_equal(medium->sighted_epoch, medium->epoch)) {
+        ask_sighting(medium);
+    } else {
+        command_ready(medium);
+    }
 }
 
 /* The session is settled, or is not ours to settle: is there all that we need? */
@@ -226,6 +252,8 @@ static void refused(irx_medium *medium, irx_channel channel, const irx__pg_outco
     if (looks && !medium->without_wal[channel] && is_unavailable_function(outcome->sqlstate)) {
         medium->without_wal[channel] = true;
         look(medium, channel, step);
+    } else if (step == IRX_PG_STEP_SIGHTING) {
+        command_ready(medium); /* the quarantine then counts from now */
     } else if (step == IRX_PG_STEP_CREATE &&
                (why.code == IRX_EAUTH || strcmp(outcome->sqlstate, "42704") == 0)) {
         medium->steps[channel] = IRX_PG_STEP_CREATE_PLAIN;
@@ -252,6 +280,7 @@ void irx__pg_greeted(irx_medium *medium, irx_channel channel, const irx__pg_outc
     case IRX_PG_STEP_CREATE:
     case IRX_PG_STEP_CREATE_PLAIN: look(medium, channel, IRX_PG_STEP_LOOK_AGAIN); return;
     case IRX_PG_STEP_SETTINGS: judge(medium, channel, false); return;
+    case IRX_PG_STEP_SIGHTING: take_sighting(medium, outcome->rows); return;
     case IRX_PG_STEP_PRESENCE:
         medium->steps[channel] = IRX_PG_STEP_DONE;
         irx__pg_ready(connection);

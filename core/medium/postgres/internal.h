@@ -66,6 +66,7 @@ typedef enum irx__pg_step {
     IRX_PG_STEP_CREATE_PLAIN, /* the same, without PL/pgSQL */
     IRX_PG_STEP_LOOK_AGAIN,
     IRX_PG_STEP_SETTINGS, /* of the session */
+    IRX_PG_STEP_SIGHTING, /* of the epoch */
     IRX_PG_STEP_PRESENCE, /* lock and listen */
     IRX_PG_STEP_DONE
 } irx__pg_step;
@@ -80,6 +81,7 @@ struct irx_medium {
     bool without_wal[2]; /* by irx_channel: its server refuses WAL functions */
     uint32_t ledger_oid; /* as last seen */
     irx_id epoch;
+    irx_id sighted_epoch;  /* the last one whose sighting was read or offered */
     irx_id process;        /* of the present lock */
     bool pooled;           /* as last seen on the connection for commands */
     bool presence_refused; /* to be told: there is none behind a pooler */

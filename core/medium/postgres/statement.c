@@ -42,6 +42,7 @@ static const char *const sources[IRX_PG_STATEMENTS] = {
     [IRX_PG_GONE] = irx__sql_gone,
     [IRX_PG_JOIN_MANY] = irx__sql_join_many,
     [IRX_PG_PUBLISH_MANY] = irx__sql_publish_many,
+    [IRX_PG_SIGHTING] = irx__sql_sighting,
     [IRX_PG_LOCKS] = irx__sql_lock_take,
     irx__sql_lock_free,
     irx__sql_lock_sweep,

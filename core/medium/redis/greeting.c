@@ -8,6 +8,7 @@
 #include "medium/redis/error.h"
 #include "medium/redis/target.h"
 #include "medium/redis/value.h"
+#include "os/clock.h"
 
 #include <interrex_embedded.h>
 #include <stdio.h>
@@ -193,6 +194,27 @@ static bool adapt(irx_medium *medium, const irx__redis_greeting *greeting)
     return true;
 }
 
+/* connect.lua cannot write a sighting, because our time must be read after the epoch is known. Any
+ * sighting is true of the epoch that it names, so it does not matter whose write comes last. */
+static void share_sighting(irx_medium *medium, const irx__redis_greeting *greeting)
+{
+    const irx_sink *sink = &medium->server.config.sink;
+    if (!sink->sighted || greeting->lacks_info || greeting->now_ms == 0) {
+        return;
+    }
+    if (!irx_id_none(greeting->sighting.epoch)) {
+        sink->sighted(sink->owner, &greeting->sighting);
+        return;
+    }
+    char epoch[33], text[80];
+    irx_id_print(greeting->epoch, epoch);
+    snprintf(text, sizeof text, "%s %lld %lld", epoch, (long long)(irx__clock_wall_ns() / 1000000),
+             (long long)greeting->now_ms);
+    irx__redis_ask(medium, IRX_CHANNEL_COMMAND,
+                   (const char *const[]){"HSET", medium->store_key, "sighting", text, NULL},
+                   irx__redis_may_fail, 0);
+}
+
 static bool identified(void *owner, irx__redis_request *request, const redisReply *reply);
 
 /* Runs connect.lua, with the text of INFO if that is not null. */
@@ -268,6 +290,7 @@ static bool identified(void *owner, irx__redis_request *request, const redisRepl
     irx__cluster_arrived(medium, IRX_CHANNEL_COMMAND);
     irx__redis_arrived(medium, greeting.server);
     irx__redis_log_in(medium);
+    share_sighting(medium, &greeting);
     irx__server_up(medium, IRX_CHANNEL_COMMAND, greeting.epoch);
     if (connection->stream.serial == serial) {
         warn_of_server(medium, &greeting);

@@ -163,10 +163,25 @@ int irx__redis_read_answer(const redisReply *reply, const char *key, irx__answer
 
 /* ---- other answers --------------------------------------------------------------------------- */
 
+static bool read_time(const redisReply *part, uint64_t *unix_ms)
+{
+    return irx__read_number(irx__redis_text(part), IRX__SIGHTING_MAX_MS, unix_ms);
+}
+
+static void read_sighting(const redisReply *const *part, irx__redis_greeting *greeting)
+{
+    uint64_t wall_ms = 0, then_ms = 0;
+    if (read_time(part[0], &greeting->now_ms) && read_time(part[1], &wall_ms) &&
+        read_time(part[2], &then_ms)) {
+        const uint64_t age_ms = greeting->now_ms > then_ms ? greeting->now_ms - then_ms : 0;
+        greeting->sighting = (irx__sighting){greeting->epoch, wall_ms, age_ms};
+    }
+}
+
 int irx__redis_read_greeting(const redisReply *reply, const char *key,
                              irx__redis_greeting *greeting, irx_error *error)
 {
-    enum { PARTS = 7 };
+    enum { PARTS = 7, SIGHTING_PARTS = 3 };
     char shown[IRX__SHOWN_MAX];
     const redisReply *const *part;
 
@@ -199,6 +214,9 @@ int irx__redis_read_greeting(const redisReply *reply, const char *key,
     irx__show(irx__redis_text(part[6]), shown);
     greeting->lacks_info = strstr(shown, "INFO");
     greeting->lacks_time = strstr(shown, "TIME");
+    if (reply->elements >= PARTS + SIGHTING_PARTS) {
+        read_sighting(part + PARTS, greeting);
+    }
     return 0;
 }
 

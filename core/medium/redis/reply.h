@@ -29,6 +29,8 @@ typedef struct irx__redis_greeting {
     bool lacks_time;
     char policy[32];
     char server[IRX_REDIS_RUN_MAX]; /* its run_id */
+    uint64_t now_ms;                /* its Unix time; 0: not told */
+    irx__sighting sighting;         /* without an epoch if there is none */
 } irx__redis_greeting;
 
 /* A message that a subscription brought, or its confirmation. */

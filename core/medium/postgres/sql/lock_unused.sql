@@ -4,6 +4,7 @@
             WHEN l.format <> 1 OR l.value_term <> 0 THEN false
             WHEN l.session = '' AND l.members = '{}' THEN true
             WHEN CASE WHEN l.epoch <> store.present THEN $5::bigint > GREATEST(l.hold_ns, $2::bigint) / 1000000 + 1
+                    AND (l.takeover = 'fast' OR $4::bigint = 0)
                 ELSE store.now_us - extract(epoch FROM l.renewed_at) * 1000000 > l.hold_ns / 1000 + 1000
                     AND (l.session = '' OR (
                         l.session ~ '^........9e71d5[08][5-9a-f]........10b51ed6' AND l.takeover = 'fast'

@@ -2,7 +2,8 @@
 -- gives the epoch, and tries what a claim will need, so that a missing right is told now and not in an election.
 -- KEYS[1] is the store's identity. ARGV: 1 namespace, 2 fresh epoch, 3 the text of INFO, or "" at first.
 -- Answers {epoch, version, maxmemory, eviction policy, cluster enabled, the server's run_id, the commands that
--- scripts must do without}, or the word INFO: "call me again with that text".
+-- scripts must do without, the server's time, the writer's and the server's time in the epoch's sighting or ""},
+-- or the word INFO: "call me again with that text".
 --#include record.lua
 --#include identity.lua
 
@@ -45,11 +46,12 @@ return run(function()
         unix_us()
     end
     call('EXISTS', store_key)
-    call('HGET', store_key, 'epoch')
+    local sighting = call('HGET', store_key, 'sighting')
     call('HGETALL', store_key)
     call('HLEN', store_key)
     call('HDEL', store_key, 'none')
     local memory, server = info('memory'), info('server')
+    local sighted, by_writer, by_server = string.match(sighting or '', '^(%x+) (%d+) (%d+)$')
     return {
         epoch,
         field(server, 'redis_version') or '',
@@ -58,5 +60,8 @@ return run(function()
         field(info('cluster'), 'cluster_enabled') or '0',
         field(server, 'run_id') or '',
         lacking,
+        string.format('%.0f', unix_ms()),
+        sighted == epoch and by_writer or '',
+        sighted == epoch and by_server or '',
     }
 end)

@@ -18,7 +18,8 @@ end
 local function is_over(record, now)
     local hold_ms, beat = record.hold / 1000000 + 1, tonumber(record.beat)
     if record.epoch ~= ARGV[2] then
-        return tonumber(ARGV[6]) > math.max(hold_ms, ARGV[3] / 1000000 + 1)
+        return tonumber(ARGV[6]) > math.max(hold_ms, ARGV[3] / 1000000 + 1) and
+            (record.takeover == 'fast' or ARGV[5] == '0')
     end
     local renewed = tonumber(call('HGET', record_key, 'used'))
     if not renewed or now - renewed <= hold_ms then

@@ -137,7 +137,7 @@ int64_t irx__expiry(const irx_engine *e)
     }
     /* A clock that is ahead must not make it claim after each renewal. */
     if (irx_id_equal(e->unexpired, e->record.session) && IRX__RULE(EXPIRY_REFUSED)) {
-        at_ns = later(at_ns, later(silent_at(e), e->unexpired_ns + e->options.heartbeat_ns));
+        at_ns = later(at_ns, later(silent_at(e), e->unexpired_ns));
     }
     return at_ns;
 }

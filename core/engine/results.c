@@ -105,9 +105,9 @@ static void claimed(irx_engine *e, const irx_result *result)
     }
     if (e->flight.op.if_expired) {
         e->unexpired = e->flight.op.expected.session;
-        /* A holder that is still present says nothing against this member's clock. */
+        /* A refusal for presence says nothing about the clocks, so only silence is awaited. */
         const bool may_be_present = e->flight.op.if_absent && IRX__RULE(TICK_FROZEN_HOLDER);
-        e->unexpired_ns = may_be_present ? e->sight_ns : e->now_ns;
+        e->unexpired_ns = e->now_ns + (may_be_present ? 0 : e->options.heartbeat_ns);
     }
     irx__trace(e, "claim refused");
     if (e->sight_ns != e->now_ns) {

@@ -131,9 +131,8 @@ struct irx_engine {
     uint64_t largest_term;
     irx_id mismatched;               /* session of a holder whose settings are not ours */
     irx__observations *observations; /* null: it shares none */
-    irx_id
-        unexpired; /* session of a holder whose lease the store would not end, at `unexpired_ns` */
-    int64_t unexpired_ns;
+    irx_id unexpired;                /* session of a holder whose lease the store would not end */
+    int64_t unexpired_ns;            /* when to ask about it again */
     bool must_read;
     bool hinted;
 

@@ -76,7 +76,8 @@ void irx__observe_epoch(irx_engine *e)
 
 static bool uses_clocks(const irx_engine *e)
 {
-    return e->observations && e->observations->has_store_clock &&
+    const irx__observations *seen = e->observations;
+    return seen && (seen->has_store_clock || (seen->times_steady && e->is_steady)) &&
            (e->options.takeover == IRX_TAKEOVER_FAST || IRX__LEFT_OUT(EXPIRY_FAST_ONLY));
 }
 

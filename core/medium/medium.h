@@ -148,9 +148,10 @@ typedef struct irx_medium_class {
     unsigned (*part)(const irx_url *url, const char *name);
     bool has_presence;
     bool leases_presence; /* a presence runs out with time, so it has to know the timeout */
-    bool has_clock;  /* its store dates each renewal, and checks `if_expired` and `if_absent` */
-    bool has_steady; /* its store treats steady sessions and numbered values as ledger.c does */
-    bool has_value;  /* it keeps a published value */
+    bool has_clock;    /* its store dates each renewal, and checks `if_expired` and `if_absent` */
+    bool times_steady; /* it checks both without a clock, but only for steady leases */
+    bool has_steady;   /* its store treats steady sessions and numbered values as ledger.c does */
+    bool has_value;    /* it keeps a published value */
     bool writes_messages;         /* each is a write, which the operations behind it wait for */
     bool has_queue;               /* operations wait for their turn in it: see patience_ns */
     bool kernel;                  /* the kernel excludes a second leader */

@@ -11,8 +11,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length);
 static char *reprint_record(irx__span text, size_t *length)
 {
     irx_record record;
-    const bool ours = irx__document_read_record(text, &record) == 0 && record.format <= IRX_FORMAT;
-    return ours ? irx__document_print_record(&record, length) : NULL;
+    irx_id marker;
+    const bool ours =
+        irx__document_read_record(text, &record, &marker) == 0 && record.format <= IRX_FORMAT;
+    return ours ? irx__document_print_record(&record, marker, length) : NULL;
 }
 
 static char *reprint_table(irx__span text, size_t *length)

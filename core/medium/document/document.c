@@ -70,7 +70,7 @@ static char *print(yyjson_mut_doc *document, bool whole, size_t *length)
     return text;
 }
 
-char *irx__document_print_record(const irx_record *record, size_t *length)
+char *irx__document_print_record(const irx_record *record, irx_id marker, size_t *length)
 {
     char room[FIELD_MAX];
     yyjson_mut_doc *document = yyjson_mut_doc_new(NULL);
@@ -80,6 +80,9 @@ char *irx__document_print_record(const irx_record *record, size_t *length)
     for (int field = 0; whole && field < IRX__FIELDS; field++) {
         whole = yyjson_mut_obj_add_strcpy(document, root, irx__field_names[field],
                                           print_field((irx__field)field, record, room));
+    }
+    if (whole && !irx_id_none(marker)) {
+        whole = yyjson_mut_obj_add_strcpy(document, root, "marker", irx__id_text(marker, room));
     }
     return print(document, whole, length);
 }
@@ -136,7 +139,7 @@ static yyjson_doc *parse(irx__span text)
     return yyjson_read(text.text, text.length, READING);
 }
 
-int irx__document_read_record(irx__span text, irx_record *record)
+int irx__document_read_record(irx__span text, irx_record *record, irx_id *marker)
 {
     yyjson_doc *document = parse(text);
     yyjson_val *root = yyjson_doc_get_root(document);
@@ -148,6 +151,9 @@ int irx__document_read_record(irx__span text, irx_record *record)
         if (read.format > IRX_FORMAT) {
             ours = true; /* what it lacks or has is not ours to judge */
         }
+    }
+    if (marker && !irx__read_id(text_of(root, "marker"), false, marker)) {
+        *marker = (irx_id){0};
     }
     yyjson_doc_free(document);
     if (!ours) {

@@ -66,6 +66,7 @@ static void close_channel(irx_medium *medium, irx_channel channel)
         irx__etcd_clear_table(mine->table);
     }
     irx__etcd_batch_end(medium);
+    irx__etcd_markers_cut(medium);
     medium->survey.tell = NULL;
     irx__etcd_close_lane(&medium->lanes[IRX_ETCD_METRICS]);
     irx__etcd_close_lane(&medium->lanes[IRX_ETCD_COMMAND]);
@@ -274,6 +275,7 @@ const irx_medium_class irx__medium_etcd = {
     .read_url = irx__etcd_read_url,
     .has_presence = true,
     .has_steady = true,
+    .times_steady = true,
     .leases_presence = true,
     .has_value = true,
     .writes_messages = true,

@@ -71,6 +71,7 @@ struct irx__etcd_seat {
     int64_t record_revision;
     int64_t table_revision; /* on which the guess rests */
     int64_t value_revision;
+    irx_id marker; /* that the record names */
     irx_id absent; /* a presence of ours that the store did not have */
     /* The first call, as it was carried out on that. */
     bool is_guess;      /* it has changed `kept`, which etcd is yet to confirm */
@@ -104,6 +105,18 @@ typedef struct irx__etcd_lease {
     ev_timer deadline; /* by which it is renewed */
 } irx__etcd_lease;
 
+enum { IRX__ETCD_MARKERS = 8 }; /* one for each length of lease that is in use */
+
+typedef struct irx__etcd_marker {
+    irx_id id;
+    irx_id epoch; /* in which it was made */
+    int64_t lease;
+    int64_t ttl_s;
+    bool is_asking;   /* a request about it is unanswered */
+    int64_t asked_ns; /* when its grant or its last refresh was sent */
+    int64_t until_ns; /* etcd keeps its key at least until then; 0: it may have none */
+} irx__etcd_marker;
+
 /* All processes that are present in a namespace. */
 typedef struct irx__etcd_presences {
     irx_id *all;
@@ -136,6 +149,7 @@ struct irx_medium {
     int64_t earliest_ns;
     irx_id process; /* what our presence is called; none: there is none */
     irx__etcd_lease lease;
+    irx__etcd_marker markers[IRX__ETCD_MARKERS];
     unsigned watches; /* that etcd has confirmed on the news lane */
     ev_timer watch;
     bool is_looking;
@@ -288,6 +302,17 @@ void irx__etcd_appear(irx_medium *medium);
 /* Ends the presence, where there is one. */
 void irx__etcd_vanish(irx_medium *medium);
 void irx__etcd_presence_init(irx_medium *medium);
+/* The body of a request about a lease, or null. */
+char *irx__etcd_lease_body(const char *name, int64_t value, size_t *length);
+
+/* ---- markers.c ------------------------------------------------------------------------------- */
+
+/* Creates or extends the marker for this operation's lease, if it needs one. */
+void irx__etcd_refresh_marker(irx_medium *medium, const irx_op *op);
+/* A marker that surely outlasts the lease which this operation asks for, or none. */
+irx_id irx__etcd_marker_for(const irx_medium *medium, const irx_op *op);
+/* The command lane has closed, so its requests get no answers. */
+void irx__etcd_markers_cut(irx_medium *medium);
 
 /* ---- watch.c --------------------------------------------------------------------------------- */
 

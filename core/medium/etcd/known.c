@@ -50,7 +50,7 @@ bool irx__etcd_shares_reading(const irx_op *op)
 
 bool irx__etcd_asks_others(const irx_op *op)
 {
-    return op->kind == IRX_OP_STRIKE || op->kind == IRX_OP_CLAIM_IF_GONE;
+    return op->kind == IRX_OP_STRIKE || op->kind == IRX_OP_CLAIM_IF_GONE || op->if_expired;
 }
 
 /* ---- guessing -------------------------------------------------------------------------------- */
@@ -88,8 +88,15 @@ void irx__etcd_operate(const irx_medium *medium, irx__etcd_seat *mine, const irx
     const bool stays_seen = op->kind == IRX_OP_RENEW && record->presence_seen &&
                             irx_id_equal(record->process, op->process);
     mine->checks_self = asks_self(op) && !stays_seen;
+    /* etcd dates no renewal. The marker says only whether it is older than its hold. */
+    const bool has_expired =
+        present && !irx_id_none(mine->marker) && !is_present(&seen, mine->marker);
+    mine->kept.ledger.renewed_ms = has_expired ? 0 : INT64_MAX;
     irx__kept_operate(&mine->kept, mine->seat, op, &store, &mine->result, &mine->effect,
                       &mine->why);
+    if (mine->effect.record && op->kind != IRX_OP_PUBLISH) {
+        mine->marker = irx__etcd_marker_for(medium, op);
+    }
 }
 
 void irx__etcd_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
@@ -131,7 +138,8 @@ void irx__etcd_put_table(const irx_medium *medium, const irx_seat *seat, const i
 static void write_changes(const irx_medium *medium, const irx_seat *seat, const irx_op *op,
                           const irx__kept_effect *effect, irx__etcd_txn *txn)
 {
-    const irx__kept *kept = &((const irx__etcd_seat *)seat->data)->kept;
+    const irx__etcd_seat *mine = seat->data;
+    const irx__kept *kept = &mine->kept;
     char key[IRX__ETCD_KEY_MAX];
     size_t length = 0;
     if (op->kind == IRX_OP_FORGET && effect->record) {
@@ -143,7 +151,7 @@ static void write_changes(const irx_medium *medium, const irx_seat *seat, const 
         return;
     }
     if (effect->record) {
-        char *text = irx__document_print_record(&kept->ledger.record, &length);
+        char *text = irx__document_print_record(&kept->ledger.record, mine->marker, &length);
         irx__etcd_key(medium, "record/", seat->name, key);
         put_text(txn, key, text, length);
     }
@@ -264,9 +272,10 @@ static int learn_record(irx__etcd_seat *mine, irx__etcd_found *found)
         ledger->has_record = false;
         mine->record_revision = 0;
     } else if (found->told) {
-        int code = found->value ? irx__document_read_record(
-                                      (irx__span){found->value, found->length}, &ledger->record)
-                                : IRX_ENOMEM;
+        int code = found->value
+                       ? irx__document_read_record((irx__span){found->value, found->length},
+                                                   &ledger->record, &mine->marker)
+                       : IRX_ENOMEM;
         ledger->has_record = true;
         mine->record_revision = found->revision;
         return code;

@@ -246,6 +246,7 @@ void irx__etcd_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     if (!medium->is_up) {
         return; /* its end is told, or about to be */
     }
+    irx__etcd_refresh_marker(medium, op);
     if (irx__calls_append(&mine->calls, seat, op) != 0) {
         irx__etcd_fail(&medium->lanes[IRX_ETCD_COMMAND], IRX_ENOMEM,
                        "out of memory for an operation");

@@ -30,8 +30,7 @@ static irx__etcd_lane *lane_of(irx_medium *medium)
     return &medium->lanes[IRX_ETCD_LEASE];
 }
 
-/* The body of a request about a lease, or null. */
-static char *lease_body(const char *name, int64_t value, size_t *length)
+char *irx__etcd_lease_body(const char *name, int64_t value, size_t *length)
 {
     char *text = malloc(64);
     if (text) {
@@ -50,7 +49,7 @@ static void ask(irx__etcd_lane *lane, const char *path, const char *name, int64_
         question->answered = answered;
         question->recurs = lane->medium->lease.is_up;
     }
-    char *body = lease_body(name, value, &length);
+    char *body = irx__etcd_lease_body(name, value, &length);
     irx__etcd_ask(lane, question, path, body, length);
 }
 

@@ -97,7 +97,7 @@ const char *irx__kube_lease_read(yyjson_val *object, uint64_t highest_term, irx_
                "name";
     }
     if (note.length > 0 &&
-        (irx__document_read_record(note, &record) != 0 ||
+        (irx__document_read_record(note, &record, NULL) != 0 ||
          !irx__read_number(irx__kube_text(object, OUR_TRANSITIONS), INT32_MAX, &ours))) {
         return "has annotations that Interrex did not write: remove interrex/record from it";
     }
@@ -163,7 +163,7 @@ static void put_record(irx__kube_draft *draft, const irx__kube_lease *lease, irx
     if (irx_id_equal(record.epoch, IRX__KUBE_EPOCH)) {
         record.epoch = digest(irx__kube_text(lease->object, IRX__KUBE_UID));
     }
-    char *text = irx__document_print_record(&record, &length);
+    char *text = irx__document_print_record(&record, (irx_id){0}, &length);
     irx__kube_put_text(draft, RECORD, text);
     free(text);
 }

@@ -33,7 +33,7 @@ QUARANTINE_EACH_EPOCH   exclusion           lease  safe store,network,clocks 500
 SIGHTING                -
 SIGHTING_BY_STAMP       exclusion           lease  fast back,network,steady,clocks 5000 0
 SIGHTING_BY_STORE       exclusion           lease  fast back,network,steady,clocks 5000 0
-SIGHTING_AFTER_STEP     exclusion           lease  fast back,network,steady,clocks 5000 0
+SIGHTING_AFTER_STEP     -
 EXPIRY                  liveness            lease  fast steady,clocks     5000  0
 EXPIRY_BY_BEAT          exclusion           lease  fast network,steady,clocks 5000 0
 EXPIRY_BY_STORE         exclusion           lease  fast network,steady,clocks 5000 0

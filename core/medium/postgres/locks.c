@@ -1,8 +1,8 @@
-/* Writes a batch of direct locks as one statement, and reads its rows. An item stays UNKNOWN unless its
+/* Writes a batch of direct locks as one request, and reads its rows. An item stays UNKNOWN unless its
  * row is exactly one that the statement gives. */
 #include "ledger/lock_batch.h"
 #include "medium/postgres/tasks.h"
-#include "medium/postgres/text.h"
+#include "medium/postgres/transaction.h"
 #include "medium/server/record.h"
 
 #include <inttypes.h>
@@ -70,8 +70,48 @@ static void add_values(irx__pg_text *to, const irx_medium *medium, const irx__pg
     add_array(to, medium, batch, SESSION);
 }
 
-bool irx__pg_ask_locks(irx_medium *medium, const irx__pg_task *task)
+/* True if the task has gone back in line, to wait for that. A refusal shows when the task is sent. */
+static bool prepare_take(irx_medium *medium, irx__pg_task *task)
 {
+    static const unsigned numbers[] = {IRX_PG_LOCKS + IRX__OP_TAKE, IRX_PG_LOCK_TAKEN};
+    irx__pg_connection *connection = irx__pg_command(medium);
+    while (!connection->pooled && task->preparations < sizeof numbers / sizeof *numbers) {
+        const irx__pg_statement statement =
+            irx__pg_statement_of(medium, numbers[task->preparations++]);
+        if (!irx__pg_is_prepared(connection, statement.number)) {
+            medium->asked_count = 0;
+            irx__pg_put_back(medium, task);
+            irx__pg_prepare(connection, &statement);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The second statement takes the last two values of the first. */
+static bool ask_take(irx_medium *medium, const irx__pg_statement *take,
+                     const char *const values[VALUES_MAX])
+{
+    irx__pg_connection *connection = irx__pg_command(medium);
+    const irx__pg_statement taken = irx__pg_statement_of(medium, IRX_PG_LOCK_TAKEN);
+    irx__pg_text text = {0};
+    irx__pg_put_statement(&text, connection, take, VALUES_MAX, values);
+    irx__pg_put_statement(&text, connection, &taken, 2, values + VALUES_MAX - 2);
+    char *whole = irx__pg_text_end(&text);
+    if (!whole) {
+        return false;
+    }
+    irx__pg_say(connection, whole);
+    free(whole);
+    return true;
+}
+
+bool irx__pg_ask_locks(irx_medium *medium, irx__pg_task *task)
+{
+    const bool takes = task->locks->op == IRX__OP_TAKE;
+    if (takes && prepare_take(medium, task)) {
+        return true;
+    }
     irx__pg_text text = {0};
     add_values(&text, medium, task);
     const size_t length = text.used;
@@ -86,9 +126,14 @@ bool irx__pg_ask_locks(irx_medium *medium, const irx__pg_task *task)
     }
     const irx__pg_statement statement =
         irx__pg_statement_of(medium, IRX_PG_LOCKS + (unsigned)task->locks->op);
-    irx__pg_ask(irx__pg_command(medium), &statement, count, values);
+    bool is_sent = true;
+    if (takes) {
+        is_sent = ask_take(medium, &statement, values);
+    } else {
+        irx__pg_ask(irx__pg_command(medium), &statement, count, values);
+    }
     free(memory);
-    return true;
+    return is_sent;
 }
 
 /* ---- the answer ------------------------------------------------------------------------------ */

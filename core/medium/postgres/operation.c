@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "medium/postgres/question.h"
 #include "medium/postgres/tasks.h"
-#include "medium/postgres/text.h"
+#include "medium/postgres/transaction.h"
 #include "os/clock.h"
 
 #include <assert.h>
@@ -37,27 +37,16 @@ static void ask_send(irx_medium *medium, const irx__pg_task *task)
 static void ask_together(irx_medium *medium, const irx__pg_question *questions, size_t count)
 {
     irx__pg_connection *connection = irx__pg_command(medium);
-    char name[IRX_PG_PREPARED_MAX];
+    const irx__pg_statement statement =
+        irx__pg_statement_of(medium, (unsigned)questions[0].op->kind);
     irx__pg_text text = {0};
     irx__pg_values values;
     bool good = true;
 
-    irx__pg_prepared_name(connection, (unsigned)questions[0].op->kind, name);
     for (size_t i = 0; i < count && good; i++) {
         good = irx__pg_values_of(&values, &questions[i], 1, medium->server.config.max_members) == 0;
-        for (int j = 0; good && j < values.count; j++) {
-            const char *before = j > 0 ? ", " : " (";
-            irx__pg_text_put(&text, j == 0 ? "EXECUTE " : "", j == 0 ? 8 : 0);
-            irx__pg_text_put(&text, name, j == 0 ? strlen(name) : 0);
-            irx__pg_text_put(&text, before, 2);
-            if (!values.list[j]) {
-                irx__pg_text_put(&text, "NULL", 4);
-            } else {
-                irx__pg_text_put_literal(&text, values.list[j]);
-            }
-        }
-        irx__pg_text_put(&text, "); ", 3);
         if (good) {
+            irx__pg_put_statement(&text, connection, &statement, values.count, values.list);
             irx__pg_values_free(&values);
         }
     }

@@ -16,7 +16,8 @@ enum {
     IRX_PG_JOIN_MANY,              /* JOIN of several members of one election */
     IRX_PG_PUBLISH_MANY,           /* PUBLISH for several elections */
     IRX_PG_LOCKS,                  /* one for each irx__lock_op */
-    IRX_PG_STATEMENTS = IRX_PG_LOCKS + 3
+    IRX_PG_LOCK_TAKEN = IRX_PG_LOCKS + 3,
+    IRX_PG_STATEMENTS
 };
 
 /* Texts with the table's name in place. */

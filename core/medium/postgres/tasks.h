@@ -11,6 +11,7 @@ struct irx__pg_task {
     irx__pg_ear *ear; /* of its election, which outlasts the seat while it has others; else null */
     bool is_send;
     struct irx__lock_batch *locks; /* with is_send, since it takes its turn as a message does */
+    unsigned preparations; /* how many of their statements have had their turn to be prepared */
     /* an operation */
     irx_op op;
     uint64_t since;    /* medium->answers when it joined the line */
@@ -54,7 +55,7 @@ void irx__pg_tell_failure(irx_medium *medium, const irx__pg_task *task, irx_outc
 void irx__pg_tell_sent(irx_medium *medium, const irx__pg_task *task, int code);
 
 /* locks.c. The first is false without memory, and the second true if the store has another epoch. */
-bool irx__pg_ask_locks(irx_medium *medium, const irx__pg_task *task);
+bool irx__pg_ask_locks(irx_medium *medium, irx__pg_task *task);
 bool irx__pg_tell_locks(struct irx__lock_batch *batch, const irx__pg_outcome *outcome);
 
 /* result.c: may a renewal wait for a row that somebody holds? */

@@ -29,6 +29,8 @@ void irx__adopt_grant(irx_engine *e)
     e->grant = (irx__grant){0};
     e->session = grant.session;
     e->epoch = grant.epoch;
+    /* The first renewal leaves before this election hears of the presence, by which waiters prove an exit. */
+    e->process = IRX__RULE(LOCK_ADOPTS_PRESENCE) ? grant.process : (irx_id){0};
     e->flight.op = (irx_op){.kind = IRX_OP_CLAIM, .beat = record.beat};
     e->flight.sent_ns = IRX__RULE(LOCK_ADOPTS_LEASE) ? grant.sent_ns : e->now_ns;
     irx__record_receive(e, &record);

@@ -31,10 +31,11 @@ static void command_up(irx_engine *e, irx_id epoch)
 
 static void presence_up(irx_engine *e, irx_id process)
 {
+    const bool is_adopted = e->is_lock && irx_id_equal(e->process, process);
     e->process = process;
     e->joined = false; /* the row names the process */
     e->join_at_ns = 0;
-    e->renew_at_ns = e->now_ns;
+    e->renew_at_ns = is_adopted ? e->renew_at_ns : e->now_ns;
     e->hinted = true; /* pushes were lost while it was down */
 }
 

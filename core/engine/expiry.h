@@ -14,6 +14,7 @@ typedef struct irx__observations {
     bool knows_wall;
     int64_t wall_offset_ns;
     int64_t stepped_ns; /* when it was last seen to step forward; 0: never */
+    bool saw_restart;   /* an election has seen the epoch change */
 } irx__observations;
 
 /* `observations` must outlive the engine's steps, and all its engines must run on one thread. */

@@ -32,6 +32,9 @@ bool irx__record_epoch(irx_engine *e, irx_id epoch)
         return false;
     }
     irx__trace(e, "the store changed: a new epoch");
+    if (e->observations) {
+        e->observations->saw_restart = true;
+    }
     if (IRX__RULE(EPOCH_NEW_SIGHT)) {
         e->under_epoch = false;
     }

@@ -206,6 +206,14 @@
     X(LOCK_DIRECT, "a free key is taken with one request, and released with another")              \
     X(LOCK_ADOPTS, "an election renews a direct lock that is held for a heartbeat")                \
     X(LOCK_ADOPTS_LEASE, "its lease still counts from the request that took it")                   \
+    X(LOCK_ADOPTS_PRESENCE, "and its record keeps naming the holder's presence")                   \
+    X(LOCK_HEAD_START, "an earlier waiter gets a head start on a released lock")                   \
+    X(LOCK_PASSES, "but only once per lease if it does not use it")                                \
+    X(LOCK_STRIKES, "and not at all if its presence has ended")                                    \
+    X(LOCK_QUARANTINED, "a quarantine refuses a caller whose wait is over")                        \
+    X(LOCK_LEAVES_QUEUE, "after a restart, the waiters of a vacant lock remove their rows")        \
+    X(LOCK_STAYS_OUT, "and write none while those of others remain")                               \
+    X(LOCK_WITNESS, "unless they have seen a later holder than the store has")                     \
     X(LOCK_UNDOES, "an attempt whose answer was lost is released")                                 \
     X(LOCK_CARRIES, "a release carries the record into a new epoch")                               \
     X(LOCK_CARRIES_ONCE, "unless an earlier release may have landed")                              \

@@ -121,6 +121,7 @@ struct irx_engine {
     irx__knowledge knowledge;
     irx_record record;     /* the newest sight */
     bool under_epoch;      /* the record was received under the epoch in force */
+    irx_id ahead;          /* the candidate that ranks just before this member */
     irx__sight recalled;   /* from before this start */
     int64_t sight_ns;      /* when the newest sight was first received */
     int64_t received_ns;   /* when the record was last received, changed or not */

@@ -152,6 +152,9 @@ irx__lock_verdict irx__lock_judge(const irx__contender *c, const irx__lock_facts
     if (is_taken(c, facts, false) || (sees_holder(c) && (facts->is_recent || !is_first))) {
         return IRX__LOCK_TAKEN;
     }
+    if (c->competes && facts->is_quarantined && IRX__RULE(LOCK_QUARANTINED)) {
+        return IRX__LOCK_TAKEN;
+    }
     const int64_t limit_ns = limit_of(facts, deadline_ns);
     if (facts->now_ns >= limit_ns && IRX__RULE(LOCK_LIMIT)) {
         return IRX__LOCK_UNANSWERED;

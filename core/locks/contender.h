@@ -23,23 +23,24 @@ typedef struct irx__contender {
 typedef struct irx__lock_facts {
     int64_t now_ns;
     int64_t heartbeat_ns;
-    int64_t lease_ns;   /* this member's or the holder's, whichever is longer */
-    int64_t timeout_ns; /* of the application's election */
-    int64_t asked_ns;   /* since when the store owes that election an answer; 0: it owes none */
-    bool is_wanted;     /* the key has a request, and the member is not closing */
-    bool has_job;       /* a job has one of them; only irx__contender_move reads this */
-    bool is_at_rest;    /* the key's election is stopped */
-    bool is_connected;  /* it has joined, and reaches the store */
-    bool holds;         /* it leads */
-    bool is_direct;     /* or else a direct lock `holds` */
-    bool is_taken;      /* a direct attempt has just met a live holder */
-    bool is_lost;       /* the first request had the lock, and has not been ended yet */
-    bool is_unfit;      /* it has another lease than the first request asks for */
-    bool is_granted;    /* the first request has the lock */
-    bool is_vouched;    /* the kernel shows that another holder lives */
-    bool is_recent;     /* by the wall clocks, another holder's lease has not run out */
-    bool is_refused;    /* the store allows no such lock */
-    bool is_stopping;   /* the application's election is */
+    int64_t lease_ns;    /* this member's or the holder's, whichever is longer */
+    int64_t timeout_ns;  /* of the application's election */
+    int64_t asked_ns;    /* since when the store owes that election an answer; 0: it owes none */
+    bool is_wanted;      /* the key has a request, and the member is not closing */
+    bool has_job;        /* a job has one of them; only irx__contender_move reads this */
+    bool is_at_rest;     /* the key's election is stopped */
+    bool is_connected;   /* it has joined, and reaches the store */
+    bool holds;          /* it leads */
+    bool is_direct;      /* or else a direct lock `holds` */
+    bool is_taken;       /* a direct attempt has just met a live holder */
+    bool is_lost;        /* the first request had the lock, and has not been ended yet */
+    bool is_unfit;       /* it has another lease than the first request asks for */
+    bool is_granted;     /* the first request has the lock */
+    bool is_vouched;     /* the kernel shows that another holder lives */
+    bool is_recent;      /* by the wall clocks, another holder's lease has not run out */
+    bool is_quarantined; /* irx__engine_awaits_lost_lease */
+    bool is_refused;     /* the store allows no such lock */
+    bool is_stopping;    /* the application's election is */
 } irx__lock_facts;
 
 /* ---- the election ---------------------------------------------------------------------------- */

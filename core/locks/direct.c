@@ -9,6 +9,7 @@
 #define MILLION INT64_C(1000000)
 /* Deletions wait for a multiple of this, so that they share a request. */
 #define DELETION_GRID_NS (4 * MILLISECOND_NS)
+#define RETRY_MOST_NS (100 * MILLISECOND_NS)
 
 static void enter(irx__direct *d, irx__direct_state state, int64_t due_ns)
 {
@@ -22,6 +23,17 @@ void irx__direct_want(irx__direct *d)
     if (is_free && !d->is_sent && !d->needs_election && IRX__RULE(LOCK_DIRECT)) {
         enter(d, IRX__DIRECT_TAKING, 0);
     }
+}
+
+/* Only once per epoch, in case the store refuses direct locks. */
+bool irx__direct_leave_queue(irx__direct *d, irx__vacancy vacancy)
+{
+    if (vacancy.until_ns == 0 || irx_id_equal(vacancy.epoch, d->vacancy.epoch) ||
+        IRX__LEFT_OUT(LOCK_LEAVES_QUEUE)) {
+        return false;
+    }
+    d->vacancy = vacancy;
+    return true;
 }
 
 void irx__direct_release(irx__direct *d)
@@ -101,6 +113,7 @@ void irx__direct_send(irx__direct *d, const irx__lock_batch *batch, irx__lock_it
 {
     if (d->state == IRX__DIRECT_TAKING) {
         d->grant = (irx__grant){.session = irx__session_marked(random),
+                                .process = batch->process,
                                 .epoch = batch->epoch,
                                 .sent_ns = facts->now_ns,
                                 .wall_ns = facts->wall_ns};
@@ -123,8 +136,8 @@ static bool seems_alive(const irx__direct *d, const irx__lock_item *item,
     const irx_leader *holder = &item->holder;
     if (!irx_id_equal(sight->session, holder->session) || sight->term != holder->term ||
         sight->beat != item->beat || !irx_id_equal(sight->epoch, d->grant.epoch)) {
-        *sight =
-            (irx__sight){d->grant.epoch, holder->session, holder->term, item->beat, facts->now_ns};
+        *sight = (irx__sight){d->grant.epoch, holder->session, holder->term,    item->beat,
+                              facts->now_ns,  sight->passed,   sight->passed_ns};
     }
     return irx__session_is_steady(holder->session) &&
            facts->now_ns - sight->at_ns < item->hold_ns &&
@@ -134,9 +147,18 @@ static bool seems_alive(const irx__direct *d, const irx__lock_item *item,
 static void answer_take(irx__direct *d, const irx__lock_item *item, const irx__direct_facts *facts,
                         irx__sight *sight)
 {
+    /* A new row would keep the record from the waiter that leaves last. */
+    if (item->status == IRX__ITEM_CONTENDED && facts->now_ns < d->vacancy.until_ns &&
+        IRX__RULE(LOCK_STAYS_OUT)) {
+        const int64_t pause_ns = facts->options->heartbeat_ns / 2;
+        d->due_ns = facts->now_ns + (pause_ns < RETRY_MOST_NS ? pause_ns : RETRY_MOST_NS);
+        d->is_taken = true;
+        return;
+    }
     switch (item->status) {
     case IRX__ITEM_DONE:
         d->grant.term = item->holder.term;
+        d->vacancy.until_ns = 0;
         enter(d, IRX__DIRECT_HELD, d->grant.sent_ns + facts->options->heartbeat_ns);
         break;
     case IRX__ITEM_UNKNOWN:
@@ -149,6 +171,7 @@ static void answer_take(irx__direct *d, const irx__lock_item *item, const irx__d
     case IRX__ITEM_FAILED:
         d->is_taken = item->status == IRX__ITEM_HELD && seems_alive(d, item, facts, sight);
         d->needs_election = true;
+        d->vacancy.until_ns = 0;
         enter(d, IRX__DIRECT_IDLE, 0);
         break;
     }

@@ -20,9 +20,10 @@ typedef struct irx__direct {
     irx__direct_state state;
     bool is_sent;        /* a request is unanswered */
     bool needs_election; /* until the caller starts one, or nobody wants the key */
-    bool is_taken;       /* the last answer showed a live holder; the caller clears it */
+    bool is_taken;       /* the last answer showed that the key may be held; the caller clears it */
     bool may_be_free;    /* a FREE may have landed */
     bool has_failed;     /* the store has refused a FREE */
+    irx__vacancy vacancy; /* for which this member left the queue */
     irx__grant grant;
     int64_t until_ns; /* the end of its lease */
     int64_t due_ns;   /* of the next move */
@@ -46,6 +47,8 @@ typedef enum irx__direct_move {
 
 /* Begins to take the key, unless that needs an election or an earlier lock is in the way. */
 void irx__direct_want(irx__direct *direct);
+/* True if a waiter is to stop the key's election, and to repeat direct attempts instead. */
+bool irx__direct_leave_queue(irx__direct *direct, irx__vacancy vacancy);
 /* Gives up the lock, or the attempt. One whose answer is awaited has to be given up again after it. */
 void irx__direct_release(irx__direct *direct);
 irx__direct_move irx__direct_next(irx__direct *direct, int64_t now_ns);

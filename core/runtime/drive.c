@@ -299,6 +299,7 @@ void irx__drive_result(irx_election *e, const irx_result *result)
 void irx__drive_trouble(irx_election *e, const irx_error *why)
 {
     e->story = *why;
+    e->story_ns = irx__clock_boot_ns();
 }
 
 void irx__drive_finish(irx_election *e)

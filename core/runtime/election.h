@@ -172,6 +172,7 @@ struct irx_election {
     irx__saved *saved;                 /* null: the application saves nothing */
     uint64_t beat;                     /* of the record last received */
     irx_error story;                   /* of the last trouble the medium told */
+    int64_t story_ns;                  /* when it did */
     struct {
         uint64_t id;
         irx_op_kind kind;

@@ -129,6 +129,103 @@ static void nor_one_after_the_lease(void **state)
     check_stale_replica(stale);
 }
 
+static void an_adoption_keeps_the_presence_in_the_record(void **state)
+{
+    (void)state;
+    run_for(3 * HEARTBEAT_MS);
+    assert_int_equal(w.locks->anonymous_renewals, 0);
+}
+
+static void take_again(int64_t for_ms)
+{
+    give_lock_back(holder, holder->locks);
+    holder->locks->tried_ms = DAY_MS;
+    run_exclusively(for_ms);
+}
+
+static void a_slow_waiter_goes_before_a_caller_that_returns(void **state)
+{
+    (void)state;
+    await_row(caller);
+    caller->asleep_until_ms = w.now_ms + 3 * HEARTBEAT_MS / 2;
+    take_again(TIMEOUT_MS);
+    assert_true(holds(caller));
+}
+
+static void one_that_hangs_delays_only_one_handover(void **state)
+{
+    (void)state;
+    await_row(caller);
+    caller->asleep_until_ms = INT64_MAX;
+    take_again(3 * TIMEOUT_MS / 4);
+    assert_true(holds(holder));
+    take_again(3 * HEARTBEAT_MS / 2);
+    assert_true(holds(holder));
+}
+
+static void one_that_has_died_delays_none(void **state)
+{
+    (void)state;
+    await_row(caller);
+    restart(caller);
+    take_again(3 * HEARTBEAT_MS / 2);
+    assert_true(holds(holder));
+}
+
+static void a_vacant_lock_is_free_once_all_waiters_are_back_from_a_restart(void **state)
+{
+    (void)state;
+    await_row(caller);
+    await_row(third);
+    caller->asleep_until_ms = third->asleep_until_ms = INT64_MAX;
+    give_lock_back(holder, holder->locks);
+    run_for(HEARTBEAT_MS / 2);
+    w.locks->restarts++;
+    caller->asleep_until_ms = 0;
+    assert_int_equal(try_lock(holder, HEARTBEAT_MS), IRX__LOCK_TAKEN);
+    run_for(HEARTBEAT_MS);
+    assert_false(holds(caller));
+    third->asleep_until_ms = 0;
+    run_exclusively(HEARTBEAT_MS);
+    assert_true(holds(caller) || holds(third));
+}
+
+static void but_not_if_one_has_seen_a_holder_that_the_store_lost(void **state)
+{
+    (void)state;
+    await_row(caller);
+    await_row(third);
+    give_lock_back(holder, holder->locks);
+    run_for(HEARTBEAT_MS);
+    assert_true(holds(caller));
+    caller->cut_until_ms = INT64_MAX;
+    irx_record *record = &w.locks->ledger.record;
+    irx__table_remove(&w.locks->table, record->session);
+    record->session = record->process = (irx_id){0};
+    record->term--;
+    w.locks->restarts++;
+    third->locks->is_hinted = true;
+    run_exclusively(HEARTBEAT_MS);
+    assert_int_equal(try_lock(holder, HEARTBEAT_MS), IRX__LOCK_TAKEN);
+    run_exclusively(2 * TIMEOUT_MS);
+    assert_true(holds(third));
+}
+
+static void a_try_does_not_wait_for_a_quarantine(void **state)
+{
+    (void)state;
+    run_for(STEP_MS);
+    restart(holder);
+    caller->locks->tried_ms = w.now_ms + TIMEOUT_MS;
+    run_for(HEARTBEAT_MS);
+    caller->asleep_until_ms = w.now_ms + TIMEOUT_MS / 2;
+    w.locks->restarts++;
+    caller->locks->is_hinted = true;
+    caller->locks->tried_ms += HEARTBEAT_MS;
+    run_for(TIMEOUT_MS + 2 * STEP_MS);
+    assert_int_equal(caller->locks->verdict, IRX__LOCK_TAKEN);
+}
+
 static void a_step_of_one_clock_admits_no_second_holder(void **state)
 {
     (void)state;
@@ -214,6 +311,13 @@ int run_direct_lock_worlds(void)
         HELD(a_release_after_a_restart_spares_the_waiter_its_quarantine),
         HELD(but_not_one_that_is_repeated),
         HELD(nor_one_after_the_lease),
+        HELD(an_adoption_keeps_the_presence_in_the_record),
+        HELD(a_slow_waiter_goes_before_a_caller_that_returns),
+        HELD(one_that_hangs_delays_only_one_handover),
+        HELD(one_that_has_died_delays_none),
+        HELD(a_vacant_lock_is_free_once_all_waiters_are_back_from_a_restart),
+        HELD(but_not_if_one_has_seen_a_holder_that_the_store_lost),
+        HELD(a_try_does_not_wait_for_a_quarantine),
         HELD(a_step_of_one_clock_admits_no_second_holder),
         cmocka_unit_test(an_outage_fails_a_request_within_six_seconds_whatever_the_timeout),
         HELD(a_key_is_held_again_within_one_lease_and_three_heartbeats),

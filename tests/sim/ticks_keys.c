@@ -46,7 +46,14 @@ static void apply(const member *m, lock_key *key, irx_result *result)
     } else if (op->kind == IRX_OP_LEAVE || op->leave) {
         irx__table_remove(&lock->table, op->session);
     }
+    for (size_t i = op->kind == IRX_OP_STRIKE ? lock->table.count : 0; i-- > 0;) {
+        const irx_member *row = &lock->table.rows[i];
+        if (!irx_id_none(row->process) && is_gone(row->process)) {
+            irx__table_remove(&lock->table, row->session);
+        }
+    }
     lock->operations++;
+    lock->anonymous_renewals += op->kind == IRX_OP_RENEW && irx_id_none(op->process);
     key->lands_ms = 0;
 }
 
@@ -178,6 +185,7 @@ irx__lock_facts facts_of_key(const lock_key *key)
         .holds = is_direct || w.now_ms * MS < key->snapshot.valid_until_ns,
         .is_granted = key->term > 0,
         .is_recent = irx__engine_sees_recent_beat(&key->engine),
+        .is_quarantined = irx__engine_awaits_lost_lease(&key->engine),
         .is_refused = w.faults & NO_LOCKS,
     };
 }
@@ -245,7 +253,11 @@ static void move(const member *m, lock_key *key)
     if (!key->engine.running && move_directly(m, key)) {
         return;
     }
-    const irx__lock_facts facts = facts_of_key(key);
+    irx__lock_facts facts = facts_of_key(key);
+    if (key->contender.competes && !key->cookie && !has_plain_store &&
+        irx__direct_leave_queue(&key->direct, irx__engine_vacancy(&key->engine))) {
+        facts.is_wanted = false;
+    }
     switch (irx__contender_move(&key->contender, &facts, &(int64_t){0})) {
     case IRX__LOCK_COMPETE:
         irx__engine_recall(&key->engine, key->sight);

@@ -87,7 +87,8 @@ typedef struct stored_lock {
     irx__table table;
     uint64_t restarts; /* of the store, each with a new epoch */
     int operations;
-    int64_t skew_ms; /* of the store's clock */
+    int64_t skew_ms;        /* of the store's clock */
+    int anonymous_renewals; /* that named no presence */
 } stored_lock;
 
 typedef struct member {

@@ -4,6 +4,7 @@
 #include "engine/register.h"
 #include "features/locks/lock_table.h"
 #include "os/clock.h"
+#include "runtime/outbox.h"
 
 #include <string.h>
 
@@ -92,6 +93,7 @@ void irx__lock_key_adopt(irx__lock_key *key)
 {
     if (prepare(key, key->lease)) {
         key->election->holder = key->direct.grant.session;
+        key->direct.grant.process = irx__own_process(key->route->via); /* it may have reconnected */
         irx__engine_adopt(key->election->engine, key->direct.grant);
         irx_election_start(key->election);
     }

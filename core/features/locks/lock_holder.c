@@ -76,10 +76,7 @@ static bool find_answer(const irx__lock *query, bool is_closing, int64_t now_ns)
     } else if (is_closing || key->locks->was_stopping) {
         irx__error_set(&answer->error, IRX_ESTOPPED, "the election was stopped");
     } else if (now_ns >= query->deadline_ns) {
-        const irx_error *why = &(key->election ? key->election : key->locks->owner)->story;
-        irx__error_set(&answer->error, IRX_ETIMEOUT,
-                       "the store did not say who holds the lock %s%s%s", key->name,
-                       why->code ? ": " : "", why->code ? why->text : "");
+        irx__lock_explain_timeout(key, &answer->error);
     } else {
         return false;
     }

@@ -122,6 +122,7 @@ static irx__lock_facts facts_of(const irx__lock_key *key, irx_token *token)
         facts.asked_ns = atomic_load(&e->is_asking) ? e->last_op.sent_ns : 0;
         facts.lease_ns = irx__engine_hold(e->engine);
         facts.is_recent = irx__engine_sees_recent_beat(e->engine);
+        facts.is_quarantined = irx__engine_awaits_lost_lease(e->engine);
         facts.is_connected = e->started && atomic_load(&e->connected);
         facts.holds = irx__holds(e, token);
         facts.is_unfit = first && !irx__lock_has_lease(first);
@@ -150,11 +151,22 @@ static void advance_job(irx__lock *lock)
     lock->term = lock->state == IRX__LOCK_HELD ? token.term : 0;
 }
 
+/* An election keeps its last trouble for good, so that is quoted only if it is recent or still lasts. */
+void irx__lock_explain_timeout(const irx__lock_key *key, irx_error *error)
+{
+    const irx_election *owner = key->locks->owner;
+    const irx_election *e = key->election && key->election->story.code ? key->election : owner;
+    const int64_t since_ns = irx__clock_boot_ns() - irx__lock_patience(owner->options.timeout_ns);
+    const bool is_current = e->story.code != 0 && (e->story_ns >= e->hub->answered_ns ||
+                                                   (e != owner && e->story_ns >= since_ns));
+    irx__error_set(error, IRX_ETIMEOUT, "the store did not say who holds the lock %s%s%s",
+                   key->name, is_current ? ": " : "", is_current ? e->story.text : "");
+}
+
 static void advance_waiting(irx__lock *lock)
 {
     irx__lock_key *key = lock->key;
     const irx_election *owner = key->locks->owner;
-    const irx_error *story = key->election ? &key->election->story : &owner->story;
     irx_token token = {0};
     const irx__lock_facts facts = facts_of(key, &token);
     irx_error error;
@@ -183,8 +195,7 @@ static void advance_waiting(irx__lock *lock)
         end_request(lock, &error);
         break;
     case IRX__LOCK_UNANSWERED:
-        irx__error_set(&error, IRX_ETIMEOUT, "the store did not say who holds the lock %s%s%s",
-                       key->name, story->code ? ": " : "", story->code ? story->text : "");
+        irx__lock_explain_timeout(key, &error);
         end_request(lock, &error);
         break;
     }
@@ -272,6 +283,10 @@ static void move(irx__lock_key *key, bool is_closing)
     facts.is_wanted = facts.is_wanted && !is_closing;
     for (const irx__lock *lock = key->requests.first; lock && !facts.has_job; lock = lock->next) {
         facts.has_job = lock->ticket == 0;
+    }
+    if (key->contender.competes && !facts.has_job && may_be_direct(key->requests.first) &&
+        irx__direct_leave_queue(&key->direct, irx__engine_vacancy(key->election->engine))) {
+        facts.is_wanted = false;
     }
     switch (irx__contender_move(&key->contender, &facts, &key->locks->wake_ns)) {
     case IRX__LOCK_STAY: break;

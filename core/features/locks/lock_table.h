@@ -96,6 +96,7 @@ void irx__lock_key_retire(irx__lock_key *key);
 
 /* lock_key.c, on the loop thread: does what is due for one key, which it may retire. */
 void irx__lock_key_advance(irx__lock_key *key, bool is_closing);
+void irx__lock_explain_timeout(const irx__lock_key *key, irx_error *error);
 /* Is this an error that waiting does not cure? */
 bool irx__lock_is_refusal(int code);
 

@@ -2,10 +2,11 @@
 // Locks that need no election: their requests and tokens, dead holders, and outages of the store.
 
 const assert = require('node:assert/strict');
+const net = require('node:net');
 const { after, before, describe, it } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { run } = require('../support/child.js');
-const { freshName, started, until } = require('../support/elections.js');
+const { LIMIT_MS, freshName, started, until } = require('../support/elections.js');
 const { STORES } = require('../support/maintenance.js');
 const { startProxy } = require('../support/proxy.js');
 
@@ -13,8 +14,18 @@ const HOLDER = `
   const election = new (require('interrex').Election)(settings);
   election.start().then(async () => {
     await Promise.all(Array.from({ length: 70 }, (_, key) => election.lock('k' + key)));
-    setTimeout(() => console.log('holds'), 300);
+    console.log('holds');
   });`;
+
+// No lock becomes an election by its age, and no pause of this process looks like a step of its clock.
+const RARELY = { heartbeat: 30_000 };
+
+const AGE_BY_AN_HOUR = `
+  for _, key in ipairs(redis.call('KEYS', ARGV[1])) do
+    for _, at in ipairs({{key, 'beat'}, {key, 'used'}, {'interrex:store', key}}) do
+      redis.call('HSET', at[1], at[2], string.format('%.0f', redis.call('HGET', at[1], at[2]) - 3600000))
+    end
+  end`;
 
 for (const kind of ['redis', 'cluster', 'postgres']) {
   describe(`${kind}:`, () => {
@@ -63,7 +74,7 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
     });
 
     it('holders within one millisecond get rising terms that stay near the clock', async (t) => {
-      const options = optionsOf();
+      const options = optionsOf(RARELY);
       const members = [await started(t, options), await started(t, options)];
       for (let n = 0, last = 0; n < 200; n++) {
         const { value } = await members[n % 2].withLock('key', ({ term }) => term, {
@@ -78,7 +89,7 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
     if (kind === 'cluster') return;
 
     if (kind === 'postgres')
-      it('a request that the server delays stores no term below a later holder', async (t) => {
+      it('a request that the server delays is granted, and stores no term below a later holder', async (t) => {
         const options = optionsOf({ namespace: 'delayed' });
         const [slow, quick] = [
           await started(t, { ...options, label: 'slow', heartbeat: 110 }), // on its own connection
@@ -90,9 +101,14 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
           CREATE TABLE go ();
           CREATE FUNCTION delay() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
             WHILE NOT EXISTS (SELECT FROM go) LOOP PERFORM pg_sleep(0.02); END LOOP;
-            INSERT INTO terms VALUES (NEW.term);
             RETURN NEW;
           END $$;
+          CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+            INSERT INTO terms SELECT term FROM delayed_ledger WHERE name = NEW.name;
+            RETURN NULL;
+          END $$;
+          CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON delayed_ledger INITIALLY DEFERRED
+            FOR EACH ROW WHEN (NEW.label = 'slow') EXECUTE FUNCTION note();
           CREATE TRIGGER delay BEFORE INSERT ON delayed_ledger FOR EACH ROW WHEN (NEW.label = 'slow') EXECUTE FUNCTION delay()`);
         const late = slow.withLock('key', ({ term }) => term, { wait: Infinity });
         await until(
@@ -106,7 +122,9 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
         );
         await say('INSERT INTO go DEFAULT VALUES');
         assert.ok((await late).value > term);
-        assert.doesNotMatch(await say(`SELECT 'stale' FROM terms WHERE term <= ${term}`), /stale/);
+        // Only a direct attempt inserts a row with a label.
+        const committed = await say('SELECT term FROM terms');
+        assert.deepEqual(committed.match(/\d{13}/g), [`${(await late).value}`]);
         assert.deepEqual(
           slow.log.filter(([event]) => event === 'error'),
           [],
@@ -130,12 +148,39 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
     });
 
     it("a dead holder's key is granted to a try, and its other records go away", async (t) => {
-      const options = optionsOf({ timeout: 1500 });
+      const options = optionsOf();
+      const { server } = store;
       const holder = run(t, HOLDER, options);
       await holder.line('holds');
+      const ours = `name LIKE '${options.name}.lock.%'`;
+      const pattern = `interrex:{${options.name}.lock.*}`;
+      const withRows = () =>
+        kind === 'postgres'
+          ? server.say(`SELECT name FROM interrex_ledger WHERE ${ours} AND members <> '{}'`)
+          : server.command('KEYS', `${pattern}:members`);
+      await until(
+        async () => (await withRows()).match(/\.lock\./g)?.length === 70,
+        'all are renewed',
+      );
       holder.kill('SIGKILL');
-      await sleep(2000);
-      const election = await started(t, { ...options, timeout: 600_000 });
+      if (kind === 'postgres') {
+        const clients = () => server.say('SELECT application_name FROM pg_stat_activity');
+        const locks = () => server.say('SELECT locktype FROM pg_locks');
+        await until(
+          async () => !/interrex|advisory/.test((await clients()) + (await locks())),
+          'it is gone',
+        );
+        await server.say(
+          `UPDATE interrex_ledger SET beat = beat - 3600000, renewed_at = renewed_at - interval '1 hour' WHERE ${ours}`,
+        );
+      } else {
+        await until(
+          async () => /connected_clients:1\s/.test(await server.command('INFO', 'clients')),
+          'it is gone',
+        );
+        await server.command('EVAL', AGE_BY_AN_HOUR, '0', pattern);
+      }
+      const election = await started(t, { ...options, ...RARELY });
       assert.ok((await stored(options.name)).length >= 70);
       assert.ok(await isDirect(election, 'k0'));
       await until(async () => (await stored(options.name)).length === 0, 'they are deleted');
@@ -146,7 +191,7 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
       ["holder's", ['beat', '1000000000000'], 'beat = 1000000000000'],
     ]) {
       it(`a lock that is old only by the ${clock} clock is neither taken nor swept`, async (t) => {
-        const options = optionsOf({ heartbeat: 30_000 });
+        const options = optionsOf(RARELY);
         const name = `${options.name}.lock.key`;
         const lock = await (await started(t, options)).lock('key');
         if (kind === 'postgres') {
@@ -170,23 +215,68 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
 
     if (kind !== 'redis') return;
 
+    /** Resolves with a function that gives all commands which the server has run since. */
+    async function monitor(t) {
+      let text = '';
+      const socket = net.connect(store.server.port, '127.0.0.1');
+      t.after(() => socket.destroy());
+      socket.on('data', (data) => (text += data)).write('MONITOR\r\n');
+      await until(() => text.includes('+OK'), 'it is monitored');
+      return async () => {
+        const mark = freshName();
+        await store.server.command('ECHO', mark);
+        await until(() => text.includes(mark), 'all commands are seen');
+        return text;
+      };
+    }
+
     it('a free lock is two requests, and callers share them', async (t) => {
-      const election = await started(t, optionsOf({ heartbeat: 30_000 }));
-      const scripts = async () =>
-        Number(/evalsha:calls=(\d+)/.exec(await store.server.command('INFO', 'commandstats'))[1]);
-      const use = (key) => election.withLock(`k${key}`, () => sleep(5));
-      await use(0); // the first one also sweeps
-      const before = await scripts();
-      await use(1);
-      assert.equal((await scripts()) - before, 2);
-      await Promise.all(Array.from({ length: 500 }, (_, key) => use(key)));
-      assert.ok((await scripts()) - before < 500);
+      const election = await started(t, optionsOf(RARELY));
+      await election.withLock('first', () => {}); // it also sweeps
+      const commands = await monitor(t);
+      const requests = async () => (await commands()).match(/"eval(sha)?".*\.lock\.k/gi).length;
+      const passTerm = ({ term }) => until(() => Date.now() > term, 'its record can be deleted');
+      await election.withLock('k', passTerm);
+      assert.equal(await requests(), 2);
+
+      // The calls are concurrent only if the server cannot answer each before the next.
+      let calls;
+      await store.stall(() => {
+        calls = Array.from({ length: 500 }, (_, key) =>
+          election.lock(`k${key}`, { wait: Infinity }),
+        );
+      });
+      const locks = await Promise.all(calls);
+      await Promise.all(locks.map(passTerm));
+      await store.stall(async () => {
+        calls = locks.map((lock) => lock.release());
+        await sleep(0);
+      });
+      await Promise.all(calls);
+      assert.ok((await requests()) < 500);
+    });
+
+    it("every renewal names the holder's presence, by which a waiter proves its exit", async (t) => {
+      const election = await started(t, optionsOf());
+      const commands = await monitor(t);
+      await election.withLock('key', () =>
+        until(
+          async () => (await commands()).match(/"HSET" "\S+\.lock\.key\}".* "beat"/g).length > 2,
+          'it is renewed',
+        ),
+      );
+      const whileHeld = (await commands()).split('"session" ""')[0];
+      assert.match(whileHeld, /"process" "\w{32}"/);
+      assert.doesNotMatch(whileHeld, /"process" ""/);
     });
 
     it('it works with the minimal ACL, and after the scripts or the data were flushed', async (t) => {
       const page = require('node:fs').readFileSync(`${__dirname}/../../../docs/redis.md`, 'utf8');
       await store.server.command(.../^ACL SETUSER .*/m.exec(page)[0].split(' '));
-      const options = optionsOf({ url: store.url.replace('//', '//interrex:password@') });
+      const options = optionsOf({
+        ...RARELY,
+        url: store.url.replace('//', '//interrex:password@'),
+      });
       const election = await started(t, options);
       for (const command of [['PING'], ['SCRIPT', 'FLUSH'], ['FLUSHALL']]) {
         await store.server.command(...command);
@@ -197,11 +287,11 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
 
     it('a lock that was lost does not take its key again', async (t) => {
       const options = optionsOf();
-      const lock = await (await started(t, options)).lock('key', { lease: 600 });
+      const lock = await (await started(t, options)).lock('key', { lease: 600, wait: Infinity });
       await store.stall(() => until(() => lock.signal.aborted, 'it is lost'));
       await sleep(300);
       const other = await started(t, options);
-      assert.deepEqual(await other.withLock('key', () => 1, { wait: 10_000 }), { value: 1 });
+      assert.deepEqual(await other.withLock('key', () => 1, { wait: LIMIT_MS }), { value: 1 });
       await lock.release();
     });
 
@@ -212,6 +302,10 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
         optionsOf({ url: `redis://127.0.0.1:${proxy.port}`, drainLimit: 100 }),
       );
       const stalled = await started(t, optionsOf());
+      await store.reset();
+      await until(() => stalled.log.some(([event]) => event === 'error'), 'it has had trouble');
+      await stalled.withLock('recovered', () => {}, { wait: Infinity });
+      await stalled.lockHolder('recovered');
       proxy.restore();
       proxy.silence();
       const calls = (election) => [
@@ -220,9 +314,13 @@ for (const kind of ['redis', 'cluster', 'postgres']) {
         election.lockHolder('key'),
       ];
       await store.stall(() =>
-        Promise.all(
-          [cut, stalled].flatMap(calls).map((call) => assert.rejects(call, { code: 'TIMEOUT' })),
-        ),
+        Promise.all([
+          ...calls(cut).map((call) => assert.rejects(call, { code: 'TIMEOUT' })),
+          // Its earlier trouble is over, and is not quoted.
+          ...calls(stalled).map((call) =>
+            assert.rejects(call, { code: 'TIMEOUT', message: /\.lock\.\w+$/ }),
+          ),
+        ]),
       );
       proxy.restore();
       assert.ok(await isDirect(stalled, 'key'));

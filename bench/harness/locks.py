@@ -19,10 +19,12 @@ from relay import Relay  # type: ignore[import-not-found]  # noqa: E402
 ROUND_TRIP_MS = 10
 PYTHON = [sys.executable, str(BENCH / "python/lock_cost.py")]
 PROGRAM = ["node", "--expose-gc", str(BENCH / "peers/redis-semaphore/locks.js")]
+# V8 grows its young generation with the rate of allocation, which would look like a leak.
+WITH_FIXED_HEAP = ["node", "--max-semi-space-size=1", *PROGRAM[1:]]
 
 
-def _ask(*words: object) -> Any:
-    return json.loads(subprocess.check_output([*PROGRAM, *map(str, words)]))
+def _ask(*words: object, program: list[str] = PROGRAM) -> Any:
+    return json.loads(subprocess.check_output([*program, *map(str, words)]))
 
 
 def _line(process: subprocess.Popen[bytes]) -> bytes:
@@ -93,7 +95,7 @@ def run(quick: bool, results: Results) -> None:
         more_rates = _rate_rows(server.url, server.port, samples)
         kills = _kills_ms(server.url, rounds)
         stored = int(server.say("DBSIZE").lstrip(":"))
-        resident = _ask("keys", server.url, count)
+        resident = _ask("keys", server.url, count, program=WITH_FIXED_HEAP)
         left = int(server.say("DBSIZE").lstrip(":")) - stored
     results.round(
         section="locks", kills=kills, left=left, refusals=refusals, rates=rates, **ms, **resident

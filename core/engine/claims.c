@@ -128,17 +128,6 @@ static bool grants_head_start(const irx_engine *e)
            IRX__RULE(SUCCESSOR_HEAD_START);
 }
 
-/* The same holds for an earlier waiter of a released lock. One that hangs gets this once per lease, and
- * not at each handover. */
-static bool yields_to_waiter(const irx_engine *e)
-{
-    const bool was_passed = irx_id_equal(e->ahead, e->recalled.passed) &&
-                            e->now_ns < e->recalled.passed_ns + irx__hold(e) &&
-                            IRX__RULE(LOCK_PASSES);
-    return e->is_lock && e->options.has_presence && !e->options.kernel && e->rank > 0 &&
-           irx_id_none(e->record.session) && !was_passed && IRX__RULE(LOCK_HEAD_START);
-}
-
 /* Until when a claim that is due has to wait since this member gave up: the others go first. Once one
  * of them has led, that takes no longer than a stagger. They may all have resigned meanwhile. */
 static int64_t rested_at(const irx_engine *e, int64_t due_ns)
@@ -191,7 +180,7 @@ static opening opening_now(const irx_engine *e)
         way.due_ns = e->sight_ns + irx__head_start(e);
     }
     const int64_t turn_ns = e->sight_ns + irx__head_start(e) * (e->rank > 1 ? 2 : 1);
-    if (yields_to_waiter(e) && way.due_ns < turn_ns) {
+    if (irx__yields_to_waiter(e) && way.due_ns < turn_ns) {
         way.due_ns = turn_ns;
     }
     bool alone = e->others == 0 && IRX__RULE(REST_ALONE);
@@ -247,7 +236,7 @@ static bool strike_is_due(const irx_engine *e)
 {
     const bool spares = e->is_steady && (e->watches_neighbour || e->now_ns < e->spares_until_ns) &&
                         IRX__RULE(STEADY_SPARES);
-    return e->now_ns >= e->strike_at_ns && !e->options.kernel && !spares;
+    return e->now_ns >= e->strike_at_ns && !e->options.kernel && !spares && !irx__spares_waiters(e);
 }
 
 void irx__leader_advance(irx_engine *e)
@@ -284,7 +273,7 @@ void irx__leader_advance(irx_engine *e)
 /* A waiter that has died needs no head start. */
 static bool strike_dead_waiters(irx_engine *e)
 {
-    if (!yields_to_waiter(e) || !irx__same_epoch(e) || !strike_is_due(e) ||
+    if (!irx__yields_to_waiter(e) || !irx__same_epoch(e) || !strike_is_due(e) ||
         IRX__LEFT_OUT(LOCK_STRIKES)) {
         return false;
     }
@@ -318,7 +307,7 @@ static bool try_to_claim(irx_engine *e)
     if (e->received_ns < way.base_ns && IRX__RULE(FRESH_CLAIM)) {
         irx__request_read(e);
     } else {
-        if (yields_to_waiter(e)) {
+        if (irx__yields_to_waiter(e)) {
             e->recalled.passed = e->ahead;
             e->recalled.passed_ns = e->now_ns;
         }

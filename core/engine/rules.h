@@ -210,6 +210,7 @@
     X(LOCK_HEAD_START, "an earlier waiter gets a head start on a released lock")                   \
     X(LOCK_PASSES, "but only once per lease if it does not use it")                                \
     X(LOCK_STRIKES, "and not at all if its presence has ended")                                    \
+    X(LOCK_SPARES, "but waiters keep their rows while they reconnect after a restart")             \
     X(LOCK_QUARANTINED, "a quarantine refuses a caller whose wait is over")                        \
     X(LOCK_LEAVES_QUEUE, "after a restart, the waiters of a vacant lock remove their rows")        \
     X(LOCK_STAYS_OUT, "and write none while those of others remain")                               \

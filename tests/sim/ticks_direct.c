@@ -172,6 +172,20 @@ static void one_that_has_died_delays_none(void **state)
     assert_true(holds(holder));
 }
 
+static void one_that_reconnects_after_a_restart_keeps_its_row(void **state)
+{
+    (void)state;
+    await_row(caller);
+    run_for(2 * HEARTBEAT_MS);
+    caller->cut_until_ms = INT64_MAX;
+    caller->life++; /* its presence ends */
+    w.locks->restarts++;
+    holder->locks->is_hinted = true;
+    run_for(HEARTBEAT_MS / 2);
+    take_again(3 * HEARTBEAT_MS / 2);
+    assert_int_equal(w.locks->table.count, 2);
+}
+
 static void a_vacant_lock_is_free_once_all_waiters_are_back_from_a_restart(void **state)
 {
     (void)state;
@@ -315,6 +329,7 @@ int run_direct_lock_worlds(void)
         HELD(a_slow_waiter_goes_before_a_caller_that_returns),
         HELD(one_that_hangs_delays_only_one_handover),
         HELD(one_that_has_died_delays_none),
+        HELD(one_that_reconnects_after_a_restart_keeps_its_row),
         HELD(a_vacant_lock_is_free_once_all_waiters_are_back_from_a_restart),
         HELD(but_not_if_one_has_seen_a_holder_that_the_store_lost),
         HELD(a_try_does_not_wait_for_a_quarantine),

@@ -9,7 +9,7 @@ const { startPostgres } = require('../support/postgres.js');
 const { startProxy } = require('../support/proxy.js');
 
 const OPTIONS = { links: 'off', candidate: false, heartbeat: 200, timeout: 600_000 };
-const termOf = (election) => election.withLock('key', ({ term }) => term, { wait: LIMIT_MS });
+const termOf = (election) => election.withLock('key', ({ term }) => term, { wait: 3 * LIMIT_MS });
 
 for (const kind of ['redis', 'postgres']) {
   describe(`${kind}:`, () => {
@@ -62,7 +62,7 @@ for (const kind of ['redis', 'postgres']) {
       const near = await started(t, options);
       const { proxy, election: distant } = await behindProxy(t, options);
       proxy.delay(25);
-      const lock = await near.lock('key');
+      const lock = await near.lock('key', { wait: LIMIT_MS });
       let isOver = false;
       const result = termOf(distant).finally(() => (isOver = true));
       await until(async () => isOver || (await rowCount(options.name)) === 2, 'it waits');

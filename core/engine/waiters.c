@@ -1,0 +1,22 @@
+/* What a lock's contender owes to the other waiters. It may delay a claim, but must never allow one. */
+#include "engine/engine.h"
+
+/* A stagger would let a caller near the store overtake a distant waiter for ever. One that hangs gets
+ * its head start once per lease, and not at each handover. */
+bool irx__yields_to_waiter(const irx_engine *e)
+{
+    const bool was_passed = irx_id_equal(e->ahead, e->recalled.passed) &&
+                            e->now_ns < e->recalled.passed_ns + irx__hold(e) &&
+                            IRX__RULE(LOCK_PASSES);
+    return e->is_lock && e->options.has_presence && !e->options.kernel && e->rank > 0 &&
+           irx_id_none(e->record.session) && !was_passed && IRX__RULE(LOCK_HEAD_START);
+}
+
+/* A lock's election may be newer than the restart from which its waiters are still reconnecting. Without
+ * their rows the record would be deleted, which they would take for a loss of data. */
+bool irx__spares_waiters(const irx_engine *e)
+{
+    const irx__observations *seen = e->observations;
+    return e->is_lock && e->is_steady && seen && seen->saw_restart &&
+           e->now_ns < seen->epoch_ns + 3 * e->options.heartbeat_ns && IRX__RULE(LOCK_SPARES);
+}

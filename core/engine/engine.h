@@ -239,7 +239,8 @@ void irx__guard_application(irx_engine *e);
 
 void irx__adopt_grant(irx_engine *e);
 
-/* waiters.c */
+/* ---- waiters.c: the other contenders for a lock ---------------------------------------------- */
+
 bool irx__yields_to_waiter(const irx_engine *e);
 bool irx__spares_waiters(const irx_engine *e);
 

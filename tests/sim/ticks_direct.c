@@ -83,6 +83,8 @@ static void a_release_after_a_restart_spares_the_waiter_its_quarantine(void **st
 {
     (void)state;
     await_row(caller);
+    await_row(third);
+    third->asleep_until_ms = INT64_MAX; /* its row would keep the quarantine in force */
     w.locks->restarts++;
     give_lock_back(holder, holder->locks);
     run_for(HEARTBEAT_MS);

@@ -179,9 +179,8 @@ static opening opening_now(const irx_engine *e)
     if (grants_head_start(e) && way.due_ns < e->sight_ns + irx__head_start(e)) {
         way.due_ns = e->sight_ns + irx__head_start(e);
     }
-    const int64_t turn_ns = e->sight_ns + irx__head_start(e) * (e->rank > 1 ? 2 : 1);
-    if (irx__yields_to_waiter(e) && way.due_ns < turn_ns) {
-        way.due_ns = turn_ns;
+    if (irx__yields_to_waiter(e) && way.due_ns < irx__waiter_turn(e)) {
+        way.due_ns = irx__waiter_turn(e);
     }
     bool alone = e->others == 0 && IRX__RULE(REST_ALONE);
     way.due_ns += way.grounds == IRX__BY_VOTES

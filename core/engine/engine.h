@@ -242,6 +242,7 @@ void irx__adopt_grant(irx_engine *e);
 /* ---- waiters.c: the other contenders for a lock ---------------------------------------------- */
 
 bool irx__yields_to_waiter(const irx_engine *e);
+int64_t irx__waiter_turn(const irx_engine *e);
 bool irx__spares_waiters(const irx_engine *e);
 
 #endif

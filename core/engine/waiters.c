@@ -12,6 +12,14 @@ bool irx__yields_to_waiter(const irx_engine *e)
            irx_id_none(e->record.session) && !was_passed && IRX__RULE(LOCK_HEAD_START);
 }
 
+/* When a member that yields may claim. The second waiter gets a head start too, in case the first hangs. */
+int64_t irx__waiter_turn(const irx_engine *e)
+{
+    const int64_t most_ns = e->options.timeout_ns / 4;
+    const int64_t step_ns = irx__head_start(e) < most_ns ? irx__head_start(e) : most_ns;
+    return e->sight_ns + step_ns * (e->rank > 1 ? 2 : 1);
+}
+
 /* A lock's election may be newer than the restart from which its waiters are still reconnecting. Without
  * their rows the record would be deleted, which they would take for a loss of data. */
 bool irx__spares_waiters(const irx_engine *e)

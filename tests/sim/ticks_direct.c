@@ -149,7 +149,7 @@ static void a_slow_waiter_goes_before_a_caller_that_returns(void **state)
 {
     (void)state;
     await_row(caller);
-    caller->asleep_until_ms = w.now_ms + 3 * HEARTBEAT_MS / 2;
+    caller->asleep_until_ms = w.now_ms + HEARTBEAT_MS;
     take_again(TIMEOUT_MS);
     assert_true(holds(caller));
 }
@@ -161,7 +161,7 @@ static void one_that_hangs_delays_only_one_handover(void **state)
     caller->asleep_until_ms = INT64_MAX;
     take_again(3 * TIMEOUT_MS / 4);
     assert_true(holds(holder));
-    take_again(3 * HEARTBEAT_MS / 2);
+    take_again(TIMEOUT_MS / 4);
     assert_true(holds(holder));
 }
 
@@ -170,7 +170,7 @@ static void one_that_has_died_delays_none(void **state)
     (void)state;
     await_row(caller);
     restart(caller);
-    take_again(3 * HEARTBEAT_MS / 2);
+    take_again(TIMEOUT_MS / 4);
     assert_true(holds(holder));
 }
 

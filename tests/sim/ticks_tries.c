@@ -85,12 +85,16 @@ static void a_clock_that_was_far_ahead_keeps_no_key_taken(void **state)
 static void a_dead_holder_leaves_nothing_once_its_key_was_used(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 30; seed++) {
+    for (uint64_t seed = 1; seed <= 60; seed++) {
         begin_world(seed, 0);
         w.is_scripted = true;
         assert_int_equal(try_lock(holder, HEARTBEAT_MS), IRX__LOCK_GRANTED);
         run_for(TIMEOUT_MS);
-        restart(holder);
+        if (seed <= 30) {
+            restart(holder);
+        } else { /* its presence lasts, so no STRIKE removes its row */
+            holder->asleep_until_ms = INT64_MAX;
+        }
         run_for(TIMEOUT_MS);
         assert_int_equal(try_lock(caller, 2 * TIMEOUT_MS), IRX__LOCK_GRANTED);
         give_lock_back(caller, caller->locks);

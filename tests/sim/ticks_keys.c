@@ -38,7 +38,7 @@ static void apply(const member *m, lock_key *key, irx_result *result)
                        irx__ledger_apply(&lock->ledger, op, &facts, &has_changed), epoch, result);
     for (member *other = w.members; other < w.members + MEMBERS; other++) {
         other->locks[key - m->locks].is_hinted |=
-            (has_changed || op->kind == IRX_OP_LEAVE) && op->kind != IRX_OP_RENEW && other != m;
+            has_changed && op->kind != IRX_OP_RENEW && other != m;
     }
     if (op->kind == IRX_OP_JOIN) {
         const irx__joiner who = {.process = op->process, .label = ""};

@@ -224,6 +224,12 @@ void irx__result_unknown(irx_engine *e, int code);
 /* False: that attempt is over, and the member has to join. */
 bool irx__rowless_advance(irx_engine *e);
 
+/* ---- waiters.c: the other contenders for a lock ---------------------------------------------- */
+
+bool irx__yields_to_waiter(const irx_engine *e);
+int64_t irx__waiter_turn(const irx_engine *e);
+bool irx__spares_waiters(const irx_engine *e);
+
 /* ---- claims.c: what a leader and a follower do next ------------------------------------------ */
 
 void irx__leader_advance(irx_engine *e);
@@ -238,11 +244,5 @@ void irx__guard_application(irx_engine *e);
 /* ---- adoption.c: a lock that was taken without an engine ------------------------------------- */
 
 void irx__adopt_grant(irx_engine *e);
-
-/* ---- waiters.c: the other contenders for a lock ---------------------------------------------- */
-
-bool irx__yields_to_waiter(const irx_engine *e);
-int64_t irx__waiter_turn(const irx_engine *e);
-bool irx__spares_waiters(const irx_engine *e);
 
 #endif

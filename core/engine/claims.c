@@ -179,6 +179,9 @@ static opening opening_now(const irx_engine *e)
     if (grants_head_start(e) && way.due_ns < e->sight_ns + irx__head_start(e)) {
         way.due_ns = e->sight_ns + irx__head_start(e);
     }
+    if (irx__yields_to_waiter(e) && way.due_ns < irx__waiter_turn(e)) {
+        way.due_ns = irx__waiter_turn(e);
+    }
     bool alone = e->others == 0 && IRX__RULE(REST_ALONE);
     way.due_ns += way.grounds == IRX__BY_VOTES
                       ? 0
@@ -232,7 +235,7 @@ static bool strike_is_due(const irx_engine *e)
 {
     const bool spares = e->is_steady && (e->watches_neighbour || e->now_ns < e->spares_until_ns) &&
                         IRX__RULE(STEADY_SPARES);
-    return e->now_ns >= e->strike_at_ns && !e->options.kernel && !spares;
+    return e->now_ns >= e->strike_at_ns && !e->options.kernel && !spares && !irx__spares_waiters(e);
 }
 
 void irx__leader_advance(irx_engine *e)
@@ -266,6 +269,23 @@ void irx__leader_advance(irx_engine *e)
     }
 }
 
+/* A waiter that has died needs no head start. */
+static bool strike_dead_waiters(irx_engine *e)
+{
+    if (!irx__yields_to_waiter(e) || !irx__same_epoch(e) || !strike_is_due(e) ||
+        IRX__LEFT_OUT(LOCK_STRIKES)) {
+        return false;
+    }
+    const int64_t at_ns = e->sight_ns + stagger(e);
+    if (e->now_ns < at_ns) {
+        irx__want(e, at_ns);
+        return false;
+    }
+    e->strike_at_ns = e->now_ns + e->options.heartbeat_ns;
+    irx__request_strike(e);
+    return true;
+}
+
 static bool try_to_claim(irx_engine *e)
 {
     if (!irx__stands_by(e) || e->stalled) {
@@ -281,11 +301,15 @@ static bool try_to_claim(irx_engine *e)
     }
     if (e->now_ns < way.due_ns) {
         irx__want(e, way.due_ns);
-        return false;
+        return strike_dead_waiters(e);
     }
     if (e->received_ns < way.base_ns && IRX__RULE(FRESH_CLAIM)) {
         irx__request_read(e);
     } else {
+        if (irx__yields_to_waiter(e)) {
+            e->recalled.passed = e->ahead;
+            e->recalled.passed_ns = e->now_ns;
+        }
         irx__trace(e, "claims: %s", way.why);
         irx__request_claim(e, way.kind, way.grounds);
     }

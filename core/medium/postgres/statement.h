@@ -17,7 +17,8 @@ enum {
     IRX_PG_PUBLISH_MANY,           /* PUBLISH for several elections */
     IRX_PG_SIGHTING,               /* when the epoch was first seen */
     IRX_PG_LOCKS,                  /* one for each irx__lock_op */
-    IRX_PG_STATEMENTS = IRX_PG_LOCKS + 3
+    IRX_PG_LOCK_TAKEN = IRX_PG_LOCKS + 3,
+    IRX_PG_STATEMENTS
 };
 
 /* Texts with the table's name in place. */

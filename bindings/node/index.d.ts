@@ -314,6 +314,11 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   pauseJob(job: string, options?: { until?: Date | number | string | undefined }): Promise<void>;
   /** Ends a pause. Its ticks are not made up. */
   resumeJob(job: string): Promise<void>;
+  /**
+   * Aborts the job's runs on any member, as `timeLimit` does, and ends the attempts at its tick. Resolves once that
+   * request is stored. Rejects with `STATE` for an unknown job.
+   */
+  abortJob(job: string): Promise<void>;
 
   /**
    * Calls `fn` under the lock of `key`, which any started member may take, and releases it. Resolves with `{ value }`, or

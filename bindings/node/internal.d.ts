@@ -109,6 +109,9 @@ export interface JobOption {
   readonly accepts?: (value: never) => boolean;
 }
 
+/** In the function of `runOnce()`: resolves if that run is abandoned. */
+export function whenAbandoned(): Promise<void> | undefined;
+
 export const JOB_OPTIONS: Record<string, JobOption>;
 export function jobOptionNames(): string[];
 export function isAccepted(option: JobOption, value: unknown): boolean;

@@ -60,6 +60,8 @@ function enter(leadership, details, fn) {
   return current.enter(work, () => fn(work));
 }
 
+const whenAbandoned = () => current.openFrames().at(0)?.run?.abandoned;
+
 /** @param {object} context */
 const hasListedKey = (context) => IS_LISTED in context;
 
@@ -94,4 +96,5 @@ module.exports = {
   ofGroup,
   setDetails,
   shown,
+  whenAbandoned,
 };

@@ -174,7 +174,8 @@ static bool read_change(const cli_arguments *arguments, change *wanted)
     } changes[] = {{CLI_RESET, IRX_ONCE_RESET},
                    {CLI_RUN_NOW, IRX_ONCE_MANUAL},
                    {CLI_PAUSE, IRX_ONCE_PAUSE},
-                   {CLI_RESUME, IRX_ONCE_RESUME}};
+                   {CLI_RESUME, IRX_ONCE_RESUME},
+                   {CLI_ABORT, IRX_ONCE_ABORT}};
     const char *until = arguments->given[CLI_UNTIL], *first = NULL;
     for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
         const char *job = arguments->given[changes[i].key],

@@ -32,6 +32,12 @@ const cli_option cli_options[CLI_KEYS + 1] = {
                   "run the command once for this tick among all hosts: minute (the nearest full "
                   "minute), or a number"},
     [CLI_RETRY] = {"retry", 0, NULL, CLI_RUN, "with --tick: run it again if it is interrupted"},
+    [CLI_ATTEMPTS] = {"attempts", 0, "N", CLI_RUN,
+                      "with --tick: run it up to N times if it fails or is interrupted"},
+    [CLI_RETRY_DELAY] = {"retry-delay", 0, "TIME", CLI_RUN,
+                         "with --attempts: the delay after the first failure, which doubles (1s)"},
+    [CLI_TIME_LIMIT] = {"time-limit", 0, "TIME", CLI_RUN,
+                        "with --tick: end the command after this long, and exit with 124"},
     [CLI_OVERLAP] = {"overlap", 0, "POLICY", CLI_RUN,
                      "with --tick, while the job is still running anywhere: skip the tick, or wait "
                      "for that run"},
@@ -48,6 +54,7 @@ const cli_option cli_options[CLI_KEYS + 1] = {
                    "with --pause: resume after this long, such as 2h, or at this time, such as "
                    "2030-01-31T06:00:00Z"},
     [CLI_RESUME] = {"resume", 0, "JOB", CLI_JOBS, "end the job's pause; its ticks are not made up"},
+    [CLI_ABORT] = {"abort", 0, "JOB", CLI_JOBS, "abort the job's run, and record it as failed"},
     [CLI_SEEK] = {"seek", 0, "POSITION", CLI_FEEDS, "continue the feed after this position"},
     [CLI_RESET_FEED] = {"reset", 0, NULL, CLI_FEEDS,
                         "delete the feed's position, so that it starts from the beginning"},

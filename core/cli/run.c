@@ -81,7 +81,7 @@ static void take_event(cli_runner *r, const irx_event *event)
         }
         break;
     case IRX_DRAINING:
-        if (cli_run_is_under(r, event->token)) {
+        if (cli_run_is_under(r, event->token) && r->drained_ns == IRX_NEVER) {
             r->drained_ns = cli_drained_at(r->drain_limit_ns);
         }
         break;
@@ -203,6 +203,9 @@ static int64_t advance(cli_runner *r, bool *stopping)
         irx_election_stop(r->election);
     }
     if (r->running) {
+        if (r->drained_ns == IRX_NEVER && cli_run_is_aborted(r)) {
+            r->drained_ns = cli_drained_at(r->drain_limit_ns);
+        }
         irx__process_limits limits = cli_run_limits(r);
         cli_keeper_limit(&r->keeper, limits);
         if (limits.tell_at_ns != IRX_NEVER) {

@@ -50,6 +50,8 @@ int cli_run_conflict(const cli_runner *r);
 /* Is this the leadership under which the command began? */
 bool cli_run_is_under(const cli_runner *r, irx_token token);
 irx__process_limits cli_run_limits(cli_runner *r);
+/* By --time-limit, or by jobs --abort. */
+bool cli_run_is_aborted(const cli_runner *r);
 /* Starts the command if it is due, and may run. */
 void cli_run_begin(cli_runner *r);
 void cli_run_ended(cli_runner *r, const irx__process_ended *ended);

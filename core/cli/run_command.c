@@ -11,6 +11,8 @@
 /* A command that is run again waits longer each time, unless it ran for a while. */
 enum { PAUSE_MOST_S = 60, RAN_WELL_S = 10 };
 
+enum { ABORTED_STATUS = 124 }; /* as timeout(1) */
+
 void cli_run_leave(cli_runner *r, int exit_status)
 {
     if (!r->leaving) {
@@ -80,6 +82,11 @@ void cli_run_answered(cli_runner *r, const irx_event *answer)
         const bool is_late = answer->error.code == IRX_ETIMEOUT && status.connected;
         cli_run_leave(r, is_late ? CLI_LOST : CLI_UNAVAILABLE);
     }
+}
+
+bool cli_run_is_aborted(const cli_runner *r)
+{
+    return irx_election_once_aborted(r->election, r->tick.ticket, NULL) != IRX_ABORT_NONE;
 }
 
 static void tick_interrupted(cli_runner *r)
@@ -156,8 +163,9 @@ static void pause_before_restart(cli_runner *r, int status)
 
 void cli_run_ended(cli_runner *r, const irx__process_ended *ended)
 {
-    const int status = ended->status;
-    bool is_cut_short = ended->told;
+    const bool is_aborted = cli_run_is_aborted(r);
+    const int status = is_aborted ? ABORTED_STATUS : ended->status;
+    bool is_cut_short = ended->told && !is_aborted;
     r->running = false;
     if (r->tick.is_used) {
         const bool is_interrupted = ended->told

@@ -33,9 +33,49 @@ static int read_overlap(const char *text)
     return overlap;
 }
 
+/* 0: it is absent, or no such number. */
+static int64_t read_attempts(const char *text)
+{
+    uint64_t number;
+    return text && irx__read_number((irx__span){text, strlen(text)}, IRX_ATTEMPTS_MAX, &number)
+               ? (int64_t)number
+               : 0;
+}
+
+static int64_t read_time(const char *text)
+{
+    return text ? cli_time(text) : 0;
+}
+
+static int check_limits(const char *const *given)
+{
+    static const cli_key times[] = {CLI_RETRY_DELAY, CLI_TIME_LIMIT};
+    for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
+        if (given[times[i]] && read_time(given[times[i]]) <= 0) {
+            cli_say("--%s is \"%s\": it must be a duration above 0, such as 300ms, 10s or 2m",
+                    cli_options[times[i]].name, given[times[i]]);
+            return CLI_USAGE;
+        }
+    }
+    if (given[CLI_ATTEMPTS] && read_attempts(given[CLI_ATTEMPTS]) == 0) {
+        cli_say("--attempts is \"%s\": it must be a whole number from 1 to %d", given[CLI_ATTEMPTS],
+                IRX_ATTEMPTS_MAX);
+        return CLI_USAGE;
+    }
+    if (given[CLI_ATTEMPTS] && given[CLI_ONCE]) {
+        cli_say("--attempts cannot be combined with --once, which never runs the command again");
+        return CLI_USAGE;
+    }
+    if (given[CLI_RETRY_DELAY] && !given[CLI_ATTEMPTS]) {
+        cli_say("--retry-delay needs --attempts");
+        return CLI_USAGE;
+    }
+    return CLI_DONE;
+}
+
 int cli_tick_check(const cli_arguments *arguments)
 {
-    static const cli_key needs[] = {CLI_RETRY, CLI_JOB, CLI_OVERLAP};
+    static const cli_key needs[] = {CLI_RETRY, CLI_JOB, CLI_OVERLAP, CLI_ATTEMPTS, CLI_TIME_LIMIT};
     static const cli_key excluded[] = {CLI_NO_WAIT, CLI_RESTART, CLI_AT_LEAST, CLI_CONFLICT_STATUS};
     const char *text = arguments->given[CLI_TICK];
     int64_t tick;
@@ -66,7 +106,7 @@ int cli_tick_check(const cli_arguments *arguments)
         cli_say("--tick needs a command to run");
         return CLI_USAGE;
     }
-    return CLI_DONE;
+    return check_limits(arguments->given);
 }
 
 void cli_tick_init(cli_tick *tick, const cli_arguments *arguments)
@@ -77,7 +117,7 @@ void cli_tick_init(cli_tick *tick, const cli_arguments *arguments)
         .is_used = given[CLI_TICK] ||
                    (given[CLI_AT_LEAST] && gives_up && !given[CLI_RESTART] && arguments->rest[0]),
         .once = {.job = given[CLI_JOB] ? given[CLI_JOB] : arguments->options->settings.name,
-                 .retry = given[CLI_RETRY]},
+                 .retry = given[CLI_RETRY] || given[CLI_ATTEMPTS]},
     };
     if (given[CLI_TICK]) {
         const int64_t wait_ms = given[CLI_WAIT] ? cli_time(given[CLI_WAIT]) : 0;
@@ -98,6 +138,9 @@ int cli_tick_ask(cli_tick *tick, const cli_arguments *arguments, irx_election *e
         .size = sizeof request,
         .overlap = (irx_overlap)read_overlap(arguments->given[CLI_OVERLAP]),
         .once = tick->once,
+        .attempts = read_attempts(arguments->given[CLI_ATTEMPTS]),
+        .retry_delay_ms = read_time(arguments->given[CLI_RETRY_DELAY]),
+        .time_limit_ms = read_time(arguments->given[CLI_TIME_LIMIT]),
     };
     const int code = irx_election_once_request(election, &request, &tick->ticket, &error);
     if (code == IRX_EUNSUPPORTED && !arguments->given[CLI_TICK]) {

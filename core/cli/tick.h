@@ -17,7 +17,7 @@ int cli_tick_check(const cli_arguments *arguments);
 void cli_tick_init(cli_tick *tick, const cli_arguments *arguments);
 /* 0, or an exit status, and the error was told. */
 int cli_tick_ask(cli_tick *tick, const cli_arguments *arguments, irx_election *election);
-/* Ends the run. True if it counts as interrupted. */
+/* Ends the run. True if it counts as interrupted, or has failed with attempts left. */
 bool cli_tick_end(cli_tick *tick, irx_election *election, irx_job_outcome outcome);
 /* Likewise, by the exit status of a command that has ended by itself. */
 bool cli_tick_exited(cli_tick *tick, irx_election *election, int status);

@@ -245,6 +245,18 @@
     X(TICK_DEPOSED, "a run that ends after its leadership counts as interrupted")                  \
     X(TICK_RETRY, "with retry an interrupted tick is run again")                                   \
     X(TICK_AWAITED, "with retry a tick waits for the run before it")                               \
+    X(TICK_TRIES_LIMIT, "a tick whose runners keep dying is recorded as failed")                   \
+    X(TICK_TRIES_HANDOVER, "an attempt that a handover interrupts does not count")                 \
+    X(TICK_TRIES_FAILED, "with attempts, a failed run is repeated")                                \
+    X(TICK_TRIES_DELAY, "after a growing delay, whoever leads by then")                            \
+    X(TICK_TRIES_PENDING, "later ticks treat that delay as part of the run")                       \
+    X(TICK_ABORT_LIMIT, "a run is aborted at its time limit")                                      \
+    X(TICK_ABORT_MARK, "or when its record is marked after its start")                             \
+    X(TICK_ABORT_LAST, "such a mark also ends the attempts at its tick")                           \
+    X(TICK_ABORT_FAILS, "an aborted run has failed, however it ends")                              \
+    X(TICK_ABORT_ABANDON, "it is abandoned after the drain limit")                                 \
+    X(TICK_ABORT_TERM, "its leadership is then given up")                                          \
+    X(TICK_ABORT_AWAITS, "and the job's next run waits briefly for the next one")                  \
     X(TICK_OVERTAKEN, "a tick that a later one overtook is reported")                              \
     X(TICK_STEPS, "also by a member that saw none of the runs around it")                          \
     X(TICK_FIRST, "and before a job's first record, where the leader sees no gap")                 \

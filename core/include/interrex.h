@@ -469,6 +469,8 @@ enum {
     IRX_JOB_NAME_MAX = 1024, /* bytes of a job's name, and of its schedule */
     IRX_JOBS_MAX = 20000,    /* jobs of one election */
     IRX_GRACE_DEFAULT_MS = 60000,
+    IRX_ATTEMPTS_DEFAULT = 5,
+    IRX_ATTEMPTS_MAX = 1000000,
     IRX_BACKLOG_MAX = 100 /* ticks of one job that wait for its run */
 };
 #define IRX_TICK_MAX INT64_C(9007199254740991)
@@ -500,7 +502,10 @@ typedef enum irx_once_mode {
     /* IRX_ONCE_RUN for a partition that is elsewhere: it waits while the election is stopped, and
      * settles with nothing to do after `grace_ms`. With `retry`, a job's latest such request stays,
      * but only to repeat an interrupted run. */
-    IRX_ONCE_KEEP
+    IRX_ONCE_KEEP,
+    /* Aborts the job's runs in progress, on any member, and ends the attempts at its tick. Any member
+     * may. Settles once that request is stored, or with IRX_ESTATE if the ledger has no such job. */
+    IRX_ONCE_ABORT
 } irx_once_mode;
 
 /* What becomes of a tick while the job is running, here or on any other member. All but ALLOW run the
@@ -560,6 +565,11 @@ typedef struct irx_once_request {
     size_t size;
     irx_overlap overlap;
     irx_once once;
+    /* The most attempts at a tick, with the first and without those that a handover interrupts. It implies
+     * `retry`, and also repeats a failed run. 0: `retry` gives up after IRX_ATTEMPTS_DEFAULT. */
+    int64_t attempts;
+    int64_t retry_delay_ms; /* after the first failure; it doubles up to an hour. 0: one second */
+    int64_t time_limit_ms;  /* of each attempt: see irx_election_once_aborted. 0: none */
 } irx_once_request;
 
 /* As irx_election_once_begin, which is a short form of this. IRX_ECONFIG also for a bad `size`. */
@@ -569,7 +579,8 @@ IRX_API int irx_election_once_request(irx_election *election, const irx_once_req
 /* Ends a run as IRX_JOB_DONE, IRX_JOB_FAILED or IRX_JOB_INTERRUPTED, or withdraws a request that still
  * waits. The outcome is recorded in the background; a stop and a close wait for that. IRX_ENOTLEADER:
  * it counts as interrupted, as it does when its leadership is over or when it fails during a handover.
- * With `retry`, ask for the tick again then. IRX_ESTATE: no such request is open; IRX_ECONFIG. */
+ * With `retry`, ask for the tick again then. IRX_EMISSED: it has failed and has `attempts` left, so ask
+ * again at once. IRX_ESTATE: no such request is open; IRX_ECONFIG. */
 IRX_API int irx_election_once_end(irx_election *election, uint64_t ticket, irx_job_outcome outcome);
 
 /* As irx_election_once_end with IRX_JOB_DONE, for a run that cannot have stopped early because of a lost
@@ -581,6 +592,20 @@ IRX_API int irx_election_once_complete(irx_election *election, uint64_t ticket);
  * text may be null. Credentials in URLs are masked; `name` is then cut to 64 bytes and `message` to 200. */
 IRX_API int irx_election_once_fail(irx_election *election, uint64_t ticket, const char *name,
                                    const char *message);
+
+typedef enum irx_abort_state {
+    IRX_ABORT_NONE,
+    /* The run should end now. It counts as failed, whatever outcome it is ended with. */
+    IRX_ABORT_ASKED,
+    /* It did not end within the drain limit, and has lost its lock. It must write nothing more. */
+    IRX_ABORT_ABANDONED
+} irx_abort_state;
+
+/* Has the time limit or IRX_ONCE_ABORT aborted this run? If so, *why (may be null) has the reason. An
+ * IRX_WARNING with IRX_ECANCELLED follows each change. The answer is kept until the run is ended, which
+ * an abandoned one must be too. Any thread. */
+IRX_API irx_abort_state irx_election_once_aborted(irx_election *election, uint64_t ticket,
+                                                  irx_error *why);
 
 /* For a run that has not ended: the job's latest tick that was recorded as done when the run started.
  * -1 if there is none. Any thread. */

@@ -108,12 +108,16 @@ static void try_to_start(irx__ticks *ticks, irx__call *call)
         record_call(ticks, call, IRX__OMIT);
         return;
     }
-    if (irx__scheduled_holds_back(ticks, call) || irx__order_defers(ticks, call)) {
+    if (irx__scheduled_holds_back(ticks, call) || irx__order_defers(ticks, call) ||
+        irx__abort_awaits_term(ticks, call->job)) {
         return;
     }
     const irx__verdict verdict = irx__overlap_judge(ticks, call, &why);
     if (verdict == IRX__START) {
-        record_call(ticks, call, verdict);
+        /* Only under the lock: until then the last attempt may still finish. */
+        if (!irx__attempts_give_up(ticks, call)) {
+            record_call(ticks, call, verdict);
+        }
     } else if (verdict == IRX__REFUSE) {
         irx__call_finish(ticks, call, &why);
     } else if (verdict == IRX__OCCUPIED && irx__overlap_skips(ticks, call)) {
@@ -125,7 +129,7 @@ static void try_to_start(irx__ticks *ticks, irx__call *call)
     }
 }
 
-/* A pause, its end or a manual run. None of them holds a tick up. */
+/* A pause, its end, an abort or a manual run. None of them holds a tick up. */
 static void advance_tickless(irx__ticks *ticks, irx__call *call)
 {
     irx_error error;
@@ -185,7 +189,8 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
         return false;
     }
     irx__scheduled_note_leader(call, facts);
-    const irx__verdict verdict = irx__tick_judge(call, job->page ? &job->record : NULL, facts);
+    const irx__verdict verdict = irx__attempts_delay(
+        ticks, call, irx__tick_judge(call, job->page ? &job->record : NULL, facts));
     call->is_judged = true;
     call->is_first = call->is_first || !job->page;
     set_watching(ticks, call, verdict == IRX__WATCH || irx__overlap_is_queued(call, facts));
@@ -262,6 +267,23 @@ static void end_call(irx__ticks *ticks, irx__call *call, irx_job_outcome outcome
     set_state(ticks, call, IRX__CALL_ENDING);
 }
 
+static void expect_attempt(const irx__call *call, int64_t now_ms)
+{
+    call->job->awaited_tick = call->once.tick;
+    call->job->awaited_until_ms = now_ms + ASK_AGAIN_MS;
+}
+
+int irx__call_end_failed(irx__ticks *ticks, irx__call *call, int64_t now_ms)
+{
+    const bool is_retried = irx__attempts_remain(call);
+    if (is_retried) {
+        expect_attempt(call, now_ms);
+    }
+    call->is_finished = call->is_aborted && irx__overlap_has_kept(ticks, call);
+    end_call(ticks, call, IRX_JOB_FAILED, now_ms);
+    return is_retried ? IRX_EMISSED : 0;
+}
+
 /* A job has one record, so with retry a later tick would hide that a run needs another attempt. */
 static bool awaits_attempt(irx__ticks *ticks, const irx__job *job)
 {
@@ -283,11 +305,13 @@ static bool awaits_attempt(irx__ticks *ticks, const irx__job *job)
 void irx__job_advance(irx__ticks *ticks, irx__job *job)
 {
     irx__kept_advance(ticks, job);
+    irx__aborts_advance(ticks, job);
     bool is_behind = awaits_attempt(ticks, job);
     if (!job->page || (!job->page->is_writing && job->page->is_loaded)) {
         irx__runs_mark_interrupted(ticks, job);
         for (irx__call *call = job->calls.first, *next; call && !job->is_removed; call = next) {
             next = call->next;
+            irx__attempts_note_handover(ticks, call);
             if (call->state == IRX__CALL_RUNNING && ticks->facts.is_closing) {
                 end_call(ticks, call, IRX_JOB_INTERRUPTED, ticks->facts.now_ms);
             }
@@ -329,6 +353,7 @@ static void confirm(irx__ticks *ticks, irx__call *call)
         return; /* cancelled while its start was written */
     }
     if (call->state == IRX__CALL_ENDING || !is_start) {
+        irx__attempts_report_failure(ticks, call);
         irx__call_finish(ticks, call, NULL);
     } else if ((holds(&ticks->facts, call->token) || IRX__LEFT_OUT(TICK_STILL_LEADS)) &&
                !irx__overlap_has_lapsed(ticks, call)) {
@@ -373,6 +398,10 @@ static bool is_still_recorded(const irx__call *call, const irx__tick_facts *fact
 static int end_run(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome, bool is_complete,
                    const irx__tick_facts *facts)
 {
+    int code;
+    if (irx__abort_forget(ticks, ticket, &code)) {
+        return code;
+    }
     irx__call *call = irx__call_find(ticks, ticket);
     if (!call || call->state == IRX__CALL_ENDING) {
         return IRX_ESTATE;
@@ -387,10 +416,15 @@ static int end_run(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome, 
     const bool is_interrupted = call->state != IRX__CALL_RUNNING ||
                                 outcome == IRX_JOB_INTERRUPTED ||
                                 (is_over && IRX__RULE(TICK_DEPOSED));
+    if ((call->is_aborted && IRX__RULE(TICK_ABORT_FAILS)) ||
+        (outcome == IRX_JOB_FAILED && !is_interrupted)) {
+        irx__job_stir(ticks, call->job);
+        return irx__call_end_failed(ticks, call, facts->now_ms);
+    }
+    call->is_exempt = is_over || call->state != IRX__CALL_RUNNING;
     const bool is_retried = is_interrupted && call->once.retry && call->state == IRX__CALL_RUNNING;
     if (is_retried) {
-        call->job->awaited_tick = call->once.tick;
-        call->job->awaited_until_ms = facts->now_ms + ASK_AGAIN_MS;
+        expect_attempt(call, facts->now_ms);
     }
     /* If this member is the next to lead, it records the end, and the new request has nothing to do. */
     const bool keeps_outcome =

@@ -28,6 +28,9 @@ typedef struct irx__call {
     irx__job *job;
     irx_once once;
     irx_overlap overlap;
+    int64_t attempts; /* these three are as in irx_once_request */
+    int64_t retry_delay_ms;
+    int64_t time_limit_ms;
     uint64_t ticket;
     void *cookie;
     bool is_settled;
@@ -47,6 +50,13 @@ typedef struct irx__call {
     int64_t began_ms;   /* of the run */
     int64_t duration_ms;
     irx_job_outcome outcome;
+    int64_t spent;            /* counted attempts before its own */
+    bool is_exempt;           /* its run never began, or ended because its leadership did */
+    uint32_t delayed_attempt; /* the failed one for which `delayed_until_ms` was set */
+    int64_t delayed_until_ms;
+    int64_t abort_mark; /* of its job's record, when its start was recorded */
+    bool is_aborted;
+    int64_t abandon_at_ms;
     int64_t deadline_ms;
     int64_t excused_until_ms; /* the end of the wait that was last added to `deadline_ms` */
     int64_t reads_at_ms;      /* when it next has the leader's record read; 0: not planned */
@@ -70,6 +80,16 @@ typedef struct irx__call {
     char schedule[];
 } irx__call;
 
+/* An aborted run, until the application ends it. That can be long after its call is freed. */
+typedef struct irx__abort {
+    struct irx__abort *next;
+    struct irx__abort *previous;
+    uint64_t ticket;
+    irx_error why;
+    bool is_abandoned;
+    int end_code; /* what ending the abandoned run returns */
+} irx__abort;
+
 typedef struct irx__page irx__page;
 
 struct irx__job {
@@ -82,6 +102,8 @@ struct irx__job {
     irx__page *page; /* null: it has no record */
     size_t reserved; /* bytes of its page */
     irx__tick_record record;
+    /* Until then it starts no run in the leadership that abandoned one. */
+    int64_t awaits_term_until_ms;
     int64_t awaited_tick;     /* interrupted here, and about to be asked for again, */
     int64_t awaited_until_ms; /* by then; 0: none */
     uint64_t reported[2];     /* hashes of its last reports: a refused write must not repeat them */
@@ -138,6 +160,8 @@ struct irx__ticks {
     irx__call *calls[IRX__TICK_BUCKETS];
     irx__job *stirred; /* to be looked at */
     irx__job *last_stirred;
+    IRX__QUEUE(irx__abort) aborts;
+    uint64_t abandoned_term; /* of the last leadership that abandoned a run; 0: none */
     size_t call_count;
     size_t resets; /* calls that need the pages */
     size_t busy;   /* calls that run a tick, or record its end */
@@ -235,6 +259,9 @@ void irx__report_cut_short(irx__ticks *ticks, const irx__call *call);
 void irx__report_left_open(irx__ticks *ticks, irx__job *job);
 void irx__report_differing(irx__ticks *ticks, const irx__job *job, const char *own);
 void irx__report_renamed(irx__ticks *ticks, const irx__job *job, const irx__job *former);
+void irx__report_given_up(irx__ticks *ticks, irx__job *job, const char *why);
+/* `what` continues a sentence about the call's tick. It does not count as missed. */
+void irx__report_run(irx__ticks *ticks, const irx__call *call, int code, const char *what);
 /* Once per run. */
 void irx__report_skipped(irx__ticks *ticks, const irx__call *call);
 void irx__report_no_lock(irx__ticks *ticks, const irx__call *call, const irx_error *why);
@@ -249,6 +276,37 @@ void irx__runs_note_open(irx__job *job);
 void irx__runs_mark_interrupted(irx__ticks *ticks, irx__job *job);
 /* Records the end of a call's run, or waits for its page. False: there is nothing to record. */
 bool irx__runs_record_end(irx__ticks *ticks, irx__call *call);
+
+/* attempts.c */
+
+/* The record is about to show a new attempt, by this call. */
+void irx__attempts_start(irx__call *call, irx__tick_record *record);
+/* Exempts the call's run if its leader is draining. */
+void irx__attempts_note_handover(irx__ticks *ticks, const irx__call *call);
+/* Is the call's run repeated if it fails? */
+bool irx__attempts_remain(const irx__call *call);
+/* The record has just been given the call's outcome. */
+void irx__attempts_record_end(const irx__ticks *ticks, const irx__call *call);
+/* Reports a recorded failure that is repeated, since no caller receives its error. */
+void irx__attempts_report_failure(irx__ticks *ticks, const irx__call *call);
+/* For a call with `retry` and the recorded tick: is that tick yet to be repeated or given up? */
+bool irx__attempts_are_open(const irx__call *call, const irx__tick_record *record);
+/* Does a call here wait to repeat the job's failed run? */
+bool irx__attempts_are_pending(const irx__job *job);
+/* Turns the verdict into WATCH during the delay after a failure. */
+irx__verdict irx__attempts_delay(irx__ticks *ticks, irx__call *call, irx__verdict verdict);
+/* For a call that could start: is no attempt left? Records that, if the page allows it now. */
+bool irx__attempts_give_up(irx__ticks *ticks, irx__call *call);
+
+/* aborts.c */
+
+/* Changes the record as IRX_ONCE_ABORT says. */
+void irx__abort_mark(irx__tick_record *record, int64_t wall_ms);
+void irx__aborts_advance(irx__ticks *ticks, irx__job *job);
+/* Must the job's next run wait for a token that its abandoned run does not have? */
+bool irx__abort_awaits_term(irx__ticks *ticks, const irx__job *job);
+/* The application ends a run. True: it was abandoned, and *code is the answer. */
+bool irx__abort_forget(irx__ticks *ticks, uint64_t ticket, int *code);
 
 /* history.c */
 
@@ -295,7 +353,7 @@ void irx__overlap_release(irx__ticks *ticks, irx__job *job);
 bool irx__pause_covers(const irx__tick_record *record, int64_t tick, int64_t wall_ms);
 /* Was this tick due during the pause, or so shortly before that it may still have been waiting? */
 bool irx__pause_spans(const irx__tick_record *record, int64_t tick);
-/* Carries out IRX_ONCE_PAUSE and IRX_ONCE_RESUME. Sets *is_done if there is nothing to write. */
+/* Carries out a pause, its end or an abort. Sets *is_done if there is nothing to write. */
 int irx__pause_record(irx__ticks *ticks, irx__call *call, bool *is_done, irx_error *error);
 
 /* manual.c: as rules.c and runs.c, for IRX_ONCE_MANUAL. */
@@ -376,6 +434,8 @@ void irx__kept_advance(irx__ticks *ticks, irx__job *job);
 
 /* Settles and frees it. */
 void irx__call_finish(irx__ticks *ticks, irx__call *call, const irx_error *error);
+/* Ends a run as failed. IRX_EMISSED: its tick is to be asked for again. */
+int irx__call_end_failed(irx__ticks *ticks, irx__call *call, int64_t now_ms);
 void irx__job_advance(irx__ticks *ticks, irx__job *job);
 /* The write that carried these jobs' changes has ended. */
 void irx__jobs_written(irx__ticks *ticks, const irx__job_list *jobs, bool confirmed);

@@ -23,6 +23,7 @@ static int record_start(irx__ticks *ticks, irx__call *call, irx_error *error)
     call->manual_at_ms = is_taken ? run->at_ms + 1 : facts->wall_ms;
     call->token = facts->token;
     call->attempt = 1;
+    call->abort_mark = call->job->record.abort_mark;
     *run = (irx__manual_run){.at_ms = call->manual_at_ms,
                              .duration_ms = -1,
                              .term = facts->token.term,
@@ -40,6 +41,9 @@ int irx__manual_advance(irx__ticks *ticks, irx__call *call, irx_error *error)
                               job->name);
     }
     if (job->page ? job->page->term == 0 : !irx__pages_are_known(ticks, true)) {
+        return 0;
+    }
+    if (irx__abort_awaits_term(ticks, job)) {
         return 0;
     }
     const irx__verdict verdict =

@@ -57,7 +57,9 @@ void irx__overlap_admit(irx__ticks *ticks, irx__call *call)
     if (!may_run(call)) {
         return;
     }
-    if (skips(call) && irx__job_runs_here(call->job) && IRX__RULE(TICK_SKIP)) {
+    const bool is_between_attempts = ticks->facts.leads && irx__attempts_are_pending(call->job);
+    if (skips(call) && (irx__job_runs_here(call->job) || is_between_attempts) &&
+        IRX__RULE(TICK_SKIP)) {
         skip_up_to(call);
     }
     if (!queues(call) || IRX__LEFT_OUT(TICK_BACKLOG)) {
@@ -181,6 +183,10 @@ bool irx__overlap_is_queued(const irx__call *call, const irx__tick_facts *facts)
     const bool is_blocked = (record->is_blocked || record->outcome == IRX_JOB_RUNNING) &&
                             irx__scheduled_by(record, facts->leader_term);
     const bool is_next_attempt = call->once.retry && call->once.tick == record->tick;
+    if ((queues(call) || skips(call)) && !is_next_attempt && !facts->asks_once &&
+        irx__attempts_are_pending(call->job)) {
+        return true;
+    }
     /* A live holder of the lock would have made the leader skip this tick. */
     const bool outwaits = skips(call) && record->is_blocked;
     return (queues(call) || is_next_attempt || outwaits) && !facts->asks_once &&

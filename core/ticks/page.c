@@ -92,6 +92,16 @@ static irx__pause pause_of(yyjson_val *object)
     return from_ms > 0 ? (irx__pause){from_ms, until_ms, resumed_ms > 0} : (irx__pause){0};
 }
 
+static irx__attempts attempts_of(yyjson_val *object)
+{
+    return (irx__attempts){
+        .spent = number_of(object, "spent", 0),
+        .again_ms = number_of(object, "again", 0),
+        .is_exempt = yyjson_is_true(yyjson_obj_get(object, "exempt")),
+        .is_last = yyjson_is_true(yyjson_obj_get(object, "last")),
+    };
+}
+
 static irx__manual_run manual_run_of(yyjson_val *object)
 {
     irx__manual_run run = {
@@ -146,6 +156,8 @@ static bool read_record(yyjson_val *object, irx__tick_record *record)
         .outcome = outcome_of(outcome),
         .is_brief = !outcome,
         .schedule = schedule ? strdup(schedule) : NULL,
+        .attempts = attempts_of(object),
+        .abort_mark = number_of(object, "abort", 0),
         .pause = pause_of(object),
         .success = number_of(object, "ok", IRX__NO_TICK),
         .manual = manual_run_of(yyjson_obj_get(object, "manual")),
@@ -237,6 +249,20 @@ static bool add_pause(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__p
     const char *end = pause->is_resumed ? "resumed" : "until";
     return yyjson_mut_obj_add_int(document, to, "paused", pause->from_ms) &&
            (pause->until_ms == 0 || yyjson_mut_obj_add_int(document, to, end, pause->until_ms));
+}
+
+static bool add_attempts(yyjson_mut_doc *document, yyjson_mut_val *to,
+                         const irx__tick_record *record)
+{
+    const irx__attempts *attempts = &record->attempts;
+    return (attempts->spent == 0 ||
+            yyjson_mut_obj_add_int(document, to, "spent", attempts->spent)) &&
+           (attempts->again_ms == 0 ||
+            yyjson_mut_obj_add_int(document, to, "again", attempts->again_ms)) &&
+           (!attempts->is_exempt || yyjson_mut_obj_add_true(document, to, "exempt")) &&
+           (!attempts->is_last || yyjson_mut_obj_add_true(document, to, "last")) &&
+           (record->abort_mark == 0 ||
+            yyjson_mut_obj_add_int(document, to, "abort", record->abort_mark));
 }
 
 static bool add_manual_run(yyjson_mut_doc *document, yyjson_mut_val *record,
@@ -341,7 +367,8 @@ static char *print(const irx__page *page, form how, size_t *length)
     for (const irx__job *job = page->jobs.first; ok && job; job = job->next) {
         if (!job->is_removed) {
             yyjson_mut_val *to = yyjson_mut_obj_add_obj(document, root, job->name);
-            ok = to && add_record(document, to, &job->record, how);
+            ok = to && add_record(document, to, &job->record, how) &&
+                 (how == WITHOUT_SUCCESS || add_attempts(document, to, &job->record));
         }
     }
     if (ok && page->has_more) {

@@ -66,7 +66,9 @@ int irx__pause_record(irx__ticks *ticks, irx__call *call, bool *is_done, irx_err
         return 0;
     }
     const int failed = irx__record_stage(ticks, call, error);
-    if (call->is_written && resumes) {
+    if (call->is_written && call->once.mode == IRX_ONCE_ABORT) {
+        irx__abort_mark(record, wall_ms);
+    } else if (call->is_written && resumes) {
         record->pause.until_ms = wall_ms;
         record->pause.is_resumed = true;
     } else if (call->is_written) {

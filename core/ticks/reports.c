@@ -240,6 +240,21 @@ void irx__report_manual_interrupted(irx__ticks *ticks, irx__job *job)
     report(ticks, job, run->at_ms, what);
 }
 
+void irx__report_given_up(irx__ticks *ticks, irx__job *job, const char *why)
+{
+    char what[IRX_ERROR_TEXT_MAX];
+    snprintf(what, sizeof what, "has failed: %s", why);
+    report(ticks, job, job->record.tick, what);
+}
+
+void irx__report_run(irx__ticks *ticks, const irx__call *call, int code, const char *what)
+{
+    irx_error error;
+    describe(&error, code, call->job->name,
+             call->once.mode == IRX_ONCE_MANUAL ? call->manual_at_ms : call->once.tick, what);
+    ticks->port.report(ticks->port.owner, &error);
+}
+
 void irx__report_cut_short(irx__ticks *ticks, const irx__call *call)
 {
     report_attempt(ticks, call->job, call->once.tick, ticks->facts.label, call->attempt);
@@ -273,6 +288,9 @@ static const char *cause(const irx__ticks *ticks, const irx__call *call)
         (record->outcome == IRX_JOB_RUNNING || record->manual.outcome == IRX_JOB_RUNNING ||
          record->is_blocked)) {
         return "an earlier run has not finished";
+    }
+    if (call->once.tick > record->tick && irx__attempts_are_pending(call->job)) {
+        return "an earlier tick waits for its next attempt";
     }
     if (call->job->lock) {
         return "the job's lock could not be taken in time";

@@ -34,7 +34,7 @@ int irx__tick_check_text(const char *what, const char *text, irx_error *error)
 
 int irx__once_check(const irx_once *once, irx_error *error)
 {
-    if (!once || (unsigned)once->mode > IRX_ONCE_KEEP) {
+    if (!once || (unsigned)once->mode > IRX_ONCE_ABORT) {
         return irx__error_set(error, IRX_ECONFIG, "the request is missing, or has an unknown mode");
     }
     int failed =
@@ -149,8 +149,7 @@ static irx__verdict judge_covered(const irx__call *call, const irx__tick_record 
         return record->term == facts->leader_term ? IRX__WATCH : IRX__WAIT;
     }
     const bool is_paused = irx__pause_is_on(record, facts->wall_ms) && IRX__RULE(TICK_PAUSE);
-    return record->outcome == IRX_JOB_INTERRUPTED && !is_paused ? start_if_leading(facts)
-                                                                : IRX__SKIP;
+    return irx__attempts_are_open(call, record) && !is_paused ? start_if_leading(facts) : IRX__SKIP;
 }
 
 /* A standby does not wait for a leader's record, or it would take over for a tick that will not run. */
@@ -220,7 +219,11 @@ void irx__tick_set_runner(char runner[IRX__RUNNER_MAX + 1], const char *label)
 void irx__tick_start(irx__call *call, irx__tick_record *record, const irx__tick_facts *facts)
 {
     const int64_t tick = call->once.tick;
-    if (tick != record->tick || record->outcome == IRX_JOB_INTERRUPTED) {
+    const bool has_ended =
+        record->outcome == IRX_JOB_INTERRUPTED || record->outcome == IRX_JOB_FAILED;
+    if (tick != record->tick || has_ended) {
+        call->abort_mark = record->abort_mark;
+        irx__attempts_start(call, record);
         irx__history_add(record, tick);
     }
     if (tick != record->tick) {
@@ -232,7 +235,7 @@ void irx__tick_start(irx__call *call, irx__tick_record *record, const irx__tick_
         record->attempt = 1;
         /* A skipped tick that was disregarded would cover others once its time came near. */
         record->skipped = record->skipped > tick ? IRX__NO_TICK : record->skipped;
-    } else if (record->outcome == IRX_JOB_INTERRUPTED) {
+    } else if (has_ended) {
         record->attempt++;
     }
     record->tick = tick;

@@ -84,6 +84,7 @@ bool irx__runs_record_end(irx__ticks *ticks, irx__call *call)
     if (is_latest) {
         record->outcome = call->outcome;
         record->duration_ms = call->duration_ms;
+        irx__attempts_record_end(ticks, call);
     } else if (tick == record->open) {
         irx__runs_note_open(job);
         record->open = record->open < record->tick ? record->open : IRX__NO_TICK;

@@ -143,6 +143,7 @@ static void drop_tick(irx__call *call)
 {
     irx_once *once = &call->once;
     call->until_ms = once->tick;
+    call->attempts = 0;
     /* A job with retry never overlaps, and neither does its manual run. */
     if (once->retry && call->overlap == IRX_OVERLAP_ALLOW) {
         call->overlap = IRX_OVERLAP_PREFER_WAIT;
@@ -170,13 +171,18 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once_request *request, uint64_
     call->once = *once;
     call->once.job = job->name;
     call->overlap = request->overlap;
+    call->attempts = request->attempts;
+    call->retry_delay_ms = request->retry_delay_ms;
+    call->time_limit_ms = request->time_limit_ms;
+    call->once.retry = once->retry || request->attempts > 0;
     call->once.schedule = size > 0 ? memcpy(call->schedule, once->schedule, size) : NULL;
     call->once.grace_ms = once->grace_ms > 0 ? once->grace_ms : IRX_GRACE_DEFAULT_MS;
     call->ticket = ticket;
     call->cookie = cookie;
     call->deadline_ms = now_ms + call->once.grace_ms;
     call->kept_until_ms = once->mode == IRX_ONCE_KEEP ? call->deadline_ms : 0;
-    if (once->mode >= IRX_ONCE_PAUSE && once->mode <= IRX_ONCE_MANUAL) {
+    if ((once->mode >= IRX_ONCE_PAUSE && once->mode <= IRX_ONCE_MANUAL) ||
+        once->mode == IRX_ONCE_ABORT) {
         drop_tick(call);
     } else if (once->tick == job->awaited_tick) {
         job->awaited_until_ms = 0;
@@ -206,7 +212,8 @@ irx__call *irx__call_find(const irx__ticks *ticks, uint64_t ticket)
 bool irx__call_is_edit(const irx__call *call)
 {
     const irx_once_mode mode = call->once.mode;
-    return mode == IRX_ONCE_RESET || mode == IRX_ONCE_PAUSE || mode == IRX_ONCE_RESUME;
+    return mode == IRX_ONCE_RESET || mode == IRX_ONCE_PAUSE || mode == IRX_ONCE_RESUME ||
+           mode == IRX_ONCE_ABORT;
 }
 
 void irx__call_needs_pages(irx__ticks *ticks, irx__call *call, bool needs)
@@ -262,6 +269,10 @@ void irx__ticks_free(irx__ticks *ticks, void (*discard)(void *cookie))
             free(job->record.failure);
             free(job);
         }
+    }
+    for (irx__abort *at = ticks ? ticks->aborts.first : NULL, *next; at; at = next) {
+        next = at->next;
+        free(at);
     }
     free(ticks);
 }

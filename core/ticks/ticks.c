@@ -145,6 +145,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
         .is_busy = ticks->busy > 0,
         .reads_leader = ticks->reads_leader,
         .resets = ticks->resets > 0,
+        .has_abandoned = facts->leads && ticks->abandoned_term == facts->token.term,
         .has_lost_lock = facts->holds && ticks->lost_lock_term == facts->token.term,
     };
     irx__scheduled_decide(ticks, &needs);

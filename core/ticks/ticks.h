@@ -55,6 +55,14 @@ typedef struct irx__failure {
     char message[IRX__MESSAGE_MAX + 1];
 } irx__failure;
 
+/* The attempts at the recorded tick. */
+typedef struct irx__attempts {
+    int64_t spent;    /* how many before the latest count toward the limit */
+    int64_t again_ms; /* when a failed run is to be repeated, by the wall clock; 0: never */
+    bool is_exempt;   /* the latest does not count */
+    bool is_last;     /* the job was aborted on request */
+} irx__attempts;
+
 /* What is recorded of one job. */
 typedef struct irx__tick_record {
     int64_t tick;
@@ -77,6 +85,8 @@ typedef struct irx__tick_record {
     char *schedule; /* null: none */
     char runner[IRX__RUNNER_MAX + 1];
     irx__tick_step steps[IRX__STEPS_KEPT]; /* back from `tick` */
+    irx__attempts attempts;
+    int64_t abort_mark; /* grows with each request to abort the job; 0: none */
     irx__pause pause;
     irx__manual_run manual;
     int64_t success;                        /* the latest tick before `tick` whose run was done */
@@ -112,6 +122,7 @@ typedef struct irx__tick_facts {
     bool may_take_over; /* this member could lead instead, and that leader records what it runs */
     bool has_elder;     /* a candidate that does not lead joined before this member */
     bool asks_once;     /* this member leaves after one tick, as the command does */
+    int64_t drain_limit_ms;
     bool is_stopping;
     bool is_closing; /* runs in progress will never be ended */
     const char *label;
@@ -181,6 +192,8 @@ int irx__ticks_end(irx__ticks *ticks, uint64_t ticket, irx_job_outcome outcome,
 void irx__ticks_explain(irx__ticks *ticks, uint64_t ticket, const char *name, const char *message);
 /* As irx_election_once_last_success. */
 int64_t irx__ticks_last_success(const irx__ticks *ticks, uint64_t ticket);
+/* As irx_election_once_aborted. */
+irx_abort_state irx__ticks_aborted(const irx__ticks *ticks, uint64_t ticket, irx_error *why);
 /* As irx_election_once_complete. */
 int irx__ticks_complete(irx__ticks *ticks, uint64_t ticket, const irx__tick_facts *facts);
 void irx__ticks_written(irx__ticks *ticks, size_t page, irx__write_outcome outcome,
@@ -193,6 +206,7 @@ typedef struct irx__tick_needs {
     bool is_busy;          /* a graceful end of the leadership has to wait */
     bool resets;           /* pages are to be owned even without leadership */
     bool has_lost_lock;    /* of a run of this leadership, whose end alone can tell that run */
+    bool has_abandoned;    /* a run of this leadership, which is to end once no other runs */
     bool reads_leader;     /* the election's record is to be read now */
     bool seeks_leadership; /* the leader lacks a job that is due here */
     irx_error conflict;    /* it does, and has one that this member lacks; code 0: no */

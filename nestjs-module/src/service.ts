@@ -206,6 +206,11 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
     return this.election.resumeJob(job);
   }
 
+  /** Aborts the job's runs on any instance, as `timeLimit` does. */
+  abortJob(job: string): Promise<void> {
+    return this.election.abortJob(job);
+  }
+
   metrics(): Metrics {
     return this.election.metrics();
   }

@@ -208,10 +208,10 @@ request *submit(irx_once once, irx_overlap overlap)
     *r = (request){.ticket = f.request_count * IRX__TICK_BUCKETS, .is_open = true};
     once.job = once.job ? once.job : "a";
     assert_int_equal(irx__once_check(&once, NULL), 0);
-    assert_int_equal(irx__ticks_begin(f.ticks,
-                                      &(irx_once_request){.overlap = overlap, .once = once},
-                                      r->ticket, r, f.facts.now_ms, NULL),
-                     0);
+    irx_once_request whole = f.limits;
+    whole.overlap = overlap;
+    whole.once = once;
+    assert_int_equal(irx__ticks_begin(f.ticks, &whole, r->ticket, r, f.facts.now_ms, NULL), 0);
     advance();
     return r;
 }

@@ -40,8 +40,9 @@ typedef struct fixture {
     bool drops_lock_requests; /* as without memory */
     void *lock_cookie;        /* null: no lock is requested */
     int lock_requests;
-    const int64_t *waiting; /* other members' ticks, in order, up to IRX__NO_TICK; null: none */
-    int64_t handed_to;      /* the last of them that was given the leadership */
+    irx_once_request limits; /* the attempts, delay and time limit of each request */
+    const int64_t *waiting;  /* other members' ticks, in order, up to IRX__NO_TICK; null: none */
+    int64_t handed_to;       /* the last of them that was given the leadership */
     int reports;
     irx_error report; /* the last one */
     request requests[REQUESTS];

@@ -3,6 +3,7 @@
 #define TICKS_GROUPS_H
 
 int run_call_cases(void);
+int run_limit_cases(void);
 int run_overlap_cases(void);
 int run_takeover_cases(void);
 int run_lifetime_cases(void);

@@ -32,6 +32,7 @@ static irx__tick_facts facts_of(const member *m)
         .patience_ms = w.patience_ms,
         .may_take_over = (w.faults & TAKE_OVER) && !holds && w.leader >= 0,
         .has_elder = (w.faults & TAKE_OVER) && holds && has_elder(m),
+        .drain_limit_ms = HEARTBEAT_MS,
         .label = "member",
     };
 }
@@ -144,9 +145,10 @@ call *ask_with(member *m, int job, irx_once once, irx_overlap overlap)
         w.tallies[job][index].is_asked = true;
     }
     assert_int_equal(irx__once_check(&once, NULL), 0);
-    assert_int_equal(irx__ticks_begin(m->ticks,
-                                      &(irx_once_request){.overlap = overlap, .once = once},
-                                      (uint64_t)m->call_count, c, w.now_ms, NULL),
+    irx_once_request whole = w.limits[job];
+    whole.overlap = overlap;
+    whole.once = once;
+    assert_int_equal(irx__ticks_begin(m->ticks, &whole, (uint64_t)m->call_count, c, w.now_ms, NULL),
                      0);
     m->is_poked = true;
     return c;
@@ -213,6 +215,26 @@ static void complete_run(member *m, call *c, const irx__tick_facts *facts)
     c->again_ms = !is_done && c->once.retry ? w.now_ms + draw(60) : 0;
 }
 
+static bool has_defect(const call *c)
+{
+    return c->index == BAD_TICK && w.defects[c->job] != HEALTHY;
+}
+
+/* A run that hangs is left alone until the ledger has abandoned it. */
+static void fail_run(member *m, call *c, const irx__tick_facts *facts)
+{
+    const uint64_t ticket = (uint64_t)(c - m->calls) + 1;
+    if (w.defects[c->job] == HANGS &&
+        irx__ticks_aborted(m->ticks, ticket, NULL) != IRX_ABORT_ABANDONED) {
+        return;
+    }
+    const int code = irx__ticks_end(m->ticks, ticket, IRX_JOB_FAILED, facts);
+    w.tallies[c->job][c->index].failures += code != IRX_ENOTLEADER;
+    c->ends_ms = 0;
+    c->again_ms = code != 0 ? w.now_ms + draw(60) : 0;
+    m->is_poked = true;
+}
+
 static void end_runs(member *m, const irx__tick_facts *facts)
 {
     for (int i = m->first_call; i < m->call_count; i++) {
@@ -223,6 +245,10 @@ static void end_runs(member *m, const irx__tick_facts *facts)
             ask_with(m, c->job, c->once, c->overlap);
         }
         if (c->ends_ms == 0 || c->ends_ms > w.now_ms) {
+            continue;
+        }
+        if (has_defect(c)) {
+            fail_run(m, c, facts);
             continue;
         }
         c->ends_ms = 0;

@@ -92,6 +92,28 @@ static void a_clock_a_day_ahead_silences_no_job(void **state)
     explore(HANDOVER | SKEW, starts_once);
 }
 
+static void a_tick_that_throws_or_hangs_uses_its_attempts_and_costs_no_other(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= seed_count(4); seed++) {
+        begin_world(seed, HANDOVER | REFUSE);
+        w.limits[FIRST_RETRIED] =
+            (irx_once_request){.attempts = 3, .retry_delay_ms = 100, .time_limit_ms = 500};
+        w.defects[FIRST_RETRIED] = seed % 2 ? THROWS : HANGS;
+        run_for(2 * (int64_t)END_MS);
+        for (int job = 0; job < JOBS; job++) {
+            for (int i = 0; i < TICKS; i++) {
+                const tally *t = &w.tallies[job][i];
+                if (job == FIRST_RETRIED && i == BAD_TICK) {
+                    CHECK(t->failures == 3, job, i);
+                } else if (t->is_asked) {
+                    runs_exactly_once(job, i, t);
+                }
+            }
+        }
+    }
+}
+
 /* Any member asks, and another if that one crashes. */
 static void edit(int job, irx_once_mode mode)
 {
@@ -145,6 +167,7 @@ int run_seeded_worlds(void)
     static const struct CMUnitTest tests[] = {
         SEEDED(handovers_and_refused_writes_cost_no_tick),
         SEEDED(writes_of_unknown_outcome_cost_no_tick),
+        SEEDED(a_tick_that_throws_or_hangs_uses_its_attempts_and_costs_no_other),
         SEEDED(with_retry_every_tick_is_finished),
         SEEDED(no_fault_doubles_a_tick_or_loses_one_unreported),
         SEEDED(handovers_cost_no_tick_of_a_scheduler_that_trusts_the_leader),

@@ -31,7 +31,7 @@ enum {
     DECLARED = 16384, /* schedulers name their schedule, and announce their jobs */
     TAKE_OVER = 32768 /* a leader yields to a standby that asks */
 };
-enum { SHORT_GRACE_MS = 2000, ALL_JOBS = (1 << JOBS) - 1 };
+enum { SHORT_GRACE_MS = 2000, ALL_JOBS = (1 << JOBS) - 1, BAD_TICK = 5 };
 enum { SKIPS, WAITS, RETRIES, SKIPS_AND_RETRIES }; /* the jobs, with LONG */
 
 #define TIMEOUT_MS INT64_C(500)
@@ -136,6 +136,7 @@ typedef struct flight {
 
 typedef struct tally {
     int starts;
+    int failures;
     uint64_t attempts; /* as bits */
     bool is_finished;
     bool is_reported;
@@ -170,6 +171,8 @@ typedef struct world {
     int64_t disturbed_ms;    /* the last fault, or the store's return from it */
     int64_t served_ms[JOBS]; /* when the job last started or skipped a tick, or had none to start */
     int64_t patience_ms;
+    irx_once_request limits[JOBS]; /* the attempts, delay and time limit of each job */
+    enum { HEALTHY, THROWS, HANGS } defects[JOBS]; /* of its runs of the tick BAD_TICK */
     tally tallies[JOBS][TICKS];
     int reports;
     char report[IRX_ERROR_TEXT_MAX];

@@ -374,6 +374,10 @@ class StandIn {
   }
 
   /** @param {number} ticket */
+  onceAborted() {
+    return null;
+  }
+
   onceLastSuccess(ticket) {
     return this.#ticks.lastSuccess(ticket);
   }

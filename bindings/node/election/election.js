@@ -256,6 +256,10 @@ class Election extends EventEmitter {
     return this.#jobs.edit('resume', job);
   }
 
+  abortJob(job) {
+    return this.#jobs.edit('abort', job);
+  }
+
   async resign() {
     this.#handle.resign();
     this.#leaderships.givenUp('resigned');
@@ -457,6 +461,7 @@ class Election extends EventEmitter {
       case 'answered':
         return this.#caller.answered(event);
       case 'warning':
+        this.#jobs.aborts.warned(event.error);
         return tell(this, 'warning', event.error);
       case 'error':
         if (event.error.code !== 'OK') this.#life.lastError = event.error;

@@ -173,16 +173,18 @@ function grantLock(lease, token, key, release) {
   };
 }
 
-/** The leadership of one supervised call. It ends with `whole`, or earlier by `abort`, which leaves `whole` as it is. */
+/** The leadership of one supervised call or run. It ends with `whole`, or earlier by `abort`, which leaves `whole` as it is. */
 class Scope {
   #whole;
-  #over = new Flag();
-  #draining = new Flag();
+  #over;
+  #draining;
   #cancelDrain;
   #cancelEnd;
 
-  /** `whole` is a Leadership, or has its signals and check(), and one as `within`. */
-  constructor(whole, onProgress) {
+  /** `whole` is a Leadership, or has its signals and check(), and one as `within`. @param {any} Controller - like Flag */
+  constructor(whole, onProgress, Controller = Flag) {
+    this.#over = new Controller();
+    this.#draining = new Controller();
     const { source, publish, election } = targetOf(whole.within ?? whole);
     this.#whole = whole;
     this.#cancelDrain = onAbort(whole.draining, () => this.#draining.abort(whole.draining.reason));

@@ -4,6 +4,7 @@
 
 const { InterrexError, configError } = require('../common/error.js');
 const { shown } = require('../common/values.js');
+const { openFrames } = require('../supervision/current.js');
 
 const TEXT = /^([1-9]\d{0,15})-([0-9a-f]{32})$/;
 
@@ -26,6 +27,14 @@ function parse(text) {
   return Number.isSafeInteger(Number(term)) ? { term: Number(term), incarnation } : null;
 }
 
+/** The resource cannot tell such a run from the other work of its leadership, until a later one has written. */
+function isOfAbandonedRun({ term, incarnation }) {
+  return openFrames().some(
+    ({ run, leadership }) =>
+      run?.isAbandoned && leadership.term === term && leadership.token.incarnation === incarnation,
+  );
+}
+
 /** The text of a token. */
 function print(token) {
   if (token === null) {
@@ -40,6 +49,8 @@ function print(token) {
       `the token is ${shown(token)}: it must be the token of a leadership, { term, incarnation }`,
     );
   }
+  if (isOfAbandonedRun(token))
+    throw new FencedError('the calling run was aborted, and abandoned after drainLimit');
   return text;
 }
 

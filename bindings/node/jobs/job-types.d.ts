@@ -25,7 +25,7 @@ export type Overlap = 'allow' | 'skip' | 'wait';
 /** The argument of the function passed to `runOnce()`, which `current()` also returns. */
 export interface JobRun extends CurrentWork {
   readonly tick: number;
-  /** Starts at 1, and increases each time `retry` runs the tick again. */
+  /** Starts at 1, and increases each time `retry` or `attempts` runs the tick again. */
   readonly attempt: number;
   /**
    * The latest tick that any member ran to its end without an error; null if none is recorded. Every run has it. It is
@@ -35,8 +35,14 @@ export interface JobRun extends CurrentWork {
 }
 
 export interface RunOnceOptions {
-  /** False (default): the tick starts at most once. True: it is run again until an attempt has finished. */
+  /** False (default): the tick starts at most once. True: an interrupted run is repeated, until five runners have died. */
   retry?: boolean | string | undefined;
+  /** The most attempts at a tick, counting the first. It implies `retry`, and also repeats a run that throws. */
+  attempts?: number | string | undefined;
+  /** With `attempts`: milliseconds from the first failure to the next attempt. It doubles up to an hour. Default 1,000. */
+  retryDelay?: number | string | undefined;
+  /** Milliseconds after which an attempt's `signal` aborts, and it fails with the code `CANCELLED`. Default: no limit. */
+  timeLimit?: number | string | undefined;
   /** Default 'allow'. The others run the job under the lock whose key is its name. */
   overlap?: Overlap | undefined;
   /** How long to wait for any member to run the tick, in milliseconds. Default 60,000. */

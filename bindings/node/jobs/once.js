@@ -6,10 +6,11 @@ const { isDate } = require('node:util').types;
 const { checkName, checkOptions, refusal, withTypedErrors } = require('../common/arguments.js');
 const { frameOf, heldLocks } = require('../supervision/current.js');
 const { tell } = require('../common/error.js');
-const { describeThrown, lateFailure } = require('../supervision/interruption.js');
+const { describeThrown, isEnding, lateFailure } = require('../supervision/interruption.js');
 const { checkFunction, settle } = require('../supervision/lead.js');
 const { reentered } = require('../locks/locks.js');
-const { jobOptionNames, readJobOptions } = require('./options.js');
+const { Aborts } = require('./aborts.js');
+const { jobOptionNames, readJobOptions, retries } = require('./options.js');
 const { asNumber } = require('../common/settings.js');
 const { shown } = require('../common/values.js');
 
@@ -17,7 +18,7 @@ const { shown } = require('../common/values.js');
 /** @import { JobRecord, JobRun, Leadership, RunOnceOptions, Token } from '../index.js' */
 /** @import { Requests } from '../election/requests.js' */
 /**
- * @typedef {{ onceBegin(request: object): number, onceEnd(ticket: number, outcome: number, isComplete?: boolean): boolean, onceFail(ticket: number, name: string, message: string): boolean, onceLastSuccess(ticket: number): number | null, jobs(): string }} Handle
+ * @typedef {{ onceBegin(request: object): number, onceEnd(ticket: number, outcome: number, isComplete?: boolean): boolean, onceFail(ticket: number, name: string, message: string): boolean, onceLastSuccess(ticket: number): number | null, jobs(): string } & import('./aborts.js').AbortHandle} Handle
  * @typedef {{ attempt: number, token: Token }} Answer
  */
 
@@ -34,6 +35,7 @@ const MODES = [
   'manual',
   'omit',
   'keep',
+  'abort',
 ];
 const OVERLAPS = ['allow', 'skip', 'wait', 'prefer-skip', 'prefer-wait'];
 const [DONE, INTERRUPTED] = [2, 4];
@@ -54,7 +56,7 @@ function readOptions(options) {
   const policy = readJobOptions(options, 'run');
   const next = asNumber(options.next);
   if (next !== undefined) checkTick('next', next);
-  return { ...policy, next };
+  return { ...policy, retry: retries(policy), next };
 }
 
 /** 0 stands for no end. The core refuses a time in the past. @param {unknown} until */
@@ -100,6 +102,7 @@ class Jobs {
     this.#requests = requests;
     this.#leaderships = leaderships;
     this.#election = election;
+    this.aborts = new Aborts(handle);
   }
 
   /** @param {string} job @param {number} tick @param {(run: JobRun) => unknown} fn @param {RunOnceOptions} options */
@@ -127,18 +130,24 @@ class Jobs {
         return null;
       }
       const lastSuccess = this.#handle.onceLastSuccess(ticket);
-      const frame = frameOf(leadership, { tick, attempt, lastSuccess }, lock);
-      if (frame.outer.length > 0) nestedRuns.add(frame);
+      /** @type {Frame | undefined} */
+      let frame;
       try {
-        const value = await settle(fn, frame.work, frame);
-        if (!this.#handle.onceEnd(ticket, DONE, !frame.mayKnowOfLoss) || !retry) return { value };
+        const value = await this.aborts.watch(job, ticket, leadership, (run) => {
+          const own = /** @type {Leadership} */ (run.scope.leadership);
+          frame = Object.assign(frameOf(own, { tick, attempt, lastSuccess }, lock), { run });
+          if (frame.outer.length > 0) nestedRuns.add(frame);
+          return settle(fn, frame.work, frame);
+        });
+        if (!this.#handle.onceEnd(ticket, DONE, !frame?.mayKnowOfLoss) || !retry) return { value };
       } catch (error) {
         const [name, message] = describeThrown(error).map((text) => text.replaceAll('\0', '?'));
         if (!this.#handle.onceFail(ticket, name, message) || !retry) throw error;
+        if (!isEnding(leadership)) continue; // the ledger reports a failure that it repeats
         const warning = lateFailure(`the job ${shown(job)}`, error, leadership);
         if (warning) queueMicrotask(() => tell(this.#election, 'warning', warning));
       } finally {
-        nestedRuns.delete(frame);
+        if (frame) nestedRuns.delete(frame);
       }
     }
   }
@@ -149,7 +158,7 @@ class Jobs {
     return JSON.parse(this.#handle.jobs());
   }
 
-  /** @param {'reset' | 'pause' | 'resume'} mode @param {string} job @param {{ until?: unknown }} [options] */
+  /** @param {'reset' | 'pause' | 'resume' | 'abort'} mode @param {string} job @param {{ until?: unknown }} [options] */
   async edit(mode, job, options = {}) {
     checkName('the job name', job);
     if (isDate(options)) throw refusal('the second argument', options, '{ until: date }', 'object');

@@ -10,6 +10,17 @@ const { Period } = require('./schedule/period.js');
 
 const FROM_STRING = { boolean: asBoolean, number: asNumber, string: asText };
 
+const ATTEMPTS_MAX = 1_000_000; // IRX_ATTEMPTS_MAX
+
+/** @type {JobOption} */
+const DURATION = {
+  scope: 'run',
+  type: 'number',
+  unit: 'milliseconds',
+  rule: 'a number of milliseconds above 0',
+  accepts: (ms) => ms > 0,
+};
+
 /** @type {Record<string, JobOption>} */
 const JOB_OPTIONS = {
   overlap: {
@@ -21,13 +32,7 @@ const JOB_OPTIONS = {
   },
   retry: { scope: 'run', type: 'boolean', rule: 'true or false' },
   catchUp: { scope: 'schedule', type: 'boolean', default: false, rule: 'true or false' },
-  grace: {
-    scope: 'run',
-    type: 'number',
-    unit: 'milliseconds',
-    rule: 'a number of milliseconds above 0',
-    accepts: (ms) => ms > 0,
-  },
+  grace: DURATION,
   jitter: {
     scope: 'schedule',
     type: 'number',
@@ -36,6 +41,14 @@ const JOB_OPTIONS = {
     rule: 'a whole number of milliseconds, from 0 to 366 days',
     accepts: (ms) => Number.isInteger(ms) && ms >= 0 && ms <= Period.MAX_MS,
   },
+  attempts: {
+    scope: 'run',
+    type: 'number',
+    rule: `a whole number from 1 to ${ATTEMPTS_MAX}`,
+    accepts: (count) => Number.isInteger(count) && count >= 1 && count <= ATTEMPTS_MAX,
+  },
+  retryDelay: DURATION,
+  timeLimit: DURATION,
 };
 
 /** @param {JobOption['scope']} [scope] - all if absent */
@@ -57,7 +70,11 @@ function readJobOptions(given, scope) {
     let value = FROM_STRING[option.type](Reflect.get(given, name));
     if ('default' in option) value ??= option.default;
     if (value === undefined) continue;
-    if (!isAccepted(option, value)) throw refusal(name, value, option.rule, option.type);
+    const advice =
+      name === 'retry' && typeof value === 'number' && value > 1
+        ? '; for a number of runs, use attempts'
+        : '';
+    if (!isAccepted(option, value)) throw refusal(name, value, option.rule + advice, option.type);
     const isTime = option.unit === 'milliseconds';
     read[name] = isTime ? Math.min(Math.ceil(value), Number.MAX_SAFE_INTEGER) : value;
   }
@@ -70,15 +87,24 @@ function runOptionsOf(policy) {
   return Object.fromEntries(Object.entries(policy).filter(([name]) => names.includes(name)));
 }
 
+/** `attempts` implies `retry`. @param {JobPolicy} policy */
+function retries({ retry, attempts }) {
+  return Boolean(retry || attempts);
+}
+
 /** Whether the job must not run on a backend without a job ledger. @param {JobPolicy} policy */
-function needsLedger({ catchUp, retry, overlap }) {
-  return catchUp || retry || overlap === 'skip' || overlap === 'wait';
+function needsLedger(policy) {
+  const { catchUp, timeLimit, overlap } = policy;
+  return (
+    Boolean(catchUp || timeLimit) || retries(policy) || overlap === 'skip' || overlap === 'wait'
+  );
 }
 
 /** A job with `retry` never overlaps, whatever its `overlap` is. @param {JobPolicy} policy @returns {Overlap} */
-function effectiveOverlap({ overlap, retry }) {
+function effectiveOverlap(policy) {
+  const { overlap } = policy;
   if (overlap === 'prefer-skip') return 'skip';
-  return overlap === 'allow' && retry ? 'wait' : overlap;
+  return overlap === 'allow' && retries(policy) ? 'wait' : overlap;
 }
 
 module.exports = {
@@ -88,5 +114,6 @@ module.exports = {
   jobOptionNames,
   needsLedger,
   readJobOptions,
+  retries,
   runOptionsOf,
 };

@@ -344,6 +344,7 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::OnceEnd>("onceEnd"),
                         InstanceMethod<&Handle::OnceFail>("onceFail"),
                         InstanceMethod<&Handle::OnceLastSuccess>("onceLastSuccess"),
+                        InstanceMethod<&Handle::OnceAborted>("onceAborted"),
                         InstanceMethod<&Handle::GraceExtension>("graceExtension"),
                         InstanceMethod<&Handle::Jobs>("jobs"),
                         InstanceMethod<&Handle::HasRunningJobs>("hasRunningJobs"),

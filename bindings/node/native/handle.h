@@ -125,6 +125,7 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value OnceFail(const Napi::CallbackInfo &info);
     Napi::Value GraceExtension(const Napi::CallbackInfo &info);
     Napi::Value OnceLastSuccess(const Napi::CallbackInfo &info);
+    Napi::Value OnceAborted(const Napi::CallbackInfo &info);
     Napi::Value OnceEnd(const Napi::CallbackInfo &info);
     Napi::Value Jobs(const Napi::CallbackInfo &info);
     Napi::Value HasRunningJobs(const Napi::CallbackInfo &info);

@@ -19,6 +19,9 @@ Napi::Value Handle::OnceBegin(const Napi::CallbackInfo &info)
     irx_once_request request{};
     request.size = sizeof request;
     request.overlap = static_cast<irx_overlap>(number("overlap"));
+    request.attempts = number("attempts");
+    request.retry_delay_ms = number("retryDelay");
+    request.time_limit_ms = number("timeLimit");
     irx_once &once = request.once;
     once.job = job.c_str();
     once.tick = number("tick");
@@ -37,7 +40,7 @@ Napi::Value Handle::OnceBegin(const Napi::CallbackInfo &info)
     return Ticket(info.Env(), IRX_OK, ticket);
 }
 
-// onceEnd(ticket, outcome, isComplete): true if the run counts as interrupted.
+// onceEnd(ticket, outcome, isComplete): true if the run counts as interrupted, or is to be repeated.
 Napi::Value Handle::OnceEnd(const Napi::CallbackInfo &info)
 {
     const auto ticket = static_cast<uint64_t>(info[0].ToNumber().Int64Value());
@@ -63,6 +66,21 @@ Napi::Value Handle::OnceLastSuccess(const Napi::CallbackInfo &info)
     const auto ticket = static_cast<uint64_t>(info[0].ToNumber().Int64Value());
     const int64_t tick = irx_election_once_last_success(election_, ticket);
     return tick < 0 ? info.Env().Null() : Napi::Number::New(info.Env(), static_cast<double>(tick));
+}
+
+// onceAborted(ticket): { message, isAbandoned }, or null.
+Napi::Value Handle::OnceAborted(const Napi::CallbackInfo &info)
+{
+    const auto ticket = static_cast<uint64_t>(info[0].ToNumber().Int64Value());
+    irx_error why{};
+    const irx_abort_state state = irx_election_once_aborted(election_, ticket, &why);
+    if (state == IRX_ABORT_NONE) {
+        return info.Env().Null();
+    }
+    auto result = Napi::Object::New(info.Env());
+    result.Set("message", Napi::String::New(info.Env(), why.text));
+    result.Set("isAbandoned", state == IRX_ABORT_ABANDONED);
+    return result;
 }
 
 // graceExtension(grace): milliseconds.

@@ -19,6 +19,7 @@ class Mode(enum.IntEnum):
     RESUME = 7
     MANUAL = 8
     KEEP = 10
+    ABORT = 11
 
 
 class Overlap(enum.IntEnum):

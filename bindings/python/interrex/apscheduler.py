@@ -11,7 +11,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import weakref
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from datetime import UTC, datetime, timedelta
 from typing import Any, TypeVar
 
@@ -34,7 +34,7 @@ except ImportError as error:
         "with APScheduler 4 decorate the jobs with @election.leader_only()"
     ) from error
 
-from interrex._apscheduler.policy import DEFAULTS, PREFIX, Options, Policy, selection
+from interrex._apscheduler.policy import DEFAULTS, PREFIX, Options, Policy, limits, selection
 from interrex._apscheduler.recovery import Recovery
 from interrex._apscheduler.run import Run
 from interrex._apscheduler.runs import Runs, is_busy
@@ -69,6 +69,9 @@ def gate(
     local: bool | Iterable[str] = False,
     retry: bool | Iterable[str] = False,
     catch_up: bool | Iterable[str] = False,
+    attempts: int | Mapping[str, int] | None = None,
+    retry_delay: float | Mapping[str, float] | None = None,
+    time_limit: float | Mapping[str, float] | None = None,
 ) -> Scheduler:
     """Let the jobs of a scheduler run only where this member leads; return the scheduler.
 
@@ -85,6 +88,8 @@ def gate(
         The jobs whose interrupted run is run again by the next leader.
     catch_up : bool or list of str
         The jobs whose latest missed run time is run, however late it is.
+    attempts, retry_delay, time_limit : number or dict, optional
+        As in `interrex.Election.run_once`: one value for all jobs, or a value for each id.
 
     Raises
     ------
@@ -92,7 +97,12 @@ def gate(
         The scheduler runs jobs in separate processes, which cannot check leadership. Its
         ``add_executor`` and ``configure`` refuse a process pool in the same way from now on.
     """
-    options = Options(*map(selection, Options._fields, (local, retry, catch_up)))
+    options = Options(
+        selection("local", local),
+        selection("retry", retry),
+        selection("catch_up", catch_up),
+        limits(attempts=attempts, retry_delay=retry_delay, time_limit=time_limit),
+    )
     made: Any = scheduler
     known = getattr(made, "_interrex_election", None)
     if known is not None and known._life is election._life:  # either may be a proxy

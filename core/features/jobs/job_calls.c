@@ -6,6 +6,7 @@
 #include "features/work/declared_work.h"
 #include "os/clock.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 static int read_request(irx_election *e, const irx_once_request *given, irx_once_request *request,
@@ -17,6 +18,26 @@ static int read_request(irx_election *e, const irx_once_request *given, irx_once
     }
     const size_t first_size = offsetof(irx_once_request, once) + sizeof(irx_once);
     return irx__sized_read(request, sizeof *request, first_size, given, error);
+}
+
+static int check_limits(const irx_once_request *request, irx_error *error)
+{
+    const struct {
+        const char *name;
+        int64_t value;
+        int64_t most;
+        const char *unit;
+    } limits[] = {{"attempts", request->attempts, IRX_ATTEMPTS_MAX, ""},
+                  {"retry_delay_ms", request->retry_delay_ms, IRX_TICK_MAX, " milliseconds"},
+                  {"time_limit_ms", request->time_limit_ms, IRX_TICK_MAX, " milliseconds"}};
+    for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++) {
+        if (limits[i].value < 0 || limits[i].value > limits[i].most) {
+            return irx__error_set(error, IRX_ECONFIG,
+                                  "%s is %" PRId64 ": it must be from 0 to %" PRId64 "%s",
+                                  limits[i].name, limits[i].value, limits[i].most, limits[i].unit);
+        }
+    }
+    return 0;
 }
 
 static int check(irx_election *e, const irx_once_request *request, const uint64_t *ticket,
@@ -74,6 +95,9 @@ int irx_election_once_request(irx_election *e, const irx_once_request *given, ui
 {
     irx_once_request request = {0};
     int failed = read_request(e, given, &request, error);
+    if (!failed) {
+        failed = check_limits(&request, error);
+    }
     if (!failed) {
         failed = check(e, &request, ticket, error);
     }
@@ -161,6 +185,19 @@ int64_t irx_election_once_last_success(irx_election *e, uint64_t ticket)
     const int64_t tick = irx__ticks_last_success(jobs->ticks, ticket);
     pthread_mutex_unlock(&jobs->lock);
     return tick;
+}
+
+irx_abort_state irx_election_once_aborted(irx_election *e, uint64_t ticket, irx_error *why)
+{
+    irx__jobs *jobs =
+        e && !atomic_load(&e->forked) ? irx__feature_state(e, IRX__FEATURE_JOBS) : NULL;
+    if (!jobs) {
+        return IRX_ABORT_NONE;
+    }
+    pthread_mutex_lock(&jobs->lock);
+    const irx_abort_state state = irx__ticks_aborted(jobs->ticks, ticket, why);
+    pthread_mutex_unlock(&jobs->lock);
+    return state;
 }
 
 bool irx_election_has_running_jobs(irx_election *e)

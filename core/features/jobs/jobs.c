@@ -201,6 +201,7 @@ static irx__tick_facts facts_of(irx__jobs *jobs)
                           : half_beat_ms > READ_LEAST_MS ? half_beat_ms
                                                          : READ_LEAST_MS;
     facts.label = e->settings.label;
+    facts.drain_limit_ms = e->settings.drain_limit_ms;
     const irx_error *trouble = atomic_load(&e->connected) ? &jobs->pages.trouble : &e->story;
     facts.trouble = trouble->code ? trouble->text : NULL;
     return facts;
@@ -288,7 +289,7 @@ static void advance(void *state)
     /* Still under the lock: a caller that was just answered may ask for the conflict next. */
     irx__job_takeover_note_conflict(e, &jobs->takeover, &jobs->pages, &facts, &needs);
     irx__job_rows_advance(jobs, &facts, &needs);
-    if (facts.leads && jobs->resigning_term == facts.token.term &&
+    if (facts.leads && (jobs->resigning_term == facts.token.term || needs.has_abandoned) &&
         !irx__ticks_has_run(jobs->ticks, facts.token.term)) {
         (void)irx_election_resign(e);
     }

@@ -123,6 +123,13 @@ export class ApplicationElection extends Election {
     );
   }
 
+  override abortJob(job: string): Promise<void> {
+    return this.#observer.request(
+      () => super.abortJob(job),
+      (it) => it.abortJob(job),
+    );
+  }
+
   override async whenLeader(options: WhenLeaderOptions = {}): Promise<Leadership> {
     if (!this.#beginning.isOver) await this.#beginning.wait(options.signal);
     return super.whenLeader(options);

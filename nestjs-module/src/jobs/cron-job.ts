@@ -111,7 +111,7 @@ export class LedgerJob implements ScheduledJob {
   }
 
   run(run: JobRun): Promise<unknown> {
-    return this.runs.inTurn(() => this.call(run));
+    return this.runs.inTurn(() => this.call(run), true);
   }
 
   /** A run that the application asks for. Null if it did not run. */

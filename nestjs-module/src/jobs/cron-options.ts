@@ -92,6 +92,11 @@ function check(name: string, value: unknown, where: string): void {
 /** `@Cron` takes any string for true, so that `disabled: 'false'` would disable the job. */
 function converted(name: string, value: unknown, where: string): unknown {
   const option = JOB_OPTIONS[name];
+  // Only a warning: earlier releases took any number for a boolean.
+  if (name === 'retry' && typeof value === 'number' && value > 1)
+    new Logger(LOG_CONTEXT).warn(
+      `${where}: retry is ${value}, which only means true: to repeat a run that throws, use attempts: ${value}`,
+    );
   if (option?.type === 'boolean' || BOOLEANS.includes(name))
     return booleanOf(`${where}: ${name}`, value);
   if (option?.type === 'number' || NUMBERS.includes(name)) {

@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { Logger } from '@nestjs/common';
 import type { Election, JobRun, Overlap } from 'interrex';
-import { enter, hasCode, ofElection, shown } from 'interrex/internal';
+import { enter, hasCode, ofElection, shown, whenAbandoned } from 'interrex/internal';
 import { LOG_CONTEXT } from '../common/constants.js';
 import { shared } from '../common/shared.js';
 
@@ -38,19 +38,22 @@ export class Runs {
   }
 
   /** Calls `fn` after this instance's other runs, if the job must not overlap. */
-  async inTurn<T>(fn: () => T | PromiseLike<T>): Promise<T> {
+  async inTurn<T>(fn: () => T | PromiseLike<T>, isRecorded = false): Promise<T> {
     if (!this.isExclusive) return fn();
     const mine = { election: this.election, name: this.name, isOver: false };
     const outer = (enclosing.getStore() ?? []).filter(({ isOver }) => !isOver);
     const start = async () => enclosing.run([...outer, mine], fn);
-    const run = this.queue?.then(start) ?? start();
+    const [earlier, abandoned] = [this.queue, isRecorded ? whenAbandoned() : undefined];
+    let isAbandoned = false;
+    const started = earlier?.then(() => (isAbandoned ? undefined : start())) ?? start();
+    // An abandoned run gives its turn up, and its caller no longer awaits a result.
+    const givenUp = abandoned?.then(() => ((isAbandoned = true), earlier));
+    const run = givenUp ? Promise.race([started, givenUp]) : started;
     const queue = (this.queue = run.catch(() => {}));
-    try {
-      return await run;
-    } finally {
-      mine.isOver = true;
-      if (this.queue === queue) this.queue = undefined;
-    }
+    await queue;
+    mine.isOver = true;
+    if (this.queue === queue) this.queue = undefined;
+    return (await started) as T;
   }
 
   /** Runs `fn` on the leader, under the job's lock if it needs one. Null if it did not run. */

@@ -84,6 +84,7 @@ describe('LeaderElectionService', () => {
       resetJob: [(it) => it.resetJob('job'), undefined],
       runNow: [(it) => it.runNow('job').catch(({ code }) => code), 'NO_HANDLER'],
       pauseJob: [(it) => it.pauseJob('job').catch(({ code }) => code), 'STATE'],
+      abortJob: [(it) => it.abortJob('job').catch(({ code }) => code), 'STATE'],
       resumeJob: [(it) => it.resumeJob('job').catch(({ code }) => code), 'STATE'],
       ask: [(it) => it.ask('none').catch(({ code }) => code), 'NO_HANDLER'],
       handle: [(it) => (it.handle('double', (n: number) => 2 * n), it.ask('double', 2)), 4],

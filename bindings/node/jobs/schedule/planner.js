@@ -7,7 +7,7 @@ const { hasCode } = require('../../common/error.js');
 const { isInterruption } = require('../../supervision/interruption.js');
 const native = require('../../native/native.js');
 const { SCHEDULER, failedAt } = require('../once.js');
-const { runOptionsOf } = require('../options.js');
+const { retries, runOptionsOf } = require('../options.js');
 const { extendedGrace, hasElder } = require('./lateness.js');
 
 /** @import { Election, JobRun } from '../../index.js' */
@@ -17,7 +17,7 @@ const { extendedGrace, hasElder } = require('./lateness.js');
 /** Five minutes of a job that runs every second: the ledger tolerates no larger difference between clocks. */
 const EARLIER_TICKS_MAX = 300;
 /** A manual run is never repeated, and waits as long as its caller. The scheduler's preference carries its overlap. */
-const MANUAL = { retry: false, grace: Infinity, overlap: 'allow' };
+const MANUAL = { retry: false, attempts: undefined, grace: Infinity, overlap: 'allow' };
 
 class TickPlanner {
   #table;
@@ -39,7 +39,11 @@ class TickPlanner {
     this.#table = table;
     this.#election = table.election;
     this.#job = job;
-    this.#policy = { ...policy, grace: policy.grace || native.defaults.grace };
+    this.#policy = {
+      ...policy,
+      retry: retries(policy),
+      grace: policy.grace || native.defaults.grace,
+    };
   }
 
   /** The election has started, and the timer will fire `first`. @param {number} first */
@@ -131,13 +135,15 @@ class TickPlanner {
   /** An unfinished run may be from before this member's start, or from another schedule. @param {Calendar} calendar @param {boolean} startsAsLeader */
   async #askForUnfinishedTick(calendar, startsAsLeader) {
     const record = this.#policy.retry ? await this.#table.record(this.#job.name) : undefined;
-    if (record?.outcome !== 'running' && record?.outcome !== 'interrupted') return;
+    // The ledger knows whether a failed tick has attempts left.
+    const open = ['running', 'interrupted', ...(this.#policy.attempts ? ['failed'] : [])];
+    if (!record || !open.includes(record.outcome)) return;
     const { tick, schedule } = record;
     // Only a scheduler's tick is certain to be a time.
     if (!schedule || tick === null || tick > Date.now()) return;
     const latest = calendar.ticksAt(Date.now());
     const wasPaused = (record.pausedUntil ?? 0) > (record.startedAt ?? 0);
-    if (wasPaused && record.outcome === 'interrupted' && tick !== latest.tick) return; // a pause drops the retry
+    if (wasPaused && record.outcome !== 'running' && tick !== latest.tick) return; // a pause drops the retry
     const next = (schedule === calendar.schedule && record.next) || latest.next;
     // After all were down, the tick to catch up must not time out behind an older one.
     if (startsAsLeader && this.#policy.catchUp && next <= latest.tick) return;
@@ -246,6 +252,8 @@ class TickPlanner {
       await this.#election.runOnce(this.#job.name, tick ?? Date.now(), call, options);
       return undefined;
     } catch (error) {
+      if (hasCode(error, 'CANCELLED') && error !== Reflect.get(options, 'signal')?.reason)
+        thrown = { error, isInterruption: false };
       if (!thrown || thrown.error !== error) throw error;
       if (!thrown.isInterruption) this.#job.failed(failedAt(this.#job.name, tick), error);
       return thrown;

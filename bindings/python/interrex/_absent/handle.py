@@ -340,6 +340,9 @@ class StandIn(Calling):
     def grace_extension(self, _grace: float) -> float:
         return 0.0
 
+    def once_aborted(self, ticket: int) -> tuple[str, bool] | None:
+        return None
+
     def once_last_success(self, ticket: int) -> int | None:
         with self._lock:
             return self._ticks.last_success(ticket)

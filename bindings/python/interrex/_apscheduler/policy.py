@@ -11,7 +11,7 @@ import math
 import re
 import traceback
 import weakref
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import UTC, datetime
 from time import time as unix_time
 from typing import Any, NamedTuple
@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 from apscheduler.triggers.date import DateTrigger
 
 from interrex._interrex import now
+from interrex._jobs.options import JobOptions
 from interrex._member.work import current
 
 PREFIX = "apscheduler:"
@@ -49,13 +50,33 @@ def selection(option: str, given: object) -> Selection:
     return Selection({each: re.compile(text, re.DOTALL) for each, text in patterns.items()})
 
 
+class Limit(NamedTuple):
+    """The value of one of `JobOptions` for some jobs."""
+
+    option: str
+    jobs: Selection
+    value: Any
+
+
+def limits(**options: Any) -> tuple[Limit, ...]:
+    """Check the options of `gate` that take one value, or a value for each job id."""
+    found = []
+    for option, given in options.items():
+        by_id = given if isinstance(given, Mapping) else {} if given is None else {"*": given}
+        for name, value in by_id.items():
+            JobOptions(**{option: value})
+            found.append(Limit(option, selection(option, [name]), value))
+    return tuple(found)
+
+
 class Options(NamedTuple):
     local: Selection
     retry: Selection
     catch_up: Selection
+    limits: tuple[Limit, ...] = ()
 
 
-DEFAULTS = Options(*(selection(name, False) for name in Options._fields))
+DEFAULTS = Options(Selection(), Selection(), Selection())
 
 
 def _is_in_request() -> bool:
@@ -88,9 +109,11 @@ class Policy:
         self._startup_ends = math.inf
         self._own: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
         self._at_start: dict[str, datetime] = {}
+        selections = [it for it in options._asdict().items() if isinstance(it[1], Selection)]
+        selections += [(it.option, it.jobs) for it in options.limits]
         self._unmatched = {
             (option, name): pattern
-            for option, names in options._asdict().items()
+            for option, names in selections
             for name, pattern in names.items()
         }
         self._lacking_id: set[str] = set()  # names that match the function of a job without an id
@@ -160,7 +183,11 @@ class Policy:
         return self._at_start.get(job.id)
 
     def retries(self, job: Any) -> bool:
-        return self._options.retry.has(job.id)
+        return self._options.retry.has(job.id) or bool(self.limits(job).get("attempts"))
+
+    def limits(self, job: Any) -> dict[str, Any]:
+        """Return the job's values of `JobOptions`. The first id that matches gives each."""
+        return {it.option: it.value for it in reversed(self._options.limits) if it.jobs.has(job.id)}
 
     def catches_up(self, job: Any, *, shared: bool) -> bool:
         # A past date in memory comes back at every start, long after its record was deleted.

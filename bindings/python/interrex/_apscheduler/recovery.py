@@ -34,7 +34,10 @@ class Recovery:
         is_wanted = may_miss and policy.catches_up(job, shared=shared)
         if is_wanted and (time := last_missed(job.trigger, record, now)):
             self._ask(job, self._ticks.request(job, time, shared=shared, is_past=True)[0], time)
-        if not policy.retries(job) or record.outcome not in ("running", "interrupted"):
+        is_repeated = record.outcome == "failed" and policy.limits(job).get("attempts")
+        if not policy.retries(job) or not (
+            is_repeated or record.outcome in ("running", "interrupted")
+        ):
             return
         if record.tick and self._runs.is_new_attempt(job.id, record):
             time = datetime.fromtimestamp(record.tick / 1000, UTC)

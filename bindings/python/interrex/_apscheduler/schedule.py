@@ -158,9 +158,9 @@ class Schedule:
         is_single = job.max_instances == 1 or self._ticks.policy.retries(job)
         overlap = Overlap.PREFER_SKIP if is_single else Overlap.ALLOW
         name = self._ticks.name_of(job, shared=shared)
-        return Run(
-            job, Once(name, to_ms(time), mode=Mode.MANUAL, overlap=overlap), time, False, 0.0
-        )
+        limit = self._ticks.policy.limits(job).get("time_limit")
+        once = Once(name, to_ms(time), mode=Mode.MANUAL, overlap=overlap, time_limit=limit)
+        return Run(job, once, time, False, 0.0)
 
     def withdraw_all(self) -> None:
         self._withdraw(list(self.names))

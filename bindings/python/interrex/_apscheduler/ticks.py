@@ -125,7 +125,7 @@ class Ticks:
             window = min(window, tick - last - 1)
         grace = max(job.misfire_grace_time or 0, _GRACE_S) + lag_ms / 1000
         rest: dict[str, Any] = {"next": due_again, "schedule": schedule_of(job), "window": window}
-        rest["retry"] = self.policy.retries(job)
+        rest.update(self.policy.limits(job), retry=self.policy.retries(job))
         if job.max_instances == 1:
             rest["overlap"] = Overlap.PREFER_SKIP
         return Once(name, max(tick, 0), grace=grace, trust_leader=True, **rest), lag_ms / 1000

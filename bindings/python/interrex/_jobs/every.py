@@ -135,11 +135,15 @@ class ThreadPeriods(ThreadJobs):
         catch_up: bool = False,
         grace: float | timedelta = 60.0,
         jitter: float | timedelta = 0.0,
+        attempts: int | None = None,
+        retry_delay: float | timedelta = 1.0,
+        time_limit: float | timedelta | None = None,
     ) -> PeriodicJob:
         """Run a job on the leader once per period, while the election is started.
 
-        Every member makes the same call, which returns at once. ``overlap``, ``retry`` and
-        ``grace`` are as in `run_once`, but ``grace`` may also be a timedelta.
+        Every member makes the same call, which returns at once. ``overlap``, ``retry``, ``grace``,
+        ``attempts``, ``retry_delay`` and ``time_limit`` are as in `run_once`, but ``grace``
+        may also be a timedelta.
 
         Parameters
         ----------
@@ -201,11 +205,15 @@ class TaskPeriods(TaskJobs):
         catch_up: bool = False,
         grace: float | timedelta = 60.0,
         jitter: float | timedelta = 0.0,
+        attempts: int | None = None,
+        retry_delay: float | timedelta = 1.0,
+        time_limit: float | timedelta | None = None,
     ) -> PeriodicJob:
         """Await ``fn`` on the leader once per ``period``, while the election is started.
 
-        ``job``, ``overlap``, ``retry``, ``catch_up``, ``grace`` and ``jitter`` are as in
-        `interrex.Election.every`. Each run is a task, and is cancelled when the leadership is lost.
+        ``job``, ``overlap``, ``retry``, ``catch_up``, ``grace``, ``jitter``, ``attempts``,
+        ``retry_delay`` and ``time_limit`` are as in `interrex.Election.every`. Each run is a task,
+        and is cancelled when the leadership is lost.
         """
         grace = _seconds(grace)
         once = Once(job, **job_options(locals()))

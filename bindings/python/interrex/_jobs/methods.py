@@ -6,7 +6,7 @@ import contextlib
 import contextvars
 import inspect
 from collections.abc import Awaitable, Callable, Iterator
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from interrex._common import db_connections
@@ -93,6 +93,9 @@ class ThreadJobs(_Jobs):
         *,
         next: int = 0,
         overlap: Literal["allow", "skip", "wait"] = "allow",
+        attempts: int | None = None,
+        retry_delay: float | timedelta = 1.0,
+        time_limit: float | timedelta | None = None,
     ) -> Ran[R] | None:
         """Run one tick of a job once among all members, each of which makes the same call.
 
@@ -109,13 +112,21 @@ class ThreadJobs(_Jobs):
         fn : callable
             Takes a `JobRun`. Its exceptions are recorded, and propagate.
         retry : bool, default False
-            False: the tick starts at most once. True: it is run until an attempt has finished.
+            False: the tick starts at most once. True: an interrupted run is repeated, until five
+            runners have died.
         grace : float, default 60
             Seconds to wait for any member to run it.
         next : int, optional
             The following tick. With it, a gap is reported even if no member was running.
         overlap : {"allow", "skip", "wait"}, default "allow"
             What becomes of the tick while the job is running, here or on any other member.
+        attempts : int, optional
+            The most attempts, counting the first. It implies ``retry``, and also repeats a run
+            that raises.
+        retry_delay : float or timedelta, default 1
+            Seconds from the first failure to the next attempt. It doubles up to an hour.
+        time_limit : float or timedelta, optional
+            Seconds after which an attempt has failed, and its ``leadership.check()`` is false.
 
         Returns
         -------
@@ -127,7 +138,8 @@ class ThreadJobs(_Jobs):
         ElectionTimeout
             No member ran it within ``grace``.
         InterrexError
-            With the code ``"STOPPED"``, ``"FULL"`` or ``"UNSUPPORTED"``.
+            With the code ``"STOPPED"``, ``"FULL"`` or ``"UNSUPPORTED"``; ``"CANCELLED"`` if the run
+            was aborted.
         """
         once = Once(job, tick, next=next, **job_options(locals()))
         check_function(fn)
@@ -154,6 +166,10 @@ class ThreadJobs(_Jobs):
     def resume_job(self, job: str) -> None:
         """End the pause of ``job``. Its ticks are not made up."""
         self._wait.request(self._edit(job, Mode.RESUME).request, None)
+
+    def abort_job(self, job: str) -> None:
+        """Abort the runs of ``job`` on any member, as ``time_limit`` does, and end its attempts."""
+        self._wait.request(self._edit(job, Mode.ABORT).request, None)
 
     def _run_once(
         self, once: Once, fn: Callable[[JobRun[Leadership]], R], asked: Kept | Turn | None = None
@@ -225,12 +241,15 @@ class TaskJobs(_Jobs):
         *,
         next: int = 0,
         overlap: Literal["allow", "skip", "wait"] = "allow",
+        attempts: int | None = None,
+        retry_delay: float | timedelta = 1.0,
+        time_limit: float | timedelta | None = None,
     ) -> Ran[R] | None:
         """Run one ``tick`` of a ``job`` once among all members, by awaiting ``fn``.
 
-        ``retry``, ``grace``, ``next``, ``overlap`` and the result are as in
-        `interrex.Election.run_once`. A run is cancelled when the leadership is lost. Without
-        ``retry`` that raises LeadershipLost.
+        ``retry``, ``grace``, ``next``, ``overlap``, ``attempts``, ``retry_delay``, ``time_limit``
+        and the result are as in `interrex.Election.run_once`. A run is cancelled when it is aborted
+        or the leadership is lost. Without ``retry`` the latter raises LeadershipLost.
         """
         once = Once(job, tick, next=next, **job_options(locals()))
         check_function(fn)
@@ -252,6 +271,10 @@ class TaskJobs(_Jobs):
     async def resume_job(self, job: str) -> None:
         """End the pause of ``job``. Its ticks are not made up."""
         await self._wait.request(self._edit(job, Mode.RESUME).request, None)
+
+    async def abort_job(self, job: str) -> None:
+        """Abort the runs of ``job`` on any member, as ``time_limit`` does, and end its attempts."""
+        await self._wait.request(self._edit(job, Mode.ABORT).request, None)
 
     async def _run_once(
         self,

@@ -22,6 +22,7 @@ from interrex._common.option_values import (
 )
 from interrex._errors import InterrexError
 from interrex._jobs.options import JobOptions
+from interrex._member.job_abort import JobAbort
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
 from interrex._member.work import CurrentWork, Work
@@ -127,7 +128,7 @@ class Call(Work):
         self._failure = ("", "")  # the name and message; the exception would keep its frames alive
         self.outcome = Outcome.INTERRUPTED
         self.has_started = False
-        self.was_interrupted = False
+        self.was_interrupted = False  # or it has failed with attempts left
         self._wake = wake
         self.note_job()
 
@@ -163,6 +164,7 @@ class Call(Work):
             self.attempt = attempt
             for ticket in self._begun[:]:
                 self.last_success = self._life.handle.once_last_success(ticket)
+                self.abort = JobAbort(self._life.handle, ticket)
             return token, attempt
         return None
 
@@ -177,26 +179,36 @@ class Call(Work):
             last_success=self.last_success,
         )
 
+    def _start(self) -> None:
+        self.has_started = True
+        if self.leadership is not None:
+            self.leadership._job = self.abort
+        self.check_abort()  # it may have waited for a thread
+
     def run(self, fn: Callable[[], R]) -> R:
         """Call the job's function, and note how it ended."""
-        self.has_started = True
+        self._start()
         self.enter()
         try:
             value = fn()
         except Exception as error:
             self.fail(error)
+            self.check_abort(error)
             raise
+        self.check_abort()
         self.outcome = Outcome.DONE
         return value
 
     async def await_run(self, fn: Callable[[], Awaitable[R]]) -> R:
         """The same for a coroutine function. One that is cancelled is interrupted."""
-        self.has_started = True
+        self._start()
         try:
             value = await fn()
         except Exception as error:
             self.fail(error)
+            self.check_abort(error)
             raise
+        self.check_abort()
         self.outcome = Outcome.DONE
         return value
 

@@ -9,12 +9,20 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, fields
+from datetime import timedelta
 from typing import Any
 
 from interrex._common.option_values import checked_number
 from interrex._once import Overlap
 
 _MS_MAX = 2**53 - 1
+_ATTEMPTS_MAX = 1_000_000  # IRX_ATTEMPTS_MAX
+
+
+def _ms(name: str, time: float | timedelta) -> int:
+    seconds = time.total_seconds() if isinstance(time, timedelta) else time
+    rule = f"{name} is {time!r}: it must be a number of seconds above 0"
+    return math.ceil(min(checked_number(seconds, lambda it: it > 0, rule) * 1000, _MS_MAX))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -24,12 +32,36 @@ class JobOptions:
     overlap: Overlap = Overlap.ALLOW
     retry: bool = False
     grace: float = 60.0
+    attempts: int | None = None
+    retry_delay: float | timedelta = 1.0
+    time_limit: float | timedelta | None = None
 
     def __post_init__(self) -> None:
         if not isinstance(self.retry, bool):
-            raise TypeError(f"retry is {self.retry!r}: it must be True or False")
+            is_count = isinstance(self.retry, int) and self.retry > 1
+            advice = "; for a number of runs, use attempts" if is_count else ""
+            raise TypeError(f"retry is {self.retry!r}: it must be True or False{advice}")
         rule = f"grace is {self.grace!r}: it must be a number of seconds above 0"
         checked_number(self.grace, lambda it: it > 0, rule)
+        _ms("retry_delay", self.retry_delay)
+        if self.time_limit is not None:
+            _ms("time_limit", self.time_limit)
+        if self.attempts is not None:
+            rule = f"attempts is {self.attempts!r}: it must be an int from 1 to {_ATTEMPTS_MAX}"
+            checked_number(self.attempts, lambda it: 1 <= it <= _ATTEMPTS_MAX and it % 1 == 0, rule)
+            object.__setattr__(self, "retry", True)
+
+    @property
+    def attempt_limit(self) -> int:
+        return int(self.attempts or 0)
+
+    @property
+    def retry_delay_ms(self) -> int:
+        return _ms("retry_delay", self.retry_delay)
+
+    @property
+    def time_limit_ms(self) -> int:
+        return 0 if self.time_limit is None else _ms("time_limit", self.time_limit)
 
     @property
     def grace_ms(self) -> int:

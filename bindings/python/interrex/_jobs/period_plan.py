@@ -31,13 +31,14 @@ def _milliseconds(name: str, value: object, least: int, most: int, limit: str) -
     return round(seconds * 1000)
 
 
-def _unfinished_tick(record: JobRecord | None, latest: int) -> int | None:
+def _unfinished_tick(record: JobRecord | None, latest: int, once: Once) -> int | None:
     if record is None or not record.schedule:  # only a scheduler's tick is certain to be a time
         return None
     was_paused = (record.paused_until or 0) > (record.started_at or 0)
-    if was_paused and record.outcome == "interrupted" and record.tick != latest:
+    if was_paused and record.outcome != "running" and record.tick != latest:
         return None  # a pause drops the retry
-    return record.tick if record.outcome in {"running", "interrupted"} else None
+    is_repeated = record.outcome == "failed" and once.attempts  # the ledger knows if any are left
+    return record.tick if is_repeated or record.outcome in {"running", "interrupted"} else None
 
 
 class Plan:
@@ -75,7 +76,7 @@ class Plan:
     def manual_request(self) -> Once:
         overlap = self.once.overlap or (Overlap.PREFER_WAIT if self.once.retry else Overlap.ALLOW)
         # A manual run is never repeated, and waits as long as its caller.
-        once = replace(self.once, retry=False, grace=float("inf"), overlap=overlap)
+        once = replace(self.once, retry=False, attempts=None, grace=float("inf"), overlap=overlap)
         return replace(once, tick=now_ms(), mode=Mode.MANUAL, schedule=None)
 
 
@@ -125,7 +126,7 @@ class Cursor:
         # After all were down, the tick to catch up must not time out behind an older one.
         is_replaced = is_new_leader and plan.catch_up and next_tick and next_tick <= now
         # An unfinished run may be from before this member's start, or from another schedule.
-        unfinished = None if is_replaced else _unfinished_tick(record, tick)
+        unfinished = None if is_replaced else _unfinished_tick(record, tick, plan.once)
         if plan.once.retry and unfinished is not None and unfinished <= now:
             yield replace(plan.request(unfinished, Mode.RUN), next=next_tick or tick + plan.period)
         # A leader whose clock is behind may stop before ticks that have already passed here.

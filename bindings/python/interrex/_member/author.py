@@ -35,10 +35,14 @@ class Author:
         self.token: Token | None = found[-1]._token if found else None  # None: the present one
         # Work that a supervised call has begun under the same leadership is part of that call.
         self._runs = [it._run for it in found if it._run and it._token == self.token]
+        self._jobs = [it._job for it in found if it._job and it._token == self.token]
 
     @property
     def abort(self) -> str | None:
         """Why it may not write even if its leadership lasts."""
+        for job in self._jobs:
+            if reason := job.reason():
+                return reason
         if any(run.stalled_at is not None for run in self._runs):
             return "the calling work was aborted after its progress_timeout"
         return next((run.revoked for run in self._runs if run.revoked), None)

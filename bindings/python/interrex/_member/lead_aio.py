@@ -74,6 +74,10 @@ class Body:
         if token == self.leadership.token:
             self.cancel_soon()
 
+    def cancel_if_aborted(self) -> None:
+        if self._work.abort is not None and (reason := self._work.abort.reason()):
+            self.cancel_soon(reason)
+
     def cancel_soon(self, cause: str | None = None) -> None:
         # From the loop, never from the task itself: a running task would keep the cancellation
         # for its next await, which may be long after this body.
@@ -106,6 +110,8 @@ class Body:
         ours = self.detach() and isinstance(error, asyncio.CancelledError)
         lost = not self.leadership.check()
         self._work.end()
+        if ours:
+            self._work.check_abort(error)
         if lost and not self._work.is_complete:
             loss = await self._loss(patient=error is None)
             if ours or error is None:

@@ -9,6 +9,7 @@ from typing import Any, Generic, TypeVar, cast
 
 from interrex._errors import InterrexError
 from interrex._member.author import Author
+from interrex._member.job_abort import JobAbort
 from interrex._member.process import Waiting
 from interrex._member.scopes import HeldLock, OwnedKey, SupervisedCall
 from interrex._member.work import running_here
@@ -58,6 +59,7 @@ class BaseLeadership(Generic[W]):
 
     _was_consulted = False  # so work that returns may have done so because it saw the end
     _run: SupervisedCall | None = None  # the supervised call that it was given to
+    _job: JobAbort | None = None  # of the job's run that it was given to
     _task: OwnedKey | None = None  # the key that this call is for
 
     def __init__(self, wait: W, token: Token, lock: HeldLock | None = None) -> None:
@@ -129,6 +131,8 @@ class BaseLeadership(Generic[W]):
         return Author(life, self)
 
     def _is_aborted(self) -> bool:
+        if self._job is not None and self._job.reason():
+            return True
         return self._run is not None and self._run.is_aborted
 
     def _lasts(self, need: float) -> bool:

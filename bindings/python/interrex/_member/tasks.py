@@ -283,6 +283,9 @@ class Tasks:
                 if isinstance(event, Event) and event.kind == "defeated" and event.token:
                     for body in list(self.bodies):
                         body.leadership_over(event.token)
+                elif isinstance(event, Event) and event.kind == "warning":  # one follows each abort
+                    for body in list(self.bodies):
+                        body.cancel_if_aborted()
             self._start_calls(self)
         except InterrexError as error:
             log_unless_closed(f"{self.life.name}: reading events", error)

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from interrex._errors import LeadershipLost, NotLeaderError
 from interrex._interrex import Handle
+from interrex._member.job_abort import JobAbort
 from interrex._member.life import Life
 from interrex._types import Partition, RawToken
 
@@ -61,6 +62,7 @@ class Work:
     is_complete = False  # it has finished, although its leadership may be over
     key: str | None = None  # of the lock that it holds
     leadership: lead.Leadership | lead_aio.Leadership | None = None  # as `current` gives it
+    abort: JobAbort | None = None  # of a job's run
     _jobs: tuple[weakref.ref[Work], ...] = ()  # that were requested inside of it
 
     def __init__(self, life: Life) -> None:
@@ -92,6 +94,10 @@ class Work:
     def release(self) -> None:
         """Let no drain wait for it any more. Its code is still inside of it, until `end`."""
         release(self._life.handle, self._begun)
+
+    def check_abort(self, cause: BaseException | None = None) -> None:
+        if self.abort is not None:
+            self.abort.check(cause)
 
     def note_job(self) -> None:
         """Tell the work around the caller that this is a job of its own."""

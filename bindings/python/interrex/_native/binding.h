@@ -58,6 +58,7 @@ bool irx__py_is_handle(PyObject *object);
     _(once_fail, irx__py_once_fail, METH_VARARGS)                                                  \
     _(grace_extension, irx__py_grace_extension, METH_VARARGS)                                      \
     _(once_last_success, irx__py_once_last_success, METH_VARARGS)                                  \
+    _(once_aborted, irx__py_once_aborted, METH_VARARGS)                                            \
     _(once_end, irx__py_once_end, METH_VARARGS)                                                    \
     _(has_running_jobs, irx__py_has_running_jobs, METH_NOARGS)                                     \
     _(work_declare, irx__py_work_declare, METH_VARARGS)                                            \

@@ -12,6 +12,9 @@ PyObject *irx__py_once_begin(PyObject *object, PyObject *args)
     const irx_once_request request = {
         .size = sizeof request,
         .overlap = (irx_overlap)irx__py_number_field(given, "overlap"),
+        .attempts = irx__py_number_field(given, "attempt_limit"),
+        .retry_delay_ms = irx__py_number_field(given, "retry_delay_ms"),
+        .time_limit_ms = irx__py_number_field(given, "time_limit_ms"),
         .once.job = irx__py_text_field(given, "job"),
         .once.tick = irx__py_number_field(given, "tick"),
         .once.grace_ms = irx__py_number_field(given, "grace_ms"),
@@ -81,6 +84,22 @@ PyObject *irx__py_once_last_success(PyObject *object, PyObject *args)
     const int64_t tick =
         irx_election_once_last_success(((irx__py_handle *)object)->election, ticket);
     return tick < 0 ? Py_NewRef(Py_None) : PyLong_FromLongLong(tick);
+}
+
+/* once_aborted(ticket): the reason and whether the run is abandoned, or None. */
+PyObject *irx__py_once_aborted(PyObject *object, PyObject *args)
+{
+    unsigned long long ticket;
+    if (!PyArg_ParseTuple(args, "K:once_aborted", &ticket)) {
+        return NULL;
+    }
+    irx_error why;
+    const irx_abort_state state =
+        irx_election_once_aborted(((irx__py_handle *)object)->election, ticket, &why);
+    if (state == IRX_ABORT_NONE) {
+        return Py_NewRef(Py_None);
+    }
+    return Py_BuildValue("sO", why.text, state == IRX_ABORT_ABANDONED ? Py_True : Py_False);
 }
 
 /* grace_extension(grace): both in seconds. */

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 
 from interrex._errors import ConfigError, FencedError, NotLeaderError
+from interrex._member.work import running_here
 from interrex._types import Token
 
 _TEXT = re.compile(r"([1-9][0-9]{0,15})-([0-9a-f]{32})", re.ASCII)
@@ -29,6 +30,8 @@ def print(token: Token | None) -> str:
         It is None, because the member is not the leader.
     ConfigError
         It is not a token.
+    FencedError
+        It is the token of the calling run of a job, which was abandoned.
     """
     if token is None:
         raise NotLeaderError(
@@ -39,6 +42,15 @@ def print(token: Token | None) -> str:
         raise ConfigError(
             f"the token is {token!r:.60}: it must be the token of a leadership", "CONFIG"
         )
+    # The resource cannot tell such a run from the other work of its leadership.
+    for work in running_here():
+        if (
+            work.abort
+            and work.leadership
+            and work.leadership._token == token
+            and work.abort.is_abandoned()
+        ):
+            raise FencedError("the calling run was aborted, and abandoned after drain_limit")
     return text
 
 

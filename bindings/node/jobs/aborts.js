@@ -1,0 +1,110 @@
+'use strict';
+// Passes the core's abort of a run on to its function and its caller. The core decides when to abort and when to abandon.
+
+const { InterrexError } = require('../common/error.js');
+const { LazyController } = require('../common/signals.js');
+const { Scope } = require('../election/leadership.js');
+
+/** @import { Leadership } from '../index.js' */
+/** @typedef {{ onceAborted(ticket: number): { message: string, isAbandoned: boolean } | null }} AbortHandle */
+
+/** Unlike a Flag, it gives a leadership signals that can be read through a Proxy. */
+class Controller extends LazyController {
+  aborted = false;
+
+  /** @override @param {unknown} reason */
+  abort(reason) {
+    this.aborted = true;
+    super.abort(() => reason);
+  }
+}
+
+class AbortableRun {
+  /** @type {InterrexError | undefined} Why it was aborted. */
+  reason;
+  isAbandoned = false;
+  #abandon = () => {};
+  /** @type {Promise<void>} */
+  abandoned = new Promise((resolve) => (this.#abandon = resolve));
+
+  /** @param {number} ticket @param {Scope} scope */
+  constructor(ticket, scope) {
+    this.ticket = ticket;
+    this.scope = scope;
+  }
+
+  /** @param {AbortHandle} handle */
+  update(handle) {
+    const state = handle.onceAborted(this.ticket);
+    if (!state) return;
+    this.isAbandoned = state.isAbandoned;
+    this.scope.abort((this.reason ??= new InterrexError(state.message, 'CANCELLED')));
+    if (state.isAbandoned) this.#abandon();
+  }
+}
+
+class Aborts {
+  #handle;
+  /** @type {Set<AbortableRun>} */
+  #runs = new Set();
+  /**
+   * A run's signal must still abort with its leadership after the run has ended. A new scope for each run would therefore
+   * stay for that long, so the runs of a job share one until it is aborted.
+   *
+   * @type {WeakMap<Leadership, Map<string, Scope[]>>}
+   */
+  #idle = new WeakMap();
+
+  /** @param {AbortHandle} handle */
+  constructor(handle) {
+    this.#handle = handle;
+  }
+
+  /** A warning follows each abort, unless the queue of events overflows. @param {{ code: string }} warning */
+  warned({ code }) {
+    if (code === 'CANCELLED' || code === 'OVERFLOW')
+      for (const run of this.#runs) run.update(this.#handle);
+  }
+
+  /**
+   * Settles as `fn` does, except that an aborted run rejects with the reason, and an abandoned one does so at once.
+   *
+   * @param {string} job @param {number} ticket @param {Leadership} leadership
+   * @param {(run: AbortableRun) => Promise<unknown>} fn
+   */
+  async watch(job, ticket, leadership, fn) {
+    const idle = this.#idleScopes(job, leadership);
+    const run = new AbortableRun(
+      ticket,
+      idle.pop() ?? new Scope(leadership, undefined, Controller),
+    );
+    this.#runs.add(run);
+    const end = () => {
+      run.update(this.#handle); // its warning may still be queued
+      this.#runs.delete(run);
+      if (!run.reason) idle.push(run.scope);
+      return run.reason;
+    };
+    let value;
+    try {
+      run.update(this.#handle);
+      if (!run.reason) value = await Promise.race([fn(run), run.abandoned]);
+    } catch (/** @type {any} */ error) {
+      const reason = end();
+      if (reason && error !== reason && error?.cause !== reason) reason.cause = error;
+      throw reason ?? error;
+    }
+    if (end()) throw run.reason;
+    return value;
+  }
+
+  /** @param {string} job @param {Leadership} leadership @returns {Scope[]} */
+  #idleScopes(job, leadership) {
+    const byJob = this.#idle.get(leadership) ?? new Map();
+    this.#idle.set(leadership, byJob);
+    if (!byJob.has(job)) byJob.set(job, []);
+    return byJob.get(job);
+  }
+}
+
+module.exports = { Aborts };

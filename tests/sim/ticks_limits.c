@@ -1,0 +1,204 @@
+/* The limits on a tick's attempts and on a run's time, and aborts on request. */
+#include "ticks_fixture.h"
+#include "ticks_groups.h"
+
+enum { DRAIN_MS = 500 };
+
+static void fail_over(void)
+{
+    replace_member();
+    lead(f.facts.token.term + 1);
+}
+
+static irx_abort_state abort_of(const request *r)
+{
+    return irx__ticks_aborted(f.ticks, r->ticket, NULL);
+}
+
+static void assert_starts_after(const request *r, int64_t ms, uint32_t attempt)
+{
+    pass_time(ms - 1);
+    assert_true(r->is_open);
+    pass_time(1);
+    assert_true(has_started(r, attempt));
+}
+
+static void a_tick_fails_when_five_runners_have_died(void **state)
+{
+    (void)state;
+    for (uint32_t attempt = 1; attempt <= 5; attempt++) {
+        assert_true(has_started(ASK(.tick = 1, .retry = true), attempt));
+        f.facts.is_closing = f.facts.is_stopping = attempt % 2; /* an exit, or a kill */
+        advance();
+        f.facts.is_closing = f.facts.is_stopping = false;
+        fail_over();
+    }
+    assert_true(is_declined(ASK(.tick = 1, .retry = true)));
+    assert_true(page_has("'outcome':'failed'") && page_has("no attempt is left after 5"));
+    assert_non_null(strstr(f.report.text, "tick 1 has failed: its runner died"));
+    assert_true(has_started(ASK(.tick = 2, .retry = true), 1) && !page_has("'spent'"));
+}
+
+static void a_handover_does_not_count_even_if_the_run_outlasts_it(void **state)
+{
+    (void)state;
+    f.limits.attempts = 1;
+    for (uint32_t attempt = 1; attempt <= 8; attempt++) {
+        const request *r = ASK(.tick = 1);
+        assert_true(has_started(r, attempt));
+        f.facts.leads = false;
+        advance();
+        if (attempt % 2) {
+            assert_int_equal(end_request(r, IRX_JOB_FAILED), IRX_ENOTLEADER);
+        }
+        fail_over();
+    }
+}
+
+static void the_last_attempt_is_not_given_up_while_it_holds_its_lock(void **state)
+{
+    (void)state;
+    f.limits.attempts = 1;
+    ASK(.tick = 1);
+    f.lock = IRX__LOCK_BUSY;
+    fail_over();
+    assert_true(ASK(.tick = 1)->is_open && page_has("'outcome':'interrupted'"));
+}
+
+static void a_failure_is_repeated_after_a_growing_delay_and_through_a_failover(void **state)
+{
+    (void)state;
+    f.limits = (irx_once_request){.attempts = 3, .retry_delay_ms = 10000};
+    assert_int_equal(end_request(ASK(.tick = 1), IRX_JOB_FAILED), IRX_EMISSED);
+    assert_true(was_reported(1, "failed in attempt 1, and is repeated in 10000 ms"));
+    const request *r = ASK(.tick = 1, .grace_ms = 100);
+    assert_starts_after(r, 10000, 2);
+    assert_int_equal(end_request(r, IRX_JOB_FAILED), IRX_EMISSED);
+    pass_time(5000);
+    fail_over();
+    r = ASK(.tick = 1);
+    assert_starts_after(r, 15000, 3);
+    assert_int_equal(end_request(r, IRX_JOB_FAILED), 0);
+    assert_true(is_declined(ASK(.tick = 1)) && has_started(ASK(.tick = 2), 1));
+}
+
+static void a_clock_that_is_behind_does_not_extend_the_delay(void **state)
+{
+    (void)state;
+    f.limits.attempts = 2;
+    end_request(ASK(.tick = 1), IRX_JOB_FAILED);
+    f.facts.wall_ms -= 86400000;
+    assert_starts_after(ASK(.tick = 1), 1000, 2);
+}
+
+static void later_ticks_treat_the_delay_as_part_of_the_run(void **state)
+{
+    (void)state;
+    f.limits.attempts = 2;
+    end_request(ASK_AS(SKIP, .tick = 1), IRX_JOB_FAILED);
+    const request *again = ASK_AS(SKIP, .tick = 1);
+    assert_true(is_declined(ASK_AS(SKIP, .tick = 2)));
+    const request *later = ASK_AS(WAIT, .tick = 3, .grace_ms = 100);
+    assert_starts_after(again, 1000, 2);
+    end_request(again, IRX_JOB_DONE);
+    assert_true(has_started(later, 1));
+}
+
+static void limits_cost_a_healthy_run_no_write_and_repeat_no_manual_run(void **state)
+{
+    (void)state;
+    f.limits = (irx_once_request){.attempts = 3, .time_limit_ms = 1000};
+    assert_int_equal(end_request(ASK(.tick = 1), IRX_JOB_DONE), 0);
+    pass_time(5000);
+    assert_true(f.writes == 2 && f.reports == 0);
+    assert_int_equal(end_request(ASK(.mode = IRX_ONCE_MANUAL), IRX_JOB_FAILED), 0);
+}
+
+static void a_run_that_reaches_its_time_limit_has_failed(void **state)
+{
+    (void)state;
+    f.limits.time_limit_ms = 1000;
+    f.facts.drain_limit_ms = DRAIN_MS;
+    const request *r = ASK(.tick = 1, .retry = true);
+    pass_time(999);
+    assert_int_equal(abort_of(r), IRX_ABORT_NONE);
+    pass_time(1);
+    assert_int_equal(abort_of(r), IRX_ABORT_ASKED);
+    assert_int_equal(complete_request(r), 0);
+    assert_true(page_has("'outcome':'failed'") && page_has("its time limit of 1000 ms"));
+    assert_true(!f.needs.has_abandoned && is_declined(ASK(.tick = 1, .retry = true)));
+}
+
+static void an_abandoned_run_loses_its_lock_and_its_term(void **state)
+{
+    (void)state;
+    f.limits.time_limit_ms = 1000;
+    f.facts.drain_limit_ms = DRAIN_MS;
+    const request *r = ASK_AS(SKIP, .tick = 1);
+    pass_time(1000 + DRAIN_MS - 1);
+    assert_non_null(f.lock_cookie);
+    pass_time(1);
+    assert_int_equal(abort_of(r), IRX_ABORT_ABANDONED);
+    assert_true(!f.lock_cookie && !f.needs.is_busy && f.needs.has_abandoned);
+    assert_int_equal(complete_request(r), 0);
+    assert_true(page_has("'outcome':'failed'"));
+    const request *next = ASK_AS(SKIP, .tick = 2);
+    assert_true(next->is_open);
+    lead(TERM + 1);
+    assert_true(has_started(next, 1) && !f.needs.has_abandoned);
+}
+
+static void a_job_goes_on_while_another_delays_the_next_term(void **state)
+{
+    (void)state;
+    const request *other = ASK(.job = "b", .tick = 1);
+    ASK(.tick = 1);
+    ASK(.mode = IRX_ONCE_ABORT);
+    assert_starts_after(ASK(.tick = 2), PATIENCE_MS, 1);
+    assert_int_equal(abort_of(other), IRX_ABORT_NONE);
+}
+
+static void an_abort_ends_the_attempts_and_spares_later_runs(void **state)
+{
+    (void)state;
+    f.limits.attempts = 3;
+    f.facts.drain_limit_ms = DRAIN_MS;
+    for (int64_t tick = 1; tick <= 2; tick++) {
+        const request *r = ASK(.tick = tick);
+        assert_true(has_started(r, 1) && abort_of(r) == IRX_ABORT_NONE);
+        assert_true(is_declined(ASK(.mode = IRX_ONCE_ABORT)) && abort_of(r) == IRX_ABORT_ASKED);
+        assert_int_equal(end_request(r, IRX_JOB_INTERRUPTED), 0);
+    }
+    assert_int_equal(end_request(ASK(.tick = 3), IRX_JOB_FAILED), IRX_EMISSED);
+    const request *again = ASK(.tick = 3);
+    ASK(.mode = IRX_ONCE_ABORT);
+    assert_true(is_declined(again));
+}
+
+static void an_abort_reaches_a_runner_that_no_longer_leads(void **state)
+{
+    (void)state;
+    const request *r = ASK_AS(SKIP, .tick = 1);
+    follow(TERM + 1);
+    set_page("{'a':{'outcome':'interrupted','tick':1,'term':5,'attempt':1,'abort':7}}");
+    assert_true(abort_of(r) == IRX_ABORT_ABANDONED && !f.lock_cookie && f.needs.resets);
+}
+
+int run_limit_cases(void)
+{
+    static const struct CMUnitTest tests[] = {
+        CASE(a_tick_fails_when_five_runners_have_died),
+        CASE(a_handover_does_not_count_even_if_the_run_outlasts_it),
+        CASE(the_last_attempt_is_not_given_up_while_it_holds_its_lock),
+        CASE(a_failure_is_repeated_after_a_growing_delay_and_through_a_failover),
+        CASE(a_clock_that_is_behind_does_not_extend_the_delay),
+        CASE(later_ticks_treat_the_delay_as_part_of_the_run),
+        CASE(limits_cost_a_healthy_run_no_write_and_repeat_no_manual_run),
+        CASE(a_run_that_reaches_its_time_limit_has_failed),
+        CASE(an_abandoned_run_loses_its_lock_and_its_term),
+        CASE(a_job_goes_on_while_another_delays_the_next_term),
+        CASE(an_abort_ends_the_attempts_and_spares_later_runs),
+        CASE(an_abort_reaches_a_runner_that_no_longer_leads),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

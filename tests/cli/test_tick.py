@@ -249,3 +249,26 @@ def test_a_command_has_its_last_success_and_its_failure_is_kept(place, tmp_path)
         assert place.ask("run", "--tick", str(tick), "sh", "-c", script).returncode == status
     assert (tmp_path / "ran").read_text().split() == ["[]", "[1]", "[1]"]
     assert jobs(place)[0]["lastFailure"]["message"] == "the command exited with status 3"
+
+
+def test_attempts_repeat_a_command_that_fails(place, tmp_path):
+    line = ["--tick", "1", "--attempts", "3", "--retry-delay", "1ms", "--timeout", "10s"]
+    assert place.ask("run", *line, "sh", "-c", "echo >> ran; exit 3").returncode == 3
+    assert (tmp_path / "ran").read_text() == "\n" * 3
+
+
+def test_a_command_is_ended_at_its_time_limit_or_on_request(place, tmp_path):
+    line = ["--job", "export", "--retry", "--timeout", "10s", "--tick"]
+    assert place.ask("run", *line, "1", "--time-limit", "50ms", "sleep", "600").returncode == 124
+    assert "time limit of 50 ms" in jobs(place)[0]["lastFailure"]["message"]
+    with place.running(*line, "2", "sh", "-c", FOREVER) as host:
+        eventually((tmp_path / "pid").exists)
+        assert place.ask("jobs", "--abort", "export").returncode == 0
+        assert host.wait(LIMIT) == 124
+    assert "on request" in jobs(place)[0]["lastFailure"]["message"]
+
+
+@pytest.mark.parametrize("option", ["--attempts", "--retry-delay", "--time-limit"])
+def test_a_bad_limit_is_refused_by_name(place, option):
+    refused = place.ask("run", "--tick", "1", option, "0", "true")
+    assert (refused.returncode, f'{option} is "0"' in refused.stderr) == (64, True)

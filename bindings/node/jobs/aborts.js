@@ -87,8 +87,10 @@ class Aborts {
     };
     let value;
     try {
+      // The event loop may have stood still since the run was granted, for so long that its lock is gone.
+      const result = this.#handle.onceAborted(ticket)?.isAbandoned ? undefined : fn(run);
       run.update(this.#handle);
-      if (!run.reason) value = await Promise.race([fn(run), run.abandoned]);
+      value = await Promise.race([result, run.abandoned]);
     } catch (/** @type {any} */ error) {
       const reason = end();
       if (reason && error !== reason && error?.cause !== reason) reason.cause = error;

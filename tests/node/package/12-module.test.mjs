@@ -63,6 +63,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     (name) => name !== 'constructor',
   );
   assert.deepEqual(surface.sort(), [
+    'abortJob',
     'addVoter',
     'ask',
     'connected',

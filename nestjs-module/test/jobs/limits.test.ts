@@ -1,0 +1,41 @@
+/** Jobs that hang or throw. */
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { Injectable, Logger } from '@nestjs/common';
+import { LeaderElectionService, LeaderInterval } from '@interrex/nestjs';
+import type { JobRun } from 'interrex';
+import { bootWith, closeAll, uniqueName, until } from '../support.js';
+
+describe('the limits of a job', () => {
+  afterEach(closeAll);
+
+  it('let it go on after a run that throws, and then never ends', async () => {
+    const attempts: number[] = [];
+    @Injectable()
+    class Work {
+      @LeaderInterval(100, { name: 'export', overlap: 'skip', attempts: 3, retryDelay: 1 })
+      async work({ attempt }: JobRun) {
+        if (attempts.push(attempt) === 1) throw new Error('502');
+        if (attempts.length === 2) await new Promise(() => {});
+      }
+    }
+    const app = await bootWith(
+      { name: uniqueName(), timeout: 60_000, drainLimit: 20 },
+      { providers: [Work] },
+    );
+    await until('it hangs', () => attempts.length === 2);
+    await app.get(LeaderElectionService).abortJob('export');
+    await until('it runs again', () => attempts.length > 2);
+    assert.deepEqual(attempts.slice(0, 3), [1, 2, 1]);
+  });
+
+  it('are named in a warning for retry: 3', () => {
+    const warn = mock.method(Logger.prototype, 'warn', () => {});
+    try {
+      LeaderInterval(100, { retry: 3 as never })({}, 'work', { value: async () => {} });
+      assert.match(String(warn.mock.calls[0]?.arguments[0]), /retry is 3.*use attempts: 3/);
+    } finally {
+      warn.mock.restore();
+    }
+  });
+});

@@ -1,0 +1,145 @@
+'use strict';
+// attempts, timeLimit and abortJob(): a job that throws, hangs or ends its process harms nothing else.
+
+const assert = require('node:assert/strict');
+const { execFile } = require('node:child_process');
+const { once } = require('node:events');
+const { it } = require('node:test');
+const fence = require('interrex/fence');
+const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
+const { startRedis } = require('../support/redis.js');
+
+const inMemory = (more) => ({ name: freshName(), url: 'memory:', timeout: 60_000, ...more });
+const recordOf = async (election) => (await election.jobs()).find(({ job }) => job === 'job');
+const messages = (election, code) =>
+  election.log.flatMap(([, it]) => (it?.code === code ? [it.message] : []));
+const aborted = ({ signal }) => once(signal, 'abort');
+const hang = () => new Promise(() => {});
+
+async function onRedis(t, more) {
+  const redis = await startRedis();
+  t.after(() => redis.stop());
+  return { name: freshName(), url: redis.url, links: 'off', timeout: 10_000, ...more };
+}
+
+it('repeats a run that throws, and rejects with the last error', async (t) => {
+  const election = await leading(t, inMemory());
+  const fail = ({ attempt }) => Promise.reject(new Error(`502 in ${attempt}`));
+  await assert.rejects(
+    election.runOnce('job', 1, fail, { attempts: '3', retryDelay: 5 }),
+    /502 in 3/,
+  );
+  await until(() => messages(election, 'HANDLER_FAILED').length === 2, 'two warnings');
+  assert.match(messages(election, 'HANDLER_FAILED')[1], /repeated in 10 ms: 502 in 2/);
+  assert.deepEqual(messages(election, 'NOT_LEADER'), []);
+});
+
+it('a member that starts during the delay makes the next attempt', async (t) => {
+  const options = inMemory();
+  const [first, second] = [await leading(t, options), await started(t, options)];
+  const policy = { attempts: 2, retryDelay: 3_600_000 };
+  first.every('job', 100, () => Promise.reject(new Error('502')), policy);
+  await until(() => messages(first, 'HANDLER_FAILED').length, 'the failure');
+  const { tick } = await recordOf(first);
+  await first.stop();
+  await second.whenLeader();
+  const run = await new Promise((resolve) =>
+    second.every('job', 100, resolve, { ...policy, retryDelay: 1 }),
+  );
+  assert.deepEqual([run.tick, run.attempt], [tick, 2]);
+});
+
+it('counts an attempt that ends its process, but not one that outlasts a stop', async (t) => {
+  const options = await onRedis(t, { drainLimit: 1000 });
+  const attempt = (ending) => {
+    const program = `
+      const election = new (require('interrex').Election)(${JSON.stringify(options)});
+      const job = ({ attempt }) => new Promise(() => { console.log(String(attempt)); ${ending} });
+      election.start().then(() => election.runOnce('job', 1, job, { attempts: 2 })).then(() => election.stop());`;
+    return new Promise((resolve) =>
+      execFile(process.execPath, ['-e', program], { cwd: __dirname }, (_, out) =>
+        resolve(out.trim()),
+      ),
+    );
+  };
+  assert.equal(await attempt('election.stop().then(() => process.exit())'), '1');
+  assert.equal(await attempt('process.exit(1)'), '2');
+  assert.equal(await attempt('setImmediate(() => { throw new Error(); })'), '3');
+  assert.equal(await attempt('process.exit(1)'), '');
+});
+
+it('a time limit fails the run, and leaves the leadership alone', async (t) => {
+  const election = await leading(t, inMemory({ drainLimit: 60_000 }));
+  const { value: other } = await election.runOnce('other', 1, (run) => run.leadership);
+  await assert.rejects(
+    election.runOnce('job', 1, aborted, { timeLimit: 20, attempts: 2, retryDelay: 1 }),
+    { code: 'CANCELLED', message: /time limit of 20 ms/ },
+  );
+  assert.deepEqual(await election.runOnce('job', 2, (run) => run.signal.aborted), { value: false });
+  const { recent, lastFailure } = await recordOf(election);
+  assert.deepEqual(
+    recent.slice(0, -1).map((run) => run.outcome),
+    ['failed', 'failed'],
+  );
+  assert.match(lastFailure.message, /time limit/);
+  assert.ok(other.check());
+  await election.stop();
+  assert.ok(new Proxy(other, {}).signal.aborted);
+});
+
+it('refuses the writes of an abandoned run, and changes the term after other runs', async (t) => {
+  const election = await leading(t, inMemory({ drainLimit: 20 }));
+  const { term } = election;
+  let finish, resume, writes;
+  const other = election.runOnce('other', 1, () => new Promise((resolve) => (finish = resolve)));
+  const write = async ({ leadership }) => {
+    await new Promise((resolve) => (resume = resolve));
+    assert.throws(() => fence.print(leadership.token), { code: 'FENCED' });
+    await assert.rejects(election.publish(1), { code: 'NOT_LEADER' });
+  };
+  const run = election.runOnce('job', 1, (it) => (writes = write(it)), { overlap: 'skip' });
+  await until(() => finish && resume, 'both runs');
+  await Promise.all([election.abortJob('job'), assert.rejects(run, /aborted on request/)]);
+  resume();
+  await writes;
+  assert.equal((await election.whenLeader()).term, term);
+  finish('done');
+  assert.deepEqual(await other, { value: 'done' });
+  const next = await election.runOnce('job', 2, (it) => it.leadership.term, { overlap: 'skip' });
+  assert.ok(next.value > term);
+});
+
+it('abortJob frees the lock of a former leader', async (t) => {
+  const options = await onRedis(t, { drainLimit: 20 });
+  const [first, second] = [await leading(t, options), await started(t, options)];
+  await acquainted(first, second);
+  let hangs = false;
+  const run = first.runOnce('job', 1, () => ((hangs = true), hang()), { overlap: 'wait' });
+  await until(() => hangs, 'the run');
+  await first.transfer(second.id);
+  await second.whenLeader();
+  await Promise.all([second.abortJob('job'), assert.rejects(run, { code: 'CANCELLED' })]);
+  assert.ok(await second.runOnce('job', 2, () => {}, { overlap: 'wait' }));
+  await assert.rejects(second.abortJob('typo'), { code: 'STATE' });
+  await Promise.all([first.stop(), second.stop()]);
+});
+
+it('limits the time of a manual run', async (t) => {
+  const election = await leading(t, inMemory({ drainLimit: 60_000 }));
+  election.every('job', 366 * 86_400_000, aborted, { timeLimit: 200, attempts: 3 });
+  await election.runNow('job');
+  const message = await until(() => messages(election, 'HANDLER_FAILED')[0], 'the error');
+  assert.match(message, /job "job" failed: the run was aborted at its time limit/);
+});
+
+it('refuses a bad value by name', async (t) => {
+  const election = await leading(t, inMemory());
+  for (const [options, message] of [
+    [{ attempts: 0 }, /attempts is 0.*whole number/],
+    [{ attempts: 1.5 }, /attempts is 1.5/],
+    [{ retryDelay: -1 }, /retryDelay is -1.*milliseconds/],
+    [{ timeLimit: '1h' }, /timeLimit is .*milliseconds/],
+    [{ retry: 3 }, /use attempts/],
+  ])
+    assert.throws(() => election.every('job', 1000, hang, options), message);
+});

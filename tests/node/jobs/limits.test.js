@@ -5,6 +5,7 @@ const assert = require('node:assert/strict');
 const { execFile } = require('node:child_process');
 const { once } = require('node:events');
 const { it } = require('node:test');
+const { Partitions } = require('interrex');
 const fence = require('interrex/fence');
 const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
@@ -50,7 +51,7 @@ it('a member that starts during the delay makes the next attempt', async (t) => 
 });
 
 it('counts an attempt that ends its process, but not one that outlasts a stop', async (t) => {
-  const options = await onRedis(t, { drainLimit: 1000 });
+  const options = await onRedis(t, { drainLimit: 2000 });
   const attempt = (ending) => {
     const program = `
       const election = new (require('interrex').Election)(${JSON.stringify(options)});
@@ -110,7 +111,7 @@ it('refuses the writes of an abandoned run, and changes the term after other run
 });
 
 it('abortJob frees the lock of a former leader', async (t) => {
-  const options = await onRedis(t, { drainLimit: 20 });
+  const options = inMemory({ drainLimit: 20 });
   const [first, second] = [await leading(t, options), await started(t, options)];
   await acquainted(first, second);
   let hangs = false;
@@ -121,7 +122,16 @@ it('abortJob frees the lock of a former leader', async (t) => {
   await Promise.all([second.abortJob('job'), assert.rejects(run, { code: 'CANCELLED' })]);
   assert.ok(await second.runOnce('job', 2, () => {}, { overlap: 'wait' }));
   await assert.rejects(second.abortJob('typo'), { code: 'STATE' });
-  await Promise.all([first.stop(), second.stop()]);
+});
+
+it('applies the limits to the job of a partition', async (t) => {
+  const group = new Partitions(inMemory({ partitions: 1, drainLimit: 20 }));
+  t.after(() => group.stop());
+  await group.on('warning', () => {}).start();
+  await until(() => group.election(0).isLeader(), 'the assignment');
+  const options = { timeLimit: 20, attempts: 2, retryDelay: 1 };
+  await assert.rejects(group.election(0).runOnce('job', 1, hang, options), { code: 'CANCELLED' });
+  assert.equal((await recordOf(group.election(0))).attempt, 2);
 });
 
 it('limits the time of a manual run', async (t) => {

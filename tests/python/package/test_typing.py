@@ -111,7 +111,7 @@ def test_what_is_promised_is_there():
                 "value",
             ),
             *("connected", "receive", "set_voters", "add_voter", "remove_voter"),
-            *("run_once", "every", "jobs", "reset_job", "pause_job", "resume_job"),
+            *("run_once", "every", "jobs", "reset_job", "pause_job", "resume_job", "abort_job"),
             *("is_caught_up", "wait_caught_up"),
             *("lock", "lock_holder", "job_conflict", "successions", "ask", "handle", "run_now"),
         }

@@ -374,12 +374,12 @@ class StandIn {
   }
 
   /** @param {number} ticket */
-  onceAborted() {
-    return null;
-  }
-
   onceLastSuccess(ticket) {
     return this.#ticks.lastSuccess(ticket);
+  }
+
+  onceAborted() {
+    return null;
   }
 
   graceExtension() {

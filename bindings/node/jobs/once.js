@@ -14,11 +14,12 @@ const { jobOptionNames, readJobOptions, retries } = require('./options.js');
 const { asNumber } = require('../common/settings.js');
 const { shown } = require('../common/values.js');
 
+/** @import { AbortHandle } from './aborts.js' */
 /** @import { Frame } from '../supervision/current.js' */
 /** @import { JobRecord, JobRun, Leadership, RunOnceOptions, Token } from '../index.js' */
 /** @import { Requests } from '../election/requests.js' */
 /**
- * @typedef {{ onceBegin(request: object): number, onceEnd(ticket: number, outcome: number, isComplete?: boolean): boolean, onceFail(ticket: number, name: string, message: string): boolean, onceLastSuccess(ticket: number): number | null, jobs(): string } & import('./aborts.js').AbortHandle} Handle
+ * @typedef {{ onceBegin(request: object): number, onceEnd(ticket: number, outcome: number, isComplete?: boolean): boolean, onceFail(ticket: number, name: string, message: string): boolean, onceLastSuccess(ticket: number): number | null, jobs(): string } & AbortHandle} Handle
  * @typedef {{ attempt: number, token: Token }} Answer
  */
 

@@ -38,11 +38,19 @@ static int64_t held_back_ms(int job)
     return 0;
 }
 
+/* A failed run delays its own job on purpose, and so does an abandoned one. */
+static bool is_delayed(int job)
+{
+    const irx__job *found = irx__job_get(w.members[w.leader].ticks, names[job]);
+    const irx__call *first = found->calls.first;
+    return w.now_ms < found->awaits_term_until_ms || (first && w.now_ms < first->delayed_until_ms);
+}
+
 void check_bound(void)
 {
     const unsigned waiting = waiting_jobs();
     for (int job = 0; job < JOBS; job++) {
-        if (!(waiting >> job & 1)) {
+        if (!(waiting >> job & 1) || is_delayed(job)) {
             w.served_ms[job] = w.now_ms;
             continue;
         }

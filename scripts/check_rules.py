@@ -219,6 +219,8 @@ RULES = [
             "bindings/python/interrex/_feed/state.py",  # the times that a status shows
             "bindings/node/jobs/schedule/*",  # their ticks are times of the wall clock
             "bindings/python/interrex/_jobs/period_plan.py",
+            "bindings/node/jobs/run-now.js",  # whether such a tick is in the past
+            "bindings/python/interrex/_calls/run_now.py",
             "nestjs-module/src/jobs/cron-jitter.ts",
             "nestjs-module/src/jobs/job-decorator.ts",
         ),

@@ -9,6 +9,7 @@ import type {
   JobRecord,
   JobRun,
   PeriodicJob,
+  RunNowOptions,
   RunOnceOptions,
 } from './jobs/job-types.js';
 import type { Lock, LockHolder, WithLockOptions } from './locks/lock-types.js';
@@ -26,7 +27,13 @@ export {
 } from './jobs/job-types.js';
 export type { Lock, LockHolder, WithLockOptions } from './locks/lock-types.js';
 export type { LeadOptions, RunOptions } from './supervision/lead-types.js';
-export type { JobOutcome, JobRecord, JobRun, RunOnceOptions } from './jobs/job-types.js';
+export type {
+  JobOutcome,
+  JobRecord,
+  JobRun,
+  RunNowOptions,
+  RunOnceOptions,
+} from './jobs/job-types.js';
 export {
   Partitions,
   type Assignment,
@@ -309,7 +316,7 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    * Runs a scheduler's job on the leader, outside its schedule, and resolves once it has started. Rejects as `ask()` does,
    * with `NO_HANDLER` if the leader lacks the job, or with `SKIPPED` if `overlap` forbids a run now.
    */
-  runNow(job: string, options?: AskOptions): Promise<void>;
+  runNow(job: string, options?: AskOptions | RunNowOptions): Promise<void>;
   /** No member starts a tick of the job until it is resumed, or until `until`. Rejects with `STATE` for an unknown job. */
   pauseJob(job: string, options?: { until?: Date | number | string | undefined }): Promise<void>;
   /** Ends a pause. Its ticks are not made up. */

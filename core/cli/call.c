@@ -2,6 +2,7 @@
 #include "base/json.h"
 #include "base/url_shown.h"
 #include "cli/cli.h"
+#include "cli/moment.h"
 #include "features/groups/ownership.h"
 #include "os/clock.h"
 #include "os/signals.h"
@@ -83,8 +84,8 @@ static irx_event *await_answer(irx_election *election, uint64_t ticket)
     }
 }
 
-/* With a `job`, only the timeout of `call` counts. */
-static int ask(irx_election *election, const irx_call *call, const char *job)
+/* With a `job`, only the timeout of `call` counts. Its `tick` is -1 if none is given. */
+static int ask(irx_election *election, const irx_call *call, const char *job, int64_t tick)
 {
     uint64_t ticket;
     irx_error error;
@@ -92,8 +93,10 @@ static int ask(irx_election *election, const irx_call *call, const char *job)
         cli_say("cannot catch signals: %s", strerror(errno));
         return CLI_INTERNAL;
     }
-    const int failed = job ? irx_election_run_now(election, job, call->timeout_ms, &ticket, &error)
-                           : irx_election_ask(election, call, &ticket, &error);
+    const int failed =
+        tick >= 0 ? irx_election_run_tick(election, job, tick, call->timeout_ms, &ticket, &error)
+        : job     ? irx_election_run_now(election, job, call->timeout_ms, &ticket, &error)
+                  : irx_election_ask(election, call, &ticket, &error);
     if (failed) {
         cli_say_error(&error);
         return error.code == IRX_ECONFIG || error.code == IRX_ETOOLARGE ? CLI_USAGE
@@ -135,13 +138,13 @@ int64_t cli_call_wait(const cli_arguments *arguments, int64_t default_ms)
     return wait_ms < INT32_MAX ? wait_ms : INT32_MAX;
 }
 
-static int look_and_ask(cli_arguments *arguments, irx_call call, const char *job)
+static int look_and_ask(cli_arguments *arguments, irx_call call, const char *job, int64_t tick)
 {
     call.timeout_ms = cli_call_wait(arguments, IRX_CALL_DEFAULT_MS);
     int status = CLI_USAGE;
     irx_election *election = call.timeout_ms > 0 ? cli_look(arguments, &status) : NULL;
     if (election) {
-        status = check_members(election, call.key) ? ask(election, &call, job) : CLI_USAGE;
+        status = check_members(election, call.key) ? ask(election, &call, job, tick) : CLI_USAGE;
         irx_election_close(election);
     }
     return status;
@@ -160,10 +163,18 @@ int cli_ask(cli_arguments *arguments)
                            .data = payload,
                            .length = strlen(payload),
                            .key = arguments->given[CLI_KEY]};
-    return look_and_ask(arguments, call, NULL);
+    return look_and_ask(arguments, call, NULL, -1);
 }
 
 int cli_run_now(cli_arguments *arguments)
 {
-    return look_and_ask(arguments, (irx_call){0}, arguments->given[CLI_RUN_NOW]);
+    const char *text = arguments->given[CLI_TICK];
+    int64_t tick = -1;
+    if (text && !cli_read_tick(text, &tick)) {
+        cli_say("--tick is \"%s\": it must be a time with its zone, such as 2030-01-31T03:00:00Z, "
+                "or Unix milliseconds",
+                text);
+        return CLI_USAGE;
+    }
+    return look_and_ask(arguments, (irx_call){0}, arguments->given[CLI_RUN_NOW], tick);
 }

@@ -83,6 +83,17 @@ static void print_manual_run(const table *t, const irx__manual_run *run)
                                          run->runner});
 }
 
+static void print_gap(const table *t, const irx__gap *gap)
+{
+    char tick[IRX__TICK_TEXT_SIZE];
+    if (gap->count > 0) {
+        printf("%*s  missed:       %s%" PRId64 " %s %s (%s)\n", t->width, "",
+               gap->is_estimated ? "about " : "", gap->count,
+               gap->count > 1 ? "ticks from" : "tick at", irx__tick_text(gap->first, tick),
+               irx__gap_cause_text(gap->cause));
+    }
+}
+
 /* A job that has always been done keeps to one line. */
 static void print_history(const table *t, const irx__tick_record *record)
 {
@@ -96,6 +107,9 @@ static void print_history(const table *t, const irx__tick_record *record)
             putchar(" >.FI"[runs[i].outcome]);
         }
         printf(" (%d of %d failed or interrupted)\n", (int)failures, (int)count);
+    }
+    for (size_t i = IRX__GAPS_KEPT; i-- > 0;) {
+        print_gap(t, &record->misses.gaps[i]);
     }
     if (failure) {
         char tick[IRX__TICK_TEXT_SIZE];
@@ -124,12 +138,16 @@ static void print_row(void *argument, const char *job, const irx__tick_record *r
         snprintf(next, sizeof next, "%s%s", irx__tick_text(record->next, due),
                  irx__job_overdue_ms(record) > IRX_GRACE_DEFAULT_MS ? " (overdue)" : "");
     }
-    char runner[IRX__RUNNER_MAX + 48];
+    char runner[IRX__RUNNER_MAX + 80];
     const int length =
         snprintf(runner, sizeof runner, "%s", record->runner[0] ? record->runner : "-");
     if (record->skips > 0 && ((const table *)argument)->width > 0) { /* a pipe keeps its columns */
         snprintf(runner + length, sizeof runner - (size_t)length, "  (%" PRId64 " skipped)",
                  record->skips);
+    }
+    if (record->misses.count > 0 && ((const table *)argument)->width > 0) {
+        const size_t at = strlen(runner);
+        snprintf(runner + at, sizeof runner - at, "  (%" PRId64 " missed)", record->misses.count);
     }
     print_cells(argument, (const char *const[]){job, tick, irx_job_outcome_text(record->outcome),
                                                 took, next, runner});
@@ -191,6 +209,10 @@ static bool read_change(const cli_arguments *arguments, change *wanted)
     }
     if (arguments->given[CLI_WAIT] && !arguments->given[CLI_RUN_NOW]) {
         cli_say("--wait needs --run");
+        return false;
+    }
+    if (arguments->given[CLI_TICK] && !arguments->given[CLI_RUN_NOW]) {
+        cli_say("--tick needs --run");
         return false;
     }
     if (until && !arguments->given[CLI_PAUSE]) {

@@ -74,6 +74,12 @@ static bool read_time(const char *at, int64_t *at_ms)
     return *at == '\0' && *at_ms > 0;
 }
 
+bool cli_read_tick(const char *text, int64_t *tick)
+{
+    const char *at = text;
+    return (take_number(&at, 13, IRX_TICK_MAX, tick) && *at == '\0') || read_time(text, tick);
+}
+
 bool cli_read_moment(const char *text, int64_t now_ms, int64_t *at_ms)
 {
     const int64_t duration_ms = strpbrk(text, "smhd") ? cli_time(text) : -1;

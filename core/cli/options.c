@@ -28,9 +28,10 @@ const cli_option cli_options[CLI_KEYS + 1] = {
     [CLI_RESTART] = {"restart", 0, NULL, CLI_RUN, "restart the command when it exits"},
     [CLI_AT_LEAST] = {"at-least", 0, "TIME", CLI_RUN,
                       "keep leadership for at least this long, even if the command exits sooner"},
-    [CLI_TICK] = {"tick", 0, "TICK", CLI_RUN,
-                  "run the command once for this tick among all hosts: minute (the nearest full "
-                  "minute), or a number"},
+    [CLI_TICK] =
+        {"tick", 0, "TICK", CLI_RUN | CLI_JOBS,
+         "run the command once for this tick among all hosts: minute (the nearest full "
+         "minute), or a number; with jobs --run: the past tick to run, such as 2030-01-31T03:00Z"},
     [CLI_RETRY] = {"retry", 0, NULL, CLI_RUN, "with --tick: run it again if it is interrupted"},
     [CLI_ATTEMPTS] = {"attempts", 0, "N", CLI_RUN,
                       "with --tick: run it up to N times if it fails or is interrupted"},
@@ -235,7 +236,7 @@ static int key_of(int value)
     return value;
 }
 
-static int check_values(const cli_arguments *arguments)
+static int check_values(const cli_arguments *arguments, const cli_verb *verb)
 {
     const char *status = arguments->given[CLI_CONFLICT_STATUS];
     uint64_t number;
@@ -258,7 +259,10 @@ static int check_values(const cli_arguments *arguments)
         cli_say("--http-host needs --http");
         return CLI_USAGE;
     }
-    return hosts && !cli_http_hosts_check(hosts) ? CLI_USAGE : cli_tick_check(arguments);
+    if (hosts && !cli_http_hosts_check(hosts)) {
+        return CLI_USAGE;
+    }
+    return strcmp(verb->name, "jobs") == 0 ? CLI_DONE : cli_tick_check(arguments);
 }
 
 static int check_rest(const cli_arguments *arguments, const cli_verb *verb)
@@ -288,7 +292,7 @@ static int check_rest(const cli_arguments *arguments, const cli_verb *verb)
                 "or --tick");
         return CLI_USAGE;
     }
-    return check_values(arguments);
+    return check_values(arguments, verb);
 }
 
 int cli_read(int count, char **words, const cli_verb *verb, cli_arguments *arguments)

@@ -328,8 +328,25 @@
     X(TICK_KEPT_AGAIN, "also if the partition comes and leaves again")                             \
     X(TICK_KEPT_GRACE, "its grace period begins again when the partition comes")                   \
     X(TICK_KEPT_RETRY, "with retry it is kept beyond its grace period")                            \
-    X(TICK_KEPT_LATEST, "until a later tick of its job has expired too")                           \
+    X(TICK_KEPT_LATEST, "until later ticks of its job have expired too")                           \
     X(TICK_KEPT_LATE, "and then gets no first attempt")                                            \
+    X(TICK_IN_TURN, "an overdue tick waits for the late run before it")                            \
+    X(TICK_IN_TURN_LIMIT, "but for one period at most")                                            \
+    X(TICK_IN_TURN_SLOW, "or half of one if the job is slow, so that it catches up")               \
+    X(TICK_IN_TURN_GRACE, "that wait costs no member its grace")                                   \
+    X(TICK_NEWEST, "with skip, only the newest of the waiting ticks runs")                         \
+    X(TICK_NEWEST_AWAITED, "a scheduler has a moment to ask for it")                               \
+    X(TICK_NEWEST_ONCE, "and ticks that come during the skips do not replace it")                  \
+    X(TICK_RESTORE, "a member restores what the store has lost")                                   \
+    X(TICK_RESTORE_STANDBY, "also a standby, since the leader may remember nothing")               \
+    X(TICK_RESTORE_BREAK, "but only after a break in the store's history")                         \
+    X(TICK_RESTORE_RESET, "and not over a reset that it has not seen")                             \
+    X(TICK_RESTORE_REMOVES, "a reset that the store has lost is repeated")                         \
+    X(TICK_RESTORE_PAUSE, "the later of two pauses or resumptions holds")                          \
+    X(TICK_RESTORE_RUNNING, "a member that stops forgets the ledger")                              \
+    X(TICK_GAP, "missed ticks are recorded")                                                       \
+    X(TICK_GAP_RUN, "one that runs after all no longer counts")                                    \
+    X(TICK_KEPT_EARLIER, "some superseded ticks stay too, since one may still be running")         \
     X(TICK_AHEAD, "a recorded tick far in the future does not cover the present one")              \
     X(TICK_BEFORE_JUMP, "but the ticks from before it stay covered")
 

@@ -500,7 +500,7 @@ typedef enum irx_once_mode {
     /* On the leader, records the tick as skipped, so that no successor runs it. */
     IRX_ONCE_OMIT,
     /* IRX_ONCE_RUN for a partition that is elsewhere: it waits while the election is stopped, and
-     * settles with nothing to do after `grace_ms`. With `retry`, a job's latest such request stays,
+     * settles with nothing to do after `grace_ms`. With `retry`, a job's latest such requests stay,
      * but only to repeat an interrupted run. */
     IRX_ONCE_KEEP,
     /* Aborts the job's runs in progress, on any member, and ends the attempts at its tick. Any member
@@ -512,7 +512,8 @@ typedef enum irx_once_mode {
  * job under the lock whose key is its name. So does `retry`, as far as the backend permits. */
 typedef enum irx_overlap {
     IRX_OVERLAP_ALLOW,
-    /* The tick is recorded as skipped, and settles with nothing to do. */
+    /* The tick is recorded as skipped, and settles with nothing to do. Of several ticks that wait
+     * while nothing runs, only the newest starts. */
     IRX_OVERLAP_SKIP,
     /* The tick waits its turn, and `grace_ms` does not count meanwhile. Beyond IRX_BACKLOG_MAX, the
      * oldest are skipped. */
@@ -636,6 +637,11 @@ IRX_API int64_t irx_period_due(int64_t period_ms, int64_t offset_ms, int64_t fro
  * run has started, IRX_ENOHANDLER if the leader lacks the job, and IRX_ESKIPPED if it is still running. */
 IRX_API int irx_election_run_now(irx_election *election, const char *job, int64_t timeout_ms,
                                  uint64_t *ticket, irx_error *error);
+
+/* Likewise, for a past tick, which the job's function gets in place of the present time. The call's data is
+ * {"job":…,"tick":…}. IRX_ECONFIG, at once or in the event: it is no past tick of the job. */
+IRX_API int irx_election_run_tick(irx_election *election, const char *job, int64_t tick,
+                                  int64_t timeout_ms, uint64_t *ticket, irx_error *error);
 
 /* The jobs as last received, as a JSON array; docs/jobs.md has the fields. It is empty until this member
  * has made a request. The caller frees it with irx_text_free. */

@@ -251,6 +251,9 @@ void irx__drive_result(irx_election *e, const irx_result *result)
 {
     const uint64_t renewal_id = e->last_op.kind == IRX_OP_RENEW ? e->last_op.id : 0;
     measure(e, result);
+    if (e->owner) {
+        irx__value_trace(e, result, !e->value_confirmed && !is_from_earlier_start(e, result));
+    }
     if (!is_from_earlier_start(e, result)) {
         note_record(e, result);
         irx__value_confirm(e, result);

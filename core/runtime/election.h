@@ -65,6 +65,14 @@ typedef struct irx__lease {
     bool is_steady;
 } irx__lease;
 
+/* Whether each value in the store has followed from the one before. */
+typedef struct irx__lineage {
+    irx_id epoch;
+    irx_id incarnation;
+    uint32_t breaks;  /* how often one may not have */
+    uint32_t repairs; /* how often the store has lost a value that this steady holder sends again */
+} irx__lineage;
+
 struct irx_election {
     /* any thread, without a lock */
     irx__snapshot snapshot;
@@ -157,6 +165,7 @@ struct irx_election {
     irx_id holder;                /* session and process of the record last received */
     irx_id holder_process;
     irx__waits waits;
+    irx__lineage lineage;
     irx_id last_followed;     /* the last leader other than this member; none: nobody */
     irx_id held;              /* its incarnation */
     uint64_t op_before_start; /* the id of the last operation of earlier starts */
@@ -212,6 +221,8 @@ void irx__packets_carry_part(const irx_election *child, const irx_event *packet)
 /* value.c, on the loop thread: checks by the first answer of a start that the store still has the
  * value. */
 void irx__value_confirm(irx_election *election, const irx_result *result);
+/* Keeps `lineage` up to date, and drops a value that the store has lost. For child elections only. */
+void irx__value_trace(irx_election *election, const irx_result *result, bool is_first);
 /* Takes over the published value, if the medium brought a newer one. */
 void irx__value_look(irx_election *election);
 /* Makes this the newest, unless it is already; false without memory. */

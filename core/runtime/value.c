@@ -65,6 +65,47 @@ void irx__value_tell(irx_election *e)
     irx__drive_hand(e, slot);
 }
 
+static void drop_value(irx_seat *seat)
+{
+    free(seat->value);
+    seat->value = NULL;
+    seat->value_length = 0;
+    seat->value_version = (irx_version){0, 0};
+    seat->value_changed = true;
+}
+
+/* Within one epoch and incarnation, an older version is only a late answer, unless it is a start's first. */
+void irx__value_trace(irx_election *e, const irx_result *result, bool is_first)
+{
+    static const irx_record absent;
+    const irx_record *record = result->has_record ? &result->record : &absent;
+    const bool is_absent = result->status == IRX_RESULT_ABSENT
+                               ? !(result->id & IRX__REQUESTED)
+                               : is_first && result->status == IRX_RESULT_OK;
+    if (!result->has_record && !is_absent) {
+        return;
+    }
+    irx__lineage *lineage = &e->lineage;
+    const irx_id epoch = irx_id_none(result->epoch) ? lineage->epoch : result->epoch;
+    const bool is_other = !irx_id_equal(epoch, lineage->epoch) ||
+                          !irx_id_equal(record->incarnation, lineage->incarnation);
+    const irx_version known = e->value ? e->value->version : (irx_version){0, 0};
+    lineage->epoch = epoch;
+    lineage->incarnation = record->incarnation;
+    if (known.term == 0 || !(is_other || is_first)) {
+        return;
+    }
+    if (!irx__version_is_newer(known, record->value)) {
+        lineage->breaks += is_other && irx__version_is_newer(record->value, known);
+    } else if (e->is_steady && irx__holds(e, NULL) && record->term == known.term &&
+               irx_id_equal(record->session, e->session)) {
+        lineage->repairs++;
+    } else {
+        lineage->breaks++;
+        drop_value(&e->seat);
+    }
+}
+
 /* A value from an earlier start counts, unless the first answer of this start shows that the store
  * has an older one or none. */
 void irx__value_confirm(irx_election *e, const irx_result *result)
@@ -81,11 +122,7 @@ void irx__value_confirm(irx_election *e, const irx_result *result)
     if (there.term > here.term || (there.term == here.term && there.index >= here.index)) {
         return;
     }
-    free(seat->value);
-    seat->value = NULL;
-    seat->value_length = 0;
-    seat->value_version = (irx_version){0, 0};
-    seat->value_changed = true;
+    drop_value(seat);
 }
 
 void irx__value_look(irx_election *e)

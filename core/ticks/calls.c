@@ -109,11 +109,12 @@ static void try_to_start(irx__ticks *ticks, irx__call *call)
         return;
     }
     if (irx__scheduled_holds_back(ticks, call) || irx__order_defers(ticks, call) ||
-        irx__abort_awaits_term(ticks, call->job)) {
+        irx__abort_awaits_term(ticks, call->job) || irx__backlog_waits(ticks, call)) {
         return;
     }
-    const irx__verdict verdict = irx__overlap_judge(ticks, call, &why);
-    if (verdict == IRX__START) {
+    irx__verdict verdict = irx__overlap_judge(ticks, call, &why);
+    verdict = verdict == IRX__START ? irx__backlog_choose(ticks, call) : verdict;
+    if (verdict == IRX__START || verdict == IRX__PASS) {
         /* Only under the lock: until then the last attempt may still finish. */
         if (!irx__attempts_give_up(ticks, call)) {
             record_call(ticks, call, verdict);
@@ -194,6 +195,7 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
     call->is_judged = true;
     call->is_first = call->is_first || !job->page;
     set_watching(ticks, call, verdict == IRX__WATCH || irx__overlap_is_queued(call, facts));
+    irx__backlog_extend_grace(ticks, call);
     if (verdict == IRX__SKIP) {
         irx__report_overtaken(ticks, call, &job->record);
         irx__call_finish(ticks, call, NULL);
@@ -248,6 +250,7 @@ static void expire(irx__ticks *ticks, irx__job *job)
             irx__ticks_wake_by(ticks, call->deadline_ms);
         } else if (waits && !is_obsolete(call) && !is_paused(ticks, call) &&
                    !irx__differing_explains(ticks, call)) {
+            irx__gaps_note_timeout(ticks, call);
             irx__report_timeout(ticks, call, &error);
             irx__call_finish(ticks, call, &error);
         } else {

@@ -41,6 +41,8 @@ typedef struct irx__call {
     bool is_watching;   /* a live leader runs its tick, so its grace period stands still */
     bool is_skipped;    /* it was due during a run, and is to be recorded as skipped */
     bool needs_recount; /* one of the lock's renewals was counted before it was due */
+    bool is_superseded; /* it is skipped for a newer tick, and not for a run */
+    bool is_newest;     /* earlier ticks were skipped for it */
     bool wants_lock;
     bool has_lost_lock; /* during its run */
     bool is_finished;   /* its run was completed under the lock, so it records that whoever leads */
@@ -73,6 +75,7 @@ typedef struct irx__call {
     int64_t leaves_ms;       /* when it stops waiting for that leader to open the ledger */
     int64_t defers_to;       /* the last earlier tick for which it gave the leadership away */
     int64_t defers_until_ms; /* when it stops doing so; 0: it never has */
+    int64_t behind_tick;     /* of the last late run that extended its grace period */
     int64_t until_ms;        /* of the pause that it asks for */
     int64_t manual_at_ms;    /* with which it last tried to record a manual run */
     int64_t last_success;    /* of its job, when its run started */
@@ -113,12 +116,15 @@ struct irx__job {
     uint64_t skip_term;       /* in which a skip was reported since its last start; 0: none */
     uint64_t stranded_term;   /* of the leader that left a tick unanswered; 0: none */
     int64_t stranded_until_ms;
-    uint64_t overdue_term; /* the leadership that found it overdue, with no tick to run */
-    int64_t mark_at_ms;    /* when that leadership marks it */
-    char *compared;        /* its schedule here, until that is compared with the leader's */
-    int64_t compare_at_ms; /* 0: they were not seen to differ */
-    bool has_differed;     /* a difference was reported */
-    bool is_renamed;       /* a former name was reported */
+    uint64_t overdue_term;    /* the leadership that found it overdue, with no tick to run */
+    int64_t mark_at_ms;       /* when that leadership marks it */
+    char *compared;           /* its schedule here, until that is compared with the leader's */
+    int64_t compare_at_ms;    /* 0: they were not seen to differ */
+    bool has_differed;        /* a difference was reported */
+    int64_t gathers_until_ms; /* when it stops waiting for newer ticks; 0: it has no backlog */
+    bool keeps_retries;       /* it counts among `retrying_jobs` */
+    irx__gap timed_out;       /* the ticks that have timed out here since its last recorded one */
+    bool is_renamed;          /* a former name was reported */
     struct {
         uint64_t lacking_term;
         int64_t leaves_ms;
@@ -130,7 +136,20 @@ struct irx__job {
 
 typedef IRX__QUEUE(irx__job) irx__job_list;
 
+/* A page as the store last showed it, before any break in its history. */
+typedef struct irx__memory {
+    char *text; /* null: none */
+    size_t length;
+    irx_version version;
+    uint32_t breaks; /* these two as in the last view */
+    uint32_t repairs;
+    bool is_doubted; /* the store may lack some of it */
+} irx__memory;
+
 struct irx__page {
+    irx__memory memory;
+    int64_t reset_ms; /* of the last reset of one of its jobs, which only grows; 0: none */
+    bool is_restored; /* it has remembered changes that the store lacks */
     irx__job_list jobs;
     size_t reserved;
     bool has_more;   /* another page follows */
@@ -175,7 +194,11 @@ struct irx__ticks {
     irx__job_set listed;     /* by the standbys */
     uint64_t lost_lock_term; /* of the last leadership in which a run lost its lock; 0: none */
     uint64_t missed;
-    irx__tick_facts facts; /* of the last advance */
+    size_t retrying_jobs;   /* that keep expired ticks for another attempt */
+    bool must_merge;        /* the pages are to be loaded together with their memories */
+    int64_t restores_at_ms; /* when a standby takes the pages for that; 0: nothing is lost */
+    int64_t quiet_until_ms; /* no further loss is reported before */
+    irx__tick_facts facts;  /* of the last advance */
 };
 
 /* table.c */
@@ -236,6 +259,35 @@ bool irx__tick_same_schedule(const irx_once *once, const irx__tick_record *recor
 void irx__tick_set_runner(char runner[IRX__RUNNER_MAX + 1], const char *label);
 /* Changes the record as START says, but for the schedule. */
 void irx__tick_start(irx__call *call, irx__tick_record *record, const irx__tick_facts *facts);
+
+/* memory.c */
+
+/* Takes each view of a page. False: the page must not be loaded from it, but awaits a merge. */
+bool irx__memory_admits(irx__ticks *ticks, irx__page *page, const irx__page_view *view,
+                        bool is_other);
+/* A write of the page was confirmed. */
+void irx__memory_written(irx__ticks *ticks, irx__page *page);
+/* Restores what the store has lost. True: that needs the pages, even without leadership. */
+bool irx__memory_advance(irx__ticks *ticks);
+
+/* merge.c */
+
+/* Adds a page's memory to the loaded pages, and marks those that change. False without memory. */
+bool irx__merge_page(irx__ticks *ticks, irx__page *page);
+
+/* backlog.c */
+
+/* Must a call that could start wait for the late run of an earlier tick? */
+bool irx__backlog_waits(irx__ticks *ticks, const irx__call *call);
+void irx__backlog_extend_grace(const irx__ticks *ticks, irx__call *call);
+/* For a call that could start under its lock: START, WAIT, or PASS for a newer tick. */
+irx__verdict irx__backlog_choose(irx__ticks *ticks, irx__call *call);
+
+/* gaps.c */
+
+void irx__gaps_note_timeout(const irx__ticks *ticks, const irx__call *call);
+/* The job's record is about to move on to the call's tick. */
+void irx__gaps_record(const irx__ticks *ticks, const irx__call *call, irx__verdict verdict);
 
 /* steps.c */
 
@@ -331,6 +383,7 @@ void irx__past_runs_print(const irx__tick_record *record, size_t most,
 
 /* overlap.c */
 
+bool irx__call_skips(const irx__call *call);
 bool irx__job_runs_here(const irx__job *job);
 /* A call has just been added to its job. */
 void irx__overlap_admit(irx__ticks *ticks, irx__call *call);

@@ -4,10 +4,10 @@
 #include "ticks/internal.h"
 
 enum {
-    CROWD = 200,     /* requests, beyond which changes are handled in batches */
-    SWEEP_MS = 1000, /* expired requests are dropped in batches */
-    SUPERSEDED_MS =
-        10000 /* how long one with `retry` outlasts its grace, unless it is the latest */
+    CROWD = 200,          /* requests, beyond which changes are handled in batches */
+    SWEEP_MS = 1000,      /* expired requests are dropped in batches */
+    EARLIER_MAX = 64,     /* superseded ticks that stay, shared among the jobs with `retry` */
+    SUPERSEDED_MS = 10000 /* how long one with `retry` outlasts its grace, at least */
 };
 
 /* The grace period begins again, or a tick that has long run could time out while the ledger opens. */
@@ -23,14 +23,24 @@ static void resume(irx__ticks *ticks, irx__call *call)
     irx__scheduled_admit(ticks, call);
 }
 
+/* The expired requests with `retry` that a walk from a job's latest one has passed. */
+typedef struct expired {
+    size_t count; /* of their ticks */
+    int64_t tick; /* the earliest */
+    size_t most;  /* how many ticks stay */
+} expired;
+
 /* A run may outlast its grace period and then be interrupted, which a stopped member cannot see. */
-static int64_t expires_at(const irx__call *call, int64_t now_ms, bool *has_later)
+static int64_t expires_at(const irx__call *call, int64_t now_ms, expired *later)
 {
     if (now_ms < call->kept_until_ms || !call->once.retry || IRX__LEFT_OUT(TICK_KEPT_RETRY)) {
         return call->kept_until_ms;
     }
-    const bool is_superseded = *has_later && IRX__RULE(TICK_KEPT_LATEST);
-    *has_later = true;
+    const bool is_repeated = later->count > 0 && later->tick == call->once.tick;
+    later->count += !is_repeated;
+    later->tick = call->once.tick;
+    const bool is_superseded =
+        (is_repeated || later->count > later->most) && IRX__RULE(TICK_KEPT_LATEST);
     return is_superseded ? call->kept_until_ms + SUPERSEDED_MS : INT64_MAX;
 }
 
@@ -48,7 +58,10 @@ void irx__call_stir(irx__ticks *ticks, const irx__call *call, int64_t now_ms)
 void irx__kept_advance(irx__ticks *ticks, irx__job *job)
 {
     const irx__tick_facts *facts = &ticks->facts;
-    bool has_later = false;
+    ticks->retrying_jobs -= job->keeps_retries;
+    const size_t share =
+        IRX__RULE(TICK_KEPT_EARLIER) ? EARLIER_MAX / (ticks->retrying_jobs + 1) : 0;
+    expired later = {.most = 1 + share};
     for (irx__call *call = job->calls.last, *previous; call; call = previous) {
         previous = call->previous;
         if (call->kept_until_ms == 0 || call->state != IRX__CALL_WAITING || call->is_written) {
@@ -60,7 +73,7 @@ void irx__kept_advance(irx__ticks *ticks, irx__job *job)
         if (call->once.mode != IRX_ONCE_KEEP) {
             continue;
         }
-        const int64_t until_ms = expires_at(call, facts->now_ms, &has_later);
+        const int64_t until_ms = expires_at(call, facts->now_ms, &later);
         if (facts->now_ms >= until_ms || facts->is_closing) {
             irx__call_finish(ticks, call, NULL);
         } else if (!facts->is_stopping) {
@@ -69,4 +82,6 @@ void irx__kept_advance(irx__ticks *ticks, irx__job *job)
             irx__ticks_wake_by(ticks, (until_ms / SWEEP_MS + 1) * SWEEP_MS);
         }
     }
+    job->keeps_retries = later.count > 0 && facts->is_stopping;
+    ticks->retrying_jobs += job->keeps_retries;
 }

@@ -51,9 +51,7 @@ int irx__manual_advance(irx__ticks *ticks, irx__call *call, irx_error *error)
     if (verdict == IRX__REFUSE) {
         return error->code;
     }
-    const bool skips =
-        call->overlap == IRX_OVERLAP_SKIP || call->overlap == IRX_OVERLAP_PREFER_SKIP;
-    if (verdict == IRX__OCCUPIED && skips) {
+    if (verdict == IRX__OCCUPIED && irx__call_skips(call)) {
         return irx__error_set(error, IRX_ESKIPPED,
                               "job \"%.100s\" was not started, because it is still running",
                               job->name);

@@ -8,7 +8,7 @@
  * requested is. */
 enum { REFUSED_FOR_MS = 600000, REQUEST_AGAIN_MS = 100 };
 
-static bool skips(const irx__call *call)
+bool irx__call_skips(const irx__call *call)
 {
     return call->overlap == IRX_OVERLAP_SKIP || call->overlap == IRX_OVERLAP_PREFER_SKIP;
 }
@@ -39,8 +39,7 @@ bool irx__job_runs_here(const irx__job *job)
 
 /* ---- skipping -------------------------------------------------------------------------------- */
 
-/* Ticks that piled up while nothing ran keep their turn, until a later one is skipped: its record
- * covers them. */
+/* The record of a skipped tick covers the earlier ones that still wait. */
 static void skip_up_to(irx__call *last)
 {
     for (irx__call *call = last; call && !call->is_skipped; call = call->previous) {
@@ -50,7 +49,7 @@ static void skip_up_to(irx__call *last)
 
 void irx__overlap_admit(irx__ticks *ticks, irx__call *call)
 {
-    if (skips(call) && call->job->lock && ticks->port.doubt) {
+    if (irx__call_skips(call) && call->job->lock && ticks->port.doubt) {
         call->needs_recount =
             !ticks->port.doubt(ticks->port.owner, call->job->lock) && IRX__RULE(LOCK_RECOUNT);
     }
@@ -58,7 +57,7 @@ void irx__overlap_admit(irx__ticks *ticks, irx__call *call)
         return;
     }
     const bool is_between_attempts = ticks->facts.leads && irx__attempts_are_pending(call->job);
-    if (skips(call) && (irx__job_runs_here(call->job) || is_between_attempts) &&
+    if (irx__call_skips(call) && (irx__job_runs_here(call->job) || is_between_attempts) &&
         IRX__RULE(TICK_SKIP)) {
         skip_up_to(call);
     }
@@ -81,7 +80,7 @@ void irx__overlap_admit(irx__ticks *ticks, irx__call *call)
 static bool sees_live_run(const irx__call *call, const irx__tick_facts *facts)
 {
     const irx__tick_record *record = &call->job->record;
-    return facts->asks_once && skips(call) && !facts->holds && facts->leader_lives &&
+    return facts->asks_once && irx__call_skips(call) && !facts->holds && facts->leader_lives &&
            record->outcome == IRX_JOB_RUNNING && record->term == facts->leader_term;
 }
 
@@ -119,7 +118,8 @@ static void skip_for_holder(irx__ticks *ticks, irx__call *first)
 {
     bool recounts = false;
     for (irx__call *call = first; call; call = call->next) {
-        if (may_run(call) && skips(call) && !call->needs_recount && IRX__RULE(TICK_SKIP)) {
+        if (may_run(call) && irx__call_skips(call) && !call->needs_recount &&
+            IRX__RULE(TICK_SKIP)) {
             skip_up_to(call);
         }
         recounts = recounts || call->needs_recount;
@@ -183,12 +183,12 @@ bool irx__overlap_is_queued(const irx__call *call, const irx__tick_facts *facts)
     const bool is_blocked = (record->is_blocked || record->outcome == IRX_JOB_RUNNING) &&
                             irx__scheduled_by(record, facts->leader_term);
     const bool is_next_attempt = call->once.retry && call->once.tick == record->tick;
-    if ((queues(call) || skips(call)) && !is_next_attempt && !facts->asks_once &&
+    if ((queues(call) || irx__call_skips(call)) && !is_next_attempt && !facts->asks_once &&
         irx__attempts_are_pending(call->job)) {
         return true;
     }
     /* A live holder of the lock would have made the leader skip this tick. */
-    const bool outwaits = skips(call) && record->is_blocked;
+    const bool outwaits = irx__call_skips(call) && record->is_blocked;
     return (queues(call) || is_next_attempt || outwaits) && !facts->asks_once &&
            facts->leader_term > 0 && (runs || is_blocked) && IRX__RULE(TICK_QUEUED);
 }

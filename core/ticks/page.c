@@ -76,6 +76,26 @@ static void read_steps(yyjson_val *array, irx__tick_step *steps)
     }
 }
 
+/* Each gap is [first, end, count, cause, is_estimated]. Reads up to the first malformed one. */
+static void read_gaps(yyjson_val *array, irx__gap *gaps)
+{
+    for (size_t i = 0; i < IRX__GAPS_KEPT; i++) {
+        int64_t numbers[5];
+        for (size_t j = 0; j < 5; j++) {
+            yyjson_val *number = yyjson_arr_get(yyjson_arr_get(array, i), j);
+            if (!yyjson_is_uint(number) || yyjson_get_uint(number) > IRX_TICK_MAX) {
+                return;
+            }
+            numbers[j] = yyjson_get_sint(number);
+        }
+        if (numbers[2] == 0 || numbers[3] >= IRX__GAP_CAUSES) {
+            return;
+        }
+        gaps[i] = (irx__gap){numbers[0], numbers[1], numbers[2], (irx__gap_cause)numbers[3],
+                             numbers[4] != 0};
+    }
+}
+
 static void read_runner(yyjson_val *object, char runner[IRX__RUNNER_MAX + 1])
 {
     const char *text = yyjson_get_str(yyjson_obj_get(object, "runner"));
@@ -159,11 +179,13 @@ static bool read_record(yyjson_val *object, irx__tick_record *record)
         .attempts = attempts_of(object),
         .abort_mark = number_of(object, "abort", 0),
         .pause = pause_of(object),
+        .misses.count = number_of(object, "misses", 0),
         .success = number_of(object, "ok", IRX__NO_TICK),
         .manual = manual_run_of(yyjson_obj_get(object, "manual")),
     };
     read_steps(yyjson_obj_get(object, "steps"), record->steps);
     read_runner(object, record->runner);
+    read_gaps(yyjson_obj_get(object, "gaps"), record->misses.gaps);
     irx__past_runs_read(record, yyjson_get_str(yyjson_obj_get(object, "runs")));
     return read_failure(yyjson_obj_get(object, "error"), record) && (!schedule || record->schedule);
 }
@@ -189,6 +211,7 @@ static bool read_jobs(irx__ticks *ticks, irx__page *page, yyjson_val *root)
         yyjson_val *value = yyjson_obj_iter_get_val(key);
         if (yyjson_get_len(key) == 0) {
             page->has_more = yyjson_is_true(yyjson_obj_get(value, "more"));
+            page->reset_ms = number_of(value, "reset", 0);
             continue;
         }
         irx__job *job = irx__job_get(ticks, yyjson_get_str(key));
@@ -216,6 +239,7 @@ bool irx__page_load(irx__ticks *ticks, irx__page *page, const char *text, size_t
         irx__job_place(ticks, page->jobs.first, NULL);
     }
     page->has_more = page->is_foreign = false;
+    page->reset_ms = 0;
     if (length == 0) {
         return true;
     }
@@ -240,6 +264,17 @@ static bool add_steps(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__t
     for (size_t i = 0; ok && i < IRX__STEPS_KEPT && steps[i].count > 0; i++) {
         ok = yyjson_mut_arr_add_int(document, array, steps[i].length) &&
              yyjson_mut_arr_add_int(document, array, steps[i].count);
+    }
+    return ok;
+}
+
+static bool add_gaps(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__gap *gaps)
+{
+    yyjson_mut_val *array = yyjson_mut_obj_add_arr(document, to, "gaps");
+    bool ok = array;
+    for (const irx__gap *gap = gaps; ok && gap < gaps + IRX__GAPS_KEPT && gap->count > 0; gap++) {
+        const int64_t numbers[] = {gap->first, gap->end, gap->count, gap->cause, gap->is_estimated};
+        ok = yyjson_mut_arr_append(array, yyjson_mut_arr_with_sint64(document, numbers, 5));
     }
     return ok;
 }
@@ -301,6 +336,10 @@ static bool add_history(yyjson_mut_doc *document, yyjson_mut_val *to,
         char text[IRX__PAST_RUNS_SIZE];
         irx__past_runs_print(record, how == WHOLE ? record->past_count : FEW_PAST_RUNS, text);
         ok = ok && yyjson_mut_obj_add_strcpy(document, to, "runs", text);
+    }
+    if (record->misses.count > 0 && how < TIGHT) {
+        ok = ok && yyjson_mut_obj_add_int(document, to, "misses", record->misses.count) &&
+             (how >= WITHOUT_RUNS || add_gaps(document, to, record->misses.gaps));
     }
     return ok && (!record->failure || how >= WITHOUT_FAILURE ||
                   add_failure(document, to, record->failure, how));
@@ -371,8 +410,11 @@ static char *print(const irx__page *page, form how, size_t *length)
                  (how == WITHOUT_SUCCESS || add_attempts(document, to, &job->record));
         }
     }
-    if (ok && page->has_more) {
-        ok = yyjson_mut_obj_add_true(document, yyjson_mut_obj_add_obj(document, root, ""), "more");
+    const bool has_reset = page->reset_ms > 0 && how < WITHOUT_SUCCESS;
+    if (ok && (page->has_more || has_reset)) {
+        yyjson_mut_val *own = yyjson_mut_obj_add_obj(document, root, "");
+        ok = (!page->has_more || yyjson_mut_obj_add_true(document, own, "more")) &&
+             (!has_reset || yyjson_mut_obj_add_int(document, own, "reset", page->reset_ms));
     }
     char *text = ok ? yyjson_mut_write(document, 0, length) : NULL;
     yyjson_mut_doc_free(document);

@@ -42,7 +42,10 @@ static void begin(irx__tick_record *record, int64_t until_ms, int64_t wall_ms)
     if (!is_on && !record->is_brief && irx__pause_spans(record, record->next)) {
         record->next = 0;
     }
-    record->pause = (irx__pause){is_on ? record->pause.from_ms : wall_ms, until_ms, false};
+    /* merge.c orders pauses by their beginnings, whichever clocks those are from. */
+    const int64_t last_ms = record->pause.from_ms;
+    const int64_t from_ms = wall_ms > last_ms ? wall_ms : last_ms + 1;
+    record->pause = (irx__pause){is_on ? last_ms : from_ms, until_ms, false};
 }
 
 int irx__pause_record(irx__ticks *ticks, irx__call *call, bool *is_done, irx_error *error)

@@ -98,6 +98,7 @@ int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict
                                 record->skipped > record->tick));
     if (!waits) {
         irx__report_before_write(ticks, call, record);
+        irx__gaps_record(ticks, call, verdict);
     }
     if (verdict == IRX__START) {
         irx__runs_note_open(job);
@@ -138,6 +139,8 @@ bool irx__record_reset(irx__ticks *ticks, irx__call *call)
     if (job->page && irx__page_is_writable(ticks, job->page)) {
         /* The job stays on its page until the write ends, so that the call hears of that. */
         job->is_removed = true;
+        const int64_t last_ms = job->page->reset_ms;
+        job->page->reset_ms = ticks->facts.wall_ms > last_ms ? ticks->facts.wall_ms : last_ms + 1;
         stage(call, job->page);
     }
     return !job->page && irx__pages_are_known(ticks, true);

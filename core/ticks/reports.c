@@ -150,10 +150,11 @@ void irx__report_skipped(irx__ticks *ticks, const irx__call *call)
     if (call->job->skip_term != ticks->facts.token.term && !ticks->facts.asks_once) {
         call->job->skip_term = ticks->facts.token.term;
         describe(&error, IRX_ESKIPPED, call->job->name, call->once.tick,
-                 is_full ? "was skipped, because too many ticks wait for the job's run; so may "
-                           "further ones be"
-                         : "was skipped, because the job is still running; so are further ticks "
-                           "until that run ends");
+                 call->is_superseded ? "was skipped, as are all waiting ticks but the newest"
+                 : is_full ? "was skipped, because too many ticks wait for the job's run; so may "
+                             "further ones be"
+                           : "was skipped, because the job is still running; so are further ticks "
+                             "until that run ends");
         ticks->port.report(ticks->port.owner, &error);
     }
 }

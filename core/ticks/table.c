@@ -274,6 +274,9 @@ void irx__ticks_free(irx__ticks *ticks, void (*discard)(void *cookie))
         next = at->next;
         free(at);
     }
+    for (size_t i = 0; ticks && i < ticks->page_count; i++) {
+        free(ticks->pages[i].memory.text);
+    }
     free(ticks);
 }
 

@@ -8,6 +8,10 @@ enum { PAUSE_LEAST_MS = 10, PAUSE_DOUBLINGS = 6 };
 
 bool irx__page_is_writable(const irx__ticks *ticks, const irx__page *page)
 {
+    /* A restored job may have a newer record on a page that is not owned yet. */
+    if (ticks->must_merge || (page->is_restored && !irx__pages_are_known(ticks, true))) {
+        return false;
+    }
     return page->term > 0 && page->is_loaded && !page->is_writing && !page->is_foreign &&
            ticks->facts.now_ms >= page->paused_until_ms;
 }
@@ -35,6 +39,7 @@ static void end_write(irx__ticks *ticks, size_t index)
     stir_page(ticks, page);
     if (outcome == IRX__WRITE_CONFIRMED) {
         page->refusals = 0;
+        irx__memory_written(ticks, page);
         return;
     }
     page->is_loaded = false;
@@ -87,8 +92,9 @@ static void look_at(irx__ticks *ticks, size_t index)
     const bool is_other = !page->is_loaded || view.version.term != page->version.term ||
                           view.version.index != page->version.index;
     const bool resumes = page->paused_until_ms > 0 && ticks->facts.now_ms >= page->paused_until_ms;
+    const bool may_load = irx__memory_admits(ticks, page, &view, is_other);
     if (is_other) {
-        page->is_loaded = irx__page_load(ticks, page, view.text, view.length);
+        page->is_loaded = may_load && irx__page_load(ticks, page, view.text, view.length);
         page->version = view.version;
     }
     if (is_other || resumes || term != page->term || view.is_read != page->is_read) {
@@ -136,6 +142,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
         irx__jobs_stir(ticks, &ticks->unplaced);
         ticks->deadline_ms = INT64_MAX;
     }
+    const bool restores = irx__memory_advance(ticks);
     for (irx__job *job; (job = irx__job_take_stirred(ticks));) {
         irx__job_advance(ticks, job);
         irx__job_tidy(ticks, job);
@@ -144,7 +151,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
         .pages = ticks->page_count,
         .is_busy = ticks->busy > 0,
         .reads_leader = ticks->reads_leader,
-        .resets = ticks->resets > 0,
+        .resets = ticks->resets > 0 || restores,
         .has_abandoned = facts->leads && ticks->abandoned_term == facts->token.term,
         .has_lost_lock = facts->holds && ticks->lost_lock_term == facts->token.term,
     };

@@ -63,6 +63,30 @@ typedef struct irx__attempts {
     bool is_last;     /* the job was aborted on request */
 } irx__attempts;
 
+typedef enum irx__gap_cause {
+    IRX__GAP_NO_LEADER,
+    IRX__GAP_STORE,
+    IRX__GAP_RUNNING,
+    IRX__GAP_NOT_ASKED,
+    IRX__GAP_CAUSES
+} irx__gap_cause;
+
+enum { IRX__GAPS_KEPT = 4 };
+
+/* Consecutive ticks that were missed. */
+typedef struct irx__gap {
+    int64_t first;
+    int64_t end;   /* they are all before it */
+    int64_t count; /* 0: unused */
+    irx__gap_cause cause;
+    bool is_estimated; /* the count assumes even intervals, which the schedule may not have */
+} irx__gap;
+
+typedef struct irx__misses {
+    int64_t count;
+    irx__gap gaps[IRX__GAPS_KEPT]; /* newest first */
+} irx__misses;
+
 /* What is recorded of one job. */
 typedef struct irx__tick_record {
     int64_t tick;
@@ -89,6 +113,7 @@ typedef struct irx__tick_record {
     int64_t abort_mark; /* grows with each request to abort the job; 0: none */
     irx__pause pause;
     irx__manual_run manual;
+    irx__misses misses;
     int64_t success;                        /* the latest tick before `tick` whose run was done */
     irx__failure *failure;                  /* null: none */
     irx__past_run past[IRX__RUNS_KEPT - 1]; /* back from the latest run, without it */
@@ -99,6 +124,17 @@ typedef struct irx__tick_record {
 int64_t irx__last_success(const irx__tick_record *record);
 /* The latest run and those before it, newest first. Returns how many there are. */
 size_t irx__recent_runs(const irx__tick_record *record, irx__past_run runs[IRX__RUNS_KEPT]);
+
+/* A run, or with `gap` missed ticks. */
+typedef struct irx__history_entry {
+    irx__past_run run;
+    const irx__gap *gap;
+} irx__history_entry;
+
+/* The latest runs and gaps, newest first. Returns how many there are. */
+size_t irx__recent_history(const irx__tick_record *record,
+                           irx__history_entry entries[IRX__RUNS_KEPT]);
+const char *irx__gap_cause_text(irx__gap_cause cause);
 bool irx__pause_is_on(const irx__tick_record *record, int64_t wall_ms);
 
 /* The member's situation at one moment. */
@@ -135,6 +171,8 @@ typedef struct irx__page_view {
     irx_version version;
     const char *text;
     size_t length;
+    uint32_t breaks;  /* grows when the next version may not follow from the last one */
+    uint32_t repairs; /* grows when the store has lost a version that the port writes again */
 } irx__page_view;
 
 typedef enum irx__write_outcome {

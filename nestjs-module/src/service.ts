@@ -19,6 +19,7 @@ import type {
   WithLockOptions,
   Metrics,
   PeriodicJob,
+  RunNowOptions,
   RunOnceOptions,
   Succession,
   Version,
@@ -192,7 +193,7 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
   }
 
   /** Runs a job on the leader, outside its schedule, and resolves once it has started. */
-  runNow(job: string, options?: AskOptions): Promise<void> {
+  runNow(job: string, options?: AskOptions | RunNowOptions): Promise<void> {
     return this.election.runNow(job, options);
   }
 

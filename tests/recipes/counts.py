@@ -15,6 +15,7 @@ from verdict import (
     judge_losses,
     judge_skips,
     reports_in,
+    was_superseded,
 )
 
 
@@ -42,7 +43,11 @@ def _judge(trial, starts, ends) -> Verdict:
         runs = runs_in(lines)
 
         def ran(tick):
-            return was_running(runs, tick, skew_ms) or was_starting(lines, reports, tick, skew_ms)
+            return (
+                was_running(runs, tick, skew_ms)
+                or was_starting(lines, reports, tick, skew_ms)
+                or was_superseded(starts, reports, tick)
+            )
 
         judge_skips(verdict, starts, reports, _skips_in_ledger(trial), ran)
     judge_losses(verdict, trial.lossless, reports)

@@ -29,6 +29,7 @@ class Report:
     overlapping: bool = False  # the runs in this range were interrupted
     is_skip: bool = False  # the first tick that was skipped during a run
     may_be_skip: bool = False  # by a process that asked too late to tell a skip from a loss
+    is_backlog: bool = False  # the first tick that was skipped for a newer one
 
     def covers(self, tick: Tick) -> bool:
         return not self.is_skip and self.job == tick[0] and self.first <= tick[1] <= self.last
@@ -71,8 +72,11 @@ def reports_in(log: str) -> set[Report]:
             last = _ms(until[2]) - (until[1] == "before")
         cut = _INTERRUPTED.match(what)
         overlapping = until is not None and what.startswith("interrupted")
+        is_backlog = what.startswith("skipped, as are all waiting")
         skip = what.startswith("skipped"), what.startswith("not run: it was skipped, or")
-        reports.add(Report(job, first, last, int(cut[1]) if cut else 0, overlapping, *skip))
+        reports.add(
+            Report(job, first, last, int(cut[1]) if cut else 0, overlapping, *skip, is_backlog)
+        )
     return reports
 
 
@@ -102,6 +106,13 @@ def judge(
     return verdict
 
 
+def was_superseded(starts: list[Tick], reports: set[Report], due: Tick) -> bool:
+    """Whether a backlog was reported for this tick, or for an earlier one since the last start."""
+    job, tick = due
+    last = max((each for name, each in starts if name == job and each < tick), default=0)
+    return any(it.is_backlog and it.job == job and last < it.first <= tick for it in reports)
+
+
 def judge_skips(
     verdict: Verdict,
     starts: list[Tick],
@@ -111,7 +122,7 @@ def judge_skips(
 ) -> None:
     """Takes the ticks that were skipped on purpose out of the unreported ones.
 
-    Each needs a run in progress, and either a warning since the job's previous start or a ledger
+    Each needs a run or a backlog, and either a warning since the job's previous start or a ledger
     that has counted all skips that no warning names. `ledger` has each job's last skipped tick and
     count. A tick that is reported as either skipped or lost needs a warning that names it, or a
     skip in that count that no other tick accounts for.

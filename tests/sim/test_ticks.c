@@ -9,7 +9,8 @@ int main(void)
     static int (*const groups[])(void) = {
         run_call_cases,      run_limit_cases,    run_overlap_cases, run_takeover_cases,
         run_lifetime_cases,  run_steering_cases, run_work_cases,    run_page_cases,
-        run_history_cases,   run_kept_cases,     run_wait_cases,    run_recovery_worlds,
+        run_history_cases,   run_kept_cases,     run_backlog_cases, run_gap_cases,
+        run_memory_cases,    run_loss_worlds,    run_wait_cases,    run_recovery_worlds,
         run_scripted_worlds, run_lock_worlds,    run_policy_worlds, run_seeded_worlds,
     };
     int failures = 0;

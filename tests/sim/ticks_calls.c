@@ -252,7 +252,7 @@ static void a_reset_job_is_recorded_anew(void **state)
     (void)state;
     assert_int_equal(end_request(ASK(.tick = 7), IRX_JOB_DONE), 0);
     assert_true(is_declined(ASK(.mode = IRX_ONCE_RESET)));
-    assert_true(page_has("{}") && !f.needs.resets);
+    assert_true(page_has("{'':{'reset':1800000000000}}") && !f.needs.resets);
     assert_true(has_started(ASK(.tick = 7), 1));
     assert_true(page_has("{'a':{'outcome':'running','tick':7"));
 }

@@ -62,6 +62,9 @@ static void expired_repeated_and_withdrawn_requests_do_not_pile_up(void **state)
     const request *plain = KEEP(.tick = 1), *older = KEEP(.tick = 2, .retry = true);
     const request *repeated = KEEP(.tick = 3, .retry = true);
     const request *latest = KEEP(.tick = 3, .retry = true), *withdrawn = KEEP(.tick = 1);
+    for (int tick = 4; tick < 4 + 64; tick++) {
+        KEEP(.tick = tick, .retry = true);
+    }
     end_request(withdrawn, IRX_JOB_INTERRUPTED);
     assert_true(repeated->is_open && is_declined(withdrawn) && plain->is_open);
     pass_time(INT64_C(2) * IRX_GRACE_DEFAULT_MS);
@@ -114,6 +117,20 @@ static void after_its_grace_a_tick_is_only_retried(void **state)
     }
 }
 
+static void a_run_that_outlasted_later_ticks_is_retried(void **state)
+{
+    (void)state;
+    ASK(.tick = 1, .retry = true);
+    replace_member();
+    move_away();
+    const request *running = KEEP(.tick = 1, .retry = true);
+    const request *later = KEEP(.tick = 2, .retry = true);
+    pass_time(3600000);
+    move_here();
+    lead(TERM + 1);
+    assert_true(has_started(running, 2) && is_declined(later));
+}
+
 int run_kept_cases(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -122,6 +139,7 @@ int run_kept_cases(void)
         CASE(a_handover_gets_a_whole_grace_period),
         CASE(expired_repeated_and_withdrawn_requests_do_not_pile_up),
         CASE(many_requests_are_handled_in_batches),
+        CASE(a_run_that_outlasted_later_ticks_is_retried),
         CASE(after_its_grace_a_tick_is_only_retried),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -201,18 +201,16 @@ static void another_attempt_waits_for_a_live_holder_of_the_lock(void **state)
     assert_true(has_started(again, 2));
 }
 
-static void ticks_that_piled_up_run_in_order_until_one_is_due_during_a_run(void **state)
+static void of_the_ticks_that_piled_up_the_newest_runs(void **state)
 {
     (void)state;
     follow(0);
     const request *third = ASK_AS(SKIP, .tick = 3), *first = ASK_AS(SKIP, .tick = 1);
     const request *second = ASK_AS(SKIP, .tick = 2);
     lead(TERM + 1);
-    assert_true(has_started(first, 1) && second->is_open);
-    assert_int_equal(end_request(first, IRX_JOB_DONE), 0);
-    assert_true(has_started(second, 1) && third->is_open);
-    assert_true(is_declined(ASK_AS(SKIP, .tick = 4)) && is_declined(third) &&
-                page_has("'skips':2"));
+    assert_true(is_declined(first) && is_declined(second) && has_started(third, 1));
+    assert_true(was_reported(1, "tick 1 was skipped, as are all waiting ticks but the newest"));
+    assert_true(is_declined(ASK_AS(SKIP, .tick = 4)) && page_has("'skips':3"));
 }
 
 static void a_waiting_tick_shows_in_the_record_and_stays_the_next_one(void **state)
@@ -378,7 +376,7 @@ int run_overlap_cases(void)
         CASE(a_tick_skipped_by_a_clock_that_was_ahead_covers_nothing),
         CASE(another_attempt_does_not_make_skipped_ticks_due),
         CASE(another_attempt_waits_for_a_live_holder_of_the_lock),
-        CASE(ticks_that_piled_up_run_in_order_until_one_is_due_during_a_run),
+        CASE(of_the_ticks_that_piled_up_the_newest_runs),
         CASE(a_waiting_tick_shows_in_the_record_and_stays_the_next_one),
         CASE(a_cancelled_tick_no_longer_shows_as_waiting),
         CASE(a_standby_waits_without_limit_only_while_the_leader_keeps_the_tick),

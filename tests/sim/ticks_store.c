@@ -29,8 +29,9 @@ irx__page_view look(void *owner, size_t page)
 {
     const member *m = owner;
     const stored *view = &m->views[page];
-    return (irx__page_view){m->is_read[page], view->term, view->version, view->text,
-                            strlen(view->text)};
+    return (irx__page_view){
+        m->is_read[page], view->term, view->version, view->text, strlen(view->text),
+        view->breaks,     0};
 }
 
 void write_page(void *owner, size_t page, const char *text, size_t length)
@@ -98,6 +99,7 @@ static void apply(flight *f)
         f->outcome = refuses ? IRX__WRITE_REFUSED : IRX__WRITE_UNKNOWN;
     } else {
         f->data.version = (irx_version){page->term, page->version.index + 1};
+        f->data.breaks = page->breaks;
         *page = f->data;
         note_skips(page->text);
     }
@@ -158,7 +160,8 @@ void tend_pages(member *m, bool owns)
             m->is_claiming[i] = true;
             send_off(&claim, latency_ms());
         } else if (is_in_touch(m) && draw(2)) {
-            if (!m->is_read[i] || m->views[i].version.index != w.pages[i].version.index) {
+            if (!m->is_read[i] || m->views[i].version.index != w.pages[i].version.index ||
+                m->views[i].breaks != w.pages[i].breaks) {
                 m->is_poked = true;
             }
             m->views[i] = w.pages[i];

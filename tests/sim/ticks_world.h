@@ -46,6 +46,7 @@ typedef struct stored {
     uint64_t term;
     irx_version version;
     char text[PAGE_BYTES + 1];
+    uint32_t breaks; /* how often the store has gone back */
 } stored;
 
 typedef struct call {

@@ -27,7 +27,7 @@ const newRow = (job) => ({
   ...{ job, tick: null, outcome: 'none', attempt: 0, runner: null, startedAt: null },
   ...{ durationMs: null, since: Date.now(), next: null, schedule: null, unscheduled: false },
   ...{ skippedTick: null, skips: 0, paused: false, pausedUntil: null, manual: null },
-  ...{ lastSuccess: null, lastFailure: null, recent: [] },
+  ...{ lastSuccess: null, lastFailure: null, recent: [], misses: 0 },
 });
 
 /** @param {Row | undefined} row */

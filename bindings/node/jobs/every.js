@@ -1,6 +1,7 @@
 'use strict';
 // every(): checks its arguments, and keeps the periodic jobs of one election, whose timers run while it is started.
 
+const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
 const { argumentError, checkOptions, refusal } = require('../common/arguments.js');
 const { outsideWork } = require('../supervision/current.js');
 const { InterrexError, tell } = require('../common/error.js');
@@ -17,6 +18,7 @@ const { shown } = require('../common/values.js');
 /** @import { Election, EveryOptions, JobRun, PeriodicJob } from '../index.js' */
 /** @import { ScheduledJob } from '../internal.js' */
 
+const START_WITHIN_MS = 10_000;
 const JOB_NAME_RULE = `a string of 1 to ${native.limits.jobName} bytes, without control characters`;
 
 /** @param {string} name @param {unknown} value @param {number} least @param {number} most @param {string} limit - `most` in words */
@@ -36,6 +38,8 @@ class Periods {
   /** @type {ScheduleTable<{ period: Period, ticks: TickPlanner, start(): void }> | undefined} From the first job on. */
   #table;
   #isStarted = false;
+  /** @type {NodeJS.Timeout | null | undefined} Warns of a missing start(). Null after a start or a stop. */
+  #reminder;
   #election;
   #name;
 
@@ -68,6 +72,8 @@ class Periods {
       ticks.restart(period.start((due) => ticks.fire(period, due).catch(scheduled.refused)));
     jobs.set(job, { period, ticks, start });
     if (this.#isStarted) outsideWork(start);
+    if (this.#reminder === undefined)
+      this.#reminder = setTimeout(() => this.#warnOfNoStart(), START_WITHIN_MS).unref();
     const stop = () => {
       if (jobs.get(job)?.ticks !== ticks) return;
       jobs.delete(job);
@@ -79,17 +85,31 @@ class Periods {
 
   start() {
     this.#isStarted = true;
+    this.#endReminder();
     this.#table?.jobs.forEach(({ start }) => outsideWork(start));
   }
 
   /** The jobs are not withdrawn: the next leader needs their schedules to find missed ticks. */
   stop() {
     this.#isStarted = false;
+    this.#endReminder();
     this.#table?.jobs.forEach(({ period }) => period.stop());
   }
 
   leaderChanged() {
     this.#table?.leaderChanged();
+  }
+
+  #endReminder() {
+    clearTimeout(this.#reminder ?? undefined);
+    this.#reminder = null;
+  }
+
+  #warnOfNoStart() {
+    const [job] = this.#table?.jobs.keys() ?? [];
+    if (job === undefined) return;
+    const story = `job ${shown(job)} cannot run, because the election ${shown(this.#name)} has not been started: call start()`;
+    tell(this.#election, 'warning', new InterrexError(story, 'STATE'));
   }
 
   /** @param {string} job @param {unknown} given @param {EveryOptions} options */

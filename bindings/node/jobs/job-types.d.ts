@@ -1,4 +1,4 @@
-import type { Leadership } from '../index.js';
+import type { AskOptions, Leadership } from '../index.js';
 
 /** The leader work or lock that the calling code runs under. */
 export interface CurrentWork {
@@ -60,6 +60,11 @@ export interface EveryOptions extends Omit<RunOnceOptions, 'next' | 'signal'> {
   jitter?: number | string | undefined;
 }
 
+export interface RunNowOptions extends AskOptions {
+  /** A past tick of the job, which the run gets in place of the present time. */
+  tick?: Date | number | undefined;
+}
+
 /** A job of `every()`. */
 export interface PeriodicJob {
   readonly name: string;
@@ -89,6 +94,8 @@ export interface JobRecord {
   readonly skippedTick: number | null;
   /** How many ticks were skipped because the job was running. */
   readonly skips: number;
+  /** How many ticks no member ran, apart from skipped and paused ones. */
+  readonly misses: number;
   readonly paused: boolean;
   /** When the pause ends, or when the last one did. */
   readonly pausedUntil: number | null;
@@ -105,11 +112,16 @@ export interface JobRecord {
     /** Up to 200 bytes, with credentials in URLs masked. Null with `storeJobErrors: false`. */
     readonly message: string | null;
   } | null;
-  /** Up to 20 scheduled runs, oldest first. The last one is the run that this record describes. */
+  /** Up to 20 scheduled runs and gaps, oldest first. The last run is the one that this record describes. */
   readonly recent: readonly {
     readonly tick: number;
-    readonly outcome: JobOutcome;
+    readonly outcome: JobOutcome | 'missed';
     readonly durationMs: number | null;
+    /** With `missed`: how many ticks were, from `tick` on. */
+    readonly ticks?: number;
+    /** With `missed`: whether `ticks` assumes even intervals, which a cron expression may not have. */
+    readonly estimated?: boolean;
+    readonly cause?: 'no-leader' | 'store-failed' | 'still-running' | 'not-requested';
   }[];
   /** The last run outside the schedule (`IRX_ONCE_MANUAL` in C), which changes no other field but `lastFailure`. */
   readonly manual: {

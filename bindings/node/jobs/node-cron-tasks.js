@@ -110,10 +110,10 @@ class Task {
   }
 
   /** node-cron logs the task's errors. @param {Election} election @param {string} name @param {AbortSignal} signal @param {() => void} onStart */
-  runManually(election, name, signal, onStart) {
+  runManually(election, name, signal, onStart, tick = Date.now()) {
     const overlap = this.isExclusive ? 'prefer-skip' : 'allow';
     const options = { signal, grace: Infinity, [SCHEDULER]: { mode: 'manual', overlap } };
-    return election.runOnce(name, Date.now(), () => (onStart(), this.#task.execute()), options);
+    return election.runOnce(name, tick, () => (onStart(), this.#task.execute()), options);
   }
 
   withdraw() {

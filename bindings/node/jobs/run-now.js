@@ -1,14 +1,16 @@
 'use strict';
 // runNow(): a call to the leader, which a scheduler there answers as soon as the run has started.
 
-const { checkName, checkOptions } = require('../common/arguments.js');
+const { isDate } = require('node:util').types;
+const { checkName, checkOptions, refusal } = require('../common/arguments.js');
 const { outsideWork } = require('../supervision/current.js');
 const { InterrexError } = require('../common/error.js');
+const { asNumber } = require('../common/settings.js');
 const { shown } = require('../common/values.js');
 
-/** @import { AskOptions, Election } from '../index.js' */
+/** @import { Election, RunNowOptions } from '../index.js' */
 /**
- * @typedef {(signal: AbortSignal, onStart: () => void) => Promise<unknown>} Start - settles when the run is over
+ * @typedef {(signal: AbortSignal, onStart: () => void, tick?: number) => Promise<unknown>} Start - settles when the run is over
  * @typedef {(job: string) => Start | undefined} Find
  */
 
@@ -20,21 +22,33 @@ const NOT_STARTED = Symbol('interrex.notStarted');
 /** On a handler: what answers in its place on a member that only stands for another instance. */
 const AS_RIVAL = Symbol('interrex.asRival');
 
+const TICK_RULE = 'a Date or Unix milliseconds, in the past';
+const isTick = (/** @type {unknown} */ tick) => Number.isSafeInteger(tick) && Number(tick) >= 0;
+
 /** @type {WeakMap<Election, Find[]>} */
 const offered = new WeakMap();
 
-/** @param {Election} election @param {string} job @param {AskOptions} options */
+/** @param {Election} election @param {string} job @param {RunNowOptions} options */
 async function runNow(election, job, options) {
   checkName('the job name', job);
-  checkOptions(options, 'runNow', ['timeout', 'signal']);
-  await election.ask(RUN_NOW, job, options);
+  checkOptions(options, 'runNow', ['timeout', 'signal', 'tick']);
+  const { tick: given, ...call } = options;
+  const tick = isDate(given) ? given.getTime() : asNumber(given);
+  if (given !== undefined && !isTick(tick)) throw refusal('tick', tick, TICK_RULE, 'number');
+  // A leader of 0.5 finds no job in a call with a tick, so it never runs the wrong one.
+  await election.ask(RUN_NOW, tick === undefined ? job : { job, tick: Number(tick) }, call);
 }
 
-/** @param {Find[]} finders @param {unknown} job */
-function startOf(finders, job) {
+/** @param {Find[]} finders @param {unknown} data - the call's @returns {Start} */
+function startOf(finders, data) {
+  const { job = data, tick } = Object(data);
+  if (tick !== undefined && !(isTick(tick) && tick <= Date.now())) {
+    const story = `job ${shown(job)} was not started: tick is ${shown(tick)}: it must be in the past`;
+    throw new InterrexError(story, 'CONFIG');
+  }
   for (const find of typeof job === 'string' ? finders : []) {
     const start = find(String(job));
-    if (start) return start;
+    if (start) return (signal, onStart) => start(signal, onStart, tick);
   }
   const story = `job ${shown(job)} was not started: the leader does not schedule it; use a name that the job ledger lists`;
   throw new InterrexError(story, 'NO_HANDLER');

@@ -34,7 +34,7 @@ from interrex._errors import (
 from interrex._interrex import VERSION as __version__
 from interrex._jobs.every import PeriodicJob
 from interrex._member.work import CurrentWork, current
-from interrex._once import JobFailure, JobRecord, ManualRun, RecentRun
+from interrex._once import JobFailure, JobRecord, ManualRun, MissedTicks, RecentRun
 from interrex._once_calls import JobRun, Ran
 from interrex._partitions.threads import Partitions
 from interrex._schema import schema
@@ -80,6 +80,7 @@ __all__ = [
     "MediumError",
     "ManualRun",
     "JobFailure",
+    "MissedTicks",
     "RecentRun",
     "Member",
     "Metrics",

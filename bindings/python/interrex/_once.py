@@ -84,8 +84,29 @@ class RecentRun(NamedTuple):
     """One of a job's last runs, in the units of `JobRecord`."""
 
     tick: int
-    outcome: Literal["running", "done", "failed", "interrupted"]
+    outcome: Literal["running", "done", "failed", "interrupted", "missed"]
     duration: float | None
+
+
+class MissedTicks(RecentRun):
+    """An entry of `JobRecord.recent` for ``ticks`` consecutive ticks that no member ran."""
+
+    ticks: int
+    cause: Literal["no-leader", "store-failed", "still-running", "not-requested"]
+    estimated: bool
+    """Whether ``ticks`` assumes even intervals, which a cron expression may not have."""
+
+    def _asdict(self) -> dict[str, Any]:
+        return {**super()._asdict(), **vars(self)}
+
+
+def recent_entry(row: dict[str, Any]) -> RecentRun:
+    """Return the entry whose `_asdict` this is."""
+    if row["outcome"] != "missed":
+        return RecentRun(row["tick"], row["outcome"], row["duration"])
+    gap = MissedTicks(row["tick"], "missed", None)
+    gap.ticks, gap.cause, gap.estimated = row["ticks"], row["cause"], row["estimated"]
+    return gap
 
 
 def _plain(value: Any) -> Any:
@@ -107,6 +128,8 @@ class JobRecord(_JobFields):
     skipped_tick: int | None = None
     """The last tick that was skipped, because the job was still running or paused."""
     skips: int = 0
+    misses: int = 0
+    """How many ticks no member ran, apart from skipped and paused ones."""
     unscheduled: bool = False
     """True if no live member schedules the job. False also where that is unknown."""
     paused: bool = False
@@ -117,7 +140,7 @@ class JobRecord(_JobFields):
     """The latest tick whose run was done."""
     last_failure: JobFailure | None = None
     recent: tuple[RecentRun, ...] = ()
-    """Up to 20 scheduled runs, oldest first, with the one that this record describes."""
+    """Up to 20 runs and `MissedTicks`, oldest first, with the run that this record describes."""
 
     def __new__(
         cls,
@@ -142,7 +165,9 @@ class JobRecord(_JobFields):
         vars(record).update(more)
         record.manual = _typed(ManualRun, record.manual)
         record.last_failure = _typed(JobFailure, record.last_failure)
-        record.recent = tuple(_typed(RecentRun, run) for run in record.recent)
+        record.recent = tuple(
+            recent_entry(run) if isinstance(run, dict) else run for run in record.recent
+        )
         return record
 
     def _asdict(self) -> dict[str, Any]:

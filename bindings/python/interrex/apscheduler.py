@@ -274,7 +274,7 @@ class _Gate:
         run.submit = self._submits[run.executor]
 
     def _run_manually(self, request: RunRequest, job: Any) -> None:
-        run = self._schedule.manual_run(job, shared=self._is_shared(job))
+        run = self._schedule.manual_run(job, request.tick, shared=self._is_shared(job))
         try:
             self._bind(run)
         except KeyError as error:

@@ -247,6 +247,10 @@ class _Led:
 
     def send_now(self, request: RunRequest, entry: Any) -> None:
         """Send an entry's task without advancing the entry, and answer whoever has asked."""
+        if request.tick is not None:
+            text = f'job "{entry.name}" was not started: a Celery task cannot be given a tick'
+            request.fail(InterrexError(text, "UNSUPPORTED"))
+            return
         try:
             producer = self.producer  # type: ignore[attr-defined]  # connects, which may take long
             with signals_deferred(), self._ledger.manual_run(entry, request) as run:

@@ -7,19 +7,25 @@
 #include "base/written.h"
 #include "ticks/ticks.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <yyjson/yyjson.h>
 
 enum { JOB_SHOWN_MAX = 80 };
 
-int irx_election_run_now(irx_election *election, const char *job, int64_t timeout_ms,
-                         uint64_t *ticket, irx_error *error)
+/* Release 0.5 finds no job in a call with a tick, so it never runs the wrong one. */
+static int ask(irx_election *election, const char *job, int64_t tick, int64_t timeout_ms,
+               uint64_t *ticket, irx_error *error)
 {
     int failed = irx__tick_check_text("job name", job, error);
     irx__written payload = {0};
     FILE *to = failed ? NULL : irx__written_begin(&payload);
-    if (to) {
+    if (to && tick != IRX__NO_TICK) {
+        fputs("{\"job\":", to);
+        irx__json_text(to, job, strlen(job));
+        fprintf(to, ",\"tick\":%" PRId64 "}", tick);
+    } else if (to) {
         irx__json_text(to, job, strlen(job));
     }
     if (to && irx__written_end(&payload, to)) {
@@ -33,6 +39,19 @@ int irx_election_run_now(irx_election *election, const char *job, int64_t timeou
     }
     free(payload.text);
     return failed;
+}
+
+int irx_election_run_now(irx_election *election, const char *job, int64_t timeout_ms,
+                         uint64_t *ticket, irx_error *error)
+{
+    return ask(election, job, IRX__NO_TICK, timeout_ms, ticket, error);
+}
+
+int irx_election_run_tick(irx_election *election, const char *job, int64_t tick, int64_t timeout_ms,
+                          uint64_t *ticket, irx_error *error)
+{
+    const int failed = irx__once_check(&(irx_once){.job = job, .tick = tick}, error);
+    return failed ? failed : ask(election, job, tick, timeout_ms, ticket, error);
 }
 
 /* 0: it is none of the library's. */

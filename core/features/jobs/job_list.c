@@ -74,15 +74,22 @@ static void print_failure(FILE *to, const irx__failure *failure)
 
 static void print_history(FILE *to, const irx__tick_record *record)
 {
-    irx__past_run runs[IRX__RUNS_KEPT];
+    irx__history_entry entries[IRX__RUNS_KEPT];
     const int64_t success = irx__last_success(record);
     print_number(to, "lastSuccess", success, success != IRX__NO_TICK);
     print_failure(to, record->failure);
     fputs(",\"recent\":[", to);
-    for (size_t i = irx__recent_runs(record, runs); i-- > 0;) {
-        fprintf(to, "{\"tick\":%" PRId64, runs[i].tick);
-        print_text(to, "outcome", irx_job_outcome_text(runs[i].outcome));
-        print_number(to, "durationMs", runs[i].duration_ms, runs[i].duration_ms >= 0);
+    for (size_t i = irx__recent_history(record, entries); i-- > 0;) {
+        const irx__past_run *run = &entries[i].run;
+        const irx__gap *gap = entries[i].gap;
+        fprintf(to, "{\"tick\":%" PRId64, run->tick);
+        print_text(to, "outcome", gap ? "missed" : irx_job_outcome_text(run->outcome));
+        print_number(to, "durationMs", run->duration_ms, run->duration_ms >= 0);
+        if (gap) {
+            print_number(to, "ticks", gap->count, true);
+            print_text(to, "cause", irx__gap_cause_text(gap->cause));
+            fprintf(to, ",\"estimated\":%s", gap->is_estimated ? "true" : "false");
+        }
         fputs(i > 0 ? "}," : "}", to);
     }
     fputc(']', to);
@@ -104,6 +111,7 @@ void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
     print_text(to, "schedule", record->schedule);
     print_number(to, "skippedTick", record->skipped, record->skipped != IRX__NO_TICK);
     print_number(to, "skips", record->skips, true);
+    print_number(to, "misses", record->misses.count, true);
     fprintf(to, ",\"unscheduled\":%s", record->is_unscheduled ? "true" : "false");
     fprintf(to, ",\"paused\":%s", irx__job_is_paused(record) ? "true" : "false");
     print_number(to, "pausedUntil", record->pause.until_ms, record->pause.until_ms > 0);

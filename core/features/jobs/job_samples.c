@@ -41,6 +41,7 @@ static void take(void *argument, const char *job, const irx__tick_record *record
             [IRX__JOB_OVERDUE] = record->next > 0 ? (double)irx__job_overdue_ms(record) / 1e3 : NAN,
             [IRX__JOB_UNSCHEDULED] = record->is_unscheduled ? 1. : NAN,
             [IRX__JOB_SKIPS] = record->skips > 0 ? (double)record->skips : NAN,
+            [IRX__JOB_MISSES] = record->misses.count > 0 ? (double)record->misses.count : NAN,
             [IRX__JOB_PAUSED] =
                 record->pause.from_ms > 0 ? (double)irx__job_is_paused(record) : NAN,
             [IRX__JOB_SUCCESS] = success != IRX__NO_TICK ? (double)success : NAN,

@@ -13,6 +13,7 @@ typedef enum irx__job_gauge {
     IRX__JOB_OVERDUE,
     IRX__JOB_UNSCHEDULED,
     IRX__JOB_SKIPS,
+    IRX__JOB_MISSES,
     IRX__JOB_PAUSED,
     IRX__JOB_MANUAL,
     IRX__JOB_SUCCESS,

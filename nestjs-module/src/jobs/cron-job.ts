@@ -120,7 +120,11 @@ export class LedgerJob implements ScheduledJob {
   }
 
   /** The method was called. Programs may call it on every instance, so a standby neither forwards nor rejects the call. */
-  runCalled(call: JobFunction): Promise<{ value: unknown } | null> {
+  runCalled(call: JobFunction, isBooted: boolean): Promise<{ value: unknown } | null> {
+    if (!isBooted && !ofElection(this.election).isStarted) {
+      this.runAfterBoot(call);
+      return Promise.resolve(null);
+    }
     if (!this.election.isLeader() && !this.hasWarnedOfCall) {
       this.hasWarnedOfCall = true;
       new Logger(LOG_CONTEXT).warn(
@@ -174,6 +178,18 @@ export class LedgerJob implements ScheduledJob {
     if (this.reported.includes(problem)) return;
     this.reported.push(problem);
     new Logger(LOG_CONTEXT).error(`job ${shown(this.name)}: ${problem}`);
+  }
+
+  /** A startup hook cannot wait for the election, which starts after the last hook. */
+  private runAfterBoot(call: JobFunction): void {
+    const { election } = this;
+    const decide = () => {
+      const isFollowing = election.leader !== null && election.leader.id !== election.id;
+      if (!isFollowing && !election.isLeader()) return;
+      election.off('elected', decide).off('leader', decide);
+      if (!this.isEnded) void this.logged(this.runCalled(call, true));
+    };
+    election.on('elected', decide).on('leader', decide);
   }
 
   private get offsetMs(): number {

@@ -22,8 +22,9 @@ export function decorateJob(
 ): CronMethod {
   const { key, where, election } = job;
   const lead: Lead = (instance, args, call) =>
-    jobOf(instance, method).runCalled((run) =>
-      call(args.length > 0 ? args : method.argumentsOf(run)),
+    jobOf(instance, method).runCalled(
+      (run) => call(args.length > 0 ? args : method.argumentsOf(run)),
+      registryOf(instance, where).isBooted,
     );
   const inner = replaceMethod(decorator, target, key, descriptor, (instance, args) =>
     callAsLeader(instance, guarded, args, { election }, lead),

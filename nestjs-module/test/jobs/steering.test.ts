@@ -60,6 +60,36 @@ describe('steering a job', () => {
     assert.deepEqual(next.logger.problems, []);
   });
 
+  it('runs a job that a startup hook calls, on the first leader alone', async () => {
+    const name = uniqueName();
+    let runs = 0;
+    @Injectable()
+    class Rates {
+      async onApplicationBootstrap() {
+        await this.refresh();
+      }
+
+      @LeaderCron(YEARLY)
+      async refresh() {
+        runs++;
+      }
+    }
+    const metadata = { imports: [ScheduleModule.forRoot()], providers: [Rates] };
+    await bootWith({ name }, metadata, new RecordingLogger());
+    await until('it has run', () => runs > 0);
+    const logger = new RecordingLogger();
+    await bootWith({ name }, metadata, logger);
+    await until('the standby skips it', () => logger.problems.some((it) => /was skipped/.test(it)));
+    assert.equal(runs, 1);
+  });
+
+  it('runs a past tick', async () => {
+    const ticks: number[] = [];
+    const { service } = await instance(uniqueName(), (run) => ticks.push(run.tick), YEARLY);
+    await service.runNow('export', { tick: new Date(2020, 0, 1) });
+    await until('it has run', () => ticks.includes(new Date(2020, 0, 1).getTime()));
+  });
+
   it('runs a paused job now on the leader, once, and logs its error', async () => {
     const name = uniqueName();
     let fail = (_: Error) => {};

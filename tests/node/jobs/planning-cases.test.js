@@ -21,7 +21,9 @@ function fakeElection({ record, hasElder, extension = 0 }, schedule) {
     members: () => (hasElder ? ['other', 'self'] : ['self']).map((id) => ({ id, candidate: true })),
     jobs: async () => (record ? [{ job: 'job', schedule, ...record }] : []),
     async runOnce(_job, tick, _fn, { next, [SCHEDULER]: { mode } }) {
-      this.asked.push(`${mode} ${tick}${next === tick + table.period ? '' : ` next ${next}`}`);
+      this.asked.push(
+        `${mode} ${tick}${mode === 'manual' || next === tick + table.period ? '' : ` next ${next}`}`,
+      );
     },
     [OFFER_JOBS]() {},
     [GRACE_EXTENSION]: () => extension,
@@ -43,11 +45,15 @@ for (const each of table.cases)
     const policy = { overlap: 'allow', ...each.options };
     const planner = new TickPlanner(new ScheduleTable(election), job, policy);
     planner.restart(period.start((due) => planner.fire(period, due)));
-    for (const [term, { at, leader, asks }] of each.steps.entries()) {
+    for (const [term, { at, leader, runTick, asks }] of each.steps.entries()) {
       now = at;
       if (leader) election.leader = { id: leader, term };
       wake();
       if (leader) planner.announce();
+      if (runTick)
+        planner
+          .runManually(undefined, () => {}, runTick)
+          .catch(({ code }) => election.asked.push(code));
       await nextTurn();
       const asked = election.asked.splice(0);
       const found = asks.count ? { count: asked.length, first: asked[0] } : asked;

@@ -6,6 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from interrex import ConfigError
 from interrex._jobs import period_plan
 from interrex._jobs.once import Once
 from interrex._once import Overlap
@@ -49,6 +50,11 @@ def test_case(case, monkeypatch):
         else:
             requests = cursor.advance(step["at"], own_term)
         asked, asks = [shown(once) for once in requests], step["asks"]
+        if "runTick" in step:
+            try:
+                asked.append(f"manual {plan.manual_request(step['runTick']).tick}")
+            except ConfigError as error:
+                asked.append(error.code)
         if "difference" in case and "python" in asks:
             asks = asks["python"]
         found = {"count": len(asked), "first": asked[0]} if "count" in asks else asked

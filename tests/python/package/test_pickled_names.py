@@ -11,7 +11,7 @@ HOMES = {
     "_credentials": "Credentials",
     "_errors": "InterrexError HandlerError LeadershipLost LockTaken NotLeaderError",
     "_feed": "FeedStatus",
-    "_once": "JobFailure JobRecord ManualRun RecentRun",
+    "_once": "JobFailure JobRecord ManualRun MissedTicks RecentRun",
     "_once_calls": "Ran",
     "_succession": "Succession",
     "_types": "Event Leader LockHolder Member Token Version",

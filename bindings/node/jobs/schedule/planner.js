@@ -3,7 +3,8 @@
 // who runs them. every() and all jobs of @interrex/nestjs use it.
 
 const { setMaxListeners } = require('node:events');
-const { hasCode } = require('../../common/error.js');
+const { InterrexError, hasCode } = require('../../common/error.js');
+const { shown } = require('../../common/values.js');
 const { isInterruption } = require('../../supervision/interruption.js');
 const native = require('../../native/native.js');
 const { SCHEDULER, failedAt } = require('../once.js');
@@ -76,8 +77,13 @@ class TickPlanner {
     this.#request(calendar, ticks, mode).catch((error) => this.#job.refused(error));
   }
 
-  /** The leader's part of runNow(). It rejects only if the run does not start. @param {AbortSignal} signal @param {() => void} onStart */
-  runManually(signal, onStart) {
+  /** The leader's part of runNow(). It rejects only if the run does not start. @param {AbortSignal} signal @param {() => void} onStart @param {number} [tick] */
+  async runManually(signal, onStart, tick) {
+    const before = tick === undefined ? tick : this.#job.calendar()?.ticksAt(tick).tick;
+    if (before !== undefined && before !== tick) {
+      const story = `job ${shown(this.#job.name)} was not started: ${tick} is none of its ticks; the one before is ${new Date(before).toISOString()}`;
+      throw new InterrexError(story, 'CONFIG');
+    }
     const { overlap, retry } = this.#policy;
     const policy = overlap === 'allow' && retry ? 'prefer-wait' : overlap;
     const options = {
@@ -86,7 +92,7 @@ class TickPlanner {
       signal,
       [SCHEDULER]: { mode: 'manual', overlap: policy },
     };
-    return this.#run(undefined, options, onStart);
+    return this.#run(tick, options, onStart);
   }
 
   cancel() {

@@ -40,7 +40,7 @@ def _wall_ms() -> int:
 def _new_record(job: str) -> dict[str, Any]:
     unknown = "tick runner startedAt durationMs next schedule skippedTick pausedUntil manual"
     known = {"job": job, "outcome": "none", "attempt": 0, "skips": 0, "paused": False}
-    history: dict[str, Any] = {"lastSuccess": None, "lastFailure": None, "recent": []}
+    history: dict[str, Any] = {"lastSuccess": None, "lastFailure": None, "recent": [], "misses": 0}
     return {
         **dict.fromkeys(unknown.split()),
         **known,

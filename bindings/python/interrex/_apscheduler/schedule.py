@@ -152,14 +152,15 @@ class Schedule:
             self._recovery.look(job, record, shared=shared)
         return True
 
-    def manual_run(self, job: Any, *, shared: bool) -> Run:
+    def manual_run(self, job: Any, tick: int | None, *, shared: bool) -> Run:
         """Return a run for now. Its time is unique, since events tell runs apart by that."""
         time = self._last_manual = max(datetime.now(UTC), self._last_manual + timedelta.resolution)
         is_single = job.max_instances == 1 or self._ticks.policy.retries(job)
         overlap = Overlap.PREFER_SKIP if is_single else Overlap.ALLOW
         name = self._ticks.name_of(job, shared=shared)
+        tick = to_ms(time) if tick is None else tick
         limit = self._ticks.policy.limits(job).get("time_limit")
-        once = Once(name, to_ms(time), mode=Mode.MANUAL, overlap=overlap, time_limit=limit)
+        once = Once(name, tick, mode=Mode.MANUAL, overlap=overlap, time_limit=limit)
         return Run(job, once, time, False, 0.0)
 
     def withdraw_all(self) -> None:

@@ -6,11 +6,13 @@ import contextlib
 import inspect
 import threading
 from collections.abc import Callable
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from interrex._calls import dispatch
 from interrex._calls.answering import CallWork
 from interrex._calls.ask import Outgoing
+from interrex._calls.run_now import run_data
 from interrex._common.call_data import RUN_NOW
 from interrex._common.option_values import check_text
 from interrex._common.wrappers import report_bypassed
@@ -90,7 +92,9 @@ class Calls:
             With the code ``"TOO_LARGE"``, ``"FULL"``, ``"UNSUPPORTED"`` or ``"STOPPED"``.
         """
 
-    def run_now(self, job: str, timeout: float = 30.0) -> Any:
+    def run_now(
+        self, job: str, timeout: float = 30.0, *, tick: datetime | int | None = None
+    ) -> Any:
         """Start a scheduler's job on the leader, outside its schedule; return once it has started.
 
         Parameters
@@ -99,6 +103,8 @@ class Calls:
             Its name in `jobs`.
         timeout : float, default 30
             Seconds to wait for the start.
+        tick : datetime or int, optional
+            A past tick of the job (Unix milliseconds), which the run gets in place of the present.
 
         Raises
         ------
@@ -137,9 +143,10 @@ class ThreadCalls(Calls):
     def ask(self, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
         return Outgoing(self._life, name, payload, timeout).in_thread(self._wait)
 
-    def run_now(self, job: str, timeout: float = 30.0) -> None:
-        check_text("job name", job)
-        self.ask(RUN_NOW, job, timeout)
+    def run_now(
+        self, job: str, timeout: float = 30.0, *, tick: datetime | int | None = None
+    ) -> None:
+        self.ask(RUN_NOW, run_data(job, tick), timeout)
 
     @overload
     def handle(self, name: str) -> Callable[[T], T]: ...
@@ -195,9 +202,10 @@ class TaskCalls(Calls):
     async def ask(self, name: str, payload: Json = None, timeout: float = 30.0) -> Json:
         return await Outgoing(self._life, name, payload, timeout).in_task(self._wait)
 
-    async def run_now(self, job: str, timeout: float = 30.0) -> None:
-        check_text("job name", job)
-        await self.ask(RUN_NOW, job, timeout)
+    async def run_now(
+        self, job: str, timeout: float = 30.0, *, tick: datetime | int | None = None
+    ) -> None:
+        await self.ask(RUN_NOW, run_data(job, tick), timeout)
 
     @overload
     def handle(self, name: str) -> Callable[[A], A]: ...

@@ -6,16 +6,43 @@ No thread of ours serves them, since it would hide a scheduler's stall from ``st
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Callable, Iterator
+from datetime import datetime
 from typing import Any, Generic, TypeVar
 
 from interrex._common.call_data import RUN_NOW, CallOutcome, decode_value, encode_failure
+from interrex._common.option_values import check_text
 from interrex._errors import InterrexError, error_for
 from interrex._member.handlers import Incoming
 from interrex._member.life import Life
 from interrex._types import Json
 
 J = TypeVar("J")
+
+
+def run_data(job: str, tick: object) -> Json:
+    """Return the call's data. With a tick, a leader of 0.5 finds no job in it, and runs nothing."""
+    check_text("job name", job)
+    if tick is None:
+        return job
+    rule = f"tick is {tick!r}: it must be a datetime or Unix milliseconds, in the past"
+    ms = round(tick.timestamp() * 1000) if isinstance(tick, datetime) else tick
+    if not isinstance(ms, int) or isinstance(ms, bool):
+        raise TypeError(rule)
+    if not 0 <= ms < 2**53:
+        raise ValueError(rule)
+    return {"job": job, "tick": ms}
+
+
+def _job_and_tick(data: Json) -> tuple[Json, int | None]:
+    if not isinstance(data, dict):
+        return data, None
+    job, tick = data.get("job"), data.get("tick")
+    if type(tick) is not int or not 0 <= tick <= time.time() * 1000:
+        why = f"tick is {tick!r}: it must be in the past"
+        raise error_for("CONFIG", f'job "{str(job)[:100]}" was not started: {why}')
+    return job, tick
 
 
 def _not_scheduled(job: Json) -> InterrexError:
@@ -29,6 +56,7 @@ class RunRequest:
     def __init__(self, life: Life, call: Incoming) -> None:
         self._life = life
         self._call = call
+        self.tick: int | None = None  # a past one, which the caller has named
 
     @property
     def is_aborted(self) -> bool:
@@ -83,8 +111,9 @@ def _offers_of(life: Life) -> _Offers:
     return offers
 
 
-def check_offered(life: Life, job: Json) -> None:
+def check_offered(life: Life, data: Json) -> None:
     """Raise what a caller gets if no scheduler of this election has the job."""
+    job, _ = _job_and_tick(data)
     if all(offer.find(str(job)) is None for offer in _offers_of(life).open.copy()):
         raise _not_scheduled(job)
 
@@ -124,7 +153,7 @@ class Offer(Generic[J]):
             request, found, name = RunRequest(self._life, call), None, None
             error: Exception | None = None
             try:
-                name = decode_value("the job name", call.data)
+                name, request.tick = _job_and_tick(decode_value("the job name", call.data))
                 found = self.find(name) if isinstance(name, str) else None
             except Exception as raised:  # of whatever job store
                 error = raised

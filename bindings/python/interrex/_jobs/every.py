@@ -12,14 +12,16 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Literal
 
 from interrex._common import db_connections
-from interrex._common.background import spawn, until_closed
+from interrex._common.background import LOGGER, spawn, until_closed
 from interrex._common.wrappers import awaited
 from interrex._errors import error_for
+from interrex._interrex import now
 from interrex._jobs.methods import TaskJobs, ThreadJobs, check_function
 from interrex._jobs.once import Once
 from interrex._jobs.options import job_options
 from interrex._jobs.period_agenda import Agenda, Turn
 from interrex._jobs.period_plan import Plan
+from interrex._jobs.reminder import remind
 from interrex._member.lead import Leadership
 from interrex._member.life import Life
 from interrex._member.threads import Threads
@@ -28,6 +30,8 @@ from interrex._once_calls import JobRun
 if TYPE_CHECKING:  # asyncio is loaded by those who use it
     from interrex._member import lead_aio
     from interrex._member.tasks import Tasks
+
+_BLOCKING_S = 0.5
 
 
 def _seconds(value: float | timedelta) -> float:
@@ -80,6 +84,7 @@ class Periods:
         self._plans: dict[str, Plan] = {}
         self._added_at_stop: dict[str, int] = {}
         self._agenda: Agenda | None = None
+        self._reminder: threading.Timer | None = None
         self._lock = threading.RLock()  # a signal handler may stop a job
 
     def add(self, plan: Plan) -> PeriodicJob:
@@ -93,6 +98,8 @@ class Periods:
                 advice = "stop it first, or use another name"
                 raise ValueError(f"every() already has a job named {job!r}: {advice}")
             self._plans[job], self._added_at_stop[job] = plan, life.stops
+            if self._reminder is None and life.why_never_leads():
+                self._reminder = remind(self._warn_of_no_start)
         self._changed()
         return PeriodicJob(job, lambda: self._remove(plan))
 
@@ -101,10 +108,17 @@ class Periods:
         if not self._plans or self._life.is_ending():
             return None
         with self._lock:
+            if self._reminder is not None:
+                self._reminder.cancel()
             if self._agenda is not None and not self._agenda.is_over():
                 return None
             self._agenda = Agenda(self._life, self._wait, self._plans)
             return self._agenda
+
+    def _warn_of_no_start(self) -> None:
+        jobs, why = list(self._plans), self._life.why_never_leads()
+        if jobs and why:
+            LOGGER.warning('%s: job "%s" cannot run: %s', self._life.name, jobs[0], why)
 
     def _remove(self, plan: Plan) -> None:
         with self._lock:
@@ -240,4 +254,16 @@ class TaskPeriods(TaskJobs):
 
     async def _take_turn(self, agenda: Agenda, turn: Turn) -> None:
         with agenda.reporting(turn):
-            await self._run_once(turn.call.once, lambda run: awaited(turn.plan.fn(run)), turn)
+            await self._run_once(turn.call.once, lambda run: self._call_job(turn.plan, run), turn)
+
+    def _call_job(self, plan: Plan, run: object) -> Awaitable[object]:
+        """Only a call tells a function that blocks from one that returns a coroutine."""
+        began = now()
+        result = plan.fn(run)
+        took = now() - began
+        if took >= _BLOCKING_S and not inspect.isawaitable(result) and not plan.has_blocked:
+            plan.has_blocked = True
+            text = '%s: job "%s" blocked the event loop for %.1f s: make it an async def, or pass '
+            text += "lambda run: asyncio.to_thread(fn, run)"
+            LOGGER.warning(text, self._life.name, plan.once.job, took)
+        return awaited(result)

@@ -26,7 +26,7 @@ from interrex._member.job_abort import JobAbort
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
 from interrex._member.work import CurrentWork, Work
-from interrex._once import JobFailure, JobRecord, ManualRun, Mode, Outcome, RecentRun
+from interrex._once import JobFailure, JobRecord, ManualRun, Mode, Outcome, recent_entry
 from interrex._types import Token
 
 R = TypeVar("R")
@@ -51,12 +51,13 @@ def _record_of(row: dict[str, Any]) -> JobRecord:
         duration=_duration_of(row),
     )
     record.skipped_tick, record.skips = row["skippedTick"], row["skips"]
+    record.misses = row["misses"]
     record.unscheduled = row["unscheduled"]
     record.paused, record.paused_until = row["paused"], row["pausedUntil"]
     record.last_success = row["lastSuccess"]
     record.last_failure = row["lastFailure"] and JobFailure(**row["lastFailure"])
     record.recent = tuple(
-        RecentRun(each["tick"], each["outcome"], _duration_of(each)) for each in row["recent"]
+        recent_entry({**each, "duration": _duration_of(each)}) for each in row["recent"]
     )
     if run := row["manual"]:
         record.manual = ManualRun(

@@ -82,7 +82,10 @@ class Agenda:
             self._follow_plans()
             self._ask_for_ticks()
             for request, plan in self._offer.take():
-                self._ask(plan, plan.manual_request(), request)
+                try:
+                    self._ask(plan, plan.manual_request(request.tick), request)
+                except InterrexError as error:
+                    request.fail(error)
         for turn in [it for it in self._turns if it.is_ready()]:
             self._turns.remove(turn)
             settled = turn.pending.settled

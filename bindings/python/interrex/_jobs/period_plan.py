@@ -8,11 +8,12 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from interrex import _interrex
 from interrex._common.option_values import checked_number
+from interrex._errors import error_for
 from interrex._jobs.once import Once, fit
 from interrex._once import JobRecord, Mode, Overlap
 
@@ -64,6 +65,7 @@ class Plan:
         self._offset = _interrex.jitter_offset(election, once.job, jitter_ms)
         delay = f" +{self._offset} ms" if self._offset else ""
         self.once = replace(once, schedule=f"every {self.period} ms{delay}")
+        self.has_blocked = False  # the event loop, which was reported
         self.made_at = now_ms()
 
     def due(self, now: int, since: int | None = None) -> int:
@@ -73,11 +75,16 @@ class Plan:
     def request(self, tick: int, mode: Mode) -> Once:
         return replace(self.once, tick=tick, next=tick + self.period, mode=mode)
 
-    def manual_request(self) -> Once:
+    def manual_request(self, tick: int | None = None) -> Once:
+        if tick is not None and self.due(tick) != tick:
+            before = datetime.fromtimestamp(max(self.due(tick), 0) / 1000, UTC).isoformat()
+            why = f"{tick} is none of its ticks; the one before is {before}"
+            raise error_for("CONFIG", f'job "{self.once.job}" was not started: {why}')
         overlap = self.once.overlap or (Overlap.PREFER_WAIT if self.once.retry else Overlap.ALLOW)
         # A manual run is never repeated, and waits as long as its caller.
+        tick = now_ms() if tick is None else tick
         once = replace(self.once, retry=False, attempts=None, grace=float("inf"), overlap=overlap)
-        return replace(once, tick=now_ms(), mode=Mode.MANUAL, schedule=None)
+        return replace(once, tick=tick, mode=Mode.MANUAL, schedule=None)
 
 
 class Cursor:

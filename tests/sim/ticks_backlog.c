@@ -1,0 +1,104 @@
+/* Ticks that have piled up. */
+#include "ticks_fixture.h"
+#include "ticks_groups.h"
+
+#define AT(second)                                                                                 \
+    .tick = NOW + INT64_C(1000) * (second), .next = NOW + INT64_C(1000) * ((second) + 1),          \
+    .schedule = "every 1000 ms"
+
+static void overdue_ticks_run_one_after_another_beyond_their_grace(void **state)
+{
+    (void)state;
+    for (int i = -5; i <= 0; i++) {
+        ASK(AT(i), .grace_ms = 100);
+    }
+    for (int i = 0; i < 5; i++) {
+        pass_time(800);
+        assert_true(has_started(&f.requests[i], 1) && f.requests[i + 1].is_open);
+        end_request(&f.requests[i], IRX_JOB_DONE);
+    }
+    assert_true(has_started(&f.requests[5], 1) && f.reports == 0);
+}
+
+static void a_run_whose_write_outlasted_an_outage_is_late_too(void **state)
+{
+    (void)state;
+    f.delays_writes = true;
+    const request *first = ASK(AT(0));
+    pass_time(1500);
+    const request *second = ASK(AT(1));
+    f.delays_writes = false;
+    answer_write(IRX__WRITE_CONFIRMED);
+    assert_true(has_started(first, 1) && second->is_open);
+}
+
+static void a_run_of_another_schedule_holds_nothing_up(void **state)
+{
+    (void)state;
+    ASK(.tick = NOW - 60000, .next = NOW + 60000, .schedule = "old");
+    assert_true(has_started(ASK(AT(0)), 1));
+}
+
+static void a_slow_job_catches_up(void **state)
+{
+    (void)state;
+    for (int i = -5; i <= 0; i++) {
+        ASK(AT(i));
+    }
+    pass_time(999);
+    assert_true(f.requests[1].is_open);
+    pass_time(1);
+    assert_true(has_started(&f.requests[1], 1) && f.requests[2].is_open);
+    for (int i = 1; i < 10; i++) {
+        ASK(AT(i));
+        pass_time(1000);
+    }
+    assert_true(has_started(ASK(AT(10)), 1));
+}
+
+static void a_run_that_began_on_time_holds_nothing_up(void **state)
+{
+    (void)state;
+    pass_time(20);
+    ASK(AT(0));
+    pass_time(980);
+    assert_true(has_started(ASK(AT(1)), 1));
+}
+
+static void with_skip_an_overdue_tick_waits_a_moment_for_newer_ones(void **state)
+{
+    (void)state;
+    const request *older = ASK_AS(SKIP, AT(-1));
+    assert_true(has_started(ASK_AS(SKIP, AT(0)), 1) && is_declined(older));
+    const request *only = ASK_AS(SKIP, AT(-1), .job = "b", .grace_ms = 10);
+    pass_time(250);
+    assert_true(has_started(only, 1));
+}
+
+static void ticks_that_come_faster_than_writes_do_not_starve_a_job(void **state)
+{
+    (void)state;
+    follow(0);
+    ASK_AS(SKIP, .tick = 1);
+    const request *chosen = ASK_AS(SKIP, .tick = 2);
+    f.delays_writes = true;
+    lead(TERM + 1);
+    ASK_AS(SKIP, .tick = 3);
+    f.delays_writes = false;
+    answer_write(IRX__WRITE_CONFIRMED);
+    assert_true(has_started(chosen, 1));
+}
+
+int run_backlog_cases(void)
+{
+    static const struct CMUnitTest tests[] = {
+        CASE(overdue_ticks_run_one_after_another_beyond_their_grace),
+        CASE(a_run_whose_write_outlasted_an_outage_is_late_too),
+        CASE(a_run_of_another_schedule_holds_nothing_up),
+        CASE(a_slow_job_catches_up),
+        CASE(a_run_that_began_on_time_holds_nothing_up),
+        CASE(with_skip_an_overdue_tick_waits_a_moment_for_newer_ones),
+        CASE(ticks_that_come_faster_than_writes_do_not_starve_a_job),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

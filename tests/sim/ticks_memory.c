@@ -1,0 +1,96 @@
+/* A store that has lost data, and a member that remembers it. */
+#include "ticks_fixture.h"
+#include "ticks_groups.h"
+
+static void show_after_break(const char *text)
+{
+    f.pages[0].breaks++;
+    set_page(text);
+}
+
+static void a_leader_restores_ticks_pauses_and_successes(void **state)
+{
+    (void)state;
+    end_request(ASK(.tick = 1), IRX_JOB_DONE);
+    end_request(ASK(.tick = 2), IRX_JOB_FAILED);
+    ASK(.mode = IRX_ONCE_PAUSE);
+    show_after_break("");
+    assert_true(page_has("'paused'") && page_has("'failed','tick':2") && page_has("'ok':1"));
+    assert_true(was_reported(1, "the store has lost data") && !f.needs.resets);
+}
+
+static void a_standby_completes_the_ledger_of_a_leader_without_a_memory(void **state)
+{
+    (void)state;
+    end_request(ASK(.tick = 1), IRX_JOB_DONE);
+    ASK(.mode = IRX_ONCE_PAUSE);
+    follow(9);
+    show_after_break(
+        "{'a':{'outcome':'running','tick':2,'term':9},'b':{'outcome':'done','tick':7}}");
+    pass_time(200);
+    assert_true(f.needs.resets);
+    f.page_term = 1;
+    advance();
+    assert_true(page_has("'paused'") && page_has("'running','tick':2") && page_has("'ok':1"));
+    assert_true(page_has("'tick':7") && !f.needs.resets);
+}
+
+static void a_resumption_is_not_undone(void **state)
+{
+    (void)state;
+    end_request(ASK(.tick = 1), IRX_JOB_DONE);
+    ASK(.mode = IRX_ONCE_PAUSE);
+    show_after_break("{'a':{'outcome':'done','tick':1,'attempt':1,'paused':1800000000000,'resumed':"
+                     "1800000000001}}");
+    assert_int_equal(f.reports, 0);
+    show_after_break("{'a':{'outcome':'done','tick':1,'attempt':1,'paused':1800000000000}}");
+    assert_true(has_started(ASK(.tick = 2), 1));
+}
+
+static void a_reset_is_not_undone(void **state)
+{
+    (void)state;
+    end_request(ASK(.tick = 9), IRX_JOB_DONE);
+    set_page("{}"); /* as 0.5 resets */
+    assert_int_equal(end_request(ASK(.tick = 8), IRX_JOB_DONE), 0);
+    show_after_break("{'':{'reset':1800000000000}}");
+    assert_int_equal(end_request(ASK(.tick = 7), IRX_JOB_DONE), 0);
+    assert_int_equal(f.reports, 0);
+    show_after_break("{'a':{'outcome':'done','tick':9,'at':5}}");
+    assert_true(is_declined(ASK(.tick = 7)) && has_started(ASK(.tick = 8), 1));
+}
+
+static void a_run_ends_in_the_restored_record(void **state)
+{
+    (void)state;
+    const request *run = ASK(.tick = 1);
+    show_after_break("");
+    end_request(run, IRX_JOB_DONE);
+    assert_true(page_has("'done','tick':1") && f.reports == 1);
+}
+
+static void a_member_that_was_stopped_restores_nothing(void **state)
+{
+    (void)state;
+    end_request(ASK(.tick = 1), IRX_JOB_DONE);
+    ASK(.mode = IRX_ONCE_PAUSE);
+    f.facts.is_stopping = true;
+    follow(0);
+    f.facts.is_stopping = false;
+    show_after_break("");
+    lead(TERM + 1);
+    assert_true(has_started(ASK(.tick = 2), 1));
+}
+
+int run_memory_cases(void)
+{
+    static const struct CMUnitTest tests[] = {
+        CASE(a_leader_restores_ticks_pauses_and_successes),
+        CASE(a_standby_completes_the_ledger_of_a_leader_without_a_memory),
+        CASE(a_resumption_is_not_undone),
+        CASE(a_reset_is_not_undone),
+        CASE(a_run_ends_in_the_restored_record),
+        CASE(a_member_that_was_stopped_restores_nothing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

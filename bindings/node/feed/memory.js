@@ -29,8 +29,8 @@ class Memory {
   #start = null;
   /** @type {[Mark, Mark] | null} A report of version 0.5 and the stored mark, while it is unknown which is later. */
   #unordered = null;
-  /** @type {object | undefined} To the command, by the ids of its requests. */
-  #answers;
+  /** @type {Record<string, any> | null} To the command, by the ids of its requests. */
+  #answers = null;
   #term = 0;
   #isOwn = false;
   #isShared = false;

@@ -106,6 +106,11 @@ int cli_tick_check(const cli_arguments *arguments)
         cli_say("--tick needs a command to run");
         return CLI_USAGE;
     }
+    /* The number would be taken for the command, whose failure would use the tick up. */
+    if (arguments->given[CLI_RETRY] && read_attempts(arguments->rest[0]) > 0) {
+        cli_say("--retry takes no number: use --attempts %s", arguments->rest[0]);
+        return CLI_USAGE;
+    }
     return check_limits(arguments->given);
 }
 

@@ -272,3 +272,9 @@ def test_a_command_is_ended_at_its_time_limit_or_on_request(place, tmp_path):
 def test_a_bad_limit_is_refused_by_name(place, option):
     refused = place.ask("run", "--tick", "1", option, "0", "true")
     assert (refused.returncode, f'{option} is "0"' in refused.stderr) == (64, True)
+
+
+def test_a_number_after_retry_is_refused_before_the_tick_is_used(place):
+    refused = place.ask("run", "--tick", "1", "--retry", "3", "--", "true")
+    assert (refused.returncode, "use --attempts 3" in refused.stderr) == (64, True)
+    assert place.ask("run", "--tick", "1", "sh", "-c", "exit 3").returncode == 3

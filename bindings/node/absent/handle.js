@@ -368,6 +368,8 @@ class StandIn {
     if (request.mode !== KEEP && (this.#isStopping || this.#role === 'stopped'))
       throw new InterrexError('the election is stopped', 'STOPPED');
     const ticket = ++this.#tickets;
+    const error = this.#ticks.warningFor(request);
+    if (error) this.#tell({ kind: 'warning', error });
     this.#ticks.begin(ticket, request);
     this.#ticks.advance(this.#draining ? null : this.#token);
     return ticket;

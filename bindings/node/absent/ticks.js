@@ -7,17 +7,18 @@ const { InterrexError } = require('../common/error.js');
 
 /** @import { JobOutcome, JobRecord, Token } from '../index.js' */
 /**
- * @typedef {{ job: string, tick: number, mode: number, grace?: number, retry?: boolean, overlap: number, next?: number, schedule?: string }} Request
+ * @typedef {{ job: string, tick: number, mode: number, grace?: number, retry?: boolean, attempts?: number, timeLimit?: number, overlap: number, next?: number, schedule?: string }} Request
  * @typedef {{ -readonly [Key in keyof JobRecord]: JobRecord[Key] }} Row
  * @typedef {Pick<Row, 'outcome' | 'startedAt' | 'durationMs'> & { tick?: number | null }} Run
  */
 
 // As irx_once_mode, irx_overlap and irx_job_outcome number them.
 const [ALLOW, SKIP, PREFER_SKIP] = [0, 1, 3];
-const [RUN, RESET, PAUSE, RESUME, MANUAL, KEEP] = [0, 3, 6, 7, 8, 10];
+const [RUN, RESET, PAUSE, RESUME, MANUAL, KEEP, ABORT] = [0, 3, 6, 7, 8, 10, 11];
 /** @type {Record<number, JobOutcome>} */
 const OUTCOMES = { 2: 'done', 3: 'failed', 4: 'interrupted' };
 const FAILED = 3;
+const NO_ADDON = 'without the native addon, which is not loaded';
 const RUNS_KEPT = 20;
 const GRACE_MS = 60_000;
 const TIMER_MAX_MS = 2 ** 31 - 1;
@@ -44,6 +45,8 @@ class Ticks {
   #running = new Map();
   /** @type {Set<string>} The jobs that this member has asked for. */
   #scheduled = new Set();
+  /** @type {Set<string>} */
+  #warned = new Set();
 
   /** @param {string} label @param {(ticket: number, answer?: object) => void} settle */
   constructor(label, settle) {
@@ -75,8 +78,18 @@ class Ticks {
     if (run) run.error = { name: name || null, message: message || null };
   }
 
+  /** A warning, once per job, if it has limits that only the core applies. @param {Request} request */
+  warningFor({ job, attempts, timeLimit }) {
+    if (!(attempts || timeLimit) || this.#warned.has(job)) return null;
+    this.#warned.add(job);
+    const story = `job "${job}": attempts only means retry, and timeLimit has no effect, ${NO_ADDON}`;
+    return new InterrexError(story, 'UNSUPPORTED');
+  }
+
   /** @param {number} ticket @param {Request} request */
   begin(ticket, request) {
+    if (request.mode === ABORT)
+      throw new InterrexError(`a job cannot be aborted ${NO_ADDON}`, 'UNSUPPORTED');
     if (request.mode === RESET) this.#records.delete(request.job);
     if (request.mode === PAUSE || request.mode === RESUME) return this.#pause(ticket, request);
     if (request.mode < RESET) this.#scheduled.add(request.job);

@@ -70,6 +70,24 @@ it('every entry point imports, and what needs the core says why it is missing', 
   }
 });
 
+it('a test election says that it cannot limit or abort a job', async (t) => {
+  const program = `
+    import { TestElection } from 'interrex/testing';
+    const election = new TestElection();
+    const print = ({ code, message }) => console.log(code, message.split(/:| without/)[0]);
+    await election.on('warning', print).start();
+    await election.elect();
+    for (const [job, options] of Object.entries({ a: { attempts: 2 }, b: { timeLimit: 5 }, c: {} }))
+      for (const tick of [1, 2]) await election.runOnce(job, tick, () => {}, options);
+    await election.abortJob('a').catch(print);
+    await election.stop();`;
+  assert.deepEqual(await inProject(t, 'limits.mjs', program), [
+    'UNSUPPORTED job "a"',
+    'UNSUPPORTED job "b"',
+    'UNSUPPORTED a job cannot be aborted',
+  ]);
+});
+
 it('a test election gives and tells the same as with the addon', async (t) => {
   const program = path.join(__dirname, '..', 'support', 'transcript.js');
   const real = await output(t, program);

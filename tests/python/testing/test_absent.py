@@ -81,6 +81,26 @@ def test_a_test_election_gives_and_tells_the_same_as_with_it(bare):
     assert output(code, bare) == [*real, "True"]
 
 
+def test_a_test_election_says_that_it_cannot_limit_or_abort_a_job(bare):
+    code = """if True:
+        import logging, sys, interrex.testing
+        logging.basicConfig(stream=sys.stdout)
+        with interrex.testing.TestElection() as election:
+            election.elect()
+            for job, options in {"a": {"attempts": 2}, "b": {"time_limit": 5}, "c": {}}.items():
+                for tick in (1, 2):
+                    election.run_once(job, tick, id, **options)
+            try:
+                election.abort_job("a")
+            except interrex.InterrexError as error:
+                print(error.code, error)
+        """
+    refusal, first, second = sorted(output(code, bare))
+    assert refusal.startswith("UNSUPPORTED a job cannot be aborted")
+    assert 'job "a": attempts only means retry' in first
+    assert 'job "b"' in second
+
+
 def test_the_tests_of_test_elections_pass(bare):
     code = """if True:
         import interrex, test_testing, test_testing_partitions

@@ -319,6 +319,8 @@ class StandIn(Calling):
         with self._lock:
             if mode != Mode.KEEP and (self._is_stopping or self._role == "stopped"):
                 raise error_for("STOPPED", "the election is stopped")
+            if warning := self._ticks.warning_for(once):
+                self._tell("warning", error=warning)
             self._ticks.edit(job, mode, tick)
             if tickets is None:
                 return

@@ -18,6 +18,7 @@ from interrex._types import RawError, RawToken
 
 Settle = Callable[[int, RawToken | None, int, RawError | None], None]  # ticket, token, attempt
 _RUNS_KEPT = 20
+_NO_CORE = "without the extension module, which is not loaded"
 
 
 class Tick(Protocol):
@@ -27,6 +28,8 @@ class Tick(Protocol):
     tick: int
     grace_ms: int
     retry: bool
+    attempt_limit: int
+    time_limit_ms: int
     next: int
     schedule: str | None
     overlap: int
@@ -61,16 +64,27 @@ class Ticks:
         self.running: dict[int, tuple[dict[str, Any], RawToken]] = {}
         self.errors: dict[int, tuple[str, str]] = {}  # of runs that are about to end
         self._scheduled: set[str] = set()
+        self._warned: set[str] = set()
         self._label = label
         self._settle = settle
 
     def listed(self) -> list[dict[str, Any]]:
         return [{**record, "paused": _is_paused(record)} for record in self.records.values()]
 
+    def warning_for(self, asked: Tick) -> RawError | None:
+        """Return a warning, once per job, if it has limits that only the core applies."""
+        if not (asked.attempt_limit or asked.time_limit_ms) or asked.job in self._warned:
+            return None
+        self._warned.add(asked.job)
+        effect = "attempts only means retry, and time_limit has no effect"
+        return "UNSUPPORTED", f'job "{asked.job}": {effect}, {_NO_CORE}', None, "", None
+
     def edit(self, job: str, mode: int, until: int) -> None:
         """Carry out a request that runs nothing."""
         if mode < Mode.RESET:
             self._scheduled.add(job)
+        elif mode == Mode.ABORT:
+            raise error_for("UNSUPPORTED", f"a job cannot be aborted {_NO_CORE}")
         elif mode == Mode.RESET:
             self.records.pop(job, None)
         elif mode in (Mode.PAUSE, Mode.RESUME):

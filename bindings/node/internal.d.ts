@@ -107,7 +107,12 @@ export interface JobOption {
   readonly rule: string;
   /** Is given a value of the right type. */
   readonly accepts?: (value: never) => boolean;
+  /** Another option, without which this one is refused. */
+  readonly needs?: string;
 }
+
+/** The name of the call that `runNow()` makes. */
+export const RUN_NOW: string;
 
 /** In the function of `runOnce()`: resolves if that run is abandoned. */
 export function whenAbandoned(): Promise<void> | undefined;
@@ -115,6 +120,8 @@ export function whenAbandoned(): Promise<void> | undefined;
 export const JOB_OPTIONS: Record<string, JobOption>;
 export function jobOptionNames(): string[];
 export function isAccepted(option: JobOption, value: unknown): boolean;
+/** Describes an option that was given without the one that it needs. */
+export function unmetNeed(given: object): string | undefined;
 export function needsLedger(policy: JobPolicy): boolean;
 export function effectiveOverlap(policy: JobPolicy): api.Overlap;
 

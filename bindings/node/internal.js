@@ -14,7 +14,9 @@ const {
   isAccepted,
   jobOptionNames,
   needsLedger,
+  unmetNeed,
 } = require('./jobs/options.js');
+const { RUN_NOW } = require('./jobs/run-now.js');
 const { IS_LISTED } = require('./calls/handlers.js');
 const { isEnding, isInterruption } = require('./supervision/interruption.js');
 const { REFRESH } = require('./keys/keys.js');
@@ -73,6 +75,7 @@ module.exports = {
   JOB_NAME_RULE,
   JOB_OPTIONS,
   Period,
+  RUN_NOW,
   ScheduleTable,
   TickPlanner,
   asBoolean,
@@ -96,5 +99,6 @@ module.exports = {
   ofGroup,
   setDetails,
   shown,
+  unmetNeed,
   whenAbandoned,
 };

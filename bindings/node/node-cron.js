@@ -59,9 +59,18 @@ function reportFailure(election, { job, tick }, error) {
   queueMicrotask(() => tell(election, 'warning', failure(failedAt(job, tick), error, 'STATE')));
 }
 
-function runCoordinator(election) {
+/** Only a warning: earlier releases ignored a second argument. */
+function reportOptions(election, options) {
+  const names = Object.keys(options ?? {}).join(', ');
+  if (!names) return;
+  const story = `runCoordinator() takes no options, and ignores ${names}: to give a job options, use every() or runOnce()`;
+  queueMicrotask(() => tell(election, 'warning', configError(story)));
+}
+
+function runCoordinator(election, ...ignored) {
   if (typeof election?.tryLead !== 'function')
     throw configError(`the election is ${shown(election)}: it must be an Election`);
+  reportOptions(election, ignored[0]);
   attend(election);
   const runs = new Set(); // {key, end}
   // node-cron drops such a tick without asking. The ledger skips it too, since the job is running here.

@@ -144,7 +144,8 @@ class Jobs {
       } catch (error) {
         const [name, message] = describeThrown(error).map((text) => text.replaceAll('\0', '?'));
         if (!this.#handle.onceFail(ticket, name, message) || !retry) throw error;
-        if (!isEnding(leadership)) continue; // the ledger reports a failure that it repeats
+        // The ledger reports an abort, and a failure that it repeats.
+        if (frame?.run?.reason || !isEnding(leadership)) continue;
         const warning = lateFailure(`the job ${shown(job)}`, error, leadership);
         if (warning) queueMicrotask(() => tell(this.#election, 'warning', warning));
       } finally {

@@ -1,7 +1,7 @@
 'use strict';
 // The one definition of a job's options, for runOnce(), every() and @interrex/nestjs. Their types are in job-types.d.ts.
 
-const { refusal } = require('../common/arguments.js');
+const { argumentError, refusal } = require('../common/arguments.js');
 const { asBoolean, asNumber, asText } = require('../common/settings.js');
 const { Period } = require('./schedule/period.js');
 
@@ -47,7 +47,7 @@ const JOB_OPTIONS = {
     rule: `a whole number from 1 to ${ATTEMPTS_MAX}`,
     accepts: (count) => Number.isInteger(count) && count >= 1 && count <= ATTEMPTS_MAX,
   },
-  retryDelay: DURATION,
+  retryDelay: { ...DURATION, needs: 'attempts' },
   timeLimit: DURATION,
 };
 
@@ -59,6 +59,15 @@ function jobOptionNames(scope) {
 /** @param {JobOption} option @param {unknown} value */
 function isAccepted({ type, accepts }, value) {
   return typeof value === type && (accepts?.(/** @type {never} */ (value)) ?? true);
+}
+
+/** Describes an option that was given without the one that it needs. @param {object} given */
+function unmetNeed(given) {
+  const has = (/** @type {string} */ name) => Reflect.get(given, name) !== undefined;
+  for (const [name, { needs }] of Object.entries(JOB_OPTIONS))
+    if (needs && has(name) && !has(needs))
+      return `${name} has no effect without ${needs}: set both`;
+  return undefined;
 }
 
 /** Converts and checks the options of one scope. @param {object} given @param {JobOption['scope']} scope */
@@ -78,6 +87,8 @@ function readJobOptions(given, scope) {
     const isTime = option.unit === 'milliseconds';
     read[name] = isTime ? Math.min(Math.ceil(value), Number.MAX_SAFE_INTEGER) : value;
   }
+  const problem = unmetNeed(read);
+  if (problem) throw argumentError(problem, 'ERR_INVALID_ARG_VALUE');
   return /** @type {JobPolicy} */ (read);
 }
 
@@ -116,4 +127,5 @@ module.exports = {
   readJobOptions,
   retries,
   runOptionsOf,
+  unmetNeed,
 };

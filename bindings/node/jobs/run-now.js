@@ -24,6 +24,8 @@ const AS_RIVAL = Symbol('interrex.asRival');
 
 const TICK_RULE = 'a Date or Unix milliseconds, in the past';
 const isTick = (/** @type {unknown} */ tick) => Number.isSafeInteger(tick) && Number(tick) >= 0;
+/** From 2001 to 2286. Smaller ticks are common under a test's fake clock. */
+const isUnixSeconds = (/** @type {number} */ tick) => tick >= 1e9 && tick < 1e10;
 
 /** @type {WeakMap<Election, Find[]>} */
 const offered = new WeakMap();
@@ -31,10 +33,13 @@ const offered = new WeakMap();
 /** @param {Election} election @param {string} job @param {RunNowOptions} options */
 async function runNow(election, job, options) {
   checkName('the job name', job);
+  if (isDate(options)) throw refusal('the second argument', options, '{ tick: date }', 'object');
   checkOptions(options, 'runNow', ['timeout', 'signal', 'tick']);
   const { tick: given, ...call } = options;
   const tick = isDate(given) ? given.getTime() : asNumber(given);
   if (given !== undefined && !isTick(tick)) throw refusal('tick', tick, TICK_RULE, 'number');
+  if (!isDate(given) && isUnixSeconds(Number(tick)))
+    throw refusal('tick', tick, 'in Unix milliseconds, not seconds', 'number');
   // A leader of 0.5 finds no job in a call with a tick, so it never runs the wrong one.
   await election.ask(RUN_NOW, tick === undefined ? job : { job, tick: Number(tick) }, call);
 }

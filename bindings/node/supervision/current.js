@@ -12,7 +12,7 @@ const { AsyncLocalStorage } = require('node:async_hooks');
  * @property {boolean} isOpen - its function has not settled; timers that it set keep the frame after that
  * @property {boolean} mayKnowOfLoss - its function may have returned early because the leadership ended
  * @property {Leadership} [leadership]
- * @property {{ isAbandoned: boolean, abandoned: Promise<void> }} [run] - of a job
+ * @property {{ reason?: Error, isAbandoned: boolean, abandoned: Promise<void> }} [run] - of a job
  * @property {((cause?: symbol) => void) | undefined} [onProgress] - tells the supervisor of its function
  * @property {{ owner: object, key: string, isOfJob: boolean } | undefined} [lock]
  */

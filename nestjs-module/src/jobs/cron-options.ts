@@ -1,7 +1,13 @@
 /** The options of `@LeaderCron` and `LeaderScheduler.add`: their types, and their conversion from strings. */
 import { Logger } from '@nestjs/common';
 import type { Cron } from '@nestjs/schedule';
-import { isAccepted, JOB_OPTIONS, jobOptionNames, type JobPolicy } from 'interrex/internal';
+import {
+  isAccepted,
+  JOB_OPTIONS,
+  jobOptionNames,
+  type JobPolicy,
+  unmetNeed,
+} from 'interrex/internal';
 import { LOG_CONTEXT } from '../common/constants.js';
 import type { CommonOptions } from './cron-job.js';
 import { asName, asNumber, asText, booleanOf, shown } from '../common/settings.js';
@@ -72,6 +78,8 @@ export function jobOptionsOf(options: object | null, where: string): JobOptions 
       `${where}: unknown option ${name} (the options are ${known.join(', ')})`,
     );
   for (const [name, value] of Object.entries(ledger)) check(name, value, where);
+  const problem = unmetNeed(ledger);
+  if (problem) throw badArgument(`${where}: ${problem}`);
   const policy = ledger.overlap ?? (cron.waitForCompletion ? 'prefer-skip' : 'allow');
   return {
     election: election as string | undefined,

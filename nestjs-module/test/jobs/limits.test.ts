@@ -29,6 +29,14 @@ describe('the limits of a job', () => {
     assert.deepEqual(attempts.slice(0, 3), [1, 2, 1]);
   });
 
+  it('include no retryDelay without attempts', () => {
+    assert.throws(
+      () =>
+        LeaderInterval(100, { retry: true, retryDelay: 5 })({}, 'work', { value: async () => {} }),
+      /work: retryDelay has no effect without attempts/,
+    );
+  });
+
   it('are named in a warning for retry: 3', () => {
     const warn = mock.method(Logger.prototype, 'warn', () => {});
     try {

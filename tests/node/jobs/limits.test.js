@@ -7,6 +7,7 @@ const { once } = require('node:events');
 const { it } = require('node:test');
 const { Partitions } = require('interrex');
 const fence = require('interrex/fence');
+const { runCoordinator } = require('interrex/node-cron');
 const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
 
@@ -134,9 +135,23 @@ it('applies the limits to the job of a partition', async (t) => {
   assert.equal((await recordOf(group.election(0))).attempt, 2);
 });
 
+it('does not report an abandoned attempt as interrupted', async (t) => {
+  const election = await leading(t, inMemory({ drainLimit: 20 }));
+  const options = { timeLimit: 20, attempts: 3, retryDelay: 1 };
+  await assert.rejects(election.runOnce('job', 1, hang, options), { code: 'CANCELLED' });
+  assert.deepEqual(messages(election, 'NOT_LEADER'), []);
+});
+
+it("warns of limits that are given to node-cron's coordinator", async (t) => {
+  const election = await leading(t, inMemory());
+  runCoordinator(election, { attempts: 3, timeLimit: 100 });
+  const message = await until(() => messages(election, 'CONFIG')[0], 'the warning');
+  assert.match(message, /ignores attempts, timeLimit/);
+});
+
 it('limits the time of a manual run', async (t) => {
   const election = await leading(t, inMemory({ drainLimit: 60_000 }));
-  election.every('job', 366 * 86_400_000, aborted, { timeLimit: 200, attempts: 3 });
+  election.every('job', 366 * 86_400_000, aborted, { timeLimit: 200, attempts: 3, retryDelay: 1 });
   await election.runNow('job');
   const message = await until(() => messages(election, 'HANDLER_FAILED')[0], 'the error');
   assert.match(message, /job "job" failed: the run was aborted at its time limit/);
@@ -149,6 +164,7 @@ it('refuses a bad value by name', async (t) => {
     [{ attempts: 1.5 }, /attempts is 1.5/],
     [{ retryDelay: -1 }, /retryDelay is -1.*milliseconds/],
     [{ timeLimit: '1h' }, /timeLimit is .*milliseconds/],
+    [{ retry: true, retryDelay: 5 }, /retryDelay has no effect without attempts/],
     [{ retry: 3 }, /use attempts/],
   ])
     assert.throws(() => election.every('job', 1000, hang, options), message);

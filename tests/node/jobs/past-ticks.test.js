@@ -7,7 +7,10 @@ const { it } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { promisify } = require('node:util');
 const { Registry } = require('prom-client');
+const cron = require('node-cron');
+const { current } = require('interrex');
 const { prometheus } = require('interrex/metrics');
+const { runCoordinator } = require('interrex/node-cron');
 const { run } = require('../support/child.js');
 const { freshName, leading, started, until } = require('../support/elections.js');
 const { STORES } = require('../support/maintenance.js');
@@ -67,6 +70,26 @@ itOnRedis('missed ticks are listed and counted, and can be run by hand', async (
   await assert.rejects(jobs('--run', 'job', '--tick', '2020-01-01T00:00Z'), /none of its ticks/);
   await assert.rejects(jobs('--run', 'job', '--tick', '2h'), /--tick is "2h"/);
   await assert.rejects(jobs('--tick', '1'), /--tick needs --run/);
+});
+
+itOnRedis('a task of node-cron runs a past tick', async (t, options) => {
+  const leader = await leading(t, options);
+  const standby = await started(t, options);
+  const ticks = [];
+  const task = cron.schedule('0 0 1 1 *', () => ticks.push(current().tick), {
+    name: 'job',
+    distributed: true,
+    runCoordinator: runCoordinator(leader),
+  });
+  t.after(() => task.destroy());
+  await until(async () => (await standby.jobs()).length, 'it is listed');
+  const tick = new Date(2020, 0, 1);
+  await assert.rejects(standby.runNow('job', tick), /must be { tick: date }/);
+  await assert.rejects(standby.runNow('job', { tick: tick / 1000 }), /milliseconds, not seconds/);
+  await assert.rejects(standby.runNow('job', { tick: 500 * YEAR }), { code: 'CONFIG' });
+  await standby.runNow('job', { tick });
+  await until(() => ticks.length, 'it has run');
+  assert.deepEqual(ticks, [tick.getTime()]);
 });
 
 it('a job whose election is never started is reported', async (t) => {

@@ -4,10 +4,12 @@ import asyncio
 from datetime import timedelta
 
 import pytest
+from apscheduler.schedulers.background import BackgroundScheduler
 from conftest import LASTING, LIMIT, eventually
 from test_apscheduler_ledger import EVERY_STEP, leading, member, stores  # noqa: F401
 
 from interrex import Election, InterrexError, NotLeaderError, Ran, aio, current, fence
+from interrex.apscheduler import gate
 
 
 def fail(run):
@@ -84,3 +86,13 @@ def test_apscheduler_repeats_a_job_that_reaches_its_limit(member):  # noqa: F811
 def test_a_bad_value_is_refused_by_name(name, option, value, rule):
     with pytest.raises((TypeError, ValueError), match=f"{option} is .*{rule}"):
         Election(name, url="memory:").every("job", 1, fail, **{option: value})
+    with pytest.raises((TypeError, ValueError), match=f"{option} is .*{rule}"):
+        gate(BackgroundScheduler(), Election(name, url="memory:"), **{option: value})
+
+
+def test_a_delay_without_attempts_is_refused(name):
+    election, options = Election(name, url="memory:"), {"retry": True, "retry_delay": 5}
+    with pytest.raises(ValueError, match="no effect without attempts"):
+        election.every("job", 1, fail, **options)
+    with pytest.raises(ValueError, match="no effect without attempts"):
+        gate(BackgroundScheduler(), election, **options)

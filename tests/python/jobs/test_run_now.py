@@ -4,7 +4,7 @@ import asyncio
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from datetime import UTC
+from datetime import UTC, datetime
 
 import pytest
 from apscheduler import events
@@ -21,6 +21,7 @@ from interrex.apscheduler import gate
 from interrex.testing import TestElection
 
 HOURLY = {"trigger": "interval", "hours": 1}
+PAST = datetime(2020, 1, 1, tzinfo=UTC)
 REPORT = {"report": {"task": "report", "schedule": HOUR}}
 
 
@@ -78,6 +79,19 @@ def test_asyncio_runs_a_paused_job_as_leader_work_and_records_a_failure(member):
     one.scheduler.add_job(lambda: 1 / 0, id="bad", **HOURLY).pause()
     one.do(lambda: one.election.run_now("apscheduler:bad"))
     eventually(lambda: manual_outcome(one.records()["apscheduler:bad"]) == "failed")
+
+
+@pytest.mark.parametrize("kinds", [{}, {"scheduler": AsyncIOScheduler, "kind": aio.Election}])
+def test_apscheduler_runs_a_past_tick(member, kinds):  # noqa: F811
+    one, seconds = leading(member(**kinds)), int(PAST.timestamp())
+    one.scheduler.add_job(lambda: current().tick, id="job", misfire_grace_time=1, **HOURLY)
+    eventually(one.records)
+    with pytest.raises(ValueError, match="milliseconds, not seconds"):
+        one.do(lambda: one.election.run_now("apscheduler:job", tick=seconds))
+    one.do(lambda: one.election.run_now("apscheduler:job", tick=PAST))
+    eventually(one.times)
+    assert [it.retval for it in one.heard(events.EVENT_JOB_EXECUTED)] == [seconds * 1000]
+    assert one.records()["apscheduler:job"].tick is None
 
 
 def test_the_command_finds_a_job_in_any_scheduler_until_they_stop(member, name, shared_redis):  # noqa: F811
@@ -143,6 +157,17 @@ def test_beat_sends_an_entry_for_the_command_and_a_standby(beats, name, shared_r
         beat.app.send_task = lambda *_, **__: 1 / 0
         refused("HANDLER_FAILED", lambda: asked(beat, standby.run_now, "report"), "by zero")
         eventually(lambda: manual_outcome(records(beat)["report"]) == "failed")
+
+
+def test_a_beat_refuses_a_tick(beats, name):  # noqa: F811
+    settle(beat := beats.lead(beat_schedule=REPORT))
+    with Election(name, url="memory:", candidate=False, **LASTING) as observer:
+        refused(
+            "UNSUPPORTED",
+            lambda: asked(beat, lambda: observer.run_now("report", tick=PAST)),
+            "cannot be given a tick",
+        )
+    assert beats.sent == []
 
 
 def test_a_call_ends_the_rest_of_a_beat(beats, name):  # noqa: F811

@@ -18,7 +18,13 @@ const { extendedGrace, hasElder } = require('./lateness.js');
 /** Five minutes of a job that runs every second: the ledger tolerates no larger difference between clocks. */
 const EARLIER_TICKS_MAX = 300;
 /** A manual run is never repeated, and waits as long as its caller. The scheduler's preference carries its overlap. */
-const MANUAL = { retry: false, attempts: undefined, grace: Infinity, overlap: 'allow' };
+const MANUAL = {
+  retry: false,
+  attempts: undefined,
+  retryDelay: undefined,
+  grace: Infinity,
+  overlap: 'allow',
+};
 
 class TickPlanner {
   #table;

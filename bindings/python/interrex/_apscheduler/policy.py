@@ -19,7 +19,7 @@ from typing import Any, NamedTuple
 from apscheduler.triggers.date import DateTrigger
 
 from interrex._interrex import now
-from interrex._jobs.options import JobOptions
+from interrex._jobs.options import DELAY_NEEDS_ATTEMPTS, JobOptions
 from interrex._member.work import current
 
 PREFIX = "apscheduler:"
@@ -45,7 +45,10 @@ def selection(option: str, given: object) -> Selection:
         given = ["*"] if given else []
     ids = list(given) if isinstance(given, Iterable) and not isinstance(given, str) else [None]
     if not all(isinstance(each, str) for each in ids):
-        raise TypeError(f"{option} is {given!r}: it must be True, False or a list of job ids")
+        rule = "True, False or a list of job ids"
+        if option == "retry" and isinstance(given, int):
+            rule += "; for a number of runs, use attempts"
+        raise TypeError(f"{option} is {given!r}: it must be {rule}")
     patterns = {each: re.escape(each).replace(r"\*", ".*") for each in map(str, ids)}
     return Selection({each: re.compile(text, re.DOTALL) for each, text in patterns.items()})
 
@@ -66,6 +69,8 @@ def limits(**options: Any) -> tuple[Limit, ...]:
         for name, value in by_id.items():
             JobOptions(**{option: value})
             found.append(Limit(option, selection(option, [name]), value))
+    if options["retry_delay"] and not options["attempts"]:
+        raise ValueError(DELAY_NEEDS_ATTEMPTS)
     return tuple(found)
 
 

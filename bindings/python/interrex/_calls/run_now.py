@@ -19,6 +19,8 @@ from interrex._member.life import Life
 from interrex._types import Json
 
 J = TypeVar("J")
+# From 2001 to 2286. Smaller ticks are common under a test's fake clock.
+_UNIX_SECONDS = range(10**9, 10**10)
 
 
 def run_data(job: str, tick: object) -> Json:
@@ -32,6 +34,8 @@ def run_data(job: str, tick: object) -> Json:
         raise TypeError(rule)
     if not 0 <= ms < 2**53:
         raise ValueError(rule)
+    if not isinstance(tick, datetime) and int(ms) in _UNIX_SECONDS:
+        raise ValueError(f"tick is {tick!r}: it must be in Unix milliseconds, not seconds")
     return {"job": job, "tick": ms}
 
 

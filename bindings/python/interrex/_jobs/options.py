@@ -17,6 +17,7 @@ from interrex._once import Overlap
 
 _MS_MAX = 2**53 - 1
 _ATTEMPTS_MAX = 1_000_000  # IRX_ATTEMPTS_MAX
+DELAY_NEEDS_ATTEMPTS = "retry_delay has no effect without attempts: set both"
 
 
 def _ms(name: str, time: float | timedelta) -> int:
@@ -71,4 +72,7 @@ class JobOptions:
 def job_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
     """Return the fields of `JobOptions` from the arguments of a public method."""
     given = {field.name: arguments[field.name] for field in fields(JobOptions)}
+    if given["attempts"] is None and given["retry_delay"] != JobOptions.retry_delay:
+        _ms("retry_delay", given["retry_delay"])  # a bad value is refused as such
+        raise ValueError(DELAY_NEEDS_ATTEMPTS)
     return {**given, "overlap": Overlap.named(given["overlap"])}

@@ -19,7 +19,7 @@ import {
   type RunOnceOptions,
   type WhenLeaderOptions,
 } from 'interrex';
-import { ofElection } from 'interrex/internal';
+import { ofElection, RUN_NOW } from 'interrex/internal';
 import type { Beginning } from './beginning.js';
 import { Observer } from './observer.js';
 
@@ -88,11 +88,17 @@ export class ApplicationElection extends Election {
     payload?: unknown,
     options: AskOptions = {},
   ): Promise<Answer> {
-    return this.#observer.call(
-      options,
-      () => super.ask<Answer>(name, payload, options),
-      (it) => it.ask<Answer>(name, payload, options),
-    );
+    const call = () =>
+      this.#observer.call(
+        options,
+        () => super.ask<Answer>(name, payload, options),
+        (it) => it.ask<Answer>(name, payload, options),
+      );
+    if (name !== RUN_NOW || this.#beginning.isOver || !(await this.#observer.needsBoot()))
+      return call();
+    // runNow() has no result, so the hook that awaits it can go on.
+    this.#beginning.defer(`runNow(${JSON.stringify(payload)})`, call, options.signal);
+    return undefined as Answer;
   }
 
   override jobs(): Promise<JobRecord[]> {

@@ -29,13 +29,19 @@ export class Beginning {
 
   over(): void {
     this.isOver = true;
-    clearTimeout(this.impatience);
+    this.cancelWarning();
     this.finish();
   }
 
   /** Rejects with the signal's reason if it aborts first. */
   async wait(signal: AbortSignal | undefined, { warns = true } = {}): Promise<void> {
-    if (warns) this.impatience ??= setTimeout(() => this.warn(), PATIENCE_MS).unref();
+    if (warns && !this.impatience && !this.isOver) {
+      this.impatience = setTimeout(
+        () => this.warn(`A call has waited ${PATIENCE_MS / 1000} s`),
+        PATIENCE_MS,
+      ).unref();
+      process.once('beforeExit', this.warnAtExit);
+    }
     if (signal === undefined) return this.end;
     signal.throwIfAborted();
     let abort = () => {};
@@ -50,10 +56,30 @@ export class Beginning {
     }
   }
 
+  /** Makes a call after the boot, for a caller that does not wait for it. */
+  defer(what: string, call: () => Promise<unknown>, signal: AbortSignal | undefined): void {
+    signal?.throwIfAborted();
+    this.logger.log(`${what} finds no other instance, and is sent once this one has started`);
+    this.wait(signal, { warns: false })
+      .then(call)
+      .catch((error: unknown) => {
+        if (!signal?.aborted) this.logger.error(`${what} failed after startup: ${String(error)}`);
+      });
+  }
+
+  /** If nothing else keeps the process alive, it would exit with status 0 and no message. */
+  private readonly warnAtExit = () => this.warn('The process exits while a call waits');
+
+  private cancelWarning(): void {
+    clearTimeout(this.impatience);
+    process.off('beforeExit', this.warnAtExit);
+  }
+
   /** A hook that awaits what begins after it keeps the boot from ending. */
-  private warn(): void {
+  private warn(what: string): void {
+    this.cancelWarning();
     this.logger.warn(
-      `A call has waited ${PATIENCE_MS / 1000} s for leadership, but the application is not up yet: elections start ` +
+      `${what} for leadership, but the application is not up yet: elections start ` +
         'after bootstrap. A bootstrap hook must not await whenLeader(), whenCaughtUp(), lead() or runOnce(); forRoot must not be loaded lazily.',
     );
   }

@@ -62,13 +62,15 @@ export class Observer {
     }
   }
 
+  /** Whether a call has to wait for the startup hooks, because no other instance can take it. */
+  async needsBoot(): Promise<boolean> {
+    const isInHooks = () => !this.beginning.isNear && !this.beginning.isOver;
+    return isInHooks() && (this.isVoter || !(await this.using(findsCandidate))) && isInHooks();
+  }
+
   late<T>(observed: Observed<T>): Promise<T> {
     return this.using(async (observer) => {
-      const isStarted = await observer.start().then(
-        () => true,
-        () => false,
-      );
-      if (isStarted && hasCandidate(observer)) return observed(observer);
+      if (await findsCandidate(observer)) return observed(observer);
       throw new InterrexError(
         'cannot make a call: this instance is shutting down, and finds no other',
         'STOPPED',
@@ -128,4 +130,11 @@ function ignore(): void {}
 
 function hasCandidate(observer: Election): boolean {
   return observer.members().some(({ candidate }) => candidate);
+}
+
+function findsCandidate(observer: Election): Promise<boolean> {
+  return observer.start().then(
+    () => hasCandidate(observer),
+    () => false,
+  );
 }

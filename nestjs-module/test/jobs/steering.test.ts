@@ -1,6 +1,8 @@
 /** An operator pauses a job, stops its timer or runs it now. */
 import assert from 'node:assert/strict';
-import { Injectable, Logger } from '@nestjs/common';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { Inject, Injectable, Logger } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
 import { LeaderElectionService } from '@interrex/nestjs';
 import { LeaderCron, LeaderScheduler } from '@interrex/nestjs/schedule';
@@ -81,6 +83,56 @@ describe('steering a job', () => {
     await bootWith({ name }, metadata, logger);
     await until('the standby skips it', () => logger.problems.some((it) => /was skipped/.test(it)));
     assert.equal(runs, 1);
+  });
+
+  it('lets a startup hook await runNow, with or without another instance', async () => {
+    const name = uniqueName();
+    const runners: unknown[] = [];
+    const refusals: string[] = [];
+    @Injectable()
+    class Rates {
+      constructor(@Inject(LeaderElectionService) private readonly service: LeaderElectionService) {}
+
+      async onApplicationBootstrap() {
+        await this.service.runNow('rates');
+        await this.service.runNow('typo').catch(({ code }) => refusals.push(code));
+        await assert.rejects(this.service.runNow('rates', { tick: -1 }), TypeError);
+      }
+
+      @LeaderCron(YEARLY, { name: 'rates' })
+      async refresh() {
+        runners.push(this.service.id);
+      }
+    }
+    const metadata = { imports: [ScheduleModule.forRoot()], providers: [Rates] };
+    const logger = new RecordingLogger();
+    const first = await bootWith({ name, timeout: 60_000 }, metadata, logger);
+    await until('it has run', () => runners.length > 0);
+    await until('the typo is logged', () =>
+      /runNow\("typo"\) failed.*does not schedule/.test(logger.problems.join()),
+    );
+    await bootWith({ name, timeout: 60_000 }, metadata, logger);
+    await until('it has run again', () => runners.length > 1);
+    const { id } = first.get(LeaderElectionService);
+    assert.deepEqual({ runners, refusals }, { runners: [id, id], refusals: ['NO_HANDLER'] });
+  });
+
+  it('says why the process exits when a startup hook awaits runOnce', async () => {
+    const program = `
+      import { NestFactory } from '@nestjs/core';
+      import { LeaderElectionModule, LeaderElectionService } from '@interrex/nestjs';
+      const useFactory = (service) => ({ onModuleInit: () => service.runOnce('job', 1, () => {}) });
+      NestFactory.createApplicationContext({
+        module: class App {},
+        imports: [LeaderElectionModule.forRoot({ name: 'shop', url: 'memory:' })],
+        providers: [{ provide: 'hook', inject: [LeaderElectionService], useFactory }],
+      });`;
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      '--input-type=module',
+      '-e',
+      program,
+    ]);
+    assert.match(stdout, /must not await .*runOnce/);
   });
 
   it('runs a past tick', async () => {

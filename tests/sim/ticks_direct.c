@@ -238,7 +238,7 @@ static void a_try_does_not_wait_for_a_quarantine(void **state)
     w.locks->restarts++;
     caller->locks->is_hinted = true;
     caller->locks->tried_ms += HEARTBEAT_MS;
-    run_for(TIMEOUT_MS + 2 * STEP_MS);
+    run_for(TIMEOUT_MS + INT64_C(2) * STEP_MS);
     assert_int_equal(caller->locks->verdict, IRX__LOCK_TAKEN);
 }
 

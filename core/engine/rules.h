@@ -333,14 +333,18 @@
     X(TICK_IN_TURN, "an overdue tick waits for the late run before it")                            \
     X(TICK_IN_TURN_LIMIT, "but for one period at most")                                            \
     X(TICK_IN_TURN_SLOW, "or half of one if the job is slow, so that it catches up")               \
+    X(TICK_IN_TURN_WRITES, "and never so long that slow writes make it fall behind")               \
     X(TICK_IN_TURN_GRACE, "that wait costs no member its grace")                                   \
+    X(TICK_IN_TURN_BOUND, "but falling further behind does")                                       \
     X(TICK_NEWEST, "with skip, only the newest of the waiting ticks runs")                         \
     X(TICK_NEWEST_AWAITED, "a scheduler has a moment to ask for it")                               \
+    X(TICK_NEWEST_TOGETHER, "one write skips all the others")                                      \
     X(TICK_NEWEST_ONCE, "and ticks that come during the skips do not replace it")                  \
     X(TICK_RESTORE, "a member restores what the store has lost")                                   \
     X(TICK_RESTORE_STANDBY, "also a standby, since the leader may remember nothing")               \
     X(TICK_RESTORE_BREAK, "but only after a break in the store's history")                         \
     X(TICK_RESTORE_RESET, "and not over a reset that it has not seen")                             \
+    X(TICK_RESTORE_SEEN, "a reset stays seen when an older release drops its time")                \
     X(TICK_RESTORE_REMOVES, "a reset that the store has lost is repeated")                         \
     X(TICK_RESTORE_PAUSE, "the later of two pauses or resumptions holds")                          \
     X(TICK_RESTORE_RUNNING, "a member that stops forgets the ledger")                              \

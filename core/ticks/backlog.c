@@ -35,12 +35,18 @@ static int64_t started_ms(const irx__job *job, const irx__tick_facts *facts)
     return run ? facts->wall_ms - (facts->now_ms - run->began_ms) : job->record.at_ms;
 }
 
+static int64_t period_of(const irx__call *call)
+{
+    const irx__tick_record *record = &call->job->record;
+    return (record->next > record->tick ? record->next : call->once.tick) - record->tick;
+}
+
 /* For how long after its start the recorded run holds this tick up. A counter gives no period. */
 static int64_t turn_ms(const irx__call *call, const irx__tick_facts *facts)
 {
     const irx_once *once = &call->once;
     const irx__tick_record *record = &call->job->record;
-    const int64_t period = (record->next > record->tick ? record->next : once->tick) - record->tick;
+    const int64_t period = period_of(call);
     /* An extra run before the next tick, as APScheduler can make, is no backlog. */
     const bool follows = once->tick > record->tick && once->tick + once->window >= record->next &&
                          irx__tick_same_schedule(once, record);
@@ -56,9 +62,18 @@ static int64_t turn_ms(const irx__call *call, const irx__tick_facts *facts)
     return ms < most && IRX__RULE(TICK_IN_TURN_LIMIT) ? ms : most;
 }
 
+/* A start waits for the write in flight, and then for its own. Unless both fit into the period, the job
+ * falls further behind with each tick. The time of a third write is what it gains. */
+static int64_t leave_time_for_writes(const irx__call *call, int64_t ms)
+{
+    const int64_t most = period_of(call) - 3 * call->job->page->usual_write_ms;
+    return ms > most && IRX__RULE(TICK_IN_TURN_WRITES) ? most : ms;
+}
+
 bool irx__backlog_waits(irx__ticks *ticks, const irx__call *call)
 {
-    const int64_t ms = IRX__RULE(TICK_IN_TURN) ? turn_ms(call, &ticks->facts) : 0;
+    const int64_t turn = IRX__RULE(TICK_IN_TURN) ? turn_ms(call, &ticks->facts) : 0;
+    const int64_t ms = turn > 0 ? leave_time_for_writes(call, turn) : 0;
     const irx__call *run = ms > 0 ? recorded_run(call->job) : NULL;
     if (!run || ticks->facts.now_ms >= run->began_ms + ms) {
         return false;
@@ -70,11 +85,20 @@ bool irx__backlog_waits(irx__ticks *ticks, const irx__call *call)
 void irx__backlog_extend_grace(const irx__ticks *ticks, irx__call *call)
 {
     const int64_t ms = turn_ms(call, &ticks->facts);
-    if (ms > 0 && call->behind_tick != call->job->record.tick && IRX__RULE(TICK_IN_TURN_GRACE)) {
-        call->behind_tick = call->job->record.tick;
-        call->deadline_ms = ticks->facts.now_ms + ms + call->once.grace_ms;
+    const int64_t progress_ms = call->job->record.tick - call->behind_tick;
+    if (ms <= 0 || progress_ms <= 0 || IRX__LEFT_OUT(TICK_IN_TURN_GRACE)) {
+        return;
+    }
+    /* Each run excuses one period at most, or ticks that come faster than writes would pile up without end. */
+    const int64_t renewed_ms = ticks->facts.now_ms + ms + call->once.grace_ms;
+    if (call->behind_tick > 0 && call->deadline_ms + progress_ms < renewed_ms &&
+        IRX__RULE(TICK_IN_TURN_BOUND)) {
+        call->deadline_ms += progress_ms;
+    } else {
+        call->deadline_ms = renewed_ms;
         call->excused_until_ms = 0;
     }
+    call->behind_tick = call->job->record.tick;
 }
 
 /* ---- only the newest ------------------------------------------------------------------------- */
@@ -109,7 +133,7 @@ static bool awaits_newer(irx__ticks *ticks, irx__call *call, const irx_once *new
 
 irx__verdict irx__backlog_choose(irx__ticks *ticks, irx__call *call)
 {
-    /* Each skip takes a write. With a shorter period than that, there would always be a newer tick. */
+    /* The skips take a write. With a shorter period than that, there would always be a newer tick. */
     const bool is_chosen = call->is_newest && IRX__RULE(TICK_NEWEST_ONCE);
     if (!irx__call_skips(call) || is_chosen || call->once.tick == call->job->record.tick ||
         IRX__LEFT_OUT(TICK_NEWEST)) {
@@ -132,4 +156,11 @@ irx__verdict irx__backlog_choose(irx__ticks *ticks, irx__call *call)
         }
     }
     return call->is_superseded ? IRX__PASS : IRX__START;
+}
+
+bool irx__backlog_shares_write(const irx__call *call)
+{
+    const irx__call *next = call->next;
+    return call->is_superseded && next && next->is_superseded && next->state == IRX__CALL_WAITING &&
+           next->once.tick - next->once.window > call->once.tick && IRX__RULE(TICK_NEWEST_TOGETHER);
 }

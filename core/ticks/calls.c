@@ -310,6 +310,7 @@ void irx__job_advance(irx__ticks *ticks, irx__job *job)
     irx__kept_advance(ticks, job);
     irx__aborts_advance(ticks, job);
     bool is_behind = awaits_attempt(ticks, job);
+    bool is_tentative = false;
     if (!job->page || (!job->page->is_writing && job->page->is_loaded)) {
         irx__runs_mark_interrupted(ticks, job);
         for (irx__call *call = job->calls.first, *next; call && !job->is_removed; call = next) {
@@ -328,7 +329,9 @@ void irx__job_advance(irx__ticks *ticks, irx__job *job)
                 const size_t calls = ticks->call_count;
                 is_behind = advance_waiting(ticks, call, is_behind) || is_behind;
                 /* The record is tentative from here on, and must not answer a later call. */
-                if (ticks->call_count == calls && call->is_written) {
+                is_tentative = is_tentative || (ticks->call_count == calls && call->is_written);
+                if (is_tentative &&
+                    (ticks->call_count != calls || !irx__backlog_shares_write(call))) {
                     break;
                 }
             }

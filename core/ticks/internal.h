@@ -143,7 +143,8 @@ typedef struct irx__memory {
     irx_version version;
     uint32_t breaks; /* these two as in the last view */
     uint32_t repairs;
-    bool is_doubted; /* the store may lack some of it */
+    int64_t reset_ms; /* the latest that any copy had: version 0.5 drops it when it writes */
+    bool is_doubted;  /* the store may lack some of it */
 } irx__memory;
 
 struct irx__page {
@@ -165,6 +166,9 @@ struct irx__page {
     uint64_t spoiled_term; /* a write under it may still land */
     uint32_t refusals;     /* in a row */
     int64_t paused_until_ms;
+    int64_t write_began_ms;
+    int64_t last_write_ms;  /* how long the last confirmed write took */
+    int64_t usual_write_ms; /* the shorter of the last two, since one may have met an outage */
 };
 
 struct irx__ticks {
@@ -282,6 +286,8 @@ bool irx__backlog_waits(irx__ticks *ticks, const irx__call *call);
 void irx__backlog_extend_grace(const irx__ticks *ticks, irx__call *call);
 /* For a call that could start under its lock: START, WAIT, or PASS for a newer tick. */
 irx__verdict irx__backlog_choose(irx__ticks *ticks, irx__call *call);
+/* Can the write that skips this call's tick skip the next call's too? */
+bool irx__backlog_shares_write(const irx__call *call);
 
 /* gaps.c */
 

@@ -72,6 +72,9 @@ bool irx__memory_admits(irx__ticks *ticks, irx__page *page, const irx__page_view
         if (memory->text && view->repairs != memory->repairs) {
             report_loss(ticks);
         }
+        if (page->is_loaded && page->reset_ms > memory->reset_ms && IRX__RULE(TICK_RESTORE_SEEN)) {
+            memory->reset_ms = page->reset_ms;
+        }
         remember(memory, view);
     }
     memory->breaks = view->breaks;

@@ -130,7 +130,8 @@ bool irx__merge_page(irx__ticks *ticks, irx__page *page)
         ok = repeat_resets(ticks, page, copy);
     }
     /* The page does not say which job an unseen reset was for. */
-    if (page->reset_ms <= known->reset_ms || IRX__LEFT_OUT(TICK_RESTORE_RESET)) {
+    if (page->reset_ms <= known->reset_ms || page->reset_ms <= page->memory.reset_ms ||
+        IRX__LEFT_OUT(TICK_RESTORE_RESET)) {
         for (irx__job *job = known->jobs.first; ok && job; job = job->next) {
             ok = merge_job(ticks, page, job);
         }

@@ -38,6 +38,9 @@ static void end_write(irx__ticks *ticks, size_t index)
                       outcome == IRX__WRITE_CONFIRMED || IRX__LEFT_OUT(TICK_CONFIRMED));
     stir_page(ticks, page);
     if (outcome == IRX__WRITE_CONFIRMED) {
+        const int64_t ms = ticks->facts.now_ms - page->write_began_ms;
+        page->usual_write_ms = ms < page->last_write_ms ? ms : page->last_write_ms;
+        page->last_write_ms = ms;
         page->refusals = 0;
         irx__memory_written(ticks, page);
         return;
@@ -68,6 +71,7 @@ static void write_page(irx__ticks *ticks, size_t index)
     char *text = irx__page_print(ticks, page, &length);
     page->is_dirty = false;
     page->is_writing = true;
+    page->write_began_ms = ticks->facts.now_ms;
     if (text) {
         ticks->port.write(ticks->port.owner, index, text, length);
     } else {

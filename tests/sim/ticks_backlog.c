@@ -89,6 +89,53 @@ static void ticks_that_come_faster_than_writes_do_not_starve_a_job(void **state)
     assert_true(has_started(chosen, 1));
 }
 
+/* Asks for a tick every second, and returns how many still wait at the end. No run ever ends. */
+static int waiting_after(int seconds, int write_ms, int64_t grace_ms)
+{
+    f.delays_writes = true;
+    for (int ms = 0, writing_ms = 0; ms < 1000 * seconds; ms += 100) {
+        if (ms % 1000 == 0) {
+            ASK(AT(ms / 1000), .grace_ms = grace_ms);
+        }
+        writing_ms += f.pages[0].is_writing ? 100 : 0;
+        pass_time(100);
+        if (writing_ms == write_ms) {
+            writing_ms = 0;
+            answer_write(IRX__WRITE_CONFIRMED);
+        }
+    }
+    int count = 0;
+    for (size_t i = 0; i < f.request_count; i++) {
+        count += f.requests[i].is_open;
+    }
+    return count;
+}
+
+static void a_job_keeps_up_with_a_distant_store(void **state)
+{
+    (void)state;
+    assert_int_equal(waiting_after(60, 700, 60000), 0);
+    assert_int_equal(f.reports, 0);
+}
+
+static void grace_limits_a_backlog_that_can_only_grow(void **state)
+{
+    (void)state;
+    assert_in_range(waiting_after(200, 2000, 3000), 1, 12);
+}
+
+static void with_skip_a_backlog_of_any_length_costs_one_write(void **state)
+{
+    (void)state;
+    follow(0);
+    for (int i = -50; i <= 0; i++) {
+        ASK_AS(SKIP, AT(i));
+    }
+    lead(TERM + 1);
+    assert_true(has_started(&f.requests[50], 1) && page_has("'skips':50") && !page_has("'misses'"));
+    assert_int_equal(f.writes, 2);
+}
+
 int run_backlog_cases(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -99,6 +146,9 @@ int run_backlog_cases(void)
         CASE(a_run_that_began_on_time_holds_nothing_up),
         CASE(with_skip_an_overdue_tick_waits_a_moment_for_newer_ones),
         CASE(ticks_that_come_faster_than_writes_do_not_starve_a_job),
+        CASE(a_job_keeps_up_with_a_distant_store),
+        CASE(grace_limits_a_backlog_that_can_only_grow),
+        CASE(with_skip_a_backlog_of_any_length_costs_one_write),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -46,6 +46,14 @@ static bool is_delayed(int job)
     return w.now_ms < found->awaits_term_until_ms || (first && w.now_ms < first->delayed_until_ms);
 }
 
+/* The last tick names a next one, which the ledger awaits for a moment and these worlds never ask for. */
+static bool awaits_tick_after_last(int job)
+{
+    const irx__job *found = irx__job_get(w.members[w.leader].ticks, names[job]);
+    return w.now_ms < found->gathers_until_ms && found->calls.last &&
+           found->calls.last->once.next == tick_of(TICKS);
+}
+
 void check_bound(void)
 {
     const unsigned waiting = waiting_jobs();
@@ -54,6 +62,7 @@ void check_bound(void)
             w.served_ms[job] = w.now_ms;
             continue;
         }
+        w.served_ms[job] += awaits_tick_after_last(job) ? STEP_MS : 0;
         /* A former leader is recording the end of its run. */
         w.served_ms[job] += w.now_ms < w.members[w.leader].yields_until_ms ? STEP_MS : 0;
         const int64_t waited_ms = w.now_ms - w.served_ms[job] - REQUESTS_MS - held_back_ms(job);

@@ -60,6 +60,17 @@ static void a_reset_is_not_undone(void **state)
     assert_true(is_declined(ASK(.tick = 7)) && has_started(ASK(.tick = 8), 1));
 }
 
+static void a_reset_whose_time_an_older_release_dropped_prevents_no_restoration(void **state)
+{
+    (void)state;
+    const char *snapshot = "{'a':{'outcome':'done','tick':1},'':{'reset':1700000000000}}";
+    end_request(ASK(.tick = 1), IRX_JOB_DONE);
+    set_page(snapshot);
+    set_page("{'a':{'outcome':'done','tick':2}}");
+    show_after_break(snapshot);
+    assert_true(is_declined(ASK(.tick = 2)));
+}
+
 static void a_run_ends_in_the_restored_record(void **state)
 {
     (void)state;
@@ -89,6 +100,7 @@ int run_memory_cases(void)
         CASE(a_standby_completes_the_ledger_of_a_leader_without_a_memory),
         CASE(a_resumption_is_not_undone),
         CASE(a_reset_is_not_undone),
+        CASE(a_reset_whose_time_an_older_release_dropped_prevents_no_restoration),
         CASE(a_run_ends_in_the_restored_record),
         CASE(a_member_that_was_stopped_restores_nothing),
     };

@@ -65,19 +65,25 @@ void release(void *owner, size_t page)
     m->views[page].term = 0;
 }
 
-static void note_skips(const char *text)
+/* 0 if it is absent. */
+static int64_t number_of(const char *text, int job, const char *name)
 {
     char key[32];
+    snprintf(key, sizeof key, "\"%s\":{", names[job]);
+    const char *record = strstr(text, key);
+    snprintf(key, sizeof key, "\"%s\":", name);
+    const char *field = record ? strstr(record, key) : NULL;
+    return field && field < strchr(record, '}') ? strtoll(field + strlen(key), NULL, 10) : 0;
+}
+
+/* A write names the last tick that it skips, and counts the others. */
+static void note_skips(const char *before, const char *text)
+{
     for (int job = 0; job < JOBS; job++) {
-        snprintf(key, sizeof key, "\"%s\":{", names[job]);
-        const char *record = strstr(text, key);
-        const char *field = record ? strstr(record, "\"skipped\":") : NULL;
-        if (field && field < strchr(record, '}')) {
-            const int64_t index =
-                (strtoll(strchr(field, ':') + 1, NULL, 10) - EPOCH_MS) / PERIOD_MS;
-            if (index >= 0 && index < TICKS) {
-                w.tallies[job][index].is_skipped = true;
-            }
+        const int64_t last = (number_of(text, job, "skipped") - EPOCH_MS) / PERIOD_MS;
+        const int64_t count = number_of(text, job, "skips") - number_of(before, job, "skips");
+        for (int64_t i = last; i >= 0 && i < TICKS && (i == last || i > last - count); i--) {
+            w.tallies[job][i].is_skipped = true;
         }
     }
 }
@@ -100,8 +106,8 @@ static void apply(flight *f)
     } else {
         f->data.version = (irx_version){page->term, page->version.index + 1};
         f->data.breaks = page->breaks;
+        note_skips(page->text, f->data.text);
         *page = f->data;
-        note_skips(page->text);
     }
     if (is_answered) {
         f->kind = WRITTEN;

@@ -106,6 +106,12 @@ static int who_asks(void)
     return -1;
 }
 
+/* As features/jobs/jobs.c does. */
+static bool resigns(const member *leader)
+{
+    return leader->needs.has_abandoned && !irx__ticks_has_run(leader->ticks, leader->term);
+}
+
 static void disturb(void)
 {
     const int who = w.successor >= 0 ? w.successor : (int)draw(MEMBERS), asker = who_asks();
@@ -126,7 +132,7 @@ static void disturb(void)
         w.successor = asker;
         w.takeovers++;
         drain();
-    } else if (happens(HANDOVER, 80) ||
+    } else if (happens(HANDOVER, 80) || resigns(leader) ||
                (leader->skew_ms >= DAY_MS && w.now_ms > FAULTS_END_MS - 1000)) {
         drain();
     } else if (happens(DEPOSE, 80)) {

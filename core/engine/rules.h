@@ -335,7 +335,7 @@
     X(TICK_IN_TURN_SLOW, "or half of one if the job is slow, so that it catches up")               \
     X(TICK_IN_TURN_WRITES, "and never so long that slow writes make it fall behind")               \
     X(TICK_IN_TURN_GRACE, "that wait costs no member its grace")                                   \
-    X(TICK_IN_TURN_BOUND, "but falling further behind does")                                       \
+    X(TICK_IN_TURN_BLOCKED, "it goes on while the application has not reacted to that run")        \
     X(TICK_NEWEST, "with skip, only the newest of the waiting ticks runs")                         \
     X(TICK_NEWEST_AWAITED, "a scheduler has a moment to ask for it")                               \
     X(TICK_NEWEST_TOGETHER, "one write skips all the others")                                      \

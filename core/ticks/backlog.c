@@ -75,30 +75,31 @@ bool irx__backlog_waits(irx__ticks *ticks, const irx__call *call)
     const int64_t turn = IRX__RULE(TICK_IN_TURN) ? turn_ms(call, &ticks->facts) : 0;
     const int64_t ms = turn > 0 ? leave_time_for_writes(call, turn) : 0;
     const irx__call *run = ms > 0 ? recorded_run(call->job) : NULL;
-    if (!run || ticks->facts.now_ms >= run->began_ms + ms) {
+    if (!run) {
         return false;
     }
-    irx__ticks_wake_by(ticks, run->began_ms + ms);
-    return true;
+    const irx__tick_facts *facts = &ticks->facts;
+    if (facts->now_ms < run->began_ms + ms) {
+        irx__ticks_wake_by(ticks, run->began_ms + ms);
+        return true;
+    }
+    /* A blocked application would receive all its ticks at once, or lose them with its leadership. */
+    const bool is_blocked =
+        facts->pulse_ms > 0 && facts->pulse_ms < run->began_ms && IRX__RULE(TICK_IN_TURN_BLOCKED);
+    if (is_blocked) {
+        irx__ticks_wake_by(ticks, facts->now_ms + turn);
+    }
+    return is_blocked;
 }
 
 void irx__backlog_extend_grace(const irx__ticks *ticks, irx__call *call)
 {
     const int64_t ms = turn_ms(call, &ticks->facts);
-    const int64_t progress_ms = call->job->record.tick - call->behind_tick;
-    if (ms <= 0 || progress_ms <= 0 || IRX__LEFT_OUT(TICK_IN_TURN_GRACE)) {
-        return;
-    }
-    /* Each run excuses one period at most, or ticks that come faster than writes would pile up without end. */
-    const int64_t renewed_ms = ticks->facts.now_ms + ms + call->once.grace_ms;
-    if (call->behind_tick > 0 && call->deadline_ms + progress_ms < renewed_ms &&
-        IRX__RULE(TICK_IN_TURN_BOUND)) {
-        call->deadline_ms += progress_ms;
-    } else {
-        call->deadline_ms = renewed_ms;
+    if (ms > 0 && call->behind_tick != call->job->record.tick && IRX__RULE(TICK_IN_TURN_GRACE)) {
+        call->behind_tick = call->job->record.tick;
+        call->deadline_ms = ticks->facts.now_ms + ms + call->once.grace_ms;
         call->excused_until_ms = 0;
     }
-    call->behind_tick = call->job->record.tick;
 }
 
 /* ---- only the newest ------------------------------------------------------------------------- */

@@ -158,6 +158,7 @@ typedef struct irx__tick_facts {
     bool may_take_over; /* this member could lead instead, and that leader records what it runs */
     bool has_elder;     /* a candidate that does not lead joined before this member */
     bool asks_once;     /* this member leaves after one tick, as the command does */
+    int64_t pulse_ms;   /* the application's last sign of life; 0: it gives none */
     int64_t drain_limit_ms;
     bool is_stopping;
     bool is_closing; /* runs in progress will never be ended */

@@ -136,6 +136,19 @@ static void with_skip_a_backlog_of_any_length_costs_one_write(void **state)
     assert_int_equal(f.writes, 2);
 }
 
+static void a_blocked_application_is_given_no_further_tick(void **state)
+{
+    (void)state;
+    f.facts.pulse_ms = f.facts.now_ms - 1;
+    ASK(AT(-1));
+    const request *next = ASK(AT(0));
+    pass_time(30000);
+    assert_true(next->is_open);
+    f.facts.pulse_ms = f.facts.now_ms;
+    pass_time(1000);
+    assert_true(has_started(next, 1));
+}
+
 int run_backlog_cases(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -146,6 +159,7 @@ int run_backlog_cases(void)
         CASE(a_run_that_began_on_time_holds_nothing_up),
         CASE(with_skip_an_overdue_tick_waits_a_moment_for_newer_ones),
         CASE(ticks_that_come_faster_than_writes_do_not_starve_a_job),
+        CASE(a_blocked_application_is_given_no_further_tick),
         CASE(a_job_keeps_up_with_a_distant_store),
         CASE(grace_limits_a_backlog_that_can_only_grow),
         CASE(with_skip_a_backlog_of_any_length_costs_one_write),

@@ -80,7 +80,7 @@ void irx__history_mark_interrupted(irx__job *job)
 void irx__failure_text(char *to, size_t size, const char *text)
 {
     size_t length = text ? strnlen(text, size) : 0;
-    const bool is_cut = length == size;
+    const bool is_cut = text && length == size;
     length = is_cut ? size - sizeof "..." : length;
     while (is_cut && length > 0 && ((unsigned char)text[length] & 0xc0) == 0x80) {
         length--;

@@ -9,6 +9,7 @@
 #include "features/groups/owners.h"
 #include "os/clock.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -261,6 +262,7 @@ int irx_election_ask(irx_election *e, const irx_call *call, uint64_t *ticket, ir
     if (failed) {
         return failed;
     }
+    assert(call);
     const irx__call_frame request = {.kind = IRX__FRAME_REQUEST,
                                      .name = call->name,
                                      .name_length = strlen(call->name),

@@ -116,7 +116,8 @@ static irx__lock_facts facts_of(const irx__lock_key *key, irx_token *token)
     };
     if (irx__direct_holds(&key->direct, facts.now_ns)) {
         facts.holds = facts.is_direct = true;
-        facts.is_unfit = !may_be_direct(first) || first->lease.timeout_ns != key->lease.timeout_ns;
+        facts.is_unfit =
+            !first || !may_be_direct(first) || first->lease.timeout_ns != key->lease.timeout_ns;
         *token = (irx_token){key->direct.grant.term, key->direct.grant.session};
     } else if (e) {
         facts.asked_ns = atomic_load(&e->is_asking) ? e->last_op.sent_ns : 0;
@@ -245,8 +246,8 @@ static bool move_directly(irx__lock_key *key, bool is_closing, int64_t now_ns)
 {
     irx__direct *direct = &key->direct;
     const irx__lock *first = is_closing ? NULL : key->requests.first;
-    const bool wants =
-        may_be_direct(first) && first->term == 0 && !key->is_queued && irx__route_find(key);
+    const bool wants = first && may_be_direct(first) && first->term == 0 && !key->is_queued &&
+                       irx__route_find(key);
     const bool keeps = first && first->until_ns > 0;
     if (direct->state == IRX__DIRECT_HELD ? !keeps : !wants) {
         irx__direct_release(direct);

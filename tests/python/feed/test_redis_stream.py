@@ -135,12 +135,13 @@ def sentinel_port(own_redis, tmp_path):
     config.write_text(
         f"port {port}\nbind {HOST}\nsentinel monitor main {HOST} {own_redis.port} 1\n"
     )
-    with subprocess.Popen(["redis-server", str(config), "--sentinel"]) as process:
-        try:
-            eventually(lambda: "myid" in config.read_text())
-            yield port
-        finally:
-            process.kill()
+    process = subprocess.Popen(["redis-server", str(config), "--sentinel"])
+    try:
+        eventually(lambda: "myid" in config.read_text())
+        yield port
+    finally:
+        process.kill()
+        process.wait()
 
 
 async def test_sentinel(own_redis, sentinel_port):

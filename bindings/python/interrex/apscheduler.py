@@ -37,7 +37,7 @@ except ImportError as error:
 from interrex._apscheduler.policy import DEFAULTS, PREFIX, Options, Policy, limits, selection
 from interrex._apscheduler.recovery import Recovery
 from interrex._apscheduler.run import Run
-from interrex._apscheduler.runs import Runs, is_busy
+from interrex._apscheduler.runs import Runs
 from interrex._apscheduler.schedule import Schedule, is_shared, peek
 from interrex._apscheduler.ticks import SAME_START_S, Ticks, to_ms
 
@@ -280,7 +280,7 @@ class _Gate:
         except KeyError as error:
             request.fail(error)
             return
-        run.is_overrun = is_busy(run.executor, job)
+        run.is_overrun = self._runs.is_busy(run.executor, job)
         self._runs.add_manual(request, run)
 
     def _tell(self, code: int, run: Run) -> None:
@@ -408,7 +408,7 @@ class _Gate:
                 return leads  # APScheduler reports the one, and the ledger skips the other
             if not self._schedule.recover(job, shared=True):
                 return False
-            if self._runs.is_behind(job.id) or is_busy(executor, job):
+            if self._runs.is_behind(job.id) or self._runs.is_busy(executor, job):
                 return False
             time = job._get_run_times(now)[-1] if job.coalesce else job.next_run_time
             run = self._held[job.id] = self._run_of(job, time)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
@@ -19,6 +20,7 @@ class JobView:
     """A job as an executor sees it, with another function."""
 
     misfire_grace_time: float | None
+    max_instances = sys.maxsize  # the gate has applied it; an executor would count abandoned runs
 
     def __init__(self, job: Any, func: Callable[..., Any], lag: float = 0.0) -> None:
         self._job = job

@@ -30,6 +30,7 @@ from interrex._common.wrappers import refuse_unstarted
 from interrex._errors import InterrexError, NotLeaderError
 from interrex._interrex import now
 from interrex._jobs.once import Call, records
+from interrex._jobs.running import Running
 from interrex._member.base import BaseElection
 from interrex._member.requests import Pending
 from interrex._member.threads import Threads
@@ -56,6 +57,7 @@ class Runs:
         self._lock = threading.Lock()
         self._listened: collections.deque[Pending] = collections.deque()
         self._is_listening = False
+        self._running: Running[Run] = Running()
 
     def add(self, run: Run) -> None:
         queue = self._queues.setdefault(run.job.id, collections.deque())
@@ -127,9 +129,16 @@ class Runs:
         time: datetime = queue[0].time if queue else job.next_run_time
         return time
 
+    def is_busy(self, executor: Any, job: Any) -> bool:
+        """Whether `max_instances` runs are under way, apart from abandoned ones."""
+        count = executor._instances.get(job.id, 0)
+        abandoned = self._running.abandoned()
+        count -= sum(run.executor is executor and run.job.id == job.id for run in abandoned)
+        return bool(count >= job.max_instances)
+
     def is_overrun(self, executor: Any, job: Any) -> bool:
         """Whether `max_instances` skips a run time. Catching up on a failover costs none."""
-        return is_busy(executor, job) and job.id not in self._catching_up
+        return self.is_busy(executor, job) and job.id not in self._catching_up
 
     def ask(self, run: Run) -> None:
         wait = self._election._wait
@@ -163,9 +172,16 @@ class Runs:
         if not was_listening:
             threading.Thread(target=listen, name="interrex-apscheduler", daemon=True).start()
 
+    def _release_abandoned(self) -> None:
+        for _, run in self._running.take_abandoned():
+            self._catching_up.ended(run.job.id, run.time)
+            if run.once.repeats_failures:
+                self._ask_again(run)
+
     def advance(self) -> tuple[list[Run], list[Run]]:
         """Take each job as far as it can go; return the runs that were submitted, and skipped."""
         self._records = None
+        self._release_abandoned()
         while self._interrupted:
             self.add_first(self._interrupted.popleft())
         submitted = self._advance_manual()
@@ -246,7 +262,7 @@ class Runs:
     def _is_answered(self, run: Run) -> bool:
         # A tick that is recorded has to start, so it is not asked for until it can, unless the
         # ledger is to skip it. That grants it after all if the job's function has just returned.
-        is_free = not is_busy(run.executor, run.job)
+        is_free = not self.is_busy(run.executor, run.job)
         if run.call is None and (is_free or run.is_overrun):
             self.ask(run)
         return run.is_answered and (is_free or not run.is_granted)
@@ -305,14 +321,16 @@ class Runs:
             check()
             work = functools.partial(func, *args, **kwargs)
             try:
-                return await election._guard(token, call, lambda: call.await_run(work))
+                with self._running.watching(call, run):
+                    return await election._guard(token, call, lambda: call.await_run(work))
             finally:
                 self._retry(run)
 
         def called(*args: Any, **kwargs: Any) -> Any:
             check()
             try:
-                return call.run(functools.partial(func, *args, **kwargs))
+                with self._running.watching(call, run):
+                    return call.run(functools.partial(func, *args, **kwargs))
             finally:
                 call.end()
                 self._retry(run)
@@ -320,13 +338,17 @@ class Runs:
         return awaited if inspect.iscoroutinefunction(func) else called
 
     def _retry(self, run: Run) -> None:
-        """Ask again for an interrupted tick. Events tell its attempts apart by their times."""
-        if run.once.retry and run.call is not None and run.call.was_interrupted:
-            time = run.time + timedelta.resolution
-            again = Run(run.job, run.once, time, True, 0.0, is_recovered=True)
-            again.executor, again.submit = run.executor, run.submit
-            self._interrupted.append(again)
-            self._wake()
+        call = run.call
+        if run.once.retry and call and call.was_interrupted and not call.is_left_to_scheduler:
+            self._ask_again(run)
+
+    def _ask_again(self, run: Run) -> None:
+        """Ask for a tick's next attempt. Events tell its attempts apart by their times."""
+        time = run.time + timedelta.resolution
+        again = Run(run.job, run.once, time, True, 0.0, is_recovered=True)
+        again.executor, again.submit = run.executor, run.submit
+        self._interrupted.append(again)
+        self._wake()
 
     def ended(self, job_id: str, time: datetime, *, is_misfire: bool = False) -> None:
         """Take note that an executor is done with a run; one that it did not start has failed."""
@@ -349,6 +371,7 @@ class Runs:
         return dropped
 
     def pause(self) -> None:
+        self._release_abandoned()
         self._interrupted.clear()
         self.forget_attempts()
         for queue in self._queues.values():
@@ -390,7 +413,3 @@ def _deposed(election: BaseElection) -> NotLeaderError:
     return NotLeaderError(
         f"{election.name}: not run, this member is no longer the leader", "NOT_LEADER"
     )
-
-
-def is_busy(executor: Any, job: Any) -> bool:
-    return bool(executor._instances.get(job.id, 0) >= job.max_instances)

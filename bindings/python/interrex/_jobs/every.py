@@ -200,7 +200,8 @@ class ThreadPeriods(ThreadJobs):
 
     def _take_turn(self, agenda: Agenda, turn: Turn) -> None:
         with agenda.reporting(turn), db_connections.released():
-            self._run_once(turn.call.once, _failing_on_exit(turn.plan.fn), turn)
+            watch = functools.partial(agenda.watching, turn.plan)
+            self._run_once(turn.call.once, _failing_on_exit(turn.plan.fn), turn, watch)
 
 
 class TaskPeriods(TaskJobs):
@@ -254,7 +255,10 @@ class TaskPeriods(TaskJobs):
 
     async def _take_turn(self, agenda: Agenda, turn: Turn) -> None:
         with agenda.reporting(turn):
-            await self._run_once(turn.call.once, lambda run: self._call_job(turn.plan, run), turn)
+            watch = functools.partial(agenda.watching, turn.plan)
+            await self._run_once(
+                turn.call.once, lambda run: self._call_job(turn.plan, run), turn, watch
+            )
 
     def _call_job(self, plan: Plan, run: object) -> Awaitable[object]:
         """Only a call tells a function that blocks from one that returns a coroutine."""

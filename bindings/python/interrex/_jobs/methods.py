@@ -31,6 +31,7 @@ if TYPE_CHECKING:  # asyncio is loaded by those who use it
     from interrex._member.tasks import Tasks
 
 R = TypeVar("R")
+_Watch = Callable[[Call], contextlib.AbstractContextManager[object]]
 
 _NO_LOOP = "run_once can't await a coroutine here: use interrex.aio"
 _LEDGER_GRACE_S = 30.0
@@ -172,13 +173,18 @@ class ThreadJobs(_Jobs):
         self._wait.request(self._edit(job, Mode.ABORT).request, None)
 
     def _run_once(
-        self, once: Once, fn: Callable[[JobRun[Leadership]], R], asked: Kept | Turn | None = None
+        self,
+        once: Once,
+        fn: Callable[[JobRun[Leadership]], R],
+        asked: Kept | Turn | None = None,
+        watch: _Watch = contextlib.nullcontext,
     ) -> Ran[R] | None:
         while True:
             call, pending = (asked.call, asked.pending) if asked else (Call(self._life, once), None)
             asked = None
             try:
-                ran = self._attempt(call, fn, pending)
+                with watch(call):
+                    ran = self._attempt(call, fn, pending)
             except Exception as error:
                 if call.is_for_another_owner(error):
                     self._keep(once, fn)
@@ -188,6 +194,8 @@ class ThreadJobs(_Jobs):
             else:
                 if not (once.retry and call.was_interrupted):
                     return ran
+            if call.is_left_to_scheduler:
+                return None
 
     def _run_kept(self, asked: Kept) -> None:
         """Run a kept call that the ledger has answered, in a thread."""
@@ -281,12 +289,14 @@ class TaskJobs(_Jobs):
         once: Once,
         fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[R]],
         asked: Kept | Turn | None = None,
+        watch: _Watch = contextlib.nullcontext,
     ) -> Ran[R] | None:
         while True:
             call, pending = (asked.call, asked.pending) if asked else (Call(self._life, once), None)
             asked = None
             try:
-                ran = await self._attempt(call, fn, pending)
+                with watch(call):
+                    ran = await self._attempt(call, fn, pending)
             except Exception as error:
                 if call.is_for_another_owner(error):
                     self._keep(once, fn)
@@ -296,6 +306,8 @@ class TaskJobs(_Jobs):
             else:
                 if not (once.retry and call.was_interrupted):
                     return ran
+            if call.is_left_to_scheduler:
+                return None
 
     def _run_kept(self, asked: Kept) -> None:
         """Run a kept call that the ledger has answered, in a task."""

@@ -110,6 +110,11 @@ class Once(JobOptions):
         _check_tick("next", self.next)
         super().__post_init__()
 
+    @property
+    def repeats_failures(self) -> bool:
+        """Whether a failed run may have another attempt. The ledger knows whether one is left."""
+        return bool(self.attempts) and self.mode != Mode.MANUAL
+
     def send(self, life: Life, tickets: list[int] | None = None) -> None:
         """Hand it to the core. Whoever waits for the answer gives a list for its ticket."""
         with_value_errors(life.handle.once_begin, self, tickets)
@@ -130,8 +135,12 @@ class Call(Work):
         self.outcome = Outcome.INTERRUPTED
         self.has_started = False
         self.was_interrupted = False  # or it has failed with attempts left
+        self.is_left_to_scheduler = False  # abandoned, so its runner asks for no further attempt
         self._wake = wake
         self.note_job()
+
+    def is_abandoned(self) -> bool:
+        return self.abort is not None and self.abort.is_abandoned()
 
     def is_for_another_owner(self, error: Exception) -> bool:
         """Whether the error only means that this partition of a running group is not here."""

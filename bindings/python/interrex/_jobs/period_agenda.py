@@ -16,6 +16,7 @@ from interrex._common.background import LOGGER
 from interrex._errors import InterrexError
 from interrex._jobs.once import Call, Once, records
 from interrex._jobs.period_plan import Cursor, Plan, now_ms
+from interrex._jobs.running import Running
 from interrex._member.life import Life
 from interrex._member.process import Waiting
 from interrex._member.requests import Pending
@@ -50,6 +51,7 @@ class Agenda:
         self._term: int | None = None
         self._cursors: dict[Plan, Cursor] = {}
         self._turns: list[Turn] = []
+        self._running: Running[Plan] = Running()
         self._reading: tuple[Call, Pending] | None = None
         self._offer = Offer(life, plans.get)
         self._offer.open()
@@ -67,6 +69,8 @@ class Agenda:
             return True
         if self.is_over():
             return not self._turns
+        if self._running.has_newly_abandoned():
+            return True
         is_read = self._reading is not None and self._reading[1].settled is not None
         is_called = bool(self._offer.waiting)
         return self.has_changed or is_read or is_called or self._leader_term() != self._term
@@ -80,6 +84,9 @@ class Agenda:
         """Make the requests that are due, and yield those that are to be run here."""
         if not self.is_over():
             self._follow_plans()
+            for call, plan in self._running.take_abandoned():
+                if plan in self._cursors:
+                    self._ask(plan, call.once)
             self._ask_for_ticks()
             for request, plan in self._offer.take():
                 try:
@@ -103,6 +110,12 @@ class Agenda:
             self._offer.close()
             while self._turns:
                 self._give_up(self._turns[0])
+
+    def watching(self, plan: Plan, call: Call) -> contextlib.AbstractContextManager[None]:
+        """Ask for the next attempt if this one is abandoned, since its runner then cannot."""
+        if call.once.repeats_failures:
+            return self._running.watching(call, plan)
+        return contextlib.nullcontext()
 
     @contextlib.contextmanager
     def reporting(self, turn: Turn) -> Iterator[None]:

@@ -1,0 +1,93 @@
+"""On a sole member, a job goes on while its abandoned functions have still not returned."""
+
+import asyncio
+import contextlib
+import threading
+
+import pytest
+from conftest import LASTING, eventually
+from test_apscheduler_ledger import EVERY_STEP, leading, member  # noqa: F401
+
+from interrex import Election, aio, current
+
+ELECTION = {**LASTING, "url": "memory:", "drain_limit": 0.02}
+BRIEF = {**ELECTION, "timeout": 0.5}  # the next run waits two timeouts for a new leadership
+ATTEMPTS = {"attempts": 3, "retry_delay": 0.001, "time_limit": 0.05}
+
+
+class Job:
+    """Hangs until it is released. With `fails_first`, each first attempt raises instead."""
+
+    def __init__(self, *, fails_first=False):
+        self.fails_first, self.hung, self.released = fails_first, [], threading.Event()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.released.set()
+
+    def begin(self):
+        run = current()
+        if self.fails_first and run.attempt == 1:
+            raise OSError("502")
+        self.hung.append((run.tick, run.attempt))
+
+    def block(self, *_):
+        self.begin()
+        self.released.wait()
+
+    async def ignore_cancellation(self, _):
+        self.begin()
+        while not self.released.is_set():
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(0.02)
+
+    def await_repetition(self):
+        """Any tick will do: under load, an attempt can reach its limit before it has begun."""
+        eventually(lambda: any((tick, attempt + 1) in self.hung for tick, attempt in self.hung))
+        hung = self.hung[:]
+        assert len(hung) == len(set(hung))
+
+
+@pytest.mark.parametrize("overlap", ["allow", "skip", "wait"])
+def test_every_goes_on_and_stops_beside_many_abandoned_threads(name, overlap):
+    with Job() as job, Election(name, **ELECTION) as election:
+        election.every("job", 0.05, job.block, overlap=overlap, time_limit=0.02)
+        eventually(lambda: len(job.hung) >= 12)
+        election.stop()
+
+
+@pytest.mark.parametrize("fails_first", [False, True])
+def test_every_repeats_the_tick_of_an_abandoned_thread(name, fails_first):
+    with Job(fails_first=fails_first) as job, Job() as other, Election(name, **BRIEF) as election:
+        # The other job keeps this leadership, since a new one would find the tick in the ledger.
+        election.every("other", 0.05, other.block, overlap="skip")
+        eventually(lambda: other.hung)
+        election.every("job", 0.05, job.block, **ATTEMPTS)
+        job.await_repetition()
+
+
+async def test_every_repeats_the_tick_of_an_abandoned_task(name):
+    with Job() as job, Job() as other:
+        async with aio.Election(name, **BRIEF) as election:
+            election.every("other", 0.05, other.ignore_cancellation, overlap="skip")
+            await asyncio.to_thread(eventually, lambda: other.hung)
+            election.every("job", 0.05, job.ignore_cancellation, **ATTEMPTS)
+            await asyncio.to_thread(job.await_repetition)
+
+
+def test_max_instances_does_not_count_abandoned_runs(name, member):  # noqa: F811
+    one = leading(member(election=Election(name, **ELECTION), gated={"time_limit": 0.05}))
+    with Job() as job:
+        one.scheduler.add_job(job.block, id="job", max_instances=1, **EVERY_STEP)
+        eventually(lambda: len(job.hung) >= 3)
+    one.runs()
+
+
+@pytest.mark.parametrize("max_instances", [1, 3])
+def test_apscheduler_repeats_an_abandoned_tick(name, member, max_instances):  # noqa: F811
+    one = leading(member(election=Election(name, **ELECTION), gated=ATTEMPTS, coalesce=True))
+    with Job() as job:
+        one.scheduler.add_job(job.block, id="job", max_instances=max_instances, **EVERY_STEP)
+        job.await_repetition()

@@ -82,8 +82,9 @@ static void failures_in_a_row_are_counted(void **state)
         assert_true(now_ms() < until_ms);
         sleep_ms(1);
         irx_election_metrics(e, &metrics);
-    } while (metrics.reconnects < 5); /* of two connections */
-    on_loop(e, count_attempts);
+        on_loop(e, count_attempts);
+        /* Both connections count, and their delays are random: the other may make nearly all. */
+    } while (metrics.reconnects < 5 || attempts < 2);
     irx_election_metrics(e, &metrics);
     assert_in_range(attempts, 2, metrics.reconnects);
     irx_election_close(e);

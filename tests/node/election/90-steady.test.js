@@ -382,7 +382,10 @@ describe('the default profile', () => {
       const leader = await leading(t, { name, url });
       for (let round = 0; round < 2; round++) {
         await leader.whenLeader();
-        await leader.tryLead(({ signal }) => Promise.all([once(signal, 'abort'), store.reset()]));
+        // A leader whose presence connection is not back yet survives a reset.
+        await leader.tryLead(({ signal }) =>
+          until(async () => signal.aborted || void (await store.reset()), 'the work is aborted'),
+        );
       }
       await leader.whenLeader();
       assert.equal(leader.log.filter(([, it]) => /profile "steady"/.test(it?.message)).length, 1);

@@ -49,7 +49,7 @@ static void failed_work_is_counted_and_keeps_the_leadership(void **state)
     (void)state;
     irx_election *e = open_election("memory:samples", "failing", "timeout_ms", "60000", NULL);
     irx_election_start(e);
-    await_leading(e);
+    irx_event_free(await_event(e, IRX_ELECTED)); /* it leads a moment before that is counted */
     assert_true(sample_of("interrex_work_failures_total", "failing", NULL) == 0);
     irx_election_work_failed(e);
     irx_election_work_failed(e);

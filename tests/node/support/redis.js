@@ -83,7 +83,8 @@ class RedisServer {
       if (this.process.exitCode !== null)
         throw new Error(`redis-server ended with ${this.process.exitCode}`);
       // Somebody else may have taken the port: the answer must be of this very process.
-      const reply = await this.command('INFO', 'server').catch(() => '');
+      const reply = await this.command('INFO').catch(() => '');
+      if (reply.includes('\nloading:1')) continue; // it answers INFO before other commands
       if (reply.includes(`process_id:${this.process.pid}\r`)) return this;
     }
     throw new Error('redis-server did not answer');

@@ -100,8 +100,10 @@ const OUTCOMES = {
 
   'no unexpected warning or error is logged'({ replicas, killed }) {
     const ofTheKill = new RegExp(`was interrupted.*: ${killed} |failed with OUTCOME_UNKNOWN`);
+    // The victim may have held a lock, and whoever waits for it has to say so.
+    const ofItsLocks = new RegExp(`waiting \\d+ s for the lease of ${killed} on "[^"]*\\.lock\\.`);
     const isExpected = (line) =>
-      [ofTheKill, ...gather('logged')].some((pattern) => pattern.test(line));
+      [ofTheKill, ofItsLocks, ...gather('logged')].some((pattern) => pattern.test(line));
     const lines = replicas.flatMap((replica) => replica.lines(/ (WARN|ERROR|FATAL) |Warning: /));
     assert.deepEqual(
       lines.filter((line) => !isExpected(line)),

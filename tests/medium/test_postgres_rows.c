@@ -32,6 +32,32 @@ static void a_held_row_holds_nobody_else_up(void **state)
     disperse(&c, MANY);
 }
 
+static void a_held_row_is_an_error_only_if_it_stays_held(void **state)
+{
+    (void)state;
+    crowd c = lead_many(1);
+    peer_seat *s = c.seats[0];
+    s->seat.timeout_ns = INT64_C(2000000000);
+    postgres_session *other = postgres_session_open(postgres_server_port(server), NULL);
+    for (uint64_t beat = 40; beat < 42; beat++) {
+        postgres_session_say(other, "BEGIN; SELECT name FROM interrex_ledger FOR UPDATE");
+        irx_op op = peer_renew(s, &c.held[0], beat);
+        irx_result result = peer_do(s, &op);
+        assert_int_equal(result.status, IRX_RESULT_FAILED);
+        assert_true(result.is_contended);
+        peer_run_ms(loop, 600);
+        op = peer_renew(s, &c.held[0], beat);
+        result = peer_do(s, &op);
+        assert_int_equal(result.error_code, IRX_EUNAVAILABLE);
+        assert_false(result.is_contended);
+        postgres_session_say(other, "COMMIT");
+        op = peer_renew(s, &c.held[0], beat);
+        assert_int_equal(peer_do(s, &op).status, IRX_RESULT_OK);
+    }
+    postgres_session_close(other);
+    disperse(&c, 1);
+}
+
 /* Each of many held rows is waited for by itself. Whatever other elections ask meanwhile must come
  * between two such waits, not after all of them: their leases would end. */
 static void many_held_rows_hold_nobody_up(void **state)
@@ -161,6 +187,7 @@ int main(int argc, char **argv)
     }
     const struct CMUnitTest tests[] = {
         TEST(a_held_row_holds_nobody_else_up),
+        TEST(a_held_row_is_an_error_only_if_it_stays_held),
         TEST(many_held_rows_hold_nobody_up),
         TEST(a_refused_row_takes_no_other_with_it),
         TEST(a_refused_strike_takes_no_other_with_it),

@@ -46,6 +46,9 @@ typedef struct irx__pg_ear {
 typedef struct irx__pg_seat {
     irx__pg_ear *ear;
     bool waits; /* while a batch is gathered: something of this seat stays behind */
+    /* The first and the latest of the operations in a row that have found a lock held; 0: none. */
+    int64_t first_blocked_ns;
+    int64_t last_blocked_ns;
 } irx__pg_seat;
 
 /* An operation, or a message to send, that waits for its turn or for its answer. */

@@ -46,6 +46,9 @@ static int tell_answer(irx_medium *medium, const irx__pg_task *task, irx__answer
                               "table %.120s: the members of \"%.128s\" cannot be read",
                               medium->texts.ledger, seat->name);
     }
+    if (task->op.kind != IRX_OP_READ) {
+        irx__pg_seat_of(seat)->last_blocked_ns = 0;
+    }
     code = irx__answer_tell(medium, seat, &task->op, answer, why);
     if (code == 0) {
         medium->told_ns = irx__clock_boot_ns();
@@ -155,13 +158,28 @@ bool irx__pg_may_wait(const irx_medium *medium)
     return has_one_election || irx__clock_boot_ns() >= medium->no_wait_until_ns;
 }
 
+/* Members that start together wait for one another's commits, which a slow disk makes longer than
+ * lock_timeout. That is an error only if it lasts, and then well before a lease ends. */
+static void tell_blocked(irx_medium *medium, const irx__pg_task *task, const irx_error *why)
+{
+    irx__pg_seat *own = irx__pg_seat_of(task->seat);
+    const int64_t now_ns = irx__clock_boot_ns(), timeout_ns = task->seat->timeout_ns;
+    if (own->last_blocked_ns == 0 || now_ns - own->last_blocked_ns > 2 * timeout_ns) {
+        own->first_blocked_ns = now_ns;
+    }
+    own->last_blocked_ns = now_ns;
+    irx_result result = {.status = IRX_RESULT_FAILED,
+                         .is_contended = now_ns - own->first_blocked_ns < timeout_ns / 4};
+    irx__tell_result(medium, task->seat, &task->op, &result, why);
+}
+
 static void tell_held(irx_medium *medium, const irx__pg_task *task)
 {
     irx_error why;
     irx__error_set(&why, IRX_EUNAVAILABLE,
                    "%.120s: another transaction holds the row of \"%.128s\" (see pg_locks)",
                    medium->server.config.url->shown, task->seat->name);
-    irx__pg_tell_failure(medium, task, IRX_RESULT_FAILED, &why);
+    tell_blocked(medium, task, &why);
 }
 
 /* Is a refusal that several met about one of them, as far as it says? A name that the database can
@@ -222,7 +240,11 @@ static void tell_rest(irx_medium *medium, const irx__pg_task *task, const irx__p
     if (task->op.kind == IRX_OP_READ || (!outcome->rows && outcome->harmless)) {
         status = IRX_RESULT_FAILED; /* a reading has nothing to apply */
     }
-    irx__pg_tell_failure(medium, task, status, &why);
+    if (status == IRX_RESULT_FAILED && strcmp(outcome->sqlstate, "55P03") == 0) {
+        tell_blocked(medium, task, &why);
+    } else {
+        irx__pg_tell_failure(medium, task, status, &why);
+    }
 }
 
 /* Those without an answer. */

@@ -53,6 +53,7 @@ DRAIN_SEES_WORK         drain               lease  safe ask               5000  
 DRAIN_LIMIT             drain               lease  safe ask               5000  0
 REST                    handover            lease  safe ask               5000  0
 REST_ALONE              liveness            lease  safe none              5000  1
+REST_BOUNDED            liveness            quorum fast back,network,steady,clocks 5000 0
 REST_OVER               -
 ALONE_AFTER_READ        -
 STAGGER                 handover            lease  safe prefer            5000  0

@@ -344,7 +344,7 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   lockHolder(key: string): Promise<LockHolder | null>;
 
   /**
-   * Gives up leadership, resolves when it has ended, and competes again 1.5 timeouts later. Rejects with `NOT_LEADER`.
+   * Gives up leadership, resolves when it has ended, and competes again within 1.5 timeouts. Rejects with `NOT_LEADER`.
    */
   resign(): Promise<void>;
   /** Transfers leadership to the candidate with this id. Rejects with `NOT_LEADER` or `NO_MEMBER`. */

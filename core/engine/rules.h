@@ -51,6 +51,7 @@
     X(DRAIN_LIMIT, "a drain ends at its limit")                                                    \
     X(REST, "who resigned does not claim until everybody's next poll has passed")                  \
     X(REST_ALONE, "unless nobody else could lead")                                                 \
+    X(REST_BOUNDED, "or the others, though notified, have let a lease pass")                       \
     X(REST_OVER, "or somebody else has led since: then it goes last")                              \
     X(ALONE_AFTER_READ, "and that is what a READ after the release says")                          \
     X(STAGGER, "claims are staggered by rank")                                                     \

@@ -82,10 +82,15 @@ int64_t irx__next_slot(const irx_engine *e)
 }
 
 /* A member that resigned lets everybody else go first, even members that learn of it only by their
- * next poll. Where no push comes through, a rest of one time-out would be a race with them. */
+ * next poll. Where no push comes through, a rest of one time-out would be a race with them.
+ * A member with a presence can expect the others to be notified, so those that let a whole lease pass
+ * are probably dead or frozen. */
 int64_t irx__rest(const irx_engine *e)
 {
-    return poll_interval(e) / 2 * 3;
+    const int64_t rest_ns = poll_interval(e) / 2 * 3;
+    const int64_t most_ns = e->options.timeout_ns + e->options.heartbeat_ns / 2 * 5;
+    const bool is_capped = !irx_id_none(e->process) && most_ns < rest_ns && IRX__RULE(REST_BOUNDED);
+    return is_capped ? most_ns : rest_ns;
 }
 
 /* An operation without an answer after a third of the time-out counts as lost. That leaves room for

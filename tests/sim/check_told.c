@@ -93,6 +93,10 @@ static void check_defeated(sim_world *w, int who, const irx_output *o, int64_t s
         const int64_t often_ns = 5 * m->options.heartbeat_ns;
         const bool polls_often = m->is_steady && often_ns < m->options.timeout_ns;
         m->rest_until_ns = step_ns + (polls_often ? often_ns : m->options.timeout_ns) / 2 * 3;
+        const int64_t most_ns = step_ns + m->options.timeout_ns + m->options.heartbeat_ns / 2 * 5;
+        if (!irx_id_none(m->process) && most_ns < m->rest_until_ns) {
+            m->rest_until_ns = most_ns;
+        }
     }
     m->led = (irx_token){0};
     m->told_draining = false;

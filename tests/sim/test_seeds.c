@@ -118,6 +118,15 @@ static void steady_members_are_exclusive_and_outlive_maintenance(void **state)
     sim_summary(&report, 0, stdout);
 }
 
+/* A sole member resigns beside the row of one that died without a presence. */
+static void a_dead_standby_costs_a_resignation_one_lease(void **state)
+{
+    (void)state;
+    sim_report report = {0};
+    run("back,network,steady,clocks", IRX_PROTOCOL_QUORUM, IRX_TAKEOVER_FAST, 2798, 1, &report);
+    assert_true(report.drills[SIM_DRILL_RESIGN] > 0);
+}
+
 static void fresh_seeds(void **state)
 {
     (void)state;
@@ -138,6 +147,7 @@ int main(void)
         cmocka_unit_test(fast_gives_up_what_it_says),
         cmocka_unit_test(all_faults_all_transitions),
         cmocka_unit_test(steady_members_are_exclusive_and_outlive_maintenance),
+        cmocka_unit_test(a_dead_standby_costs_a_resignation_one_lease),
         cmocka_unit_test(fresh_seeds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

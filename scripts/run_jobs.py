@@ -103,7 +103,9 @@ def start(job: Job) -> int:
             ["env", *job.command],
             os.environ,
             file_actions=[(os.POSIX_SPAWN_DUP2, file.fileno(), to) for to, file in files],
-            setpgroup=0,
+            # Linux shares the cores among sessions first, so a job with many busy threads delays
+            # the timers of the others no more than one thread would.
+            setsid=True,
             setsigdef=(signal.SIGINT, signal.SIGQUIT, signal.SIGPIPE),
         )
 

@@ -79,6 +79,7 @@ static bool prepare(irx__lock_key *key, irx__lease lease)
         irx__election_recast(e, true, false);
         irx__engine_make_lock(e->engine, e->options.ephemeral);
     }
+    e->owner->seat.lock_lease_ns = irx__lock_lease(e->owner, (irx_lock_options){0}).timeout_ns;
     /* Elections that start in the same turn belong to the crowd before they are active. */
     irx__lock_apply_lease(e, lease, key->locks->opening_count);
     e->holder = (irx_id){0};

@@ -139,7 +139,7 @@ static yyjson_val *item_of(const irx__etcd_answer *answer, size_t index, const c
     return yyjson_is_obj(item) ? item : NULL;
 }
 
-static yyjson_val *range_of(const irx__etcd_answer *answer, size_t index)
+yyjson_val *irx__etcd_range(const irx__etcd_answer *answer, size_t index)
 {
     return item_of(answer, index, "response_range");
 }
@@ -152,13 +152,13 @@ irx__etcd_answer irx__etcd_nested(const irx__etcd_answer *answer)
 
 size_t irx__etcd_listed(const irx__etcd_answer *answer, size_t index)
 {
-    return yyjson_arr_size(yyjson_obj_get(range_of(answer, index), "kvs"));
+    return yyjson_arr_size(yyjson_obj_get(irx__etcd_range(answer, index), "kvs"));
 }
 
 bool irx__etcd_find_newer(const irx__etcd_answer *answer, size_t index, int64_t known,
                           irx__etcd_found *found)
 {
-    yyjson_val *range = range_of(answer, index);
+    yyjson_val *range = irx__etcd_range(answer, index);
     yyjson_val *kv = yyjson_arr_get_first(yyjson_obj_get(range, "kvs"));
     *found = (irx__etcd_found){.count = (size_t)irx__etcd_number(range, "count"),
                                .revision = irx__etcd_number(kv, "mod_revision")};
@@ -177,7 +177,7 @@ bool irx__etcd_find(const irx__etcd_answer *answer, size_t index, irx__etcd_foun
 bool irx__etcd_each(const irx__etcd_answer *answer, size_t index, size_t prefix_length,
                     void (*each)(void *owner, irx__span rest), void *owner)
 {
-    yyjson_val *range = range_of(answer, index), *kv;
+    yyjson_val *range = irx__etcd_range(answer, index), *kv;
     size_t i, count, read = 0;
     yyjson_arr_foreach(yyjson_obj_get(range, "kvs"), i, count, kv)
     {

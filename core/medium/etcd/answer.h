@@ -54,6 +54,8 @@ bool irx__etcd_find(const irx__etcd_answer *answer, size_t index, irx__etcd_foun
 /* The same, but a value of this revision is not told. */
 bool irx__etcd_find_newer(const irx__etcd_answer *answer, size_t index, int64_t known,
                           irx__etcd_found *found);
+/* The whole answer to question number `index`, or null. */
+yyjson_val *irx__etcd_range(const irx__etcd_answer *answer, size_t index);
 /* How many keys question number `index` lists. */
 size_t irx__etcd_listed(const irx__etcd_answer *answer, size_t index);
 /* Calls `each` with what follows the prefix in each of them. False where any is missing or could not

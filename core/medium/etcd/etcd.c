@@ -21,6 +21,16 @@ void irx__etcd_process_key(const irx_medium *medium, irx_id process, char *key)
     irx__etcd_key(medium, "news/process/", digits, key);
 }
 
+void irx__etcd_delete_election(const irx_medium *medium, const char *name, irx__etcd_txn *txn)
+{
+    char key[IRX__ETCD_KEY_MAX];
+    static const char *const kinds[] = {"record/", "members/", "value/", "news/at/"};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        irx__etcd_key(medium, kinds[i], name, key);
+        irx__etcd_delete(txn, key);
+    }
+}
+
 /* ---- lanes ----------------------------------------------------------------------------------- */
 
 static irx__etcd_lane *lane_of(irx_medium *medium, const irx__http *http)
@@ -59,7 +69,7 @@ static void close_channel(irx_medium *medium, irx_channel channel)
         irx__etcd_close_lane(&medium->lanes[IRX_ETCD_NEWS]);
         return;
     }
-    medium->is_up = medium->is_looking = false;
+    medium->is_up = medium->is_looking = medium->sweep.is_asking = false;
     for (irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
         irx__etcd_seat *mine = seat->data;
         irx__etcd_drop(medium, mine);

@@ -51,6 +51,21 @@ typedef struct irx__etcd_table {
     uint64_t written_in;       /* the last batch that writes any key of the election */
 } irx__etcd_table;
 
+/* Every write up to `revision` was applied before `at_ns`. */
+typedef struct irx__etcd_checkpoint {
+    int64_t revision;
+    int64_t at_ns;
+} irx__etcd_checkpoint;
+
+/* A sweep's progress through the lock records of one election. */
+typedef struct irx__etcd_pass {
+    int64_t due_ns;               /* when the next page is read; 0: there is no checkpoint yet */
+    char after[IRX_NAME_MAX + 1]; /* the last name that was read; empty at the start */
+    irx__etcd_checkpoint recent;  /* from the end of the previous pass */
+    irx__etcd_checkpoint earlier; /* for leases that are longer than a pass */
+    bool keeps_earlier;           /* a lease that is timed from `earlier` has not run out */
+} irx__etcd_pass;
+
 /* seat->data: what we know of its election, and what waits to be done there. */
 struct irx__etcd_seat {
     irx_seat *seat;
@@ -82,6 +97,7 @@ struct irx__etcd_seat {
     irx_result result;
     irx_error why;
     irx__kept_effect effect;
+    irx__etcd_pass pass;
 };
 
 typedef struct irx__etcd_batch {
@@ -135,6 +151,19 @@ typedef struct irx__etcd_survey {
     int64_t warned_bytes; /* in use at the last warning; 0: all was well since */
 } irx__etcd_survey;
 
+enum { IRX__ETCD_PAGE_MAX = 32 };
+
+/* The page of lock records that is being swept. */
+typedef struct irx__etcd_sweep {
+    irx__etcd_seat *owner; /* of the locks; null: it was dropped */
+    bool is_asking;        /* a request is unanswered */
+    size_t count;          /* of `expired` */
+    struct {
+        char name[IRX_NAME_MAX + 1];
+        int64_t revision;
+    } expired[IRX__ETCD_PAGE_MAX];
+} irx__etcd_sweep;
+
 struct irx_medium {
     irx__server server;
     irx__etcd_lane lanes[IRX_ETCD_LANES];
@@ -154,6 +183,7 @@ struct irx_medium {
     ev_timer watch;
     bool is_looking;
     irx__etcd_survey survey;
+    irx__etcd_sweep sweep;
 };
 
 /* ---- etcd.c: lanes and keys ------------------------------------------------------------------ */
@@ -161,6 +191,7 @@ struct irx_medium {
 /* Writes "<namespace>/<kind>/<rest>" into `key`, which has IRX__ETCD_KEY_MAX bytes. */
 void irx__etcd_key(const irx_medium *medium, const char *kind, const char *rest, char *key);
 void irx__etcd_process_key(const irx_medium *medium, irx_id process, char *key);
+void irx__etcd_delete_election(const irx_medium *medium, const char *name, irx__etcd_txn *txn);
 
 /* Connects to the node whose turn it is. */
 void irx__etcd_open_lane(irx__etcd_lane *lane);
@@ -252,6 +283,7 @@ int irx__etcd_learn(const irx_medium *medium, irx__etcd_seat *mine, const irx_op
  * not in it counts as gone. */
 bool irx__etcd_learn_presences(const irx_medium *medium, const irx__etcd_answer *answer,
                                size_t index, irx__etcd_presences *present);
+bool irx__etcd_is_present(const irx__etcd_presences *present, irx_id process);
 /* Carries an operation out on what is known. `present` is null unless it asks for the others. */
 void irx__etcd_guess(const irx_medium *medium, irx__etcd_seat *mine, const irx_op *op,
                      const irx__etcd_presences *present);
@@ -313,6 +345,12 @@ void irx__etcd_refresh_marker(irx_medium *medium, const irx_op *op);
 irx_id irx__etcd_marker_for(const irx_medium *medium, const irx_op *op);
 /* The command lane has closed, so its requests get no answers. */
 void irx__etcd_markers_cut(irx_medium *medium);
+
+/* ---- sweep.c: abandoned locks ---------------------------------------------------------------- */
+
+void irx__etcd_sweep_if_due(irx_medium *medium, irx__etcd_seat *mine);
+/* The seat is detached, or the command lane has closed. */
+void irx__etcd_sweep_drop(irx_medium *medium, irx__etcd_seat *mine);
 
 /* ---- watch.c --------------------------------------------------------------------------------- */
 

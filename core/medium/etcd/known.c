@@ -68,8 +68,13 @@ static bool is_present(void *store, irx_id process)
     if (!seen->present) {
         return !irx_id_equal(process, seen->absent);
     }
-    for (size_t i = 0; i < seen->present->count; i++) {
-        if (irx_id_equal(seen->present->all[i], process)) {
+    return irx__etcd_is_present(seen->present, process);
+}
+
+bool irx__etcd_is_present(const irx__etcd_presences *present, irx_id process)
+{
+    for (size_t i = 0; i < present->count; i++) {
+        if (irx_id_equal(present->all[i], process)) {
             return true;
         }
     }
@@ -143,11 +148,7 @@ static void write_changes(const irx_medium *medium, const irx_seat *seat, const 
     char key[IRX__ETCD_KEY_MAX];
     size_t length = 0;
     if (op->kind == IRX_OP_FORGET && effect->record) {
-        static const char *const kinds[] = {"record/", "members/", "value/", "news/at/"};
-        for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-            irx__etcd_key(medium, kinds[i], seat->name, key);
-            irx__etcd_delete(txn, key);
-        }
+        irx__etcd_delete_election(medium, seat->name, txn);
         return;
     }
     if (effect->record) {

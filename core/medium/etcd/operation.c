@@ -247,6 +247,7 @@ void irx__etcd_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
         return; /* its end is told, or about to be */
     }
     irx__etcd_refresh_marker(medium, op);
+    irx__etcd_sweep_if_due(medium, mine);
     if (irx__calls_append(&mine->calls, seat, op) != 0) {
         irx__etcd_fail(&medium->lanes[IRX_ETCD_COMMAND], IRX_ENOMEM,
                        "out of memory for an operation");
@@ -296,6 +297,7 @@ void irx__etcd_drop(irx_medium *medium, irx__etcd_seat *mine)
 {
     irx__etcd_dequeue(medium, mine);
     irx__calls_drop(&mine->calls, NULL);
+    irx__etcd_sweep_drop(medium, mine);
     irx__etcd_forget(mine);
 }
 

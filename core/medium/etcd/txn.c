@@ -88,16 +88,21 @@ static void write_key(FILE *to, const char *key)
     write_name(to, "key", key, strlen(key));
 }
 
-/* From the prefix up to what follows all that begin so. */
-static void write_prefix(FILE *to, const char *prefix)
+/* The range ends after all keys with this prefix. */
+static void write_range_end(FILE *to, const char *prefix)
 {
     char end[IRX__ETCD_KEY_MAX];
     const size_t length = strlen(prefix);
     memcpy(end, prefix, length);
     end[length - 1]++;
-    write_key(to, prefix);
     fputc(',', to);
     write_name(to, "range_end", end, length);
+}
+
+static void write_prefix(FILE *to, const char *prefix)
+{
+    write_key(to, prefix);
+    write_range_end(to, prefix);
 }
 
 /* ---- conditions ------------------------------------------------------------------------------ */
@@ -166,6 +171,15 @@ void irx__etcd_list(irx__etcd_txn *txn, const char *prefix)
     fputs("{\"request_range\":{", txn->to);
     write_prefix(txn->to, prefix);
     fputs(",\"keys_only\":true}}", txn->to);
+}
+
+void irx__etcd_get_page(irx__etcd_txn *txn, const char *prefix, const char *after, size_t limit)
+{
+    item(txn, THEN);
+    fputs("{\"request_range\":{", txn->to);
+    write_name(txn->to, "key", after, strlen(after) + 1); /* with its zero, it is the next key */
+    write_range_end(txn->to, prefix);
+    fprintf(txn->to, ",\"limit\":\"%" PRIu64 "\"}}", (uint64_t)limit);
 }
 
 bool irx__etcd_watch_body(const char *changed, const char *deleted, char **text, size_t *length)

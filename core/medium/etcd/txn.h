@@ -51,6 +51,8 @@ void irx__etcd_delete(irx__etcd_txn *txn, const char *key);
 void irx__etcd_get(irx__etcd_txn *txn, const char *key, int64_t after);
 /* The names of all keys that begin so. */
 void irx__etcd_list(irx__etcd_txn *txn, const char *prefix);
+/* The first keys with this prefix that follow the key `after`, and their values. */
+void irx__etcd_get_page(irx__etcd_txn *txn, const char *prefix, const char *after, size_t limit);
 
 /* The body of a request for two watches, which is no transaction: of all changes under one prefix, and
  * of deletions under another. The caller frees it; false without memory. */

@@ -39,7 +39,7 @@ def run(quick: bool, results: Results) -> None:
     ]
     results.table("Feeds", ["Measure", "Feed", "Baseline", "Ratio"], rows)
     ours, theirs = _medians(rates)
-    results.compare("A feed's backlog", "µs/event", 1e6 / ours, "`addBulk`", 1e6 / theirs)
+    results.compare("A feed's backlog", "µs/event", 1e6 / ours, "`addBulk`", 1e6 / theirs, True)
     ours, theirs = _medians(delays)
     results.compare("A feed's live event", "µs", 1e3 * ours, "`add`", 1e3 * theirs)
     feed_sources.run(quick, results)

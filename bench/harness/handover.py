@@ -135,4 +135,4 @@ def run(quick: bool, results: Results) -> None:
         ("Handover, Redis", SIGTERM, "Redis", RIVAL),
         ("Handover, etcd", SIGTERM, "etcd", ETCDCTL),
     ):
-        results.compare(scenario, "ms", medians[sig, backend], rival, medians[sig, rival], True)
+        results.compare(scenario, "ms", medians[sig, backend], rival, medians[sig, rival])

@@ -99,9 +99,7 @@ def failovers(quick: bool, results: Results) -> None:
     results.table("Kubernetes: signal to the next leader, ms", columns, rows)
     for sig, scenario in SCENARIOS.items():
         ours, theirs = medians[f"{sig} Interrex, Node"], medians[f"{sig} client-go 10/8/2"]
-        results.compare(
-            f"{scenario}, Kubernetes", "ms", ours, "client-go", theirs, sig == "SIGKILL"
-        )
+        results.compare(f"{scenario}, Kubernetes", "ms", ours, "client-go", theirs)
 
 
 def counters(server: ApiServer) -> list[float]:
@@ -138,7 +136,7 @@ def steady(server: ApiServer, window_s: float, results: Results) -> None:
     heading = f"Kubernetes while nothing happens, over {window_s} s"
     results.table(heading, ["members, elector", *RATES, "lost"], rows)
     ours, theirs = (float(row[1 + RATES.index("bytes out/s")]) / 1000 for row in rows[-2:])
-    results.compare("100 idle members, Kubernetes", "kB/s", ours, "client-go", theirs, readme=True)
+    results.compare("100 idle members, Kubernetes", "kB/s", ours, "client-go", theirs)
 
 
 def scale(server: ApiServer, window_s: float, results: Results) -> None:

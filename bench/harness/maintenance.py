@@ -91,13 +91,19 @@ def run(quick: bool, results: Results) -> None:
                 row.append(amount(percentile(times, 0.5), "ms"))
             crashes.append(row)
     results.round(section="maintenance", counts=counts)
+    kept = sum(count["jobs"]["kept"] for count in counts.values())
+    _, by_default, steady = crashes[-1]
     results.table(
         "Runs that continue undisturbed, of 20",
         ["Fault", *KINDS.values()],
         [[fault, *(_cell(count.get(kind)) for kind in KINDS)] for fault, count in counts.items()],
+        readme=f"{kept} of {20 * len(counts)} running jobs continue through resets, stalls, "
+        "restarts and failovers of the store.",
     )
     results.table(
         f"From a leader's kill to the next leader on Redis, median of {rounds}",
         ["The standby", "Default", "`steady`"],
         crashes,
+        readme=f"A standby on another host replaces a killed leader after {steady}, or after "
+        f"{by_default} with the default profile's timing, which fast feeds use.",
     )

@@ -1,4 +1,4 @@
-"""Writes saved results into docs/figures.md and the README, and draws the README's picture.
+"""Writes saved results into docs/figures.md and the README, and draws the failovers' picture.
 
 Only the text between `<!-- bench: NAME -->` and `<!-- /bench -->` is replaced, and all of it is.
 A section without results gets a sentence that says so: its old figures must never stay.
@@ -82,6 +82,18 @@ def summary(rows: Sequence[Comparison]) -> str:
     return Table("", ["Scenario", "Interrex", "Rival", "Ratio"], cells).markdown()
 
 
+def highlights(shown: Sequence[Table], rows: Sequence[Comparison]) -> str:
+    """The README's list. Tables stand only in docs/figures.md."""
+    lines = [it.readme for it in shown if it.readme]
+    lines += [
+        f"{it.scenario}: {amount(it.ours, it.unit)}, "
+        f"against {amount(it.theirs, it.unit)} for {it.rival}."
+        for it in rows
+        if it.readme
+    ]
+    return "\n".join(f"- {line}" for line in lines)
+
+
 def tables(name: str, saved: Saved | None) -> str:
     if not saved or not saved.measured:
         return f"Section `{name}` {'failed' if saved else 'was not run'}, so it has no figures."
@@ -102,19 +114,17 @@ def write(root: pathlib.Path, names: Sequence[str], found: Mapping[str, Saved]) 
     behind = f"Interrex is behind in {sum(it.ours > it.theirs for it in rows)} of {len(rows)}"
     figures = {name: tables(name, found.get(name)) for name in names}
     figures["run"] = "\n\n".join([provenance(found), *caveats])
-    figures["summary"] = f"{summary(rows)}\n\n{behind} comparisons."
+    image = f"![{picture.caption(floor_ms)}]({pathlib.PurePath(PICTURE).name})"
+    figures["summary"] = f"{summary(rows)}\n\n{behind} comparisons.\n\n{image}"
 
     (first, _), *later = runs(found)
     origin = f"{len(later) + 1} runs" if later else "one run"
     failovers = [row for row in rows if row.unit == "ms"]
     headline = [
-        summary([row for row in rows if row.readme]),
+        highlights([table for it in measured.values() for table in it.tables], rows),
         f"Measured in {origin} on {first.machine}. {behind} [comparisons]({FIGURES}).",
         *caveats,
-        f"![{picture.caption(floor_ms)}]({PICTURE})",
     ]
-    if "maintenance" in measured:
-        headline.append(figures["maintenance"])
     written = {
         FIGURES: fill((root / FIGURES).read_text(), figures),
         README: fill((root / README).read_text(), {"headline": "\n\n".join(headline)}),

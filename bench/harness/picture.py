@@ -1,4 +1,4 @@
-"""Draws the README's picture: each failover time beside its rival's, on a logarithmic axis."""
+"""Draws each failover time beside its rival's, on a logarithmic axis, for docs/figures.md."""
 
 from __future__ import annotations
 

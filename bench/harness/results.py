@@ -44,6 +44,7 @@ class Table:
     heading: str
     columns: list[str]
     rows: list[list[str]]
+    readme: str = ""  # a sentence that stands for the table in the README
 
     def markdown(self) -> str:
         lines = ["| " + " | ".join(cells) + " |" for cells in (self.columns, *self.rows)]
@@ -83,8 +84,14 @@ class Results:
         """A line for whoever watches the run."""
         print(line, flush=True)
 
-    def table(self, heading: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) -> None:
-        table = Table(heading, list(columns), [list(map(str, row)) for row in rows])
+    def table(
+        self,
+        heading: str,
+        columns: Sequence[str],
+        rows: Sequence[Sequence[object]],
+        readme: str = "",
+    ) -> None:
+        table = Table(heading, list(columns), [list(map(str, row)) for row in rows], readme)
         self.tables.append(table)
         self.say(f"## {heading}\n\n{table.markdown()}\n")
 

@@ -78,4 +78,4 @@ def run(quick: bool, results: Results) -> None:
         rows.append([case, *map(text, shown)])
     heading = f"Milliseconds from SIGSTOP to the next leader, {len(times[RIVAL])} rounds each"
     results.table(heading, ["Elector", "Median", "p99", "Ratio of medians"], rows)
-    results.compare("Frozen leader, Redis", "ms", medians["Redis"], RIVAL, medians[RIVAL], True)
+    results.compare("Frozen leader, Redis", "ms", medians["Redis"], RIVAL, medians[RIVAL])

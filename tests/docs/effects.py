@@ -91,7 +91,6 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/calls.md python": [Effect(r"\Arefreshed eu\n\Z")],
     "docs/cookbook.md js": [REMINDED, CONSUMED, MIGRATED],
     "docs/cookbook.md python": [REMINDED, CONSUMED, MIGRATED],
-    "docs/cron.md js": [Effect(r"^sending invoices$", has_job("invoices"))],
     "docs/feeds.md python": [
         Effect(
             r"^read order 2$",
@@ -102,8 +101,12 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/fencing.md js": [COUNTED],
     "docs/fencing.md python": [COUNTED],
     "docs/host.md js": [ONE_LEADS],
-    "docs/jobs.md js": [Effect(r"^report for .* attempt 1\nran here$", has_job("report"))],
-    "docs/jobs.md python": [Effect(r"^invoices for \d+\nran here$", has_job("invoices"))],
+    "docs/jobs.md js": [
+        CLEANED,
+        Effect(r"^sending invoices$", has_job("invoices")),
+        Effect(r"^report for .* attempt 1\nran here$", has_job("report")),
+    ],
+    "docs/jobs.md python": [CLEANED, Effect(r"^invoices for \d+\nran here$", has_job("invoices"))],
     "docs/locks.md js": [EXPORTED],
     "docs/locks.md python": [EXPORTED],
     "docs/maintenance.md js": [Effect(r"\Aexporting in term \d+\n\Z")],
@@ -114,8 +117,6 @@ EFFECTS: dict[str, list[Effect]] = {
         Effect(r"\A(?=(.*\n){3}\Z)(hello\n)?acme true\n(hello\n)?other false\n(hello\n)?\Z")
     ],
     "docs/keys.md python": [Effect(r"\Aacme got hello on \S+\n\Z")],
-    "docs/periods.md js": [CLEANED],
-    "docs/periods.md python": [CLEANED],
     "docs/partitions.md js": [IMPORTED],
     "docs/peers.md js": [ONE_LEADS],
     "docs/python.md python": [STEP, STEP, IMPORTED],

@@ -18,13 +18,24 @@ import textwrap
 import pytest
 from conftest import RedisServer, without_slow_steps
 from effects import EFFECTS, effect_of, row_of
-from pages import BLOCKS, LANGUAGES, ROOT, Block, compile_c, fragments, programs, run_to_its_end
+from pages import (
+    BLOCKS,
+    LANGUAGES,
+    PRODUCTION,
+    ROOT,
+    Block,
+    compile_c,
+    fragments,
+    programs,
+    run_to_its_end,
+)
 from redis import Redis
 
 SUFFIXES = {"js": "mjs", "python": "py", "c": "c"}
 EXAMPLES = sorted([*ROOT.glob("examples/node/*"), *ROOT.glob("examples/python/*.py")])
 # One that has a name is a file of a project, which test_pages_python.py runs.
-PROGRAMS = [*(block for block in programs(*SUFFIXES) if not block.file), *EXAMPLES]
+# test_production.py runs those of its page.
+PROGRAMS = [*(it for it in programs(*SUFFIXES) if not it.file and it.page != PRODUCTION), *EXAMPLES]
 # How a program names its election, in each language.
 NAME = re.compile(r"(?:name: '|(?:Election|Partitions)\(\s*\"|\"name\", \")([\w-]+)['\"]")
 

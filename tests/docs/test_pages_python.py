@@ -20,10 +20,11 @@ from typing import NamedTuple
 
 import pytest
 from conftest import LIMIT, RedisServer, eventually, free_port
-from pages import ROOT, projects
+from pages import PRODUCTION, ROOT, projects
 from redis import Redis
 
-PROJECTS = projects()
+# test_production.py runs those of its page.
+PROJECTS = {name: it for name, it in projects().items() if not name.startswith(PRODUCTION)}
 COMMANDS = [(name, line) for name, (_, lines) in PROJECTS.items() for line in lines]
 # No test waits for a minute.
 SOONER = {'"schedule": 60.0': '"schedule": 0.5', '"* * * * *"': '"* * * * * *"'}
@@ -54,8 +55,9 @@ EFFECTS: dict[str, Callable[[Running], object]] = {
     "celery": lambda it: b"shop.report" in (it.client.lindex("celery", 0) or b""),
     "uvicorn": lambda it: (
         it.said("collecting")
+        and it.said("INFO:interrex:")
         and it.said("Application startup complete")
-        and it.answer("GET", "/health") == {"job_conflict": None}
+        and it.answer("GET", "/health") == {"connected": True, "job_conflict": None}
         and it.answer("POST", "/invoices")
         == {"term": int(it.client.hget("interrex:{web}", "term"))}
     ),

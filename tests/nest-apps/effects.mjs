@@ -119,24 +119,41 @@ async function feedsOrders() {
     assert.deepEqual([name, data], ['invoice', { order: Number(id) }]);
 }
 
+/** Each entry of the stream becomes one job, also through a handover. */
+async function feedsStream() {
+  const [queue, redis] = [app.get(getQueueToken('invoices')), new Redis(place.url)];
+  for (const order of ['1', '2']) {
+    await redis.xadd('orders', '*', 'order', order);
+    await until(() => queue.getJob(order));
+    assert.deepEqual((await queue.getJob(order)).data, { order });
+    await handOver(service);
+  }
+  await redis.quit();
+}
+
 const EFFECTS = {
-  async 'README.md: NestJS: one producer for a queue'() {
+  async 'README.md: A feed and a lock in NestJS'() {
     await boot((await load()).BillingModule);
-    await feedsOrders();
+    await feedsStream();
+    const exported = async (customer) => (await post(`/exports/${customer}`)).text();
+    const lock = await service.lock('export:1');
+    assert.deepEqual([await exported(1), await exported(2)], ['already running', 'exported']);
+    await lock.release();
+  },
+
+  async 'docs/production.md: NestJS'() {
+    await boot((await load()).BillingModule);
+    await until(async () => (await service.jobs()).length > 0);
+    await service.runNow('nightly');
+    await until(() => printed.some((line) => line.startsWith('billed')));
+    await feedsStream();
   },
 
   'docs/bull.md: In NestJS': () => addsJobs('app.module.js', 'AppModule'),
 
   async 'docs/feed-sources.md: In NestJS'() {
     await boot((await load()).OrdersModule);
-    const [queue, redis] = [app.get(getQueueToken('invoices')), new Redis(place.url)];
-    for (const order of ['1', '2']) {
-      await redis.xadd('orders', '*', 'order', order);
-      await until(() => queue.getJob(order));
-      assert.deepEqual((await queue.getJob(order)).data, { order });
-      await handOver(service);
-    }
-    await redis.quit();
+    await feedsStream();
   },
 
   async 'docs/feeds.md: In NestJS'() {
@@ -328,14 +345,14 @@ const EFFECTS = {
     await until(() => printed.includes('event 3') && sockets[1].closed);
   },
 
-  async 'docs/cron.md: NestJS'() {
+  async 'docs/jobs.md: Cron in NestJS'() {
     await bootWith({ providers: [(await load()).Reports] });
     await runJobs();
     const jobs = new Set(printed.map((line) => line.split(' ', 2)[1]));
     assert.deepEqual([...jobs].sort(), ['five', 'night']);
   },
 
-  async 'docs/cron.md: A long job'() {
+  async 'docs/jobs.md: A long job'() {
     writeFileSync('orders.csv', '1,ada\n');
     await bootWith({ controllers: [(await load()).Export] });
     await runJobs();
@@ -357,7 +374,7 @@ const EFFECTS = {
     await until(async () => !(await record()).paused);
   },
 
-  async 'docs/periods.md: NestJS'() {
+  async 'docs/jobs.md: Periods in NestJS'() {
     await bootWith({ providers: [(await load()).Trash] });
     await until(async () => /^every 3600000 ms \+/.test((await service.jobs())[0]?.schedule));
     await service.runNow('empty');
@@ -378,7 +395,7 @@ const EFFECTS = {
     assert.deepEqual(errors, []);
   },
 
-  async 'docs/cron.md: Schedules made at run time'() {
+  async 'docs/jobs.md: Schedules made at run time'() {
     const { Digests, DigestsModule } = await load();
     await bootWith({ imports: [DigestsModule] });
     const scheduled = async () =>

@@ -60,8 +60,9 @@ claim 'the shutdown hooks' user shop "sed -i '/app.listen/i $(inline app.enable)
 claim 'the application compiles' user shop "$(inline 'npm run build')"
 
 producer() { user shop "echo \$\$ >$1.pid; exec env $confined $(inline PORT=) >$1.log 2>&1" & }
-adds_jobs() { # adds_jobs INSTANCE: it leads, and two more jobs arrive
-    local wanted=$(($(redis-cli -p "$port" llen bull:invoices:wait) + 2))
+adds_jobs() { # adds_jobs INSTANCE: two more orders get their jobs
+    local order wanted=$(($(redis-cli -p "$port" xlen orders) + 2))
+    for order in $((wanted - 1)) "$wanted"; do redis-cli -p "$port" xadd orders '*' order "$order"; done
     for _ in $(seq 600); do
         [ "$(redis-cli -p "$port" llen bull:invoices:wait)" -lt "$wanted" ] || return 0
         sleep 0.1
@@ -72,7 +73,7 @@ adds_jobs() { # adds_jobs INSTANCE: it leads, and two more jobs arrive
 one_job_per_order() {
     local id
     for id in $(redis-cli -p "$port" lrange bull:invoices:wait 0 -1); do
-        [ "$(redis-cli -p "$port" hget "bull:invoices:$id" data)" = "{\"order\":$id}" ] || return 1
+        [ "$(redis-cli -p "$port" hget "bull:invoices:$id" data)" = "{\"order\":\"$id\"}" ] || return 1
     done
 }
 producer first

@@ -25,8 +25,9 @@ from interrex import fence
 PROBES = pathlib.Path(__file__).parent / "probes"
 LOCAL = "redis://localhost"
 NODE_PROBE = "import * as probe from './probe.mjs';"
-# The recipes for runOnce keep this profile. The others drop it, so that faults meet both profiles.
+# The recipes drop the pages' profile, because a short freeze must cause a failover.
 STEADY = "profile: 'steady'"
+PYTHON_STEADY = ', profile="steady"'
 NODE_DRAIN = "name: 'billing', drainLimit: 300"
 WITHOUT_LINKS = {
     r"(new Election|LeaderElectionModule\.forRoot)\(\{": r"\g<0> links: 'off',",
@@ -75,8 +76,8 @@ def _python(file: str, page: Printed, election: str) -> Program:
 
 
 def once_node(site: Site, retry: bool = False, naive: bool = False, overlap: str = "") -> Program:
-    page = Printed("jobs.md", "Running a job", "js").swap(LOCAL, site.url)
-    page.swap(", profile: 'steady'", "")  # a short freeze must cause a failover
+    page = Printed("jobs.md", "Any other", "js").swap(LOCAL, site.url)
+    page.swap(STEADY, "")
     page.swap(page.part("console.log('report for'", ";"), "await probe.work(job, tick);")
     page.swap("'report'", "job").swap("hour + 3_600_000", "hour + 1000" + ", retry: true" * retry)
     if overlap:
@@ -91,8 +92,8 @@ def once_node(site: Site, retry: bool = False, naive: bool = False, overlap: str
 
 
 def once_python(site: Site, retry: bool = False, overlap: str = "") -> Program:
-    page = Printed("jobs.md", "Running a job", "python").swap(LOCAL, site.url)
-    page.swap(', profile="steady"', "")
+    page = Printed("jobs.md", "Any other", "python").swap(LOCAL, site.url)
+    page.swap(PYTHON_STEADY, "")
     page.swap('print("invoices for", run.tick)', "probe.work(job, run.tick)")
     page.swap('"invoices"', "job").swap("hour + 3_600_000", "hour + 1000" + ", retry=True" * retry)
     call = page.part("    ran = ", 'elsewhere")\n')
@@ -108,7 +109,7 @@ def once_python(site: Site, retry: bool = False, overlap: str = "") -> Program:
 
 
 def every_node(site: Site, retry: bool = False) -> Program:
-    page = Printed("periods.md", "Running a job", "js").swap(LOCAL, site.url).swap(STEADY, "")
+    page = Printed("jobs.md", "Once per period", "js").swap(LOCAL, site.url).swap(STEADY, "")
     page.swap("await election.start();", "await election.start();\nawait probe.prepare();")
     page.swap(page.part("console.log(", ";"), "await probe.work('cleanup', tick);")
     job = page.part("election.every(", "\n});\n")
@@ -117,7 +118,7 @@ def every_node(site: Site, retry: bool = False) -> Program:
 
 
 def every_python(site: Site, retry: bool = False) -> Program:
-    page = Printed("periods.md", "Running a job", "python").swap(LOCAL, site.url)
+    page = Printed("jobs.md", "Once per period", "python").swap(LOCAL, site.url)
     page.swap(', profile="steady") as election:', ") as election:\n    probe.prepare()")
     page.swap(page.part("print(", ")"), f'probe.work("cleanup", run.tick), retry={retry}')
     page.repeat(page.part("    election.every(", "\n"), "cleanup", site.jobs)
@@ -131,7 +132,7 @@ def _nest(files: dict[str, str]) -> Program:
 
 
 def leader_cron(site: Site, option: str | None = None, is_long: bool = False) -> Program:
-    page = Printed("cron.md", "NestJS", "ts", "reports.ts")
+    page = Printed("jobs.md", "Cron in NestJS", "ts", "reports.ts")
     plain = page.part("  @LeaderCron('*/5 * * * *')", "  }\n")
     nightly = page.part("  @LeaderCron('0 3 * * *'", "  }\n")
     name, period = ("nightly", "0 3 * * *") if option else ("refresh", "*/5 * * * *")
@@ -146,7 +147,7 @@ def leader_cron(site: Site, option: str | None = None, is_long: bool = False) ->
 
 
 def leader_interval(site: Site, is_cron: bool = False) -> Program:
-    page = Printed("periods.md", "NestJS", "ts", "trash.ts").swap("Trash", "Reports")
+    page = Printed("jobs.md", "Periods in NestJS", "ts", "trash.ts").swap("Trash", "Reports")
     page.swap("3_600_000", "'* * * * * *'" if is_cron else "1000").swap("60_000", "200")
     second = "Math.floor(probe.askedTick() / 1000) * 1000"  # the journal counts without jitter
     page.swap(page.part("console.log(", ";"), f"await probe.work('empty', {second});")
@@ -167,7 +168,7 @@ def _nest_jobs(site: Site, page: Printed, is_long: bool = False) -> Program:
 
 
 def producer(site: Site) -> Program:
-    module = Printed("bull.md", "In NestJS", "ts", "app.module.ts")
+    module = Printed("bull.md", "In NestJS", "ts", "app.module.ts").swap(STEADY, "")
     is_redis = site.url.startswith("redis:")
     module.swap("process.env.REDIS_URL ?? ''", repr(site.url if is_redis else site.broker))
     if not is_redis:
@@ -179,7 +180,7 @@ def producer(site: Site) -> Program:
 
 
 def node_cron(site: Site, is_long: bool = False) -> Program:
-    page = Printed("cron.md", "node-cron", "js").swap(LOCAL, site.url).swap(STEADY, "")
+    page = Printed("jobs.md", "node-cron", "js").swap(LOCAL, site.url).swap(STEADY, "")
     body = "({ date }) => probe.work('invoices', date.getTime())"
     page.swap("() => console.log('sending invoices')", body)
     page.swap("await election.start();", "await election.start();\nawait probe.prepare();")
@@ -192,6 +193,7 @@ def node_cron(site: Site, is_long: bool = False) -> Program:
 
 def celery(site: Site, django: bool = False) -> Program:
     page = Printed("celery.md", "One beat", "python", "shop.py")
+    page.swap('app.conf.interrex_profile = "steady"\n', "")
     page.swap(f"{LOCAL}/0", site.broker).swap("60.0}", '1.0, "args": ["report"]}')
     page.repeat(
         page.part('    "report": {', "\n"), '"report"', [f'"{job}"' for job in site.jobs]
@@ -213,6 +215,7 @@ def apscheduler(
     site: Site, shared: bool = False, is_long: bool = False, option: str = ""
 ) -> Program:
     page = Printed("python-frameworks.md", "APScheduler", "python").swap(LOCAL, site.url)
+    page.swap(PYTHON_STEADY, "")
     page.swap('lambda: print("in one process alone")', 'probe.job("JOB")')
     page.swap("    defaults = ", "    probe.prepare()\n    defaults = ")
     if option:  # beside a local job, whose id differs in each process and must move no leadership
@@ -241,7 +244,7 @@ def apscheduler(
 
 
 def rq(site: Site) -> Program:
-    page = Printed("python-frameworks.md", "RQ", "python")
+    page = Printed("python-frameworks.md", "RQ", "python").swap(PYTHON_STEADY, "")
     page.swap(f'url="{LOCAL}"', f'url="{site.url}"').swap(LOCAL, site.broker)
     page.swap('"* * * * *"', '"* * * * * *"').swap("os.getcwd", "probe.rq_function()")
     page.repeat(page.part("cron.register(", "\n"), "report", site.jobs)
@@ -249,7 +252,7 @@ def rq(site: Site) -> Program:
 
 
 def dramatiq(site: Site) -> Program:
-    page = Printed("python-frameworks.md", "Dramatiq", "python")
+    page = Printed("python-frameworks.md", "Dramatiq", "python").swap(PYTHON_STEADY, "")
     page.swap(f'RedisBroker(url="{LOCAL}")', f'RedisBroker(url="{site.broker}")')
     page.swap(LOCAL, site.url).swap("def report():", "def report(*_):")
     page.swap("report.send", 'probe.job("JOB", report.send)')

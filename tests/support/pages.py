@@ -17,6 +17,7 @@ from collections.abc import Callable
 from private_servers import LIMIT, eventually
 
 ROOT = pathlib.Path(__file__).parents[2]
+PRODUCTION = "docs/production.md"
 FENCE = re.compile(r"^```([^\n]*)\n(.*?)^```[ ]*$", re.MULTILINE | re.DOTALL)
 HEADING = re.compile(r"^#{1,6} +(.+)$", re.MULTILINE)
 

@@ -43,6 +43,7 @@ def found():
     }
     found["handover"].measured.comparisons = ROWS
     found["handover"].measured.floor_ms = 2.5
+    found["handover"].measured.tables[0].readme = "All survive."
     return found
 
 
@@ -58,15 +59,17 @@ def test_a_run_fills_the_pages_and_keeps_their_prose(root, found):
     assert all(f"| row of {name} | 7 |" in figures for name in PUBLISHED)
     for text, path in ((figures, page.FIGURES), (readme, page.README)):
         assert "an abacus" in text
-        assert "| Killed | 5.00 ms | `slow`: 1.25 s | 0.004 |" in text
-        assert "| Handover | 12.0 ms | fast & co: 4.00 ms | **3.00** |" in text
         assert "behind in 2 of 3" in text
         assert page.BLOCK.sub("", text) == page.BLOCK.sub("", (ROOT / path).read_text())
     assert "| Idle |" in figures
-    assert "| Idle |" not in readme
+    assert "| Killed | 5.00 ms | `slow`: 1.25 s | 0.004 |" in figures
+    assert "| Handover | 12.0 ms | fast & co: 4.00 ms | **3.00** |" in figures
+    listed = "- All survive.\n- Killed: 5.00 ms, against 1.25 s for `slow`.\n"
+    assert f"\n\n{listed}- Handover: 12.0 ms, against 4.00 ms for fast & co.\n\n" in readme
+    assert "|" not in page.BLOCK.search(readme)[0]
     drawn = ElementTree.fromstring(picture)
-    assert f"![{drawn.findtext('{*}title')}](docs/failover.svg)" in readme
-    assert "closes after 2.50 ms" in readme
+    assert f"![{drawn.findtext('{*}title')}](failover.svg)" in figures
+    assert "closes after 2.50 ms" in figures
     widths = [float(bar.get("width")) for bar in drawn.findall("{*}rect")]
     expected = [math.log10(ms) / math.log10(1250) * max(widths) for ms in (5, 1250, 12, 4, 2.5)]
     assert widths == pytest.approx(expected, abs=0.1)
@@ -82,7 +85,7 @@ def test_a_failed_or_missing_section_leaves_no_old_figures(root, found):
     assert "Section `cost` was not run" in figures
     assert "row of idle" in figures
     assert "Figures are missing for `cost`, `handover`" in readme
-    for stale in ("row of handover", "row of cost", "5.00 ms", "2.50 ms"):
+    for stale in ("row of handover", "row of cost", "All survive", "5.00 ms", "2.50 ms"):
         assert stale not in figures + readme + picture
 
 

@@ -49,7 +49,9 @@ async def main():
 asyncio.run(main())
 """
 MANUAL = next(
-    block.removeprefix("python\n").replace('"billing", url="redis://localhost"', "**options")
+    block.removeprefix("python\n").replace(
+        '"billing", url="redis://localhost", profile="steady"', "**options"
+    )
     for block in (ROOT / "docs/python.md").read_text("utf-8").split("```")
     if "await election.run(work)" in block
 )

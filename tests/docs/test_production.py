@@ -1,0 +1,194 @@
+"""The blocks of docs/production.md do their work as printed, and survive what the page promises.
+
+The faults wait for leases and time limits, so they run only with INTERREX_TESTS=all.
+test_pages_nest.py checks the types of the Nest block, and runs it as printed.
+"""
+
+import contextlib
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import time
+
+import pytest
+from conftest import LIMIT, eventually
+from pages import PRODUCTION, ROOT, blocks_of
+from redis import Redis
+
+from interrex import Election
+
+IN_FULL = os.environ.get("INTERREX_TESTS") == "all"
+BLOCKS = blocks_of(PRODUCTION)
+PROGRAMS = {block.section: block for block in BLOCKS if block.is_program}
+COMMANDS = {
+    block.section: [[sys.executable, "-m", *line.split()] for line in block.text.splitlines()]
+    for block in BLOCKS
+    if block.language == "sh"
+} | {"NestJS": [["node", "main.js"]], "Node.js": [["node", "main.js"]]}
+NEST_MAIN = """
+import { NestFactory } from '@nestjs/core';
+import { BillingModule } from './billing.module.js';
+(await NestFactory.createApplicationContext(BillingModule)).enableShutdownHooks();
+"""
+
+# The job is due soon, and its first three attempts hang. Its time limit outlasts a drain.
+NODE_FAULTS = {
+    "setTimeout(100,": "setTimeout(attempt < 4 ? 600_000 : 0,",
+    "retryDelay: 60_000": "retryDelay: 100",
+    "timeLimit: 3_600_000": "timeLimit: 12_000",
+    "profile:": "links: 'off', profile:",
+}
+FAULTS = {
+    "NestJS": {**NODE_FAULTS, "0 3 * * *": "*/5 * * * * *"},
+    "Node.js": {**NODE_FAULTS, "86_400_000": "5000"},
+    "FastAPI": {
+        "sleep(0.1)": "sleep(600 if run.attempt < 4 else 0)",
+        "retry_delay=60": "retry_delay=0.1",
+        "time_limit=3600": "time_limit=12",
+        "profile=": 'links="off", profile=',
+        "days=1": "seconds=5",
+    },
+}
+# The first run kills its process, and the second hangs.
+CELERY_FAULTS = {
+    "time.sleep(0.1)": """if not os.path.exists("killed"):
+        os.mkdir("killed")
+        os.kill(os.getpid(), 9)
+    time.sleep(0 if nightly.request.retries else 600)""",
+    "soft_time_limit=3600": "soft_time_limit=3",
+    "default_retry_delay=60": "default_retry_delay=1",
+    'timezone="UTC"': "worker_concurrency=1",
+}
+
+
+class Deployment(contextlib.ExitStack):
+    """Instances of one block, which share a log."""
+
+    def __init__(self, section, server, folder, edits=None):
+        super().__init__()
+        self.section, self.url, self.folder = section, server.url, folder
+        self.client = self.enter_context(Redis(port=server.port, decode_responses=True))
+        text = PROGRAMS[section].text
+        for old, new in (edits or {}).items():
+            assert text.count(old) == 1, old
+            text = text.replace(old, new)
+        (folder / (PROGRAMS[section].file or "main.js")).write_text(text)
+        (folder / "package.json").write_text('{ "type": "module" }')
+        (folder / "node_modules").symlink_to(ROOT / "node_modules")
+        if section == "NestJS":
+            (folder / "main.js").write_text(NEST_MAIN)
+            transpile = shutil.copy(ROOT / "tests/recipes/probes/transpile.mjs", folder)
+            subprocess.run(["node", transpile], cwd=folder, check=True)
+        self.log = self.enter_context((folder / "log").open("a"))
+        self.callback(lambda: print(self.output()))  # pytest shows it after a failure
+
+    def start(self, command=0):
+        variables = {"REDIS_URL": self.url, "PYTHONUNBUFFERED": "1", "UVICORN_PORT": "0"}
+        process = subprocess.Popen(
+            COMMANDS[self.section][command],
+            cwd=self.folder,
+            env={**os.environ, **variables, "FORCE_COLOR": "0"},
+            stdout=self.log,
+            stderr=self.log,
+            start_new_session=True,
+        )
+        self.callback(kill, process)
+        return process
+
+    def output(self):
+        return (self.folder / "log").read_text()
+
+    def printed(self, pattern):
+        """Waits for longer than `eventually` does, because a steady lease may have to run out."""
+        deadline = time.monotonic() + 30 + LIMIT
+        while not (found := re.search(pattern, self.output())):
+            assert time.monotonic() < deadline, pattern
+            time.sleep(0.02)
+        return found
+
+    def run_job(self, name):
+        ledger = f"interrex:{{{name}.cron}}"
+        eventually(lambda: "nightly" in (self.client.hget(ledger, "value") or ""))
+        with Election(name, url=self.url, candidate=False, profile="steady") as operator:
+            operator.run_now("nightly")
+
+    def order(self):
+        self.client.xadd("orders", {"order": self.client.xlen("orders")})
+
+    def assert_one_job_per_order(self):
+        orders = [fields for _, fields in self.client.xrange("orders")]
+        eventually(lambda: self.client.llen("bull:invoices:wait") >= len(orders))
+        jobs = reversed(self.client.lrange("bull:invoices:wait", 0, -1))
+        data = [self.client.hget(f"bull:invoices:{job}", "data") for job in jobs]
+        assert list(map(json.loads, data)) == orders
+
+
+def kill(process):
+    if process.poll() is None:
+        os.killpg(process.pid, signal.SIGKILL)
+    process.wait()
+
+
+def stop(process):
+    process.terminate()
+    assert process.wait(LIMIT) in (0, -signal.SIGTERM)  # Nest and uvicorn raise the signal again
+
+
+def test_every_block_is_run():
+    assert [block.section for block in BLOCKS if block.is_program] == [*FAULTS, "Celery"]
+
+
+@pytest.mark.parametrize("section", ["Node.js", "FastAPI"])
+def test_the_job_runs_and_an_order_is_queued(section, own_redis, tmp_path):
+    with Deployment(section, own_redis, tmp_path) as site:
+        instance = site.start()
+        site.order()
+        site.run_job("billing")
+        site.printed("billed")
+        site.assert_one_job_per_order()
+        stop(instance)
+        assert site.client.hget("interrex:{billing}", "session") == ""
+        assert "Traceback" not in site.output()
+
+
+def test_beat_sends_the_task(own_redis, tmp_path):
+    with Deployment("Celery", own_redis, tmp_path) as site:
+        beat = site.start()
+        site.run_job("billing-beat")
+        assert "billing.nightly" in site.client.lindex("celery", 0)
+        stop(beat)
+        assert site.client.hget("interrex:{billing-beat}", "session") == ""
+
+
+if IN_FULL:
+
+    @pytest.mark.timeout(300)
+    @pytest.mark.parametrize("section", FAULTS)
+    def test_a_tick_survives_a_deploy_a_crash_and_a_hang(section, own_redis, tmp_path):
+        with Deployment(section, own_redis, tmp_path, FAULTS[section]) as site:
+            leader = site.start()
+            site.order()
+            tick = site.printed(r"billing (\d+) attempt 1")[1]
+            for attempt, end in enumerate((stop, kill), 2):
+                successor = site.start()
+                site.order()
+                end(leader)
+                site.order()
+                site.printed(f"billing {tick} attempt {attempt}")
+                leader = successor
+            site.printed(f"billed {tick}")
+            assert re.findall(rf"billing {tick} attempt (\d)", site.output()) == list("1234")
+            site.assert_one_job_per_order()
+
+    @pytest.mark.timeout(300)
+    def test_a_task_survives_a_crash_and_a_hang(own_redis, tmp_path):
+        with Deployment("Celery", own_redis, tmp_path, CELERY_FAULTS) as site:
+            site.start()
+            site.start(command=1)
+            site.run_job("billing-beat")
+            site.printed(r"\] billed")
+            assert site.output().count("] billing\n") == 3

@@ -8,7 +8,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length);
 
-static const irx__kube_names names = {"billing", "billing"};
+static const irx__kube_names names = {.lease = "billing", .label = "billing"};
 
 static void claim(const irx__kube_lease *lease)
 {

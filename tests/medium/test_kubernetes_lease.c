@@ -40,7 +40,7 @@ static const char *edit_spec(const char *holder, int duration_s, int transitions
 static void operate(irx_op_kind kind)
 {
     const irx__ledger_facts facts = {.epoch = IRX__KUBE_EPOCH, .unix_ms = NOW_MS, .label = "web"};
-    const irx__kube_names names = {"billing", "billing"};
+    const irx__kube_names names = {.lease = "billing", .label = "billing"};
     const irx_op op = {
         .kind = kind,
         .epoch = IRX__KUBE_EPOCH,

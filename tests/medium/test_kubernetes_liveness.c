@@ -7,7 +7,7 @@
 
 enum { TIMEOUT_S = 10, DEAD_S = 61, STAMP_S = 1800000000 };
 
-static const irx__kube_names names = {"billing", "billing"};
+static const irx__kube_names names = {.lease = "billing", .label = "billing"};
 static irx__kube_rows rows;
 
 static int clear(void **state)

@@ -10,6 +10,7 @@ import ssl
 import subprocess
 import threading
 import time
+import urllib.parse
 import uuid
 
 
@@ -41,7 +42,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             if not refusal and "watch=" in self.path:
                 self.server.watches.append(self)
                 return
-            status, answer = (refusal[0], {}) if refusal else self.server.serve(request, body)
+            status, answer = (
+                (refusal[0], dict(*refusal[2:])) if refusal else self.server.serve(request, body)
+            )
             text = json.dumps(answer).encode()
         self.server.before_answer(request)
         headers = {"Date": self.date_time_string(time.time() + self.server.clock_ahead)}
@@ -73,7 +76,7 @@ class LeaseServer(http.server.ThreadingHTTPServer):
         context.verify_mode = ssl.CERT_OPTIONAL
         self.socket = context.wrap_socket(self.socket, True, do_handshake_on_connect=False)
         self.directory, self.address = directory, f"https://127.0.0.1:{self.server_port}"
-        self.before = lambda request: None  # or (status, headers), to refuse it
+        self.before = lambda request: None  # or (status, headers[, body]), to refuse it
         self.before_answer = lambda request: None  # without the lock, so it may wait
         self.watches = []
         self.clock_ahead = 0  # seconds
@@ -116,11 +119,20 @@ class LeaseServer(http.server.ThreadingHTTPServer):
         self.leases[name] = lease
         return 200, lease
 
+    def _select(self, request):
+        query = dict(urllib.parse.parse_qsl(request.path.partition("?")[2]))
+        label, _, value = query.get("labelSelector", "").partition("=")
+        return [
+            lease
+            for lease in self.leases.values()
+            if not value or lease["metadata"].get("labels", {}).get(label) == value
+        ]
+
     def serve(self, request, body):
         _, of_leases, name = request.path.partition("?")[0].partition("/leases")
         name = name[1:] or body.get("metadata", {}).get("name")
         if not of_leases or not name:
-            return 200, {"metadata": {"resourceVersion": "1"}, "items": [*self.leases.values()]}
+            return 200, {"metadata": {"resourceVersion": "1"}, "items": self._select(request)}
         if request.method == "POST" or "fieldManager" in request.path:
             return self._store(name, body)
         if name not in self.leases:

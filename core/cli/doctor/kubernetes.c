@@ -53,7 +53,7 @@ static bool ask_right(visit *v, const char *verb)
 /* A dry run meets a missing namespace, a quota and admission webhooks. */
 static void try_to_write(visit *v)
 {
-    static const irx__kube_names names = {PROBE, PROBE};
+    static const irx__kube_names names = {.lease = PROBE, .label = PROBE};
     char path[IRX__KUBE_PATH_MAX];
     irx__kube_draft draft = irx__kube_draft_of(NULL);
     irx__kube_put_lease(&draft, PROBE, &names);

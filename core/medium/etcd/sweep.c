@@ -1,14 +1,13 @@
 /* Deletes the locks that dead holders and waiters of an election have left, one page of records at a
  * time. A missing lock record is claimed at once, so it must delete only what a standby could claim: a
  * record that has stayed unchanged for its hold. A failure here only leaves records for a later pass. */
+#include "medium/sweep.h"
+
 #include "medium/document/document.h"
 #include "medium/etcd/internal.h"
-#include "os/clock.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-enum { INTERVAL_LEASES = 2 }; /* more than the takeover delay, whatever the drift */
 
 typedef void sweep_step(irx_medium *medium, const irx__etcd_answer *answer);
 
@@ -72,16 +71,9 @@ static void ask(irx_medium *medium, irx__etcd_txn *txn, sweep_step *next)
 
 /* ---- which locks are abandoned --------------------------------------------------------------- */
 
-static bool is_older(irx__etcd_checkpoint checkpoint, int64_t revision, int64_t age_ns)
+static bool has_expired(irx__etcd_checkpoint checkpoint, int64_t revision, const irx_record *record)
 {
-    return revision <= checkpoint.revision && irx__clock_boot_ns() - checkpoint.at_ns >= age_ns;
-}
-
-/* The next record's first term is the time, so that has to be later than this one's. */
-static bool may_be_forgotten(const irx_record *record)
-{
-    return record->format <= IRX_FORMAT && record->protocol == IRX_PROTOCOL_LEASE &&
-           record->value.term == 0 && irx__clock_wall_ns() / 1000000 > (int64_t)record->term;
+    return revision <= checkpoint.revision && irx__sweep_has_expired(record, checkpoint.at_ns);
 }
 
 static void consider(irx__etcd_sweep *sweep, const char *name, yyjson_val *entry)
@@ -94,11 +86,11 @@ static void consider(irx__etcd_sweep *sweep, const char *name, yyjson_val *entry
     const bool is_ours =
         text && irx__document_read_record((irx__span){text, length}, &record, NULL) == 0;
     free(text);
-    if (!is_ours || !may_be_forgotten(&record)) {
+    if (!is_ours || !irx__sweep_may_delete(&record)) {
         return;
     }
-    if (is_older(pass->recent, revision, record.hold_ns) ||
-        is_older(pass->earlier, revision, record.hold_ns)) {
+    if (has_expired(pass->recent, revision, &record) ||
+        has_expired(pass->earlier, revision, &record)) {
         snprintf(sweep->expired[sweep->count].name, IRX_NAME_MAX + 1, "%s", name);
         sweep->expired[sweep->count++].revision = revision;
     } else if (revision <= pass->earlier.revision) {
@@ -200,7 +192,7 @@ static void prepare_pass(irx__etcd_seat *mine, int64_t revision)
         mine->pass.keeps_earlier ? mine->pass.earlier : mine->pass.recent;
     mine->pass = (irx__etcd_pass){.recent = {revision, now_ns},
                                   .earlier = earlier,
-                                  .due_ns = now_ns + INTERVAL_LEASES * mine->seat->lock_lease_ns};
+                                  .due_ns = now_ns + IRX__SWEEP_LEASES * mine->seat->lock_lease_ns};
 }
 
 static void took_page(irx_medium *medium, const irx__etcd_answer *answer)
@@ -233,12 +225,13 @@ static void took_page(irx_medium *medium, const irx__etcd_answer *answer)
 static void read_page(irx_medium *medium)
 {
     const irx__etcd_seat *mine = medium->sweep.owner;
-    char name[IRX_NAME_MAX + sizeof ".lock."], prefix[IRX__ETCD_KEY_MAX], after[IRX__ETCD_KEY_MAX];
+    char name[IRX_NAME_MAX + sizeof IRX__SWEEP_INFIX], prefix[IRX__ETCD_KEY_MAX],
+        after[IRX__ETCD_KEY_MAX];
     irx__etcd_txn txn;
     if (!begin(medium, &txn)) {
         return;
     }
-    snprintf(name, sizeof name, "%s.lock.", mine->seat->name);
+    snprintf(name, sizeof name, "%s" IRX__SWEEP_INFIX, mine->seat->name);
     irx__etcd_key(medium, "record/", name, prefix);
     irx__etcd_key(medium, "record/", mine->pass.after[0] != '\0' ? mine->pass.after : name, after);
     const size_t limit = IRX__ETCD_PAGE_MAX * medium->batch.items_max / IRX__ETCD_ITEMS_MAX;
@@ -255,7 +248,7 @@ void irx__etcd_sweep_if_due(irx_medium *medium, irx__etcd_seat *mine)
     if (mine->pass.due_ns == 0) {
         prepare_pass(mine, medium->revision);
     } else if (now_ns >= mine->pass.due_ns && !medium->sweep.is_asking) {
-        mine->pass.due_ns = now_ns + INTERVAL_LEASES * mine->seat->lock_lease_ns;
+        mine->pass.due_ns = now_ns + IRX__SWEEP_LEASES * mine->seat->lock_lease_ns;
         medium->sweep.owner = mine;
         read_page(medium);
     }

@@ -64,6 +64,21 @@ struct irx__kube_request {
     irx__kube_request *previous;
 };
 
+#define IRX__KUBE_CHORE_LIMIT_NS (10 * IRX__KUBE_SECOND_NS)
+
+typedef struct irx__kube_listed irx__kube_listed;
+
+/* A sweep's progress through the locks of one election. */
+typedef struct irx__kube_sweep {
+    irx__kube_request request;
+    int64_t due_ns;          /* of the next pass; 0: none is planned */
+    irx__kube_listed *locks; /* of the last list */
+    size_t count;
+    size_t left;          /* to look at, which is also the index of the current one */
+    yyjson_doc *document; /* that `rows` refers to */
+    yyjson_arr_iter rows; /* of the current lock, still to be deleted */
+} irx__kube_sweep;
+
 /* seat->data: what we know of its election, and what is under way there. */
 typedef struct irx__kube_seat {
     irx_medium *medium;
@@ -89,6 +104,8 @@ typedef struct irx__kube_seat {
     int64_t row_heard_ns;   /* when the watch, or its list, last showed our row */
     int64_t watch_since_ns; /* when the watch last listed */
     int64_t alive_ns;       /* when our liveness Lease was written last */
+
+    irx__kube_sweep sweep;
 
     bool is_watched;
     ev_timer watch; /* for the silence of the holder */
@@ -194,6 +211,10 @@ bool irx__kube_pool_suffers(irx_medium *medium, irx__http *http);
 
 /* ---- members.c: the member table ------------------------------------------------------------- */
 
+/* Lists the Leases of any election. */
+void irx__kube_list_named(irx_medium *medium, irx__kube_request *request,
+                          irx__kube_answered *answered, const irx__kube_names *names);
+
 /* Each asks by the seat's `request`. The answers to the first two go to the functions behind them. */
 void irx__kube_list(irx_seat *seat, irx__kube_answered *answered);
 void irx__kube_join(irx_seat *seat, const irx_op *op, irx__kube_answered *answered);
@@ -207,6 +228,12 @@ void irx__kube_member_heard(irx_seat *seat, yyjson_val *object, bool is_deleted)
 void irx__kube_members_heard(irx_seat *seat, int64_t since_ns);
 /* Begins a chore, if one is due. */
 void irx__kube_tend(irx_seat *seat);
+
+/* ---- sweep.c: abandoned locks ---------------------------------------------------------------- */
+
+void irx__kube_sweep_if_due(irx_seat *seat);
+/* The seat is detached, or the channel has ended. */
+void irx__kube_sweep_drop(irx__kube_seat *mine);
 
 /* ---- watch.c: reasons to look ---------------------------------------------------------------- */
 

@@ -18,6 +18,7 @@ static void quieten(irx_medium *medium, irx__kube_seat *mine)
     irx__calls_drop(&mine->calls, NULL);
     irx__kube_cancel(medium, &mine->request);
     irx__kube_cancel(medium, &mine->chore);
+    irx__kube_sweep_drop(mine);
     ev_timer_stop(medium->server.config.loop, &mine->watch);
 }
 

@@ -203,6 +203,9 @@ char *irx__kube_lease_print(const irx__kube_lease *lease, const irx__kube_names 
     }
     snprintf(digits, sizeof digits, "%" PRId64, transitions);
     irx__kube_put_lease(&draft, names->lease, names);
+    if (names->lock_of[0] != '\0') {
+        irx__kube_put_text(&draft, IRX__KUBE_LOCK_LABEL, names->lock_of);
+    }
     irx__kube_put_untracked(&draft, lease->object); /* every member receives every renewal */
     put_record(&draft, lease, *record);
     irx__kube_put_text(&draft, OUR_TRANSITIONS, digits);

@@ -4,8 +4,6 @@
 #include "medium/kubernetes/internal.h"
 #include "os/clock.h"
 
-#define CHORE_LIMIT_NS (10 * IRX__KUBE_SECOND_NS)
-
 /* ---- what is heard --------------------------------------------------------------------------- */
 
 /* What was heard after `since_ns` is newer than this. Of our own row only our own writes count, since
@@ -144,13 +142,19 @@ static void ask_liveness(irx__kube_seat *mine, irx__kube_answered *answered, irx
 }
 
 /* Version 0 is answered from the server's cache: any other list has etcd read the whole namespace. */
+void irx__kube_list_named(irx_medium *medium, irx__kube_request *request,
+                          irx__kube_answered *answered, const irx__kube_names *names)
+{
+    irx__kube_ask(medium, request, answered, IRX_KUBE_GET, NULL,
+                  "%s?resourceVersion=0&labelSelector=" IRX__KUBE_ELECTION "%%3D%s", medium->leases,
+                  names->label);
+}
+
 void irx__kube_list(irx_seat *seat, irx__kube_answered *answered)
 {
     irx__kube_seat *mine = seat->data;
     mine->listed_ns = irx__clock_boot_ns();
-    irx__kube_ask(mine->medium, &mine->request, answered, IRX_KUBE_GET, NULL,
-                  "%s?resourceVersion=0&labelSelector=" IRX__KUBE_ELECTION "%%3D%s",
-                  mine->medium->leases, mine->names.label);
+    irx__kube_list_named(mine->medium, &mine->request, answered, &mine->names);
 }
 
 void irx__kube_join(irx_seat *seat, const irx_op *op, irx__kube_answered *answered)
@@ -296,8 +300,8 @@ void irx__kube_tend(irx_seat *seat)
     }
     const int64_t now_ns = irx__clock_boot_ns();
     const irx__kube_sight *own = irx__kube_rows_find(&mine->rows, mine->session);
-    mine->chore.latest_ns = now_ns + CHORE_LIMIT_NS / 2;
-    mine->chore.deadline_ns = now_ns + CHORE_LIMIT_NS;
+    mine->chore.latest_ns = now_ns + IRX__KUBE_CHORE_LIMIT_NS / 2;
+    mine->chore.deadline_ns = now_ns + IRX__KUBE_CHORE_LIMIT_NS;
     if ((own && renew(seat, own, now_ns)) || irx_id_none(mine->session)) {
         return;
     }

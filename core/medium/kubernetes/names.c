@@ -3,6 +3,8 @@
  * "Billing" and "billing!" apart. These rules must never change: two versions would elect two leaders. */
 #include "medium/kubernetes/names.h"
 
+#include "medium/sweep.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -59,7 +61,7 @@ static size_t add_stem(char *stem, size_t used, const char *text)
     return used;
 }
 
-void irx__kube_name(const char *prefix, const char *name, irx__kube_names *names)
+static void name_election(const char *prefix, const char *name, irx__kube_names *names)
 {
     const bool prefixed = strcmp(prefix, DEFAULT_PREFIX) != 0;
     const uint64_t digest =
@@ -73,6 +75,19 @@ void irx__kube_name(const char *prefix, const char *name, irx__kube_names *names
     } else if (strlen(name) <= IRX__KUBE_LABEL_MAX) {
         strcpy(names->label, name);
     }
+}
+
+void irx__kube_name(const char *prefix, const char *name, irx__kube_names *names)
+{
+    const char *infix = strstr(name, IRX__SWEEP_INFIX);
+    irx__kube_names owner = {0};
+    if (infix) {
+        char owner_name[IRX_NAME_MAX + 1];
+        snprintf(owner_name, sizeof owner_name, "%.*s", (int)(infix - name), name);
+        name_election(prefix, owner_name, &owner);
+    }
+    name_election(prefix, name, names);
+    memcpy(names->lock_of, owner.label, sizeof names->lock_of);
 }
 
 const char *irx__kube_name_member(const irx__kube_names *names, irx_id session,

@@ -11,10 +11,13 @@ enum {
 
 /* Every Lease of an election has this label. */
 #define IRX__KUBE_ELECTION "interrex/election"
+/* The record of a lock also has this one, because a simplified name does not show whose lock it is. */
+#define IRX__KUBE_LOCK_OF "interrex/lock-of"
 
 typedef struct irx__kube_names {
     char lease[IRX_NAME_MAX + 1];
-    char label[IRX__KUBE_LABEL_MAX + 1]; /* the value of IRX__KUBE_ELECTION */
+    char label[IRX__KUBE_LABEL_MAX + 1];   /* the value of IRX__KUBE_ELECTION */
+    char lock_of[IRX__KUBE_LABEL_MAX + 1]; /* the label of a lock's election; else empty */
 } irx__kube_names;
 
 bool irx__kube_is_namespace(irx__span name);

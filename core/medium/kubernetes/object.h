@@ -11,6 +11,7 @@
 #define IRX__KUBE_UID "metadata uid"
 #define IRX__KUBE_VERSION "metadata resourceVersion"
 #define IRX__KUBE_LABEL "metadata labels " IRX__KUBE_ELECTION
+#define IRX__KUBE_LOCK_LABEL "metadata labels " IRX__KUBE_LOCK_OF
 #define IRX__KUBE_NOTE(name) "metadata annotations interrex/" name
 #define IRX__KUBE_HOLDER "spec holderIdentity"
 #define IRX__KUBE_DURATION "spec leaseDurationSeconds"

@@ -30,6 +30,7 @@ static void tell(irx_seat *seat, irx_result *result, const irx_error *why)
         begin(seat, mine->calls.first->give_up_ns < irx__clock_boot_ns());
     }
     irx__kube_tend(seat);
+    irx__kube_sweep_if_due(seat);
     irx__tell_result(mine->medium, seat, &call->op, result, why);
     free(call);
 }

@@ -47,6 +47,16 @@ typedef struct irx__local_listener {
     struct ev_io readable;
 } irx__local_listener;
 
+typedef struct irx__local_listed irx__local_listed;
+
+/* A sweep's progress through the locks of one election. */
+typedef struct irx__local_sweep {
+    irx_id epoch;
+    int64_t epoch_ns;           /* when it first saw that epoch */
+    int64_t due_ns;             /* of the next pass */
+    irx__local_listed *pending; /* what this pass has yet to look at */
+} irx__local_sweep;
+
 /* seat->data */
 typedef struct irx__local_seat {
     irx_medium *medium;
@@ -60,6 +70,7 @@ typedef struct irx__local_seat {
     unsigned impatience; /* checks left that follow at once: something was heard */
     irx__local_link *link;
     struct ev_timer check;
+    irx__local_sweep sweep;
 } irx__local_seat;
 
 struct irx_medium {
@@ -100,6 +111,10 @@ bool irx__local_is_ours(const irx_medium *medium, const char *election, irx_id s
 
 /* forget.c: removes the election's directory, unless it has files. Every write makes it again. */
 void irx__local_remove_if_empty(irx__local_seat *seat);
+
+/* sweep.c: deletes the abandoned locks of the seat's election. */
+void irx__local_sweep_if_due(irx__local_seat *seat);
+void irx__local_sweep_drop(irx__local_seat *seat);
 
 /* local.c: checks the root; where it is another one now, what hung on the old one is set
  * up anew. */

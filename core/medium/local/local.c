@@ -53,7 +53,11 @@ static int open_channel(irx_medium *medium, irx_channel which, irx_id *id, irx_e
 static int operate(irx_medium *medium, irx_seat *seat, const irx_op *op, irx_result *result,
                    irx_error *why)
 {
-    return irx__local_operate(medium, irx__local_seat_of(seat), op, result, why);
+    const int code = irx__local_operate(medium, irx__local_seat_of(seat), op, result, why);
+    if (op->kind == IRX_OP_READ || op->kind == IRX_OP_RENEW) {
+        irx__local_sweep_if_due(irx__local_seat_of(seat));
+    }
+    return code;
 }
 
 static void give_up(irx_medium *medium, irx_seat *seat, const irx_op *op, irx_result *result,
@@ -147,6 +151,7 @@ static void local_detach(irx_medium *medium, irx_seat *seat)
     irx__turn_detach(medium, seat);
     if (!medium->turn.is_fork) {
         irx__local_unwatch(mine);
+        irx__local_sweep_drop(mine);
         if (mine->presence.fd >= 0) {
             irx__local_news_note(mine);
         }

@@ -2,7 +2,7 @@
 // A run coordinator for node-cron: every instance asks the job ledger for the same tick, and the leader gets it. The run
 // counts as leader work from node-cron's question until its end.
 
-const { reserveFrame } = require('./supervision/current.js');
+const { openFrames, reserveFrame } = require('./supervision/current.js');
 const { configError, tell } = require('./common/error.js');
 const { failure } = require('./supervision/interruption.js');
 const { Tasks } = require('./jobs/node-cron-tasks.js');
@@ -84,13 +84,20 @@ function runCoordinator(election, ...ignored) {
         runs.delete(run);
         endersOf(signal).delete(end);
         unwatch?.();
-        if (frame) frame.isOpen = false;
+        // An abandoned function may still be running, and its writes are refused by this frame.
+        if (frame && !frame.run?.isAbandoned) frame.isOpen = false;
         if (hasFailed) reject(error ?? UNEXPLAINED);
         else resolve();
       };
       const run = { key, end };
       const unwatch = slot?.task?.watch(slot.tick, end, (tick) => recordDropped(slot, tick));
       runs.add(run);
+      if (slot?.task?.isInline === false)
+        openFrames()[0]?.run?.abandoned.then(() => {
+          if (!runs.has(run)) return;
+          end(true);
+          slot.task.replaceProcess();
+        });
       // An unwatched background task whose process died is never complete. A watched run keeps its lock to its end.
       if (!unwatch) endersOf(signal).add(end);
     });

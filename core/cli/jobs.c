@@ -39,15 +39,22 @@ static int ask(irx_election *election, irx_once_mode mode, const char *job, int6
 typedef struct table {
     const char *wanted; /* null: all */
     size_t count;
-    int width; /* of the names; 0: tabs */
+    bool has_run;         /* in progress, as far as the ledger knows */
+    bool was_interrupted; /* a former leader may still be running it */
+    int width;            /* of the names; 0: tabs */
 } table;
 
 static void measure(void *argument, const char *job, const irx__tick_record *record)
 {
     table *t = argument;
     const int width = (int)strnlen(job, NAME_WIDTH_MAX);
-    (void)record;
-    t->count += !t->wanted || strcmp(job, t->wanted) == 0;
+    if (!t->wanted || strcmp(job, t->wanted) == 0) {
+        t->count++;
+        t->has_run = t->has_run || record->outcome == IRX_JOB_RUNNING ||
+                     record->manual.outcome == IRX_JOB_RUNNING || record->open != IRX__NO_TICK;
+        t->was_interrupted =
+            record->outcome == IRX_JOB_INTERRUPTED || record->manual.outcome == IRX_JOB_INTERRUPTED;
+    }
     t->width = width > t->width ? width : t->width;
 }
 
@@ -261,6 +268,12 @@ int cli_jobs(cli_arguments *arguments)
         exit_status = CLI_NOT_SO;
     } else if (exit_status == CLI_DONE) {
         exit_status = ask(election, wanted.mode, wanted.job, wanted.until_ms);
+        /* The request is made all the same, because it also drops a pending attempt. */
+        if (exit_status == CLI_DONE && wanted.mode == IRX_ONCE_ABORT && !t.has_run) {
+            cli_say("job \"%s\" is not running%s", t.wanted,
+                    t.was_interrupted ? " on the leader; a former leader's run, if any, is aborted"
+                                      : "");
+        }
     }
     irx_election_close(election);
     return exit_status;

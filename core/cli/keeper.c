@@ -14,7 +14,7 @@ bool cli_keeper_begin(irx__process_keeper *keeper, char **command, int exit_fd)
 }
 
 void cli_keeper_start(const irx__process_keeper *keeper, irx_token token, const int64_t *tick,
-                      int64_t last_success, irx__process_limits limits)
+                      int64_t attempt, int64_t last_success, irx__process_limits limits)
 {
     irx__process_order order = {
         .kind = IRX__PROCESS_START,
@@ -22,7 +22,8 @@ void cli_keeper_start(const irx__process_keeper *keeper, irx_token token, const 
         .variables = {{"INTERREX_TOKEN", ""},
                       {"INTERREX_TERM", ""},
                       {"INTERREX_TICK", ""},
-                      {"INTERREX_LAST_SUCCESS", ""}},
+                      {"INTERREX_LAST_SUCCESS", ""},
+                      {"INTERREX_ATTEMPT", ""}},
     };
     const size_t room = sizeof order.variables[0].value;
     cli_token_text(&token, order.variables[0].value);
@@ -32,6 +33,7 @@ void cli_keeper_start(const irx__process_keeper *keeper, irx_token token, const 
     }
     if (tick) {
         snprintf(order.variables[2].value, room, "%" PRId64, *tick);
+        snprintf(order.variables[4].value, room, "%" PRId64, attempt);
     } else {
         order.variables[2].name[0] = '\0';
     }

@@ -14,10 +14,10 @@ int64_t cli_drained_at(int64_t drain_limit_ns);
 
 /* As irx__process_begin. */
 bool cli_keeper_begin(irx__process_keeper *keeper, char **command, int exit_fd);
-/* Starts the command under this leadership, and for this tick unless that is null.
+/* Starts the command under this leadership, and for this attempt at a tick unless that is null.
  * `last_success` is negative if there is none. */
 void cli_keeper_start(const irx__process_keeper *keeper, irx_token token, const int64_t *tick,
-                      int64_t last_success, irx__process_limits limits);
+                      int64_t attempt, int64_t last_success, irx__process_limits limits);
 /* Replaces the limits of the command that runs. */
 void cli_keeper_limit(const irx__process_keeper *keeper, irx__process_limits limits);
 /* Passes a signal on to the command. */

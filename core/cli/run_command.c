@@ -72,6 +72,7 @@ void cli_run_answered(cli_runner *r, const irx_event *answer)
     }
     if (answer->attempt > 0) {
         r->tick.is_granted = true;
+        r->tick.attempt = answer->attempt;
         r->token = answer->token;
     } else if (answer->error.code == 0) {
         cli_run_leave(r, r->arguments->given[CLI_TICK] ? CLI_DONE : cli_run_conflict(r));
@@ -141,7 +142,7 @@ void cli_run_begin(cli_runner *r)
         r->leave_ns += cli_time(r->arguments->given[CLI_AT_LEAST]) * MILLISECOND_NS;
     }
     const int64_t *tick = r->arguments->given[CLI_TICK] ? &r->tick.once.tick : NULL;
-    cli_keeper_start(&r->keeper, r->token, tick,
+    cli_keeper_start(&r->keeper, r->token, tick, r->tick.attempt,
                      irx_election_once_last_success(r->election, r->tick.ticket), limits);
 }
 

@@ -9,6 +9,7 @@ typedef struct cli_tick {
     irx_once once;
     uint64_t ticket; /* of the open request; 0: none */
     bool is_granted;
+    int64_t attempt; /* that was granted */
 } cli_tick;
 
 /* Refuses options that make no tick, or contradict it. 0, or an exit status, and the error was told. */

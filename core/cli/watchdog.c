@@ -79,7 +79,7 @@ static void renew(watchdog *w, int64_t until_ns)
         cli_keeper_limit(&w->keeper, limits_of(w));
     } else {
         w->started = true;
-        cli_keeper_start(&w->keeper, w->token, NULL, -1, limits_of(w));
+        cli_keeper_start(&w->keeper, w->token, NULL, 0, -1, limits_of(w));
     }
 }
 

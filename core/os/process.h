@@ -41,7 +41,7 @@ typedef enum irx__process_order_kind {
     IRX__PROCESS_ORPHANS /* asks for an early report when its own process ends before others of it */
 } irx__process_order_kind;
 
-enum { IRX__PROCESS_VARIABLES = 4 };
+enum { IRX__PROCESS_VARIABLES = 5 };
 
 typedef struct irx__process_order {
     irx__process_order_kind kind;

@@ -253,8 +253,10 @@ def test_a_command_has_its_last_success_and_its_failure_is_kept(place, tmp_path)
 
 def test_attempts_repeat_a_command_that_fails(place, tmp_path):
     line = ["--tick", "1", "--attempts", "3", "--retry-delay", "1ms", "--timeout", "10s"]
-    assert place.ask("run", *line, "sh", "-c", "echo >> ran; exit 3").returncode == 3
-    assert (tmp_path / "ran").read_text() == "\n" * 3
+    assert (
+        place.ask("run", *line, "sh", "-c", "echo $INTERREX_ATTEMPT >> ran; exit 3").returncode == 3
+    )
+    assert (tmp_path / "ran").read_text() == "1\n2\n3\n"
 
 
 def test_a_command_is_ended_at_its_time_limit_or_on_request(place, tmp_path):
@@ -263,9 +265,12 @@ def test_a_command_is_ended_at_its_time_limit_or_on_request(place, tmp_path):
     assert "time limit of 50 ms" in jobs(place)[0]["lastFailure"]["message"]
     with place.running(*line, "2", "sh", "-c", FOREVER) as host:
         eventually((tmp_path / "pid").exists)
-        assert place.ask("jobs", "--abort", "export").returncode == 0
+        running = place.ask("jobs", "--abort", "export")
+        assert (running.returncode, running.stderr) == (0, "")
         assert host.wait(LIMIT) == 124
     assert "on request" in jobs(place)[0]["lastFailure"]["message"]
+    idle = place.ask("jobs", "--abort", "export")
+    assert (idle.returncode, 'job "export" is not running\n' in idle.stderr) == (0, True)
 
 
 @pytest.mark.parametrize("option", ["--attempts", "--retry-delay", "--time-limit"])

@@ -182,7 +182,7 @@ class Scope {
   #cancelEnd;
 
   /** `whole` is a Leadership, or has its signals and check(), and one as `within`. @param {any} Controller - like Flag */
-  constructor(whole, onProgress, Controller = Flag) {
+  constructor(whole, onProgress, Controller = Flag, token = whole.token) {
     this.#over = new Controller();
     this.#draining = new Controller();
     const { source, publish, election } = targetOf(whole.within ?? whole);
@@ -190,7 +190,7 @@ class Scope {
     this.#cancelDrain = onAbort(whole.draining, () => this.#draining.abort(whole.draining.reason));
     this.#cancelEnd = onAbort(whole.signal, () => this.#over.abort(whole.signal.reason));
     const target = { source, publish, election, onProgress };
-    this.leadership = new Leadership(this, whole.token, this.#over, this.#draining, target);
+    this.leadership = new Leadership(this, token, this.#over, this.#draining, target);
   }
 
   check(needMs) {

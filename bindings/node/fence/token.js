@@ -4,7 +4,7 @@
 
 const { InterrexError, configError } = require('../common/error.js');
 const { shown } = require('../common/values.js');
-const { openFrames } = require('../supervision/current.js');
+const { openFrames, runOf } = require('../supervision/current.js');
 
 const TEXT = /^([1-9]\d{0,15})-([0-9a-f]{32})$/;
 
@@ -28,10 +28,10 @@ function parse(text) {
 }
 
 /** The resource cannot tell such a run from the other work of its leadership, until a later one has written. */
-function isOfAbandonedRun({ term, incarnation }) {
-  return openFrames().some(
-    ({ run, leadership }) =>
-      run?.isAbandoned && leadership.term === term && leadership.token.incarnation === incarnation,
+function isOfAbandonedRun(token) {
+  return [token, ...openFrames().map(({ leadership }) => leadership?.token)].some(
+    (it) =>
+      it?.term === token.term && it.incarnation === token.incarnation && runOf(it)?.isAbandoned,
   );
 }
 
@@ -50,7 +50,7 @@ function print(token) {
     );
   }
   if (isOfAbandonedRun(token))
-    throw new FencedError('the calling run was aborted, and abandoned after drainLimit');
+    throw new FencedError('the run was aborted, and abandoned after drainLimit');
   return text;
 }
 

@@ -4,6 +4,7 @@
 const { InterrexError } = require('../common/error.js');
 const { LazyController } = require('../common/signals.js');
 const { Scope } = require('../election/leadership.js');
+const { RUN } = require('../supervision/current.js');
 
 /** @import { Leadership } from '../index.js' */
 /** @typedef {{ onceAborted(ticket: number): { message: string, isAbandoned: boolean } | null }} AbortHandle */
@@ -19,7 +20,16 @@ class Controller extends LazyController {
   }
 }
 
+/** Its token is a copy, by which the fence helpers recognize the run in any context. @param {Leadership} leadership */
+function scopeOfRuns(leadership) {
+  const original = leadership.token;
+  const token = Object.defineProperty({ ...original }, RUN, { value: { original } });
+  return new Scope(leadership, undefined, Controller, token);
+}
+
 class AbortableRun {
+  /** @type {AbortHandle | undefined} Until it has ended. */
+  #handle;
   /** @type {InterrexError | undefined} Why it was aborted. */
   reason;
   isAbandoned = false;
@@ -27,15 +37,23 @@ class AbortableRun {
   /** @type {Promise<void>} */
   abandoned = new Promise((resolve) => (this.#abandon = resolve));
 
-  /** @param {number} ticket @param {Scope} scope */
-  constructor(ticket, scope) {
+  /** @param {AbortHandle} handle @param {number} ticket @param {Scope} scope */
+  constructor(handle, ticket, scope) {
+    this.#handle = handle;
     this.ticket = ticket;
     this.scope = scope;
+    scope.leadership.token[RUN].run = this;
   }
 
-  /** @param {AbortHandle} handle */
-  update(handle) {
-    const state = handle.onceAborted(this.ticket);
+  end() {
+    this.update(); // its warning may still be queued
+    this.#handle = undefined;
+    // An idle scope must not keep the run's result alive.
+    if (!this.isAbandoned) this.scope.leadership.token[RUN].run = undefined;
+  }
+
+  update() {
+    const state = this.#handle?.onceAborted(this.ticket);
     if (!state) return;
     this.isAbandoned = state.isAbandoned;
     this.scope.abort((this.reason ??= new InterrexError(state.message, 'CANCELLED')));
@@ -62,8 +80,7 @@ class Aborts {
 
   /** A warning follows each abort, unless the queue of events overflows. @param {{ code: string }} warning */
   warned({ code }) {
-    if (code === 'CANCELLED' || code === 'OVERFLOW')
-      for (const run of this.#runs) run.update(this.#handle);
+    if (code === 'CANCELLED' || code === 'OVERFLOW') for (const run of this.#runs) run.update();
   }
 
   /**
@@ -74,13 +91,10 @@ class Aborts {
    */
   async watch(job, ticket, leadership, fn) {
     const idle = this.#idleScopes(job, leadership);
-    const run = new AbortableRun(
-      ticket,
-      idle.pop() ?? new Scope(leadership, undefined, Controller),
-    );
+    const run = new AbortableRun(this.#handle, ticket, idle.pop() ?? scopeOfRuns(leadership));
     this.#runs.add(run);
     const end = () => {
-      run.update(this.#handle); // its warning may still be queued
+      run.end();
       this.#runs.delete(run);
       if (!run.reason) idle.push(run.scope);
       return run.reason;
@@ -89,7 +103,7 @@ class Aborts {
     try {
       // The event loop may have stood still since the run was granted, for so long that its lock is gone.
       const result = this.#handle.onceAborted(ticket)?.isAbandoned ? undefined : fn(run);
-      run.update(this.#handle);
+      run.update();
       value = await Promise.race([result, run.abandoned]);
     } catch (/** @type {any} */ error) {
       const reason = end();

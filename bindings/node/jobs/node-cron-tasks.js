@@ -9,6 +9,7 @@ const native = require('../native/native.js');
 const { SCHEDULER } = require('./once.js');
 const { OFFER_JOBS } = require('./run-now.js');
 const { extendedGrace, hasElder } = require('./schedule/lateness.js');
+const { openFrames } = require('../supervision/current.js');
 const { shown } = require('../common/values.js');
 
 /** @import { Election, JobRecord } from '../index.js' */
@@ -45,6 +46,22 @@ function runAt(runner, date) {
   runner.runCoordinated(date, () => dated.execute()).catch(() => {}); // node-cron logs what fails
 }
 
+/** @type {WeakSet<object>} */
+const adaptedRunners = new WeakSet();
+
+/** Ends an abandoned run for node-cron too, whose noOverlap would otherwise drop every later tick. @param {any} runner */
+function failWhenAbandoned(runner) {
+  if (!runner?.onMatch || adaptedRunners.has(runner)) return;
+  adaptedRunners.add(runner);
+  const call = runner.onMatch.bind(runner);
+  runner.onMatch = (/** @type {Date} */ date, /** @type {any} */ execution) => {
+    const run = execution?.reason === 'scheduled' ? openFrames().at(0)?.run : undefined;
+    const result = call(date, execution);
+    if (!run) return result;
+    return Promise.race([result, run.abandoned.then(() => Promise.reject(run.reason))]);
+  };
+}
+
 /** One started task. */
 class Task {
   #task;
@@ -60,6 +77,7 @@ class Task {
   /** @param {any} task */
   constructor(task) {
     this.#task = task;
+    failWhenAbandoned(task.runner);
     this.isInline = task.runner !== undefined;
     this.isExclusive = Boolean((task.runner ?? task.options).noOverlap);
     this.schedule = [task.getPattern(), task.timeMatcher.timezone].filter(Boolean).join(' ');
@@ -114,6 +132,15 @@ class Task {
     const overlap = this.isExclusive ? 'prefer-skip' : 'allow';
     const options = { signal, grace: Infinity, [SCHEDULER]: { mode: 'manual', overlap } };
     return election.runOnce(name, tick, () => (onStart(), this.#task.execute()), options);
+  }
+
+  /** A background task applies noOverlap in its own process, so only a new process lets it go on. */
+  replaceProcess() {
+    const task = this.#task;
+    if (!task.forkProcess || !this.isExclusive || !this.isStarted) return;
+    task.forkProcess.removeAllListeners('exit').removeAllListeners('message').kill('SIGKILL');
+    Object.assign(task, { forkProcess: undefined, executing: false });
+    task.start().catch((/** @type {unknown} */ error) => task.logger.error(error));
   }
 
   withdraw() {

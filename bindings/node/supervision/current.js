@@ -16,11 +16,14 @@ const { AsyncLocalStorage } = require('node:async_hooks');
  * @property {((cause?: symbol) => void) | undefined} [onProgress] - tells the supervisor of its function
  * @property {{ owner: object, key: string, isOfJob: boolean } | undefined} [lock]
  */
+/** @typedef {{ original: object, run?: { isAbandoned: boolean, update(): void } }} RunMark */
 
 /** On an election and on each of its leaderships: the same string. A partition's does not change when it is reopened. */
 const SOURCE = Symbol.for('interrex.source');
 /** The cause of progress that the application has not reported itself: a publish or a fenced add. */
 const WRITE = Symbol.for('interrex.write');
+/** On the copy of a token that a job's run is given: its RunMark. */
+const RUN = Symbol.for('interrex.run');
 const STORE = Symbol.for('interrex.current');
 if (!(STORE in globalThis))
   Object.defineProperty(globalThis, STORE, { value: new AsyncLocalStorage(), configurable: true });
@@ -35,6 +38,18 @@ function current() {
 function openFrames() {
   const frame = store.getStore();
   return frame ? [frame, ...frame.outer].filter(({ isOpen }) => isOpen) : [];
+}
+
+/** @param {any} token @returns {RunMark | undefined} */
+const markOf = (token) => token?.[RUN];
+/** @param {Leadership | undefined} leadership */
+const originalToken = (leadership) => markOf(leadership?.token)?.original ?? leadership?.token;
+
+/** The run that was given this token. It is updated first, because it may have blocked the event loop. @param {unknown} token */
+function runOf(token) {
+  const run = markOf(token)?.run;
+  run?.update();
+  return run;
 }
 
 /** The caller was given a way to learn of a loss other than its own run's `leadership`. */
@@ -59,6 +74,7 @@ function writerOf(source, given) {
   const around = openFrames().flatMap(({ leadership }) =>
     leadership && Reflect.get(leadership, SOURCE) === source ? [leadership] : [],
   );
+  for (const leadership of [given, ...around]) runOf(leadership?.token);
   const writer = given ?? around.at(0);
   // A call that its supervisor has aborted must not write through tryLead(), which still has the same term.
   return around.find(({ term, signal }) => term === writer?.term && signal.aborted) ?? writer;
@@ -102,7 +118,8 @@ function workOf(frame, details) {
 function frameOf(leadership, details, lock) {
   const outer = openFrames();
   // A leader-only function that a job calls is still part of that job.
-  const isContinued = details === undefined && outer[0]?.leadership?.token === leadership.token;
+  const isContinued =
+    details === undefined && originalToken(outer[0]?.leadership) === originalToken(leadership);
   /** @type {Frame} */
   const frame = { work: undefined, outer, leadership, lock, isOpen: true, mayKnowOfLoss: false };
   frame.work = isContinued ? outer[0].work : workOf(frame, details);
@@ -164,6 +181,7 @@ function enter(work, fn, onProgress) {
 }
 
 module.exports = {
+  RUN,
   SOURCE,
   WRITE,
   current,
@@ -176,6 +194,7 @@ module.exports = {
   progressOfCaller,
   reserveFrame,
   runIn,
+  runOf,
   supervisedFrame,
   writerOf,
 };

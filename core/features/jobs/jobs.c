@@ -200,9 +200,7 @@ static irx__tick_facts facts_of(irx__jobs *jobs)
     facts.read_every_ms = e->class->kernel               ? 0
                           : half_beat_ms > READ_LEAST_MS ? half_beat_ms
                                                          : READ_LEAST_MS;
-    /* The pulses of a timer alone are too rare to tell whether a run has begun. */
-    const bool counts_calls = e->options.stall_limit_ns > 0 && e->settings.pulse_on_call;
-    facts.pulse_ms = counts_calls ? atomic_load(&e->pulse_ns) / 1000000 : 0;
+    facts.pulse_ms = e->options.stall_limit_ns > 0 ? atomic_load(&e->pulse_ns) / 1000000 : 0;
     facts.label = e->settings.label;
     facts.drain_limit_ms = e->settings.drain_limit_ms;
     const irx_error *trouble = atomic_load(&e->connected) ? &jobs->pages.trouble : &e->story;

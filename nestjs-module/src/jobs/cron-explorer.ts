@@ -23,6 +23,7 @@ import { areCopies, type Provider } from '../common/provider-copies.js';
 import type { ElectionRegistry } from '../election/registry.js';
 
 interface ScheduleExplorer {
+  readonly logger?: Logger;
   lookupSchedulers(instance: object, key: string): void;
 }
 
@@ -32,6 +33,20 @@ interface Scheduled {
   readonly job: LedgerJob;
   readonly timerName: string;
   copies: number;
+  /** The last failure that was logged with its tick, and then thrown to the timer. */
+  logged?: { error: unknown };
+}
+
+/** The explorer's wrapper logs whatever a timer throws. This view of it omits what the job has logged. */
+function withoutRepeatedLog(explorer: ScheduleExplorer, entry: Scheduled): ScheduleExplorer {
+  const { logger } = explorer;
+  if (!logger) return explorer;
+  const error = (thrown: unknown, ...rest: unknown[]) => {
+    if (entry.logged && entry.logged.error === thrown) delete entry.logged;
+    else logger.error(thrown, ...rest);
+  };
+  const value = Object.create(logger, { error: { value: error } }) as Logger;
+  return Object.create(explorer, { logger: { value } }) as ScheduleExplorer;
 }
 
 export class CronExplorer {
@@ -103,7 +118,8 @@ export class CronExplorer {
     const options = Reflect.getMetadata(CRON_OPTIONS, tick) as object;
     Reflect.defineMetadata(CRON_OPTIONS, { ...options, name: timerName }, tick);
     Reflect.defineMetadata(SCHEDULER_NAME, job.name, tick); // what monitoring libraries show
-    for (const explorer of this.explorers) explorer.lookupSchedulers({ tick }, 'tick');
+    for (const explorer of this.explorers)
+      withoutRepeatedLog(explorer, entry).lookupSchedulers({ tick }, 'tick');
   }
 
   private async start(entry: Scheduled): Promise<void> {
@@ -129,6 +145,7 @@ export class CronExplorer {
     if (!job.hasTimer) await Promise.resolve().then(() => this.findTimers(entry));
     if (job.hasTimer) {
       const thrown = await job.fire();
+      if (thrown && !thrown.isInterruption) entry.logged = thrown;
       if (thrown) throw thrown.error; // for the error trackers around the timer
       return;
     }

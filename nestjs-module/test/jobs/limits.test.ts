@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { Injectable, Logger } from '@nestjs/common';
 import { LeaderElectionService, LeaderInterval } from '@interrex/nestjs';
+import { LeaderCron } from '@interrex/nestjs/schedule';
+import { ScheduleModule } from '@nestjs/schedule';
 import type { JobRun } from 'interrex';
-import { bootWith, closeAll, uniqueName, until } from '../support.js';
+import { bootWith, closeAll, RecordingLogger, uniqueName, until } from '../support.js';
 
 describe('the limits of a job', () => {
   afterEach(closeAll);
@@ -45,5 +47,30 @@ describe('the limits of a job', () => {
     } finally {
       warn.mock.restore();
     }
+  });
+});
+
+describe('a @LeaderCron method that throws', () => {
+  afterEach(closeAll);
+
+  it('is logged once, with its tick', async () => {
+    let runs = 0;
+    @Injectable()
+    class Work {
+      @LeaderCron('* * * * * *', { name: 'export' })
+      async work() {
+        if (++runs === 1) throw new Error('bad gateway');
+      }
+    }
+    const logger = new RecordingLogger();
+    await bootWith(
+      { name: uniqueName() },
+      { imports: [ScheduleModule.forRoot()], providers: [Work] },
+      logger,
+    );
+    await until('it runs again', () => runs > 1);
+    const lines = logger.lines.filter((line) => line.includes('bad gateway'));
+    assert.equal(lines.length, 1);
+    assert.match(lines[0]!, /job "export" failed at tick/);
   });
 });

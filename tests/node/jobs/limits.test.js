@@ -4,8 +4,12 @@
 const assert = require('node:assert/strict');
 const { execFile } = require('node:child_process');
 const { once } = require('node:events');
+const fs = require('node:fs');
+const { tmpdir } = require('node:os');
+const path = require('node:path');
 const { it } = require('node:test');
-const { Partitions } = require('interrex');
+const cron = require('node-cron');
+const { Partitions, current } = require('interrex');
 const fence = require('interrex/fence');
 const { runCoordinator } = require('interrex/node-cron');
 const { acquainted, freshName, leading, started, until } = require('../support/elections.js');
@@ -109,6 +113,101 @@ it('refuses the writes of an abandoned run, and changes the term after other run
   assert.deepEqual(await other, { value: 'done' });
   const next = await election.runOnce('job', 2, (it) => it.leadership.term, { overlap: 'skip' });
   assert.ok(next.value > term);
+});
+
+/** Another job keeps the leadership, and so the token, in force. */
+async function busyLeader(t) {
+  const election = await leading(t, inMemory({ drainLimit: 20 }));
+  const other = await new Promise((resolve) => {
+    election.runOnce('other', 1, (run) => (resolve(run.leadership), aborted(run))).catch(() => {});
+  });
+  return { election, other };
+}
+
+it("refuses an abandoned run's token in any context, and no other run's", async (t) => {
+  const { election, other } = await busyLeader(t);
+  let leadership;
+  const run = election.runOnce('job', 1, (it) => (({ leadership } = it), hang()));
+  const { token } = await until(() => leadership, 'the run');
+  const text = fence.print(token);
+  await Promise.all([election.abortJob('job'), assert.rejects(run, { code: 'CANCELLED' })]);
+  assert.throws(() => fence.print(token), { code: 'FENCED' });
+  assert.throws(() => fence.http.headers(token), { code: 'FENCED' });
+  await assert.rejects(fence.redis.run({}, { resource: 'stock', token }), { code: 'FENCED' });
+  await assert.rejects(leadership.publish(1), { code: 'NOT_LEADER' });
+  assert.deepEqual(token, election.token);
+  assert.equal(fence.print(other.token), text);
+  await other.publish(2);
+});
+
+it('refuses a run that was abandoned while it blocked the event loop', async (t) => {
+  const { election } = await busyLeader(t);
+  const block = async ({ leadership }) => {
+    election.abortJob('job').catch(() => {});
+    for (let i = 0; i < 3000; i++) {
+      fence.print({ ...leadership.token });
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+    }
+  };
+  let writes;
+  await assert.rejects(
+    election.runOnce('job', 1, (run) => (writes = block(run))),
+    { code: 'CANCELLED' },
+  );
+  await assert.rejects(writes, { code: 'FENCED' });
+});
+
+const exclusive = (election) => ({
+  name: 'job',
+  distributed: true,
+  noOverlap: true,
+  runCoordinator: runCoordinator(election),
+  logger: { info() {}, warn() {}, error() {}, debug() {} },
+});
+
+it("node-cron's noOverlap does not count an abandoned run", async (t) => {
+  const election = await leading(t, inMemory({ drainLimit: 20 }));
+  let resume, late, next;
+  const work = () => {
+    if (late) return void (next = current().leadership);
+    return (late = new Promise((resolve) => (resume = resolve)).then(() => election.publish(1)));
+  };
+  const task = cron.schedule('* * * * * *', work, exclusive(election));
+  t.after(() => task.destroy());
+  await until(() => resume, 'the run');
+  await election.abortJob('job');
+  await until(() => next, 'the next run');
+  await next.publish(2);
+  resume();
+  await assert.rejects(late, { code: 'NOT_LEADER' });
+});
+
+it('replaces the process of an abandoned background task that has noOverlap', async (t) => {
+  const election = await leading(t, inMemory({ drainLimit: 20 }));
+  const file = path.join(fs.mkdtempSync(path.join(tmpdir(), 'interrex-')), 'task.mjs');
+  fs.writeFileSync(file, 'export const task = () => new Promise(() => {});');
+  const task = cron.createTask('* * * * * *', file, {
+    ...exclusive(election),
+    startTimeout: 60_000,
+  });
+  t.after(async () => {
+    await task.destroy().finally(() => task.forkProcess?.kill());
+    fs.rmSync(path.dirname(file), { recursive: true });
+  });
+  const children = [];
+  task.on('execution:started', () => children.push(task.forkProcess));
+  await task.start();
+  await until(() => children[0], 'the run');
+  await election.abortJob('job');
+  await until(() => children[1] && children[0].signalCode, 'a run in the next process');
+});
+
+it('names the tick of a manual run that is aborted', async (t) => {
+  const election = await leading(t, inMemory({ drainLimit: 60_000 }));
+  election.every('job', 366 * 86_400_000, aborted, { timeLimit: 20 });
+  await election.runNow('job', { tick: new Date('2019-02-07T00:00:00Z') });
+  const message = await until(() => messages(election, 'CANCELLED')[0], 'the warning');
+  assert.match(message, /2019-02-07T00:00:00/);
 });
 
 it('abortJob frees the lock of a former leader', async (t) => {

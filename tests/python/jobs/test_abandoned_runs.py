@@ -2,13 +2,18 @@
 
 import asyncio
 import contextlib
+import functools
+import pickle
 import threading
+import time
 
 import pytest
+from apscheduler.executors.pool import ThreadPoolExecutor
+from apscheduler.schedulers.background import BackgroundScheduler
 from conftest import LASTING, eventually
 from test_apscheduler_ledger import EVERY_STEP, leading, member  # noqa: F401
 
-from interrex import Election, aio, current
+from interrex import Election, NotLeaderError, Token, aio, current, fence
 
 ELECTION = {**LASTING, "url": "memory:", "drain_limit": 0.02}
 BRIEF = {**ELECTION, "timeout": 0.5}  # the next run waits two timeouts for a new leadership
@@ -91,3 +96,63 @@ def test_apscheduler_repeats_an_abandoned_tick(name, member, max_instances):  # 
     with Job() as job:
         one.scheduler.add_job(job.block, id="job", max_instances=max_instances, **EVERY_STEP)
         job.await_repetition()
+
+
+def test_a_pool_keeps_its_size_beside_abandoned_threads_and_after_them(name, member):  # noqa: F811
+    single = functools.partial(BackgroundScheduler, executors={"default": ThreadPoolExecutor(1)})
+    one = leading(member(scheduler=single, election=Election(name, **ELECTION), coalesce=True))
+    with Job() as job:
+        one.scheduler.add_job(job.block, id="job", max_instances=1, **EVERY_STEP)
+        eventually(lambda: job.hung)
+        one.election.abort_job(*one.records())
+        eventually(lambda: len(job.hung) == 2)
+    running, counts = [], []
+
+    def count():
+        running.append(None)
+        time.sleep(0.02)
+        counts.append(len(running))
+        running.pop()
+
+    for job_id in "ab":
+        one.scheduler.add_job(count, id=job_id, max_instances=1, **EVERY_STEP)
+    eventually(lambda: len(counts) >= 6)
+    assert set(counts) == {1}
+
+
+def is_refused(token):
+    try:
+        fence.print(token)
+    except fence.FencedError:
+        return True
+    return False
+
+
+def test_the_token_of_an_abandoned_thread_is_refused_in_any_thread(name):
+    runs = []
+    with Job() as job, Job() as other, Election(name, **ELECTION) as election:
+        election.every("other", 0.05, other.block, overlap="skip")
+        election.every("job", 0.05, lambda run: job.block(runs.append(run)), overlap="skip")
+        eventually(lambda: other.hung and job.hung)
+        token = runs[0].leadership.token
+        assert not is_refused(token)
+        election.abort_job("job")
+        eventually(lambda: is_refused(token))
+        with pytest.raises(NotLeaderError):
+            runs[0].leadership.publish(1)
+        assert (token, repr(token)) == (election.token, repr(election.token))
+        assert type(pickle.loads(pickle.dumps(token))) is Token
+        assert not is_refused(election.token)
+    assert is_refused(token)
+
+
+async def test_the_token_of_an_abandoned_task_is_refused_in_any_thread(name):
+    runs = []
+    with Job() as job:
+        async with aio.Election(name, **ELECTION) as election:
+            election.every(
+                "job", 0.05, lambda run: job.ignore_cancellation(runs.append(run)), overlap="skip"
+            )
+            await asyncio.to_thread(eventually, lambda: job.hung)
+            await election.abort_job("job")
+            await asyncio.to_thread(eventually, lambda: is_refused(runs[0].leadership.token))

@@ -1,6 +1,7 @@
 """`attempts`, `time_limit` and `abort_job`, for threads, asyncio and APScheduler."""
 
 import asyncio
+import time
 from datetime import timedelta
 
 import pytest
@@ -9,6 +10,7 @@ from conftest import LASTING, LIMIT, eventually
 from test_apscheduler_ledger import EVERY_STEP, leading, member, stores  # noqa: F401
 
 from interrex import Election, InterrexError, NotLeaderError, Ran, aio, current, fence
+from interrex._jobs.once import records
 from interrex.apscheduler import gate
 
 
@@ -96,3 +98,26 @@ def test_a_delay_without_attempts_is_refused(name):
         election.every("job", 1, fail, **options)
     with pytest.raises(ValueError, match="no effect without attempts"):
         gate(BackgroundScheduler(), election, **options)
+
+
+async def test_a_blocked_loop_is_given_one_tick_of_a_backlog(name):
+    def block():
+        eventually(lambda: records(election._life))
+        time.sleep(0.5)
+        return records(election._life)[0].tick
+
+    # No pulse of the timer falls into the test, and each run outlasts its turn.
+    async with aio.Election(name, url="memory:", **{**LASTING, "stall_limit": 3600}) as election:
+        await asyncio.to_thread(eventually, election.is_leader)
+        await election.jobs()
+        first, together = int(time.time() * 1000) - 1000, asyncio.Barrier(3)
+        asyncio.get_running_loop().call_soon(time.sleep, 0.05)
+        runs = asyncio.gather(
+            *(
+                election.run_once("job", tick, lambda _: together.wait(), next=tick + 100)
+                for tick in range(first, first + 300, 100)
+            )
+        )
+        await asyncio.sleep(0)
+        assert block() == first
+        assert all(await asyncio.wait_for(runs, LIMIT))

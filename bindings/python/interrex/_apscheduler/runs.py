@@ -22,6 +22,7 @@ from apscheduler.executors.pool import ThreadPoolExecutor
 from apscheduler.util import iscoroutinefunction_partial
 
 from interrex._apscheduler.catch_up import CatchUp
+from interrex._apscheduler.pools import Pools
 from interrex._apscheduler.run import JobView, Run
 from interrex._calls.run_now import RunRequest
 from interrex._common import db_connections
@@ -58,6 +59,7 @@ class Runs:
         self._listened: collections.deque[Pending] = collections.deque()
         self._is_listening = False
         self._running: Running[Run] = Running()
+        self._pools = Pools()
 
     def add(self, run: Run) -> None:
         queue = self._queues.setdefault(run.job.id, collections.deque())
@@ -173,7 +175,8 @@ class Runs:
             threading.Thread(target=listen, name="interrex-apscheduler", daemon=True).start()
 
     def _release_abandoned(self) -> None:
-        for _, run in self._running.take_abandoned():
+        for call, run in self._running.take_abandoned():
+            self._pools.replace_thread(call)
             self._catching_up.ended(run.job.id, run.time)
             if run.once.repeats_failures:
                 self._ask_again(run)
@@ -327,13 +330,14 @@ class Runs:
                 self._retry(run)
 
         def called(*args: Any, **kwargs: Any) -> Any:
-            check()
-            try:
-                with self._running.watching(call, run):
-                    return call.run(functools.partial(func, *args, **kwargs))
-            finally:
-                call.end()
-                self._retry(run)
+            with self._pools.slot(run.executor, call):
+                check()
+                try:
+                    with self._running.watching(call, run):
+                        return call.run(functools.partial(func, *args, **kwargs))
+                finally:
+                    call.end()
+                    self._retry(run)
 
         return awaited if inspect.iscoroutinefunction(func) else called
 

@@ -22,7 +22,7 @@ from interrex._common.option_values import (
 )
 from interrex._errors import InterrexError
 from interrex._jobs.options import JobOptions
-from interrex._member.job_abort import JobAbort
+from interrex._member.job_abort import JobAbort, RunToken
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
 from interrex._member.work import CurrentWork, Work
@@ -192,7 +192,8 @@ class Call(Work):
     def _start(self) -> None:
         self.has_started = True
         if self.leadership is not None:
-            self.leadership._job = self.abort
+            token = self.leadership._token = RunToken(*self.leadership._token)
+            self.leadership._job = token.abort = self.abort
         self.check_abort()  # it may have waited for a thread
 
     def run(self, fn: Callable[[], R]) -> R:
@@ -234,6 +235,8 @@ class Call(Work):
     def end(self) -> None:
         """Record ``outcome``, or withdraw the request; once."""
         for ticket in self._begun[:]:
+            if self.abort is not None:
+                self.abort.end()
             may_have_quit = self.leadership is None or self.leadership._was_consulted
             is_complete = self.outcome == Outcome.DONE and not may_have_quit
             if self.outcome == Outcome.FAILED:

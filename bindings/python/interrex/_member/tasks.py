@@ -287,6 +287,8 @@ class Tasks:
                 elif isinstance(event, Event) and event.kind == "warning":  # one follows each abort
                     for body in list(self.bodies):
                         body.cancel_if_aborted()
+            if self.is_here():  # a backlog waits for a pulse after each run that it grants
+                self.life.handle.pulse()
             self._start_calls(self)
         except InterrexError as error:
             log_unless_closed(f"{self.life.name}: reading events", error)

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 
 from interrex._errors import ConfigError, FencedError, NotLeaderError
+from interrex._member.job_abort import RunToken
 from interrex._member.work import running_here
 from interrex._types import Token
 
@@ -31,7 +32,7 @@ def print(token: Token | None) -> str:
     ConfigError
         It is not a token.
     FencedError
-        It is the token of the calling run of a job, which was abandoned.
+        It is the token of a job's run that was abandoned.
     """
     if token is None:
         raise NotLeaderError(
@@ -43,14 +44,9 @@ def print(token: Token | None) -> str:
             f"the token is {token!r:.60}: it must be the token of a leadership", "CONFIG"
         )
     # The resource cannot tell such a run from the other work of its leadership.
-    for work in running_here():
-        if (
-            work.abort
-            and work.leadership
-            and work.leadership._token == token
-            and work.abort.is_abandoned()
-        ):
-            raise FencedError("the calling run was aborted, and abandoned after drain_limit")
+    for it in (token, *(work.leadership._token for work in running_here() if work.leadership)):
+        if isinstance(it, RunToken) and it == token and it.abort and it.abort.is_abandoned():
+            raise FencedError("the run was aborted, and abandoned after drain_limit")
     return text
 
 

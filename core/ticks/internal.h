@@ -77,6 +77,7 @@ typedef struct irx__call {
     int64_t defers_until_ms; /* when it stops doing so; 0: it never has */
     int64_t behind_tick;     /* of the last late run that extended its grace period */
     int64_t until_ms;        /* of the pause that it asks for */
+    int64_t manual_tick;     /* that its function is given, for reports; 0: none */
     int64_t manual_at_ms;    /* with which it last tried to record a manual run */
     int64_t last_success;    /* of its job, when its run started */
     irx__failure *failure;   /* the name and message of its error; null: none */

@@ -251,9 +251,9 @@ void irx__report_given_up(irx__ticks *ticks, irx__job *job, const char *why)
 void irx__report_run(irx__ticks *ticks, const irx__call *call, int code, const char *what)
 {
     irx_error error;
-    const bool lacks_tick = call->once.mode == IRX_ONCE_MANUAL && call->once.tick == 0;
-    describe(&error, code, call->job->name, lacks_tick ? call->manual_at_ms : call->once.tick,
-             what);
+    const int64_t manual_tick = call->manual_tick > 0 ? call->manual_tick : call->manual_at_ms;
+    describe(&error, code, call->job->name,
+             call->once.mode == IRX_ONCE_MANUAL ? manual_tick : call->once.tick, what);
     ticks->port.report(ticks->port.owner, &error);
 }
 

@@ -180,6 +180,7 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once_request *request, uint64_
     call->ticket = ticket;
     call->cookie = cookie;
     call->deadline_ms = now_ms + call->once.grace_ms;
+    call->manual_tick = once->mode == IRX_ONCE_MANUAL ? once->tick : 0;
     call->kept_until_ms = once->mode == IRX_ONCE_KEEP ? call->deadline_ms : 0;
     if ((once->mode >= IRX_ONCE_PAUSE && once->mode <= IRX_ONCE_MANUAL) ||
         once->mode == IRX_ONCE_ABORT) {

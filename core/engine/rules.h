@@ -349,6 +349,7 @@
     X(TICK_RESTORE_REMOVES, "a reset that the store has lost is repeated")                         \
     X(TICK_RESTORE_PAUSE, "the later of two pauses or resumptions holds")                          \
     X(TICK_RESTORE_RUNNING, "a member that stops forgets the ledger")                              \
+    X(TICK_CONTENTION, "a standby that keeps losing a page waits before it claims it again")       \
     X(TICK_GAP, "missed ticks are recorded")                                                       \
     X(TICK_GAP_RUN, "one that runs after all no longer counts")                                    \
     X(TICK_KEPT_EARLIER, "some superseded ticks stay too, since one may still be running")         \

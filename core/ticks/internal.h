@@ -166,6 +166,7 @@ struct irx__page {
     uint64_t term;         /* of the ownership in force; 0: none */
     uint64_t spoiled_term; /* a write under it may still land */
     uint32_t refusals;     /* in a row */
+    uint32_t losses;       /* of its ownership in a row, while needed without leadership */
     int64_t paused_until_ms;
     int64_t write_began_ms;
     int64_t last_write_ms;  /* how long the last confirmed write took */
@@ -202,6 +203,7 @@ struct irx__ticks {
     size_t retrying_jobs;   /* that keep expired ticks for another attempt */
     bool must_merge;        /* the pages are to be loaded together with their memories */
     int64_t restores_at_ms; /* when a standby takes the pages for that; 0: nothing is lost */
+    int64_t claims_at_ms;   /* until then it leaves the pages to others, unless it leads */
     int64_t quiet_until_ms; /* no further loss is reported before */
     irx__tick_facts facts;  /* of the last advance */
 };
@@ -274,6 +276,13 @@ bool irx__memory_admits(irx__ticks *ticks, irx__page *page, const irx__page_view
 void irx__memory_written(irx__ticks *ticks, irx__page *page);
 /* Restores what the store has lost. True: that needs the pages, even without leadership. */
 bool irx__memory_advance(irx__ticks *ticks);
+
+/* contention.c */
+
+/* The ownership under the page's `term` has ended. */
+void irx__contention_note_loss(irx__ticks *ticks, irx__page *page);
+/* Are the pages to be owned now, even without leadership? */
+bool irx__contention_claims(irx__ticks *ticks, bool needs_pages);
 
 /* merge.c */
 

@@ -41,7 +41,7 @@ static void end_write(irx__ticks *ticks, size_t index)
         const int64_t ms = ticks->facts.now_ms - page->write_began_ms;
         page->usual_write_ms = ms < page->last_write_ms ? ms : page->last_write_ms;
         page->last_write_ms = ms;
-        page->refusals = 0;
+        page->refusals = page->losses = 0;
         irx__memory_written(ticks, page);
         return;
     }
@@ -104,6 +104,9 @@ static void look_at(irx__ticks *ticks, size_t index)
     if (is_other || resumes || term != page->term || view.is_read != page->is_read) {
         stir_page(ticks, page);
     }
+    if (page->term > 0 && term != page->term) {
+        irx__contention_note_loss(ticks, page);
+    }
     page->paused_until_ms = resumes ? 0 : page->paused_until_ms;
     page->term = term;
     page->is_read = view.is_read;
@@ -155,7 +158,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
         .pages = ticks->page_count,
         .is_busy = ticks->busy > 0,
         .reads_leader = ticks->reads_leader,
-        .resets = ticks->resets > 0 || restores,
+        .resets = irx__contention_claims(ticks, ticks->resets > 0 || restores),
         .has_abandoned = facts->leads && ticks->abandoned_term == facts->token.term,
         .has_lost_lock = facts->holds && ticks->lost_lock_term == facts->token.term,
     };

@@ -298,7 +298,7 @@ static int64_t fail_holder(void)
 static void a_key_is_held_again_within_one_lease_and_three_heartbeats(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 4 * seed_count(8); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(4 * seed_count(8)); seed++) {
         begin_scripted(seed);
         assert_int_equal(try_lock(holder, HEARTBEAT_MS), IRX__LOCK_GRANTED);
         caller->locks->tried_ms = draw(3) == 0 ? DAY_MS : 0;

@@ -25,7 +25,7 @@ static void run_tick(int index)
 static void no_tick_is_repeated_or_lost(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= seed_count(4); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(4)); seed++) {
         stored snapshot[PAGES] = {0};
         begin_world(seed, 0);
         w.is_scripted = true;

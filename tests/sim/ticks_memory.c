@@ -35,6 +35,52 @@ static void a_standby_completes_the_ledger_of_a_leader_without_a_memory(void **s
     assert_true(page_has("'tick':7") && !f.needs.resets);
 }
 
+static void ignore_release(void *owner, size_t page)
+{
+    (void)owner, (void)page;
+}
+
+static void lose_page(uint64_t term)
+{
+    f.page_term = term;
+    advance();
+    pass_time(100);
+    f.page_term = 0;
+    f.ticks->port.release = ignore_release;
+    answer_write(IRX__WRITE_UNKNOWN);
+}
+
+/* Leaves the member with the page, after it has lost it twice and waited. */
+static void check_backoff(void)
+{
+    f.delays_writes = true;
+    lose_page(1);
+    assert_true(f.needs.resets);
+    lose_page(3);
+    pass_time(49);
+    assert_false(f.needs.resets);
+    pass_time(101);
+    assert_true(f.needs.resets);
+    f.delays_writes = false;
+    f.page_term = 5;
+    advance();
+}
+
+static void a_standby_that_keeps_losing_the_page_lets_its_rival_write(void **state)
+{
+    (void)state;
+    end_request(ASK(.tick = 1), IRX_JOB_DONE);
+    follow(0);
+    show_after_break("");
+    pass_time(200);
+    check_backoff();
+    assert_true(page_has("'done','tick':1") && !f.needs.resets);
+    follow(0);
+    ASK(.mode = IRX_ONCE_PAUSE);
+    check_backoff();
+    assert_true(page_has("'paused'") && !f.needs.resets);
+}
+
 static void a_resumption_is_not_undone(void **state)
 {
     (void)state;
@@ -98,6 +144,7 @@ int run_memory_cases(void)
     static const struct CMUnitTest tests[] = {
         CASE(a_leader_restores_ticks_pauses_and_successes),
         CASE(a_standby_completes_the_ledger_of_a_leader_without_a_memory),
+        CASE(a_standby_that_keeps_losing_the_page_lets_its_rival_write),
         CASE(a_resumption_is_not_undone),
         CASE(a_reset_is_not_undone),
         CASE(a_reset_whose_time_an_older_release_dropped_prevents_no_restoration),

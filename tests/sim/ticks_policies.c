@@ -20,7 +20,7 @@ typedef struct totals {
 static totals explore(unsigned faults, void (*check)(int job, int index, const tally *t))
 {
     totals sum = {0};
-    for (uint64_t seed = 1; seed <= seed_count(SHARE_OF_SEEDS); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(SHARE_OF_SEEDS)); seed++) {
         begin_world(seed, faults | LONG | TAKE_OVER | style_of(seed));
         run_for(BACKLOG_END_MS);
         for (int job = 0; job < JOBS; job++) {
@@ -137,7 +137,7 @@ static void check_ticks_ran_in_time(void)
 static void a_job_that_the_leader_lacks_runs_within_three_timeouts(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= seed_count(SHARE_OF_SEEDS); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(SHARE_OF_SEEDS)); seed++) {
         begin_with_one_clock(seed);
         w.members[0].jobs = (unsigned)draw(ALL_JOBS);
         run_for(END_MS);
@@ -149,7 +149,7 @@ static void a_job_that_the_leader_lacks_runs_within_three_timeouts(void **state)
 static void a_leader_that_schedules_late_costs_no_tick(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= seed_count(SHARE_OF_SEEDS); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(SHARE_OF_SEEDS)); seed++) {
         begin_with_one_clock(seed);
         run_for(1000 + draw(1000));
         while (w.members[0].needs.is_busy) {
@@ -167,7 +167,7 @@ static void a_leader_that_schedules_late_costs_no_tick(void **state)
 static void different_jobs_cause_a_conflict_and_at_most_one_handover(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= seed_count(SHARE_OF_SEEDS); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(SHARE_OF_SEEDS)); seed++) {
         begin_world(seed, TAKE_OVER | style_of(seed));
         const unsigned shared = (unsigned)draw(4) << 2;
         for (int i = 0; i < MEMBERS; i++) {

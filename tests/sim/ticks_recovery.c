@@ -120,7 +120,7 @@ static void recover_from(int kind, int64_t tick)
 static void jobs_resume_within_a_lease_and_three_heartbeats(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= seed_count(4); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(4)); seed++) {
         begin_world(seed, 0);
         w.is_scripted = true;
         w.is_near = seed % 2 == 0;

@@ -5,7 +5,7 @@
 /* Runs seeded worlds, and hands each asked tick to `check`. */
 static void explore(unsigned faults, void (*check)(int job, int index, const tally *t))
 {
-    for (uint64_t seed = 1; seed <= seed_count(1); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(1)); seed++) {
         begin_world(seed, faults);
         run_for(END_MS);
         for (int job = 0; job < JOBS; job++) {
@@ -95,7 +95,7 @@ static void a_clock_a_day_ahead_silences_no_job(void **state)
 static void a_tick_that_throws_or_hangs_uses_its_attempts_and_costs_no_other(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= seed_count(4); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(4)); seed++) {
         begin_world(seed, HANDOVER | REFUSE);
         w.limits[FIRST_RETRIED] =
             (irx_once_request){.attempts = 3, .retry_delay_ms = 100, .time_limit_ms = 500};
@@ -132,7 +132,7 @@ static void no_fault_starts_or_reports_a_paused_tick(void **state)
 {
     (void)state;
     int paused = 0;
-    for (uint64_t seed = 1; seed <= seed_count(4); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(4)); seed++) {
         const int job = (int)(seed % JOBS);
         begin_world(seed, HANDOVER | REFUSE | UNSURE | DEPOSE | PAUSE);
         run_for(1000);

@@ -85,7 +85,7 @@ static void a_clock_that_was_far_ahead_keeps_no_key_taken(void **state)
 static void a_dead_holder_leaves_nothing_once_its_key_was_used(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 60; seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(60); seed++) {
         begin_world(seed, 0);
         w.is_scripted = true;
         assert_int_equal(try_lock(holder, HEARTBEAT_MS), IRX__LOCK_GRANTED);
@@ -126,7 +126,7 @@ static void a_newcomer_joins_behind_a_waiter(void **state)
 static void a_key_that_is_deleted_while_a_waiter_joins_is_free_at_once(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 30; seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(30); seed++) {
         begin_world(seed, 0);
         w.is_scripted = true;
         assert_int_equal(try_lock(holder, HEARTBEAT_MS), IRX__LOCK_GRANTED);
@@ -281,7 +281,7 @@ static void act_at_random(member *m)
 static void no_fault_and_no_wall_clock_gives_a_key_two_holders(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= seed_count(8); seed++) {
+    for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(8)); seed++) {
         begin_world(seed, seed % 4 ? CRASH | PAUSE | CUT : 0);
         w.is_scripted = true;
         uint64_t term = 0;

@@ -25,11 +25,28 @@ bool is_in_touch(const member *m)
     return w.now_ms >= m->asleep_until_ms && w.now_ms >= m->cut_until_ms;
 }
 
+/* 0: none. */
+static uint64_t chosen_seed(void)
+{
+    const char *text = getenv("INTERREX_SEED");
+    return text ? strtoull(text, NULL, 10) : 0;
+}
+
+uint64_t first_seed(void)
+{
+    return chosen_seed() > 0 ? chosen_seed() : 1;
+}
+
 uint64_t seed_count(uint64_t divisor)
 {
     const char *share = getenv("INTERREX_SEEDS");
     const uint64_t seeds = (share ? strtoull(share, NULL, 10) : 400) / divisor;
     return seeds < 30 ? 30 : seeds > 4000 ? 4000 : seeds;
+}
+
+uint64_t last_seed(uint64_t count)
+{
+    return chosen_seed() > 0 ? chosen_seed() : count;
 }
 
 /* ---- leadership and faults ------------------------------------------------------------------- */

@@ -203,6 +203,9 @@ void run_for(int64_t ms);
 int end_world(void **state);
 /* INTERREX_SEEDS / `divisor`, within bounds. */
 uint64_t seed_count(uint64_t divisor);
+/* Seeds run from 1 to `count`, unless INTERREX_SEED names one. */
+uint64_t first_seed(void);
+uint64_t last_seed(uint64_t count);
 
 /* ticks_bound.c */
 

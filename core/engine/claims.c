@@ -301,6 +301,7 @@ static bool try_to_claim(irx_engine *e)
     }
     if (e->now_ns < way.due_ns) {
         irx__want(e, way.due_ns);
+        irx__note_idle_waiter(e);
         return strike_dead_waiters(e);
     }
     if (e->received_ns < way.base_ns && IRX__RULE(FRESH_CLAIM)) {

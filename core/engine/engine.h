@@ -228,6 +228,7 @@ bool irx__rowless_advance(irx_engine *e);
 
 bool irx__yields_to_waiter(const irx_engine *e);
 int64_t irx__waiter_turn(const irx_engine *e);
+void irx__note_idle_waiter(irx_engine *e);
 bool irx__spares_waiters(const irx_engine *e);
 
 /* ---- claims.c: what a leader and a follower do next ------------------------------------------ */

@@ -218,6 +218,7 @@
     X(LOCK_ADOPTS_PRESENCE, "and its record keeps naming the holder's presence")                   \
     X(LOCK_HEAD_START, "an earlier waiter gets a head start on a released lock")                   \
     X(LOCK_PASSES, "but only once per lease if it does not use it")                                \
+    X(LOCK_PASSED_BY_OTHER, "also if another member has passed it")                                \
     X(LOCK_STRIKES, "and not at all if its presence has ended")                                    \
     X(LOCK_SPARES, "but waiters keep their rows while they reconnect after a restart")             \
     X(LOCK_QUARANTINED, "a quarantine refuses a caller whose wait is over")                        \

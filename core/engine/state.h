@@ -122,6 +122,9 @@ struct irx_engine {
     irx_record record;     /* the newest sight */
     bool under_epoch;      /* the record was received under the epoch in force */
     irx_id ahead;          /* the candidate that ranks just before this member */
+    irx_id first_waiter;   /* the first of all that rank before it */
+    irx_id idle_waiter;    /* a first waiter that left the lock vacant for its whole head start */
+    int64_t idle_ns;       /* when that head start ended */
     irx__sight recalled;   /* from before this start */
     int64_t sight_ns;      /* when the newest sight was first received */
     int64_t received_ns;   /* when the record was last received, changed or not */

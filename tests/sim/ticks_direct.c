@@ -165,6 +165,20 @@ static void one_that_hangs_delays_only_one_handover(void **state)
     assert_true(holds(holder));
 }
 
+static void also_for_a_waiter_that_has_not_passed_it_itself(void **state)
+{
+    (void)state;
+    await_row(caller);
+    await_row(third);
+    caller->asleep_until_ms = INT64_MAX;
+    third->asleep_until_ms = w.now_ms + HEARTBEAT_MS / 2;
+    take_again(TIMEOUT_MS);
+    assert_true(holds(third));
+    give_lock_back(third, third->locks);
+    run_exclusively(TIMEOUT_MS / 4);
+    assert_true(holds(holder));
+}
+
 static void one_that_has_died_delays_none(void **state)
 {
     (void)state;
@@ -330,6 +344,7 @@ int run_direct_lock_worlds(void)
         HELD(an_adoption_keeps_the_presence_in_the_record),
         HELD(a_slow_waiter_goes_before_a_caller_that_returns),
         HELD(one_that_hangs_delays_only_one_handover),
+        HELD(also_for_a_waiter_that_has_not_passed_it_itself),
         HELD(one_that_has_died_delays_none),
         HELD(one_that_reconnects_after_a_restart_keeps_its_row),
         HELD(a_vacant_lock_is_free_once_all_waiters_are_back_from_a_restart),

@@ -257,6 +257,7 @@ suite_compat() {
 # In full it takes minutes and has limits of its own.
 suite_recipes() {
     pytest_folder tests/recipes
+    if [ "${INTERREX_TESTS:-}" = all ]; then pytest_files tests/recipes/beside_plain.py; fi
     computes recipes/install-mosquitto scripts/bootstrap.sh mosquitto
     needs recipes/test_mqtt_gateway.py recipes/install-mosquitto
     install_queues

@@ -41,6 +41,7 @@ from interrex._schema import schema
 from interrex._succession import Succession
 from interrex._types import (
     Event,
+    FailedWork,
     Json,
     Leader,
     LockHolder,
@@ -66,6 +67,7 @@ __all__ = [
     "Election",
     "ElectionTimeout",
     "Event",
+    "FailedWork",
     "ForkedError",
     "HandlerError",
     "InterrexError",

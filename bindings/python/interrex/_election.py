@@ -133,6 +133,9 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, BaseElection):
         have ``persist(state)`` and ``restore()``.
     voters : list of str, optional
         The voters of a ``host:`` URL that lists none.
+    on_error : callable, optional
+        Called as ``on_error(error, work)`` for each error of background work, with a `FailedWork`.
+        It must return quickly; what it raises is logged.
 
     Raises
     ------
@@ -314,6 +317,11 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, BaseElection):
         self._stalls_without_calls = stall_limit > 0.0 and not self._pulses_itself
         self._wait = Threads(self._life, Leadership, dispatch.serve)
         self._periods = Periods(self._life, self._wait)
+
+    def _join_for_lock(self) -> None:
+        # Not a candidate: a command that calls one task would be elected, and take a server's work.
+        if self._observes and self._life.is_unused():
+            self.start(wait=False)
 
     def _on_ready(self) -> None:
         """Take the events that wait; the C module calls it from `is_leader`."""

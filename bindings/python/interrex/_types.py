@@ -209,3 +209,15 @@ class Event:
         told = {name: getattr(self, name) for name in self.__slots__}
         shown = [f"{name}={told[name]!r}" for name in told if told[name] is not None]
         return f"Event({', '.join(shown)})"
+
+
+WorkKind: TypeAlias = Literal[
+    "job", "leader", "feed", "partition", "key", "keys", "call", "scheduler"
+]
+
+
+class FailedWork(NamedTuple):
+    """The background work whose error ``on_error`` is given."""
+
+    kind: WorkKind
+    name: str

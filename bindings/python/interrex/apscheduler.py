@@ -12,6 +12,7 @@ import contextlib
 import functools
 import weakref
 from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import Any, TypeVar
 
@@ -34,9 +35,20 @@ except ImportError as error:
         "with APScheduler 4 decorate the jobs with @election.leader_only()"
     ) from error
 
-from interrex._apscheduler.policy import DEFAULTS, PREFIX, Options, Policy, limits, selection
+from interrex._apscheduler.fallback import EXTRA_GRACE_S
+from interrex._apscheduler.internals import check_executor, check_scheduler, check_store
+from interrex._apscheduler.policy import (
+    DEFAULTS,
+    PREFIX,
+    RANDOM_ID,
+    Options,
+    Policy,
+    limits,
+    selection,
+)
 from interrex._apscheduler.recovery import Recovery
-from interrex._apscheduler.run import Run
+from interrex._apscheduler.reporting import reporting
+from interrex._apscheduler.run import JobView, Run
 from interrex._apscheduler.runs import Runs
 from interrex._apscheduler.schedule import Schedule, is_shared, peek
 from interrex._apscheduler.ticks import SAME_START_S, Ticks, to_ms
@@ -120,6 +132,7 @@ def gate(
             election.name,
             known.name,
         )
+    check_scheduler(made)
     _Gate(made, election, Policy(options))
     made._interrex_election, made._interrex_options = election, options
     return scheduler
@@ -239,7 +252,8 @@ class _Gate:
             self._sweep()
             for warning in self._policy.warnings(self._scheduler.get_jobs):
                 LOGGER.warning("%s: %s", self._election.name, warning)
-        except Exception:  # it would end the scheduler's thread, and this member would lead on
+        except Exception as error:  # it would end the scheduler's thread, but not the leadership
+            self._election._life.report(error, "scheduler", "apscheduler")
             LOGGER.exception("%s: the scheduler failed; retrying", self._election.name)
         return min(_LOOK_UP.total_seconds(), float("inf") if seconds is None else seconds)
 
@@ -299,13 +313,14 @@ class _Gate:
                 f"{self._election.name}: a job in a separate process cannot be leader work: use "
                 "a thread pool or asyncio executor for this scheduler"
             )
+        check_executor(executor)
         submit = self._submits[executor] = executor.submit_job
 
         @functools.wraps(submit)
         def submit_job(job: Any, run_times: list[datetime]) -> None:
             if self._is_local(job):
                 self._local.add(job.id)
-                submit(job, run_times)
+                submit(self._reporting(job), run_times)
                 return
             held = self._held.pop(job.id, None)
             if not self._is_shared(job):
@@ -327,6 +342,16 @@ class _Gate:
                 self._runs.add(run)
 
         executor.submit_job = submit_job
+
+    def _reporting(self, job: Any) -> Any:
+        """Return a local job, with a function that calls ``on_error`` if there is one."""
+        life = self._election._life
+        if life.on_error is None:
+            return job
+        name = PREFIX + (job.name if RANDOM_ID.fullmatch(job.id) else job.id)
+        view = JobView(job, reporting(life, name, job.func))
+        view.max_instances = job.max_instances
+        return view
 
     def _leave_due(self, held: Run, run_times: list[datetime]) -> None:
         """Keep later run times in the shared store, where a successor finds them.
@@ -355,10 +380,15 @@ class _Gate:
         run.catches_up = self._policy.catches_up(job, shared=self._is_shared(job))
         if time == self._policy.start_time(job):  # waiting for the first election is no misfire
             run.is_at_start, run.lag = True, max(run.lag, SAME_START_S)
-        run.due -= self._now.timestamp() - time.timestamp()
+        late_by = self._now.timestamp() - time.timestamp()
+        run.due -= late_by
+        is_on_time = late_by <= (job.misfire_grace_time or late_by)
+        if is_on_time and not run.is_at_start and self._policy.may_be_own(job):
+            run.has_fallback, run.once = True, replace(once, grace=once.grace + EXTRA_GRACE_S)
         return run
 
     def _gate_store(self, store: Any) -> None:
+        check_store(store)
         get_due_jobs, get_next_run_time = store.get_due_jobs, store.get_next_run_time
         shared = is_shared(store)
 

@@ -9,10 +9,13 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import sys
 from collections.abc import Callable
 from typing import Any
 
 from interrex._calls.run_now import Offer, RunRequest
+from interrex._common import db_connections
+from interrex._common.borrowed import missing, require
 from interrex._election import Election, Leadership
 from interrex._errors import ConfigError, ElectionTimeout, InterrexError, NotLeaderError
 from interrex._jobs.once import Call
@@ -56,6 +59,8 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
     def __init__(self, app: Any, lazy: bool = False, **kwargs: Any) -> None:
         scheduler, options = _settings(app)
         super().__init__(app, lazy=True, **kwargs)  # it has no schedule of its own
+        require("Celery", self, "_heap", "_do_sync")
+        _check_database_scheduler(app, scheduler)
         self._make: Callable[..., Any] = functools.partial(_led(scheduler), app=app, **kwargs)
         self._queues = Queues(app)
         options["meta"] = self._queues.added_to(options.get("meta"))
@@ -82,6 +87,19 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
 
     def tick(self, *args: Any, **kwargs: Any) -> float:
         """Send a task that is due, or wait. Return how long to sleep: it has waited already."""
+        try:
+            with db_connections.checked(may_idle=False):
+                self._step(*args, **kwargs)
+        except Exception as error:  # of whatever database; it would end each beat in turn
+            if self._leadership is None or self._standby.has_own_entries:
+                raise
+            self._election._life.report(error, "scheduler", "celery beat")
+            LOGGER.exception("beat: the scheduler failed, so this beat resigns and tries again")
+            self._leadership.draining.wait(_LOOK_UP_S)
+            self._step_down()
+        return 0.0
+
+    def _step(self, *args: Any, **kwargs: Any) -> None:
         if self._leadership is None:
             self._follow()
         elif self._leadership.draining:
@@ -95,7 +113,6 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
                 self._led.send_now(request, entry)
                 seconds = 0.0
             self._rest(seconds)
-        return 0.0
 
     def should_sync(self) -> bool:
         """Return False: `tick` asks the wrapped scheduler instead."""
@@ -125,8 +142,9 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         claims = self._standby.hand_over()
         for claim in claims.values():
             self._leading.callback(claim.call.end)
+        start_of = self._standby.start_of if self._standby.has_own_entries else None
         try:
-            ledger = Ledger(self.app, self._election, leadership, claims)
+            ledger = Ledger(self.app, self._election, leadership, claims, start_of)
         except InterrexError as error:
             self._step_down()
             if error.code not in ("TIMEOUT", "STOPPED"):
@@ -148,6 +166,7 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
             return
         while seconds > 0.0 and not wait.until(is_over, min(seconds, _LOOK_UP_S)):
             seconds -= _LOOK_UP_S
+            self._led._ledger.forget_removed()
         if not draining and self._led.should_sync():
             self._led._do_sync()
 
@@ -157,6 +176,7 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         self._election._life.handlers.release_all()  # a signal may have interrupted `send_now`
         try:
             if led is not None:
+                self._standby.note_led()
                 led.close()
         finally:
             with contextlib.suppress(InterrexError):  # that it was lost is nothing new
@@ -215,6 +235,7 @@ class _Led:
             self._sending.enter_context(signals_deferred())
             self._run = self._ledger.claim(entry, seconds)
         except Exception as error:  # of whatever broker, or of the ledger
+            self._ledger.report(error, entry)
             LOGGER.warning("beat: %s is postponed: %s", entry.name, error)
             if getattr(error, "code", None) == "FULL":  # it would be no better in a second
                 return False, seconds
@@ -272,6 +293,8 @@ class _Led:
         except BaseException as error:
             if self._run is not None and isinstance(error, Exception):
                 self._run.fail(error)
+                if not isinstance(error.__context__, NotLeaderError):
+                    self._run.report(error)
             elif self._run is not None:
                 self._run.outcome = Outcome.INTERRUPTED
             # Another beat would do no better with an entry's bad arguments.
@@ -290,6 +313,14 @@ class _Led:
 @functools.cache
 def _led(scheduler: type) -> type:
     return type(f"Leading{scheduler.__name__}", (_Led, scheduler), {})
+
+
+def _check_database_scheduler(app: Any, scheduler: type) -> None:
+    module = sys.modules.get("django_celery_beat.schedulers")
+    if module is not None and issubclass(scheduler, module.DatabaseScheduler):
+        require("django-celery-beat", module.DatabaseScheduler(app, lazy=True), "_dirty")
+        if "_default_now" not in vars(module.ModelEntry):  # the inherited one is never naive
+            raise missing("django-celery-beat", "ModelEntry._default_now")
 
 
 def _settings(app: Any) -> tuple[type, dict[str, Any]]:

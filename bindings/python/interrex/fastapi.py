@@ -178,7 +178,9 @@ async def _work(
         else:
             LOGGER.error("%s can't be awaited: write it as async def", host.scope.what)
 
-    host = TaskHost(election._wait, _JobScope(election._wait, "the leader's job"), call)
+    host = TaskHost(
+        election._wait, _JobScope(election._wait, "the leader's job", name_of(job)), call
+    )
     supervisor = Supervisor(policy, host)
     await asyncio.wait([starting])
     try:

@@ -314,3 +314,10 @@ async def test_draining_is_a_truth_value(alone):
         assert draining.is_set()
         assert "in force" in repr(leadership)
     assert "over" in repr(leadership)
+
+
+async def test_draining_can_be_awaited_with_a_timeout(name):
+    async with aio.Election(name, url="memory:", **LASTING) as election:
+        async with election.lead() as leadership:
+            assert await leadership.draining.wait(0.01) is False
+        assert await leadership.draining.wait(3600) is True

@@ -262,3 +262,11 @@ async def test_node_and_python_share_a_feed(queue, election, shared_redis, comma
         await until(feed.position, 30)
     assert await added(queue) == [*up_to(30), 30, 29, 30]
     assert len(await queue.client.keys(queue.toKey("interrex:feed:*:fence:*"))) == 1
+
+
+async def test_a_failure_reaches_on_error(queue, shared_redis, name):
+    seen = []
+    hook = {"on_error": lambda error, work: seen.append((type(error), work))}
+    async with aio.Election(f"{name}-hook", url=shared_redis.url, timeout=30, **hook) as election:
+        feed_queue(queue, election, Log(1, lambda _: 1 / 0).source, **{**QUICK, "name": "orders"})
+        await until(lambda: seen[:1], [(ZeroDivisionError, ("feed", "orders"))])

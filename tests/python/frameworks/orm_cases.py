@@ -137,6 +137,14 @@ async def async_handler():
         assert await election.ask("query") == await election.ask("query")
 
 
+async def idle_connection():
+    async with aio.Election("idle", **OPTIONS) as election:
+        for tick in (1, 2, 3):
+            ran = await election.run_once("job", tick, lambda _: sync_to_async(backend)())
+            async with await psycopg.AsyncConnection.connect(URL) as other:
+                await other.execute("select pg_terminate_backend(%s, 30000)", [ran.value])
+
+
 async def async_key_task():
     work = Flaky()
     async with aio.Partitions("group", partitions=1, **OPTIONS) as group:

@@ -178,3 +178,25 @@ def test_forked_has_one_text(name):
                 assert str(caught.value) == _interrex.FORKED
 
         assert in_child(look) == 0
+
+
+def test_a_fork_without_pythons_hooks_as_under_uwsgi(programs, shared_redis, name):
+    code = """
+        import ctypes, os, sys
+        from interrex import Election
+
+        def in_child(work):
+            if (pid := ctypes.PyDLL(None).fork()) == 0:
+                work()
+                os._exit(0)
+            os.waitpid(pid, 0)
+
+        def lead():
+            with election:
+                print(election.run(lambda _: "led"))
+                in_child(lambda: print(repr(election).split()[-1]))
+
+        election = Election(sys.argv[1], url=sys.argv[2], links="off")
+        in_child(lead)
+    """
+    assert programs(code, name, shared_redis.url).finish().split() == ["led", "forked>"]

@@ -3,11 +3,14 @@
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from types import SimpleNamespace
 
 from celery import Celery
 from conftest import LASTING, eventually
 
 from interrex.celery import LeaderScheduler
+
+RESULT = SimpleNamespace(id=None)  # Celery 5.3 logs it
 
 
 class Beats:
@@ -25,12 +28,12 @@ class Beats:
             **settings,
         }
 
-    def make(self, ahead=timedelta(), **settings):
+    def make(self, ahead=timedelta(), file=None, **settings):
         app = Celery(uuid.uuid4().hex, broker="memory://", set_as_current=True, fixups=[])
         app.conf.update({**self._settings, **settings})
-        app.send_task = lambda task, *_, **__: self.sent.append((beat, task))
+        app.send_task = lambda task, *_, **__: self.sent.append((beat, task)) or RESULT
         app.now = lambda: Celery.now(app) + ahead
-        beat = LeaderScheduler(app, max_interval=0.01)
+        beat = LeaderScheduler(app, max_interval=0.01, schedule_filename=file and str(file))
         self._made.append(beat)
         return beat
 

@@ -8,6 +8,7 @@ from beats import Beats, asked, crash, records, settle, tick_until
 from conftest import eventually, refused
 from django.conf import settings
 from django.core.management import call_command
+from django.db import OperationalError, connection
 from django.test import override_settings
 from django.utils import timezone
 
@@ -217,3 +218,22 @@ def test_run_now_sends_any_enabled_row_and_changes_none(beats, models):
     assert [(it.tick, it.manual.outcome) for it in records(second).values()] == [(None, "done")] * 2
     for old, new in zip(before, models.PeriodicTask.objects.values(), strict=True):
         assert new == old
+
+
+def test_a_beat_that_is_elected_without_its_database_tries_again(beats, models, monkeypatch):
+    def refuse(*_):
+        raise OperationalError("the database is starting up")
+
+    monkeypatch.setattr("interrex.celery._LOOK_UP_S", 0.05)
+    add(models, "interval")
+    seen = []
+    beat = beats.make(interrex_on_error=lambda _, work: seen.append(work.kind))
+    with connection.execute_wrapper(refuse):
+        tick_until(beat, lambda: seen)
+    tick_until(beat, lambda: beats.sent)
+    assert (seen, beats.tasks()) == (["scheduler"], ["interval"])
+
+
+def test_a_missing_private_member_is_refused_at_startup(beats, monkeypatch):
+    monkeypatch.delattr("django_celery_beat.schedulers.ModelEntry._default_now")
+    refused("UNSUPPORTED", beats.make, "django-celery-beat 2.", "ModelEntry._default_now")

@@ -3,12 +3,13 @@
 import signal
 import time
 from datetime import UTC, datetime, timedelta
+from importlib.metadata import version
 
 import pytest
 from beats import Beats, crash, records, settle, tick_until
 from celery.beat import BeatLazyFunc
 from celery.schedules import crontab
-from conftest import eventually
+from conftest import LASTING, eventually, refused
 from kombu.exceptions import OperationalError
 
 from interrex import Election, celery
@@ -243,3 +244,71 @@ def test_a_standby_records_nothing_that_the_leading_beat_has(beats, quick_looks)
     first.close()
     tick_until(second, lambda: second._led)
     assert records(second)["report"].tick is None
+
+
+def default_scheduler(file):
+    return {"file": file, "interrex_scheduler": "celery.beat:PersistentScheduler", **BRIEF}
+
+
+def test_celerys_own_entry_is_no_conflict(beats, quick_looks, tmp_path):
+    common = {"result_expires": 3600}
+    settle(first := beats.lead(**common, **default_scheduler(tmp_path / "a")))
+    eventually(lambda: "celery.backend_cleanup" in records(first))
+    second = beats.make(beat_schedule=overdue("new"), **common, **default_scheduler(tmp_path / "b"))
+    eventually(lambda: (second, "task-0") in beats.sent or first.tick() or second.tick())
+
+
+@pytest.mark.parametrize("is_deleted", [False, True], ids=["kept", "deleted as by 0.5"])
+def test_a_removed_entry_is_not_sent_off_schedule(beats, quick_looks, is_deleted):
+    settle(first := beats.lead(beat_schedule=overdue("trash")))
+    old = beats.make(beat_schedule=overdue("trash"))
+    tick_until(old, lambda: old._standby._recorded)
+    old._election.set_priority(-1)
+    new = beats.make()
+    new._election.start()
+    first.close()
+    tick_until(new, lambda: new._led)
+    settle(new)
+    if is_deleted:
+        new._led._ledger._forget("trash")
+    eventually(lambda: ("trash" not in records(old)) == is_deleted and not old._election.value)
+    tick_until(old, lambda: old._standby._check_at)
+    new.close()
+    tick_until(old, lambda: old._led)
+    settle(old)
+    assert beats.sent == [(first, "task-0")]
+
+
+def test_a_removed_entry_is_forgotten_after_the_last_beat_that_has_it(beats, name):
+    settle(first := beats.lead(beat_schedule=overdue("trash")))
+    first.close()
+    new = beats.lead()
+    with Election(name, url="memory:", **LASTING):
+        eventually(lambda: len(new._election.members()) == 2)
+        new._led.tick()
+        assert new._led._ledger._removed == {"trash"}
+    tick_until(new, lambda: not records(new))
+
+
+def test_an_entry_that_returns_ignores_a_stale_schedule_file(beats, tmp_path):
+    def entries(*names):
+        return {name: {"task": name, "schedule": 3 * HOUR} for name in names}
+
+    settings = {"interrex_scheduler": "celery.beat:PersistentScheduler", "file": tmp_path / "a"}
+    settle(first := beats.lead(-5 * HOUR, beat_schedule=entries("trash"), **settings))
+    first.close()
+    settle(second := beats.lead(beat_schedule=entries("mail")))
+    eventually(lambda: records(second).keys() == {"mail"})
+    hand_over(beats, second, beat_schedule=entries("mail", "trash"), **settings)
+    assert beats.sent == []
+
+
+def test_a_task_that_cannot_be_sent_reaches_on_error(beats):
+    seen, schedule = [], overdue("report", args=[BeatLazyFunc(lambda: 1 / 0)])
+    settle(beats.lead(beat_schedule=schedule, interrex_on_error=lambda _, work: seen.append(work)))
+    assert seen == [("job", "report")]
+
+
+def test_a_missing_private_member_is_refused_at_startup(beats, monkeypatch):
+    monkeypatch.delattr("celery.beat.Scheduler._do_sync")
+    refused("UNSUPPORTED", beats.make, f"Celery {version('celery')} lacks", "_do_sync", "5.3 to")

@@ -197,3 +197,15 @@ def test_the_arithmetic_agrees_with_a_list_of_ticks(core):
         ticks = range(3, now + 1, 7)[-100:]
         oldest = next((tick for tick in ticks if tick >= since), ticks[-1])
         assert core.period_due(7, 3, since, now) == oldest
+
+
+def test_an_annotation_that_cannot_be_evaluated_is_accepted(name):
+    class Job:
+        @property
+        def __signature__(self):  # fails as a lazy annotation does from Python 3.14
+            raise NameError("name 'JobRun' is not defined")
+
+        def __call__(self, run):
+            pass
+
+    Election(name, url="memory:").every("report", 3600, Job()).stop()

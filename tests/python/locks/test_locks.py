@@ -412,3 +412,14 @@ def test_a_lock_does_not_keep_its_election_open(name):
         assert life() is None
     finally:
         gc.enable()
+
+
+def test_the_first_lock_starts_an_observer_but_no_candidate(shared_redis, name):
+    options = {"url": shared_redis.url, "links": "off"}
+    error = refused("STOPPED", Election(name, **options).lock("mail").__enter__)
+    assert "candidate=False" in error.__notes__[0]
+    observer = Election(name, candidate=False, **options)
+    with observer.lock("mail") as lock:
+        assert lock.check()
+    observer.stop()
+    refused("STOPPED", observer.lock("mail").__enter__)

@@ -1,7 +1,8 @@
 """Which jobs of a gated scheduler are local, run at start, are retried or catch up.
 
 A one-off job in memory is local only on evidence that no other member has it: running a job of all
-members in each would be worse than running one member's job late.
+members in each would be worse than running one member's job late, as `fallback` does. The
+search of the stack only spares a request's job that delay, which programs rely on.
 """
 
 from __future__ import annotations
@@ -113,6 +114,7 @@ class Policy:
         self._options = options
         self._startup_ends = math.inf
         self._own: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
+        self._undeclared: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
         self._at_start: dict[str, datetime] = {}
         selections = [it for it in options._asdict().items() if isinstance(it[1], Selection)]
         selections += [(it.option, it.jobs) for it in options.limits]
@@ -141,10 +143,14 @@ class Policy:
         if is_running and is_one_off and _is_in_request():
             self._own[job.id] = job
             return
+        is_startup = now() < self._startup_ends
+        if is_running and is_one_off and time and not (current() and leads()):
+            is_reloaded = is_startup and time.timestamp() < unix_time()
+            if not is_reloaded:
+                self._undeclared[job.id] = job
         # Members can agree on a time in whole seconds. What leader work adds is leader work too.
         if time is None or not time.microsecond or current() is not None:
             return
-        is_startup = now() < self._startup_ends
         may_be_own = is_running and is_one_off and (RANDOM_ID.fullmatch(job.id) or not is_startup)
         # A fraction of a second is no evidence alone: all members may read one from a database.
         is_at_once = 0 <= (datetime.now(UTC) - time).total_seconds() < _AT_ONCE_S
@@ -182,6 +188,11 @@ class Policy:
     def is_local(self, job: Any, *, shared: bool) -> bool:
         is_own = isinstance(job.trigger, DateTrigger) and self._own.get(job.id) is job
         return not shared and (is_own or self._options.local.has(job.id))
+
+    def may_be_own(self, job: Any) -> bool:
+        """Whether it is a one-off job that other members may or may not have."""
+        is_one_off = isinstance(job.trigger, DateTrigger)
+        return is_one_off and self._undeclared.get(job.id) is job
 
     def start_time(self, job: Any) -> datetime | None:
         """Return the run time that this process took from its own clock while it started."""

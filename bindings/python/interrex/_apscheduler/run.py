@@ -48,6 +48,9 @@ class Run:
     is_recovered: bool = False  # it is owed by the ledger, and no job store has it
     is_at_start: bool = False
     catches_up: bool = False
+    has_fallback: bool = False  # it runs here if the leader lacks it
+    lock: Pending | None = None  # the fallback's request
+    has_lock: bool = False
     executor: Any = None  # None: its store has not handed it over yet
     submit: Callable[[Any, list[datetime]], None] | None = None
     call: Call | None = None
@@ -77,7 +80,9 @@ class Run:
     def may_misfire(self) -> bool:
         is_latest = not 0 < self.once.next <= datetime.now(UTC).timestamp() * 1000
         is_retry = self.call is not None and self.call.attempt > 1
-        return not (self.is_recovered or is_retry or (self.catches_up and is_latest))
+        return not (
+            self.is_recovered or self.has_lock or is_retry or (self.catches_up and is_latest)
+        )
 
     def withdraw(self) -> None:
         if self.call is not None:

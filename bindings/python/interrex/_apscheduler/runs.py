@@ -22,7 +22,9 @@ from apscheduler.executors.pool import ThreadPoolExecutor
 from apscheduler.util import iscoroutinefunction_partial
 
 from interrex._apscheduler.catch_up import CatchUp
+from interrex._apscheduler.fallback import Fallback, Verdict
 from interrex._apscheduler.pools import Pools
+from interrex._apscheduler.reporting import reporting
 from interrex._apscheduler.run import JobView, Run
 from interrex._calls.run_now import RunRequest
 from interrex._common import db_connections
@@ -33,7 +35,7 @@ from interrex._interrex import now
 from interrex._jobs.once import Call, records
 from interrex._jobs.running import Running
 from interrex._member.base import BaseElection
-from interrex._member.requests import Pending
+from interrex._member.requests import Pending, Request
 from interrex._member.threads import Threads
 from interrex._once import JobRecord, Outcome, Overlap
 from interrex._types import Token
@@ -60,6 +62,8 @@ class Runs:
         self._is_listening = False
         self._running: Running[Run] = Running()
         self._pools = Pools()
+        self._fallback = Fallback(election._life, self._ask_for, self.record_of)
+        self._has_fallen_back = False
 
     def add(self, run: Run) -> None:
         queue = self._queues.setdefault(run.job.id, collections.deque())
@@ -145,14 +149,18 @@ class Runs:
     def ask(self, run: Run) -> None:
         wait = self._election._wait
         once = replace(run.once, overlap=Overlap.PREFER_SKIP) if run.is_overrun else run.once
-        run.call = Call(wait.life, once, self._wake)
+        run.call = Call(wait.life, once)
         try:
-            run.pending = wait.ask(run.call.request)
+            run.pending = self._ask_for(run.call.request)
         except InterrexError as error:
             run.refusal = error
-            return
+
+    def _ask_for(self, request: Request) -> Pending:
+        wait = self._election._wait
+        pending = wait.ask(request._replace(wake=self._wake))
         if isinstance(wait, Threads):
-            self._listen(wait, run.pending)
+            self._listen(wait, pending)
+        return pending
 
     def _listen(self, wait: Threads, pending: Pending) -> None:
         """Have a thread take the election's events, which otherwise nobody may be waiting for."""
@@ -185,6 +193,7 @@ class Runs:
         """Take each job as far as it can go; return the runs that were submitted, and skipped."""
         self._records = None
         self._release_abandoned()
+        self._fallback.refresh()
         while self._interrupted:
             self.add_first(self._interrupted.popleft())
         submitted = self._advance_manual()
@@ -192,16 +201,41 @@ class Runs:
         for job_id, queue in list(self._queues.items()):
             while queue and (_is_superseded(queue) or self._has_joined_late(queue[0])):
                 queue.popleft().withdraw()
-            while queue and self._is_answered(queue[0]):
+            while queue and (verdict := self._judge(queue[0])) is not Verdict.WAIT:
                 run = queue.popleft()
                 try:
-                    (submitted if self._submit(run) else others).append(run)
-                except Exception:
+                    if verdict is Verdict.ELSEWHERE:
+                        run.withdraw()
+                    elif verdict is Verdict.HERE:
+                        self._submit_here(run)
+                        submitted.append(run)
+                    else:
+                        (submitted if self._submit(run) else others).append(run)
+                except Exception as error:
+                    self._election._life.report(error, "job", run.once.job)
                     LOGGER.exception("%s: %s could not be submitted", self._election.name, run.job)
                     self.ended(job_id, run.time)
             if not queue:
                 del self._queues[job_id]
         return submitted, self._skipped([run for run in others if not run.is_recovered])
+
+    def _judge(self, run: Run) -> Verdict:
+        is_answered = self._is_answered(run)
+        verdict = self._fallback.judge(run) if run.call else Verdict.WAIT
+        return Verdict.WAIT if verdict is Verdict.LEDGER and not is_answered else verdict
+
+    def _submit_here(self, run: Run) -> None:
+        """Run a one-off job that the leader lacks as a local job."""
+        assert run.submit is not None
+        run.withdraw()
+        if not self._has_fallen_back:
+            self._has_fallen_back = True
+            text = "%s: the leader lacks the one-off job %s, so it runs late in this process. To "
+            text += "run such jobs on time, give them ids that gate's local option names"
+            LOGGER.warning(text, self._election.name, run.job.name)
+        job = JobView(run.job, reporting(self._election._life, run.once.job, _as_job(run)))
+        job.misfire_grace_time = None
+        run.submit(job, [run.time])
 
     def _has_joined_late(self, run: Run) -> bool:
         """Whether a standby's run at start is about to expire, under a leader that had its own."""
@@ -291,7 +325,8 @@ class Runs:
         election = self._election
         self.report(run)
         if run.is_unrecorded and election.is_leader() and not run.is_overrun:
-            func = election.leader_only(otherwise=_deposed(election))(_as_job(run))
+            func = reporting(election._life, run.once.job, _as_job(run))
+            func = election.leader_only(otherwise=_deposed(election))(func)
         elif run.pending and not run.error and (granted := run.call.granted(run.pending)):
             func = self._func(run, granted[0])
             self._submitted[run.job.id, run.time] = run.call
@@ -326,6 +361,9 @@ class Runs:
             try:
                 with self._running.watching(call, run):
                     return await election._guard(token, call, lambda: call.await_run(work))
+            except Exception as error:
+                call.report(error)
+                raise
             finally:
                 self._retry(run)
 
@@ -335,6 +373,10 @@ class Runs:
                 try:
                     with self._running.watching(call, run):
                         return call.run(functools.partial(func, *args, **kwargs))
+                except Exception as error:
+                    call.end()  # which tells whether it was interrupted
+                    call.report(error)
+                    raise
                 finally:
                     call.end()
                     self._retry(run)
@@ -361,7 +403,9 @@ class Runs:
         if call is not None:
             call.outcome = Outcome.FAILED
             if is_misfire:
-                call.fail(TimeoutError("the run did not start within misfire_grace_time"))
+                error = TimeoutError("the run did not start within misfire_grace_time")
+                call.fail(error)
+                call.report(error)
             call.end()
         if job_id in self._queues or job_id in self._catching_up or self._manual:
             self._wake()
@@ -382,6 +426,7 @@ class Runs:
             self._drop_unrecorded(queue)
 
     def shut_down(self) -> None:
+        self._fallback.close()
         for queue in self._queues.values():
             while queue:
                 queue.pop().withdraw()

@@ -107,5 +107,6 @@ def answering_failure(life: Life, call: Incoming) -> Iterator[None]:
             raise
         is_expected = isinstance(error, LeadershipLost | NotLeaderError | FencedError)
         if call.reason is not None and call.reason is not error and not is_expected:
+            life.report(error, "call", call.name)
             text = '%s: the call "%s" was aborted and then failed: %r'
             LOGGER.warning(text, life.name, call.name, error, exc_info=error)

@@ -11,7 +11,7 @@ from __future__ import annotations
 import contextlib
 import json
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from typing import Any, NamedTuple
 
@@ -24,7 +24,7 @@ from interrex._calls.run_now import RunRequest
 from interrex._celery.text import text_of
 from interrex._election import Election, Leadership
 from interrex._errors import InterrexError
-from interrex._jobs.once import Call, Once, fit
+from interrex._jobs.once import Call, Once, fit, records
 from interrex._member.requests import Pending
 from interrex._once import JobRecord, Mode, Outcome
 
@@ -89,6 +89,19 @@ def counts_from(record: JobRecord) -> int:
     return ended if last < ended and (record.next or 0) < ended else last
 
 
+def note_key(name: object) -> str:
+    return str(name).encode(errors="replace").decode()
+
+
+def _note_size(name: str) -> int:
+    return len(json.dumps(name)) + 20
+
+
+def is_complete(notes: Iterable[str]) -> bool:
+    """Whether the notes are far too short to have been cut, and so name all of a beat's entries."""
+    return sum(map(_note_size, notes)) < _NOTES_MAX / 2
+
+
 class Claim(NamedTuple):
     """A tick that this beat asked for while it stood by, and the record that made it due."""
 
@@ -101,8 +114,16 @@ class Ledger:
     """What one leadership knows of the entries' last runs."""
 
     def __init__(
-        self, app: Any, election: Election, leadership: Leadership, claims: dict[str, Claim]
+        self,
+        app: Any,
+        election: Election,
+        leadership: Leadership,
+        claims: dict[str, Claim],
+        start_of: Callable[[str], int | None] | None,
     ) -> None:
+        """Take `Standby.start_of`, or None if all beats share their entries."""
+        self._start_of = start_of
+        self._removed: set[str] = set()  # records of entries that only a standby may still have
         self.leads = leadership.check
         self._app = app
         self._election = election
@@ -117,6 +138,7 @@ class Ledger:
                 claims.pop(name).call.end()
         self._read_records()
         value = election.value
+        self._follows_a_beat = isinstance(value, dict)
         self._notes: dict[str, Any] = value if isinstance(value, dict) else {}
         self._pass_began: datetime | None = None
 
@@ -216,10 +238,14 @@ class Ledger:
             self._claims[name].call.outcome = Outcome.DONE
             self._claims.pop(name).call.end()
         disabled = _disabled_names(entries) if self._records.keys() - names else set()
+        self._removed.clear()
+        may_keep = self._start_of is not None and is_complete(str(each.name) for each in entries)
         for name, record in list(self._records.items()):
             # django-celery-beat leaves out the rows that are not due for hours.
             manual_until = record.manual.started_at + _MANUAL_KEPT_MS if record.manual else 0
-            if name not in names and not (
+            if name not in names and may_keep and record.schedule and name not in self._declared:
+                self._removed.add(name)
+            elif name not in names and not (
                 is_partial and name not in disabled and max(record.next or 0, manual_until) > now_ms
             ):
                 self._forget(name)
@@ -231,6 +257,21 @@ class Ledger:
         self._notes = dict(sorted(notes.items(), key=lambda note: note[1]))
         if has_changed:
             self._publish_notes()
+        self.forget_removed()
+
+    def forget_removed(self) -> None:
+        """Forget the entries that no beat has. Until then, a standby needs their last runs."""
+        if not self._removed or not self.leads():
+            return
+        is_alone = not any(each.candidate and not each.is_self for each in self._election.members())
+        for record in records(self._election._life):
+            if record.job in self._removed and (is_alone or record.unscheduled):
+                self._removed.remove(record.job)
+                self._records[record.job] = record  # it may have been paused meanwhile
+                self._forget(record.job)
+
+    def report(self, error: BaseException, entry: Any) -> None:
+        self._election._life.report(error, "job", name_of(entry))
 
     def forget_if_disabled(self, entry: Any) -> None:
         """Let a one-off task run again from the moment its row can be enabled again."""
@@ -255,6 +296,9 @@ class Ledger:
             LOGGER.warning(text, entry.name)
             self._forget(name)
             record, since = None, since or self._now_ms()
+        if not since and self._follows_a_beat and self._start_of:
+            # Another beat has led without it, so this host's schedule file is out of date.
+            since = self._start_of(name)
         since = since or max(min(self._own_ms(entry), self._now_ms()), 1)
         if record is None or record.schedule != schedule:
             self._send(Once(name, since, mode=Mode.ANNOUNCE, schedule=schedule))
@@ -350,9 +394,9 @@ class Ledger:
         """Publish the latest runs as 504ac8a reads them, in case such a beat leads next."""
         notes, size = {}, 0
         for name, at in reversed(self._notes.items()):
-            size += len(json.dumps(name)) + 20
+            size += _note_size(name)
             if size > _NOTES_MAX:
                 break
-            notes[name.encode(errors="replace").decode()] = at
+            notes[note_key(name)] = at
         with contextlib.suppress(InterrexError):  # the ledger has what counts
             self._election.publish(notes, timeout=_NOTES_WITHIN_S)

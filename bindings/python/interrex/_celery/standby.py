@@ -14,7 +14,15 @@ from typing import Any
 
 from celery import beat
 
-from interrex._celery.ledger import Claim, counts_from, goes_by_app, name_of, schedule_of
+from interrex._celery.ledger import (
+    Claim,
+    counts_from,
+    goes_by_app,
+    is_complete,
+    name_of,
+    note_key,
+    schedule_of,
+)
 from interrex._celery.queues import is_of_a_beat
 from interrex._election import Election
 from interrex._errors import InterrexError
@@ -35,6 +43,10 @@ class Standby:
         self._app = app
         self._election = election
         self._scheduler = scheduler
+        # Only the leader opens any other scheduler, whose entries all beats share.
+        self.has_own_entries = scheduler in (beat.Scheduler, beat.PersistentScheduler)
+        self._recorded: set[str] = set()  # entries that may have been sent since this beat started
+        self._is_declared = False
         self._entries: dict[str, Any] | None = None
         self._check_at: dict[str, int] = {}  # before which an entry cannot be due
         self._claims: dict[str, Claim] = {}
@@ -51,8 +63,7 @@ class Standby:
             for name, claim in list(self._claims.items()):
                 if claim.pending.settled and not claim.pending.settled.token:
                     self._claims.pop(name).call.end()
-            # Only the leader opens any other scheduler, whose entries all beats share.
-            if self._scheduler in (beat.Scheduler, beat.PersistentScheduler):
+            if self.has_own_entries:
                 self._look_at_entries(leader)
             else:
                 self._look_for_beat(leader)
@@ -91,40 +102,63 @@ class Standby:
             claim.call.end()
             Once(name, mode=Mode.WITHDRAW).send(self._election._life)
 
-    def _declared(self) -> dict[str, Any]:
+    def note_led(self) -> None:
+        """Note that this beat may have sent any of its entries."""
+        self._recorded.update(self._entries or ())
+
+    def start_of(self, name: str) -> int | None:
+        """Return from when an entry counts that has no record; anew, if that was deleted."""
+        entry = self._own_entries().get(name)
+        if entry is None or not goes_by_app(entry, self._app):
+            return None
+        if name in self._recorded:
+            self._recorded.remove(name)
+            entry.last_run_at = self._app.now()
+        return max(min(round(float(entry.last_run_at.timestamp()) * 1000), self._now_ms()), 1)
+
+    def _own_entries(self) -> dict[str, Any]:
         if self._entries is None:
-            entries = {name_of(each): each for each in beat.Scheduler(self._app).schedule.values()}
-            for name, entry in entries.items():
+            scheduler = beat.Scheduler(self._app)
+            if self._scheduler is beat.PersistentScheduler:  # the base class drops these again
+                scheduler.install_default_entries(scheduler.schedule)
+            self._entries = {name_of(each): each for each in scheduler.schedule.values()}
+        return self._entries
+
+    def _declared(self) -> dict[str, Any]:
+        if not self._is_declared:
+            for name, entry in self._own_entries().items():
                 once = Once(name, mode=Mode.ANNOUNCE, schedule=schedule_of(entry))
                 once.send(self._election._life)
-            self._entries = entries
-        return self._entries
+            self._is_declared = True
+        return self._own_entries()
 
     def _look_at_entries(self, leader: Leader) -> None:
         now_ms, entries = self._now_ms(), self._declared()
         names = [name for name in entries if self._check_at.get(name, 0) <= now_ms]
         known = {record.job: record for record in records(self._election._life)} if names else {}
         is_beat, notes = self._is_beat(leader), self._notes()
+        # A leader whose notes cannot name all its entries deletes the records of those it lacks.
+        goes_by_records = not is_complete(notes)
+        self._recorded.update(known.keys() & entries.keys())
         for name in names:
             entry, record = entries[name], known.get(name)
-            # A leading beat deletes the records and notes of the entries that it lacks.
-            if is_beat and ((record and record.schedule) or str(entry.name) in notes):
+            is_recorded = goes_by_records and record and record.schedule
+            if is_beat and (is_recorded or note_key(entry.name) in notes):
                 continue
             if goes_by_app(entry, self._app):
                 self._look_at(name, entry, record, now_ms)
 
     def _look_at(self, name: str, entry: Any, record: JobRecord | None, now_ms: int) -> None:
-        since = round(entry.last_run_at.timestamp() * 1000)
+        since = (record and counts_from(record)) or self.start_of(name) or now_ms
         record = record or JobRecord(name, None, "none", 0, None, None, None, since, None, None)
-        last = counts_from(record) or since
-        at = datetime.fromtimestamp(last / 1000, UTC).astimezone(self._app.timezone)
+        at = datetime.fromtimestamp(since / 1000, UTC).astimezone(self._app.timezone)
         is_due, seconds = entry.schedule.is_due(at)
         following = now_ms + math.ceil(seconds * 1000)
         if not is_due:
             self._check_at[name] = following
-        elif last < now_ms:
+        elif since < now_ms:
             rest: dict[str, Any] = {"next": following, "schedule": schedule_of(entry)}
-            self._ask(Once(name, now_ms, grace=_GRACE_S, window=now_ms - last - 1, **rest), record)
+            self._ask(Once(name, now_ms, grace=_GRACE_S, window=now_ms - since - 1, **rest), record)
 
     def _ask(self, once: Once, record: JobRecord | None) -> None:
         if once.job not in self._claims and len(self._claims) < _CLAIMS_MAX:

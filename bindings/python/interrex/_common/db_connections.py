@@ -8,11 +8,13 @@ connection in a transaction is never closed, and Django is never imported here.
 from __future__ import annotations
 
 import contextlib
+import functools
 import sys
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any
 
 from interrex._common.background import LOGGER
+from interrex._common.borrowed import missing, require
 
 if TYPE_CHECKING:
     import asyncio
@@ -31,12 +33,12 @@ def released() -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def checked() -> Iterator[None]:
+def checked(*, may_idle: bool = True) -> Iterator[None]:
     """Close only broken connections after the block, in a thread that goes on using the others."""
     try:
         yield
     finally:
-        _close(_is_broken)
+        _close(_check_now_and_at_next_use if may_idle else _is_broken)
 
 
 @contextlib.contextmanager
@@ -59,13 +61,25 @@ def checked_async() -> Iterator[None]:
 
 async def _check_shared_thread() -> None:
     with contextlib.suppress(RuntimeError):  # the executor has shut down, with its connections
-        await sys.modules["asgiref.sync"].sync_to_async(_close)(_is_broken)
+        await sys.modules["asgiref.sync"].sync_to_async(_close)(_check_now_and_at_next_use)
 
 
 def _handler() -> Any:
     """Return `django.db.connections` once it is in use; before that it would load the settings."""
     handler = getattr(sys.modules.get("django.db"), "connections", None)
-    return handler if handler is not None and "settings" in vars(handler) else None
+    if handler is None:
+        return None
+    _check_handler()
+    return handler if "settings" in vars(handler) else None
+
+
+@functools.cache
+def _check_handler() -> None:
+    """Only log it, because the application's functions may not use the ORM at all."""
+    settings = getattr(type(sys.modules["django.db"].connections), "settings", None)
+    if settings is None or isinstance(settings, property):
+        error = missing("Django", "a cached ConnectionHandler.settings")
+        LOGGER.error("database connections are not released: %s", error)
 
 
 def _open_here() -> list[Any]:
@@ -85,6 +99,19 @@ def _is_broken(connection: Any) -> bool:
         return False
     connection.errors_occurred = not connection.is_usable()
     return bool(connection.errors_occurred)
+
+
+def _check_now_and_at_next_use(connection: Any) -> bool:
+    """Return whether it is broken, and have Django test it again, as a server may close it idle.
+
+    Closing it, as a request does, would end the cursors and session locks of its other users.
+    """
+    if _is_broken(connection):
+        return True
+    if connection.autocommit and sys.modules["django"].VERSION >= (4, 1):
+        require("Django", connection, "health_check_enabled", "health_check_done")
+        connection.health_check_enabled, connection.health_check_done = True, False
+    return False
 
 
 def _close(is_due: Callable[[Any], bool]) -> None:

@@ -48,7 +48,7 @@ class _Host(TaskHost[None]):
     def __init__(
         self, wait: Tasks, runner: Runner, fn: Callable[[Leadership], Awaitable[None]]
     ) -> None:
-        super().__init__(wait, Scope(wait, "its source"), fn)
+        super().__init__(wait, Scope(wait, "its source", runner._plan.name, "feed"), fn)
         self._runner = runner
 
     def report_error(self, error: BaseException, delay: float | None) -> None:
@@ -296,5 +296,8 @@ class Runner:
             self._warn(error, logging.ERROR)
 
     def _warn(self, error: InterrexError, level: int = logging.WARNING) -> None:
+        if level == logging.ERROR:
+            cause = error if error.__cause__ is None else error.__cause__
+            self._parent.life.report(cause, "feed", self._plan.name)
         LOGGER.log(level, "%s: %s", self._parent.life.name, error, exc_info=error.__cause__)
         self._parent.emit(Event("warning", error=error))

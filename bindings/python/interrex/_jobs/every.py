@@ -44,6 +44,8 @@ def _check_job(fn: Callable[..., object]) -> None:
         signature = inspect.signature(fn, follow_wrapped=False)  # a decorator may add arguments
     except (TypeError, ValueError):  # some built-in functions have none
         return
+    except (NameError, AttributeError):  # from Python 3.14, it evaluates lazy annotations
+        return
     try:
         signature.bind(None)
     except TypeError as error:

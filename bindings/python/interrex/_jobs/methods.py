@@ -179,6 +179,7 @@ class ThreadJobs(_Jobs):
         asked: Kept | Turn | None = None,
         watch: _Watch = contextlib.nullcontext,
     ) -> Ran[R] | None:
+        has_caller = asked is None
         while True:
             call, pending = (asked.call, asked.pending) if asked else (Call(self._life, once), None)
             asked = None
@@ -189,7 +190,10 @@ class ThreadJobs(_Jobs):
                 if call.is_for_another_owner(error):
                     self._keep(once, fn)
                     return None
-                if not (once.retry and call.was_interrupted and call.has_started):
+                is_repeated = once.retry and call.was_interrupted and call.has_started
+                if is_repeated or not has_caller:
+                    call.report(error)
+                if not is_repeated:
                     raise
             else:
                 if not (once.retry and call.was_interrupted):
@@ -291,6 +295,7 @@ class TaskJobs(_Jobs):
         asked: Kept | Turn | None = None,
         watch: _Watch = contextlib.nullcontext,
     ) -> Ran[R] | None:
+        has_caller = asked is None
         while True:
             call, pending = (asked.call, asked.pending) if asked else (Call(self._life, once), None)
             asked = None
@@ -301,7 +306,10 @@ class TaskJobs(_Jobs):
                 if call.is_for_another_owner(error):
                     self._keep(once, fn)
                     return None
-                if not (once.retry and call.was_interrupted and call.has_started):
+                is_repeated = once.retry and call.was_interrupted and call.has_started
+                if is_repeated or not has_caller:
+                    call.report(error)
+                if not is_repeated:
                     raise
             else:
                 if not (once.retry and call.was_interrupted):

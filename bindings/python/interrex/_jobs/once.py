@@ -27,6 +27,7 @@ from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
 from interrex._member.work import CurrentWork, Work
 from interrex._once import JobFailure, JobRecord, ManualRun, Mode, Outcome, recent_entry
+from interrex._supervision.supervisor import is_interruption
 from interrex._types import Token
 
 R = TypeVar("R")
@@ -231,6 +232,19 @@ class Call(Work):
             self._failure = name, NOT_FOR_C.sub("?", str(error))
             if self.once.schedule is not None:  # a scheduler logs the traceback, with its notes
                 error.add_note(f"in the job {self.once.job!r}, at tick {self.once.tick}")
+
+    def report(self, error: BaseException) -> None:
+        """Pass the error to ``on_error``, unless it only tells of a handover or an abandonment."""
+        is_cut_short = self.was_interrupted or not self.has_started
+        if not self.is_left_to_scheduler and not (is_cut_short and is_interruption(error)):
+            self._life.report(error, "job", self.once.job)
+
+    def report_abandoned(self) -> None:
+        """Pass the abort to ``on_error``, since the function may never return."""
+        try:
+            self.check_abort()
+        except InterrexError as error:
+            self._life.report(error, "job", self.once.job)
 
     def end(self) -> None:
         """Record ``outcome``, or withdraw the request; once."""

@@ -85,7 +85,7 @@ class Agenda:
         if not self.is_over():
             self._follow_plans()
             for call, plan in self._running.take_abandoned():
-                if plan in self._cursors:
+                if plan in self._cursors and call.once.repeats_failures:
                     self._ask(plan, call.once)
             self._ask_for_ticks()
             for request, plan in self._offer.take():
@@ -112,10 +112,8 @@ class Agenda:
                 self._give_up(self._turns[0])
 
     def watching(self, plan: Plan, call: Call) -> contextlib.AbstractContextManager[None]:
-        """Ask for the next attempt if this one is abandoned, since its runner then cannot."""
-        if call.once.repeats_failures:
-            return self._running.watching(call, plan)
-        return contextlib.nullcontext()
+        """Report an abandoned attempt and ask for the next one, since its runner cannot."""
+        return self._running.watching(call, plan)
 
     @contextlib.contextmanager
     def reporting(self, turn: Turn) -> Iterator[None]:

@@ -44,6 +44,8 @@ class Running(Generic[T]):
                 call.is_left_to_scheduler = True
                 self._abandoned[call] = item
                 self._watched.pop(call, None)
+        for call, _ in taken:
+            call.report_abandoned()
         return taken
 
     def abandoned(self) -> list[T]:

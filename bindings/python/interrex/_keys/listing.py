@@ -148,6 +148,8 @@ class Listing:
         error.__cause__ = cause
         if self.last is None:
             self.refusal = f"the listing of keys {story}"
+        own = runner.group.own
+        own._life.report(error if cause is None else cause, "keys", own.name)
         LOGGER.error("%s", error, exc_info=cause)
         runner.group.report("error", error)
         for shard in runner.shards.values():

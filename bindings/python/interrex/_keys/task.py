@@ -47,8 +47,8 @@ class KeyWork(Work):
 
 
 class _KeyScope(Scope):
-    def __init__(self, runner: Runner, shard: Shard, key: Key) -> None:
-        super().__init__(shard.election._wait, f"the task of key {reprlib.repr(key)}")
+    def __init__(self, runner: Runner, shard: Shard, key: Key, text: str) -> None:
+        super().__init__(shard.election._wait, f"the task of key {reprlib.repr(key)}", text, "key")
         self._runner = runner
         self._index = shard.index
         self._key = key
@@ -108,7 +108,7 @@ class KeyTask(ElectionHost[W]):
 
     def __init__(self, runner: Runner, shard: Shard, text: str, key: Key) -> None:
         wait: Any = shard.election._wait
-        super().__init__(wait, _KeyScope(runner, shard, key), shard.token)
+        super().__init__(wait, _KeyScope(runner, shard, key, text), shard.token)
         self.key = key
         self.bell = self.bell_class()  # rung at each change that its function or restart waits for
         self._text = text

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Literal
 
+from interrex._errors import InterrexError
 from interrex._locks.lock import Hold, holder_request
 from interrex._locks.options import Arguments, lock_arguments
 from interrex._member.lead import Leadership
@@ -15,12 +17,14 @@ from interrex._types import LockHolder
 class Locking:
     """The context manager that `Election.lock` returns."""
 
-    def __init__(self, wait: Threads, arguments: Arguments) -> None:
+    def __init__(self, wait: Threads, arguments: Arguments, join: Callable[[], None]) -> None:
+        self._join = join
         self._wait = wait
         self._arguments = arguments
         self._held: list[tuple[Hold, Leadership]] = []
 
     def __enter__(self) -> Leadership:
+        self._join()
         hold = Hold(self._wait.life, self._arguments)
         try:
             pending = self._wait.ask(hold.request)
@@ -29,8 +33,10 @@ class Locking:
             hold.enter()
             self._held.append((hold, leadership))
             return leadership
-        except BaseException:
+        except BaseException as error:
             hold.end()
+            if isinstance(error, InterrexError) and self._wait.life.is_unused():
+                error.add_note("Call start() first. With candidate=False, the first lock does so.")
             raise
 
     def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
@@ -66,6 +72,7 @@ class ThreadLocks:
 
         Any started member may, whether it leads or not. Threads and tasks of one member exclude
         each other too. The lock is renewed in the background, and is not re-entrant.
+        An election with ``candidate=False`` that was never started starts here.
 
         Parameters
         ----------
@@ -98,8 +105,13 @@ class ThreadLocks:
             The lock was lost before the block was over. An exception of the block wins, with this
             one at the end of its chain.
         """
-        return Locking(self._wait, lock_arguments(locals()))
+        return Locking(self._wait, lock_arguments(locals()), self._join_for_lock)
 
     def lock_holder(self, key: str) -> LockHolder | None:
         """Ask the store who holds the lock of ``key``, without taking it; None if nobody does."""
+        self._join_for_lock()
         return self._wait.request(holder_request(self._wait.life, key), None).holder
+
+    def _join_for_lock(self) -> None:
+        """Start the election, if a lock may."""
+        raise NotImplementedError

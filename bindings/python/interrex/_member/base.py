@@ -13,6 +13,7 @@ from typing import Any, ClassVar, Literal, Never, TypeVar, overload
 
 from interrex import _interrex, _load
 from interrex._common import option_values as _options  # API listings show `_options.ABSENT`
+from interrex._common.error_hook import OnError
 from interrex._errors import ConfigError, ElectionTimeout
 from interrex._interrex import Handle
 from interrex._member.conversation import Conversation
@@ -85,6 +86,7 @@ class BaseElection(HostCalls):
         credentials: Ask | None = None,
         transport: Send | Sender | None = None,
         voters: list[str] | tuple[str, ...] | None = None,
+        on_error: OnError | None = None,
     ) -> None:
         arguments = {key: value for key, value in locals().items() if value is not None}
         del arguments["self"], arguments["__class__"]
@@ -94,6 +96,9 @@ class BaseElection(HostCalls):
         if credentials is not None and not callable(credentials):
             rule = "it must be a function that returns the credentials"
             raise _options.refusal("credentials", type(credentials), rule)
+        if on_error is not None and not callable(on_error):
+            rule = "it must be a function that takes the error and the work"
+            raise _options.refusal("on_error", type(on_error), rule)
         given = _options.converted(locals())  # by name, as the core's table has them
         name = given["name"]
         given["credentials"] = None if credentials is None else True
@@ -112,6 +117,7 @@ class BaseElection(HostCalls):
         self._conversation = Conversation(name, handle, options.get("meta", "").encode())
         self._life = Life(name, handle, self._conversation)
         self._life.transport = carrier
+        self._life.on_error = on_error
         if given["drain_limit"] is not None:
             self._life.drain_limit = given["drain_limit"]
         self._login = None if credentials is None else Login(credentials, handle)

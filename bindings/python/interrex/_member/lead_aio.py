@@ -23,9 +23,9 @@ _REASON_WITHIN_S = 1.0  # the event that tells why follows the deadline at once
 class Draining(BaseDraining[Tasks]):
     """Whether a leadership takes nothing new any more: a truth value that can be awaited."""
 
-    async def wait(self) -> None:
-        """Wait until it is draining or over."""
-        await self._bell().until(self.is_set)
+    async def wait(self, timeout: float | None = None) -> bool:
+        """Wait until it is draining or over, at most ``timeout`` seconds; say whether it is."""
+        return await self._bell().until(self.is_set, timeout)
 
 
 class Leadership(BaseLeadership[Tasks]):

@@ -15,6 +15,7 @@ from typing import Any, Literal
 
 from interrex import _interrex
 from interrex._common.background import LOGGER
+from interrex._common.error_hook import OnError, call_hook
 from interrex._errors import ElectionTimeout, ForkedError, InterrexError, LeadershipLost
 from interrex._interrex import Handle
 from interrex._member.conversation import Conversation, Foreign
@@ -24,7 +25,18 @@ from interrex._member.persister import Persister
 from interrex._member.scopes import HeldLock
 from interrex._member.transport import Transport
 from interrex._succession import whom_it_replaced
-from interrex._types import Event, Leader, Partition, RawEvent, RawToken, Reason, Status, Token
+from interrex._types import (
+    Event,
+    FailedWork,
+    Leader,
+    Partition,
+    RawEvent,
+    RawToken,
+    Reason,
+    Status,
+    Token,
+    WorkKind,
+)
 
 _DEFEATS_KEPT = 64
 DRAIN_LIMIT_S = 5.0  # the core's default
@@ -61,8 +73,8 @@ class Life:
         self.is_served: Callable[[], bool] = bool  # the group takes the events, not who waits
         self.may_restart: Callable[[], bool] = bool  # so a stop does not end the wait to lead
         self.unlogged: frozenset[str] = frozenset()  # kinds of events
-        self._begun = False  # a start was asked for, ever
-        self._pid = os.getpid()
+        self.on_error: OnError | None = None
+        self._pid: int | None = None  # of the process that has started it
         self._is_connected = False  # as last logged
         self._is_away = False  # an outage was logged, and its end was not
         self._last_error: InterrexError | None = None
@@ -73,7 +85,7 @@ class Life:
         """Ask the core to take part, if it does not, and forget an earlier session."""
         if self.phase == "stopped":
             self.handle.start()
-            self._begun = True
+            self._pid = os.getpid()
             self.phase = "starting"
             self._last_error = self._trouble = self._warned_pid = None
             self.queues.forget()
@@ -163,13 +175,18 @@ class Life:
             self._is_away = self._is_away or not self._is_connected
             LOGGER.error("%s: %s", self.name, told.error)
 
+    def report(self, error: BaseException, kind: WorkKind, name: str) -> None:
+        """Call ``on_error``. Log afterwards: Sentry keeps only the first report of an exception."""
+        if self.on_error is not None:
+            call_hook(self.name, self.on_error, error, FailedWork(kind, name))
+
     def why_never_leads(self) -> str | None:
         """Return the cause and the remedy if this process takes no part, unless by `stop`."""
         if self.follow is not None:  # a group starts and stops its partitions' elections
             return None
         if self.is_forked():
             return "the election was started before this process was forked. " + _SAME_PROCESS
-        if not self._begun:
+        if self._pid is None:
             return "the election has not been started in this process. " + _SAME_PROCESS
         if self._trouble is not None:
             return f"the election has stopped after an error: {self._trouble}"
@@ -188,7 +205,7 @@ class Life:
         """Return what `repr` shows; one that never began is not asked, lest it begin here."""
         if self.is_forked():
             return "forked"
-        if not self._begun:
+        if self._pid is None:
             return "stopped"
         try:
             status = self.status()
@@ -208,17 +225,19 @@ class Life:
         return self is other or (is_same_group and self.index == other.index)
 
     def is_forked(self) -> bool:
-        return self._pid != os.getpid()
+        """Whether another process started it or its group. uWSGI forks without Python's hooks."""
+        pid = self._pid
+        if pid is None and (group := self.group_election()) is not None:
+            pid = group._life._pid
+        return pid not in (None, os.getpid())
 
     def refuse_fork(self) -> None:
         if self.is_forked():
             raise ForkedError(_interrex.FORKED, "FORKED")
 
-    def after_fork_in_child(self) -> None:
-        """Serve the child, as the core does, if neither it nor its group ever began."""
-        group = self.group_election()
-        if not self._begun and not (group is not None and group._life._begun):
-            self._pid = os.getpid()
+    def is_unused(self) -> bool:
+        """Whether it was never started or stopped, and belongs to no group."""
+        return self._pid is None and not self.stops and self.follow is None
 
     def is_ending(self) -> bool:
         """Whether nobody can be elected any more."""

@@ -75,7 +75,6 @@ def _close_all() -> None:
 def _after_fork_in_child() -> None:
     for waiting in those_alive(_known):
         waiting.reset()
-        waiting.life.after_fork_in_child()
 
 
 atexit.register(_close_all)

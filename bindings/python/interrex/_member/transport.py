@@ -71,7 +71,8 @@ class Lane:
             self._news.wait()
             self._news.clear()
             while self._waiting:
-                with db_connections.checked():  # a connect per packet would delay the heartbeats
+                # A connect or a health check per packet would delay the heartbeats.
+                with db_connections.checked(may_idle=False):
                     self._send(self._to, self._waiting.popleft())
 
 

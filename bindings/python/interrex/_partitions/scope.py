@@ -13,7 +13,7 @@ class PartitionScope(Scope):
     """A partition, which its group offers to the other members while it is not working."""
 
     def __init__(self, lent: BaseElection, group: Group[Any], index: int, warned: Lock) -> None:
-        super().__init__(lent._wait, "the handler")
+        super().__init__(lent._wait, "the handler", str(group.partitions[index]), "partition")
         self._lent = lent  # while it is held, the next assignment uses the same election
         self._group = group
         self._index = index

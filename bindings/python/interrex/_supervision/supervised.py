@@ -12,7 +12,7 @@ from interrex._member.life import Life
 from interrex._member.process import Waiting
 from interrex._member.work import Work, chain, give_up
 from interrex._supervision.supervisor import Cause, Policy, Run
-from interrex._types import Event, Token
+from interrex._types import Event, FailedWork, Token, WorkKind
 
 W = TypeVar("W", bound=Waiting)
 
@@ -26,7 +26,8 @@ def election_policy(life: Life, base: Policy, progress_timeout: float | None) ->
 class Scope:
     """What supervised work belongs to. This one is a plain election, which resigns to give up."""
 
-    def __init__(self, wait: Waiting, what: str) -> None:
+    def __init__(self, wait: Waiting, what: str, name: str, kind: WorkKind = "leader") -> None:
+        self.work = FailedWork(kind, name)
         self.what = f"{wait.life.name}: {what}"
         self._wait = wait
 
@@ -135,5 +136,7 @@ class ElectionHost(Generic[W]):
 
     def _report(self, error: InterrexError, delay: float | None) -> None:
         self._wait.life.handle.work_failed()
+        cause = error if error.__cause__ is None else error.__cause__
+        self._wait.life.report(cause, *self.scope.work)
         self.scope.log_failure(error, delay)
         self.scope.emit(error)

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 from typing import Generic, Protocol, TypeVar
 
 from interrex._common import db_connections
+from interrex._common.wrappers import name_of
 from interrex._member.lead_aio import Body, Leadership
 from interrex._member.tasks import Tasks
 from interrex._supervision.supervised import ElectionHost, Scope, election_policy
@@ -121,7 +122,7 @@ async def run_with_timeout(
 ) -> R | None:
     """`aio.Election.run` with a ``progress_timeout``."""
     wait.bind()
-    life, host = wait.life, TaskHost(wait, Scope(wait, "the function of run()"), fn)
+    life, host = wait.life, TaskHost(wait, Scope(wait, "the function of run()", name_of(fn)), fn)
     supervisor = Supervisor(election_policy(life, Policy(restarts_errors=False), timeout), host)
     while token := await host.elected():
         try:

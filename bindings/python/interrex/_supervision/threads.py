@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Generic, Protocol, TypeVar
 
 from interrex._common import db_connections
-from interrex._common.wrappers import report_unstarted
+from interrex._common.wrappers import name_of, report_unstarted
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
 from interrex._supervision.supervised import ElectionHost, Scope, election_policy
@@ -103,7 +103,7 @@ class ThreadHost(ElectionHost[Threads], Generic[R]):
 
 def run_with_timeout(wait: Threads, fn: Callable[[Leadership], R], timeout: float) -> R | None:
     """`Election.run` with a ``progress_timeout``."""
-    life, host = wait.life, ThreadHost(wait, Scope(wait, "the function of run()"), fn)
+    life, host = wait.life, ThreadHost(wait, Scope(wait, "the function of run()", name_of(fn)), fn)
     supervisor = Supervisor(election_policy(life, Policy(restarts_errors=False), timeout), host)
     while token := life.elected(wait.until(lambda: life.unless_ending(life.handle.leads)), None):
         host.token = token

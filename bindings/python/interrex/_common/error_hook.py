@@ -1,0 +1,45 @@
+"""Calls the application's ``on_error``, whose own failure must not affect the work."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Awaitable, Callable
+from typing import TypeAlias
+
+from interrex._common.background import LOGGER, spawn
+from interrex._types import FailedWork
+
+OnError: TypeAlias = Callable[[BaseException, FailedWork], object]
+
+_FAILED = "%s: on_error failed"
+_tasks: set[object] = set()  # a loop keeps its tasks only weakly
+
+
+def call_hook(election: str, hook: OnError, error: BaseException, work: FailedWork) -> None:
+    try:
+        result = hook(error, work)
+        if inspect.isawaitable(result):
+            _await_in_background(election, result)
+    except KeyboardInterrupt:
+        raise
+    except BaseException:  # it may raise what it was given, which can be a SystemExit
+        LOGGER.exception(_FAILED, election)
+
+
+def _await_in_background(election: str, result: Awaitable[object]) -> None:
+    import asyncio
+
+    async def finish() -> None:
+        try:
+            await result
+        except Exception:
+            LOGGER.exception(_FAILED, election)
+
+    try:
+        loop = asyncio.get_running_loop()
+    except RuntimeError:
+        spawn("interrex-on-error", asyncio.run, finish())
+    else:
+        task = loop.create_task(finish(), name="interrex-on-error")
+        _tasks.add(task)
+        task.add_done_callback(_tasks.discard)

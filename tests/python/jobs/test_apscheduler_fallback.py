@@ -1,0 +1,117 @@
+"""One-off jobs that the leader lacks, `on_error`, and the checks of private members."""
+
+from datetime import timedelta
+
+import pytest
+from apscheduler import events
+from apscheduler.jobstores.redis import RedisJobStore
+from apscheduler.schedulers.asyncio import AsyncIOScheduler
+from apscheduler.schedulers.background import BackgroundScheduler
+from conftest import LASTING, eventually, refused
+from test_apscheduler_ledger import leading, let_pass, member, soon
+from test_apscheduler_options import results
+
+from interrex import Election, aio, current
+from interrex._apscheduler import fallback, policy
+from interrex._interrex import now
+from interrex.apscheduler import gate
+
+__all__ = ["member"]
+
+
+@pytest.fixture
+def serving(member, name, shared_redis, monkeypatch):
+    """Makes members that are past their startup, and wait too long for a takeover."""
+    monkeypatch.setattr(policy, "_STARTUP_S", 0)
+    monkeypatch.setattr(policy, "_AT_ONCE_S", 0)
+
+    def make(kind=Election):
+        election = kind(name, url=shared_redis.url, links="off", heartbeat=0.1, timeout=60)
+        return member(kind=kind, election=election)
+
+    return make
+
+
+def end_grace(monkeypatch):
+    monkeypatch.setattr(fallback, "now", lambda: now() + 30)
+    monkeypatch.setattr(fallback, "_NEW_LEADER_S", 0)
+
+
+def is_idle(one):
+    runs = one.scheduler._process_jobs.func.__self__._runs
+    return not one.scheduler.get_jobs() and not runs._queues
+
+
+@pytest.mark.parametrize("kind", [Election, aio.Election], ids=["threads", "aio"])
+def test_a_one_off_that_only_standbys_have_runs_once(serving, kind, monkeypatch, caplog):
+    leader, standbys, due = leading(serving()), [serving(kind), serving(kind)], soon(1)
+    for one in standbys:
+        one.scheduler.add_job(current, "date", run_date=due)
+    end_grace(monkeypatch)
+    eventually(lambda: all(map(is_idle, standbys)) and any(map(results, standbys)))
+    assert sorted(map(results, standbys)) == [[], [None]]
+    assert leader.election.is_leader()
+    assert "gate's local option" in caplog.text
+
+
+def test_a_one_off_does_not_misfire_in_a_failover(serving, monkeypatch):
+    monkeypatch.setattr(fallback, "_NEW_LEADER_S", 3600)
+    leader, standby = leading(serving()), serving()
+    job = standby.scheduler.add_job(lambda: current().attempt, "date", run_date=soon())
+    eventually(lambda: not standby.scheduler.get_jobs())
+    job.misfire_grace_time = 0.01  # only now, so that it was on time when it fell due
+    let_pass(5)
+    leader.election.stop()
+    eventually(lambda: results(standby) == [1])
+
+
+def test_only_the_leaders_own_run_time_counts_as_run(serving):
+    leader, same, other = leading(serving()), serving(), serving()
+    due = soon().replace(microsecond=500_000)
+    leader.scheduler.add_job(str, "date", run_date=due)
+    eventually(lambda: results(leader) and same.records() and other.records())
+    same.scheduler.add_job(str, "date", run_date=due)
+    other.scheduler.add_job(str, "date", run_date=due - timedelta(milliseconds=5))
+    eventually(lambda: results(other) and is_idle(same))
+    assert results(same) == []
+
+
+def fail():
+    raise OSError("the disk is full")
+
+
+async def fail_awaited():
+    fail()
+
+
+@pytest.mark.parametrize("work", [fail, fail_awaited])
+def test_errors_reach_on_error_once(member, name, work):
+    seen = []
+    hook = {"on_error": lambda error, work: seen.append((*work, type(error)))}
+    election = Election(name, url="memory:", **hook, **LASTING)
+    one = leading(member(False, AsyncIOScheduler, election=election, gated={"local": ["a"]}))
+    for job_id in "ab":
+        one.scheduler.add_job(work, id=job_id)
+    eventually(lambda: len(one.heard(events.EVENT_JOB_ERROR)) == 2)
+    assert sorted(seen) == [("job", f"apscheduler:{job_id}", OSError) for job_id in "ab"]
+
+
+@pytest.mark.parametrize(
+    "gone",
+    [
+        "apscheduler.jobstores.redis.RedisJobStore._reconstitute_job",
+        "apscheduler.schedulers.base.BaseScheduler._real_add_job",
+        "apscheduler.job.Job._get_run_times",
+    ],
+)
+def test_a_missing_private_member_is_refused(name, shared_redis, monkeypatch, gone):
+    scheduler = BackgroundScheduler(jobstores={"default": RedisJobStore(port=shared_redis.port)})
+    monkeypatch.delattr(gone)
+    words = "APScheduler 3.", gone.rpartition(".")[2], "3.10 to 3.11"
+    refused("UNSUPPORTED", lambda: gate(scheduler, Election(name, url="memory:")), *words)
+
+
+def test_a_thread_pool_that_cannot_grow_is_refused(name, monkeypatch):
+    monkeypatch.setattr("concurrent.futures.ThreadPoolExecutor.__init__", lambda *_: None)
+    election = Election(name, url="memory:")
+    refused("UNSUPPORTED", lambda: gate(BackgroundScheduler(), election), "Python", "_max_workers")

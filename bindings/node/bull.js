@@ -2,6 +2,7 @@
 // Fenced queues of Bull 4. Its producing methods are called on a stand-in for the queue whose Redis client is fenced; what
 // processes jobs goes on with the queue itself, so that a worker's next repetition is not the leader's matter.
 
+const { versionAdvice } = require('./common/borrowed.js');
 const { configError } = require('./common/error.js');
 const { Feed } = require('./feed/feed.js');
 const { fence } = require('./queue/client.js');
@@ -13,7 +14,7 @@ function clientOf(queue, gate) {
   const { lua, numberOfKeys } = client?.scriptsSet?.addJob ?? {};
   if (typeof lua !== 'string' || !(numberOfKeys > 0))
     throw configError(
-      "the queue can't be fenced: it has no addJob script. Fencing needs Bull 4.12.6 or newer, on ioredis",
+      `the queue can't be fenced: it has no addJob script. Fencing needs Bull 4.12.6 or newer, on ioredis. ${versionAdvice('bull')}`,
     );
   const scripts = new Map([CLAIMING, ['addJob', { lua, numberOfKeys }]]);
   const fenced = fence(client, scripts, (key) => gate.stands(key));
@@ -60,6 +61,7 @@ function libraryOf(queue) {
   return {
     scripts: new Map([['addJob', script]]),
     needsNames: false,
+    advice: () => versionAdvice('bull'),
     client: () => queue.client,
     withClient: (client) => Object.create(queue, { client: { value: client } }),
   };

@@ -3,6 +3,7 @@
 // the client that a RedisConnection gives out, and calls them by their names there; so that client is what is exchanged.
 // Where a version does otherwise, fencedQueue() throws: nothing is ever added past the fence.
 
+const { versionAdvice } = require('./common/borrowed.js');
 const { configError } = require('./common/error.js');
 const { Feed } = require('./feed/feed.js');
 const { fence } = require('./queue/client.js');
@@ -21,9 +22,10 @@ const ADDING = [
 // Whatever begins so adds, in versions to come too; a log is no job.
 const ADDS = /^(add(?!Log\b)|updateJobScheduler|updateRepeatableJob)/;
 
-function unknown(why) {
+function unknown(why, connection) {
+  const advice = connection ? `. ${versionAdvice('bullmq', connection.packageVersion)}` : '';
   return configError(
-    `the queue can't be fenced: ${why}. Fencing supports BullMQ ${MAJORS.join(' and ')} on Redis`,
+    `the queue can't be fenced: ${why}. Fencing supports BullMQ ${MAJORS.join(' and ')} on Redis${advice}`,
   );
 }
 
@@ -36,7 +38,8 @@ function scriptsOf(connection) {
   connection.loadCommands.call({ _client: { defineCommand } }, connection.packageVersion);
   for (const name of ADDING) {
     const { lua, numberOfKeys } = scripts.get(`${name}:${connection.packageVersion}`) ?? {};
-    if (typeof lua !== 'string' || !(numberOfKeys > 0)) throw unknown(`it has no script ${name}`);
+    if (typeof lua !== 'string' || !(numberOfKeys > 0))
+      throw unknown(`it has no script ${name}`, connection);
   }
   return scripts;
 }
@@ -48,7 +51,7 @@ function exchange(part, gate) {
     typeof connection?.loadCommands !== 'function' ||
     typeof connection.client?.then !== 'function'
   )
-    throw unknown('it has no BullMQ connection to Redis');
+    throw unknown('it has no BullMQ connection to Redis', connection);
   const scripts = scriptsOf(connection);
   const client = connection.client.then((it) => fence(it, scripts, (key) => gate.stands(key)));
   client.catch(() => {}); // told by the queue, and to whoever adds
@@ -56,7 +59,8 @@ function exchange(part, gate) {
   // The scripts of BullMQ 5 keep the client that was there when they were made.
   if (!part.scripts) return;
   const makeScripts = part.createScripts ?? part.setScripts;
-  if (typeof makeScripts !== 'function') throw unknown('its scripts cannot be redefined');
+  if (typeof makeScripts !== 'function')
+    throw unknown('its scripts cannot be redefined', connection);
   makeScripts.call(part);
 }
 
@@ -116,6 +120,7 @@ function libraryOf(queue) {
   return {
     scripts: scriptsOf(connection),
     needsNames: true,
+    advice: () => versionAdvice('bullmq', connection.packageVersion),
     client: () => connection.client,
     withClient(client) {
       const { backend } = queue;

@@ -148,6 +148,11 @@ export interface ScheduledJob {
   refused(error: unknown): void;
 }
 
+/** The error for an undocumented member that is gone. It names the package's version and the tested range. */
+export function changedPackage(name: '@nestjs/core' | '@nestjs/schedule', what: string): Error;
+/** Rejects if the feed cannot use its queue. It does not wait for Redis. */
+export function checkFeed(feed: object): Promise<void>;
+
 export class TickPlanner {
   constructor(table: ScheduleTable<object>, job: ScheduledJob, policy: JobPolicy);
   /** Asks for a due tick. Resolves with what the job threw, and rejects with the ledger's errors. */

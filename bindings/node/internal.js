@@ -6,6 +6,7 @@ const { ASK_OWNER } = require('./calls/ask.js');
 const { DETAILS } = require('./calls/call-data.js');
 const current = require('./supervision/current.js');
 const { IS_STARTED, JITTER_OFFSET } = require('./election/election.js');
+const { changedPackage } = require('./common/borrowed.js');
 const { hasCode } = require('./common/error.js');
 const { JOB_NAME_RULE, isJobName } = require('./jobs/every.js');
 const {
@@ -19,6 +20,7 @@ const {
 const { RUN_NOW } = require('./jobs/run-now.js');
 const { IS_LISTED } = require('./calls/handlers.js');
 const { isEnding, isInterruption } = require('./supervision/interruption.js');
+const { CHECKED } = require('./feed/feed.js');
 const { REFRESH } = require('./keys/keys.js');
 const { LOCKS } = require('./locks/locks.js');
 const native = require('./native/native.js');
@@ -64,6 +66,9 @@ function enter(leadership, details, fn) {
 
 const whenAbandoned = () => current.openFrames().at(0)?.run?.abandoned;
 
+/** @param {any} feed @returns {Promise<void>} */
+const checkFeed = (feed) => feed[CHECKED];
+
 /** @param {object} context */
 const hasListedKey = (context) => IS_LISTED in context;
 
@@ -83,6 +88,8 @@ module.exports = {
   asNumber,
   asSwitch,
   asText,
+  changedPackage,
+  checkFeed,
   defaults,
   effectiveOverlap,
   enter,

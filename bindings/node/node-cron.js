@@ -5,6 +5,7 @@
 const { openFrames, reserveFrame } = require('./supervision/current.js');
 const { configError, tell } = require('./common/error.js');
 const { failure } = require('./supervision/interruption.js');
+const { checkNodeCron } = require('./jobs/node-cron-checks.js');
 const { Tasks } = require('./jobs/node-cron-tasks.js');
 const { SCHEDULER, failedAt } = require('./jobs/once.js');
 const { shown } = require('./common/values.js');
@@ -18,6 +19,7 @@ const tasksOf = new WeakMap();
 /** A leader opens the ledger before its first tick. By that, standbys tell it from one that keeps no ledger. */
 function attend(election) {
   if (asked.has(election)) return;
+  checkNodeCron();
   asked.set(election, new Map());
   tasksOf.set(election, new Tasks(election));
   const open = () => election.jobs().catch(() => {}); // a tick reports the same trouble

@@ -18,6 +18,7 @@ import {
 import type { AsyncMethodDecorator } from './common/decorators.js';
 import { type Method, onInjection } from './common/instance-state.js';
 import { decorateJob } from './jobs/job-decorator.js';
+import { checkScheduleFor } from './jobs/schedule-checks.js';
 import { copyIdentity } from './common/metadata.js';
 import { ElectionRegistry } from './election/registry.js';
 import { asText } from './common/settings.js';
@@ -59,6 +60,7 @@ export function LeaderCron(
     if (!Reflect.hasOwnMetadata(CRON_OPTIONS, visible))
       Reflect.defineMetadata(CRON_OPTIONS, Reflect.getMetadata(CRON_OPTIONS, guarded), visible);
     reportMissingModule(target, where);
+    checkScheduleFor(target);
   };
 }
 

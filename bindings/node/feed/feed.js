@@ -29,6 +29,8 @@ const { Runner } = require('./runner.js');
 /** The parent reports these itself, because it has the same store. */
 const OUTAGES = ['OK', 'UNREACHABLE', 'UNAVAILABLE', 'TIMEOUT', 'TLS'];
 const UNOWNED_MS = 10_000;
+/** A promise that rejects if the queue's library has changed. @interrex/nestjs fails the boot with it. */
+const CHECKED = Symbol.for('interrex.feedChecked');
 
 class Feed {
   #parent;
@@ -92,6 +94,9 @@ class Feed {
     this.#answerCommand(url);
     this.#forwardTrouble();
     this.#restartAfterErrors(settings.policy);
+    const checked = store instanceof RedisStore && !isForTests ? store.check() : Promise.resolve();
+    checked.catch((error) => warn(failure(`${title} cannot use its queue`, error, 'CONFIG')));
+    Object.defineProperty(this, CHECKED, { value: checked });
   }
 
   get #title() {
@@ -199,4 +204,4 @@ class Feed {
   }
 }
 
-module.exports = { Feed };
+module.exports = { CHECKED, Feed };

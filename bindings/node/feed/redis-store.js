@@ -3,8 +3,9 @@
 // defaults and checks, on a client that only records the calls. The queue itself is left as it is.
 
 const { createHash, randomUUID } = require('node:crypto');
+const { setImmediate: nextTurn } = require('node:timers/promises');
 const { refusal } = require('../common/arguments.js');
-const { configError } = require('../common/error.js');
+const { configError, hasCode } = require('../common/error.js');
 const fences = require('../fence/redis.js');
 const { withTexts } = require('../fence/texts.js');
 const tokens = require('../fence/token.js');
@@ -15,9 +16,9 @@ const tokens = require('../fence/token.js');
 /** @typedef {{ script: string, args: any[] }} Call */
 
 const texts = withTexts({}, { lua: 'feed' });
+/** The recording only inherits from the queue, so it lacks such members. */
+const PRIVATE_MEMBER = /^TypeError: (Cannot .*private|Receiver must be an instance)/;
 const CONNECTING = ['close', 'reconnecting', 'connecting', 'connect'];
-
-const unsupported = () => configError('this version of the queue adds jobs in an unsupported way');
 
 /** @implements {Store} */
 class RedisStore {
@@ -73,11 +74,34 @@ class RedisStore {
     return { pipeline: () => new Recording(), multi: () => new Recording() };
   }
 
+  /** For the start. A subclass's addBulk may wait for Redis or fail for now, and prepare() then tries again. */
+  async check() {
+    await Promise.race([this.#probe(), nextTurn()]).catch((error) => {
+      if (hasCode(error, 'CONFIG')) throw error;
+    });
+  }
+
+  /** An empty bulk shows, at no risk, that nothing passes the recording. */
+  async #probe() {
+    try {
+      await this.#addBulk([]);
+    } catch (error) {
+      if (!PRIVATE_MEMBER.test(String(error))) throw error;
+      this.#isProbed = false;
+      throw this.#unsupported(', with a #private member of its class or subclass');
+    }
+    if (!this.#isProbed) throw this.#unsupported();
+  }
+
+  #unsupported(how = '') {
+    return configError(
+      `this version of the queue adds jobs in an unsupported way${how}. ${this.#library.advice()}`,
+    );
+  }
+
   /** @param {string} position @param {readonly FeedJob[]} jobs @param {Token} token */
   async prepare(position, jobs, { term, incarnation }) {
-    // An empty bulk shows, at no risk, that nothing passes the recording.
-    if (!this.#isProbed) await this.#addBulk([]);
-    if (!this.#isProbed) throw unsupported();
+    if (!this.#isProbed) await this.#probe();
     const interrex = { election: this.#election, term, incarnation };
     const signed = jobs.map(({ name, data, opts }) => {
       if (name === undefined && this.#library.needsNames)
@@ -87,11 +111,11 @@ class RedisStore {
     /** @type {Entry} */
     const entry = { position, jobs: [], bytes: 0 };
     for (const { id: call } of signed.length > 0 ? await this.#addBulk(signed) : []) {
-      if (!this.#library.scripts.has(call?.script)) throw unsupported();
+      if (!this.#library.scripts.has(call?.script)) throw this.#unsupported();
       entry.jobs.push(call);
       for (const argument of call.args) entry.bytes += argument?.length ?? 0;
     }
-    if (entry.jobs.length !== jobs.length) throw unsupported();
+    if (entry.jobs.length !== jobs.length) throw this.#unsupported();
     return entry;
   }
 

@@ -73,6 +73,8 @@ export interface Library {
   /** Those that add a job, by name. */
   scripts: Map<string, { lua: string; numberOfKeys: number }>;
   needsNames: boolean;
+  /** Names the library's version and the tested range. */
+  advice(): string;
   client(): any;
   /** An object that behaves as the queue, but has this client. */
   withClient(client: object): object;

@@ -1,6 +1,7 @@
 'use strict';
 // The node-cron tasks that use an election, read from node-cron's registry: a coordinator is told only a name and a time.
-// This file alone reads node-cron's undocumented fields. A task that it cannot find still runs, without a known schedule.
+// This file alone uses node-cron's undocumented fields, which node-cron-checks.js verifies.
+// A task that it cannot find still runs, without a known schedule.
 
 const { setMaxListeners } = require('node:events');
 const { clearInterval, setInterval } = require('node:timers'); // taken now, before a test fakes them

@@ -8,6 +8,7 @@
 import { Inject, Injectable, Logger, OnModuleInit, Optional } from '@nestjs/common';
 import { DiscoveryService, LazyModuleLoader, ModuleRef } from '@nestjs/core';
 import { type Election, InterrexError } from 'interrex';
+import { checkFeed } from 'interrex/internal';
 import {
   FEED_QUEUE,
   FOR_EACH_KEY,
@@ -26,7 +27,9 @@ import { findEventBus, tellEventBus } from '../election/events.js';
 import type { FeedMethod } from '../feed/feeds.js';
 import { type KeyMethod, superviseKeys } from '../keys/for-each-key.js';
 import { type Method, stateOf } from './instance-state.js';
+import { LazyLoads } from './lazy-loads.js';
 import { methodsOf } from './metadata.js';
+import { checkProvider } from './nest-checks.js';
 import { ElectionRegistry } from '../election/registry.js';
 import { remoteMethodsOf } from '../calls/remote-method.js';
 import { usesContext } from '../calls/remote-warnings.js';
@@ -61,16 +64,18 @@ export class LeaderElectionExplorer implements OnModuleInit {
   /** By module and token. Nest 10 makes the providers of a lazy module anew at each load: the first ones are tied. */
   private readonly places = { providers: new Places(), controllers: new Places() };
   private readonly jobs: CronExplorer;
+  private readonly lazy: LazyLoads;
   /** The remote methods that are not ready for calls yet. */
   private readonly preparing: Promise<void>[] = [];
 
   constructor(
     @Inject(DiscoveryService) private readonly discovery: DiscoveryService,
-    @Optional() @Inject(LazyModuleLoader) private readonly loader: LazyModuleLoader,
+    @Optional() @Inject(LazyModuleLoader) loader: LazyModuleLoader,
     @Inject(ElectionRegistry) private readonly registry: ElectionRegistry,
     @Optional() @Inject(ModuleRef) private readonly module: ModuleRef,
   ) {
     this.jobs = new CronExplorer(discovery, registry);
+    this.lazy = new LazyLoads(discovery, loader);
   }
 
   async onModuleInit(): Promise<void> {
@@ -83,8 +88,9 @@ export class LeaderElectionExplorer implements OnModuleInit {
         'CONFIG',
       );
     }
+    registries.forEach(checkProvider);
+    this.lazy.onLoad = () => this.explore();
     await this.explore();
-    this.exploreWhatIsLoaded();
     this.registry.explored = true;
   }
 
@@ -93,10 +99,12 @@ export class LeaderElectionExplorer implements OnModuleInit {
   }
 
   private async explore(): Promise<void> {
+    const knownFeeds = this.registry.feeds.all.length;
     this.exploreAll(this.discovery.getProviders(), this.places.providers);
     this.exploreAll(this.discovery.getControllers(), this.places.controllers);
     this.tellEvents();
-    await Promise.all(this.preparing.splice(0));
+    const newFeeds = this.registry.feeds.all.slice(knownFeeds);
+    await Promise.all([...this.preparing.splice(0), ...newFeeds.map(checkFeed)]);
   }
 
   private tellEvents(): void {
@@ -112,7 +120,7 @@ export class LeaderElectionExplorer implements OnModuleInit {
 
   private exploreAll(wrappers: InstanceWrapper[], places: Places): void {
     for (const wrapper of wrappers) {
-      if (wrapper.isAlias) continue;
+      if (wrapper.isAlias || !this.lazy.isReady(wrapper)) continue;
       const isNew = places.add(wrapper);
       if (wrapper.isTransient || !wrapper.isDependencyTreeStatic()) {
         if (isNew) this.lookAtScoped(wrapper);
@@ -126,17 +134,6 @@ export class LeaderElectionExplorer implements OnModuleInit {
       if (state) state.module ??= this.module; // Nest injects nothing into a value or a factory's result
       if (isNew) this.tie(instance, wrapper);
     }
-  }
-
-  /** Nest calls no hook of a module that is loaded lazily, and tells nobody of it. */
-  private exploreWhatIsLoaded(): void {
-    const { loader } = this;
-    const load = loader.load.bind(loader);
-    loader.load = async (...args) => {
-      const loaded = await load(...args);
-      await this.explore();
-      return loaded;
-    };
   }
 
   private tie(instance: object, wrapper: InstanceWrapper): void {

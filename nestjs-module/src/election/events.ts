@@ -1,6 +1,7 @@
 /**
  * What elections tell, on the application's event bus: where it has `EventEmitterModule`, its `EventEmitter2` emits
- * `interrex.elected` and the like. Nothing of `@nestjs/event-emitter` is loaded for it; the module is known by its name.
+ * `interrex.elected` and the like. Nothing of `@nestjs/event-emitter` is loaded for it; the module is known by its name,
+ * or in a minified build by a method of one of its providers.
  */
 import type { DiscoveryService } from '@nestjs/core';
 import type { Election } from 'interrex';
@@ -12,9 +13,13 @@ interface EventBus {
 
 /** The `EventEmitter2` of the application, if it has one: the one provider of that module that emits. */
 export function findEventBus(discovery: DiscoveryService): EventBus | undefined {
-  return discovery
-    .getProviders()
-    .filter(({ host }) => host?.name === 'EventEmitterModule')
+  const providers = discovery.getProviders();
+  const loader = providers.find(
+    ({ token }) =>
+      typeof token === 'function' && 'subscribeToEventIfListener' in Object(token.prototype),
+  );
+  return providers
+    .filter(({ host }) => host?.name === 'EventEmitterModule' || (loader && host === loader.host))
     .map(({ instance }) => instance as Partial<EventBus> | undefined)
     .find((instance): instance is EventBus => typeof instance?.emit === 'function');
 }

@@ -28,6 +28,7 @@ import {
 import { HttpAdapterHost, type ModulesContainer } from '@nestjs/core';
 import { HOOKS_CHECK_DELAY_MS, LOG_CONTEXT } from '../common/constants.js';
 import { ElectionRegistry } from './registry.js';
+import { setDistance } from '../common/nest-checks.js';
 import { Shared } from '../common/shared.js';
 
 // Fake timers of a test may replace it later.
@@ -233,7 +234,7 @@ export function placeAtTheEdges(
   last: Type,
 ): void {
   for (const module of modules?.values() ?? []) {
-    if (module.metatype === first) module.distance = Number.POSITIVE_INFINITY;
-    if (module.metatype === last) module.distance = Number.NEGATIVE_INFINITY;
+    if (module.metatype === first) setDistance(module, Number.POSITIVE_INFINITY);
+    if (module.metatype === last) setDistance(module, Number.NEGATIVE_INFINITY);
   }
 }

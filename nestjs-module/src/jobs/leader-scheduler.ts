@@ -8,6 +8,7 @@ import type { CronJob } from './cron-calendar.js';
 import { LedgerJob, msToNextTick } from './cron-job.js';
 import { badArgument, jobOptionsOf, type LeaderScheduleOptions } from './cron-options.js';
 import { JobTable } from './cron-table.js';
+import { checkTimers } from './schedule-checks.js';
 import { ElectionRegistry } from '../election/registry.js';
 import { asText, refuseUnknown, shown } from '../common/settings.js';
 import { Shared } from '../common/shared.js';
@@ -20,7 +21,9 @@ const OWN_OPTIONS = ['election', 'timeZone', 'utcOffset', 'waitForCompletion'];
 export class LeaderScheduler implements OnModuleDestroy {
   private isClosed = false;
 
-  constructor(@Inject(ElectionRegistry) private readonly registry: ElectionRegistry) {}
+  constructor(@Inject(ElectionRegistry) private readonly registry: ElectionRegistry) {
+    checkTimers();
+  }
 
   /**
    * Schedules a job on this instance; every instance must make the same call. It replaces a job that was added under

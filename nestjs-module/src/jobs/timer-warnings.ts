@@ -4,8 +4,8 @@ import { CRON_OPTIONS } from './cron-method.js';
 import type { DecoratedMethod } from '../common/metadata.js';
 
 /** The metadata keys of `@nestjs/schedule`, which it does not export. */
-const INTERVAL_OPTIONS = 'SCHEDULE_INTERVAL_OPTIONS';
-const TIMEOUT_OPTIONS = 'SCHEDULE_TIMEOUT_OPTIONS';
+export const INTERVAL_OPTIONS = 'SCHEDULE_INTERVAL_OPTIONS';
+export const TIMEOUT_OPTIONS = 'SCHEDULE_TIMEOUT_OPTIONS';
 /** A shorter interval is a poll, for which an uneven gap does not matter. */
 const POLL_MAX_MS = 5000;
 

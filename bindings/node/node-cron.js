@@ -5,8 +5,8 @@
 const { openFrames, reserveFrame } = require('./supervision/current.js');
 const { configError, tell } = require('./common/error.js');
 const { failure } = require('./supervision/interruption.js');
-const { checkNodeCron } = require('./jobs/node-cron-checks.js');
 const { Tasks } = require('./jobs/node-cron-tasks.js');
+const { checkNodeCron } = require('./jobs/node-cron-checks.js');
 const { SCHEDULER, failedAt } = require('./jobs/once.js');
 const { shown } = require('./common/values.js');
 

@@ -1,22 +1,27 @@
 /**
  * Both ends of one `@RunOnLeader` or `@RunOnOwner` method. It is served under two names. The plain one takes a list of
  * arguments, from any language. Nest instances use the other, whose payload and answer are envelopes, and fall back to the
- * plain one where the leader lacks it, as one of 0.4 does.
+ * plain one where the leader lacks it, as one of 0.4 does. A method of a minified class has a third name: see `minified-names.ts`.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { InterrexError, type Key } from 'interrex';
 import { hasCode, hasListedKey } from 'interrex/internal';
 import { REMOTE_METHODS } from '../common/constants.js';
 import { applyOn, type Method } from '../common/instance-state.js';
-import { exploredRegistryOf } from '../supervision/leader-only.js';
+import { registryOf } from '../supervision/leader-only.js';
 import { copyIdentity } from '../common/metadata.js';
 import type { ElectionRegistry } from '../election/registry.js';
-import { packArguments, packError, unpackArguments, unpackError } from './remote-data.js';
-import { type Envelope, fromEnvelope, toEnvelope } from './remote-values.js';
+import { shared } from '../common/shared.js';
+import { type Identity, identityOf, mayBeMinified } from './minified-names.js';
+import { packArguments, unpackArguments } from './remote-data.js';
+import { packError, unpackError } from './remote-errors.js';
+import { type Classes, type Envelope, unwrap, wrapArguments, wrapResult } from './remote-values.js';
 import { RemoteWarnings } from './remote-warnings.js';
-import { loadTransformer } from './serializer-rules.js';
+import { loadTransformer } from './transformer.js';
 
 const ENVELOPE_SUFFIX = '()';
+/** A leader of 0.5, which would not compare the class, has no handler of this name. */
+const VERIFIED_SUFFIX = '(#)';
 
 interface Declaration {
   readonly decorator: string;
@@ -30,14 +35,27 @@ interface Declaration {
   readonly name?: string;
   readonly timeout?: number;
   readonly quiet?: boolean;
+  readonly classes?: Record<string, { prototype: object }>;
 }
 
-/** `inner`: the decorators above ours have already run, on the caller. */
-type Request = Envelope & { inner?: true };
+interface Request extends Envelope {
+  /** The decorators above ours have already run, on the caller. */
+  readonly inner?: true;
+  /** The keys of the caller's option. A caller of 0.5 sends no list. */
+  readonly classes?: string[];
+  /** Of the caller's class, if that may be minified. */
+  readonly digest?: string;
+}
 type Context = { signal: AbortSignal; key?: Key };
 
 /** The method whose outer decorators are running on the instance that serves it. */
 const serving = new AsyncLocalStorage<RemoteMethod | undefined>();
+
+/** By the call's name. Cleared when a lazy module adds a method. */
+const identities = shared(
+  'call-identities',
+  () => new WeakMap<ElectionRegistry, Map<string, Identity>>(),
+);
 
 /** Those of base classes included. */
 export function remoteMethodsOf(target: object | null | undefined): RemoteMethod[] {
@@ -49,11 +67,13 @@ export function remoteMethodsOf(target: object | null | undefined): RemoteMethod
 export class RemoteMethod {
   readonly where: string;
   readonly warnings: RemoteWarnings;
+  private readonly classes: Classes;
   /** The method with the decorators above ours, if it has any. */
   private outer: Method | undefined;
 
   constructor(readonly declared: Declaration) {
-    const { decorator, owner, key, quiet } = declared;
+    const { decorator, owner, key, quiet, classes = {} } = declared;
+    this.classes = new Map(Object.entries(classes).map(([name, it]) => [name, it.prototype]));
     this.where = `${decorator} on ${owner.constructor.name}.${key}`;
     this.warnings = new RemoteWarnings(this.where, quiet ?? false);
   }
@@ -64,7 +84,9 @@ export class RemoteMethod {
       return serving.run(undefined, () => this.declared.inner.apply(instance, args));
     return this.forward(instance, args, this.outer && { inner: true }, () => {
       const { payload, signal } = packArguments(args);
-      return this.ask(instance, args[0], '', payload, signal).catch(unpackError);
+      return this.ask(instance, args[0], '', payload, signal).catch((error: unknown) =>
+        unpackError(error, this.classes),
+      );
     });
   }
 
@@ -88,13 +110,24 @@ export class RemoteMethod {
       group === undefined
         ? registry.named(election, where)
         : registry.namedGroup(group, where).partitions;
+    identities.delete(registry);
+    const identity = this.identityOn(instance, registry);
+    if (identity && (identity.isAmbiguous || instance.constructor.name.length < 3))
+      this.warnings.ofMinifiedName(name);
+    const handler = (mustVerify: boolean) => async (request: Request, context: Context) => {
+      await loaded;
+      const own = identity && this.identityOn(instance, registry);
+      if ((mustVerify || own?.isAmbiguous) && own?.digest !== request.digest)
+        throw this.otherBuild(name);
+      const result = await this.run(instance, unwrap(request), context, request.inner);
+      const { classes } = request;
+      const common = classes && new Map([...this.classes].filter(([it]) => classes.includes(it)));
+      return wrapResult(result, common, (lost) => this.warnings.ofResult(lost));
+    };
     try {
       target.handle(name, (payload: unknown, context) => this.run(instance, payload, context));
-      target.handle(name + ENVELOPE_SUFFIX, async (request: Request, context) => {
-        await loaded;
-        const result = await this.run(instance, fromEnvelope(request), context, request.inner);
-        return toEnvelope(result, (lost) => this.warnings.ofResult(lost));
-      });
+      target.handle(name + ENVELOPE_SUFFIX, handler(false));
+      if (identity) target.handle(name + VERIFIED_SUFFIX, handler(true));
     } catch (error) {
       if (!hasCode(error, 'STATE')) throw error;
       throw new InterrexError(
@@ -117,8 +150,8 @@ export class RemoteMethod {
       this.warnings.refuseStream(result);
       return result;
     } catch (error) {
-      this.warnings.ofError(error);
-      return packError(error);
+      if (!(await packError(error, this.classes))) this.warnings.ofError(error);
+      throw error;
     }
   }
 
@@ -128,12 +161,46 @@ export class RemoteMethod {
     flags: Request | undefined,
     fallBack: () => unknown,
   ): Promise<unknown> {
+    const registry = this.registryOf(instance);
+    // A hybrid application gets messages before its hooks have run.
+    if (!registry.explored) await loadTransformer();
     this.warnings.ofCall();
     const { payload, signal } = packArguments(args);
-    const request = { ...toEnvelope(payload, (lost) => this.warnings.ofArgument(lost)), ...flags };
-    return this.ask(instance, args[0], ENVELOPE_SUFFIX, request, signal).then(
-      (answer) => fromEnvelope(answer as Envelope),
-      (error: unknown) => (hasCode(error, 'NO_HANDLER') ? fallBack() : unpackError(error)),
+    const { digest, isAmbiguous } = this.identityOn(instance, registry) ?? {};
+    const envelope = wrapArguments(payload, (lost) => this.warnings.ofArgument(lost));
+    const request: Request = { ...envelope, ...flags, classes: [...this.classes.keys()], digest };
+    const suffix = isAmbiguous ? VERIFIED_SUFFIX : ENVELOPE_SUFFIX;
+    return this.ask(instance, args[0], suffix, request, signal).then(
+      (answer) => unwrap(answer as Envelope, this.classes),
+      (error: unknown) => {
+        if (!hasCode(error, 'NO_HANDLER')) return unpackError(error, this.classes);
+        if (isAmbiguous) throw this.otherBuild(this.nameOn(instance));
+        return fallBack();
+      },
+    );
+  }
+
+  private registryOf(instance: object): ElectionRegistry {
+    const { decorator, owner, key } = this.declared;
+    return registryOf(instance, `${owner.constructor.name}.${key}`, decorator);
+  }
+
+  /** Undefined if the call's name is the same in every build. */
+  private identityOn(instance: object, registry: ElectionRegistry): Identity | undefined {
+    if (this.declared.name !== undefined || !mayBeMinified(instance)) return undefined;
+    if (!identities.has(registry)) identities.set(registry, new Map());
+    const [known, name] = [identities.get(registry)!, this.nameOn(instance)];
+    const hasMethod = (prototype: object) =>
+      remoteMethodsOf(prototype).some(({ declared }) => declared.key === this.declared.key);
+    if (!known.has(name)) known.set(name, identityOf(instance, hasMethod));
+    return known.get(name);
+  }
+
+  private otherBuild(name: string): InterrexError {
+    return new InterrexError(
+      `the call '${name}' did not run: its class's name looks minified, and may mean another class on the other ` +
+        `instance. Set the option name of ${this.declared.decorator}`,
+      'NO_HANDLER',
     );
   }
 
@@ -144,8 +211,8 @@ export class RemoteMethod {
     payload: unknown,
     signal: AbortSignal | undefined,
   ): Promise<unknown> {
-    const { decorator, owner, key, group, election, timeout } = this.declared;
-    const registry = exploredRegistryOf(instance, `${owner.constructor.name}.${key}`, decorator);
+    const { group, election, timeout } = this.declared;
+    const registry = this.registryOf(instance);
     const call = [this.nameOn(instance) + suffix, payload, { timeout, signal }] as const;
     return group === undefined
       ? registry.named(election, this.where).ask(...call)

@@ -31,22 +31,33 @@ export class RemoteWarnings {
     this.once('argument', `an argument's ${name} arrives without its class. Pass plain data`);
   }
 
-  ofResult({ name, hasMethods, hasRules }: LostClass): void {
-    if (hasRules && !hasMethods) return;
+  ofResult({ name, hasMethods, hasRules, isSubclass }: LostClass): void {
+    // For @SerializeOptions({ type: Base }), Nest would apply only the rules of the base class.
+    if (hasRules && !hasMethods && !isSubclass) return;
     this.once(
       'result',
-      `the result's ${name} arrives without its class. Return plain data, and create the ${name} in the caller`,
+      `the result's ${name} arrives without its class. Return plain data, or list a class of your own in the option classes`,
     );
   }
 
   ofError(error: unknown): void {
     if (!(error instanceof Error) || error instanceof InterrexError) return;
     const { name } = error.constructor;
-    if (name in globalThis || Reflect.get(common, name) === error.constructor) return;
+    if (name in globalThis) return;
     this.once(
       'error',
       `its ${name} arrives without its class, so instanceof and @Catch(${name}) do not match it. ` +
-        "Throw one of Nest's exceptions, or convert the error by its name or code in the caller",
+        "Throw one of Nest's exceptions, or list the class in the option classes",
+    );
+  }
+
+  /** `quiet` does not cover this, since it is about what cannot travel. */
+  ofMinifiedName(name: string): void {
+    if (this.logged.has(name)) return;
+    this.logged.add(name);
+    new common.Logger(LOG_CONTEXT).warn(
+      `${this.where}: the call's name '${name}' looks minified, so calls between two builds can fail during a deploy. ` +
+        'Set the option name, or have the bundler keep class names.',
     );
   }
 
@@ -68,6 +79,12 @@ export class RemoteWarnings {
   }
 }
 
+/** A minified build keeps only the names of its methods. */
+function isClsService({ name, token }: Provider): boolean {
+  const has = (method: string) => typeof token === 'function' && method in Object(token.prototype);
+  return name === 'ClsService' || ['runWith', 'enterWith', 'getId'].every(has);
+}
+
 /** By tokens alone. Monitoring libraries provide an `AsyncLocalStorage` too, so that counts only where it is injected. */
 export function usesContext(provider: Provider, all: Provider[]): boolean {
   const dependencies = new Set([provider]);
@@ -75,7 +92,6 @@ export function usesContext(provider: Provider, all: Provider[]): boolean {
     for (const dependency of it.getCtorMetadata() ?? [])
       if (dependency) dependencies.add(dependency);
   return (
-    all.some(({ name }) => name === 'ClsService') ||
-    [...dependencies].some(({ token }) => token === AsyncLocalStorage)
+    all.some(isClsService) || [...dependencies].some(({ token }) => token === AsyncLocalStorage)
   );
 }

@@ -18,7 +18,14 @@ export interface RunOnLeaderOptions {
   timeout?: number;
   /** True: no warning is logged about a class or a context that cannot travel with the call. */
   quiet?: boolean;
+  /**
+   * The classes of the result, its nested objects and the method's errors, as in `{ User, Address }`. Their instances arrive
+   * with their methods and serializer rules. All instances must agree on the keys.
+   */
+  classes?: Record<string, { prototype: object }>;
 }
+
+const BUILT_IN: unknown[] = [Date, Map, Set, RegExp, URL, Reflect.getPrototypeOf(Uint8Array)];
 
 export type RunOnOwnerOptions = Omit<RunOnLeaderOptions, 'election'>;
 
@@ -48,7 +55,13 @@ function runRemotely(
   group: string | undefined,
   options: RunOnLeaderOptions,
 ): AsyncMethodDecorator {
-  const known = [...(group === undefined ? ['election'] : []), 'name', 'timeout', 'quiet'];
+  const known = [
+    ...(group === undefined ? ['election'] : []),
+    'name',
+    'timeout',
+    'quiet',
+    'classes',
+  ];
   return (owner, key, descriptor) => {
     checkOptions(`${decorator} on ${owner.constructor.name}.${String(key)}`, options, known);
     const inner = replaceMethod(decorator, owner, key, descriptor, (instance, args) =>
@@ -68,6 +81,19 @@ function checkOptions(where: string, options: RunOnLeaderOptions, known: string[
   const unknown = Object.keys(options).find((key) => !known.includes(key));
   if (unknown !== undefined)
     throw new TypeError(`${where} has no option ${unknown}: its options are ${known.join(', ')}`);
+  const { classes = {} } = options;
+  if (typeof classes !== 'object' || classes === null || Array.isArray(classes))
+    throw new TypeError(`${where}: classes must be an object, as in { User, Address }`);
+  for (const [name, type] of Object.entries(classes)) {
+    if (typeof type !== 'function' || !Reflect.get(type, 'prototype'))
+      throw new TypeError(
+        `${where}: classes.${name} is not a class. If it is undefined, look for a circular import`,
+      );
+    if (BUILT_IN.some((it) => it === type || Object.prototype.isPrototypeOf.call(it, type)))
+      throw new TypeError(
+        `${where}: classes.${name} does not keep its content in fields, so it cannot be listed`,
+      );
+  }
 }
 
 /** For a request-scoped or transient class. */

@@ -1,17 +1,18 @@
 /**
- * Carries the effect of class-transformer's decorators to another instance. A class does not survive JSON, so the sender
- * notes which fields its serializer would omit or change, and the receiver gives its copy rules with the same effect.
- * Code on the receiver still reads every field, as it would from the original.
+ * The effect of class-transformer's decorators on an instance whose class is not declared. The sender notes which fields its
+ * serializer would omit or change, and `received-rules.ts` gives the copy rules with that effect. In doubt, a field is hidden.
  */
-import { isDeepStrictEqual, types } from 'node:util';
-import { Logger } from '@nestjs/common';
-import { LOG_CONTEXT } from '../common/constants.js';
-
-type Fields = Record<string, unknown>;
-type Transformer = Pick<
-  typeof import('class-transformer'),
-  'classToPlain' | 'Exclude' | 'Expose' | 'Transform'
->;
+import { isDeepStrictEqual } from 'node:util';
+import {
+  type Hidden,
+  hiddenPaths,
+  isStrict,
+  type Mode,
+  MODES,
+  PROBES,
+  viewsOf,
+} from './serializer-modes.js';
+import { type Fields, isObject, serialized, transformer } from './transformer.js';
 
 export interface Rules {
   readonly excluded: string[];
@@ -19,30 +20,24 @@ export interface Rules {
   readonly exposed: string[];
   /** The serialized value of each field that has another. */
   readonly changed: Fields;
+  /** The fields that depend on a route's options. A member of 0.5 neither sends nor reads this. */
+  readonly hidden?: Record<string, Hidden>;
+  /** The names that `@Expose({ name })` gives. */
+  readonly renamed?: string[];
+  /** Set by the receiver. `hidden` then has whole fields only, and nested objects keep their own rules. */
+  readonly isFromOldLeader?: true;
 }
 
-let transformer: Transformer | undefined;
-let loading: Promise<void> | undefined;
-
-/** The package is optional. An application without it has no such decorators. */
-export function loadTransformer(): Promise<void> {
-  const load = async () => {
-    try {
-      if (typeof require !== 'function') transformer = await import('class-transformer');
-      // eslint-disable-next-line @typescript-eslint/no-require-imports -- Jest can't import() in what it requires
-      else transformer = require('class-transformer') as Transformer;
-    } catch {
-      // Each class that then loses its rules is named in a warning.
-    }
-  };
-  return (loading ??= load());
+export function isEmpty({ excluded, exposed, changed, hidden }: Rules): boolean {
+  return excluded.length + exposed.length + Object.keys({ ...changed, ...hidden }).length === 0;
 }
 
 /** @param json - what JSON takes from the instance: the result of its `toJSON`, or the instance itself */
 export function rulesOf(instance: object, json: object): Rules | undefined {
   if (transformer === undefined) return undefined;
   const plain = serialized(instance) as Fields | undefined;
-  const exposed = Object.keys(serialized(instance, { excludeExtraneousValues: true }) ?? {});
+  const views = new Map(MODES.map((mode) => [mode, viewsOf(instance, mode)]));
+  const exposed = Object.keys(views.get('extraneous')![0]!);
   const sent: Fields = { ...json };
   // The serializer ignores toJSON, which should keep its effect on a class without rules.
   const hasNoRules =
@@ -50,99 +45,102 @@ export function rulesOf(instance: object, json: object): Rules | undefined {
   const kept = hasNoRules ? undefined : plain;
   const isDropped = (key: string) =>
     sent[key] === undefined ? !Object.hasOwn(kept!, key) : kept![key] === undefined;
-  const excluded = kept ? Object.keys(sent).filter(isDropped) : excludedKeys(instance, json);
-  const changed = Object.entries(kept ?? {}).filter(
-    ([key, value]) => value !== undefined && !isDeepStrictEqual(value, serialized(sent[key])),
+  const excluded = Object.keys(sent).filter(
+    kept ? isDropped : (key) => isExcluded(instance, key) || (!plain && isMasked(instance, key)),
   );
-  const isEmpty = excluded.length + exposed.length + changed.length === 0;
-  return isEmpty ? undefined : { excluded, exposed, changed: Object.fromEntries(changed) };
-}
-
-/** Undefined if a rule throws, as one that parses requests may. */
-function serialized(value: unknown, options = {}, keepsClasses = true): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  try {
-    return transformer!.classToPlain(dataOf(value, keepsClasses, []), options); // the name that every version has
-  } catch {
-    return undefined;
-  }
-}
-
-/** Without function-valued fields, which the serializer would call. What needs no change is not copied. */
-function dataOf(value: unknown, keepsClasses: boolean, path: unknown[]): unknown {
-  if (typeof value === 'function') return undefined;
-  if (Object(value) !== value || types.isDate(value) || ArrayBuffer.isView(value)) return value;
-  if (path.includes(value)) throw new RangeError('a cycle');
-  const fields = Object.entries(value as Fields).map(
-    ([key, field]) => [key, dataOf(field, keepsClasses, [...path, value])] as const,
-  );
-  if (keepsClasses && fields.every(([key, field]) => Object.is(field, (value as Fields)[key])))
-    return value;
-  if (Array.isArray(value)) return fields.map(([, field]) => field);
-  return Object.setPrototypeOf(
-    Object.fromEntries(fields),
-    Object.getPrototypeOf(keepsClasses ? value : {}),
-  );
-}
-
-/** Tries the class on placeholders. A field whose rule throws has been read, so it is not excluded. */
-function excludedKeys(instance: object, json: object): string[] {
-  return Object.keys(json).filter((key) => {
-    const probe: unknown = Object.setPrototypeOf({ [key]: '' }, Reflect.getPrototypeOf(instance));
-    const plain = serialized(probe);
-    return plain !== undefined && !Object.hasOwn(Object(plain), key);
-  });
-}
-
-/** For each changed field of a received object: its JSON on arrival, and its serialized value. */
-const received = new WeakMap<object, Map<string, { json: string; value: unknown }>>();
-/** By the names in their rules. */
-const prototypes = new Map<string, object>();
-
-export function applyRules(object: object, { excluded, exposed, changed }: Rules): void {
-  if (transformer === undefined) return;
-  const names = [excluded, exposed, Object.keys(changed)] as const;
-  const id = JSON.stringify(names);
-  if (!prototypes.has(id)) prototypes.set(id, createPrototype(transformer, ...names));
-  Object.setPrototypeOf(object, prototypes.get(id)!);
-  // A field that JSON has dropped must keep its rule if this object travels on.
-  for (const key of [...excluded, ...Object.keys(changed)].filter(
-    (it) => !Object.hasOwn(object, it),
-  ))
-    Object.defineProperty(object, key, { enumerable: true, writable: true, configurable: true });
-  const jsonOf = (key: string) => JSON.stringify((object as Fields)[key]);
-  received.set(
-    object,
-    new Map(Object.entries(changed).map(([key, value]) => [key, { json: jsonOf(key), value }])),
-  );
-}
-
-function createPrototype(
-  { Exclude, Expose, Transform }: Transformer,
-  excluded: string[],
-  exposed: string[],
-  changed: string[],
-): object {
-  const { prototype } = class RemoteObject {};
-  for (const key of excluded) Exclude({ toPlainOnly: true })(prototype, key);
-  for (const key of exposed) Expose()(prototype, key);
-  // In every direction: for @SerializeOptions({ type }), the serializer first makes a copy, which is not in `received`.
-  for (const key of changed) Transform(serializerOf(key))(prototype, key);
-  return prototype;
-}
-
-function serializerOf(key: string) {
-  let hasWarned = false;
-  return ({ obj, value }: { obj: Fields; value: unknown }): unknown => {
-    const rule = received.get(obj)?.get(key);
-    if (rule === undefined) return value;
-    if (JSON.stringify(obj[key]) === rule.json) return rule.value;
-    if (!hasWarned)
-      new Logger(LOG_CONTEXT).warn(
-        `the field ${key} is left out: it has changed since a remote call, and its @Transform or @Type did not ` +
-          'travel with it. Create the instance where it is changed, with plainToInstance().',
+  const changed: [string, unknown][] = [];
+  const hidden: [string, Hidden][] = [];
+  for (const [key, value] of Object.entries(kept ?? sent)) {
+    if (value === undefined || excluded.includes(key)) continue;
+    const isAsSent = isDeepStrictEqual(plain?.[key], serialized(sent[key]));
+    if (kept && !isAsSent) changed.push([key, value]);
+    const modes = MODES.filter((mode) =>
+      mode === 'underscore'
+        ? kept && !key.startsWith('_')
+        : !isStrict(mode) || exposed.includes(key),
+    );
+    const shown = (mode: Mode) => views.get(mode)!.map((view) => view[key]);
+    const followsOwnRules = (mode: Mode) =>
+      isDeepStrictEqual(
+        shown(mode),
+        PROBES[mode].map((it) => serialized(sent[key], it)),
       );
-    hasWarned = true;
-    return undefined;
+    if (isAsSent && modes.every(followsOwnRules)) continue;
+    const pathsIn = (mode: Mode) => {
+      if (plain === undefined) {
+        const alone = withOnly(instance, { [key]: (instance as Fields)[key] });
+        const usual = serialized(alone);
+        return viewsOf(alone, mode).every((view) => isDeepStrictEqual(view, usual)) ? [] : [[]];
+      }
+      if (kept || isAsSent) return hiddenPaths(plain[key], shown(mode), mode);
+      // toJSON may have made this value from any field.
+      return views.get(mode)!.every((view) => isDeepStrictEqual(view, plain)) ? [] : [[]];
+    };
+    const paths = modes.map((it) => [it, pathsIn(it)] as const).filter(([, it]) => it.length > 0);
+    if (isAsSent || paths.length > 0) hidden.push([key, Object.fromEntries(paths)]);
+  }
+  const renamed = changed.map(([key]) => key).filter((key) => isNewName(instance, key));
+  return {
+    excluded,
+    exposed,
+    changed: Object.fromEntries(changed),
+    hidden: Object.fromEntries(hidden),
+    ...(renamed.length > 0 && { renamed }),
   };
+}
+
+const isNewName = (instance: object, key: string) => (instance as Fields)[key] === undefined;
+
+function withOnly(instance: object, fields: Fields): object {
+  return Object.setPrototypeOf(fields, Reflect.getPrototypeOf(instance));
+}
+
+const serializedAs = (instance: object, fields: Fields) =>
+  serialized(withOnly(instance, fields)) as Fields | undefined;
+
+/** Tries the class on a placeholder. A field whose rule throws has been read, so it is not excluded. */
+function isExcluded(instance: object, key: string): boolean {
+  const plain = serializedAs(instance, { [key]: '' });
+  return plain !== undefined && !Object.hasOwn(plain, key);
+}
+
+/** For an instance on which some rule throws. True also if that rule keeps this field from being tried alone. */
+function isMasked(instance: object, key: string): boolean {
+  const value = (instance as Fields)[key];
+  const plain = serializedAs(instance, { [key]: value });
+  return plain ? !isDeepStrictEqual(plain[key], serialized(value)) : !serializedAs(instance, {});
+}
+
+/** A caller of 0.5 cannot hide a field on some routes only. */
+export function forOldCaller({ excluded, exposed, changed, hidden = {} }: Rules): Rules {
+  const depends = Object.keys(hidden).filter((key) => hidden[key]!.version || hidden[key]!.groups);
+  return {
+    excluded: [...excluded, ...depends],
+    exposed: exposed.filter((key) => !hidden[key]?.extraneous && !hidden[key]?.excludeAll),
+    changed,
+  };
+}
+
+/** A leader of 0.5 does not say what depends on a route's options, so everything that can is hidden. */
+export function fromOldLeader(rules: Rules, object: object, withRules: Set<unknown>): Rules {
+  const lacksRules = (value: unknown): boolean =>
+    Array.isArray(value) ? value.some(lacksRules) : isObject(value) && !withRules.has(value);
+  const hidden = Object.entries({ ...object, ...rules.changed }).map(([key, value]) => {
+    const ofField: Mode[] = rules.exposed.includes(key) ? ['groups', 'version'] : ['groups'];
+    const modes = lacksRules(value) ? MODES.filter((it) => it !== 'underscore') : ofField;
+    return [key, Object.fromEntries(modes.map((mode) => [mode, [[]]]))];
+  });
+  const renamed = Object.keys(rules.changed).filter((key) => isNewName(object, key));
+  return { ...rules, hidden: Object.fromEntries(hidden), renamed, isFromOldLeader: true };
+}
+
+/** The fields that the class hides or masks, on all routes or for a version or a group. */
+export function protectedKeys(instance: object): string[] {
+  const rules = rulesOf(instance, instance);
+  if (rules === undefined) return [];
+  const { excluded, changed } = forOldCaller(rules);
+  const isChanged = (key: string) =>
+    Object.hasOwn(changed, key) &&
+    JSON.stringify(changed[key]) !== JSON.stringify((instance as Fields)[key]);
+  return Object.keys(instance).filter((key) => excluded.includes(key) || isChanged(key));
 }

@@ -16,6 +16,7 @@ import {
 import { HttpAdapterHost, ModuleRef } from '@nestjs/core';
 import type { Election } from 'interrex';
 import { FAIL_OVER_SECONDS } from '../common/constants.js';
+import { microservices } from '../common/microservices.js';
 import { electionIn } from '../supervision/leader-only.js';
 
 /** What a refused caller gets: the body of an HTTP answer, or the error of a microservice's. */
@@ -80,11 +81,4 @@ function refusalOf(election: Election): Refusal {
         : `Only the leader of ${name} serves this, which is ${leader}`,
     leader,
   };
-}
-
-/** Loaded where a message has come, which is where it is installed; in the way in which this file was. */
-async function microservices(): Promise<typeof import('@nestjs/microservices')> {
-  if (typeof require !== 'function') return import('@nestjs/microservices');
-  // eslint-disable-next-line @typescript-eslint/no-require-imports -- Jest can't import() in what it requires
-  return require('@nestjs/microservices') as typeof import('@nestjs/microservices');
 }

@@ -61,23 +61,15 @@ function nameOf(instance: object | null | undefined): string {
 }
 
 export function electionOf(instance: object, where: string, name: string | undefined): Election {
-  return exploredRegistryOf(instance, where).named(name, `${where} is @LeaderOnly and`);
-}
-
-export function exploredRegistryOf(
-  instance: object,
-  where: string,
-  decorator = '@LeaderOnly',
-): ElectionRegistry {
-  const registry = registryOf(instance, where, decorator);
+  const registry = registryOf(instance, where);
   if (!registry.explored) {
     throw new InterrexError(
-      `${where} is ${decorator}, and its application has not been initialized: ` +
+      `${where} is @LeaderOnly, and its application has not been initialized: ` +
         `await init() after compile() or create(), and then call it. ${IN_TESTS} needs no init().`,
       'STATE',
     );
   }
-  return registry;
+  return registry.named(name, `${where} is @LeaderOnly and`);
 }
 
 export function registryOf(

@@ -1,0 +1,118 @@
+/** Gives a received object the serializer's rules that its sender has noted. Code still reads every field. */
+import { Logger } from '@nestjs/common';
+import type { TransformFnParams } from 'class-transformer';
+import { LOG_CONTEXT } from '../common/constants.js';
+import { isExact, type Mode, modesOf, without } from './serializer-modes.js';
+import { isEmpty, type Rules } from './serializer-rules.js';
+import { type Fields, IS_PROBE, isObject, serialized, transformer } from './transformer.js';
+
+/** For each received object: its rules, and the JSON that its changed fields had on arrival. */
+const received = new WeakMap<object, { rules: Rules; json: Map<string, string> }>();
+/** By the names in their rules. */
+const prototypes = new Map<string, object>();
+
+/** The `constructor` of an otherwise plain copy. `excludeExtraneousValues` empties an instance, but not a plain object. */
+export class Undecorated {}
+
+export function applyRules(object: object, rules: Rules): void {
+  if (transformer === undefined) return;
+  if (isEmpty(rules)) {
+    if (!Object.hasOwn(object, 'constructor'))
+      Object.defineProperty(object, 'constructor', {
+        value: Undecorated,
+        writable: true,
+        configurable: true,
+      });
+    return;
+  }
+  const { excluded, exposed, hidden = {} } = rules;
+  const changed = Object.keys(rules.changed);
+  const transformed = Object.keys({ ...rules.changed, ...hidden }).map(
+    (key) => [key, Object.keys(hidden[key] ?? {})] as [string, Mode[]],
+  );
+  Object.setPrototypeOf(object, prototypeFor(excluded, exposed, transformed));
+  // A field that JSON has dropped must keep its rule if this object travels on.
+  for (const key of [...excluded, ...changed].filter((it) => !Object.hasOwn(object, it)))
+    Object.defineProperty(object, key, { enumerable: true, writable: true, configurable: true });
+  const json = new Map(changed.map((key) => [key, JSON.stringify((object as Fields)[key])]));
+  received.set(object, { rules, json });
+}
+
+function prototypeFor(
+  excluded: string[],
+  exposed: string[],
+  transformed: [string, Mode[]][],
+): object {
+  const id = JSON.stringify([excluded, exposed, transformed]);
+  if (prototypes.has(id)) return prototypes.get(id)!;
+  const { Exclude, Expose, Transform } = transformer!;
+  const { prototype } = class RemoteObject {};
+  for (const key of excluded) Exclude({ toPlainOnly: true })(prototype, key);
+  for (const key of exposed) Expose()(prototype, key);
+  // In every direction: for @SerializeOptions({ type }), the serializer first makes a copy, which is not in `received`.
+  for (const [key, modes] of transformed) Transform(serializerOf(key, modes))(prototype, key);
+  prototypes.set(id, prototype);
+  return prototype;
+}
+
+function serializerOf(key: string, dependsOn: Mode[]) {
+  let hasWarned = false;
+  const warn = (problem: string): undefined => {
+    if (!hasWarned)
+      new Logger(LOG_CONTEXT).warn(
+        `the field ${key} is left out${problem}. List its class in the option classes of the remote method.`,
+      );
+    hasWarned = true;
+  };
+  return ({ obj, value, options }: TransformFnParams): unknown => {
+    const modes = options ? modesOf(options) : dependsOn; // early versions pass no options
+    const hiding = modes.filter((mode) => dependsOn.includes(mode));
+    const warnOfOptions = () =>
+      IS_PROBE in Object(options)
+        ? undefined
+        : warn(
+            ", or a part of it is: the route's serializer options may hide it, and its class did not travel with the call",
+          );
+    const { rules, json } = received.get(obj) ?? {};
+    if (!rules || !json) return hiding.length > 0 ? warnOfOptions() : value;
+    if (json.has(key) && JSON.stringify(obj[key]) !== json.get(key))
+      return warn(
+        ': it has changed since a remote call, and its @Transform or @Type did not travel with it',
+      );
+    if (rules.isFromOldLeader && hiding.length > 0) return warnOfOptions();
+    if (!json.has(key) && (modes.length === 0 || rules.isFromOldLeader)) return value;
+    const usual = json.has(key) ? rules.changed[key] : serialized(obj[key]);
+    const prefixes = (options?.excludePrefixes ?? []).filter(
+      (it) => it !== '_' || rules.isFromOldLeader,
+    );
+    if (
+      prefixes.some((it) =>
+        formerNames(rules, key, obj[key], usual).some((name) => name.startsWith(it)),
+      )
+    )
+      return warnOfOptions();
+    if (!hiding.every(isExact)) warnOfOptions();
+    const shown = without(
+      usual,
+      hiding.flatMap((mode) => rules.hidden![key]![mode]!),
+    );
+    return modes.includes('excludeAll') && rules.hidden ? exposing(shown) : shown;
+  };
+}
+
+/** The names that a field or its parts may have had before `@Expose({ name })`. `excludePrefixes` goes by those. */
+function formerNames(rules: Rules, key: string, raw: unknown, usual: unknown): string[] {
+  if (rules.renamed?.includes(key)) return rules.excluded;
+  const namesIn = (value: unknown): string[] =>
+    isObject(value) ? Object.entries(value).flatMap(([name, it]) => [name, ...namesIn(it)]) : [];
+  const [before, after] = [new Set(namesIn(raw)), new Set(namesIn(usual))];
+  return [...after].every((it) => before.has(it)) ? [] : [...before].filter((it) => !after.has(it));
+}
+
+/** The serializer runs again on what a rule returns, and `excludeAll` would empty its plain objects. */
+function exposing(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(exposing);
+  if (!isObject(value)) return value;
+  const copy = Object.fromEntries(Object.entries(value).map(([key, it]) => [key, exposing(it)]));
+  return Object.setPrototypeOf(copy, prototypeFor([], Object.keys(copy), []));
+}

@@ -1,0 +1,85 @@
+/** A remote method's error arrives as the nearest of its classes that the method declares or that Nest exports. */
+import * as common from '@nestjs/common';
+import { InterrexError } from 'interrex';
+import { setDetails } from 'interrex/internal';
+import { prototypeChain } from '../common/metadata.js';
+import { microservices } from '../common/microservices.js';
+import type { Classes } from './remote-values.js';
+
+interface Details {
+  isHttp?: true;
+  status?: number;
+  response?: string | object;
+  /** Absent if it is the error's name. */
+  httpClass?: string;
+  rpcClass?: string;
+  rpcError?: unknown;
+  declaredClass?: string;
+}
+
+const known = new WeakMap<object, Classes>();
+
+/** By the names of the exports, which a minifier keeps. */
+function errorsOf(exports: object): Classes {
+  if (!known.has(exports)) {
+    const all = Object.entries(exports).map(([name, it]) => [name, it?.prototype] as const);
+    known.set(exports, new Map(all.filter(([name, it]) => it && name.endsWith('Exception'))));
+  }
+  return known.get(exports)!;
+}
+
+const loadRpc = () => microservices().catch(() => undefined);
+
+/** Adds what the caller needs to rebuild the error. Resolves with whether its own class arrives. */
+export async function packError(error: unknown, classes: Classes): Promise<boolean> {
+  if (typeof error !== 'object' || error === null) return true;
+  const chain = [...prototypeChain(Reflect.getPrototypeOf(error))];
+  let keepsClass = false;
+  const nearest = (among: Classes) => {
+    const [found] = chain.flatMap((own) => [...among].filter(([, it]) => it === own));
+    keepsClass ||= found?.[1] === chain[0];
+    return found?.[0];
+  };
+  const details: Details = { declaredClass: nearest(classes) };
+  if (error instanceof common.HttpException) {
+    Object.assign(details, {
+      isHttp: true,
+      status: error.getStatus(),
+      response: error.getResponse(),
+    });
+    const name = nearest(errorsOf(common));
+    if (name !== error.name) details.httpClass = name;
+  } else if ('getError' in error) {
+    const rpc = await loadRpc();
+    const held = rpc && error instanceof rpc.RpcException ? error.getError() : undefined;
+    // The objects on a wrapped Error often hold credentials, so it stays an internal error.
+    if (!(held instanceof Error)) details.rpcError = held;
+    if (rpc && (held === error || !(held instanceof Error)))
+      details.rpcClass = nearest(errorsOf(rpc));
+  }
+  setDetails(error as Error, details);
+  return keepsClass;
+}
+
+/** Rejects with the method's error if the call failed with one, and otherwise with the call's. */
+export async function unpackError(error: unknown, classes: Classes): Promise<never> {
+  if (!(error instanceof InterrexError) || error.code !== 'HANDLER_FAILED') throw error;
+  const cause = error.cause as Error & Details;
+  const { name, message, stack } = cause;
+  const { isHttp, httpClass, rpcClass, rpcError, declaredClass, ...fields } = cause;
+  const rpc = rpcClass === undefined ? undefined : await loadRpc();
+  let rebuilt: Error = cause;
+  let prototype: object | undefined =
+    name === 'InterrexError' ? InterrexError.prototype : undefined;
+  if (isHttp) {
+    rebuilt = new common.HttpException(cause.response ?? message, cause.status!);
+    prototype = errorsOf(common).get(httpClass ?? name);
+  } else if (rpc) {
+    rebuilt = new rpc.RpcException((rpcError as object | undefined) ?? message);
+    prototype = errorsOf(rpc).get(rpcClass!);
+  }
+  delete cause.declaredClass;
+  Object.assign(rebuilt, fields, { name, message, stack });
+  prototype = classes.get(declaredClass!) ?? prototype;
+  throw prototype ? Object.setPrototypeOf(rebuilt, prototype) : rebuilt;
+}

@@ -129,6 +129,25 @@ static void a_transfer_names_its_successor(void **state)
     assert_true(driver_asks(d, IRX_OP_CLAIM));
 }
 
+static void a_dead_standby_costs_a_lease_and_three_heartbeats(void **state)
+{
+    (void)state;
+    irx_engine_options options = driver_options();
+    options.heartbeat_ns = 100 * MS;
+    driver_free(d);
+    d = driver_new(&options);
+    driver_lead(d);
+    driver_add_member(d, id_of(2), 90);
+    driver_do(d, IRX_IN_RESIGN);
+    driver_do(d, IRX_IN_TIMEOUT);
+    driver_ok(d);
+    const irx_record record = vacant(8);
+    driver_wait(d, 1740, &record);
+    assert_int_equal(d->op.id, 0);
+    driver_wait(d, 50, &record);
+    assert_true(driver_asks(d, IRX_OP_CLAIM));
+}
+
 /* Gives up term 8, and sees another member lead this term, and leave. */
 static irx_record resign_and_see(uint64_t term)
 {
@@ -290,6 +309,7 @@ int main(void)
         TEST(a_transfer_names_its_successor),
         TEST(a_successor_does_not_rest),
         TEST(an_old_leadership_ends_no_rest),
+        TEST(a_dead_standby_costs_a_lease_and_three_heartbeats),
         TEST(a_rest_is_over_once_another_has_led),
         TEST(a_later_term_names_no_old_successor),
         TEST(alone_there_is_no_pause),

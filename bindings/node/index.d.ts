@@ -49,6 +49,7 @@ export type {
   CommonOptions,
   Credentials,
   ElectionOptions,
+  FailedWork,
   RedisOptions,
   SchemaOptions,
   TlsOptions,

@@ -60,6 +60,8 @@ interface Work {
   isAlone(): boolean;
   /** Counts a failure in the metrics. */
   failed(): void;
+  /** Calls the application's hook, if it has one. It never throws. */
+  onError(error: unknown, kind: api.FailedWork['kind'], name: string): void;
   /** From the ledger as last received. */
   lastSuccess(job: string): number | null;
 }

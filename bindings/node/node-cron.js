@@ -4,11 +4,12 @@
 
 const { openFrames, reserveFrame } = require('./supervision/current.js');
 const { configError, tell } = require('./common/error.js');
-const { failure } = require('./supervision/interruption.js');
+const { failure, isInterruption } = require('./supervision/interruption.js');
 const { Tasks } = require('./jobs/node-cron-tasks.js');
 const { checkNodeCron } = require('./jobs/node-cron-checks.js');
 const { SCHEDULER, failedAt } = require('./jobs/once.js');
 const { shown } = require('./common/values.js');
+const { WORK } = require('./supervision/work.js');
 
 const AS_SCHEDULER = { [SCHEDULER]: { trustLeader: true } };
 
@@ -53,7 +54,9 @@ function endersOf(signal) {
 }
 
 // For a run that ended without an error of its own, as when its task was stopped.
-const UNEXPLAINED = new Error('the task was stopped, or its process died');
+const UNEXPLAINED = Object.assign(new Error('the task was stopped, or its process died'), {
+  code: 'STOPPED',
+});
 
 /** node-cron's own log of a task's error names neither the task nor the tick. */
 function reportFailure(election, { job, tick }, error) {
@@ -124,11 +127,19 @@ function runCoordinator(election, ...ignored) {
       return new Promise((resolve, reject) => {
         const slot = slotOf(election, key);
         const fillFrame = slot?.task?.isInline === false ? undefined : reserveFrame();
+        let ranUnder;
         const work = (leadership) => {
+          ranUnder = leadership;
           resolve(true);
           return begin(key, slot, leadership, fillFrame?.());
         };
-        coordinate(slot, work).then(() => resolve(false), reject);
+        // The ledger has refused the tick, or a run without a ledger has failed.
+        const fail = (error) => {
+          reject(error);
+          if (!ranUnder || !isInterruption(error, ranUnder))
+            election[WORK]?.onError?.(error, 'job', slot?.job ?? key);
+        };
+        coordinate(slot, work).then(() => resolve(false), fail);
       });
     },
     onComplete(key) {

@@ -49,11 +49,11 @@ class TestElection extends Election {
   #rival;
   #isHeld = true;
 
-  constructor({ name = 'testing', label, meta, drainLimit } = {}) {
+  constructor({ name = 'testing', label, meta, drainLimit, onError } = {}) {
     const place = { ...PATIENT, name, namespace: `testing-${randomUUID()}` };
     let handle;
     super(
-      { ...place, label, meta, drainLimit },
+      { ...place, label, meta, drainLimit, onError },
       class extends TestHandle {
         constructor(...core) {
           super(...core);

@@ -10,6 +10,7 @@ const { NOT_STARTED } = require('../jobs/run-now.js');
 const { onAbort } = require('../common/signals.js');
 const { shown } = require('../common/values.js');
 
+/** @import { ErrorHook } from '../supervision/error-hook.js' */
 /** @import { Leadership, Token } from '../index.js' */
 /**
  * @typedef {{ ticket: number, name: string, key: string, from: string, token: Token, isNested: boolean, data: Buffer }} Call
@@ -27,6 +28,7 @@ const { shown } = require('../common/values.js');
  * @typedef {object} Member
  * @property {(call: Call, controller: AbortController) => Work | null | Promise<Work | null>} begin - null: not here
  * @property {(warning: Error) => void} warn
+ * @property {ErrorHook} onError
  */
 
 // irx_call_outcome
@@ -136,8 +138,10 @@ class Handlers {
     } catch (error) {
       if (Object(error)[NOT_STARTED]) return this.#handle.answer(ticket, DECLINED, NOTHING);
       const { signal } = controller;
-      if (signal.aborted && !isInterruption(error, leadership, signal))
+      if (signal.aborted && !isInterruption(error, leadership, signal)) {
+        this.#member.onError(error, 'call', name);
         this.#member.warn(failure(`the call ${shown(name)} was aborted and then failed`, error));
+      }
       const limit = this.#handle.messageMax() - FRAME_HEADER;
       this.#handle.answer(ticket, FAILED, encodeFailure(error, limit));
     } finally {

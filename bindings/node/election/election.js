@@ -71,27 +71,28 @@ class Election extends EventEmitter {
   constructor(options, Handle = native.Handle, within) {
     super();
     const shaped = within?.shaped ?? shape(options);
-    const { url, pairs, meta, stallLimitMs, name, mayLead } = shaped;
+    const { url, pairs, meta, stallLimitMs, name, mayLead, onError } = shaped;
     this.#handle = openHandle(Handle, options, url, pairs);
     this.#events = new Events(() => this.#handle.nextEvent(settledEvent));
     const source = (this[SOURCE] = within?.source ?? randomUUID());
     const publish = (value, as) => this.#conversation.publish(value, writerOf(source, as));
     const target = { source, publish, election: this };
     this.#leaderships = new Leaderships(this.#handle, this.#events, target);
-    this[WORK] = new Work(this.#handle, this.#leaderships, shaped.drainLimitMs);
+    this[WORK] = new Work(this.#handle, this.#leaderships, shaped.drainLimitMs, onError);
     this.#isLeader = this.#handle.isLeader;
     this.#handle.onReady = () => outsideWork(() => this.#drain());
     this.#pulse = within?.pulse ?? new Pulse(stallLimitMs);
     this.#name = name;
     this.#mayLead = mayLead;
     this.#conversation = new Conversation(this.#handle, meta, this.#requests);
-    this.#jobs = new Jobs(this.#handle, this.#requests, this.#leaderships, this);
-    this.#periods = within ? null : new Periods(this, name);
+    this.#jobs = new Jobs(this.#handle, this.#requests, this.#leaderships, this, onError);
+    this.#periods = within ? null : new Periods(this, name, onError);
     this.#locks = new Locks(this.#handle, shaped.drainLimitMs);
     this.#caller = new Caller(this.#handle);
     this.#handlers = new Handlers(this.#handle, {
       begin: within?.beginCall ?? (({ token }) => ({ leadership: this.#leaderships.of(token) })),
       warn: (warning) => tell(this, 'warning', warning),
+      onError,
     });
     this.#caughtUp = new CaughtUp(this.#handle, this.#requests);
     this.#carrier = new Carrier(this.#handle, options.transport);

@@ -139,6 +139,21 @@ interface Login<Text> {
   credentials?: (() => Credentials<Text> | Promise<Credentials<Text>>) | undefined;
 }
 
+/** The background work whose error is passed to `onError`. */
+export interface FailedWork {
+  readonly kind: 'job' | 'feed' | 'work' | 'partition' | 'key' | 'keys' | 'handler' | 'call';
+  /** The name of the job, feed or method, or the partition or key as text. */
+  readonly name: string;
+}
+
+interface ErrorReporting {
+  /**
+   * Is called once with each error of background work, as it was thrown, in addition to events and logs. It is not
+   * awaited, and its own failure is only a process warning.
+   */
+  onError?: ((error: unknown, work: FailedWork) => unknown) | undefined;
+}
+
 /** Carries packets between the members of a `host:` election. */
 export interface Transport {
   /**
@@ -168,6 +183,7 @@ interface Carried {
  */
 export type ElectionOptions<Meta = Json, Text = never> = CommonOptions<Meta, Text> &
   Login<Text> &
+  ErrorReporting &
   Carried &
   ({ url?: string | URL; redis?: never } | { url?: never; redis: RedisOptions<Text> });
 

@@ -8,6 +8,7 @@ const native = require('../native/native.js');
 const { asTls } = require('./connection.js');
 const { checkTransport, withVoters } = require('./carrier.js');
 const { InterrexError, configError } = require('../common/error.js');
+const { errorHookOf } = require('../supervision/error-hook.js');
 const { encodeMeta } = require('../common/json.js');
 const { urlOf } = require('./place.js');
 const { asBoolean, asName, asNumber, asText, converted } = require('../common/settings.js');
@@ -41,6 +42,7 @@ const OPTIONS = [
   ...TABLE.map(({ option }) => option).filter((option) => !option.includes('.')),
   'transport',
   'voters',
+  'onError',
 ];
 
 // By the core's word for what an option takes.
@@ -80,7 +82,7 @@ function metaOf({ meta = null }) {
 }
 
 /**
- * The options as {url, pairs, meta, stallLimitMs, drainLimitMs, name, mayLead}: a URL or null, the core's keys and values in turn, bytes,
+ * The options as {url, pairs, meta, stallLimitMs, drainLimitMs, name, mayLead, onError}: a URL or null, the core's keys and values in turn, bytes,
  * and what the binding itself goes by.
  */
 function shape(given, moreOptions = []) {
@@ -111,7 +113,8 @@ function shape(given, moreOptions = []) {
   pairs.push(...tlsPairs(options, place));
   const mayLead = options.candidate !== false && options.hidden !== true;
   const drainLimitMs = options.drainLimit ?? DRAIN_LIMIT_MS;
-  return { url, pairs, meta, stallLimitMs, drainLimitMs, name: options.name, mayLead };
+  const onError = errorHookOf(options.onError);
+  return { url, pairs, meta, stallLimitMs, drainLimitMs, name: options.name, mayLead, onError };
 }
 
 /** The core's election. What it refuses without the name of an option is where the election is held. */

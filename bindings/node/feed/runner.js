@@ -205,6 +205,7 @@ class Runner {
 
   /** @param {string} next @param {Trouble} trouble @param {unknown} cause @param {number} [attempt] */
   #warn(next, trouble, cause, attempt) {
+    this.#work.onError(cause, 'feed', this.#plan.name);
     const message = withRemedy(`${this.#plan.report.failed}${next}: ${trouble.cause}`, trouble);
     this.#plan.warn(
       Object.assign(new InterrexError(message, 'HANDLER_FAILED'), { cause, attempt }),

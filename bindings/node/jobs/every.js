@@ -15,6 +15,7 @@ const { ScheduleTable } = require('./schedule/table.js');
 const { asNumber } = require('../common/settings.js');
 const { shown } = require('../common/values.js');
 
+/** @import { ErrorHook } from '../supervision/error-hook.js' */
 /** @import { Election, EveryOptions, JobRun, PeriodicJob } from '../index.js' */
 /** @import { ScheduledJob } from '../internal.js' */
 
@@ -42,11 +43,13 @@ class Periods {
   #reminder;
   #election;
   #name;
+  #onError;
 
-  /** @param {Election} election @param {string} name - the election's */
-  constructor(election, name) {
+  /** @param {Election} election @param {string} name - the election's @param {ErrorHook} onError */
+  constructor(election, name, onError) {
     this.#election = election;
     this.#name = name;
+    this.#onError = onError;
   }
 
   /** @param {string} job @param {unknown} ms @param {(run: JobRun) => unknown} fn @param {EveryOptions} options @returns {PeriodicJob} */
@@ -127,6 +130,7 @@ class Periods {
 
   /** @param {string} job @param {any} error */
   #report(job, error) {
+    this.#onError(error, 'job', job);
     const code = error instanceof InterrexError ? error.code : 'SYSTEM';
     const story = `job ${shown(job)} cannot run`;
     tell(this.#election, 'error', code === 'TIMEOUT' ? error : failure(story, error, code));

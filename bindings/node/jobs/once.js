@@ -6,7 +6,12 @@ const { isDate } = require('node:util').types;
 const { checkName, checkOptions, refusal, withTypedErrors } = require('../common/arguments.js');
 const { frameOf, heldLocks } = require('../supervision/current.js');
 const { tell } = require('../common/error.js');
-const { describeThrown, isEnding, lateFailure } = require('../supervision/interruption.js');
+const {
+  describeThrown,
+  isEnding,
+  isInterruption,
+  lateFailure,
+} = require('../supervision/interruption.js');
 const { checkFunction, settle } = require('../supervision/lead.js');
 const { reentered } = require('../locks/locks.js');
 const { Aborts } = require('./aborts.js');
@@ -14,6 +19,7 @@ const { jobOptionNames, readJobOptions, retries } = require('./options.js');
 const { asNumber } = require('../common/settings.js');
 const { shown } = require('../common/values.js');
 
+/** @import { ErrorHook } from '../supervision/error-hook.js' */
 /** @import { AbortHandle } from './aborts.js' */
 /** @import { Frame } from '../supervision/current.js' */
 /** @import { JobRecord, JobRun, Leadership, RunOnceOptions, Token } from '../index.js' */
@@ -91,18 +97,21 @@ class Jobs {
   #requests;
   #leaderships;
   #election;
+  #onError;
 
   /**
    * @param {Handle} handle
    * @param {Requests} requests
    * @param {{ of(token: Token): Leadership }} leaderships
    * @param {import('node:events').EventEmitter} election - emits the warnings
+   * @param {ErrorHook} onError
    */
-  constructor(handle, requests, leaderships, election) {
+  constructor(handle, requests, leaderships, election, onError) {
     this.#handle = handle;
     this.#requests = requests;
     this.#leaderships = leaderships;
     this.#election = election;
+    this.#onError = onError;
     this.aborts = new Aborts(handle);
   }
 
@@ -143,7 +152,12 @@ class Jobs {
         if (!this.#handle.onceEnd(ticket, DONE, !frame?.mayKnowOfLoss) || !retry) return { value };
       } catch (error) {
         const [name, message] = describeThrown(error).map((text) => text.replaceAll('\0', '?'));
-        if (!this.#handle.onceFail(ticket, name, message) || !retry) throw error;
+        // Before the run ends, because that can end the leadership.
+        const isFailure = frame?.run?.reason || !isInterruption(error, leadership);
+        const isRepeated = this.#handle.onceFail(ticket, name, message) && retry;
+        // The application's own runOnce() gets its last error as a rejection.
+        if (isFailure && (isRepeated || SCHEDULER in options)) this.#onError(error, 'job', job);
+        if (!isRepeated) throw error;
         // The ledger reports an abort, and a failure that it repeats.
         if (frame?.run?.reason || !isEnding(leadership)) continue;
         const warning = lateFailure(`the job ${shown(job)}`, error, leadership);

@@ -2,6 +2,7 @@
 import type { Leadership } from '../index.js';
 import type { Ability } from '../partitions/ability.js';
 import type { List } from '../partitions/list.js';
+import type { ErrorHook } from '../supervision/error-hook.js';
 import type { Policy, Problem } from '../supervision/supervisor-types.js';
 import type { Waiters } from '../election/waiters.js';
 import type { Work } from '../supervision/work.js';
@@ -31,6 +32,8 @@ export interface KeyHandler {
 }
 
 export interface KeyGroup {
+  readonly name: string;
+  readonly onError: ErrorHook;
   readonly list: List;
   readonly slices: Slices;
   readonly ability: Ability;
@@ -45,6 +48,7 @@ export interface KeyHost {
   readonly pacer: Pacer;
   detached(fn: () => void): void;
   readonly count: KeyGroup['count'];
+  readonly onError: ErrorHook;
   startedLate(key: Key, wasAwaited: boolean): void;
   returnedEarly(key: Key): void;
 }

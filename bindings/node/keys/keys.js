@@ -8,6 +8,7 @@ const { keyHandlerOf, readSettings } = require('./options.js');
 const { KeyRunner } = require('./runner.js');
 const { Slices } = require('./slices.js');
 
+/** @import { ErrorHook } from '../supervision/error-hook.js' */
 /** @import { Election } from '../election/election.js' */
 /** @import { Leadership } from '../index.js' */
 /** @import { Policy } from '../supervision/supervisor-types.js' */
@@ -19,6 +20,8 @@ const { Slices } = require('./slices.js');
 /** @import { KeyTask } from './task.js' */
 /**
  * @typedef {object} Group
+ * @property {string} name
+ * @property {ErrorHook} onError
  * @property {List} list
  * @property {Map<number, Slot>} slots
  * @property {Ability} ability
@@ -167,14 +170,21 @@ class Keys {
 
   /** @param {KeySettings} settings @param {KeyHandler} handler @param {boolean} outlastsStop */
   #add(settings, handler, outlastsStop) {
-    const { list, slots, ability } = this.#group;
+    const { list, slots, ability, name, onError } = this.#group;
     /** @type {KeyGroup['count']} */
     const count = (was, now) => {
       if (was) this.#counts[was]--;
       if (now) this.#counts[now]++;
       this.#group.handle.noteKeys(this.#counts.running, this.#counts.failing);
     };
-    const runner = new KeyRunner(settings, handler, { list, ability, slices: new Slices(), count });
+    const runner = new KeyRunner(settings, handler, {
+      list,
+      ability,
+      slices: new Slices(),
+      count,
+      name,
+      onError,
+    });
     count(null, null);
     this.#runners.set(runner, outlastsStop);
     if (this.#isStarted) runner.start();

@@ -40,7 +40,7 @@ class KeyRunner {
     this.#settings = settings;
     this.#group = group;
     this.#host = {
-      ...{ policy, startLimit, handler, count: group.count },
+      ...{ policy, startLimit, handler, count: group.count, onError: group.onError },
       pacer: new Pacer(concurrency, group.slices),
       detached: (fn) => group.slices.detached(fn),
       startedLate: (key, wasAwaited) => {
@@ -70,6 +70,7 @@ class KeyRunner {
     const report = (/** @type {Error} */ error) => {
       if (!this.#listed) this.refusal = error.message;
       for (const { waiters } of this.#listed ? [] : this.#shards.values()) waiters.resolve();
+      this.#group.onError(error.cause ?? error, 'keys', this.#group.name);
       this.#host.handler.reportListing(error);
     };
     this.#listing = new Listing(

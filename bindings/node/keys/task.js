@@ -210,6 +210,7 @@ class KeyTask {
       this.#tellWaiters();
     }
     this.#run?.work.failed();
+    this.#host.onError(problem.error, 'key', String(this.key));
     this.#host.handler.report(this.key, problem);
   }
 

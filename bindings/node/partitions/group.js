@@ -121,6 +121,7 @@ class Partitions extends EventEmitter {
     const parts = {
       ...{ list, slots: this.#slots, ability: this.#ability, reports: this.#reports },
       ...{ election: this.#election, handle: this.#handle, drainLimit: shaped.drainLimitMs },
+      ...{ name: this.#shaped.name, onError: shaped.onError },
     };
     this.#keys = new Keys(parts);
     this.#parts = { ...parts, keys: this.#keys };

@@ -59,7 +59,7 @@ class Runner {
   /** @param {Partition} partition @returns {Task} */
   #taskOf(partition) {
     const handler = this.#handler;
-    const { list, slots, ability } = this.#group;
+    const { list, slots, ability, onError } = this.#group;
     const index = list.indexOf(partition);
     /** @returns {Work | undefined} */
     const work = () => Reflect.get(slots.get(index)?.election ?? {}, WORK);
@@ -73,6 +73,7 @@ class Runner {
       },
       report: (problem) => {
         work()?.failed();
+        onError(problem.error, 'partition', String(partition));
         handler.report(partition, problem);
       },
       recovered: () => handler.recovered?.(partition),

@@ -105,8 +105,10 @@ async function run(election, work, call, { signal, keep }) {
     const lost = !leadership.check() || isCutShort;
     const warning = outcome?.hasFailed && lateFailure('lead()', outcome.result, leadership, signal);
     work.end();
-    if (warning && (lost || signal?.aborted))
+    if (warning && (lost || signal?.aborted)) {
+      work.onError(outcome.result, 'work', election.toJSON().name);
       queueMicrotask(() => tell(election, 'warning', warning));
+    }
     if (signal?.aborted) {
       await resigning;
       throw signal.reason;
@@ -135,6 +137,7 @@ async function runSupervised(election, work, fn, options) {
         else if (ended.hasFailed && ended.result !== signal?.reason) throw ended.result;
       },
       report({ kind, error }) {
+        work.onError(error, 'work', election.toJSON().name);
         const story = 'the function of lead() was interrupted and then failed';
         tell(election, 'warning', kind === 'error' ? failure(story, error, 'NOT_LEADER') : error);
       },

@@ -7,6 +7,7 @@ const { settle } = require('./lead.js');
 const { isInsideJob } = require('../jobs/once.js');
 const { DEFAULTS, Supervisor } = require('./supervisor.js');
 
+/** @import { ErrorHook } from './error-hook.js' */
 /** @import { JobRecord, Leadership, Member } from '../index.js' */
 /** @import { Leaderships } from '../election/leaderships.js' */
 /** @import { Policy, Task } from './supervisor-types.js' */
@@ -32,8 +33,9 @@ class Work {
   #leaderships;
   #drainLimit;
 
-  /** @param {Handle} handle @param {Leaderships} leaderships @param {number} drainLimit */
-  constructor(handle, leaderships, drainLimit) {
+  /** @param {Handle} handle @param {Leaderships} leaderships @param {number} drainLimit @param {ErrorHook} onError */
+  constructor(handle, leaderships, drainLimit, onError) {
+    this.onError = onError;
     this.#handle = handle;
     this.#leaderships = leaderships;
     this.#drainLimit = drainLimit;

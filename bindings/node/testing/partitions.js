@@ -55,7 +55,7 @@ class TestPartitions extends Partitions {
   #commands = 0;
 
   /** @param {Partial<PartitionsOptions>} options */
-  constructor({ name = 'testing', partitions, weight, label, meta, drainLimit } = {}) {
+  constructor({ name = 'testing', partitions, weight, label, meta, drainLimit, onError } = {}) {
     /** @type {any[]} The group's handle, then the partitions' in the order of opening. */
     const opened = [];
     /** @param {any} Base */
@@ -69,7 +69,7 @@ class TestPartitions extends Partitions {
       };
     const place = { ...PATIENT, name, namespace: `testing-${randomUUID()}` };
     super(
-      { ...place, partitions, weight, label, meta, drainLimit },
+      { ...place, partitions, weight, label, meta, drainLimit, onError },
       recorded(DictatedHandle),
       recorded(LosingHandle),
     );

@@ -1,0 +1,87 @@
+'use strict';
+// The option onError. nestjs-module/test/monitoring/on-error.test.ts also covers feeds and drains.
+
+const assert = require('node:assert/strict');
+const { once } = require('node:events');
+const { describe, it } = require('node:test');
+const { Election, Partitions, current } = require('interrex');
+const { freshName, leading, until } = require('../support/elections.js');
+
+const YEAR = 366 * 86_400_000;
+
+function recording() {
+  const reported = [];
+  const onError = (error, { kind, name }) =>
+    reported.push(`${kind} ${name}: ${error.code ?? error.message}`);
+  return { reported, options: { name: freshName(), url: 'memory:', timeout: 60_000, onError } };
+}
+
+const fail = (message) => Promise.reject(new Error(message));
+
+describe('onError', () => {
+  it('gets every attempt of a scheduled job', async (t) => {
+    const { reported, options } = recording();
+    const election = await leading(t, options);
+    let first;
+    const job = ({ tick, attempt }) => tick === (first ??= tick) && fail(`attempt ${attempt}`);
+    election.every('export', 1000, job, { attempts: 2, retryDelay: 1 });
+    await until(() => election.log.some(([event]) => event === 'error'), 'the job fails');
+    assert.deepEqual(reported, ['job export: attempt 1', 'job export: attempt 2']);
+  });
+
+  it('gets the errors of runOnce() that its caller does not', async (t) => {
+    const { reported, options } = recording();
+    const election = await leading(t, options);
+    const job = ({ attempt }) => fail(`attempt ${attempt}`);
+    await assert.rejects(
+      election.runOnce('export', 1, job, { attempts: 2, retryDelay: 1 }),
+      /attempt 2/,
+    );
+    assert.deepEqual(reported, ['job export: attempt 1']);
+  });
+
+  it('gets the abort of a run at its time limit, and of a stalled lead()', async (t) => {
+    const { reported, options } = recording();
+    const election = await leading(t, options);
+    const hang = ({ signal }) => signal.aborted || once(signal, 'abort');
+    election.every('export', YEAR, hang, { timeLimit: 200 });
+    await election.runNow('export');
+    await until(() => reported.length > 0, 'the run is aborted');
+    await election.lead((it) => reported.length > 1 || hang(it), { progressTimeout: 200 });
+    assert.deepEqual(reported, ['job export: CANCELLED', `work ${options.name}: TIMEOUT`]);
+  });
+
+  it('gets the errors of partitions and keys', async (t) => {
+    const { reported, options } = recording();
+    const group = new Partitions({ ...options, timeout: 2000, partitions: ['eu'] }).on(
+      'error',
+      () => {},
+    );
+    t.after(() => group.stop());
+    await group.start();
+    void group.run(() => fail('a'));
+    void group.runKeys({ keys: () => [7] }, () => fail('b'));
+    await until(
+      () => reported.includes('partition eu: a') && reported.includes('key 7: b'),
+      'both fail',
+    );
+  });
+
+  it('runs outside the work, and may throw or reject', async (t) => {
+    const warned = t.mock.method(process, 'emitWarning', () => {});
+    const hooks = [() => assert.fail(`thrown in ${current()}`), () => fail('rejected')];
+    const election = await leading(t, { ...recording().options, onError: () => hooks.shift()() });
+    const job = ({ attempt }) => attempt === 3 || fail('not yet');
+    const run = () => election.runOnce('export', 1, job, { attempts: 3, retryDelay: 1 });
+    assert.deepEqual(await election.tryLead(run), { value: { value: true } });
+    assert.deepEqual(
+      warned.mock.calls.map((call) => call.arguments[0]),
+      [`onError failed: thrown in ${current()}`, 'onError failed: rejected'],
+    );
+  });
+
+  it('must be a function', () => {
+    const options = { ...recording().options, onError: 'log' };
+    assert.throws(() => new Election(options), { code: 'CONFIG', option: 'onError' });
+  });
+});

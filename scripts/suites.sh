@@ -153,6 +153,7 @@ suite_nest() {
     early nest/compile nest/compile-example
     for file in $(tests_in nestjs-module/test '*.test.ts'); do
         name=${file#nestjs-module/test/} name=${name%.test.ts}
+        [[ $name != jobs/beside-plain || ${INTERREX_TESTS:-} = all ]] || continue
         waits "nest/$name" -C nestjs-module "${offline[@]}" \
             mocha --timeout 180000 --forbid-only --forbid-pending ".test/$name.test.js"
         needs "nest/$name" nest/compile

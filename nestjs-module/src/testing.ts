@@ -6,7 +6,7 @@
  */
 import { type DynamicModule, Inject, Module, Optional } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
-import type { Election, ElectionOptions, Json, Partitions } from 'interrex';
+import type { Election, ElectionOptions, JobRun, Json, Partitions } from 'interrex';
 import { TestElection, TestPartitions } from 'interrex/testing';
 import { getElectionToken, LEADER_ELECTION_OPTIONS } from './common/constants.js';
 import { LeaderFeeds } from './feed/feed-queue.js';
@@ -133,5 +133,16 @@ export class LeaderElectionTestingModule {
       inject: [LEADER_ELECTION_OPTIONS],
     });
     return builder;
+  }
+
+  /**
+   * Calls a `@LeaderCron` or `@LeaderInterval` method with the run that its decorator supplies, and settles as it does.
+   * On a standby, it resolves with undefined.
+   */
+  static async runJob<
+    Key extends PropertyKey,
+    Provider extends Record<Key, (run: JobRun) => unknown>,
+  >(provider: Provider, method: Key): Promise<Awaited<ReturnType<Provider[Key]>> | undefined> {
+    return await Reflect.apply(provider[method], provider, []);
   }
 }

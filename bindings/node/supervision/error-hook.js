@@ -1,13 +1,14 @@
 'use strict';
 // Passes the errors of background work to the option onError. Nothing that the hook does may affect that work.
 
-const { warn } = require('../common/error.js');
 const { checkType } = require('../common/values.js');
 const { outsideWork } = require('./current.js');
 const { failure } = require('./interruption.js');
 
 /** @import { ElectionOptions, FailedWork } from '../index.js' */
 /** @typedef {(error: unknown, kind: FailedWork['kind'], name: string) => void} ErrorHook */
+
+const WARNING = { type: 'InterrexError', code: 'HANDLER_FAILED' };
 
 function ignore() {}
 
@@ -19,7 +20,7 @@ function errorHookOf(onError) {
     outsideWork(() => {
       Promise.resolve()
         .then(() => onError(error, { kind, name }))
-        .catch((thrown) => warn(failure('onError failed', thrown, 'HANDLER_FAILED')));
+        .catch((thrown) => process.emitWarning(failure('onError failed', thrown).message, WARNING));
     });
 }
 

@@ -13,6 +13,7 @@
  * and so are the first and the last to hear of a shutdown in each.
  */
 import { errorMonitor, type EventEmitter } from 'node:events';
+import type { Server } from 'node:net';
 import {
   type BeforeApplicationShutdown,
   Inject,
@@ -27,6 +28,7 @@ import {
 } from '@nestjs/common';
 import { HttpAdapterHost, type ModulesContainer } from '@nestjs/core';
 import { HOOKS_CHECK_DELAY_MS, LOG_CONTEXT } from '../common/constants.js';
+import { noteClosing, whenReleased } from './closing-servers.js';
 import { ElectionRegistry } from './registry.js';
 import { setDistance } from '../common/nest-checks.js';
 import { Shared } from '../common/shared.js';
@@ -94,6 +96,8 @@ export class ElectionLife implements OnModuleDestroy, OnApplicationShutdown {
   private awaitsServer = false;
   /** Whether the last attempt to listen has been found to have failed: the server says so, or who was to listen, or both. */
   private hasFailed = false;
+  private server: Server | undefined;
+  private releasePort: (() => void) | undefined;
   private shutdownHooks = 0;
   private shutdownLimit: NodeJS.Timeout | undefined;
   private hooksCheck: NodeJS.Timeout | undefined;
@@ -129,6 +133,7 @@ export class ElectionLife implements OnModuleDestroy, OnApplicationShutdown {
   onModuleDestroy(): Promise<void> {
     clearTimeout(this.hooksCheck);
     clearImmediate(this.beginning);
+    if (this.server?.listening) this.releasePort ??= noteClosing(this.server);
     this.stopping ??= this.registry.stop().then(() => this.limitShutdown());
     this.registry.abandon();
     return this.stopping;
@@ -138,7 +143,12 @@ export class ElectionLife implements OnModuleDestroy, OnApplicationShutdown {
   async onApplicationShutdown(): Promise<void> {
     if (++this.shutdownHooks !== 2) return;
     clearTimeout(this.shutdownLimit);
-    await this.registry.endLocks();
+    await this.endShutdown();
+  }
+
+  private endShutdown(): Promise<void> {
+    this.releasePort?.();
+    return this.registry.endLocks();
   }
 
   /** A shutdown hook may be waiting for a loop that ends only when `withLock` rejects. */
@@ -148,7 +158,7 @@ export class ElectionLife implements OnModuleDestroy, OnApplicationShutdown {
       this.logger.warn(
         `The shutdown has taken ${shutdownLimitMs} ms, so locks end now. Raise shutdownLimit if requests or queue jobs need longer.`,
       );
-      void this.registry.endLocks();
+      void this.endShutdown();
     };
     this.shutdownLimit = setTimeout(end, shutdownLimitMs).unref();
   }
@@ -164,6 +174,7 @@ export class ElectionLife implements OnModuleDestroy, OnApplicationShutdown {
     const adapter = this.host.httpAdapter as Adapter | undefined;
     const server = adapter?.getHttpServer?.();
     if (typeof server?.on !== 'function' || typeof server.listening !== 'boolean') return;
+    this.server = server as Server;
     const fails = () => {
       if (!server.listening) this.awaitServer();
     };
@@ -178,8 +189,19 @@ export class ElectionLife implements OnModuleDestroy, OnApplicationShutdown {
     adapter!.listen = (...args) => {
       this.awaitsServer = true;
       this.hasFailed = false;
+      const attempt = () => listen(...args.map((arg) => hearing(arg, fails)));
+      const released = whenReleased(args[0]);
+      if (released) {
+        released
+          .then(() => {
+            if (this.stopping) throw new Error('the application was closed before it could listen');
+            return attempt();
+          })
+          .catch((error: unknown) => server.emit('error', error)); // rejects app.listen()
+        return server;
+      }
       try {
-        return listen(...args.map((arg) => hearing(arg, fails)));
+        return attempt();
       } catch (error) {
         fails();
         throw error;

@@ -3,7 +3,8 @@
  * stopped all together. When that is, `life.ts` decides. It must never decide who leads, nor retry
  * anything.
  */
-import { Inject, Injectable, Logger } from '@nestjs/common';
+import { Inject, Injectable, Logger, Optional } from '@nestjs/common';
+import { ModulesContainer } from '@nestjs/core';
 import {
   type Election,
   type ElectionOptions,
@@ -30,6 +31,7 @@ import {
 } from './options.js';
 import { asName, booleanOf } from '../common/settings.js';
 import { Shared } from '../common/shared.js';
+import { ShortLived } from './short-lived.js';
 
 type Runnable = Pick<Election, 'start' | 'stop'>;
 
@@ -51,6 +53,7 @@ export class ElectionRegistry {
   private readonly groups = new Map<string, { group: Group; asked: string }>();
   private readonly beginning = new Beginning(this.logger);
   private readonly afterBoot: (() => void)[] = [];
+  private readonly shortLived: ShortLived;
   private state: 'waiting' | 'started' | 'stopped' = 'waiting';
   readonly feeds = new Feeds(this.logger, new Promise((resolve) => this.whenBooted(resolve)));
   /** The election that `forRoot` set up. */
@@ -64,8 +67,10 @@ export class ElectionRegistry {
 
   constructor(
     @Inject(LEADER_ELECTION_OPTIONS) private readonly options: LeaderElectionOptions<string>,
+    @Optional() @Inject(ModulesContainer) modules?: ModulesContainer,
   ) {
     checkMade(options);
+    this.shortLived = new ShortLived(modules);
     this.waitsForStart =
       booleanOf('LeaderElectionModule: waitForStart', options.waitForStart) ?? false;
     this.shutdownLimitMs = shutdownLimitOf(options);
@@ -116,7 +121,9 @@ export class ElectionRegistry {
         'CONFIG',
       );
     }
-    const partitions = this.makeGroup(this.inheriting(options, NOT_FOR_GROUPS));
+    const inherited = this.inheriting(options, NOT_FOR_GROUPS);
+    const partitions = this.makeGroup(inherited);
+    this.shortLived.opened(inherited);
     logGroup(partitions, name, this.logger);
     this.groups.set(name, { group: new Group(partitions, this.logger), asked });
     this.startIfLate(partitions);
@@ -166,6 +173,7 @@ export class ElectionRegistry {
   /** All take part from now on, and those that a lazily loaded module adds as soon as they are there. */
   start(): Promise<void>[] {
     this.state = 'started';
+    this.shortLived.warn();
     const starts = this.all().map((election) => election.start());
     this.beginning.over();
     return starts;
@@ -235,11 +243,14 @@ export class ElectionRegistry {
   }
 
   private startIfLate(it: Runnable): void {
-    if (this.state === 'started') it.start().catch((error: unknown) => this.logFailedStart(error));
+    if (this.state !== 'started') return;
+    this.shortLived.warn();
+    it.start().catch((error: unknown) => this.logFailedStart(error));
   }
 
   private open(options: ElectionOptions<Json, string>, asked?: string): Election {
     const election = this.make(options);
+    this.shortLived.opened(options, election);
     const name = asName(options.name);
     logElection(election, name, this.logger, (it) => this.feeds.logFailure(election, it));
     const handlers = new Handlers(election, this.logger);

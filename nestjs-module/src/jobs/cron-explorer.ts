@@ -2,7 +2,6 @@
  * Schedules the `@LeaderCron` methods that the explorer finds. Each job asks `@nestjs/schedule` for a timer under a name
  * that it knows, so `SchedulerRegistry` lists it as usual. A job that cannot be scheduled logs an error.
  */
-import { randomUUID } from 'node:crypto';
 import { Logger } from '@nestjs/common';
 import type { DiscoveryService } from '@nestjs/core';
 import type { SchedulerRegistry } from '@nestjs/schedule';
@@ -17,7 +16,8 @@ import {
   setJob,
 } from './cron-method.js';
 import { badArgument } from './cron-options.js';
-import { JobTable } from './cron-table.js';
+import { freeName, JobTable } from './cron-table.js';
+import { defaultNameWarning } from './name-warnings.js';
 import { copyIdentity } from '../common/metadata.js';
 import { areCopies, type Provider } from '../common/provider-copies.js';
 import type { ElectionRegistry } from '../election/registry.js';
@@ -71,18 +71,23 @@ export class CronExplorer {
       return;
     }
     const table = JobTable.of(this.registry.named(election, where));
-    const name = cron.name || table.freeName(defaultNameOf(instance, method));
+    const defaultName = defaultNameOf(instance, method);
+    const name = cron.name || freeName(defaultName, table.jobs);
     if (table.jobs.get(name)?.settings) {
       throw badArgument(`${where}: LeaderScheduler already has a job named '${name}'`);
     }
-    const namesake = this.scheduled.get(name)?.method;
+    // Sentry names a monitor after its timer. Jobs of two elections may have one name, but timers may not.
+    const timerName = cron.name || freeName(name, this.scheduled);
+    const namesake = this.scheduled.get(timerName)?.method;
     if (namesake && (namesake.periodMs || method.periodMs)) {
       throw badArgument(`${where}: ${namesake.where} already has the name '${name}'`);
     }
     const job = createJob(instance, method, table, name);
     table.jobs.set(name, job);
-    const entry = { provider, method, job, timerName: cron.name || randomUUID(), copies: 1 };
+    const entry = { provider, method, job, timerName, copies: 1 };
     if (!this.canSchedule(entry)) return;
+    const warning = !cron.name && defaultNameWarning(instance, defaultName, name);
+    if (warning && !cron.disabled) this.logger.warn(`${where}: ${warning}`);
     if (!method.periodMs) this.requestTimers(entry);
     // Before version 12, @nestjs/schedule lets the last timer of a name replace the others.
     const replaced = this.scheduled.get(entry.timerName);
@@ -141,10 +146,14 @@ export class CronExplorer {
 
   private async fire(entry: Scheduled): Promise<void> {
     const { job, method } = entry;
+    const rethrow = (error: unknown) => {
+      job.callErrorHook(error);
+      throw error;
+    };
     // A timer that starts just as a tick is due fires before Nest has registered it.
     if (!job.hasTimer) await Promise.resolve().then(() => this.findTimers(entry));
     if (job.hasTimer) {
-      const thrown = await job.fire();
+      const thrown = await job.fire().catch(rethrow);
       if (thrown && !thrown.isInterruption) entry.logged = thrown;
       if (thrown) throw thrown.error; // for the error trackers around the timer
       return;
@@ -153,7 +162,7 @@ export class CronExplorer {
       'its timer was taken out of SchedulerRegistry during startup, so its ticks are ' +
         (method.ledger.catchUp ? 'not run' : 'not recorded, and a failover can lose one'),
     );
-    if (!method.ledger.catchUp) await job.runNow();
+    if (!method.ledger.catchUp) await job.runNow().catch(rethrow);
   }
 
   /** There are none where the application has removed them or switched them off. */

@@ -162,7 +162,13 @@ export class LedgerJob implements ScheduledJob {
 
   /** For a call whose failure no caller would see. */
   async logged(call: Promise<unknown>): Promise<void> {
-    await call.catch((error: unknown) => this.failed(`job ${shown(this.name)} failed`, error));
+    await call.catch((error: unknown) => this.failedUnrecorded(error));
+  }
+
+  /** For an error outside a recorded run. `interrex` itself passes on those of recorded runs. */
+  callErrorHook(error: unknown): void {
+    if (this.runs.interruptions.has(error as object)) return;
+    ofElection(this.election).work.onError(error, 'job', this.name);
   }
 
   failed(story: string, error: unknown): void {
@@ -170,7 +176,7 @@ export class LedgerJob implements ScheduledJob {
   }
 
   refused(error: unknown): void {
-    if (!this.doesWithoutLedger(error)) this.failed(`job ${shown(this.name)} failed`, error);
+    if (!this.doesWithoutLedger(error)) this.failedUnrecorded(error);
   }
 
   /** For a guarantee that this job cannot have. */
@@ -178,6 +184,11 @@ export class LedgerJob implements ScheduledJob {
     if (this.reported.includes(problem)) return;
     this.reported.push(problem);
     new Logger(LOG_CONTEXT).error(`job ${shown(this.name)}: ${problem}`);
+  }
+
+  private failedUnrecorded(error: unknown): void {
+    this.callErrorHook(error);
+    this.failed(`job ${shown(this.name)} failed`, error);
   }
 
   /** A startup hook cannot wait for the election, which starts after the last hook. */

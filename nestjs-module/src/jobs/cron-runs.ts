@@ -5,7 +5,14 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { Logger } from '@nestjs/common';
 import type { Election, JobRun, Overlap } from 'interrex';
-import { enter, hasCode, ofElection, shown, whenAbandoned } from 'interrex/internal';
+import {
+  enter,
+  hasCode,
+  isInterruption,
+  ofElection,
+  shown,
+  whenAbandoned,
+} from 'interrex/internal';
 import { LOG_CONTEXT } from '../common/constants.js';
 import { shared } from '../common/shared.js';
 
@@ -26,6 +33,8 @@ export class Runs {
   private readonly isExclusive: boolean;
   /** Resolves when the runs that are in progress or queued here have ended; undefined if there are none. */
   private queue: Promise<unknown> | undefined;
+  /** What unrecorded runs have thrown only because their leadership was ending. */
+  readonly interruptions = new WeakSet<object>();
 
   constructor(
     private readonly election: Election,
@@ -61,7 +70,15 @@ export class Runs {
     const { election, name, skips } = this;
     const { work } = ofElection(election);
     const details = () => ({ tick, attempt: 1, lastSuccess: work.lastSuccess(name) });
-    const lead = () => election.tryLead((it) => enter(it, details(), fn));
+    const lead = () =>
+      election.tryLead(async (it) => {
+        try {
+          return await enter(it, details(), fn);
+        } catch (error) {
+          if (isInterruption(error, it)) this.interruptions.add(Object(error) as object);
+          throw error;
+        }
+      });
     // A standby must not take the lock: the leader would skip a tick for it.
     if (!this.isExclusive || !election.isLeader() || this.isNested()) return lead();
     if (skips && this.queue) return this.skipped();

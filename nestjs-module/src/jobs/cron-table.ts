@@ -19,11 +19,11 @@ export class JobTable extends ScheduleTable<LedgerJob> {
     if (!tables.has(election)) tables.set(election, new JobTable(election));
     return tables.get(election)!;
   }
+}
 
-  /** Two classes may have one name, and one class two configurations: each has a job of its own. */
-  freeName(wanted: string): string {
-    let name = wanted;
-    for (let count = 2; this.jobs.has(name); count++) name = `${wanted} #${count}`;
-    return name;
-  }
+/** Two classes may have one name, and one class two configurations: each has a job of its own. */
+export function freeName(wanted: string, taken: ReadonlyMap<string, unknown>): string {
+  let name = wanted;
+  for (let count = 2; taken.has(name); count++) name = `${wanted} #${count}`;
+  return name;
 }

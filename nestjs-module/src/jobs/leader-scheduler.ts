@@ -56,7 +56,7 @@ export class LeaderScheduler implements OnModuleDestroy {
       return;
     }
     const job = new LedgerJob(table, name, fn, ledger);
-    const timer = makeTimer(time, () => job.logged(job.fire()), where);
+    const timer = makeTimer(name, time, () => job.logged(job.fire()), where);
     if (this.isClosed) return;
     known?.end();
     job.addTimer(timer);
@@ -113,7 +113,12 @@ interface Orchestrator {
  * A stopped timer, made as `@Cron` makes one. `cron` is a dependency of `@nestjs/schedule`, and a strict package manager
  * would not let this package import it.
  */
-function makeTimer(time: { cronTime: unknown }, onTick: () => unknown, where: string): CronJob {
+function makeTimer(
+  name: string,
+  time: { cronTime: unknown },
+  onTick: () => unknown,
+  where: string,
+): CronJob {
   const providers = Reflect.getMetadata('providers', ScheduleModule) as {
     new (registry: SchedulerRegistry): Orchestrator;
     prototype?: Partial<Orchestrator>;
@@ -122,9 +127,9 @@ function makeTimer(time: { cronTime: unknown }, onTick: () => unknown, where: st
   const orchestrator = new (providers.find(({ prototype }) => prototype?.mountCron)!)(registry);
   try {
     if (typeof time.cronTime !== 'string') throw new Error('it must be a string');
-    orchestrator.addCron(onTick, { ...time, name: 'job', disabled: true });
+    orchestrator.addCron(onTick, { ...time, name, disabled: true });
     orchestrator.mountCron();
-    const timer = registry.getCronJob('job');
+    const timer = registry.getCronJob(name);
     // cron's own search would be most of the cost of a boot, and of a tick that thousands of jobs share.
     timer.cronTime.getTimeout = () => msToNextTick(timer.cronTime);
     timer.cronTime.getTimeout(); // throws for a date that never comes

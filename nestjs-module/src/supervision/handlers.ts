@@ -32,6 +32,9 @@ export interface Handler {
 const NOT_RESTARTED =
   'The handler will not run again until the next election. Use @WhileLeader() to restart failed work.';
 
+/** `where` ends with `Class.method`, or with the name of an event on the bus. */
+const nameIn = (where: string) => where.slice(where.lastIndexOf(' ') + 1);
+
 export class Handlers {
   private readonly handlers = new Map<HandledEvent, Handler[]>();
   private leadership: Leadership | null = null;
@@ -69,7 +72,10 @@ export class Handlers {
     const supervisor = work.supervisor(policyOf(options), {
       name: where,
       call: work.callOf(call),
-      report: (problem) => this.failures.report(handler, where, problem),
+      report: (problem) => {
+        work.onError(problem.error, 'work', nameIn(where));
+        this.failures.report(handler, where, problem);
+      },
       recovered: () => this.failures.clear(handler),
       isAlone: () => this.isAlone(),
     });
@@ -91,8 +97,10 @@ export class Handlers {
         : call(argument));
     } catch (error) {
       const failed = isLeaderWork && !isInterruption(error, argument as Leadership);
+      const { work } = ofElection(this.election);
+      if (failed || !isLeaderWork) work.onError(error, 'handler', nameIn(where));
       if (failed) {
-        ofElection(this.election).work.failed();
+        work.failed();
         this.failures.record(handler, where, argument as Leadership, error);
       }
       this.logger.error(`${where}: ${describe(error)}${failed ? `\n${NOT_RESTARTED}` : ''}`);

@@ -162,8 +162,8 @@ describe('a @LeaderCron method that is registered twice', () => {
     assert.match(logged, /^warn @LeaderCron on Sync\.run: the class is provided 2 times/);
   });
 
-  it('runs for each subclass, and for each configuration of a class', async () => {
-    const runs = await runsOf((Sync) => {
+  it('runs for each subclass, and for each configuration of a class, of which it warns', async () => {
+    const [runs, logged] = await runsOf((Sync) => {
       class Orders extends Sync {}
       class Stock extends Sync {}
       return {
@@ -171,6 +171,10 @@ describe('a @LeaderCron method that is registered twice', () => {
         providers: [Orders, Stock, ...inRegion('eu')],
       };
     });
-    assert.deepEqual(runs, [['Orders eu', 'Stock eu', 'Sync eu', 'Sync us'], '']);
+    assert.deepEqual(runs, ['Orders eu', 'Stock eu', 'Sync eu', 'Sync us']);
+    assert.match(
+      logged,
+      /^warn @LeaderCron on Sync\.run: [^@]*every tick, as 'Sync\.run #2'[^@]*$/,
+    );
   });
 });

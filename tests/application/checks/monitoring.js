@@ -75,6 +75,13 @@ exports.running = {
     }
   },
 
+  async "Sentry gets an interval's error through onError, with the job's name"(site) {
+    const { status } = await site.request('POST /jobs/rare-interval/run', await site.standby());
+    assert.equal(status, 201);
+    const isTagged = ({ tags }) => tags?.kind === 'job' && tags.name === 'rare-interval';
+    await until(() => sentryItems(site.sentry, 'event').some(isTagged), 'Sentry gets the error');
+  },
+
   async "Observe traces our providers, and nestjs-otel's spans are exported"({ observe, sentry }) {
     const has = (collector, name) => JSON.stringify(collector.uploads).includes(name);
     await until(() => has(observe, 'LeaderElectionService'), 'Observe sends a trace of a lock');

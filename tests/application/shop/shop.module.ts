@@ -8,6 +8,7 @@ import { APP_FILTER, APP_INTERCEPTOR } from '@nestjs/core';
 import { ScheduleModule } from '@nestjs/schedule';
 import { TypeOrmModule } from '@nestjs/typeorm';
 import { LeaderElectionModule, LeaderExceptionFilter } from '@interrex/nestjs';
+import * as Sentry from '@sentry/nestjs';
 import { SentryGlobalFilter, SentryModule } from '@sentry/nestjs/setup';
 import { ClsModule } from 'nestjs-cls';
 import { DataSource } from 'typeorm';
@@ -44,6 +45,7 @@ const url = process.env.REDIS_URL!;
       profile: 'wide',
       drainLimit: 60_000,
       links: 'off', // as between containers, whose kernel reports no death
+      onError: (error, { kind, name }) => Sentry.captureException(error, { tags: { kind, name } }),
     }),
     ...Object.values(features),
   ],

@@ -1,7 +1,7 @@
 // Jobs that fail, each run with a message of its own, for Sentry to report.
 import { randomUUID } from 'node:crypto';
 import { Injectable, Module } from '@nestjs/common';
-import { LeaderCron } from '@interrex/nestjs/schedule';
+import { LeaderCron, LeaderInterval } from '@interrex/nestjs/schedule';
 import { SentryCron } from '@sentry/nestjs';
 import { record } from '../journal.js';
 
@@ -35,6 +35,11 @@ class FailingJobs {
   @LeaderCron('0 3 29 2 *', { name: 'rare-below', timeZone: 'UTC', catchUp: true })
   async rareBelow() {
     fail('rare-below');
+  }
+
+  @LeaderInterval(366 * 86_400_000, { name: 'rare-interval' })
+  async rareInterval() {
+    fail('rare-interval');
   }
 }
 

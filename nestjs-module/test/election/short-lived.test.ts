@@ -1,0 +1,158 @@
+/** Commands, the REPL, end-to-end tests and hot reloads, which boot the servers' root module. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createRequire } from 'node:module';
+import { PassThrough } from 'node:stream';
+import { mock } from 'node:test';
+import { type DynamicModule, Inject, Logger, Module } from '@nestjs/common';
+import { NestFactory, repl } from '@nestjs/core';
+import { Test } from '@nestjs/testing';
+import {
+  LeaderElectionModule,
+  LeaderElectionService,
+  LeaderElectionTestingModule,
+  LeaderInterval,
+  WhileLeader,
+} from '@interrex/nestjs';
+import { Election, type Leadership } from 'interrex';
+import { startRedis, tick, until, uniqueName } from '../support.js';
+
+type Close = () => Promise<unknown>;
+type Launch = (root: DynamicModule) => Promise<Close>;
+
+@Module({})
+class AppModule {}
+/** The module in which nest-commander wraps the application's. */
+@Module({})
+class CommandRunnerModule {}
+
+const worker: Launch = async (root) => {
+  const app = await NestFactory.createApplicationContext(root, { logger: false });
+  return () => app.close();
+};
+const command: Launch = (root) => worker({ module: CommandRunnerModule, imports: [root] });
+const shell: Launch = async (root) => {
+  const server = await repl(root, { input: new PassThrough(), output: new PassThrough() });
+  return async () => server.close();
+};
+const endToEnd =
+  (isOverridden: boolean): Launch =>
+  async (root) => {
+    const builder = Test.createTestingModule({ imports: [root] });
+    if (isOverridden) LeaderElectionTestingModule.override(builder, { leads: false });
+    const app = await (await builder.compile()).createNestApplication().init();
+    return () => app.close();
+  };
+
+describe('a short-lived application', () => {
+  let redis: Awaited<ReturnType<typeof startRedis>>;
+  let name: string;
+  let warnings: string[];
+  const closers: Close[] = [];
+  before(async () => (redis = await startRedis()));
+  after(() => redis.stop());
+  beforeEach(() => {
+    [name, warnings] = [uniqueName(), []];
+    mock.method(process, 'emitWarning', (text: string) => {
+      if (/is a candidate/.test(text)) warnings.push(text);
+    });
+  });
+  afterEach(async () => {
+    await Promise.all(closers.splice(0).map((close) => close()));
+    mock.restoreAll();
+    Logger.overrideLogger(false);
+  });
+
+  async function start(launch: Launch, candidate?: string) {
+    let service!: LeaderElectionService;
+    let runs = 0;
+    // The order of an election is best effort, so the test does not depend on who wins.
+    const setPriority = mock.method(Election.prototype, 'setPriority').mock;
+    class Jobs {
+      constructor(@Inject(LeaderElectionService) given: LeaderElectionService) {
+        service = given;
+      }
+      @LeaderInterval(366 * 86_400_000, { name: 'export' })
+      async export() {
+        runs++;
+      }
+    }
+    const imports = [
+      LeaderElectionModule.forRoot({
+        name,
+        url: redis.url,
+        links: 'off',
+        profile: 'wide',
+        candidate,
+      }),
+    ];
+    const close = await launch({ module: AppModule, imports, providers: [Jobs] });
+    closers.push(close, () => service.election.stop());
+    await until('it has joined', () => service.election.connected);
+    const [call] = setPriority.calls;
+    setPriority.restore();
+    await call?.result;
+    return { service, priority: call?.arguments[0] ?? 0, runs: () => runs };
+  }
+
+  for (const [tool, launch] of [
+    ['command', command],
+    ['REPL', shell],
+  ] as const) {
+    it(`ranks below the servers as a ${tool}, and warns, but works alone`, async () => {
+      const alone = await start(launch);
+      assert.equal(alone.priority, -1);
+      assert.match(warnings.join(), new RegExp(`${tool} is a candidate in '${name}'`));
+      await alone.service.runNow('export');
+      await until('it runs the job', () => alone.runs() === 1);
+    });
+
+    it(`leaves the jobs to a worker as a ${tool} with candidate: false`, async () => {
+      const [first, second] = [await start(launch, 'false'), await start(worker)];
+      await second.service.whenLeader();
+      await first.service.runNow('export');
+      await until('the worker runs the job', () => second.runs() === 1);
+      assert.deepEqual([first.runs(), second.priority, warnings], [0, 0, []]);
+    });
+  }
+
+  it('is an ordinary candidate with candidate: true', async () => {
+    assert.deepEqual([(await start(command, 'true')).priority, warnings], [0, []]);
+  });
+
+  it('warns as the generated end-to-end test, unless its elections are replaced', async () => {
+    await start(endToEnd(true));
+    assert.equal(warnings.length, 0);
+    await start(endToEnd(false));
+    assert.match(warnings.join(), /This test is a candidate.*override\(\)/);
+  });
+
+  it('passes its port to the next one in a hot reload, once its work has drained', async () => {
+    const load = createRequire(__filename);
+    const port: number = await load('../../../tests/node/support/redis.js').freePort();
+    let [isRunning, mayEnd] = [false, false];
+    class Work {
+      @WhileLeader()
+      async produce({ draining }: Leadership) {
+        isRunning = true;
+        await once(draining, 'abort');
+        await until('it may end', () => mayEnd);
+      }
+    }
+    const create = async () => {
+      const imports = [LeaderElectionModule.forRoot({ name, url: 'memory:', drainLimit: 60_000 })];
+      return NestFactory.create(
+        { module: AppModule, imports, providers: [Work] },
+        { logger: false },
+      );
+    };
+    const old = await create();
+    await old.listen(port, '127.0.0.1');
+    await until('it works', () => isRunning);
+    const closed = old.close();
+    const next = await (await create()).init();
+    closers.push(() => next.close());
+    await Promise.all([next.listen(port, '127.0.0.1'), closed, tick().then(() => (mayEnd = true))]);
+    await next.get(LeaderElectionService).whenLeader();
+  });
+});

@@ -141,7 +141,7 @@ interface Login<Text> {
 
 /** The background work whose error is passed to `onError`. */
 export interface FailedWork {
-  readonly kind: 'job' | 'feed' | 'work' | 'partition' | 'key' | 'keys' | 'handler' | 'call';
+  readonly kind: 'job' | 'feed' | 'leader' | 'partition' | 'key' | 'keys' | 'handler' | 'call';
   /** The name of the job, feed or method, or the partition or key as text. */
   readonly name: string;
 }

@@ -106,7 +106,7 @@ async function run(election, work, call, { signal, keep }) {
     const warning = outcome?.hasFailed && lateFailure('lead()', outcome.result, leadership, signal);
     work.end();
     if (warning && (lost || signal?.aborted)) {
-      work.onError(outcome.result, 'work', election.toJSON().name);
+      work.onError(outcome.result, 'leader', election.toJSON().name);
       queueMicrotask(() => tell(election, 'warning', warning));
     }
     if (signal?.aborted) {
@@ -137,7 +137,7 @@ async function runSupervised(election, work, fn, options) {
         else if (ended.hasFailed && ended.result !== signal?.reason) throw ended.result;
       },
       report({ kind, error }) {
-        work.onError(error, 'work', election.toJSON().name);
+        work.onError(error, 'leader', election.toJSON().name);
         const story = 'the function of lead() was interrupted and then failed';
         tell(election, 'warning', kind === 'error' ? failure(story, error, 'NOT_LEADER') : error);
       },

@@ -73,7 +73,7 @@ export class Handlers {
       name: where,
       call: work.callOf(call),
       report: (problem) => {
-        work.onError(problem.error, 'work', nameIn(where));
+        work.onError(problem.error, 'leader', nameIn(where));
         this.failures.report(handler, where, problem);
       },
       recovered: () => this.failures.clear(handler),

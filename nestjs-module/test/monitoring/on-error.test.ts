@@ -53,7 +53,7 @@ describe('onError', () => {
       }
       @WhileLeader()
       async loop() {
-        failOnce('work Work.loop');
+        failOnce('leader Work.loop');
       }
       @OnElected()
       elected() {

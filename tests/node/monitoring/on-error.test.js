@@ -48,7 +48,7 @@ describe('onError', () => {
     await election.runNow('export');
     await until(() => reported.length > 0, 'the run is aborted');
     await election.lead((it) => reported.length > 1 || hang(it), { progressTimeout: 200 });
-    assert.deepEqual(reported, ['job export: CANCELLED', `work ${options.name}: TIMEOUT`]);
+    assert.deepEqual(reported, ['job export: CANCELLED', `leader ${options.name}: TIMEOUT`]);
   });
 
   it('gets the errors of partitions and keys', async (t) => {

@@ -26,7 +26,11 @@ describe("a job's name", () => {
     const app = await bootWith({ name }, { imports, providers: [...providers, LeaderScheduler] });
     app.get(LeaderScheduler).add('tenant-a', YEARLY, () => {});
     const names = added.mock.calls.map((call) => call.arguments[1].name);
-    assert.deepEqual(names, ['Reports.send', 'Reports.send #2', 'tenant-a']);
+    // The startup checks make timers of their own.
+    assert.deepEqual(
+      names.filter((it) => it !== 'probe'),
+      ['Reports.send', 'Reports.send #2', 'tenant-a'],
+    );
   });
 
   it('is asked for if the class is minified', async () => {

@@ -5,6 +5,8 @@ const assert = require('node:assert/strict');
 const { once } = require('node:events');
 const { describe, it } = require('node:test');
 const { Election, Partitions, current } = require('interrex');
+const { runCoordinator } = require('interrex/node-cron');
+const cron = require('node-cron');
 const { freshName, leading, until } = require('../support/elections.js');
 
 const YEAR = 366 * 86_400_000;
@@ -17,6 +19,13 @@ function recording() {
 }
 
 const fail = (message) => Promise.reject(new Error(message));
+
+function schedule(t, election, expression, fn) {
+  t.mock.method(console, 'error', () => {}); // node-cron's own log
+  const options = { name: 'export', distributed: true, runCoordinator: runCoordinator(election) };
+  const task = cron.schedule(expression, fn, options);
+  t.after(() => task.destroy());
+}
 
 describe('onError', () => {
   it('gets every attempt of a scheduled job', async (t) => {
@@ -65,6 +74,58 @@ describe('onError', () => {
       () => reported.includes('partition eu: a') && reported.includes('key 7: b'),
       'both fail',
     );
+  });
+
+  it("gets the error of a call's handler only if the caller has stopped waiting", async (t) => {
+    const { reported, options } = recording();
+    const election = await leading(t, options);
+    election.handle('answered', () => fail('a'));
+    await assert.rejects(election.ask('answered'), { code: 'HANDLER_FAILED' });
+    const endings = { obeying: (signal) => signal.throwIfAborted(), failing: () => fail('b') };
+    for (const [name, end] of Object.entries(endings)) {
+      const caller = new AbortController();
+      let hasEnded = false;
+      election.handle(name, async (_, { signal }) => {
+        const aborted = once(signal, 'abort');
+        caller.abort();
+        await aborted;
+        hasEnded = true;
+        return end(signal);
+      });
+      await assert.rejects(election.ask(name, null, { signal: caller.signal }));
+      await until(() => hasEnded, 'the handler ends');
+    }
+    await until(() => reported.length > 0, 'the error is reported');
+    assert.deepEqual(reported, ['call failing: b']);
+  });
+
+  it('gets the error of a node-cron task once', async (t) => {
+    const { reported, options } = recording();
+    const election = await leading(t, options);
+    let runs = 0;
+    schedule(t, election, '* * * * * *', () => ++runs === 1 && fail('a'));
+    await until(() => runs > 1 && reported.length > 0, 'the task runs again');
+    assert.deepEqual(reported, ['job export: a']);
+  });
+
+  it("gets the error of a node-cron task's manual run", async (t) => {
+    const { reported, options } = recording();
+    const election = await leading(t, options);
+    const distantMonth = ((new Date().getMonth() + 6) % 12) + 1;
+    schedule(t, election, `0 0 1 ${distantMonth} *`, () => fail('a'));
+    await until(async () => (await election.jobs()).length > 0, 'the task is listed');
+    await election.runNow('export');
+    await until(() => reported.length > 0, 'the task fails');
+    assert.deepEqual(reported, ['job export: a']);
+  });
+
+  it('gets the error of a node-cron tick that cannot start', async () => {
+    const { reported, options } = recording();
+    const coordinator = runCoordinator(new Election(options));
+    const key = `export:${new Date().toISOString()}`;
+    await assert.rejects(coordinator.shouldRun(key), { code: 'STOPPED' });
+    await until(() => reported.length > 0, 'the error is reported');
+    assert.deepEqual(reported, ['job export: STOPPED']);
   });
 
   it('runs outside the work, and may throw or reject', async (t) => {

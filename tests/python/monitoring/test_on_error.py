@@ -117,3 +117,14 @@ async def test_a_group_of_tasks(name, errors, kind):
 
 def test_a_hook_must_be_a_function(name):
     refused("CONFIG", lambda: Election(name, on_error="sentry", **OPTIONS), "on_error")
+
+
+@pytest.mark.parametrize("hook", [lambda _error: None, lambda _error, _kind, _name: None])
+def test_a_hook_must_take_two_arguments(name, hook):
+    refused("CONFIG", lambda: Election(name, on_error=hook, **OPTIONS), "on_error")
+    refused("CONFIG", lambda: Partitions(name, partitions=1, on_error=hook, **OPTIONS), "on_error")
+
+
+@pytest.mark.parametrize("hook", [max, lambda *_: None, lambda _error, _work, _more=1: None])
+def test_a_hook_may_have_a_wider_signature_or_none(name, hook):
+    Election(name, on_error=hook, **OPTIONS).stop()

@@ -15,6 +15,21 @@ _FAILED = "%s: on_error failed"
 _tasks: set[object] = set()  # a loop keeps its tasks only weakly
 
 
+def is_hook(hook: object) -> bool:
+    """Tell whether it takes two arguments. Otherwise, only the first lost error would show that."""
+    if not callable(hook):
+        return False
+    try:
+        signature = inspect.signature(hook, follow_wrapped=False)
+    except (TypeError, ValueError):  # some built-in functions have no signature
+        return True
+    try:
+        signature.bind(None, None)
+    except TypeError:
+        return False
+    return True
+
+
 def call_hook(election: str, hook: OnError, error: BaseException, work: FailedWork) -> None:
     try:
         result = hook(error, work)

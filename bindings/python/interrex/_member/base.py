@@ -13,7 +13,7 @@ from typing import Any, ClassVar, Literal, Never, TypeVar, overload
 
 from interrex import _interrex, _load
 from interrex._common import option_values as _options  # API listings show `_options.ABSENT`
-from interrex._common.error_hook import OnError
+from interrex._common.error_hook import OnError, is_hook
 from interrex._errors import ConfigError, ElectionTimeout
 from interrex._interrex import Handle
 from interrex._member.conversation import Conversation
@@ -96,7 +96,7 @@ class BaseElection(HostCalls):
         if credentials is not None and not callable(credentials):
             rule = "it must be a function that returns the credentials"
             raise _options.refusal("credentials", type(credentials), rule)
-        if on_error is not None and not callable(on_error):
+        if on_error is not None and not is_hook(on_error):
             rule = "it must be a function that takes the error and the work"
             raise _options.refusal("on_error", type(on_error), rule)
         given = _options.converted(locals())  # by name, as the core's table has them

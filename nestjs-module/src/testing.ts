@@ -143,6 +143,11 @@ export class LeaderElectionTestingModule {
     Key extends PropertyKey,
     Provider extends Record<Key, (run: JobRun) => unknown>,
   >(provider: Provider, method: Key): Promise<Awaited<ReturnType<Provider[Key]>> | undefined> {
+    if (typeof provider?.[method] !== 'function') {
+      throw new TypeError(
+        `LeaderElectionTestingModule.runJob: the provider has no method ${String(method)}. Pass the instance from get() and the name of its method`,
+      );
+    }
     return await Reflect.apply(provider[method], provider, []);
   }
 }

@@ -5,7 +5,7 @@
 import { Logger } from '@nestjs/common';
 import type { ModulesContainer } from '@nestjs/core';
 import type { Election, ElectionOptions, Json } from 'interrex';
-import { asText } from '../common/settings.js';
+import { asText, booleanOf } from '../common/settings.js';
 
 type Options = Pick<ElectionOptions<Json, string>, 'candidate' | 'hidden' | 'priority'> & {
   name: string;
@@ -40,7 +40,7 @@ export class ShortLived {
 
   /** @param election - absent for a group, which has no priorities */
   opened(options: Options, election?: Election): void {
-    const isDeclared = options.candidate !== undefined || options.hidden !== undefined;
+    const isDeclared = options.candidate !== undefined || booleanOf('hidden', options.hidden);
     if (this.tool === undefined || isDeclared || isInMemory(options)) return;
     this.names.push(`'${options.name}'`);
     // A test may rely on the order in which its members are elected.
@@ -54,7 +54,7 @@ export class ShortLived {
     if (this.names.length === 0) return;
     const remedy =
       this.tool === TEST
-        ? 'Pass its builder to LeaderElectionTestingModule.override()'
+        ? 'Pass its builder to LeaderElectionTestingModule.override() with { leads: false }'
         : 'Set candidate: false in this process';
     process.emitWarning(
       `This ${this.tool} is a candidate in ${this.names.splice(0).join(', ')}, so it can take your servers' work and ` +

@@ -63,7 +63,7 @@ describe('a short-lived application', () => {
     Logger.overrideLogger(false);
   });
 
-  async function start(launch: Launch, candidate?: string) {
+  async function start(launch: Launch, candidate?: string, hidden?: string) {
     let service!: LeaderElectionService;
     let runs = 0;
     // The order of an election is best effort, so the test does not depend on who wins.
@@ -84,6 +84,7 @@ describe('a short-lived application', () => {
         links: 'off',
         profile: 'wide',
         candidate,
+        hidden,
       }),
     ];
     const close = await launch({ module: AppModule, imports, providers: [Jobs] });
@@ -118,6 +119,11 @@ describe('a short-lived application', () => {
 
   it('is an ordinary candidate with candidate: true', async () => {
     assert.deepEqual([(await start(command, 'true')).priority, warnings], [0, []]);
+  });
+
+  it('keeps the lower priority and the warning with hidden: false', async () => {
+    const { priority } = await start(command, undefined, 'false');
+    assert.deepEqual([priority, warnings.length], [-1, 1]);
   });
 
   it('warns as the generated end-to-end test, unless its elections are replaced', async () => {

@@ -104,6 +104,10 @@ describe('onError', () => {
         LeaderElectionTestingModule.runJob(app.get(Work), 'called'),
         /attempt 1/,
       );
+      await assert.rejects(
+        LeaderElectionTestingModule.runJob(app.get(Work), 'absent' as 'called'),
+        /the provider has no method absent/,
+      );
       await until(
         () => [...thrown].join(),
         () => thrown.size === 10,

@@ -13,18 +13,36 @@ export interface Identity {
   readonly isAmbiguous: boolean;
 }
 
-/** A large bundle runs out of names of two characters. */
-export const mayBeMinified = (object: object) => object.constructor.name.length <= 3;
+export const isShort = (name: string) => name.length <= 3;
+
+/** By class. A lazy module must not change a verdict, because the handlers have been registered by it. */
+const verdicts = new WeakMap<object, boolean>();
+
+const modulesOf = (instance: object) => [
+  ...stateOf(instance)!.module!.get(ModulesContainer, { strict: false }).values(),
+];
+
+/** A large bundle runs out of names of two characters. But `Api` is a real name where no module's name has been shortened. */
+export function mayBeMinified(instance: object): boolean {
+  const { name } = instance.constructor;
+  if (!isShort(name)) return false;
+  if (name.length < 3) return true;
+  if (!verdicts.has(instance.constructor))
+    verdicts.set(
+      instance.constructor,
+      modulesOf(instance).some(({ metatype }) => isShort(metatype.name)),
+    );
+  return verdicts.get(instance.constructor)!;
+}
 
 /** @param hasMethod - whether a prototype has a remote method of the name in question */
 export function identityOf(instance: object, hasMethod: (prototype: object) => boolean): Identity {
   const own = Reflect.getPrototypeOf(instance)!;
-  const modules = stateOf(instance)!.module!.get(ModulesContainer, { strict: false });
-  const prototypes = [...modules.values()]
+  const prototypes = modulesOf(instance)
     .flatMap(({ providers, controllers }) => [...providers.values(), ...controllers.values()])
     .map((provider) => Reflect.getPrototypeOf(Object(provider.instance)));
   const namesakes = [...new Set([...prototypes, own])].filter(
-    (it): it is object => it !== null && hasMethod(it) && mayBeMinified(it),
+    (it): it is object => it !== null && hasMethod(it) && isShort(it.constructor.name),
   );
   const shapeOf = (prototype: object) =>
     [...methodsOf(prototype)]

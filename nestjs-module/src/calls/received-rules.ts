@@ -5,6 +5,11 @@ import { LOG_CONTEXT } from '../common/constants.js';
 import { isExact, type Mode, modesOf, without } from './serializer-modes.js';
 import { isEmpty, type Rules } from './serializer-rules.js';
 import { type Fields, IS_PROBE, isObject, serialized, transformer } from './transformer.js';
+import { protectSubclass } from './typed-routes.js';
+
+const LIST_CLASS = 'List its class in the option classes of the remote method.';
+const UPGRADE =
+  'The call was answered by Interrex 0.5, so this lasts until that instance is upgraded.';
 
 /** For each received object: its rules, and the JSON that its changed fields had on arrival. */
 const received = new WeakMap<object, { rules: Rules; json: Map<string, string> }>();
@@ -13,6 +18,8 @@ const prototypes = new Map<string, object>();
 
 /** The `constructor` of an otherwise plain copy. `excludeExtraneousValues` empties an instance, but not a plain object. */
 export class Undecorated {}
+
+export const receivedRules = (object: object) => received.get(object)?.rules;
 
 export function applyRules(object: object, rules: Rules): void {
   if (transformer === undefined) return;
@@ -36,6 +43,7 @@ export function applyRules(object: object, rules: Rules): void {
     Object.defineProperty(object, key, { enumerable: true, writable: true, configurable: true });
   const json = new Map(changed.map((key) => [key, JSON.stringify((object as Fields)[key])]));
   received.set(object, { rules, json });
+  if (rules.bases) protectSubclass(object, rules.bases);
 }
 
 function prototypeFor(
@@ -57,40 +65,35 @@ function prototypeFor(
 
 function serializerOf(key: string, dependsOn: Mode[]) {
   let hasWarned = false;
-  const warn = (problem: string): undefined => {
+  const warn = (problem: string, remedy = LIST_CLASS): undefined => {
     if (!hasWarned)
-      new Logger(LOG_CONTEXT).warn(
-        `the field ${key} is left out${problem}. List its class in the option classes of the remote method.`,
-      );
+      new Logger(LOG_CONTEXT).warn(`the field ${key} is left out${problem}. ${remedy}`);
     hasWarned = true;
   };
   return ({ obj, value, options }: TransformFnParams): unknown => {
     const modes = options ? modesOf(options) : dependsOn; // early versions pass no options
     const hiding = modes.filter((mode) => dependsOn.includes(mode));
+    const { rules, json } = received.get(obj) ?? {};
     const warnOfOptions = () =>
       IS_PROBE in Object(options)
         ? undefined
         : warn(
             ", or a part of it is: the route's serializer options may hide it, and its class did not travel with the call",
+            rules?.isFromOldLeader && UPGRADE,
           );
-    const { rules, json } = received.get(obj) ?? {};
     if (!rules || !json) return hiding.length > 0 ? warnOfOptions() : value;
     if (json.has(key) && JSON.stringify(obj[key]) !== json.get(key))
       return warn(
         ': it has changed since a remote call, and its @Transform or @Type did not travel with it',
       );
     if (rules.isFromOldLeader && hiding.length > 0) return warnOfOptions();
-    if (!json.has(key) && (modes.length === 0 || rules.isFromOldLeader)) return value;
-    const usual = json.has(key) ? rules.changed[key] : serialized(obj[key]);
     const prefixes = (options?.excludePrefixes ?? []).filter(
       (it) => it !== '_' || rules.isFromOldLeader,
     );
-    if (
-      prefixes.some((it) =>
-        formerNames(rules, key, obj[key], usual).some((name) => name.startsWith(it)),
-      )
-    )
-      return warnOfOptions();
+    const [, former = []] = rules.former?.find(([it]) => it === key) ?? [];
+    if (prefixes.some((it) => former.some((name) => name.startsWith(it)))) return warnOfOptions();
+    if (!json.has(key) && (modes.length === 0 || rules.isFromOldLeader)) return value;
+    const usual = json.has(key) ? rules.changed[key] : serialized(obj[key]);
     if (!hiding.every(isExact)) warnOfOptions();
     const shown = without(
       usual,
@@ -98,15 +101,6 @@ function serializerOf(key: string, dependsOn: Mode[]) {
     );
     return modes.includes('excludeAll') && rules.hidden ? exposing(shown) : shown;
   };
-}
-
-/** The names that a field or its parts may have had before `@Expose({ name })`. `excludePrefixes` goes by those. */
-function formerNames(rules: Rules, key: string, raw: unknown, usual: unknown): string[] {
-  if (rules.renamed?.includes(key)) return rules.excluded;
-  const namesIn = (value: unknown): string[] =>
-    isObject(value) ? Object.entries(value).flatMap(([name, it]) => [name, ...namesIn(it)]) : [];
-  const [before, after] = [new Set(namesIn(raw)), new Set(namesIn(usual))];
-  return [...after].every((it) => before.has(it)) ? [] : [...before].filter((it) => !after.has(it));
 }
 
 /** The serializer runs again on what a rule returns, and `excludeAll` would empty its plain objects. */

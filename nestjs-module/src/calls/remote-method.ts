@@ -112,8 +112,7 @@ export class RemoteMethod {
         : registry.namedGroup(group, where).partitions;
     identities.delete(registry);
     const identity = this.identityOn(instance, registry);
-    if (identity && (identity.isAmbiguous || instance.constructor.name.length < 3))
-      this.warnings.ofMinifiedName(name);
+    if (identity) this.warnings.ofMinifiedName(name);
     const handler = (mustVerify: boolean) => async (request: Request, context: Context) => {
       await loaded;
       const own = identity && this.identityOn(instance, registry);

@@ -1,7 +1,7 @@
 /** A remote method's arguments or result between two Nest instances: the JSON, and each object's class or serializer rules. */
 import { types } from 'node:util';
 import { prototypeChain } from '../common/metadata.js';
-import { applyRules, Undecorated } from './received-rules.js';
+import { applyRules, receivedRules, Undecorated } from './received-rules.js';
 import {
   forOldCaller,
   fromOldLeader,
@@ -98,7 +98,7 @@ function rulesFor({ original, json }: Part, onClass: OnClass): Rules | undefined
   const chain = [...prototypeChain(Reflect.getPrototypeOf(original))];
   if (chain.length === 0 || Array.isArray(json)) return undefined;
   const isBuiltIn = types.isMap(original) || types.isSet(original) || ArrayBuffer.isView(original);
-  const rules = isBuiltIn ? undefined : rulesOf(original, json);
+  const rules = isBuiltIn ? undefined : rulesOf(original, json, receivedRules(original));
   onClass({
     name: chain[0]!.constructor.name,
     hasMethods: chain.some((it) => Object.getOwnPropertyNames(it).length > 1),

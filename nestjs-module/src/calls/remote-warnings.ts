@@ -32,7 +32,7 @@ export class RemoteWarnings {
   }
 
   ofResult({ name, hasMethods, hasRules, isSubclass }: LostClass): void {
-    // For @SerializeOptions({ type: Base }), Nest would apply only the rules of the base class.
+    // For @SerializeOptions({ type: Base }), the fields that a subclass changes are left out.
     if (hasRules && !hasMethods && !isSubclass) return;
     this.once(
       'result',

@@ -3,6 +3,8 @@
  * serializer would omit or change, and `received-rules.ts` gives the copy rules with that effect. In doubt, a field is hidden.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { prototypeChain } from '../common/metadata.js';
+import { formerNames } from './former-names.js';
 import {
   type Hidden,
   hiddenPaths,
@@ -22,8 +24,10 @@ export interface Rules {
   readonly changed: Fields;
   /** The fields that depend on a route's options. A member of 0.5 neither sends nor reads this. */
   readonly hidden?: Record<string, Hidden>;
-  /** The names that `@Expose({ name })` gives. */
-  readonly renamed?: string[];
+  /** The names that each field or its parts may have had before they were renamed. */
+  readonly former?: [string, string[]][];
+  /** The names of the class's base classes. */
+  readonly bases?: string[];
   /** Set by the receiver. `hidden` then has whole fields only, and nested objects keep their own rules. */
   readonly isFromOldLeader?: true;
 }
@@ -32,8 +36,11 @@ export function isEmpty({ excluded, exposed, changed, hidden }: Rules): boolean 
   return excluded.length + exposed.length + Object.keys({ ...changed, ...hidden }).length === 0;
 }
 
-/** @param json - what JSON takes from the instance: the result of its `toJSON`, or the instance itself */
-export function rulesOf(instance: object, json: object): Rules | undefined {
+/**
+ * @param json - what JSON takes from the instance: the result of its `toJSON`, or the instance itself
+ * @param carried - the rules with which the instance has itself arrived
+ */
+export function rulesOf(instance: object, json: object, carried?: Rules): Rules | undefined {
   if (transformer === undefined) return undefined;
   const plain = serialized(instance) as Fields | undefined;
   const views = new Map(MODES.map((mode) => [mode, viewsOf(instance, mode)]));
@@ -50,10 +57,16 @@ export function rulesOf(instance: object, json: object): Rules | undefined {
   );
   const changed: [string, unknown][] = [];
   const hidden: [string, Hidden][] = [];
+  const former = new Map(carried?.former);
   for (const [key, value] of Object.entries(kept ?? sent)) {
     if (value === undefined || excluded.includes(key)) continue;
     const isAsSent = isDeepStrictEqual(plain?.[key], serialized(sent[key]));
     if (kept && !isAsSent) changed.push([key, value]);
+    const keepsOwnRules = isAsSent && instance === json;
+    if (kept && !keepsOwnRules && !former.has(key)) {
+      const names = formerNames(instance as Fields, kept, key);
+      if (names.length > 0) former.set(key, names);
+    }
     const modes = MODES.filter((mode) =>
       mode === 'underscore'
         ? kept && !key.startsWith('_')
@@ -65,7 +78,7 @@ export function rulesOf(instance: object, json: object): Rules | undefined {
         shown(mode),
         PROBES[mode].map((it) => serialized(sent[key], it)),
       );
-    if (isAsSent && modes.every(followsOwnRules)) continue;
+    if (isAsSent && !former.has(key) && modes.every(followsOwnRules)) continue;
     const pathsIn = (mode: Mode) => {
       if (plain === undefined) {
         const alone = withOnly(instance, { [key]: (instance as Fields)[key] });
@@ -79,17 +92,17 @@ export function rulesOf(instance: object, json: object): Rules | undefined {
     const paths = modes.map((it) => [it, pathsIn(it)] as const).filter(([, it]) => it.length > 0);
     if (isAsSent || paths.length > 0) hidden.push([key, Object.fromEntries(paths)]);
   }
-  const renamed = changed.map(([key]) => key).filter((key) => isNewName(instance, key));
+  const chain = [...prototypeChain(Reflect.getPrototypeOf(instance))];
+  const bases = carried?.bases ?? chain.slice(1).map((it) => it.constructor.name);
   return {
     excluded,
     exposed,
     changed: Object.fromEntries(changed),
     hidden: Object.fromEntries(hidden),
-    ...(renamed.length > 0 && { renamed }),
+    ...(former.size > 0 && { former: [...former] }),
+    ...(bases.length > 0 && { bases }),
   };
 }
-
-const isNewName = (instance: object, key: string) => (instance as Fields)[key] === undefined;
 
 function withOnly(instance: object, fields: Fields): object {
   return Object.setPrototypeOf(fields, Reflect.getPrototypeOf(instance));
@@ -130,8 +143,13 @@ export function fromOldLeader(rules: Rules, object: object, withRules: Set<unkno
     const modes = lacksRules(value) ? MODES.filter((it) => it !== 'underscore') : ofField;
     return [key, Object.fromEntries(modes.map((mode) => [mode, [[]]]))];
   });
-  const renamed = Object.keys(rules.changed).filter((key) => isNewName(object, key));
-  return { ...rules, hidden: Object.fromEntries(hidden), renamed, isFromOldLeader: true };
+  const plain: Fields = { ...object, ...rules.changed };
+  for (const key of rules.excluded) Reflect.deleteProperty(plain, key);
+  const former: Rules['former'] = Object.keys(rules.changed).map((key) => [
+    key,
+    formerNames(object as Fields, plain, key),
+  ]);
+  return { ...rules, hidden: Object.fromEntries(hidden), former, isFromOldLeader: true };
 }
 
 /** The fields that the class hides or masks, on all routes or for a version or a group. */

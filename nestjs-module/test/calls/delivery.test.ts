@@ -63,6 +63,24 @@ describe('a remote method of a minified class', () => {
     assert.deepEqual(await (await build(name, 'a', 'b')).find(), ['NO_HANDLER', 'NO_HANDLER']);
     assert.deepEqual(await (await build(name, 'a')).find(), ['old']);
   });
+
+  it('takes three letters for a real name, in calls to and from 0.5', async () => {
+    const name = uniqueName();
+    const { service, logger } = await build(name, 'Btc', 'Eth');
+    for (const it of ['Api', 'Sms']) service.handle(`${it}.find()`, () => ({ value: it }));
+    await service.whenLeader();
+    assert.deepEqual(await service.ask('Eth.find()', { value: [] }), { value: 'users' });
+    assert.deepEqual(await (await build(name, 'Api', 'Sms')).find(), ['Api', 'Sms']);
+    assert.deepEqual(logger.problems, []);
+  });
+
+  it("takes three letters for minified if a module's name is as short", async () => {
+    @Module({ providers: [finder('Ate', 'prices'), finder('Bte', 'users')] })
+    class Cte {}
+    const app = await bootWith({ name: uniqueName() }, { imports: [Cte] }, new RecordingLogger());
+    const call = app.get(LeaderElectionService).ask('Ate.find()', { value: [] });
+    await assert.rejects(call, /did not run/);
+  });
 });
 
 describe('a remote call', () => {

@@ -1,6 +1,7 @@
 /** A route's response for a remote result, compared with that for the local one under each combination of its options. */
 import assert from 'node:assert/strict';
-import { Injectable } from '@nestjs/common';
+import { ClassSerializerInterceptor, Injectable } from '@nestjs/common';
+import { Reflector } from '@nestjs/core';
 import { LeaderElectionService, RunOnLeader } from '@interrex/nestjs';
 import {
   type ClassTransformOptions,
@@ -10,6 +11,7 @@ import {
   Transform,
   Type,
 } from 'class-transformer';
+import * as transformerPackage from 'class-transformer';
 import { bootWith, closeAll, RecordingLogger, uniqueName } from '../support.js';
 
 class Item {
@@ -52,6 +54,10 @@ const values = () => [new Page(), new User(), new Tag(), new Bare(), { item: new
 
 @Injectable()
 class Shop {
+  value: unknown;
+  @RunOnLeader({ quiet: true }) async given(relays = 0): Promise<object> {
+    return relays > 0 ? this.given(relays - 1) : Object(this.value);
+  }
   @RunOnLeader({ quiet: true }) async undeclared() {
     return values();
   }
@@ -164,6 +170,14 @@ describe("a remote result under a route's serializer options", () => {
     assert.deepEqual(shown(result, {}), shown({ items, instance }, {}));
   });
 
+  it('names a leader of 0.5 as the reason for a missing field', async () => {
+    const rules = [[{ excluded: ['pin'], exposed: [], changed: {} }, [0]]];
+    const shop = await answeredWith('declared', { value: { city: 'Rome', pin: 1 }, rules });
+    const { logger } = await start();
+    shown(await shop.declared(), { groups: ['admin'] });
+    assert.match(logger.problems.join(), /city is left out.* 0\.5/);
+  });
+
   it('gives a caller of 0.5 rules that are safe on every route', async () => {
     const { service } = await start();
     type Answer = { rules: [{ excluded: string[] }][] };
@@ -174,6 +188,55 @@ describe("a remote result under a route's serializer options", () => {
   it('hides a renamed field under any prefix of its original name', async () => {
     const [page, , tag] = await (await start()).shop.undeclared();
     assert.doesNotMatch(shown([page, tag], { excludePrefixes: ['_k'] }).join(), /key/);
+  });
+
+  it('hides under a prefix what toJSON has renamed, and a renamed getter', async () => {
+    class Order {
+      id = 1;
+      tags = [new Tag()];
+      @Expose({ name: 'margin' }) get _kept() {
+        return 5;
+      }
+    }
+    class Flat extends Order {
+      toJSON() {
+        return instanceToPlain(this);
+      }
+    }
+    const { shop } = await start();
+    shop.value = [new User(), new Order(), new Flat()];
+    for (const result of [await shop.given(), await shop.given(1)]) {
+      assertNoLeak(result, shop.value);
+      assert.deepEqual(shown(result, { excludePrefixes: ['_k'] }), [
+        '/0/at=5',
+        '/0/title=3',
+        '/1/id=1',
+        '/2/id=1',
+      ]);
+      for (const route of [{}, { excludePrefixes: ['$'] }])
+        assert.deepEqual(shown(result, route), shown(shop.value, route));
+    }
+  });
+
+  it("hides what a subclass of the route's type hides, and leaves other types alone", async () => {
+    class Person {
+      id = 1;
+      @Expose() phone = 'secret';
+    }
+    class Admin extends Person {
+      @Exclude() token = 'secret';
+      @Transform(() => '***') override phone = 'secret';
+    }
+    class Unrelated {}
+    const { shop, logger } = await start();
+    const serializer = new ClassSerializerInterceptor(new Reflector(), { transformerPackage });
+    const local = (shop.value = [new Admin()]);
+    for (const result of [await shop.given(), await shop.given(1)]) {
+      assert.deepEqual(serializer.serialize(result, { type: Person }), [{ id: 1 }]);
+      for (const route of [{}, { type: Unrelated }])
+        assert.deepEqual(serializer.serialize(result, route), serializer.serialize(local, route));
+    }
+    assert.match(logger.problems.join(), /subclass of Person.* option classes/);
   });
 
   it('refuses a list of classes that cannot work', () => {

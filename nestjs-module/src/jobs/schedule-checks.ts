@@ -37,9 +37,13 @@ export function checkScheduleFor(prototype: object): void {
         classWith('lookupSchedulers', [...providers.keys()]),
         "its explorer's lookupSchedulers",
       );
-      checkMetadata(schedule.Cron('* * * * *', { name: 'probe' }), CRON_OPTIONS, SCHEDULER_NAME);
-      checkMetadata(schedule.Interval(1), INTERVAL_OPTIONS);
-      checkMetadata(schedule.Timeout(1), TIMEOUT_OPTIONS);
+      checkMetadata(
+        () => schedule.Cron('* * * * *', { name: 'probe' }),
+        CRON_OPTIONS,
+        SCHEDULER_NAME,
+      );
+      checkMetadata(() => schedule.Interval(1), INTERVAL_OPTIONS);
+      checkMetadata(() => schedule.Timeout(1), TIMEOUT_OPTIONS);
       checkTimers();
     }
   });
@@ -48,7 +52,8 @@ export function checkScheduleFor(prototype: object): void {
 export function checkTimers(): void {
   for (const [expression, first] of Object.entries(MATCHES)) {
     const timer = attempt(() => stoppedTimer(expression));
-    if (!timer || !attempt(() => timer.nextDate())) return; // a mock, or LeaderScheduler.add() says what is wrong
+    const followsExpression = attempt(() => (Number(timer!.nextDate()) - first) % DAY_MS === 0);
+    if (!timer || !followsExpression) return; // a mock, or LeaderScheduler.add() says what is wrong
     for (const method of ['stop', 'setTime', 'fireOnTick', 'lastDate'] as const)
       expect(typeof timer[method] === 'function', `its cron jobs' ${method}`);
     expect(
@@ -71,9 +76,9 @@ export function checkTimers(): void {
   }
 }
 
-function checkMetadata(decorator: MethodDecorator | undefined, ...expected: string[]): void {
+function checkMetadata(decorator: () => MethodDecorator, ...expected: string[]): void {
   const descriptor = { value() {} };
-  decorator?.({}, 'probe', descriptor);
+  attempt(() => decorator()({}, 'probe', descriptor)); // a mock of the package may lack it
   const keys = Reflect.getMetadataKeys(descriptor.value);
   for (const key of expected)
     expect(keys.length === 0 || keys.includes(key), `the metadata ${key}`);

@@ -5,7 +5,8 @@ import { Injectable, type Provider, type Type } from '@nestjs/common';
 import { Module } from '@nestjs/core/injector/module.js';
 import { EventEmitter2, EventEmitterModule } from '@nestjs/event-emitter';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
-import { FeedQueue } from '@interrex/nestjs';
+import { Test } from '@nestjs/testing';
+import { FeedQueue, LeaderElectionModule } from '@interrex/nestjs';
 import { LeaderCron } from '@interrex/nestjs/schedule';
 import { Queue } from 'bullmq';
 import { bootWith, closeAll, startRedis, uniqueName, until } from '../support.js';
@@ -60,6 +61,16 @@ describe('a change in another package', () => {
   it("is noticed in a cron job's state", async () => {
     change(Object.getPrototypeOf(await timer()), 'isActive');
     await assert.rejects(boot(), refused('isActive', '@nestjs/schedule'));
+  });
+
+  it("is not suspected in a test's stub of a cron job", async () => {
+    const stub = { stop() {}, nextDate: () => new Date(0) };
+    change(SchedulerRegistry.prototype, 'getCronJob', { value: () => stub });
+    const imports = [
+      LeaderElectionModule.forRoot({ name: uniqueName(), url: 'memory:' }),
+      ScheduleModule.forRoot(),
+    ];
+    await (await Test.createTestingModule({ imports, providers: [Work] }).compile()).close();
   });
 
   it("is noticed in a feed's queue", async () => {

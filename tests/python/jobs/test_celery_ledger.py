@@ -279,6 +279,24 @@ def test_a_removed_entry_is_not_sent_off_schedule(beats, quick_looks, is_deleted
     assert beats.sent == [(first, "task-0")]
 
 
+def test_an_added_entry_whose_record_is_lost_keeps_its_first_time(beats, quick_looks, monkeypatch):
+    monkeypatch.setattr("interrex._celery.standby._ON_TIME_MS", 600_000)
+    settle(old := beats.lead())
+    new = beats.make(beat_schedule={"trash": {"task": "trash", "schedule": HOUR}})
+    new._election.start()
+    old._led._ledger._announce(new._standby._own_entries()["trash"])
+    eventually(lambda: "trash" in records(new))
+    tick_until(new, lambda: new._standby._check_at)
+    eventually(lambda: old._led._ledger._forget("trash") or not records(new))
+    due = datetime.fromtimestamp(new._standby._check_at["trash"] / 1000, UTC)
+    due = max(due, datetime.now(UTC) + HOUR)
+    new.app.now = lambda: due
+    asked = []
+    new._standby._ask = lambda once, _: asked.append(once.job)
+    new.tick()
+    assert asked == ["trash"]
+
+
 def test_a_removed_entry_is_forgotten_after_the_last_beat_that_has_it(beats, name):
     settle(first := beats.lead(beat_schedule=overdue("trash")))
     first.close()

@@ -33,6 +33,7 @@ from interrex._types import Leader
 
 _GRACE_S = 60.0
 _READ_WITHIN_S = 0.5  # else it is looked at next time
+_ON_TIME_MS = 3000  # too short for another beat to take over, send an entry, and be replaced
 _CLAIMS_MAX = 8  # one moves the leadership; a few more make a conflict's message complete
 
 
@@ -49,6 +50,7 @@ class Standby:
         self._is_declared = False
         self._entries: dict[str, Any] | None = None
         self._check_at: dict[str, int] = {}  # before which an entry cannot be due
+        self._awaited: dict[str, int] = {}  # from when those count that the leader has lacked
         self._claims: dict[str, Claim] = {}
         self._reading: tuple[Call, Pending] | None = None
 
@@ -105,6 +107,7 @@ class Standby:
     def note_led(self) -> None:
         """Note that this beat may have sent any of its entries."""
         self._recorded.update(self._entries or ())
+        self._awaited.clear()
 
     def start_of(self, name: str) -> int | None:
         """Return from when an entry counts that has no record; anew, if that was deleted."""
@@ -142,9 +145,14 @@ class Standby:
         self._recorded.update(known.keys() & entries.keys())
         for name in names:
             entry, record = entries[name], known.get(name)
+            awaited = self._awaited.pop(name, None)
             is_recorded = goes_by_records and record and record.schedule
             if is_beat and (is_recorded or note_key(entry.name) in notes):
                 continue
+            if awaited and not record and now_ms - self._check_at[name] < _ON_TIME_MS:
+                # Its record was lost while it was not due, so no beat has sent it since.
+                self._recorded.discard(name)
+                entry.last_run_at = datetime.fromtimestamp(awaited / 1000, UTC)
             if goes_by_app(entry, self._app):
                 self._look_at(name, entry, record, now_ms)
 
@@ -155,7 +163,7 @@ class Standby:
         is_due, seconds = entry.schedule.is_due(at)
         following = now_ms + math.ceil(seconds * 1000)
         if not is_due:
-            self._check_at[name] = following
+            self._check_at[name], self._awaited[name] = following, since
         elif since < now_ms:
             rest: dict[str, Any] = {"next": following, "schedule": schedule_of(entry)}
             self._ask(Once(name, now_ms, grace=_GRACE_S, window=now_ms - since - 1, **rest), record)

@@ -383,7 +383,8 @@ class _Gate:
         late_by = self._now.timestamp() - time.timestamp()
         run.due -= late_by
         is_on_time = late_by <= (job.misfire_grace_time or late_by)
-        if is_on_time and not run.is_at_start and self._policy.may_be_own(job):
+        run.may_be_own = is_on_time and self._policy.may_be_own(job)
+        if run.may_be_own and not (run.is_at_start or self._policy.may_be_reloaded(job)):
             run.has_fallback, run.once = True, replace(once, grace=once.grace + EXTRA_GRACE_S)
         return run
 

@@ -1,5 +1,6 @@
 """One-off jobs that the leader lacks, `on_error`, and the checks of private members."""
 
+from concurrent.futures import Executor
 from datetime import timedelta
 
 import pytest
@@ -8,10 +9,10 @@ from apscheduler.jobstores.redis import RedisJobStore
 from apscheduler.schedulers.asyncio import AsyncIOScheduler
 from apscheduler.schedulers.background import BackgroundScheduler
 from conftest import LASTING, eventually, refused
-from test_apscheduler_ledger import leading, let_pass, member, soon
+from test_apscheduler_ledger import STEP, leading, let_pass, member, soon
 from test_apscheduler_options import results
 
-from interrex import Election, aio, current
+from interrex import Election, InterrexError, aio, current
 from interrex._apscheduler import fallback, policy
 from interrex._interrex import now
 from interrex.apscheduler import gate
@@ -54,7 +55,13 @@ def test_a_one_off_that_only_standbys_have_runs_once(serving, kind, monkeypatch,
     assert "gate's local option" in caplog.text
 
 
-def test_a_one_off_does_not_misfire_in_a_failover(serving, monkeypatch):
+@pytest.mark.parametrize("has_locks", [True, False])
+def test_a_one_off_does_not_misfire_in_a_failover(serving, has_locks, monkeypatch):
+    def refuse(*_):
+        raise InterrexError("this backend has no locks", "UNSUPPORTED")
+
+    if not has_locks:
+        monkeypatch.setattr(fallback, "Hold", refuse)
     monkeypatch.setattr(fallback, "_NEW_LEADER_S", 3600)
     leader, standby = leading(serving()), serving()
     job = standby.scheduler.add_job(lambda: current().attempt, "date", run_date=soon())
@@ -74,6 +81,57 @@ def test_only_the_leaders_own_run_time_counts_as_run(serving):
     other.scheduler.add_job(str, "date", run_date=due - timedelta(milliseconds=5))
     eventually(lambda: results(other) and is_idle(same))
     assert results(same) == []
+
+
+def test_a_waiting_one_off_is_not_replaced_by_the_next_with_its_id(serving):
+    leader, standby = leading(serving()), serving()
+    for text in "ab":
+        standby.scheduler.add_job(str, args=[text], id="mail", coalesce=True)
+        eventually(lambda: not standby.scheduler.get_jobs())
+    leader.election.stop()
+    eventually(lambda: "b" in results(standby))
+    eventually(lambda: sorted(results(standby)) == ["a", "b"])
+
+
+@pytest.mark.parametrize(
+    ("startup", "steps", "level"),
+    [(3600, 1, "WARNING"), (0, -1, "WARNING"), (0, 0, "INFO")],
+    ids=["at start", "another time", "the same time"],
+)
+def test_a_one_off_that_is_taken_for_the_leaders_is_logged(
+    serving, startup, steps, level, monkeypatch, caplog
+):
+    caplog.set_level("INFO", "interrex")
+    monkeypatch.setattr(policy, "_STARTUP_S", startup)
+    monkeypatch.setattr(policy, "_JUST_NOW_S", 3600)
+    leader, standby = leading(serving()), serving()
+    due = soon(-10).replace(microsecond=500_000)
+    leader.scheduler.add_job(str, "date", ["a"], run_date=due, id="mail")
+    eventually(lambda: results(leader) and standby.records())
+    standby.scheduler.add_job(str, "date", ["b"], run_date=due + steps * STEP, id="mail")
+    eventually(lambda: "is not run in this process" in caplog.text)
+    levels = [it.levelname for it in caplog.records if "local option" in it.getMessage()]
+    assert (levels, results(standby)) == ([level], [])
+
+
+@pytest.mark.parametrize("end", ["pause", "shutdown"])
+def test_a_waiting_one_off_is_not_given_up_in_silence(name, end, caplog):
+    with Election(name, url="memory:", **LASTING) as election:
+        election.set_eligible(False)
+        eventually(lambda: not election.is_leader())
+        scheduler = gate(BackgroundScheduler(), election)
+        scheduler.start()
+        scheduler.add_job(str, id="mail", misfire_grace_time=None)
+        eventually(lambda: not scheduler.get_jobs())
+        getattr(scheduler, end)()
+        eventually(lambda: "apscheduler:mail is not run in this process" in caplog.text)
+        if scheduler.running:
+            scheduler.shutdown()
+
+
+def test_a_tests_own_thread_pool_is_accepted(name, monkeypatch):
+    monkeypatch.setattr("concurrent.futures.ThreadPoolExecutor", lambda *_: Executor())
+    gate(BackgroundScheduler(), Election(name, url="memory:"))
 
 
 def fail():

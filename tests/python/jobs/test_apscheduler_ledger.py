@@ -437,6 +437,10 @@ def test_a_backend_without_a_ledger(member, name, shared, tmp_path_factory, requ
     assert max(first.times()) < min(second.times())
     logged = [each for each in caplog.records if "is run unrecorded" in each.getMessage()]
     assert [each.levelname for each in logged] == ["ERROR"] * 2  # once by each member
+    if not shared:
+        standby = member(election=Election(name, url=url, timeout=5, candidate=False))
+        standby.scheduler.add_job(nothing, id="mail")
+        eventually(lambda: "apscheduler:mail is not run in this process" in caplog.text)
 
 
 def test_a_test_election_decides_whether_jobs_run(member):

@@ -8,10 +8,12 @@ that run time, since several members may have the job.
 from __future__ import annotations
 
 import enum
+import logging
 from collections.abc import Callable
 
 from interrex._apscheduler.policy import RANDOM_ID
 from interrex._apscheduler.run import Run
+from interrex._common.background import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._jobs.once import fit
@@ -34,6 +36,10 @@ class Verdict(enum.Enum):
     WAIT = enum.auto()
     HERE = enum.auto()
     ELSEWHERE = enum.auto()
+
+
+def _ticks_run(record: JobRecord | None) -> set[int]:
+    return {it.tick for it in record.recent if it.outcome != "missed"} if record else set()
 
 
 class Fallback:
@@ -74,7 +80,8 @@ class Fallback:
             return Verdict.LEDGER
         try:
             run.lock = run.lock or self._lock(run)
-        except InterrexError:  # it has stopped, or the backend has no locks
+        except InterrexError as error:  # it has stopped, or the backend has no locks
+            run.is_sole = error.code == "UNSUPPORTED"
             return Verdict.LEDGER
         answer = run.lock.settled
         if answer is None:
@@ -83,9 +90,22 @@ class Fallback:
             run.lock = None
             return Verdict.LEDGER
         if run.is_granted:
-            run.has_lock = answer.token is not None
+            run.is_sole = answer.token is not None
             return Verdict.LEDGER
         return Verdict.HERE if answer.token else Verdict.ELSEWHERE
+
+    def has_run(self, run: Run) -> bool:
+        """Whether the ledger has a run with this very name and time."""
+        return run.once.tick in _ticks_run(self._record_of(run.once.job))
+
+    def log_left_out(self, run: Run, reason: str, level: int = logging.WARNING) -> None:
+        """Say that a one-off job is given up, if that may be the end of it."""
+        if run.may_be_own:
+            text = "%s: the one-off job %s is not run in this process: %s. If no other process has "
+            text += "it, give it an id that gate's local option names"
+            if run.is_at_start:
+                text += ". If all have it, add it before scheduler.start()"
+            LOGGER.log(level, text, self._life.name, run.once.job, reason)
 
     def _is_overdue(self, run: Run) -> bool:
         grace: float = run.job.misfire_grace_time or _UNLIMITED_S
@@ -99,8 +119,7 @@ class Fallback:
         """Whether the ledger took another job for it: without ids, names have whole seconds."""
         if run.error or not RANDOM_ID.fullmatch(run.job.id):
             return False
-        record = self._record_of(run.once.job)
-        ran = {it.tick for it in record.recent if it.outcome != "missed"} if record else set()
+        ran = _ticks_run(self._record_of(run.once.job))
         return bool(ran) and run.once.tick not in ran
 
     def _lock(self, run: Run) -> Pending:

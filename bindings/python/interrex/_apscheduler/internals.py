@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from concurrent import futures
+from concurrent.futures import thread
 
 from apscheduler.executors.pool import ThreadPoolExecutor
 from apscheduler.job import Job
@@ -19,7 +19,7 @@ def check_scheduler(scheduler: object) -> None:
     require(_PACKAGE, scheduler, "_executors", "_jobstores", "_jobstores_lock", "_logger")
     require(_PACKAGE, scheduler, "_lookup_executor", "_lookup_jobstore", "_create_plugin_instance")
     require(_PACKAGE, Job, "_modify", "_get_run_times", "_jobstore_alias")
-    require("Python", futures.ThreadPoolExecutor(1), "_max_workers", "_idle_semaphore")
+    require("Python", thread.ThreadPoolExecutor(1), "_max_workers", "_idle_semaphore")
 
 
 def check_executor(executor: object) -> None:

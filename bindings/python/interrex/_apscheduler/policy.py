@@ -115,6 +115,7 @@ class Policy:
         self._startup_ends = math.inf
         self._own: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
         self._undeclared: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
+        self._reloaded: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
         self._at_start: dict[str, datetime] = {}
         selections = [it for it in options._asdict().items() if isinstance(it[1], Selection)]
         selections += [(it.option, it.jobs) for it in options.limits]
@@ -145,9 +146,9 @@ class Policy:
             return
         is_startup = now() < self._startup_ends
         if is_running and is_one_off and time and not (current() and leads()):
-            is_reloaded = is_startup and time.timestamp() < unix_time()
-            if not is_reloaded:
-                self._undeclared[job.id] = job
+            self._undeclared[job.id] = job
+            if is_startup and time.timestamp() < unix_time():
+                self._reloaded[job.id] = job
         # Members can agree on a time in whole seconds. What leader work adds is leader work too.
         if time is None or not time.microsecond or current() is not None:
             return
@@ -193,6 +194,10 @@ class Policy:
         """Whether it is a one-off job that other members may or may not have."""
         is_one_off = isinstance(job.trigger, DateTrigger)
         return is_one_off and self._undeclared.get(job.id) is job
+
+    def may_be_reloaded(self, job: Any) -> bool:
+        """Whether it was added at startup with a past time, and so may have run before."""
+        return self._reloaded.get(job.id) is job
 
     def start_time(self, job: Any) -> datetime | None:
         """Return the run time that this process took from its own clock while it started."""

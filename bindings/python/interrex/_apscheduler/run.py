@@ -48,9 +48,10 @@ class Run:
     is_recovered: bool = False  # it is owed by the ledger, and no job store has it
     is_at_start: bool = False
     catches_up: bool = False
+    may_be_own: bool = False  # a one-off job that the other members may lack
     has_fallback: bool = False  # it runs here if the leader lacks it
     lock: Pending | None = None  # the fallback's request
-    has_lock: bool = False
+    is_sole: bool = False  # no fallback can run it elsewhere, so it may start late
     executor: Any = None  # None: its store has not handed it over yet
     submit: Callable[[Any, list[datetime]], None] | None = None
     call: Call | None = None
@@ -81,7 +82,7 @@ class Run:
         is_latest = not 0 < self.once.next <= datetime.now(UTC).timestamp() * 1000
         is_retry = self.call is not None and self.call.attempt > 1
         return not (
-            self.is_recovered or self.has_lock or is_retry or (self.catches_up and is_latest)
+            self.is_recovered or self.is_sole or is_retry or (self.catches_up and is_latest)
         )
 
     def withdraw(self) -> None:

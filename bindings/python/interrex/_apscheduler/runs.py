@@ -10,6 +10,7 @@ import collections
 import contextlib
 import functools
 import inspect
+import logging
 import threading
 import weakref
 from collections.abc import Callable
@@ -40,6 +41,8 @@ from interrex._member.threads import Threads
 from interrex._once import JobRecord, Outcome, Overlap
 from interrex._types import Token
 
+_SAME_TIME = "another member runs a job of that name and time"
+
 
 class Runs:
     """The runs of one scheduler that wait for the ledger, oldest first for each job."""
@@ -67,7 +70,7 @@ class Runs:
 
     def add(self, run: Run) -> None:
         queue = self._queues.setdefault(run.job.id, collections.deque())
-        if run.job.coalesce:
+        if run.job.coalesce and not run.may_be_own:  # an earlier job with its id is another job
             self._coalesce(queue, run)
         queue.append(run)
         if run.is_overrun:  # the record of a skipped tick covers the earlier ones
@@ -200,11 +203,13 @@ class Runs:
         others: list[Run] = []
         for job_id, queue in list(self._queues.items()):
             while queue and (_is_superseded(queue) or self._has_joined_late(queue[0])):
+                self._fallback.log_left_out(queue[0], "it counts as a run at start")
                 queue.popleft().withdraw()
             while queue and (verdict := self._judge(queue[0])) is not Verdict.WAIT:
                 run = queue.popleft()
                 try:
                     if verdict is Verdict.ELSEWHERE:
+                        self._fallback.log_left_out(run, _SAME_TIME, logging.INFO)
                         run.withdraw()
                     elif verdict is Verdict.HERE:
                         self._submit_here(run)
@@ -333,6 +338,8 @@ class Runs:
         else:
             if run.is_granted:  # to a leadership that is over
                 self._retry(run)
+            if run.may_be_own and (run.is_unrecorded or not run.error):
+                self._log_refusal(run)
             return False
         self._catching_up.started(run.job.id, run.time, run.due, is_late=run.is_late)
         if run.once.retry:
@@ -343,6 +350,19 @@ class Runs:
             job.misfire_grace_time = None
         run.submit(job, [run.time])
         return True
+
+    def _log_refusal(self, run: Run) -> None:
+        fallback = self._fallback
+        if not fallback.has_run(run):
+            self._records = None  # the answer may be newer
+        if run.is_unrecorded:
+            fallback.log_left_out(run, "without the job ledger, only the leader runs its jobs")
+        elif run.is_granted:
+            fallback.log_left_out(run, "its leadership ended before it could start")
+        elif fallback.has_run(run):
+            fallback.log_left_out(run, _SAME_TIME, logging.INFO)
+        else:
+            fallback.log_left_out(run, "another run of that name, or a pause, covers its time")
 
     def _func(self, run: Run, token: Token) -> Callable[..., Any]:
         election, call, func = self._election, run.call, _as_job(run)
@@ -423,12 +443,14 @@ class Runs:
         self._interrupted.clear()
         self.forget_attempts()
         for queue in self._queues.values():
-            self._drop_unrecorded(queue)
+            for run in self._drop_unrecorded(queue):
+                self._fallback.log_left_out(run, "the scheduler was paused while it waited")
 
     def shut_down(self) -> None:
         self._fallback.close()
         for queue in self._queues.values():
             while queue:
+                self._fallback.log_left_out(queue[-1], "the scheduler shut down while it waited")
                 queue.pop().withdraw()
         while self._manual:
             request, run = self._manual.pop()

@@ -81,8 +81,12 @@ export function unwrap(envelope: Envelope, classes?: Classes): unknown {
     Object.setPrototypeOf(object, classes!.get(note.name)!);
   const ruled = each(rules);
   const withRules = new Set(ruled.map(({ object }) => object));
+  // A method without classes may be a program for 0.5, whose responses must not turn empty during its upgrade.
   for (const { note, object } of ruled)
-    applyRules(object, classes && !note.hidden ? fromOldLeader(note, object, withRules) : note);
+    applyRules(
+      object,
+      classes?.size && !note.hidden ? fromOldLeader(note, object, withRules) : note,
+    );
   for (const { note, object } of each(instances)) dropUnprotected(object, note.protects);
   return value;
 }

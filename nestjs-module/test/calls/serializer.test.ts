@@ -178,6 +178,13 @@ describe("a remote result under a route's serializer options", () => {
     assert.match(logger.problems.join(), /city is left out.* 0\.5/);
   });
 
+  it('keeps the responses of a program for 0.5 while that version leads', async () => {
+    const rules = [[{ excluded: ['pin'], exposed: ['city'], changed: {} }, [0]]];
+    const shop = await answeredWith('undeclared', { value: { city: 'Rome', pin: 1 }, rules });
+    const result = await shop.undeclared();
+    for (const route of ROUTES) assert.deepEqual(shown(result, route), ['/city=Rome']);
+  });
+
   it('gives a caller of 0.5 rules that are safe on every route', async () => {
     const { service } = await start();
     type Answer = { rules: [{ excluded: string[] }][] };

@@ -84,7 +84,7 @@ FEATURES = {
     "jobs": ("locks", "work"),
     "groups": ("jobs",),
     "calls": ("groups",),
-    "status": ("feeds", "jobs", "groups"),
+    "status": ("feeds", "jobs", "groups", "locks"),
 }
 # What several wings of the medium's floor share. A wing includes from itself, from these and below.
 GROUND_OF_MEDIA = ("server", "inprocess")

@@ -41,6 +41,7 @@ typedef enum cli_key {
     CLI_UNTIL,
     CLI_RESUME,
     CLI_ABORT,
+    CLI_RELEASE,
     CLI_SEEK,
     CLI_RESET_FEED,
     CLI_UNFENCE,
@@ -82,6 +83,7 @@ typedef struct cli_arguments {
     irx_options *options;
     char **rest; /* ends with a null */
     int rest_count;
+    bool has_opened; /* cli_open has been called */
 } cli_arguments;
 
 typedef struct cli_verb {

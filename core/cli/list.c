@@ -41,8 +41,9 @@ static void print_cells(const char *name, const char *leader, const char *term, 
 }
 
 static void print_row(void *argument, const char *name, const irx_leader *leader,
-                      size_t member_count)
+                      irx_election *election)
 {
+    const size_t member_count = cli_member_count(election);
     const cli_arguments *arguments = argument;
     if (arguments->given[CLI_JSON]) {
         fputs("{\"name\":", stdout);
@@ -80,7 +81,7 @@ static int survey_batch(cli_arguments *arguments, char (*names)[IRX_NAME_MAX + 1
         if (elections[i]) {
             irx_status status;
             cli_await_life(elections[i], first[i], &status);
-            report(argument, names[i], &status.leader, cli_member_count(elections[i]));
+            report(argument, names[i], &status.leader, elections[i]);
             irx_election_close(elections[i]);
         }
     }

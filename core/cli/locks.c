@@ -2,22 +2,23 @@
  * only after a sign of life. */
 #include "features/locks/locks.h"
 
-#include "base/json.h"
 #include "cli/backends.h"
+#include "cli/lock_holder.h"
+#include "os/clock.h"
 #include "os/terminal.h"
-#include "runtime/state.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY_WIDTH = 28, LABEL_WIDTH = 28 };
+enum { KEY_WIDTH = 28, LABEL_WIDTH = 28, AGE_SIZE = 32 };
 
 typedef struct listing {
     const cli_arguments *arguments;
     const char *key; /* as typed; null: all */
     char owner[IRX_NAME_MAX + 1];
     size_t held_count;
+    int64_t notes_until_ns;
 } listing;
 
 /* The key within an election's name, or `~` and its hash. Null if that is no lock of the owner. */
@@ -34,31 +35,65 @@ static const char *key_in(const char *name, const char *owner)
     return strncmp(name, hashed, hash_at + 1) == 0 ? name + hash_at : NULL;
 }
 
+static const char *age_text(int64_t since_ms, char text[AGE_SIZE])
+{
+    if (since_ms == 0) {
+        return "-";
+    }
+    const int64_t age_s = (irx__clock_wall_ns() / 1000000 - since_ms) / 1000;
+    if (age_s < 120) {
+        snprintf(text, AGE_SIZE, "%" PRId64 " s", age_s > 0 ? age_s : 0);
+    } else if (age_s < 7200) {
+        snprintf(text, AGE_SIZE, "%" PRId64 " min", age_s / 60);
+    } else {
+        snprintf(text, AGE_SIZE, "%" PRId64 " h", age_s / 3600);
+    }
+    return text;
+}
+
+/* A note must not pass its lock off as that of another key. */
+static const char *key_of(const listing *l, const char *name, const irx__lock_note *note)
+{
+    char noted[IRX_NAME_MAX + 1];
+    irx__lock_name(l->owner, note->key, noted);
+    return strcmp(noted, name) == 0 ? note->key : key_in(name, l->owner);
+}
+
 static void print_lock(void *argument, const char *name, const irx_leader *holder,
-                       size_t member_count)
+                       irx_election *lock)
 {
     listing *l = argument;
-    (void)member_count;
     if (irx_id_none(holder->session)) {
         return;
     }
-    const char *key = l->key ? l->key : key_in(name, l->owner);
+    const irx__lock_note note = cli_lock_await_note(lock, holder, &l->notes_until_ns);
+    const char *key = l->key ? l->key : key_of(l, name, &note);
     if (l->arguments->given[CLI_JSON]) {
-        fputs("{\"key\":", stdout);
-        irx__json_text(stdout, key, strlen(key));
-        fputs(",\"holder\":", stdout);
-        irx__state_leader(stdout, holder);
-        puts("}");
+        irx__lock_print(stdout, key, holder, note.since_ms);
+        fputc('\n', stdout);
     } else if (irx__terminal_is_present()) {
+        char age[AGE_SIZE];
         if (l->held_count == 0) {
-            printf("%-*s  %-*s  TERM\n", KEY_WIDTH, "KEY", LABEL_WIDTH, "HOLDER");
+            printf("%-*s  %-*s  %-7s  TERM\n", KEY_WIDTH, "KEY", LABEL_WIDTH, "HOLDER", "AGE");
         }
-        printf("%-*s  %-*s  %" PRIu64 "\n", KEY_WIDTH, key, LABEL_WIDTH, holder->label,
-               holder->term);
-    } else {
+        printf("%-*s  %-*s  %-7s  %" PRIu64 "\n", KEY_WIDTH, key, LABEL_WIDTH, holder->label,
+               age_text(note.since_ms, age), holder->term);
+    } else { /* scripts read exactly these three fields */
         printf("%s\t%s\t%" PRIu64 "\n", key, holder->label, holder->term);
     }
     l->held_count++;
+}
+
+static int release(listing *l, cli_arguments *arguments, const cli_names *chosen)
+{
+    for (size_t i = 0; i < chosen->count; i++) {
+        const int status = cli_lock_release(arguments, chosen->names[i], l->key);
+        if (status != CLI_NOT_SO) {
+            l->held_count++;
+            return status;
+        }
+    }
+    return CLI_DONE;
 }
 
 /* These two return the exit status. */
@@ -108,6 +143,15 @@ int cli_locks(cli_arguments *arguments)
         cli_say("--name is missing: it is required to identify the election");
         return CLI_USAGE;
     }
+    const bool releases = arguments->given[CLI_RELEASE];
+    if (releases && !l.key) {
+        cli_say("--release needs a key: interrex locks --name NAME --release KEY");
+        return CLI_USAGE;
+    }
+    if (!releases && arguments->given[CLI_WAIT]) {
+        cli_say("--wait needs --release");
+        return CLI_USAGE;
+    }
     const irx_medium_class *class;
     irx_url url;
     irx_error error;
@@ -120,9 +164,11 @@ int cli_locks(cli_arguments *arguments)
     }
     cli_names chosen = {0};
     int status = l.key ? choose_one(&l, &chosen) : choose_all(&l, class, &url, &chosen);
-    if (status == CLI_DONE) {
-        status =
-            chosen.out_of_memory ? CLI_INTERNAL : cli_survey(arguments, &chosen, print_lock, &l);
+    if (chosen.out_of_memory) {
+        status = CLI_INTERNAL;
+    } else if (status == CLI_DONE) {
+        status = releases ? release(&l, arguments, &chosen)
+                          : cli_survey(arguments, &chosen, print_lock, &l);
     }
     free(chosen.names);
     if (status == CLI_DONE && l.held_count == 0) {

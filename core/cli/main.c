@@ -1,6 +1,7 @@
 /* The command `interrex`: finds the verb, reads its options, and leaves the rest to it. */
 #include "cli/cli.h"
 #include "cli/watchdog.h"
+#include "os/environment.h"
 #include "os/terminal.h"
 
 #include <errno.h>
@@ -14,7 +15,7 @@ const cli_verb cli_verbs[] = {
     {"status", CLI_STATUS, "", "show the current leader", 0, 0, cli_status},
     {"members", CLI_MEMBERS, "", "list the members", 0, 0, cli_members},
     {"jobs", CLI_JOBS, "", "list the scheduled jobs, or run, pause or resume one", 0, 0, cli_jobs},
-    {"locks", CLI_LOCKS, "[KEY]", "show who holds the lock of a key, or each lock", 0, 1,
+    {"locks", CLI_LOCKS, "[KEY]", "show who holds a lock or each lock, or release one", 0, 1,
      cli_locks},
     {"feeds", CLI_FEEDS, "[FEED]", "show the feeds, or set the position of one", 0, 1, cli_feeds},
     {"watch", CLI_WATCH, "", "print events until interrupted", 0, 0, cli_watch},
@@ -56,6 +57,16 @@ static const cli_verb *find(const char *name)
     return NULL;
 }
 
+/* Opening an election warns of a missing URL, but a verb that finds nothing to list opens none. */
+static void mention_default_url(const cli_verb *verb, const cli_arguments *arguments)
+{
+    const bool is_covered =
+        arguments->has_opened || verb->bit & (CLI_RUN | CLI_DOCTOR | CLI_PRINTS);
+    if (!is_covered && !arguments->given[CLI_URL] && !irx__environment_get("INTERREX_URL")) {
+        cli_say("no url given and INTERREX_URL is not set: only this host (local:) was searched");
+    }
+}
+
 int main(int count, char **words)
 {
     words = irx__terminal_begin(&count, words);
@@ -89,6 +100,9 @@ int main(int count, char **words)
         cli_help_verb(stdout, verb);
     } else if (status == CLI_DONE) {
         status = verb->act(&arguments);
+        if (status != CLI_USAGE) {
+            mention_default_url(verb, &arguments);
+        }
     }
     irx_options_free(arguments.options);
     if (status == CLI_DONE && (fflush(stdout) != 0 || ferror(stdout))) {

@@ -41,7 +41,7 @@ bool cli_list_etcd(cli_names *all, const irx__settings *settings, const irx_url 
 
 /* list.c: reports who leads each of these elections. It overwrites the option `name`. Returns the exit status. */
 typedef void cli_report(void *argument, const char *name, const irx_leader *leader,
-                        size_t member_count);
+                        irx_election *election);
 int cli_survey(cli_arguments *arguments, const cli_names *chosen, cli_report *report,
                void *argument);
 

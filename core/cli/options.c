@@ -17,10 +17,10 @@ const cli_option cli_options[CLI_KEYS + 1] = {
                  "the backend's URL; the default is $INTERREX_URL, or else local:"},
     [CLI_NO_WAIT] = {"no-wait", 'n', NULL, CLI_RUN,
                      "give up if another live process is the leader"},
-    [CLI_WAIT] = {"wait", 'w', "TIME", CLI_RUN | CLI_ASK | CLI_JOBS | CLI_FEEDS,
+    [CLI_WAIT] = {"wait", 'w', "TIME", CLI_RUN | CLI_ASK | CLI_JOBS | CLI_FEEDS | CLI_LOCKS,
                   "give up if not elected within this time; with --tick, if no host has run the "
                   "tick by then (60s); with ask, jobs --run or feeds, if there is no answer (30s; "
-                  "3s to read a position)"},
+                  "3s to read a position); with locks --release, if the lock is still held (30s)"},
     [CLI_CONFLICT_STATUS] = {"conflict-exit-code", 'E', "NUMBER", CLI_RUN,
                              "exit status when -n or -w gives up; 1 by default"},
     [CLI_ONCE] = {"once", 0, NULL, CLI_RUN,
@@ -56,6 +56,8 @@ const cli_option cli_options[CLI_KEYS + 1] = {
                    "2030-01-31T06:00:00Z"},
     [CLI_RESUME] = {"resume", 0, "JOB", CLI_JOBS, "end the job's pause; its ticks are not made up"},
     [CLI_ABORT] = {"abort", 0, "JOB", CLI_JOBS, "abort the job's run, and record it as failed"},
+    [CLI_RELEASE] = {"release", 0, NULL, CLI_LOCKS,
+                     "abort the work that holds the lock of KEY, and then free the key"},
     [CLI_SEEK] = {"seek", 0, "POSITION", CLI_FEEDS, "continue the feed after this position"},
     [CLI_RESET_FEED] = {"reset", 0, NULL, CLI_FEEDS,
                         "delete the feed's position, so that it starts from the beginning"},

@@ -231,6 +231,7 @@
     X(LOCK_FREE_IN_LEASE, "after its lease, it leaves an earlier epoch's record alone")            \
     X(LOCK_AFTER_STEP, "no lock counts as abandoned just after a step of the clock")               \
     X(LOCK_LOST, "a lock that was lost stops competing")                                           \
+    X(LOCK_REVOKED_STAYS, "a revoked lock stays taken for a lease, unless its work ends")          \
     X(LOCK_OUTAGE, "a silent store fails a request within six seconds of its wait")                \
     X(LOCK_LIMIT, "a request fails if the store gives no verdict")                                 \
     X(TICK_COVERED, "a tick at or below the recorded one is not started")                          \

@@ -18,7 +18,7 @@ enum {
     IRX__REVISION_CALLS,     /* replies to calls */
     IRX__REVISION_WORK,      /* lists its supervised work while it leads */
     IRX__REVISION_JOBS,      /* lists the jobs that it has and its leader lacks */
-    IRX__REVISION_DATES,     /* has the store date its renewals */
+    IRX__REVISION_DATES,     /* has the store date its renewals; notes and revokes its locks */
     IRX__REVISION = IRX__REVISION_DATES
 };
 
@@ -60,6 +60,11 @@ static inline bool irx__session_gives_signs(irx_id session)
 static inline bool irx__session_takes_calls(irx_id session)
 {
     return irx__session_revision(session) >= IRX__REVISION_CALLS;
+}
+
+static inline bool irx__session_notes_locks(irx_id session)
+{
+    return irx__session_revision(session) >= IRX__REVISION_DATES;
 }
 
 #endif

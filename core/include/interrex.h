@@ -717,7 +717,8 @@ IRX_API int irx_election_lock_request(irx_election *election, const irx_lock_req
                                       irx_lock *lock, irx_error *error);
 
 /* Asks who holds the lock of `key`, without taking it; returns at once. One IRX_SETTLED event with *ticket
- * follows. Its `leader` is the holder, with no session if the key is free or its lease is over. Threads and
+ * follows. Its `leader` is the holder, with no session if the key is free or its lease is over. Its
+ * `version.index` is the Unix time in milliseconds since which it is held, or 0 if unknown. Threads and
  * errors are those of irx_election_lock and its `taken` ticket. */
 IRX_API int irx_election_lock_holder(irx_election *election, const char *key, uint64_t *ticket,
                                      irx_error *error);
@@ -730,7 +731,8 @@ IRX_API int irx_election_keep_locks(irx_election *election, bool keeps);
 /* How long the lock is certain to be held; 0 if it is not, INT64_MAX on local:. Needs no other thread. */
 IRX_API int64_t irx_election_lock_remaining_ms(irx_election *election, irx_lock lock);
 
-/* Releases the lock, or withdraws a request that still waits. IRX_ESTATE: there is no such request. */
+/* Releases the lock, or withdraws a request that still waits. IRX_ESTATE: there is no such request, or
+ * `interrex locks --release` has freed its key already. */
 IRX_API int irx_election_unlock(irx_election *election, irx_lock lock);
 
 /* ---- the application's own network --------------------------------------------------------------

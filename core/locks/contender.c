@@ -119,6 +119,15 @@ int64_t irx__lock_patience(int64_t timeout_ns)
     return patience_ns > most_ns && IRX__RULE(LOCK_OUTAGE) ? most_ns : patience_ns;
 }
 
+/* An earlier check may have promised the work a whole lease. A very short one would not leave the
+ * application time to hear of the loss. */
+int64_t irx__lock_revocation_delay(int64_t lease_ns)
+{
+    const int64_t least_ns = INT64_C(1000000000);
+    const int64_t delay_ns = lease_ns > least_ns ? lease_ns : least_ns;
+    return IRX__RULE(LOCK_REVOKED_STAYS) ? delay_ns : 0;
+}
+
 /* A silent holder has to be outlasted, and a silent store does not. */
 static int64_t limit_of(const irx__lock_facts *facts, int64_t deadline_ns)
 {

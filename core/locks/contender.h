@@ -77,6 +77,8 @@ typedef enum irx__lock_verdict {
 
 /* How long a request waits for a store that does not answer. */
 int64_t irx__lock_patience(int64_t timeout_ns);
+/* How long a member keeps the key after it has told the application that its lock is revoked. */
+int64_t irx__lock_revocation_delay(int64_t lease_ns);
 /* For a waiting request of the application. With WAITS, lowers *wake_ns to when that may change. */
 irx__lock_verdict irx__lock_judge(const irx__contender *contender, const irx__lock_facts *facts,
                                   bool is_first, int64_t deadline_ns, int64_t *wake_ns);

@@ -39,6 +39,16 @@ def doctor() -> Callable[..., tuple[int, dict[str, Finding]]]:
     return call
 
 
+def keep_data(server):
+    assert server.call("CONFIG", "SET", "appendonly", "yes", "appendfsync", "no") == "+OK"
+    return server
+
+
+@pytest.fixture
+def redis(redis):
+    return keep_data(redis)
+
+
 def states(found):
     return {check: one["state"] for check, one in found.items() if one["state"] != "ok"}
 
@@ -143,6 +153,13 @@ def test_an_eviction_that_may_drop_the_record(doctor, redis):
     assert (status, states(found)) == (0, {"eviction": "warning"})
 
 
+def test_jobs_and_feeds_need_persistence(doctor, redis):
+    redis.call("CONFIG", "SET", "appendonly", "no")
+    status, found = doctor("--url", redis.url)
+    assert (status, states(found)) == (0, {"persistence": "warning"})
+    assert "jobs or feeds" in found["persistence"]["mend"]
+
+
 def test_a_replica(doctor, redis):
     redis.call("REPLICAOF", "127.0.0.1", str(free_port()))
     status, found = doctor("--url", redis.url)
@@ -158,7 +175,7 @@ def test_nobody_answers(doctor, redis):
 
 
 def test_several_servers(doctor, redis, tmp_path_factory):
-    other = RedisServer(tmp_path_factory.mktemp("other"))
+    other = keep_data(RedisServer(tmp_path_factory.mktemp("other")))
     try:
         hosts = [f"127.0.0.1:{port}" for port in (redis.port, other.port, free_port())]
         status, found = doctor("--url", f"redis+quorum://{','.join(hosts)}")

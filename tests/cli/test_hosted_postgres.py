@@ -263,6 +263,14 @@ def test_doctor_checks_pooler_session(
     assert "pooler=session" in hint["mend"]
     found = findings(f"{pooler}?pooler=session")
     assert [one["state"] for one in found if one["check"] == "pooler"] == declared
+    assert any("server_login_retry" in one["mend"] for one in found if one["state"] == "warning")
+
+
+@pytest.mark.parametrize(("mode", "lifetime"), [("transaction", 3600)])
+def test_a_lock_behind_a_transaction_pooler_is_not_released(pooler: str) -> None:
+    with Election("x", url=pooler, heartbeat=0.1, timeout=300) as member, member.lock("key"):
+        asked = command("locks", "--name", "x", "--url", pooler, "--release", "key")
+        assert (asked.returncode, "receives no messages" in asked.stderr) == (69, True)
 
 
 @pytest.mark.parametrize(("mode", "lifetime"), [("transaction", 3600)])

@@ -1,8 +1,10 @@
 """`interrex locks` finds a lock's holder by the key as the application wrote it."""
 
 import json
+import re
 import subprocess
 import sys
+import time
 
 import pytest
 
@@ -29,15 +31,19 @@ def locks(url, *words, name="billing"):
 
 
 def test_a_holder_is_found_by_its_key(url):
+    began = int(time.time() * 1000)
     with Election("billing", url=url, label="web-4") as election:
         with election.lock("export:42") as plain, election.lock("tenant/7 *") as hashed:
             assert locks(url, "export:42").stdout == f"export:42\tweb-4\t{plain.term}\n"
             holder = {**election.lock_holder("tenant/7 *")._asdict(), "term": hashed.term}
             found = json.loads(locks(url, "--json", "tenant/7 *").stdout)
-            assert found == {"key": "tenant/7 *", "holder": holder}
+            since = election.lock_holder("tenant/7 *").since
+            assert found == {"key": "tenant/7 *", "holder": holder, "since": since}
+            assert began <= since <= time.time() * 1000
             first, second = (line.split("\t") for line in locks(url).stdout.splitlines())
-            assert (first[:2], second[0][0], second[1]) == (["export:42", "web-4"], "~", "web-4")
-            assert locks(url, second[0]).stdout.split() == second
+            assert (first[:2], second[:2]) == (["export:42", "web-4"], ["tenant/7 *", "web-4"])
+            [stored] = re.findall(r"~\w+", interrex("list", "--url", url).stdout)
+            assert locks(url, stored).stdout.split() == [stored, *second[1:]]
             assert "not a pattern" in locks(url, "export:*").stderr
             assert locks(url, name="bill").returncode == 1
         free = locks(url, "export:42")
@@ -69,7 +75,12 @@ def test_the_locks_of_a_long_name_are_listed_and_leave_no_directory(tmp_path):
 
 @pytest.mark.parametrize(
     ("words", "said"),
-    [(["key"], "--name is missing"), (["--name", "billing", ""], "key is empty")],
+    [
+        (["key"], "--name is missing"),
+        (["--name", "billing", ""], "key is empty"),
+        (["--name", "billing", "--release"], "needs a key"),
+        (["--name", "billing", "--wait", "1"], "needs --release"),
+    ],
 )
 def test_what_cannot_be_meant_is_refused(tmp_path, words, said):
     asked = interrex("locks", "--url", f"local://{tmp_path}", *words)

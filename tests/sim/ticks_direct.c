@@ -51,6 +51,21 @@ static void a_try_long_after_a_crash_is_one_request(void **state)
     assert_int_equal(w.locks->operations, 1);
 }
 
+static void a_revoked_lock_outlasts_what_its_last_check_promised(void **state)
+{
+    (void)state;
+    run_for(TIMEOUT_MS);
+    await_row(caller);
+    const int64_t promised_ns = holder->locks->snapshot.valid_until_ns;
+    run_exclusively(irx__lock_revocation_delay(TIMEOUT_MS * MS) / MS);
+    give_lock_back(holder, holder->locks);
+    for (; w.now_ms * MS < promised_ns; run_for(STEP_MS)) {
+        assert_false(holds(caller));
+    }
+    run_exclusively(2 * TIMEOUT_MS);
+    assert_true(holds(caller));
+}
+
 static void an_adopted_lock_keeps_its_term(void **state)
 {
     (void)state;
@@ -348,6 +363,7 @@ int run_direct_lock_worlds(void)
         HELD(one_that_has_died_delays_none),
         HELD(one_that_reconnects_after_a_restart_keeps_its_row),
         HELD(a_vacant_lock_is_free_once_all_waiters_are_back_from_a_restart),
+        HELD(a_revoked_lock_outlasts_what_its_last_check_promised),
         HELD(but_not_if_one_has_seen_a_holder_that_the_store_lost),
         HELD(a_try_does_not_wait_for_a_quarantine),
         HELD(a_step_of_one_clock_admits_no_second_holder),

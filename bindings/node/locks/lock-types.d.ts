@@ -25,4 +25,6 @@ export interface LockHolder {
   readonly id: string;
   /** The `label` of the holder's election. */
   readonly label: string;
+  /** When it took the lock, in Unix milliseconds. Null for about its first heartbeat. Not enumerable. */
+  readonly since?: number | null;
 }

@@ -14,7 +14,7 @@ const { shown } = require('../common/values.js');
 /** @import { Leadership, LockHolder, Token, WithLockOptions } from '../index.js' */
 /**
  * @typedef {{ taken: number, ended: number }} Tickets
- * @typedef {{ ticket: number, token: Token | null, holder: LockHolder | null, reason: string, error: Error | null }} Settled
+ * @typedef {{ ticket: number, token: Token | null, holder: LockHolder | null, version: { index: number }, reason: string, error: Error | null }} Settled
  * @typedef {{ lock?: ReturnType<typeof grantLock>, wasAwaited?: true, release?: () => Promise<void> }} Call
  * @typedef {{ key: string, options: ReturnType<typeof readLockOptions>, signal: AbortSignal | undefined }} Request
  * @typedef {object} Handle
@@ -103,9 +103,12 @@ class Locks {
       checkName("the lock's key", key);
       const ticket = withTypedErrors(() => this.#handle.lockHolder(key));
       this.#receiveEvents();
-      const { holder, error } = await this.#event(ticket);
+      const { holder, version, error } = await this.#event(ticket);
       if (error) throw error;
-      return holder && { id: holder.id, label: holder.label };
+      if (!holder) return null;
+      // Not enumerable, so that two answers about one hold stay equal once its time is known.
+      const since = { value: version.index || null };
+      return Object.defineProperty({ id: holder.id, label: holder.label }, 'since', since);
     } finally {
       this.#end(call);
     }

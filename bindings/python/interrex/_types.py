@@ -125,11 +125,19 @@ class Leader(NamedTuple):
         return hash((self.id, self.term))
 
 
-class LockHolder(NamedTuple):
-    """Who holds a lock. ``label`` is its election's; ``id`` identifies this hold of the lock."""
-
+class _HolderPair(NamedTuple):
     id: str
     label: str
+
+
+class LockHolder(_HolderPair):
+    """Who holds a lock. ``label`` is its election's; ``id`` identifies this hold of the lock.
+
+    ``since`` is when it took the lock, in Unix milliseconds, and is not part of the tuple. Only
+    ``lock_holder`` sets it, once the lock has been held for about a heartbeat.
+    """
+
+    since: int | None = None
 
 
 class Member(NamedTuple):

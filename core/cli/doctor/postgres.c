@@ -98,6 +98,18 @@ static void tell_presence(doctor *d, const irx_medium *medium)
     }
 }
 
+/* Only PgBouncer's admin console shows the setting, or even that the proxy is PgBouncer. */
+static void tell_login_retry(doctor *d, const irx_medium *medium, const irx_url *url)
+{
+    if (medium->pooled || irx__pg_target_of(url)->keeps_sessions) {
+        doctor_tell(
+            d, "login retry", DOCTOR_WARNING,
+            "set server_login_retry = 1 in pgbouncer.ini; doctor cannot see whether you have",
+            "if this pooler is PgBouncer, its default server_login_retry of 15 s outlasts a "
+            "lease, so a short restart of PostgreSQL can stop the work for about 30 s");
+    }
+}
+
 /* A row of doctor_exposed.sql is one finding. */
 static void tell_exposed(void *to, const irx__pg_rows *rows)
 {
@@ -173,6 +185,7 @@ void doctor_postgres(doctor *d, const irx_url *url)
         }
         tell_durability(d, &greeting);
         tell_presence(d, medium);
+        tell_login_retry(d, medium, url);
         bool plural = irx__pg_place_is_plural(medium->place);
         d->safe = greeting.durable && !plural ? IRX_GUARANTEE_EXCLUSIVE : IRX_GUARANTEE_TERM;
         doctor_tell_guarantee(

@@ -107,18 +107,21 @@ static void tell_persistence(doctor *d, irx_medium *medium, const answer *info)
     if (text[0] == '1') {
         ask(d, medium, (const char *const[]){"CONFIG", "GET", "appendfsync", NULL}, &setting);
         doctor_tell(d, "persistence", DOCTOR_OK, NULL,
-                    "appendonly is on (%s): terms and published values survive a restart",
+                    "appendonly is on (%s): job records, feed positions and published values "
+                    "survive a restart",
                     setting.text[0] ? setting.text : "appendfsync is unknown");
         return;
     }
     ask(d, medium, (const char *const[]){"CONFIG", "GET", "save", NULL}, &setting);
     bool saves = strlen(setting.text) > strlen("save ");
     doctor_tell(
-        d, "persistence", DOCTOR_OK,
-        "set appendonly to yes if published values must survive a restart",
-        "appendonly is off%s%.100s: a restart loses %s; elections then resume after a timeout",
+        d, "persistence", DOCTOR_WARNING,
+        "set appendonly to yes if you use jobs or feeds, or if published values must survive a "
+        "restart",
+        "appendonly is off%s%.100s: a restart loses %s; elections then resume after a timeout, but "
+        "jobs can repeat or miss ticks, and feeds whose queue is here lose jobs and their position",
         saves ? ", snapshots: " : "", saves ? setting.text : "",
-        saves ? "changes since the last snapshot" : "the leader's record and the published value");
+        saves ? "changes since the last snapshot" : "all data");
 }
 
 static void tell_rights(doctor *d)

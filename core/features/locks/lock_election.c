@@ -2,6 +2,7 @@
 #include "base/digits.h"
 #include "base/error.h"
 #include "engine/register.h"
+#include "features/locks/lock_note.h"
 #include "features/locks/lock_table.h"
 #include "os/clock.h"
 #include "runtime/outbox.h"
@@ -22,19 +23,41 @@ static void wake(void *argument)
     irx__loop_poke(owner->loop, owner);
 }
 
+/* A brief lock is not worth a request for its note. A row that is yet to be written takes it along. */
+static bool is_note_due(const irx__lock_key *key)
+{
+    const irx__lock *first = key->requests.first;
+    return first && first->term > 0 && first->note_at_ns != 0 && key->contender.competes &&
+           (!key->election->started || irx__clock_boot_ns() >= first->note_at_ns);
+}
+
+void irx__lock_key_write_note(irx__lock_key *key)
+{
+    if (is_note_due(key)) {
+        irx__lock *first = key->requests.first;
+        first->note_at_ns = 0;
+        irx__lock_note_write(key->election, key->text, first->since_ms, first->ticket == 0);
+    }
+}
+
 static void notice(void *state, irx__notice what, const void *data)
 {
     irx__lock_key *key = *(irx__lock_key **)state;
-    const irx_election *e = key->election;
+    irx_election *e = key->election;
     (void)data;
     if (what != IRX__ON_ANSWER) {
         return;
     }
+    const bool holds = irx__holds(e, NULL);
+    const int64_t since_ms = holds ? 0 : irx__lock_note_read(e, e->leader.session).since_ms;
     pthread_mutex_lock(&key->locks->mutex);
     irx__contender_see(&key->contender, e->session, e->holder, e->beat);
+    key->awaited = holds ? (irx_leader){0} : e->leader;
+    key->awaited_since_ms = since_ms;
+    const bool needs_note = is_note_due(key);
     pthread_mutex_unlock(&key->locks->mutex);
-    /* A holder's renewals change nothing. */
-    if (!irx__holds(e, NULL)) {
+    /* A holder's renewals change nothing else. */
+    if (!holds || needs_note) {
         wake(key);
     }
 }
@@ -82,6 +105,9 @@ static bool prepare(irx__lock_key *key, irx__lease lease)
     e->owner->seat.lock_lease_ns = irx__lock_lease(e->owner, (irx_lock_options){0}).timeout_ns;
     /* Elections that start in the same turn belong to the crowd before they are active. */
     irx__lock_apply_lease(e, lease, key->locks->opening_count);
+    if (e->asked.meta_length > 0) { /* the note of an earlier hold */
+        irx_election_set_meta(e, "", 0, NULL);
+    }
     e->holder = (irx_id){0};
     atomic_store(&e->sees_life, false);
     irx__contender_begin(&key->contender, irx__clock_boot_ns());
@@ -154,6 +180,7 @@ void irx__lock_key_withdraw(irx__lock_key *key)
     irx__lock_key_end_opening(key);
     if (key->contender.competes) {
         key->contender.competes = false;
+        key->awaited = (irx_leader){0};
         irx__engine_save_sight(key->election->engine, irx__lock_sight(key));
         irx_election_stop(key->election);
     }

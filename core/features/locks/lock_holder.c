@@ -2,6 +2,7 @@
  * lock or delays a waiter. A dead holder's record stays, so it names a holder only with a sign of life. */
 #include "base/error.h"
 #include "engine/tries.h"
+#include "features/locks/lock_note.h"
 #include "features/locks/lock_table.h"
 #include "os/clock.h"
 #include "runtime/drive.h"
@@ -71,6 +72,8 @@ static bool find_answer(const irx__lock *query, bool is_closing, int64_t now_ns)
     irx_event *answer = &query->taken->event;
     if (e && e->started && (holder_lives(e) || seems_free(key, now_ns))) {
         answer->leader = holder_lives(e) ? e->leader : (irx_leader){0};
+        answer->version.index =
+            (uint64_t)irx__lock_note_read(key->election, answer->leader.session).since_ms;
     } else if (key->refusal.code) {
         answer->error = key->refusal;
     } else if (is_closing || key->locks->was_stopping) {

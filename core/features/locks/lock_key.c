@@ -25,18 +25,23 @@ static void end_request(irx__lock *lock, const irx_error *error)
 
 /* ---- events ---------------------------------------------------------------------------------- */
 
+static void tell_loss(irx__lock *lock, irx_reason reason)
+{
+    irx_error error;
+    irx__error_set(&error, IRX_ENOTLEADER, "the lock was lost: %s", irx_reason_text(reason));
+    if (lock->ended) {
+        lock->ended->event.reason = reason;
+    }
+    settle(lock->key->locks, &lock->ended, &error);
+}
+
 static void note_loss(irx__lock_key *key, uint64_t term, irx_reason reason)
 {
     irx__lock *first = key->requests.first;
     if (first && first->term == term) {
         first->is_lost = first->ticket > 0; /* a job's run goes on, and wants it back */
         first->until_ns = 0;
-        irx_error error;
-        irx__error_set(&error, IRX_ENOTLEADER, "the lock was lost: %s", irx_reason_text(reason));
-        if (first->ended) {
-            first->ended->event.reason = reason;
-        }
-        settle(key->locks, &first->ended, &error);
+        tell_loss(first, reason);
     }
 }
 
@@ -78,6 +83,8 @@ static void take_events(irx__lock_key *key)
             warn_of_leftovers(key, &event->error);
         } else if (event->kind == IRX_LOGIN || is_unnoticed_outage(key, event)) {
             irx__drive_tell(key->locks->owner, event);
+        } else if (event->kind == IRX_MESSAGE && irx__lock_revoke(key, event)) {
+            tell_loss(key->requests.first, IRX_REASON_RESIGNED);
         } else if (event->kind == IRX_ELECTED) {
             key->refusal.code = 0;
             if (key->requests.first && key->requests.first->term == event->token.term) {
@@ -143,13 +150,26 @@ static void note_state(irx__lock *lock, irx__lock_state state)
     lock->state = state;
 }
 
+static void grant(irx__lock *lock, const irx__lock_facts *facts, uint64_t term)
+{
+    const irx__lock_key *key = lock->key;
+    lock->term = term;
+    lock->session = facts->is_direct ? key->direct.grant.session : key->election->session;
+    lock->since_ms = irx__clock_wall_ns() / 1000000;
+    lock->note_at_ns = facts->now_ns + facts->heartbeat_ns / 2;
+}
+
 static void advance_job(irx__lock *lock)
 {
     irx__lock_key *key = lock->key;
     irx_token token = {0};
     const irx__lock_facts facts = facts_of(key, &token);
     note_state(lock, irx__lock_judge_job(&key->contender, &facts, lock == key->requests.first));
-    lock->term = lock->state == IRX__LOCK_HELD ? token.term : 0;
+    if (lock->state != IRX__LOCK_HELD) {
+        lock->term = 0;
+    } else if (lock->term != token.term) {
+        grant(lock, &facts, token.term);
+    }
 }
 
 /* An election keeps its last trouble for good, so that is quoted only if it is recent or still lasts. */
@@ -181,7 +201,7 @@ static void advance_waiting(irx__lock *lock)
                             &key->locks->wake_ns)) {
     case IRX__LOCK_WAITS: break;
     case IRX__LOCK_GRANTED:
-        lock->term = token.term;
+        grant(lock, &facts, token.term);
         lock->until_ns = facts.is_direct ? key->direct.until_ns : 0;
         lock->taken->event.token = token;
         settle(key->locks, &lock->taken, NULL);
@@ -339,6 +359,7 @@ void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
     const int64_t now_ns = irx__clock_boot_ns();
     take_events(key);
     check_lease(key, now_ns);
+    irx__lock_end_revoked(key, now_ns);
     end_unlocked(key);
     irx_election *e = key->election;
     if (key->released && !awaits_release(key)) {
@@ -354,6 +375,7 @@ void irx__lock_key_advance(irx__lock_key *key, bool is_closing)
         move(key, is_closing);
         advance_requests(key); /* the start may have been refused */
     }
+    irx__lock_key_write_note(key);
     if (key->opens_until_ns > 0 && key->opens_until_ns < key->locks->wake_ns) {
         key->locks->wake_ns = key->opens_until_ns;
     }

@@ -50,11 +50,12 @@ static irx__lock_key *get_key(irx__locks *locks, const char *text, bool is_query
     irx__lock_name(locks->owner->settings.name, text, name);
     irx__lock_key *unlisted = NULL;
     irx__lock_key **link = is_query ? &unlisted : key_link(locks, name);
-    irx__lock_key *key = *link ? NULL : calloc(1, sizeof *key);
+    irx__lock_key *key = *link ? NULL : calloc(1, sizeof *key + strlen(text) + 1);
     if (key) {
         key->locks = locks;
         key->is_query = is_query;
         memcpy(key->name, name, strlen(name) + 1);
+        memcpy(key->text, text, strlen(text) + 1);
         IRX__QUEUE_APPEND(&locks->keys, key);
         atomic_fetch_add(&locks->key_count, 1);
         *link = key;
@@ -369,7 +370,8 @@ int64_t irx_election_lock_remaining_ms(irx_election *e, irx_lock tickets)
     }
     pthread_mutex_lock(&locks->mutex);
     const irx__lock *lock = irx__lock_find(locks, tickets.taken);
-    const bool is_held = lock && lock->term > 0 && !lock->is_unlocked && !lock->is_lost;
+    const bool is_held = lock && lock->term > 0 && !lock->is_unlocked && !lock->is_lost &&
+                         lock->revoked_until_ns == 0;
     if (is_held && lock->until_ns > 0) {
         remaining_ns = lock->until_ns - irx__clock_boot_ns();
     } else if (is_held) {

@@ -21,8 +21,12 @@ struct irx__lock {
     irx__lease lease;
     irx__event_slot *taken; /* the two answers; null once given */
     irx__event_slot *ended;
-    uint64_t term;    /* under which it was granted; 0: it waits */
-    int64_t until_ns; /* the end of its lease, until an election renews it; else 0 */
+    uint64_t term;            /* under which it was granted; 0: it waits */
+    int64_t until_ns;         /* the end of its lease, until an election renews it; else 0 */
+    irx_id session;           /* under which it was granted */
+    int64_t since_ms;         /* the Unix time of the grant */
+    int64_t note_at_ns;       /* when its note is due; 0: none is */
+    int64_t revoked_until_ns; /* when it is released without the application; 0: not revoked */
     bool is_lost;
     bool is_unlocked;
     void *cookie;
@@ -53,8 +57,11 @@ struct irx__lock_key {
     irx_error refusal;         /* why the lock cannot be had at all; code 0: none */
     int64_t opens_until_ns;    /* it counts among the opening keys until then; 0: it does not */
     irx__lock_key *next_queued;
-    bool is_queued; /* it waits for its turn to open */
+    bool is_queued;           /* it waits for its turn to open */
+    irx_leader awaited;       /* the other holder, as the election last saw it */
+    int64_t awaited_since_ms; /* from that holder's note; 0: unknown */
     char name[IRX_NAME_MAX + 1];
+    char text[]; /* the key as the application wrote it */
 };
 
 struct irx__locks {
@@ -112,6 +119,8 @@ bool irx__lock_key_has_turn(irx__lock_key *key);
 void irx__lock_key_compete(irx__lock_key *key);
 /* Starts the election as the holder of the key's direct lock. */
 void irx__lock_key_adopt(irx__lock_key *key);
+/* Writes the holder's note if it is due. */
+void irx__lock_key_write_note(irx__lock_key *key);
 void irx__lock_key_end_opening(irx__lock_key *key);
 void irx__lock_key_withdraw(irx__lock_key *key);
 /* Opens the key's election, whose news mark the key. Null, with its `refusal`, where that fails. */
@@ -120,6 +129,13 @@ irx_election *irx__lock_key_open(irx__lock_key *key, irx__lease lease);
 bool irx__lock_key_admit(irx__locks *locks);
 /* Where the sight of this key's holder is kept between requests. */
 irx__sight *irx__lock_sight(const irx__lock_key *key);
+
+/* lock_revocation.c, on the loop thread. */
+
+/* True if this message revokes the key's first request, which the caller then tells of its loss. */
+bool irx__lock_revoke(irx__lock_key *key, const irx_event *message);
+/* Unlocks a revoked request whose time is over. */
+void irx__lock_end_revoked(irx__lock_key *key, int64_t now_ns);
 
 /* lock_lease.c */
 

@@ -6,7 +6,10 @@
 
 #include "interrex.h"
 #include "medium/medium.h"
+#include "os/libc.h"
 #include "ticks/ticks.h"
+
+#include <stdio.h>
 
 typedef struct irx__locks irx__locks;
 typedef struct irx__lock irx__lock;
@@ -17,6 +20,14 @@ typedef struct irx__lock irx__lock;
 int irx__locks_check_backend(const irx_medium_class *class, irx_error *error);
 /* The name of the election that is the lock of `key`, beside the election `owner`. */
 void irx__lock_name(const char *owner, const char *key, char name[IRX_NAME_MAX + 1]);
+/* Up to `most` of the locks that this member holds or waits for, as a JSON list. Returns how many there are. */
+size_t irx__locks_print(FILE *to, irx_election *election, size_t most);
+
+/* The message, in a lock's own election, that revokes the hold with this term. */
+enum { IRX__REVOCATION_SIZE = 40 };
+void irx__lock_revocation(uint64_t term, char text[IRX__REVOCATION_SIZE]);
+/* False if that message is sure not to arrive. */
+bool irx__lock_holder_is_reachable(irx_election *lock, irx_id holder);
 
 /* On the loop thread. */
 

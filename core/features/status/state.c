@@ -8,11 +8,12 @@
 #include "features/feeds/feed_report.h"
 #include "features/groups/ownership.h"
 #include "features/jobs/jobs.h"
+#include "features/locks/locks.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-enum { MEMBERS_MAX = 100, JOBS_MAX = 100, FEEDS_MAX = 100, LINES_MAX = 40 };
+enum { MEMBERS_MAX = 100, JOBS_MAX = 100, FEEDS_MAX = 100, LOCKS_MAX = 100, LINES_MAX = 40 };
 
 typedef struct state {
     irx_election *election;
@@ -95,6 +96,8 @@ static void write_state(FILE *to, const state *s)
     }
     fputs(",\"feeds\":", to);
     fprintf(to, ",\"feedCount\":%zu", irx__feeds_print(to, s->election, FEEDS_MAX));
+    fputs(",\"locks\":", to);
+    fprintf(to, ",\"lockCount\":%zu", irx__locks_print(to, s->election, LOCKS_MAX));
     fputs(",\"jobs\":", to);
     fprintf(to, ",\"jobCount\":%zu,\"partitions\":", irx__jobs_print(to, s->election, JOBS_MAX));
     irx__ownership_print(to, &s->ownership, MEMBERS_MAX);

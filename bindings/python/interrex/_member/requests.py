@@ -95,6 +95,8 @@ class Requests:
             told = error_for(*error) if error else None
             held = token and Token(*token)
             holder = leader and LockHolder(*leader[:2])
+            if holder:
+                holder.since = Version(*version).index or None
             pending.settled = Settled(told, Version(*version), held, attempt, reason, holder=holder)
             if pending.wake is not None:
                 pending.wake()

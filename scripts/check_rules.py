@@ -84,7 +84,8 @@ FEATURES = {
     "jobs": ("locks", "work"),
     "groups": ("jobs",),
     "calls": ("groups",),
-    "status": ("feeds", "jobs", "groups", "locks"),
+    "problems": ("feeds", "jobs", "groups", "work"),
+    "status": ("feeds", "jobs", "groups", "locks", "problems"),
 }
 # What several wings of the medium's floor share. A wing includes from itself, from these and below.
 GROUND_OF_MEDIA = ("server", "inprocess")

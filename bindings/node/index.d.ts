@@ -13,9 +13,11 @@ import type {
   RunOnceOptions,
 } from './jobs/job-types.js';
 import type { Lock, LockHolder, WithLockOptions } from './locks/lock-types.js';
+import type { Problem } from './monitoring/problem-types.js';
 import type { Succession } from './election/succession-types.js';
 
 export type { AskOptions, CallContext, CallHandler } from './calls/call-types.js';
+export type { Problem } from './monitoring/problem-types.js';
 export type { Succession, SuccessionReason } from './election/succession-types.js';
 export { InterrexError, type ErrorCode } from './common/error-types.js';
 export {
@@ -309,6 +311,8 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   ): PeriodicJob;
   /** Why work cannot run, while the candidates have different jobs or the leader lacks this member's supervised work; else null. */
   readonly jobConflict: string | null;
+  /** Returns what keeps the election's work from getting done. The list is empty when all is well. */
+  problems(): Promise<Problem[]>;
   /** Returns the last run of every job in the ledger. */
   jobs(): Promise<JobRecord[]>;
   /** Deletes a job's record, so that any tick can run again. Any member may call it. */

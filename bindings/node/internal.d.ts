@@ -14,6 +14,8 @@ export function asSwitch<T>(value: T): T | boolean;
 export function metaOf(options: object): unknown;
 /** A value for an error, without what may be a password or a key. */
 export function shown(value: unknown): string;
+/** The problems as last received, for a health check. Their remedies do not name the store. */
+export function problemsOf(member: object): api.Problem[];
 export function isJobName(name: unknown): boolean;
 export const JOB_NAME_RULE: string;
 /** The core's, in milliseconds. */
@@ -51,11 +53,13 @@ export interface ElectionInternals {
 interface Work {
   supervisor(
     policy: Partial<Policy>,
-    task: Pick<Task, 'name' | 'call' | 'report' | 'recovered' | 'isAlone'>,
+    task: Pick<Task, 'name' | 'call' | 'report' | 'recovered' | 'isAlone' | 'noteWorking'>,
   ): { supervise(leadership: api.Leadership): Promise<void> };
   callOf(method: (leadership: api.Leadership) => unknown): Task['call'];
   /** Makes a standby report a leader that lacks the work of this name. */
   declare(name: string): void;
+  /** Lets all members report that the work of this name keeps failing, or no longer does. */
+  noteWorking(name: string, isWorking: boolean): void;
   /** Whether no other member could lead. */
   isAlone(): boolean;
   /** Counts a failure in the metrics. */

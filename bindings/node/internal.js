@@ -33,6 +33,7 @@ const { ScheduleTable } = require('./jobs/schedule/table.js');
 const { asBoolean, asName, asNumber, asSwitch, asText } = require('./common/settings.js');
 const { shown } = require('./common/values.js');
 const { WORK } = require('./supervision/work.js');
+const { PROBLEMS } = require('./monitoring/problems.js');
 
 /** @import { ElectionInternals, GroupInternals } from './internal.js' */
 /** @import { Work } from './supervision/work.js' */
@@ -69,6 +70,9 @@ const whenAbandoned = () => current.openFrames().at(0)?.run?.abandoned;
 /** @param {any} feed @returns {Promise<void>} */
 const checkFeed = (feed) => feed[CHECKED];
 
+/** @param {any} member */
+const problemsOf = (member) => member[PROBLEMS]?.() ?? [];
+
 /** @param {object} context */
 const hasListedKey = (context) => IS_LISTED in context;
 
@@ -104,6 +108,7 @@ module.exports = {
   needsLedger,
   ofElection,
   ofGroup,
+  problemsOf,
   setDetails,
   shown,
   unmetNeed,

@@ -31,12 +31,12 @@ function prometheus(registry = promClient().register) {
     );
   const { Counter, Gauge } = promClient();
   for (const metric of native.metrics()) {
-    const { name, help, kind, label } = metric;
+    const { name, help, kind, label, secondLabel } = metric;
     if (registry.getSingleMetric(name)?.interrex) continue; // registered before
     const add = kind === 'counter' ? 'inc' : 'set';
     const made = new (kind === 'counter' ? Counter : Gauge)({
       ...{ name, help, registers: [registry] },
-      labelNames: label ? ['name', label] : ['name'],
+      labelNames: ['name', label, secondLabel].filter(Boolean),
       aggregator: kind === 'counter' ? 'sum' : 'max',
       collect() {
         this.reset();

@@ -73,9 +73,11 @@ typedef enum cli_verb_bit {
     CLI_ASK = 4096,
     CLI_LOCKS = 8192,
     CLI_FEEDS = 16384,
-    CLI_LOOKS = CLI_STATUS | CLI_MEMBERS | CLI_WATCH | CLI_JOBS | CLI_LIST | CLI_LOCKS | CLI_FEEDS,
-    CLI_EVERY = 32767,
-    CLI_PRINTS = 1 << 15 /* man and completion, which know no election */
+    CLI_CHECK = 32768,
+    CLI_LOOKS = CLI_STATUS | CLI_MEMBERS | CLI_WATCH | CLI_JOBS | CLI_LIST | CLI_LOCKS | CLI_FEEDS |
+                CLI_CHECK,
+    CLI_EVERY = 65535,
+    CLI_PRINTS = 1 << 16 /* man and completion, which know no election */
 } cli_verb_bit;
 
 typedef struct cli_arguments {
@@ -163,6 +165,8 @@ bool cli_make(const char *url, const irx_options *options, irx_election **electi
 irx_election *cli_open(cli_arguments *arguments, bool hidden, int *exit_status);
 /* The same, only to be looked at. Where several stores name no leader yet it waits a moment. */
 irx_election *cli_look(cli_arguments *arguments, int *exit_status);
+/* The wait of cli_open, for an election that was just started. Returns the exit status. */
+int cli_await_answer(const cli_arguments *arguments, irx_election *election);
 /* Waits until the leader was heard of anew, or not for so long that nobody leads. */
 void cli_look_again(irx_election *election, irx_status *status);
 /* The same in two steps, so that several elections can be waited for together. */
@@ -183,10 +187,14 @@ int64_t cli_call_wait(const cli_arguments *arguments, int64_t default_ms);
 /* Reports the error in a call's answer, and returns the exit status for it. */
 int cli_call_failed(const irx_event *answer);
 
+/* jobs.c: waits until the job ledger is read. Returns the exit status; a failure was reported. */
+int cli_read_ledger(irx_election *election);
+
 /* The verbs. */
 int cli_run(cli_arguments *arguments);
 int cli_list(cli_arguments *arguments);
 int cli_status(cli_arguments *arguments);
+int cli_check(cli_arguments *arguments);
 int cli_members(cli_arguments *arguments);
 int cli_jobs(cli_arguments *arguments);
 int cli_locks(cli_arguments *arguments);

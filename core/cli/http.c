@@ -42,6 +42,7 @@ struct cli_http {
     struct ev_loop *loop;
     pthread_t thread;
     irx_election *election;
+    cli_monitor *monitor;
     const char *hosts; /* allowed besides localhost and addresses; null: any */
     irx__listener listener;
     struct ev_async end;
@@ -81,6 +82,9 @@ static void send_answer(connection *c, cli_answer answer)
     free(c->answer.bytes);
     c->answer = answer;
     c->sent = 0;
+    if (answer.shows_work) {
+        cli_monitor_ask(c->http->monitor);
+    }
     if (answer.bytes) {
         enter(c, ANSWERING, EV_WRITE, ANSWER_WITHIN_S);
     } else {
@@ -227,7 +231,7 @@ static void watch(cli_http *http, int fd)
 }
 
 cli_http *cli_http_begin(const char *address, const char *hosts, irx_election *election,
-                         int *exit_status)
+                         cli_monitor *monitor, int *exit_status)
 {
     bool is_loopback;
     int fd = cli_http_listen(address, &is_loopback, exit_status);
@@ -239,6 +243,7 @@ cli_http *cli_http_begin(const char *address, const char *hosts, irx_election *e
     if (loop) {
         http->loop = loop;
         http->election = election;
+        http->monitor = monitor;
         http->hosts = hosts || !is_loopback ? hosts : "";
         watch(http, fd);
         errno = pthread_create(&http->thread, NULL, serve, http);

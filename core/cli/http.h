@@ -3,15 +3,16 @@
 #define IRX_CLI_HTTP_H
 
 #include "cli/http_request.h"
+#include "cli/monitor.h"
 #include "interrex.h"
 
 typedef struct cli_http cli_http;
 
 /* Listens there, and answers in a thread of its own until it is ended, which is before the election is
  * closed. The thread inherits which signals are blocked. Null, with the exit status: it was told why.
- * `hosts` is --http-host, or null. */
+ * `hosts` is --http-host, or null. `monitor` may be null too. */
 cli_http *cli_http_begin(const char *address, const char *hosts, irx_election *election,
-                         int *exit_status);
+                         cli_monitor *monitor, int *exit_status);
 void cli_http_end(cli_http *http); /* at once, whoever still reads; null is fine */
 
 /* http_address.c: a descriptor that listens there; -1 as above. */
@@ -27,6 +28,7 @@ typedef struct cli_answer {
     char *bytes;
     size_t length;
     bool live; /* events follow */
+    bool shows_work;
 } cli_answer;
 
 /* `status` as cli_request_read gives it, or another one that refuses. */

@@ -4,6 +4,7 @@
 #include "base/written.h"
 #include "cli/cli.h"
 #include "cli/http.h"
+#include "features/problems/problems.h"
 #include "runtime/election.h"
 #include "runtime/state.h"
 
@@ -57,6 +58,12 @@ static int tell_health(FILE *to, irx_election *election)
     if (irx_election_job_conflict(election, &conflict)) { /* still 200: a restart would not help */
         fprintf(to, "degraded: %s\n", conflict.text);
     }
+    irx__problems problems = irx__problems_of(election, false);
+    for (size_t i = 0; i < problems.count; i++) {
+        const irx__problem *problem = &problems.items[i];
+        fprintf(to, "%s: %s\n", irx__problem_kind_text(problem->kind), problem->name);
+    }
+    irx__problems_free(&problems);
     return irx__loop_call(election->loop, nothing, NULL);
 }
 
@@ -90,7 +97,7 @@ static int tell_metrics(FILE *to, irx_election *election)
     irx_sample *samples;
     size_t count;
     const irx_metric *last = NULL;
-    (void)election; /* there is no other in this process */
+    (void)election; /* any others in this process observe its work */
     if (irx_samples_take(&samples, &count) != 0) {
         return 503;
     }
@@ -106,6 +113,10 @@ static int tell_metrics(FILE *to, irx_election *election)
         if (metric->label) {
             fputc(',', to);
             write_label(to, metric->label, sample->label_value);
+        }
+        if (irx_metric_second_label(metric)) {
+            fputc(',', to);
+            write_label(to, irx_metric_second_label(metric), irx_sample_second_label_value(sample));
         }
         fprintf(to, "} %.17g\n", sample->value);
     }
@@ -214,7 +225,8 @@ static int write_body(FILE *to, irx_election *election, const page *found, int s
 cli_answer cli_answer_to(irx_election *election, const cli_request *request, int status)
 {
     const page *found = status == 200 ? find(request) : NULL;
-    cli_answer answer = {.live = found == &events && !request->head};
+    cli_answer answer = {.live = found == &events && !request->head,
+                         .shows_work = found == &events || (found && found->tell == tell_metrics)};
     irx__written body, whole = {0};
     FILE *to = irx__written_begin(&body);
     if (!to) {
@@ -244,5 +256,5 @@ cli_answer cli_answer_event(irx_election *election)
         tell_event(to, election);
         irx__written_end(&event, to);
     }
-    return (cli_answer){event.text, event.length, true};
+    return (cli_answer){event.text, event.length, true, true};
 }

@@ -36,6 +36,11 @@ static int ask(irx_election *election, irx_once_mode mode, const char *job, int6
                                                                        : CLI_UNAVAILABLE;
 }
 
+int cli_read_ledger(irx_election *election)
+{
+    return ask(election, IRX_ONCE_READ, NULL, 0);
+}
+
 typedef struct table {
     const char *wanted; /* null: all */
     size_t count;
@@ -255,7 +260,7 @@ int cli_jobs(cli_arguments *arguments)
         return exit_status;
     }
     table t = {.wanted = wanted.job};
-    exit_status = ask(election, IRX_ONCE_READ, NULL, 0);
+    exit_status = cli_read_ledger(election);
     irx__jobs_each(election, measure, &t);
     if (exit_status == CLI_DONE && !t.wanted) {
         irx_error conflict;

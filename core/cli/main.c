@@ -13,6 +13,8 @@ const cli_verb cli_verbs[] = {
     {"list", CLI_LIST, "[NAME]...", "list elections and their leaders, by name or pattern", 0,
      INT32_MAX, cli_list},
     {"status", CLI_STATUS, "", "show the current leader", 0, 0, cli_status},
+    {"check", CLI_CHECK, "[FEED]...", "list problems with the work, and their remedies", 0,
+     INT32_MAX, cli_check},
     {"members", CLI_MEMBERS, "", "list the members", 0, 0, cli_members},
     {"jobs", CLI_JOBS, "", "list the scheduled jobs, or run, pause or resume one", 0, 0, cli_jobs},
     {"locks", CLI_LOCKS, "[KEY]", "show who holds a lock or each lock, or release one", 0, 1,

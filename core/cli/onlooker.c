@@ -10,7 +10,7 @@
 enum { LOOK_MS = 20, SETTLE_MS = 700, ID_DIGITS = 32 };
 
 /* Whatever goes wrong before the first answer goes wrong now, and somebody waits at a terminal. */
-static int await_answer(const cli_arguments *arguments, irx_election *election)
+int cli_await_answer(const cli_arguments *arguments, irx_election *election)
 {
     irx_event *event;
     irx_error error = {0};
@@ -70,7 +70,7 @@ irx_election *cli_open(cli_arguments *arguments, bool hidden, int *exit_status)
         return NULL;
     }
     irx_election_start(election);
-    *exit_status = await_answer(arguments, election);
+    *exit_status = cli_await_answer(arguments, election);
     if (*exit_status == CLI_DONE) {
         return election;
     }

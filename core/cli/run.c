@@ -286,7 +286,11 @@ int cli_run(cli_arguments *arguments)
     cli_http *http = NULL;
     const char *address = arguments->given[CLI_HTTP];
     const char *hosts = arguments->given[CLI_HTTP_HOST];
-    if (!address || (http = cli_http_begin(address, hosts, r.election, &r.exit_status)) != 0) {
+    const bool only_shows =
+        address && !arguments->options->settings.candidate && !arguments->given[CLI_TICK];
+    cli_monitor *monitor = only_shows ? cli_monitor_begin(arguments, r.election) : NULL;
+    if (!address ||
+        (http = cli_http_begin(address, hosts, r.election, monitor, &r.exit_status)) != 0) {
         irx_election_start(r.election);
         if (arguments->given[CLI_TICK]) {
             cli_run_ask(&r);
@@ -294,6 +298,7 @@ int cli_run(cli_arguments *arguments)
         go(&r);
     }
     cli_http_end(http);
+    cli_monitor_end(monitor);
     irx_election_close(r.election);
     irx__process_end(&r.keeper);
     return r.exit_status;

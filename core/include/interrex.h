@@ -330,6 +330,22 @@ typedef struct irx_sample {
 IRX_API int irx_samples_take(irx_sample **samples, size_t *count);
 IRX_API void irx_samples_free(irx_sample *samples); /* accepts null */
 
+/* The name of a metric's label after `label`, and its value in a sample; null for all metrics but
+ * interrex_problem. The name is static, and both of that metric's values belong to the samples. */
+IRX_API const char *irx_metric_second_label(const irx_metric *metric);
+IRX_API const char *irx_sample_second_label_value(const irx_sample *sample);
+
+/* What keeps the election's work from getting done, as a JSON array that is empty when all is well or the
+ * election is stopped; docs/problems.md has the fields. It asks the store nothing, so it covers jobs once
+ * irx_election_jobs does. Without `shows_url`, no remedy names the store. Any thread. The caller frees it
+ * with irx_text_free. IRX_ENOMEM. */
+IRX_API int irx_election_problems(irx_election *election, bool shows_url, char **json);
+
+/* Says that leader work keeps failing, which all members then report as a problem. Each call with
+ * `is_failing` needs one without, at the work's recovery or the leadership's end. `name` is copied, and
+ * may be null. Any thread. IRX_ENOMEM. */
+IRX_API int irx_election_work_failing(irx_election *election, const char *name, bool is_failing);
+
 /* Adds one to the metric interrex_work_failures_total. Call it when leader work has failed. It does
  * not end the work or the leadership. Any thread; it cannot fail. */
 IRX_API void irx_election_work_failed(irx_election *election);

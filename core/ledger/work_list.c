@@ -19,14 +19,20 @@ uint32_t irx__work_digest(const char *name)
     return *name ? digest | 1 : IRX__WORK_UNNAMED;
 }
 
+size_t irx__work_list_room(size_t length)
+{
+    const size_t room =
+        length + TRAILER < IRX_META_MAX ? (IRX_META_MAX - TRAILER - length) / WORD : 0;
+    return room < IRX__WORK_LISTED_MAX ? room : IRX__WORK_LISTED_MAX;
+}
+
 size_t irx__work_list_append(const irx__work_list *list, irx__preference preference, char *meta,
                              size_t length)
 {
     if (!list || list->count == 0 || length + TRAILER > IRX_META_MAX) {
         return irx__preference_append(preference, meta, length);
     }
-    const bool fits = list->count <= IRX__WORK_LISTED_MAX &&
-                      length + list->count * WORD + TRAILER <= IRX_META_MAX;
+    const bool fits = list->count <= irx__work_list_room(length);
     const size_t count = fits ? list->count : 0;
     uint32_t words[IRX__WORK_LISTED_MAX + 1];
     memcpy(words, list->digests, count * sizeof *words);
@@ -47,7 +53,7 @@ static size_t read_list(const char *meta, size_t stored, irx__work_list *list)
     }
     list->count = count;
     for (size_t i = 0; i < listed; i++) {
-        list->digests[i] = irx__preference_word(meta, stored - TRAILER - i * WORD);
+        list->digests[listed - 1 - i] = irx__preference_word(meta, stored - TRAILER - i * WORD);
     }
     return (listed + 1) * WORD;
 }
@@ -77,7 +83,8 @@ bool irx__work_list_lacks(const irx__work_list *list, uint32_t digest)
         return false;
     }
     for (size_t i = 0; i < list->count; i++) {
-        if (digest == list->digests[i] || digest == IRX__WORK_UNNAMED) {
+        if (digest == list->digests[i] ||
+            (digest == IRX__WORK_UNNAMED && !irx__work_is_note(list->digests[i]))) {
             return false;
         }
     }

@@ -6,6 +6,14 @@
 
 enum { IRX__WORK_LISTED_MAX = 64, IRX__WORK_UNNAMED = 0 /* its digest */ };
 
+/* A word with this low byte is part of a note on its member's trouble. No digest has it. */
+enum { IRX__WORK_NOTE_MARK = 2 };
+
+static inline bool irx__work_is_note(uint32_t word)
+{
+    return (word & 0xff) == IRX__WORK_NOTE_MARK;
+}
+
 typedef struct irx__work_list {
     size_t count; /* above IRX__WORK_LISTED_MAX: it may have any work */
     uint32_t digests[IRX__WORK_LISTED_MAX];
@@ -13,6 +21,8 @@ typedef struct irx__work_list {
 
 /* `name` is empty for unnamed work. */
 uint32_t irx__work_digest(const char *name);
+/* How many words a list can have behind a meta of this length. */
+size_t irx__work_list_room(size_t length);
 /* As irx__preference_append, with the list (may be null) in between. */
 size_t irx__work_list_append(const irx__work_list *list, irx__preference preference, char *meta,
                              size_t length);

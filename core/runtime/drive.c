@@ -271,6 +271,7 @@ void irx__drive_result(irx_election *e, const irx_result *result)
         irx_input input = {.kind = IRX_IN_RESULT};
         input.result = irx__succession_look(e, result, &plain);
         irx__drive_feed(e, &input);
+        irx__onsets_note_result(e, result);
     }
     if (changed && e->active) {
         irx__drive_tell(e, &(irx_event){.kind = IRX_MEMBERS});

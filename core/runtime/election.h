@@ -15,6 +15,7 @@
 #include "runtime/held_back.h"
 #include "runtime/hub.h"
 #include "runtime/loop.h"
+#include "runtime/onsets.h"
 #include "runtime/options.h"
 #include "runtime/outbox.h"
 #include "runtime/recorder.h"
@@ -97,6 +98,9 @@ struct irx_election {
     /* A feature uses the election as a list of live members. It writes this member's row, broadcasts
      * its signs of life, and decides when it has started. */
     _Atomic bool tracks_members;
+    irx__onsets onsets;
+    _Atomic bool is_monitor;         /* it only observes work, and has no metrics of its own */
+    _Atomic(irx_election *) monitor; /* such an observer of this election; may be null */
 
     /* fixed since open */
     irx__settings settings;
@@ -190,6 +194,13 @@ struct irx_election {
         size_t departures; /* announced before it */
     } last_op;
 };
+
+/* The handle through which this election's work is shown. */
+static inline irx_election *irx__monitor_of(irx_election *election)
+{
+    irx_election *monitor = atomic_load(&election->monitor);
+    return monitor ? monitor : election;
+}
 
 /* runtime.c: the handles of this process and their loop. */
 int irx__runtime_enter(irx_election *election, irx_error *error);

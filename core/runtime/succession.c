@@ -118,6 +118,8 @@ static irx_id stamp_claim(irx_election *e, const irx_op *op)
         !was_held_as(s, (irx_token){op->expected.term, op->expected.incarnation});
     if (!is_repeated) {
         s->claim = explain_claim(e, op);
+        s->claims_lost_record =
+            op->expected.term == 0 && s->claim.note.reason == IRX_SUCCESSION_STORE_CHANGED;
     }
     s->claim.note.since_ms = irx__clock_wall_ns() / 1000000;
     return irx__note_write(s->claim.note);
@@ -147,6 +149,9 @@ void irx__succession_event(irx_election *e, const irx_event *event)
         set_label(s->claim.leader.label, e->settings.label);
         keep(e, &s->claim);
         set_holder(s, &s->claim.leader, event->token.incarnation);
+        if (s->claims_lost_record && !e->options.ephemeral) {
+            irx__features_notify(e, IRX__ON_LOSS, NULL);
+        }
     } else if (event->kind == IRX_DEFEATED) {
         s->release = event->reason == IRX_REASON_STOPPED        ? IRX_SUCCESSION_STOPPED
                      : event->reason == IRX_REASON_RESIGNED     ? IRX_SUCCESSION_RESIGNED

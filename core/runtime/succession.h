@@ -30,6 +30,7 @@ typedef struct irx__successions {
     irx_token vacated;
     irx_succession_reason release; /* for the next RELEASE */
     irx__succession claim;         /* as the last CLAIM noted it */
+    bool claims_lost_record;       /* that CLAIM found no record where there had been one */
     int64_t asked_ns;
     uint64_t asked_term; /* of a leader that a feature has asked to yield to this member; 0: none */
     irx_succession_reason asked_reason;

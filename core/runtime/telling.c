@@ -29,11 +29,15 @@ static void set_leader(irx_election *e, const irx_leader *leader)
     pthread_mutex_lock(&e->lock);
     e->leader = *leader;
     pthread_mutex_unlock(&e->lock);
+    irx__onsets_note_leader(e);
 }
 
 void irx__drive_connected(irx_election *e, bool connected)
 {
     connected = connected && e->active;
+    if (!connected) {
+        irx__onset_set(&e->onsets.unanswered_ms, true);
+    }
     if (atomic_exchange(&e->connected, connected) != connected) {
         irx__drive_tell(e, &(irx_event){.kind = IRX_CONNECTED, .connected = connected});
     }

@@ -88,6 +88,7 @@ static void say_start(irx_election *e)
         e->stands_down = false;
         irx__standing_apply(e);
     }
+    irx__onsets_start(e);
     irx__features_notify(e, IRX__ON_START, NULL);
     e->active = true;
     hub->active++;

@@ -204,6 +204,7 @@ struct irx__ticks {
     bool must_merge;        /* the pages are to be loaded together with their memories */
     int64_t restores_at_ms; /* when a standby takes the pages for that; 0: nothing is lost */
     int64_t claims_at_ms;   /* until then it leaves the pages to others, unless it leads */
+    uint64_t losses;        /* that were reported */
     int64_t quiet_until_ms; /* no further loss is reported before */
     irx__tick_facts facts;  /* of the last advance */
 };

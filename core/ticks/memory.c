@@ -21,8 +21,14 @@ static void report_loss(irx__ticks *ticks)
                        "the store has lost data of the job ledger, which is being restored from "
                        "this member's memory: check the store's persistence and replication");
         ticks->port.report(ticks->port.owner, &error);
+        ticks->losses++;
         ticks->quiet_until_ms = ticks->facts.now_ms + SAME_LOSS_MS;
     }
+}
+
+uint64_t irx__ticks_losses(const irx__ticks *ticks)
+{
+    return ticks->losses;
 }
 
 static bool is_remembered(const irx__memory *memory, irx_version version)

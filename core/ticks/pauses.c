@@ -79,3 +79,11 @@ int irx__pause_record(irx__ticks *ticks, irx__call *call, bool *is_done, irx_err
     }
     return failed;
 }
+
+int64_t irx__overdue_ms(const irx__tick_record *record, int64_t wall_ms)
+{
+    const int64_t until_ms = record->pause.until_ms;
+    const int64_t due_ms = record->next > until_ms ? record->next : until_ms;
+    const bool is_due = record->next > 0 && wall_ms > due_ms && !irx__pause_is_on(record, wall_ms);
+    return is_due ? wall_ms - due_ms : 0;
+}

@@ -136,6 +136,8 @@ size_t irx__recent_history(const irx__tick_record *record,
                            irx__history_entry entries[IRX__RUNS_KEPT]);
 const char *irx__gap_cause_text(irx__gap_cause cause);
 bool irx__pause_is_on(const irx__tick_record *record, int64_t wall_ms);
+/* For how long the job has been due without a run or a pause; 0 if it is not, or has no schedule. */
+int64_t irx__overdue_ms(const irx__tick_record *record, int64_t wall_ms);
 
 /* The member's situation at one moment. */
 typedef struct irx__tick_facts {
@@ -277,6 +279,8 @@ typedef void irx__tick_visit(void *argument, const char *job, const irx__tick_re
 void irx__ticks_each(const irx__ticks *ticks, irx__tick_visit *visit, void *argument);
 /* Ticks that this member reported as missed or interrupted. */
 uint64_t irx__ticks_missed(const irx__ticks *ticks);
+/* How often this member has found that the store lost data. */
+uint64_t irx__ticks_losses(const irx__ticks *ticks);
 
 /* A tick for people: as a UTC time where it can be one. */
 enum { IRX__TICK_TEXT_SIZE = 32 };

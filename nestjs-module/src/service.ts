@@ -19,6 +19,7 @@ import type {
   WithLockOptions,
   Metrics,
   PeriodicJob,
+  Problem,
   RunNowOptions,
   RunOnceOptions,
   Succession,
@@ -180,6 +181,11 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
   /** Why work cannot run, while instances have different jobs or the leader lacks a `@WhileLeader` method of this one; otherwise null. */
   get jobConflict(): string | null {
     return this.election.jobConflict;
+  }
+
+  /** What keeps the election's work from getting done. The list is empty when all is well. */
+  problems(): Promise<Problem[]> {
+    return this.election.problems();
   }
 
   /** The last run of every job in the ledger. */

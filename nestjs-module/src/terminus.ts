@@ -1,12 +1,13 @@
 /**
  * `@interrex/nestjs/terminus`: `LeaderHealthIndicator`, for the health checks of `@nestjs/terminus` 10, 11 and 12.
- * To follow is as healthy as to lead. It says nothing about other instances, and asks nobody: what it tells is known here.
+ * To follow is as healthy as to lead. The election's problems are details that never change the status, and it asks the store nothing.
  */
 import { Inject, Injectable, Optional } from '@nestjs/common';
 import { ModuleRef } from '@nestjs/core';
 import * as terminus from '@nestjs/terminus';
 import type { HealthIndicatorResult } from '@nestjs/terminus';
 import { InterrexError } from 'interrex';
+import { problemsOf } from 'interrex/internal';
 import { electionIn, registryIn } from './supervision/leader-only.js';
 import { asText, shown } from './common/settings.js';
 import { Shared } from './common/shared.js';
@@ -43,10 +44,15 @@ export class LeaderHealthIndicator {
    * @param key - what the result is called
    */
   async check(key: string, options: LeaderHealthOptions = {}): Promise<HealthIndicatorResult> {
-    const { facts, failures, jobConflict, isCaughtUp } = this.look(options.election);
+    const { facts, failures, jobConflict, problems, isCaughtUp } = this.look(options.election);
     const { connected } = facts;
     const failed = failures.length > 0;
-    const detail = { ...facts, ...(failed && { failures }), ...(jobConflict && { jobConflict }) };
+    const detail = {
+      ...facts,
+      ...(failed && { failures }),
+      ...(jobConflict && { jobConflict }),
+      ...(problems.length > 0 && { problems }),
+    };
     const failing = statusOf('failing', options.failing ?? 'up');
     const disconnected = statusOf('disconnected', options.disconnected ?? 'degraded');
     const catchingUp = statusOf('catchingUp', options.catchingUp ?? 'up');
@@ -70,7 +76,13 @@ export class LeaderHealthIndicator {
       const { connected } = group.partitions;
       // A call of owned() would tell the group that this instance works on its partitions.
       const facts = { connected, owned: group.partitions.toJSON().owned.length };
-      return { facts, failures: group.failures, jobConflict: null, isCaughtUp: () => connected };
+      return {
+        facts,
+        failures: group.failures,
+        jobConflict: null,
+        problems: problemsOf(group.partitions),
+        isCaughtUp: () => connected,
+      };
     }
     const election = electionIn(this.module, 'LeaderHealthIndicator', name);
     const { role, connected, leader } = election;
@@ -79,6 +91,7 @@ export class LeaderHealthIndicator {
       facts: { role, connected, leader: leader?.label ?? null, ...(feeds.length > 0 && { feeds }) },
       failures: [...registryIn(this.module)!.handlers(election).failures.current, ...failures],
       jobConflict: election.jobConflict,
+      problems: problemsOf(election),
       isCaughtUp: () => election.isCaughtUp(),
     };
   }

@@ -296,6 +296,7 @@ class StandIn {
 
   history = () => this.#history;
   successions = () => '[]';
+  problems = () => '[]';
   state = () => JSON.stringify({ name: this.#name, ...this.status() });
   isCaughtUp = () => this.#leader !== null;
   value = () => this.#value;
@@ -306,6 +307,7 @@ class StandIn {
   jobConflict = () => null;
   workFailed() {}
   workDeclare() {}
+  workFailing() {}
 
   // The test assigns a group's partitions.
   divide() {}

@@ -34,6 +34,7 @@ const { Life, OBSERVER, stopped } = require('./life.js');
 const { Standing } = require('./standing.js');
 const { Waiters } = require('./waiters.js');
 const { WORK, Work } = require('../supervision/work.js');
+const { PROBLEMS, knownProblems, readProblems } = require('../monitoring/problems.js');
 
 const IS_STARTED = Symbol.for('interrex.isStarted');
 const JITTER_OFFSET = Symbol.for('interrex.jitterOffset');
@@ -339,6 +340,14 @@ class Election extends EventEmitter {
 
   successions() {
     return JSON.parse(this.#handle.successions() || '[]');
+  }
+
+  problems() {
+    return readProblems(this.#handle, () => this.#jobs.read());
+  }
+
+  [PROBLEMS]() {
+    return knownProblems(this.#handle, { showsUrl: false });
   }
 
   /** For the status page, which may come from another copy of this package: a line of JSON. */

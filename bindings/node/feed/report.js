@@ -35,6 +35,11 @@ const initialState = () => ({
   isStopped: false,
   isHung: false,
   isFull: false,
+  /** Since when it has been published as failing, and as full. */
+  failingAt: /** @type {number | null} */ (null),
+  fullAt: /** @type {number | null} */ (null),
+  /** When Redis was last found to have lost the position. */
+  lostAt: /** @type {number | null} */ (null),
   events: 0,
   /** As last measured. */
   lag: /** @type {number | null} */ (null),
@@ -87,8 +92,7 @@ class Report {
     election?.on('value', () => election.token === null && this.#adopt(election.value));
     election?.on('message', ({ data }) => {
       const story = Object(data).feedLoss;
-      if (typeof story === 'string' && !this.state.isFailing)
-        this.#record(`${title} ${story}`, { cause: `it ${story}` });
+      if (typeof story === 'string' && !this.state.isFailing) this.#recordLoss(story);
     });
     election?.on('elected', () => this.#adopt(election.value));
     election?.on(
@@ -170,12 +174,17 @@ class Report {
 
   /** Of a loss that the feed runs on from. @param {string} story */
   #tell(story) {
-    const message = `${this.#title} ${story}`;
-    this.#record(message, { cause: `it ${story}` });
-    this.#warn(new InterrexError(message, 'STATE'));
+    this.#recordLoss(story);
+    this.#warn(new InterrexError(`${this.#title} ${story}`, 'STATE'));
     // Only the owner can put it into the status, and it may know nothing of the loss.
     if (this.#election?.token === null)
       this.#election.send('leader', { feedLoss: story }).catch(() => {});
+  }
+
+  /** @param {string} story */
+  #recordLoss(story) {
+    this.state.lostAt = Date.now();
+    this.#record(`${this.#title} ${story}`, { cause: `it ${story}` });
   }
 
   /** The queue answers, and nothing keeps the source from running. */
@@ -260,7 +269,9 @@ class Report {
     this.#isChanged = false;
     this.#timer = setTimeout(() => this.publish(), PUBLISH_EVERY_MS).unref();
     this.#publishedAt = performance.now();
-    const { position, lastError } = this.state;
+    const { position, lastError, isFailing, failingAt, isFull, fullAt } = this.state;
+    this.state.failingAt = isFailing ? (failingAt ?? Date.now()) : null;
+    this.state.fullAt = isFull ? (fullAt ?? Date.now()) : null;
     const value = {
       feed: 1,
       key: this.#key,

@@ -170,8 +170,12 @@ class Jobs {
 
   /** @returns {Promise<JobRecord[]>} */
   async list() {
-    await this.#ask({ mode: 'read', grace: LEDGER_GRACE_MS });
+    await this.read();
     return JSON.parse(this.#handle.jobs());
+  }
+
+  read() {
+    return this.#ask({ mode: 'read', grace: LEDGER_GRACE_MS });
   }
 
   /** @param {'reset' | 'pause' | 'resume' | 'abort'} mode @param {string} job @param {{ until?: unknown }} [options] */

@@ -125,7 +125,7 @@ static void SetDefaultCa(const Napi::CallbackInfo &info)
     (void)irx_set_default_ca(pem.c_str());
 }
 
-// metrics(): the table of metrics, [{name, kind, label, help}].
+// metrics(): the table of metrics, [{name, kind, label, secondLabel?, help}].
 static Napi::Value MetricTable(const Napi::CallbackInfo &info)
 {
     const Napi::Env env = info.Env();
@@ -136,6 +136,9 @@ static Napi::Value MetricTable(const Napi::CallbackInfo &info)
         row.Set("name", metric->name);
         row.Set("kind", metric->kind);
         row.Set("label", metric->label ? Napi::String::New(env, metric->label) : env.Null());
+        if (const char *second = irx_metric_second_label(metric)) {
+            row.Set("secondLabel", second);
+        }
         row.Set("help", metric->help);
         table.Set(i, row);
     }
@@ -162,6 +165,9 @@ static Napi::Value Samples(const Napi::CallbackInfo &info)
         labels.Set("name", sample.election);
         if (sample.metric->label) {
             labels.Set(sample.metric->label, sample.label_value);
+        }
+        if (const char *second = irx_metric_second_label(sample.metric)) {
+            labels.Set(second, irx_sample_second_label_value(&sample));
         }
         Napi::Object row = Napi::Object::New(env);
         row.Set("value", sample.value);

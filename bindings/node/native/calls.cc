@@ -349,6 +349,8 @@ Napi::Function Handle::Define(Napi::Env env)
                         InstanceMethod<&Handle::Jobs>("jobs"),
                         InstanceMethod<&Handle::HasRunningJobs>("hasRunningJobs"),
                         InstanceMethod<&Handle::ResignAfterJobs>("resignAfterJobs"),
+                        InstanceMethod<&Handle::Problems>("problems"),
+                        InstanceMethod<&Handle::WorkFailing>("workFailing"),
                         InstanceMethod<&Handle::WorkDeclare>("workDeclare"),
                         InstanceMethod<&Handle::JobConflict>("jobConflict"),
                         InstanceMethod<&Handle::Lock>("lock"),

@@ -130,6 +130,8 @@ class Handle : public Napi::ObjectWrap<Handle>
     Napi::Value Jobs(const Napi::CallbackInfo &info);
     Napi::Value HasRunningJobs(const Napi::CallbackInfo &info);
     Napi::Value ResignAfterJobs(const Napi::CallbackInfo &info);
+    Napi::Value Problems(const Napi::CallbackInfo &info);
+    Napi::Value WorkFailing(const Napi::CallbackInfo &info);
     Napi::Value WorkDeclare(const Napi::CallbackInfo &info);
     Napi::Value JobConflict(const Napi::CallbackInfo &info);
     Napi::Value Lock(const Napi::CallbackInfo &info);

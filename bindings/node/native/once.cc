@@ -113,6 +113,25 @@ Napi::Value Handle::WorkDeclare(const Napi::CallbackInfo &info)
     return Answer(info.Env(), code == IRX_ENOMEM ? code : IRX_OK);
 }
 
+// workFailing(name, isFailing). It only reports, so it never throws into a supervisor.
+Napi::Value Handle::WorkFailing(const Napi::CallbackInfo &info)
+{
+    const std::string name = info[0].ToString();
+    (void)irx_election_work_failing(election_, name.c_str(), info[1].ToBoolean());
+    return info.Env().Undefined();
+}
+
+template <bool ShowsUrl> static int ReadProblems(irx_election *election, char **json)
+{
+    return irx_election_problems(election, ShowsUrl, json);
+}
+
+// problems(showsUrl): JSON, or nothing once the election is closed.
+Napi::Value Handle::Problems(const Napi::CallbackInfo &info)
+{
+    return Text(info.Env(), info[0].ToBoolean() ? ReadProblems<true> : ReadProblems<false>);
+}
+
 // jobConflict(): its message, or null.
 Napi::Value Handle::JobConflict(const Napi::CallbackInfo &info)
 {

@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events';
 import type { Election, ErrorCode, Json, Leadership, LossReason, Member } from '../index.js';
 import type { AskOptions, CallHandler } from '../calls/call-types.js';
 import type { Key, Owner, OwnerCallContext, RunKeysOptions } from '../keys/public-types.js';
+import type { Problem } from '../monitoring/problem-types.js';
 import type { RunOptions } from '../supervision/lead-types.js';
 import type { ElectionOptions } from '../election/option-types.js';
 
@@ -146,6 +147,8 @@ export class Partitions<Partition extends number | string = number, Value = Json
   readonly connected: boolean;
   /** The members as last received, in the order in which they joined. */
   members(): GroupMember[];
+  /** Returns what keeps the group's work from getting done. The list is empty when all is well. */
+  problems(): Promise<Problem[]>;
   /** A snapshot for logs, which `console.log` also shows. It contains no part of the URL. */
   toJSON(): {
     name: string;

@@ -24,6 +24,7 @@ const { List, bytesOf } = require('./list.js');
 const { Reports } = require('./reports.js');
 const { Runner, handlerOf, policyOf } = require('./runner.js');
 const { Slot } = require('./slot.js');
+const { PROBLEMS, knownProblems } = require('../monitoring/problems.js');
 
 /** @import { Defeat, Leadership, Member } from '../index.js' */
 /** @import { Deferred } from '../election/life.js' */
@@ -324,6 +325,14 @@ class Partitions extends EventEmitter {
       .map((/** @type {Member} */ { id, label, candidate, lastSeenMs }) => ({
         ...{ id, label, candidate, lastSeenMs },
       }));
+  }
+
+  async problems() {
+    return knownProblems(this.#handle);
+  }
+
+  [PROBLEMS]() {
+    return knownProblems(this.#handle, { showsUrl: false });
   }
 
   /** For the status page. */

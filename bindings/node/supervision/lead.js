@@ -136,6 +136,7 @@ async function runSupervised(election, work, fn, options) {
         if (!leadership.signal.aborted) outcome = ended;
         else if (ended.hasFailed && ended.result !== signal?.reason) throw ended.result;
       },
+      noteWorking: (isWorking) => work.noteWorking('', isWorking),
       report({ kind, error }) {
         work.onError(error, 'leader', election.toJSON().name);
         const story = 'the function of lead() was interrupted and then failed';

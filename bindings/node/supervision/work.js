@@ -21,6 +21,7 @@ const { DEFAULTS, Supervisor } = require('./supervisor.js');
  * @property {() => boolean} hasRunningJobs
  * @property {() => boolean} isLeader
  * @property {(name: string, hasWork: boolean) => void} workDeclare
+ * @property {(name: string, isFailing: boolean) => void} workFailing
  * @property {() => Member[]} members
  * @property {() => { id: string | null }} status
  */
@@ -86,6 +87,11 @@ class Work {
   declare(name = '') {
     this.#handle.workDeclare(name, true);
     return () => this.#handle.workDeclare(name, false);
+  }
+
+  /** Lets all members report work that keeps failing. @param {string} name @param {boolean} isWorking */
+  noteWorking(name, isWorking) {
+    this.#handle.workFailing(name, !isWorking);
   }
 
   hasRunningJobs() {

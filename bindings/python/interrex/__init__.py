@@ -37,6 +37,7 @@ from interrex._member.work import CurrentWork, current
 from interrex._once import JobFailure, JobRecord, ManualRun, MissedTicks, RecentRun
 from interrex._once_calls import JobRun, Ran
 from interrex._partitions.threads import Partitions
+from interrex._problems import Problem
 from interrex._schema import schema
 from interrex._succession import Succession
 from interrex._types import (
@@ -92,6 +93,7 @@ __all__ = [
     "Partition",
     "Partitions",
     "PeriodicJob",
+    "Problem",
     "Ran",
     "Succession",
     "Token",

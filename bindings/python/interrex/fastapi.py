@@ -153,6 +153,10 @@ async def _start(election: Election, membership: Membership) -> None:
 
 class _JobScope(Scope):
     def log_failure(self, error: InterrexError, delay: float | None) -> None:
+        # Each failure ends the leadership and its count, so only the back-off shows a third one.
+        if delay is not None and delay >= 4 * _POLICY.restart_delay:
+            self.note_working(False)
+            self.note_working(True)
         if error.__cause__ is None or self._wait.life.handle.has_running_jobs():
             super().log_failure(error, delay)
         else:

@@ -47,8 +47,8 @@ class Collector(_Collector):
 
     def describe(self) -> Iterable[_Family]:
         """Name the metrics; a registry refuses a second collector by that."""
-        for name, kind, label, text in _interrex.metrics():
-            yield _FAMILIES[kind](name, text, labels=["name", label] if label else ["name"])
+        for name, kind, labels, text in _interrex.metrics():
+            yield _FAMILIES[kind](name, text, labels=["name", *filter(None, labels)])
 
     def collect(self) -> Iterable[Metric]:
         samples = {
@@ -57,6 +57,6 @@ class Collector(_Collector):
         }
         for family in self.describe():
             name = f"{family.name}_total" if family.type == "counter" else family.name
-            for _, election, label, value in samples.get(name, []):
-                family.add_metric([election, label] if label else [election], value)
+            for _, election, labels, value in samples.get(name, []):
+                family.add_metric([election, *filter(None, labels)], value)
             yield family

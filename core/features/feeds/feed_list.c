@@ -28,6 +28,21 @@ static const char *name_of(const irx_election *e, const irx_election *parent)
     return is_beside ? name : NULL;
 }
 
+void irx__feeds_each(const irx_election *parent,
+                     void (*visit)(void *argument, irx_election *election, const char *name),
+                     void *argument)
+{
+    irx__runtime *runtime = &irx__runtime_state;
+    pthread_mutex_lock(&runtime->lock);
+    for (irx_election *e = runtime->handles; e; e = e->next_handle) {
+        const char *name = name_of(e, parent);
+        if (name) {
+            visit(argument, e, name);
+        }
+    }
+    pthread_mutex_unlock(&runtime->lock);
+}
+
 static bool has(const feed *all, size_t count, const char *name)
 {
     for (size_t i = 0; i < count; i++) {

@@ -120,6 +120,9 @@ bool irx__feed_report_read(irx_election *e, irx__feed_report *report)
     report->is_stopped = yyjson_is_true(yyjson_obj_get(root, "isStopped"));
     report->is_hung = yyjson_is_true(yyjson_obj_get(root, "isHung"));
     report->complete_at_ms = time_in(root, "completeAt");
+    report->failing_at_ms = time_in(root, "failingAt");
+    report->full_at_ms = time_in(root, "fullAt");
+    report->lost_at_ms = time_in(root, "lostAt");
     report->has_lag = count_in(root, "lag", &report->lag_ms);
     report->has_events = count_in(root, "events", &report->events);
     yyjson_val *error = yyjson_obj_get(root, "lastError");

@@ -43,6 +43,9 @@ typedef struct irx__feed_report {
     const char *advice;              /* what that command is for; may be null */
     irx__position error_position;
     int64_t complete_at_ms; /* every event up to this time is stored; 0: unknown */
+    int64_t failing_at_ms;  /* since when it has been failing; 0: it is not, or that is unknown */
+    int64_t full_at_ms;     /* likewise, full */
+    int64_t lost_at_ms;     /* when Redis was last found to have lost its position; 0: never */
     int64_t lag_ms;         /* as the owner last measured it */
     int64_t events;
     bool has_lag;
@@ -72,5 +75,9 @@ void irx__feed_report_print(FILE *to, const char *name, const irx_leader *owner,
 /* feed_list.c: a JSON array of up to `most` of the election's feeds that run in this process, failing
  * ones first; returns how many there are in all. */
 size_t irx__feeds_print(FILE *to, const irx_election *parent, size_t most);
+/* Visits the handles of those feeds, under the runtime's lock. A feed can have several. */
+void irx__feeds_each(const irx_election *parent,
+                     void (*visit)(void *argument, irx_election *election, const char *name),
+                     void *argument);
 
 #endif

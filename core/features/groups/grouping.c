@@ -162,6 +162,7 @@ static void tell_share(irx__grouping *g, const irx__set *share)
     const irx__set runs = g->following.runs;
     g->unowned = g->group.unowned;
     g->unworked = g->group.unworked;
+    irx__onset_set(&e->onsets.idle_ms, g->unowned + g->unworked > 0);
     const bool has_new_routes = irx__owners_note_suspects(g);
     pthread_mutex_unlock(&e->lock);
     if (asks && g->follow) {

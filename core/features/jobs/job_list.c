@@ -15,11 +15,7 @@ bool irx__job_is_paused(const irx__tick_record *record)
 
 int64_t irx__job_overdue_ms(const irx__tick_record *record)
 {
-    const int64_t wall_ms = irx__clock_wall_ns() / 1000000;
-    const int64_t until_ms = record->pause.until_ms;
-    const int64_t due_ms = record->next > until_ms ? record->next : until_ms;
-    const bool is_due = record->next > 0 && wall_ms > due_ms && !irx__pause_is_on(record, wall_ms);
-    return is_due ? wall_ms - due_ms : 0;
+    return irx__overdue_ms(record, irx__clock_wall_ns() / 1000000);
 }
 
 size_t irx__job_recent_failures(const irx__tick_record *record)
@@ -120,35 +116,41 @@ void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
     fputc('}', to);
 }
 
+enum { URGENT, NOTABLE, ORDINARY };
+
 typedef struct listing {
     FILE *to;
-    size_t most;
+    const irx__job_choice *choice;
     size_t printed;
     size_t seen;
-    bool all;
-    bool in_trouble; /* which ones, unless all */
+    int rank; /* of those that this pass prints */
 } listing;
+
+static int rank_of(const irx__job_choice *choice, const char *job, const irx__tick_record *record)
+{
+    if (choice->is_urgent(choice->argument, job)) {
+        return URGENT;
+    }
+    return record->outcome >= IRX_JOB_FAILED || irx__job_is_paused(record) ? NOTABLE : ORDINARY;
+}
 
 static void list_job(void *argument, const char *job, const irx__tick_record *record)
 {
     listing *list = argument;
-    const bool in_trouble = record->outcome >= IRX_JOB_FAILED || irx__job_is_paused(record) ||
-                            irx__job_overdue_ms(record) > IRX_GRACE_DEFAULT_MS;
+    const irx__job_choice *choice = list->choice;
     list->seen++;
-    if (list->printed < list->most && (list->all || in_trouble == list->in_trouble)) {
+    if (!choice || (list->printed < choice->most && rank_of(choice, job, record) == list->rank)) {
         fputs(list->printed++ > 0 ? "," : "", list->to);
         irx__job_print(list->to, job, record);
     }
 }
 
-size_t irx__jobs_print(FILE *to, irx_election *election, size_t most)
+size_t irx__jobs_print(FILE *to, irx_election *election, const irx__job_choice *choice)
 {
-    listing list = {.to = to, .most = most, .all = most == SIZE_MAX, .in_trouble = true};
+    listing list = {.to = to, .choice = choice};
     fputc('[', to);
-    irx__jobs_each(election, list_job, &list);
-    if (!list.all) {
+    for (list.rank = choice ? URGENT : ORDINARY; list.rank <= ORDINARY; list.rank++) {
         list.seen = 0;
-        list.in_trouble = false;
         irx__jobs_each(election, list_job, &list);
     }
     fputc(']', to);
@@ -162,7 +164,7 @@ int irx_election_jobs(irx_election *election, char **json)
     irx__written written = {0};
     FILE *to = failed ? NULL : irx__written_begin(&written);
     if (to) {
-        irx__jobs_print(to, election, SIZE_MAX);
+        irx__jobs_print(to, election, NULL);
         irx__written_end(&written, to);
         *json = written.text;
     }

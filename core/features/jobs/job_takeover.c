@@ -10,6 +10,7 @@
 #include "engine/preference.h"
 #include "engine/session.h"
 #include "features/features.h"
+#include "features/work/declared_work.h"
 #include "medium/seat.h"
 #include "runtime/drive.h"
 #include "runtime/state.h"
@@ -148,6 +149,9 @@ void irx__job_takeover_note_conflict(irx_election *e, irx__job_takeover *takeove
     if (conflict.code == takeover->conflict.code &&
         (!conflict.code || takeover->conflict_term == facts->leader_term)) {
         return;
+    }
+    if (conflict.code != takeover->conflict.code && !e->options.hidden) {
+        (void)irx__declared_work_note(e, IRX__NOTE_CONFLICT, "", conflict.code != 0);
     }
     takeover->conflict_term = facts->leader_term;
     takeover->conflict = conflict;

@@ -282,7 +282,9 @@ static void advance(void *state)
         irx__ticks_lock_changed(jobs->ticks, cookie);
     }
     const irx__tick_facts facts = facts_of(jobs);
+    const uint64_t losses = irx__ticks_losses(jobs->ticks);
     irx__tick_needs needs = irx__ticks_advance(jobs->ticks, &facts);
+    const bool has_lost_data = irx__ticks_losses(jobs->ticks) != losses;
     if (jobs->reads_locks) {
         jobs->reads_locks = false;
         irx__ticks_each_running(jobs->ticks, read_lock);
@@ -296,6 +298,9 @@ static void advance(void *state)
     }
     pthread_mutex_unlock(&jobs->lock);
 
+    if (has_lost_data) {
+        irx__features_notify(e, IRX__ON_LOSS, NULL);
+    }
     if (needs.reads_leader && e->active) {
         irx__state_look_again(e);
     }

@@ -19,10 +19,16 @@ uint64_t irx__jobs_each(irx_election *election, irx__tick_visit *visit, void *ar
 
 /* job_list.c, from any thread. */
 void irx__job_print(FILE *to, const char *job, const irx__tick_record *record);
-/* A JSON array of up to `most` jobs, those in trouble first; returns how many there are in all. */
-size_t irx__jobs_print(FILE *to, irx_election *election, size_t most);
+/* Up to `most` jobs: the urgent ones first, and then those that are paused or did not finish. */
+typedef struct irx__job_choice {
+    size_t most;
+    bool (*is_urgent)(const void *argument, const char *job);
+    const void *argument;
+} irx__job_choice;
+/* A JSON array of the chosen jobs, or with null of all; returns how many there are in all. */
+size_t irx__jobs_print(FILE *to, irx_election *election, const irx__job_choice *choice);
 bool irx__job_is_paused(const irx__tick_record *record);
-/* For how long the job has been due without a run or a pause; 0 if it is not, or has no schedule. */
+/* irx__overdue_ms at present. */
 int64_t irx__job_overdue_ms(const irx__tick_record *record);
 /* How many of its recent runs failed or were interrupted. */
 size_t irx__job_recent_failures(const irx__tick_record *record);

@@ -3,9 +3,12 @@
  * life of the application: whoever scrapes is another thread, or another program. */
 #include "base/error.h"
 #include "features/features.h"
+#include "features/feeds/feed_report.h"
 #include "features/feeds/feed_samples.h"
 #include "features/groups/grouping.h"
 #include "features/jobs/job_samples.h"
+#include "features/problems/problem_samples.h"
+#include "features/problems/problems.h"
 #include "runtime/fork.h"
 
 #include <math.h>
@@ -32,6 +35,9 @@ typedef struct facts {
     irx__feed_samples feed;
     bool has_job_conflict;
     const char *job_names; /* their copy behind the samples */
+    irx__problems problems;
+    char *problem_labels; /* the room for them behind the samples */
+    bool is_monitor;
 } facts;
 
 typedef struct row {
@@ -39,6 +45,7 @@ typedef struct row {
     double (*read)(const facts *); /* of a gauge; NAN: there is nothing to tell */
     size_t counter;                /* of a counter: where it is in facts */
     irx__job_gauge of_job;         /* 0: it is the election's */
+    bool is_of_feed;
 } row;
 
 static double is_leader(const facts *f)
@@ -147,10 +154,11 @@ static double feed_events(const facts *f)
     return f->feed.events;
 }
 
-#define GAUGE(name, read, help) {{name, "gauge", NULL, help}, read, 0, 0}
-#define JOB_GAUGE(name, which, help) {{name, "gauge", "job_name", help}, NULL, 0, which}
+#define GAUGE(name, read, help) {{name, "gauge", NULL, help}, read, 0, 0, false}
+#define FEED_GAUGE(name, read, help) {{name, "gauge", NULL, help}, read, 0, 0, true}
+#define JOB_GAUGE(name, which, help) {{name, "gauge", "job_name", help}, NULL, 0, which, false}
 #define COUNTER(name, field, label, help)                                                          \
-    {{name, "counter", label, help}, NULL, offsetof(facts, metrics.field), 0}
+    {{name, "counter", label, help}, NULL, offsetof(facts, metrics.field), 0, false}
 
 static const row table[] = {
     GAUGE("leader_election_master_status", is_leader,
@@ -183,12 +191,14 @@ static const row table[] = {
     {{"interrex_work_failures_total", "counter", NULL, "Failed runs of leader work"},
      NULL,
      offsetof(facts, work_failures),
-     0},
+     0,
+     false},
     {{"interrex_job_ticks_missed_total", "counter", NULL,
       "Reports of missed or interrupted ticks by this process; one can cover several ticks"},
      NULL,
      offsetof(facts, jobs.missed),
-     0},
+     0,
+     false},
     JOB_GAUGE("interrex_job_last_tick", IRX__JOB_TICK, "The job's last started tick"),
     JOB_GAUGE("interrex_job_last_start_timestamp_seconds", IRX__JOB_START,
               "Start time of the job's last run"),
@@ -228,23 +238,28 @@ static const row table[] = {
     GAUGE("interrex_keys_running", keys_running, "Keys whose task is running in this process"),
     GAUGE("interrex_keys_failing", keys_failing,
           "Keys whose task has failed in this process and not recovered"),
-    GAUGE("interrex_feed_position", feed_position,
-          "The feed's last reported position; absent unless it is an integer"),
-    GAUGE("interrex_feed_last_progress_timestamp_seconds", feed_progress,
-          "Time of the feed's last progress; absent before the first"),
-    GAUGE("interrex_feed_last_error_timestamp_seconds", feed_error,
-          "Time of the feed's last error; absent before the first"),
-    GAUGE("interrex_feed_failing", feed_failing,
-          "1 while the feed has failed and not recovered, else 0"),
-    GAUGE("interrex_feed_full", feed_full, "1 while the feed waits for room in its queue, else 0"),
-    GAUGE("interrex_feed_stopped", feed_stopped, "1 while the feed waits for a seek, else 0"),
-    GAUGE("interrex_feed_hung", feed_hung, "1 while the feed's source has gone silent, else 0"),
-    GAUGE("interrex_feed_lag_seconds", feed_lag,
-          "How far the feed is behind its source; absent if the source does not tell"),
-    GAUGE("interrex_feed_events", feed_events, "Events that the feed has stored, on all instances"),
+    FEED_GAUGE("interrex_feed_position", feed_position,
+               "The feed's last reported position; absent unless it is an integer"),
+    FEED_GAUGE("interrex_feed_last_progress_timestamp_seconds", feed_progress,
+               "Time of the feed's last progress; absent before the first"),
+    FEED_GAUGE("interrex_feed_last_error_timestamp_seconds", feed_error,
+               "Time of the feed's last error; absent before the first"),
+    FEED_GAUGE("interrex_feed_failing", feed_failing,
+               "1 while the feed has failed and not recovered, else 0"),
+    FEED_GAUGE("interrex_feed_full", feed_full,
+               "1 while the feed waits for room in its queue, else 0"),
+    FEED_GAUGE("interrex_feed_stopped", feed_stopped, "1 while the feed waits for a seek, else 0"),
+    FEED_GAUGE("interrex_feed_hung", feed_hung,
+               "1 while the feed's source has gone silent, else 0"),
+    FEED_GAUGE("interrex_feed_lag_seconds", feed_lag,
+               "How far the feed is behind its source; absent if the source does not tell"),
+    FEED_GAUGE("interrex_feed_events", feed_events,
+               "Events that the feed has stored, on all instances"),
+    {.metric = {IRX__PROBLEM_METRIC, "gauge", "kind",
+                "1 while this problem lasts; otherwise absent"}},
 };
 
-enum { METRIC_COUNT = sizeof table / sizeof table[0] };
+enum { METRIC_COUNT = sizeof table / sizeof table[0], PROBLEM_ROW = METRIC_COUNT - 1 };
 
 const irx_metric *irx_metric_at(size_t index)
 {
@@ -255,6 +270,9 @@ const irx_metric *irx_metric_at(size_t index)
 
 static double value_of(const row *row, const facts *f, irx_reason reason)
 {
+    if (f->is_monitor && !row->is_of_feed) {
+        return NAN;
+    }
     if (row->read) {
         return row->read(f);
     }
@@ -320,6 +338,16 @@ static irx_sample *tell_jobs(const row *row, const facts *first, const facts *en
     return at;
 }
 
+static irx_sample *tell_problems(const facts *all, size_t elections, irx_sample *first)
+{
+    irx_sample *at = first;
+    for (const facts *f = all; f < all + elections; f++) {
+        at = irx__problem_samples_write(at, &table[PROBLEM_ROW].metric, f->name, &f->problems,
+                                        f->problem_labels);
+    }
+    return irx__problem_samples_merge(first, at);
+}
+
 static int by_name(const void *a, const void *b)
 {
     return strcmp(((const facts *)a)->name, ((const facts *)b)->name);
@@ -330,6 +358,10 @@ static int by_name(const void *a, const void *b)
 /* Those that take part, or want to. A stopped one has nothing to tell; its handle may live on. */
 static bool note(irx_election *e, facts *f)
 {
+    f->is_monitor = atomic_load(&e->is_monitor);
+    if (f->is_monitor && !strstr(e->settings.name, IRX__FEED_INFIX)) {
+        return false; /* the election that it observes has its jobs */
+    }
     irx__status_read(e, &f->status);
     irx__metrics_read(e, &f->metrics);
     f->work_failures = atomic_load(&e->counters.work_failures);
@@ -347,7 +379,8 @@ static bool note(irx_election *e, facts *f)
     pthread_mutex_unlock(&e->lock);
     const bool is_told = wanted || f->status.role != IRX_ROLE_STOPPED;
     if (is_told) {
-        irx__job_samples_take(e, &f->jobs);
+        irx__job_samples_take(irx__monitor_of(e), &f->jobs);
+        f->problems = irx__problems_of_handle(e);
         f->feed = irx__feed_samples_take(e, &f->status.leader);
         f->has_job_conflict = irx_election_job_conflict(e, NULL);
     }
@@ -371,17 +404,23 @@ static facts *note_all(size_t *count)
     return all;
 }
 
-/* One piece of memory holds the samples, and behind them the names of jobs. */
+/* One piece of memory holds the samples, and behind them the values of labels. */
 static irx_sample *make_room(facts *all, size_t elections)
 {
     size_t samples = 1, name_bytes = 0;
     for (size_t i = 0; i < elections; i++) {
         samples += METRIC_COUNT + IRX_REASONS_MAX + all[i].jobs.count * IRX__JOB_GAUGES;
-        name_bytes += all[i].jobs.name_bytes;
+        samples += all[i].problems.count;
+        name_bytes += all[i].jobs.name_bytes + irx__problem_label_bytes(&all[i].problems);
+        if (all[i].problems.is_out_of_memory) {
+            return NULL;
+        }
     }
     irx_sample *list = calloc(1, samples * sizeof *list + name_bytes);
     char *names = list ? (char *)(list + samples) : NULL;
     for (size_t i = 0; list && i < elections; i++) {
+        all[i].problem_labels = names;
+        names += irx__problem_label_bytes(&all[i].problems);
         if (all[i].jobs.name_bytes > 0) {
             all[i].job_names = memcpy(names, all[i].jobs.names, all[i].jobs.name_bytes);
             names += all[i].jobs.name_bytes;
@@ -394,6 +433,7 @@ static void free_all(facts *all, size_t elections)
 {
     for (size_t i = 0; i < elections; i++) {
         irx__job_samples_free(&all[i].jobs);
+        irx__problems_free(&all[i].problems);
     }
     free(all);
 }
@@ -411,13 +451,14 @@ int irx_samples_take(irx_sample **samples, size_t *count)
     }
     qsort(all, elections, sizeof *all, by_name);
     irx_sample *at = list;
-    for (size_t i = 0; i < METRIC_COUNT; i++) {
+    for (size_t i = 0; i < PROBLEM_ROW; i++) {
         const facts *end = all + elections;
         for (const facts *f = all, *next; f < end; f = next) {
             next = end_of_name(f, end);
             at = (table[i].of_job ? tell_jobs : tell)(&table[i], f, next, at);
         }
     }
+    at = tell_problems(all, elections, at);
     free_all(all, elections);
     *samples = list;
     *count = (size_t)(at - list);

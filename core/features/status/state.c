@@ -9,11 +9,13 @@
 #include "features/groups/ownership.h"
 #include "features/jobs/jobs.h"
 #include "features/locks/locks.h"
+#include "features/problems/problems.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 enum { MEMBERS_MAX = 100, JOBS_MAX = 100, FEEDS_MAX = 100, LOCKS_MAX = 100, LINES_MAX = 40 };
+enum { PROBLEMS_MAX = 100 };
 
 typedef struct state {
     irx_election *election;
@@ -23,6 +25,7 @@ typedef struct state {
     size_t member_count;
     irx__ownership ownership;
     char *history;
+    irx__problems problems;
 } state;
 
 static void write_leader_and_meta(FILE *to, const state *s)
@@ -55,6 +58,11 @@ static void write_history(FILE *to, const char *history)
         fputs(line == from ? "" : ",", to);
         irx__json_text(to, line, strcspn(line, "\n"));
     }
+}
+
+static bool has_problem(const void *problems, const char *job)
+{
+    return irx__problems_name_job(problems, job);
 }
 
 static void write_state(FILE *to, const state *s)
@@ -94,12 +102,16 @@ static void write_state(FILE *to, const state *s)
     } else {
         fputs("null", to);
     }
+    fprintf(to, ",\"problemCount\":%zu,\"problems\":", s->problems.count);
+    irx__problems_print(to, &s->problems, PROBLEMS_MAX);
     fputs(",\"feeds\":", to);
     fprintf(to, ",\"feedCount\":%zu", irx__feeds_print(to, s->election, FEEDS_MAX));
     fputs(",\"locks\":", to);
     fprintf(to, ",\"lockCount\":%zu", irx__locks_print(to, s->election, LOCKS_MAX));
+    const irx__job_choice jobs = {JOBS_MAX, has_problem, &s->problems};
     fputs(",\"jobs\":", to);
-    fprintf(to, ",\"jobCount\":%zu,\"partitions\":", irx__jobs_print(to, s->election, JOBS_MAX));
+    fprintf(to, ",\"jobCount\":%zu,\"partitions\":",
+            irx__jobs_print(to, irx__monitor_of(s->election), &jobs));
     irx__ownership_print(to, &s->ownership, MEMBERS_MAX);
     fputc('}', to);
 }
@@ -129,6 +141,10 @@ int irx_election_state(irx_election *election, char **json)
     if (!failed) {
         failed = irx_election_history(election, &s.history);
     }
+    if (!failed) {
+        s.problems = irx__problems_of(election, false);
+        failed = s.problems.is_out_of_memory ? IRX_ENOMEM : 0;
+    }
     irx__written written = {0};
     FILE *to = failed ? NULL : irx__written_begin(&written);
     if (to) {
@@ -137,6 +153,7 @@ int irx_election_state(irx_election *election, char **json)
         irx__written_end(&written, to);
         *json = written.text;
     }
+    irx__problems_free(&s.problems);
     irx__ownership_free(&s.ownership);
     irx_members_free(s.members);
     irx_text_free(s.history);

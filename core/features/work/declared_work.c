@@ -1,5 +1,6 @@
 /* Lists a leader's supervised work in its row, and compares a standby's with that list. It only reports,
- * and never moves the leadership: that would abort whatever the leader does run. */
+ * and never moves the leadership: that would abort whatever the leader does run. The same list carries any
+ * member's notes (row_notes.h). */
 #include "features/work/declared_work.h"
 
 #include "base/error.h"
@@ -29,9 +30,13 @@ typedef struct irx__declared_work {
     /* under the election's lock */
     declaration *first;
     irx_error conflict;
+    irx__row_notes notes;
+    irx__row_notes due_notes;
 
     /* the loop thread's own */
-    irx__work_list listed;
+    irx__work_list declared; /* as of its last leadership */
+    irx__work_list listed;   /* that, and the notes */
+    char noted_lacking[NAME_SHOWN_MAX + 1];
     uint64_t led_term;
     int64_t list_at_ms;
     irx__missing_work missing;
@@ -120,6 +125,64 @@ void irx__declared_work_conflict(irx_election *e, irx_error *error)
     }
 }
 
+/* ---- notes ---- */
+
+static irx__note_facts note_facts(const irx_election *e)
+{
+    return (irx__note_facts){irx__clock_boot_ns() / MILLISECOND_NS,
+                             irx__clock_wall_ns() / MILLISECOND_NS, held_term(e)};
+}
+
+int irx__declared_work_note(irx_election *e, uint8_t kind, const char *name, bool begins)
+{
+    declared_work *work = irx__feature_open(e, IRX__FEATURE_WORK);
+    if (!work) {
+        return IRX_ENOMEM;
+    }
+    const irx__note_facts facts = note_facts(e);
+    pthread_mutex_lock(&e->lock);
+    irx__row_notes_set(&work->notes, kind, name, begins, &facts);
+    const bool is_started = e->wanted;
+    pthread_mutex_unlock(&e->lock);
+    if (is_started) {
+        irx__loop_poke(e->loop, e);
+    }
+    return 0;
+}
+
+int irx_election_work_failing(irx_election *e, const char *name, bool is_failing)
+{
+    const int failed = irx__enter(e);
+    return failed ? failed
+                  : irx__declared_work_note(e, IRX__NOTE_FAILING, name ? name : "", is_failing);
+}
+
+void irx__declared_work_notes(const irx_election *e, irx__row_notes *notes)
+{
+    const declared_work *work = irx__feature_state(e, IRX__FEATURE_WORK);
+    *notes = work ? work->due_notes : (irx__row_notes){0};
+}
+
+/* A loss is over as soon as it is seen, and its note stays for a while. */
+static void notice(void *state, irx__notice what, const void *data)
+{
+    (void)data;
+    if (what == IRX__ON_LOSS) {
+        irx_election *e = ((declared_work *)state)->election;
+        (void)irx__declared_work_note(e, IRX__NOTE_LOSS, "", true);
+        (void)irx__declared_work_note(e, IRX__NOTE_LOSS, "", false);
+    }
+}
+
+static void note_lacking(declared_work *work, const declaration *lacking)
+{
+    const irx__note_facts facts = note_facts(work->election);
+    if (lacking) {
+        snprintf(work->noted_lacking, sizeof work->noted_lacking, "%s", lacking->name);
+    }
+    irx__row_notes_set(&work->notes, IRX__NOTE_LACKING, work->noted_lacking, lacking, &facts);
+}
+
 /* ---- the step -------------------------------------------------------------------------------- */
 
 static void forget_withdrawn(declared_work *work, uint64_t term)
@@ -135,20 +198,26 @@ static void forget_withdrawn(declared_work *work, uint64_t term)
     }
 }
 
+static void list_declarations(declared_work *work)
+{
+    irx__work_list *list = &work->declared;
+    *list = (irx__work_list){0};
+    for (const declaration *at = work->first; at; at = at->next, list->count++) {
+        if (list->count < IRX__WORK_LISTED_MAX) {
+            list->digests[list->count] = at->digest;
+        }
+    }
+}
+
 /* True if the row is to be written. */
 static bool update_list(declared_work *work)
 {
-    irx__work_list *list = &work->listed;
-    bool has_changed = false;
-    size_t count = 0;
-    for (const declaration *at = work->first; at; at = at->next, count++) {
-        if (count < IRX__WORK_LISTED_MAX && list->digests[count] != at->digest) {
-            list->digests[count] = at->digest;
-            has_changed = true;
-        }
-    }
-    has_changed = has_changed || count != list->count;
-    list->count = count;
+    irx__work_list list = work->declared;
+    irx__row_notes_append(&work->due_notes, &list,
+                          irx__work_list_room(work->election->standing.meta_length));
+    const bool has_changed = list.count != work->listed.count ||
+                             memcmp(list.digests, work->listed.digests, sizeof list.digests) != 0;
+    work->listed = list;
     return has_changed;
 }
 
@@ -195,7 +264,11 @@ static bool compare(const irx_election *e, declared_work *work, int64_t now_ms)
         .read_ms = e->roster.read_ns / MILLISECOND_NS,
     };
     const bool reads = irx__missing_work_advance(&work->missing, &facts);
-    if (lacking && work->missing.is_confirmed) {
+    const bool is_conflict = lacking && work->missing.is_confirmed;
+    if (is_conflict != (work->conflict.code != 0)) {
+        note_lacking(work, is_conflict ? lacking : NULL);
+    }
+    if (is_conflict) {
         describe(e, lacking, &work->conflict);
     } else {
         work->conflict = (irx_error){0};
@@ -207,8 +280,9 @@ static void advance(void *state)
 {
     declared_work *work = state;
     irx_election *e = work->election;
-    const int64_t now_ms = irx__clock_boot_ns() / MILLISECOND_NS;
-    const uint64_t term = held_term(e);
+    const irx__note_facts facts = note_facts(e);
+    const int64_t now_ms = facts.now_ms;
+    const uint64_t term = facts.term;
     if (term != work->led_term) {
         work->led_term = term;
         work->list_at_ms = now_ms + IRX__WORK_LIST_AFTER_MS;
@@ -216,8 +290,13 @@ static void advance(void *state)
     const bool was_confirmed = work->missing.is_confirmed;
     pthread_mutex_lock(&e->lock);
     forget_withdrawn(work, term);
-    const bool writes = term > 0 && now_ms >= work->list_at_ms && update_list(work);
+    const bool is_new_leader = term > 0 && now_ms < work->list_at_ms;
+    if (term > 0 && !is_new_leader) {
+        list_declarations(work);
+    }
     const bool reads = compare(e, work, now_ms);
+    const int64_t notes_ms = irx__row_notes_advance(&work->notes, &facts, &work->due_notes);
+    const bool writes = !is_new_leader && e->wanted && update_list(work);
     pthread_mutex_unlock(&e->lock);
 
     if (work->missing.is_confirmed && !was_confirmed) {
@@ -229,6 +308,9 @@ static void advance(void *state)
     }
     if (reads && atomic_load(&e->connected)) {
         irx__drive_feed(e, &(irx_input){.kind = IRX_IN_HINT});
+    }
+    if (notes_ms < INT64_MAX) {
+        irx__feature_wake_by(e, notes_ms * MILLISECOND_NS);
     }
     const int64_t wake_ms = term > 0 ? work->list_at_ms : work->missing.wake_ms;
     if (wake_ms > now_ms) {
@@ -246,8 +328,10 @@ static void destroy(void *state)
 
 const irx__feature irx__work_feature = {
     .size = sizeof(declared_work),
+    .opens_on = IRX__ON_LOSS,
     .wakes_on = IRX__ON_EVENT | IRX__ON_NEW_ROWS,
     .init = init,
     .advance = advance,
+    .notice = notice,
     .destroy = destroy,
 };

@@ -2,10 +2,15 @@
 #ifndef IRX_RUNTIME_DECLARED_WORK_H
 #define IRX_RUNTIME_DECLARED_WORK_H
 
+#include "features/work/row_notes.h"
 #include "interrex.h"
 #include "ticks/missing_work.h"
 
 /* Any thread. Sets *error while the leader lacks work of this member. */
 void irx__declared_work_conflict(irx_election *election, irx_error *error);
+/* Under the election's lock: the notes that belong in this member's row. */
+void irx__declared_work_notes(const irx_election *election, irx__row_notes *notes);
+/* Any thread: as irx__row_notes_set. IRX_ENOMEM. */
+int irx__declared_work_note(irx_election *election, uint8_t kind, const char *name, bool begins);
 
 #endif

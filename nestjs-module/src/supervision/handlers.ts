@@ -75,8 +75,18 @@ export class Handlers {
       report: (problem) => {
         work.onError(problem.error, 'leader', nameIn(where));
         this.failures.report(handler, where, problem);
+        // With a low resignAfter, no leadership sees a third failure, and only the back-off shows it.
+        const { next, delay = 0 } = problem.failure ?? {};
+        if (
+          next === 'resign' &&
+          delay >= Math.min(4 * options.restartDelay, options.maxRestartDelay)
+        ) {
+          work.noteWorking(nameIn(where), false);
+          work.noteWorking(nameIn(where), true);
+        }
       },
       recovered: () => this.failures.clear(handler),
+      noteWorking: (isWorking) => work.noteWorking(nameIn(where), isWorking),
       isAlone: () => this.isAlone(),
     });
     this.add('elected', { where, call: (it) => supervisor.supervise(it as Leadership) });

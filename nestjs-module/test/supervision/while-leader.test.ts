@@ -53,6 +53,16 @@ async function testing(...providers: (new () => object)[]) {
 describe('@WhileLeader', () => {
   afterEach(closeAll);
 
+  it('is a problem in the health details while it keeps failing, and leaves the status up', async () => {
+    const { app, election } = await testing(
+      worker({ restartDelay: 5 }, () => Promise.reject(new Error('no'))),
+    );
+    while (!('problems' in (await health(app)))) await sleep(5);
+    const [problem] = await election.problems();
+    assert.deepEqual([problem!.kind, problem!.name], ['work-failing', 'Worker.work']);
+    assert.equal((await health(app)).status, 'up');
+  });
+
   it('restarts with a growing delay, and reports the failures until the method recovers', async () => {
     const starts: number[] = [];
     let finish = () => {};

@@ -84,6 +84,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'meta',
     'metrics',
     'pauseJob',
+    'problems',
     'publish',
     'receive',
     'ref',

@@ -242,6 +242,9 @@ class StandIn(Calling):
     def successions(self) -> str:
         return "[]"
 
+    problems = successions
+    work_failing = work_declare
+
     def state(self) -> str:
         return json.dumps({"name": self._name, **Status._make(self.status())._asdict()})
 

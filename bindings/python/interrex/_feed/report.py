@@ -134,6 +134,7 @@ class Report:
             return
         self._timer = asyncio.get_running_loop().call_later(_PUBLISH_EVERY_S, self.publish)
         self._published_at = now()
+        self.state.date_flags()
         # Not by Election.publish, which would count as progress of the supervised call.
         request = self._wait.life.conversation.publish(self._value(), token.term)
         try:
@@ -155,12 +156,16 @@ class Report:
 
     def _tell(self, story: str) -> None:
         """Report a loss that the feed runs on from."""
-        self._record(f"{self._title} {story}", Trouble(f"it {story}"))
+        self._record_loss(story)
         self._warn(InterrexError(f"{self._title} {story}", "STATE"))
         # Only the owner can put it into the status, and it may know nothing of the loss.
         if self._wait.life.token_in_force() is None:
             with contextlib.suppress(InterrexError):
                 self._wait.ask(self._wait.life.conversation.send("leader", {"feedLoss": story}))
+
+    def _record_loss(self, story: str) -> None:
+        self.state.lost_ms = now_ms()
+        self._record(f"{self._title} {story}", Trouble(f"it {story}"))
 
     def _record(self, message: str, trouble: Trouble) -> None:
         position = trouble.position or self.state.position
@@ -173,7 +178,7 @@ class Report:
         elif event.kind == "message" and not self.state.is_failing:
             match event.data:
                 case {"feedLoss": str(story)}:
-                    self._record(f"{self._title} {story}", Trouble(f"it {story}"))
+                    self._record_loss(story)
         elif event.kind == "leader" and event.leader:
             self.memory.share()
             if self._has_ended and self._wait.life.token_in_force() is None:

@@ -18,6 +18,9 @@ _NUMBERS = {
     "createdAt": "created_ms",
     "progressAt": "progress_ms",
     "completeAt": "complete_ms",
+    "failingAt": "failing_ms",
+    "fullAt": "full_ms",
+    "lostAt": "lost_ms",
     "lag": "lag_ms",
     "events": "events",
 }
@@ -48,6 +51,9 @@ class State:
     progress_ms: int | None = None
     complete_ms: int | None = None  # every event up to this time is stored
     lag_ms: int | None = None  # as last measured
+    failing_ms: int | None = None  # since when it has been published as failing
+    full_ms: int | None = None  # likewise, as full
+    lost_ms: int | None = None  # when Redis was last found to have lost the position
     error: str | None = None
     error_ms: int | None = None
     trouble: Trouble = Trouble("")  # noqa: RUF009 - it is immutable
@@ -63,6 +69,10 @@ class State:
     def record(self, message: str, trouble: Trouble, at_ms: int | None) -> None:
         self.error, self.error_ms = publishable(message, _MESSAGE_MAX), at_ms
         self.trouble = trouble._replace(cause=publishable(trouble.cause, _CAUSE_MAX))
+
+    def date_flags(self) -> None:
+        self.failing_ms = (self.failing_ms or now_ms()) if self.is_failing else None
+        self.full_ms = (self.full_ms or now_ms()) if self.is_full else None
 
     def lag(self, has_owner: bool) -> float | None:
         if has_owner and not (self.is_failing or self.is_hung or self.is_full):

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 from interrex._common import db_connections
 from interrex._common.background import spawn
 from interrex._common.wrappers import finished, report_unstarted
+from interrex._errors import InterrexError
 from interrex._jobs.kept import Kept
 from interrex._jobs.once import Call, Once, end_of_pause, records
 from interrex._jobs.options import job_options
@@ -22,6 +23,7 @@ from interrex._member.threads import Threads
 from interrex._member.work import Work, running_here
 from interrex._once import JobRecord, Mode
 from interrex._once_calls import JobRun, Ran
+from interrex._problems import Problem, hides_problems, is_cut_off, known_problems
 from interrex._supervision.supervisor import is_interruption
 from interrex._types import Token
 
@@ -153,6 +155,17 @@ class ThreadJobs(_Jobs):
         self._wait.request(Call(self._wait.life, _READ).request, None)
         return records(self._wait.life)
 
+    def problems(self) -> list[Problem]:
+        """Return what keeps the election's work from getting done; empty when all is well."""
+        life = self._wait.life
+        try:
+            if not is_cut_off(life.handle):
+                self._wait.request(Call(life, _READ).request, None)
+        except InterrexError as error:
+            if hides_problems(life.handle, error):
+                raise
+        return known_problems(life.handle)
+
     def reset_job(self, job: str) -> None:
         """Delete the record of ``job``, so that any tick can run again. Any member may."""
         self._wait.request(self._edit(job, Mode.RESET).request, None)
@@ -271,6 +284,17 @@ class TaskJobs(_Jobs):
         """Return the last run of every job in the ledger."""
         await self._wait.request(Call(self._wait.life, _READ).request, None)
         return records(self._wait.life)
+
+    async def problems(self) -> list[Problem]:
+        """Return what keeps the election's work from getting done; empty when all is well."""
+        life = self._wait.life
+        try:
+            if not is_cut_off(life.handle):
+                await self._wait.request(Call(life, _READ).request, None)
+        except InterrexError as error:
+            if hides_problems(life.handle, error):
+                raise
+        return known_problems(life.handle)
 
     async def reset_job(self, job: str) -> None:
         """Delete the record of ``job``, so that any tick can run again. Any member may."""

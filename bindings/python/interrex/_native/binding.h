@@ -62,6 +62,7 @@ bool irx__py_is_handle(PyObject *object);
     _(once_end, irx__py_once_end, METH_VARARGS)                                                    \
     _(has_running_jobs, irx__py_has_running_jobs, METH_NOARGS)                                     \
     _(work_declare, irx__py_work_declare, METH_VARARGS)                                            \
+    _(work_failing, irx__py_work_failing, METH_VARARGS)                                            \
     _(job_conflict, irx__py_job_conflict, METH_NOARGS)                                             \
     _(lock, irx__py_lock, METH_VARARGS)                                                            \
     _(lock_holder, irx__py_lock_holder, METH_VARARGS)                                              \

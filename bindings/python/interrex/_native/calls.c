@@ -261,6 +261,11 @@ static PyObject *text_of(irx_election *election, int (*read)(irx_election *, cha
     return result;
 }
 
+static int read_problems(irx_election *election, char **json)
+{
+    return irx_election_problems(election, true, json);
+}
+
 static PyObject *ticket_of(irx_election *election, int (*request)(irx_election *, uint64_t *))
 {
     uint64_t ticket = 0;
@@ -296,6 +301,7 @@ static PyObject *handle_event_fd(irx_election *election)
     _(when_caught_up, ticket_of(election, irx_election_when_caught_up))                            \
     _(is_caught_up, PyBool_FromLong(irx_election_is_caught_up(election)))                          \
     _(jobs, text_of(election, irx_election_jobs))                                                  \
+    _(problems, text_of(election, read_problems))                                                  \
     _(history, text_of(election, irx_election_history))                                            \
     _(successions, text_of(election, irx_election_successions))                                    \
     _(state, text_of(election, irx_election_state))                                                \

@@ -188,13 +188,14 @@ PyObject *irx__py_metrics(const irx_metrics *metrics)
 
 PyObject *irx__py_metric(const irx_metric *metric)
 {
-    return Py_BuildValue("(sszs)", metric->name, metric->kind, metric->label, metric->help);
+    return Py_BuildValue("(ss(zz)s)", metric->name, metric->kind, metric->label,
+                         irx_metric_second_label(metric), metric->help);
 }
 
 PyObject *irx__py_sample(const irx_sample *sample)
 {
-    return Py_BuildValue("(sNzd)", sample->metric->name, from_text(sample->election),
-                         sample->label_value, sample->value);
+    return Py_BuildValue("(sN(zz)d)", sample->metric->name, from_text(sample->election),
+                         sample->label_value, irx_sample_second_label_value(sample), sample->value);
 }
 
 /* What belongs to one kind alone: (from, from leader, data) of a message, (version, data) of a

@@ -133,6 +133,18 @@ PyObject *irx__py_work_declare(PyObject *object, PyObject *arguments)
     return code == IRX_ENOMEM ? PyErr_NoMemory() : Py_NewRef(Py_None);
 }
 
+/* It only reports, so it never raises into a supervisor. */
+PyObject *irx__py_work_failing(PyObject *object, PyObject *arguments)
+{
+    const char *name;
+    int is_failing;
+    if (!PyArg_ParseTuple(arguments, "sp", &name, &is_failing)) {
+        return NULL;
+    }
+    (void)irx_election_work_failing(((irx__py_handle *)object)->election, name, is_failing);
+    return Py_NewRef(Py_None);
+}
+
 /* The text of the conflict, or None. */
 PyObject *irx__py_job_conflict(PyObject *object, PyObject *unused)
 {

@@ -19,6 +19,7 @@ from interrex._member.login import Login
 from interrex._member.work import Work
 from interrex._partitions.group import Group
 from interrex._partitions.scope import PartitionScope
+from interrex._problems import Problem, known_problems
 from interrex._supervision.supervisor import Host, Policy, Supervisor
 from interrex._types import Member, Partition, Token
 
@@ -222,6 +223,10 @@ class BasePartitions(Generic[E]):
     def members(self) -> list[Member]:
         """Return the group's members in the order of joining; their roles mean nothing."""
         return [Member(*row[:-1]) for row in self._handle.members()]
+
+    def problems(self) -> list[Problem]:
+        """Return what keeps the group's work from getting done. It never waits."""
+        return known_problems(self._handle)
 
     def _lend(self, index: int) -> E:
         return self._group.lend(index)

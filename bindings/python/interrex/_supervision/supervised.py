@@ -39,7 +39,9 @@ class Scope:
         LOGGER.error("%s%s", error, restart, exc_info=error.__cause__)
 
     def note_working(self, is_working: bool) -> None:
-        """Do nothing: only a group keeps track of it."""
+        """Let all members report work that keeps failing. A feed publishes that itself."""
+        if self.work.kind == "leader":
+            self._wait.life.handle.work_failing(self.work.name, not is_working)
 
     def note_early_return(self) -> None:
         """Do nothing: an election's work may be done before its leadership is."""

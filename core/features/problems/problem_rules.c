@@ -1,0 +1,203 @@
+/* The problems of an election, of its members and of its feeds. A message depends neither on who asks
+ * nor on when, so that all members give the same answer. */
+#include "features/problems/problem_rules.h"
+
+#include <string.h>
+
+static bool has_lasted(const irx__problem_facts *facts, int64_t since_ms, int64_t limit_ms)
+{
+    return since_ms > 0 && facts->now_ms - since_ms >= limit_ms;
+}
+
+/* ---- the election ---------------------------------------------------------------------------- */
+
+bool irx__is_cut_off(const irx__problem_facts *facts)
+{
+    return has_lasted(facts, facts->unanswered_ms, IRX__UNREACHABLE_MS);
+}
+
+void irx__add_unreachable(irx__problems *list, const irx__problem_facts *facts)
+{
+    irx__problems_add(list, IRX__PROBLEM_STORE_UNREACHABLE, facts->place.name, facts->unanswered_ms,
+                      IRX__REMEDY(&facts->place, "doctor"),
+                      "The store does not answer this process, or refuses its requests. The "
+                      "command tests the connection.");
+}
+
+/* Since when nobody has led, if that is too long; else 0. The last renewal is dated by another clock, so
+ * it counts only once this member has itself seen more than a handover. */
+static int64_t vacant_since(irx__problems *list, const irx__problem_facts *facts)
+{
+    const bool is_dated = facts->renewed_ms > 0 && facts->renewed_ms < facts->leaderless_ms;
+    const int64_t since_ms = is_dated ? facts->renewed_ms : facts->leaderless_ms;
+    if (has_lasted(facts, facts->leaderless_ms, IRX__HANDOVER_MS) &&
+        has_lasted(facts, since_ms, IRX__LEADERLESS_MS)) {
+        return since_ms;
+    }
+    list->is_undecided = list->is_undecided || since_ms > 0 || facts->unanswered_ms > 0;
+    return 0;
+}
+
+void irx__judge_election(irx__problems *list, const irx__problem_facts *facts)
+{
+    if (irx__is_cut_off(facts)) {
+        irx__add_unreachable(list, facts);
+        return;
+    }
+    const int64_t since_ms = vacant_since(list, facts);
+    if (since_ms > 0) {
+        irx__problems_add(list, IRX__PROBLEM_NO_LEADER, facts->place.name, since_ms,
+                          IRX__REMEDY(&facts->place, "members"),
+                          "No instance leads, so no leader work runs. Start or restart a "
+                          "candidate. The command lists the members.");
+    }
+}
+
+void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const char *label,
+                     const irx__row_note *note)
+{
+    const irx__command_place *place = &facts->place;
+    const char *name = note->name[0] ? note->name : place->name;
+    switch (note->kind) {
+    case IRX__NOTE_FAILING:
+        irx__problems_add(list, IRX__PROBLEM_WORK_FAILING, name, note->since_ms,
+                          IRX__REMEDY(place, "resign"),
+                          "The supervised work \"%s\" keeps failing on %s, whose log has the "
+                          "errors. The command lets another instance take over.",
+                          name, label);
+        break;
+    case IRX__NOTE_LACKING:
+        irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
+                          IRX__REMEDY(place, "members"),
+                          "The leader lacks the supervised work \"%s\" of %s, so nobody runs it. "
+                          "Give all candidates the same work. The command lists them.",
+                          name, label);
+        break;
+    case IRX__NOTE_CONFLICT:
+        irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
+                          IRX__REMEDY(place, "jobs"),
+                          "The candidates schedule different jobs, so some cannot run. Give all "
+                          "candidates the same jobs. The command names those that differ.");
+        break;
+    case IRX__NOTE_LOSS:
+        irx__problems_add(list, IRX__PROBLEM_STORE_LOST_DATA, name, note->since_ms,
+                          IRX__REMEDY(place, "doctor"),
+                          "The store has lost data of this election, so work may have run twice. "
+                          "The command checks the store's settings.");
+        break;
+    default: break; /* of a later release */
+    }
+}
+
+void irx__judge_partitions(irx__problems *list, const irx__problem_facts *facts, size_t unowned,
+                           size_t unworked, int64_t since_ms)
+{
+    if (unowned + unworked == 0) {
+        return;
+    }
+    if (!has_lasted(facts, since_ms, IRX__PARTITION_IDLE_MS)) {
+        list->is_undecided = true;
+        return;
+    }
+    irx__problems_add(list, IRX__PROBLEM_PARTITION_IDLE, facts->place.name, since_ms,
+                      IRX__REMEDY(&facts->place, "status"),
+                      "Partitions are not worked on: %d without an owner, and %d whose handler "
+                      "fails or is missing. The command lists them and their owners.",
+                      (int)unowned, (int)unworked);
+}
+
+/* ---- feeds ----------------------------------------------------------------------------------- */
+
+static int64_t first_known(int64_t first_ms, int64_t second_ms, int64_t third_ms)
+{
+    return first_ms > 0 ? first_ms : second_ms > 0 ? second_ms : third_ms;
+}
+
+static char *show_feed(const irx__problem_facts *facts, const char *name)
+{
+    char parent[IRX_NAME_MAX + 1];
+    irx__command_place place = facts->place;
+    const size_t length = strlen(place.name) - strlen(IRX__FEED_INFIX) - strlen(name);
+    snprintf(parent, sizeof parent, "%.*s", (int)length, place.name);
+    place.name = parent;
+    return *name == '-' ? IRX__REMEDY(&place, "feeds", "--", name)
+                        : IRX__REMEDY(&place, "feeds", name);
+}
+
+static void judge_failing_feed(irx__problems *list, const irx__problem_facts *facts,
+                               const char *name, const irx__feed_report *report)
+{
+    static const char command[] = "interrex feeds ";
+    /* An owner of version 0.5 dates only its latest error. */
+    const int64_t since_ms =
+        first_known(report->failing_at_ms, report->progress_at_ms, facts->elected_ms);
+    if (!report->is_stopped && since_ms > 0 && !has_lasted(facts, since_ms, IRX__FEED_FAILING_MS)) {
+        return;
+    }
+    /* The owner's remedy names the store, and is code where no command can do it. */
+    const bool has_own = facts->place.url && report->advice && report->remedy &&
+                         strncmp(report->remedy, command, sizeof command - 1) == 0;
+    irx__problems_add(
+        list, report->is_stopped ? IRX__PROBLEM_FEED_STOPPED : IRX__PROBLEM_FEED_FAILING, name,
+        first_known(since_ms, report->error_at_ms, facts->now_ms),
+        has_own ? strdup(report->remedy) : show_feed(facts, name),
+        "The feed \"%s\" %s: %.500s. %.500s%s", name,
+        report->is_stopped ? "is stopped" : "keeps failing",
+        report->cause ? report->cause : report->error,
+        has_own ? report->advice : "The command shows the error and any way to continue",
+        has_own ? ":" : ".");
+}
+
+static void judge_owned_feed(irx__problems *list, const irx__problem_facts *facts, const char *name,
+                             const irx__feed_report *report)
+{
+    const int64_t full_ms =
+        first_known(report->full_at_ms, report->progress_at_ms, facts->elected_ms);
+    const int64_t complete_ms =
+        first_known(report->complete_at_ms, report->progress_at_ms, facts->now_ms);
+    if (report->is_failing) {
+        judge_failing_feed(list, facts, name, report);
+    } else if (report->is_hung) {
+        irx__problems_add(list, IRX__PROBLEM_FEED_HUNG, name, complete_ms,
+                          IRX__REMEDY(&facts->place, "resign"),
+                          "The source of the feed \"%s\" neither yields nor reports progress. The "
+                          "command restarts it, on another instance if there is one.",
+                          name);
+    } else if (report->is_full && has_lasted(facts, full_ms, IRX__FEED_FULL_MS)) {
+        irx__problems_add(list, IRX__PROBLEM_FEED_FULL, name, full_ms, show_feed(facts, name),
+                          "The feed \"%s\" waits for room in its queue. Start or add workers. The "
+                          "command shows its position.",
+                          name);
+    } else if (report->has_lag && report->lag_ms >= IRX__FEED_BEHIND_MS) {
+        irx__problems_add(list, IRX__PROBLEM_FEED_BEHIND, name, complete_ms, show_feed(facts, name),
+                          "The feed \"%s\" is %.0f min behind its source. Repeat the command to "
+                          "see whether it is catching up.",
+                          name, (double)report->lag_ms / 60e3);
+    }
+}
+
+void irx__judge_feed(irx__problems *list, const irx__problem_facts *facts, const char *name,
+                     const irx__feed_report *report)
+{
+    if (irx__is_cut_off(facts)) {
+        return;
+    }
+    if (report->lost_at_ms > 0 && !has_lasted(facts, report->lost_at_ms, IRX__LOSS_NOTED_MS)) {
+        irx__problems_add(list, IRX__PROBLEM_STORE_LOST_DATA, name, report->lost_at_ms,
+                          show_feed(facts, name),
+                          "The queue's Redis has lost the position of the feed \"%s\", so jobs are "
+                          "added again. Check its persistence. The command shows the positions.",
+                          name);
+    }
+    const int64_t since_ms = vacant_since(list, facts);
+    if (since_ms == 0) {
+        judge_owned_feed(list, facts, name, report);
+        return;
+    }
+    irx__problems_add(list, IRX__PROBLEM_FEED_UNOWNED, name, since_ms,
+                      IRX__REMEDY(&facts->place, "members"),
+                      "No instance runs the feed \"%s\". Start one that has it, or if the feed was "
+                      "removed, delete its election with interrex purge. The command lists its "
+                      "members.",
+                      name);
+}

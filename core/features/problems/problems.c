@@ -1,0 +1,174 @@
+/* Gathers the facts that problem_rules.h judges. It decides nothing itself. */
+#include "features/problems/problems.h"
+
+#include "base/written.h"
+#include "features/groups/grouping.h"
+#include "features/groups/ownership.h"
+#include "features/jobs/jobs.h"
+#include "features/problems/problem_rules.h"
+#include "features/work/declared_work.h"
+#include "medium/seat.h"
+#include "os/clock.h"
+
+#include <string.h>
+
+typedef struct survey {
+    irx__problems list;
+    irx__problem_facts facts; /* of the election that is being judged */
+    bool shows_url;
+} survey;
+
+irx__command_place irx__command_place_of(const irx__settings *settings, const char *url)
+{
+    const char *space = settings->namespace_name;
+    return (irx__command_place){settings->name, strcmp(space, "interrex") == 0 ? NULL : space, url,
+                                &settings->access};
+}
+
+/* False if the election is stopped. */
+static bool read_facts(survey *s, irx_election *e)
+{
+    s->facts = (irx__problem_facts){
+        .place = irx__command_place_of(&e->settings, s->shows_url ? e->url.shown : NULL),
+        .now_ms = irx__clock_wall_ns() / 1000000,
+        .unanswered_ms = atomic_load(&e->onsets.unanswered_ms),
+        .leaderless_ms = atomic_load(&e->onsets.leaderless_ms),
+        .renewed_ms = atomic_load(&e->onsets.renewed_ms),
+    };
+    pthread_mutex_lock(&e->lock);
+    if (e->successions.count > 0) {
+        s->facts.elected_ms = e->successions.list[e->successions.count - 1].note.since_ms;
+    }
+    pthread_mutex_unlock(&e->lock);
+    return irx__snapshot_read(&e->snapshot).role != IRX_ROLE_STOPPED;
+}
+
+static void add_feed(void *argument, irx_election *e, const char *name)
+{
+    survey *s = argument;
+    irx__feed_report report;
+    if (!read_facts(s, e) || !irx__feed_report_read(e, &report)) {
+        return;
+    }
+    /* An observer has found the election by its name alone, which may not be that of a feed. */
+    if (report.document || !e->options.hidden) {
+        irx__judge_feed(&s->list, &s->facts, name, &report);
+    }
+    irx__feed_report_free(&report);
+}
+
+static void add_job(void *argument, const char *job, const irx__tick_record *record)
+{
+    survey *s = argument;
+    irx__judge_job(&s->list, &s->facts, job, record);
+}
+
+static void add_notes(survey *s, const char *label, const irx__row_notes *notes)
+{
+    for (size_t i = 0; i < notes->count; i++) {
+        irx__judge_note(&s->list, &s->facts, label, &notes->items[i]);
+    }
+}
+
+/* This member's own row may have had no room for its notes. */
+static void add_rows(survey *s, irx_election *e)
+{
+    irx__row_notes notes;
+    pthread_mutex_lock(&e->lock);
+    for (size_t i = 0; i < e->roster.count; i++) {
+        const irx_member *row = &e->roster.members[i];
+        if (!irx_id_equal(row->session, e->session)) {
+            const irx__work_list list = irx__work_list_of(row, e->roster.table->metas);
+            irx__row_notes_read(&notes, &list);
+            add_notes(s, row->label, &notes);
+        }
+    }
+    irx__declared_work_notes(e, &notes);
+    pthread_mutex_unlock(&e->lock);
+    add_notes(s, e->settings.label, &notes);
+}
+
+/* An observer does not follow the group, so it times what it finds from one call to the next. */
+static void observe_partitions(survey *s, irx_election *e)
+{
+    irx_member_info *members;
+    size_t count;
+    irx__ownership o = {0};
+    if (irx_election_members(e, &members, &count) || irx__ownership_read(&o, e, members, count)) {
+        s->list.is_out_of_memory = true;
+    }
+    const size_t unowned = irx__set_size(&o.unowned, o.count);
+    const size_t unworked = irx__set_size(&o.unworked, o.count);
+    irx__onset_set(&e->onsets.idle_ms, unowned + unworked > 0);
+    irx__judge_partitions(&s->list, &s->facts, unowned, unworked, atomic_load(&e->onsets.idle_ms));
+    irx__ownership_free(&o);
+    irx_members_free(members);
+}
+
+static void add_partitions(survey *s, irx_election *e)
+{
+    const irx__grouping *g = irx__grouping_of(e);
+    if (g) {
+        pthread_mutex_lock(&e->lock);
+        irx__judge_partitions(&s->list, &s->facts, g->unowned, g->unworked,
+                              atomic_load(&e->onsets.idle_ms));
+        pthread_mutex_unlock(&e->lock);
+    } else if (e->options.hidden) {
+        observe_partitions(s, e);
+    }
+}
+
+static void add_election(survey *s, irx_election *e)
+{
+    if (!read_facts(s, e)) {
+        return;
+    }
+    irx__judge_election(&s->list, &s->facts);
+    if (!irx__is_cut_off(&s->facts)) {
+        add_rows(s, e);
+        add_partitions(s, irx__monitor_of(e));
+        irx__jobs_each(irx__monitor_of(e), add_job, s);
+    }
+}
+
+irx__problems irx__problems_of(irx_election *e, bool shows_url)
+{
+    survey s = {.shows_url = shows_url};
+    add_election(&s, e);
+    if (!irx__is_cut_off(&s.facts)) {
+        irx__feeds_each(e, add_feed, &s);
+    }
+    irx__problems_sort(&s.list);
+    return s.list;
+}
+
+irx__problems irx__problems_of_handle(irx_election *e)
+{
+    survey s = {0};
+    const char *infix = strstr(e->settings.name, IRX__FEED_INFIX);
+    if (infix) {
+        add_feed(&s, e, infix + strlen(IRX__FEED_INFIX));
+    } else {
+        add_election(&s, e);
+    }
+    return s.list;
+}
+
+int irx_election_problems(irx_election *e, bool shows_url, char **json)
+{
+    *json = NULL;
+    const int failed = e && !atomic_load(&e->forked) ? 0 : irx__enter(e);
+    if (failed) {
+        return failed;
+    }
+    irx__problems list = irx__problems_of(e, shows_url);
+    irx__written written = {0};
+    FILE *to = list.is_out_of_memory ? NULL : irx__written_begin(&written);
+    if (to) {
+        irx__problems_print(to, &list, SIZE_MAX);
+        irx__written_end(&written, to);
+        *json = written.text;
+    }
+    irx__problems_free(&list);
+    return *json ? 0 : IRX_ENOMEM;
+}

@@ -1,0 +1,16 @@
+/* The problems of an election, from what this process has received. From any thread; nothing here asks the
+ * store, or counts as a candidate's sign of life. */
+#ifndef IRX_PROBLEMS_H
+#define IRX_PROBLEMS_H
+
+#include "features/problems/problem_list.h"
+#include "runtime/options.h"
+
+/* `url` is masked, or null. The result points into both arguments. */
+irx__command_place irx__command_place_of(const irx__settings *settings, const char *url);
+/* The sorted list, with the feeds that this process runs or observes. To be freed. */
+irx__problems irx__problems_of(irx_election *election, bool shows_url);
+/* Only those of this handle, which may be a feed's. The caller may hold the runtime's lock. */
+irx__problems irx__problems_of_handle(irx_election *election);
+
+#endif

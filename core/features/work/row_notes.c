@@ -1,0 +1,133 @@
+/* Times a member's notes, and stores them in its list of work, where earlier releases take them for work
+ * that nobody else has. Each word has three bytes and IRX__WORK_NOTE_MARK. A note is its kind, six bytes of
+ * time, its name and a zero, padded to whole words. This file reads no clock and does no I/O. */
+#include "features/work/row_notes.h"
+
+#include <string.h>
+
+enum { WORD_BYTES = 3, HEAD_BYTES = 7 };
+
+/* ---- timing ---------------------------------------------------------------------------------- */
+
+static void set_name(irx__row_note *note, const char *name)
+{
+    size_t length = strnlen(name, IRX__NOTE_NAME_MAX);
+    while (length > 0 && ((unsigned char)name[length] & 0xc0) == 0x80) {
+        length--;
+    }
+    memcpy(note->name, name, length);
+    note->name[length] = '\0';
+}
+
+void irx__row_notes_set(irx__row_notes *notes, uint8_t kind, const char *name, bool begins,
+                        const irx__note_facts *facts)
+{
+    irx__row_note fresh = {.kind = kind, .since_ms = facts->wall_ms, .began_ms = facts->now_ms};
+    set_name(&fresh, name);
+    irx__row_note *note = notes->items, *end = note + notes->count;
+    while (note < end && (note->kind != kind || strcmp(note->name, fresh.name) != 0)) {
+        note++;
+    }
+    if (note == end) {
+        if (!begins || notes->count == IRX__NOTES_MAX) {
+            return;
+        }
+        notes->items[notes->count++] = fresh;
+    }
+    if (begins) {
+        note->causes++;
+        note->term = facts->term;
+    } else if (note->causes > 0) {
+        note->causes--;
+        note->ended_ms = facts->now_ms;
+    }
+}
+
+static int64_t end_of(const irx__row_note *note, uint64_t term)
+{
+    if (note->causes > 0) {
+        return INT64_MAX;
+    }
+    if (note->kind == IRX__NOTE_FAILING) {
+        const bool has_moved = term == 0 || term != note->term;
+        return note->ended_ms + (has_moved ? IRX__MOVED_NOTED_MS : IRX__RECOVERED_NOTED_MS);
+    }
+    return note->kind == IRX__NOTE_LOSS ? note->ended_ms + IRX__LOSS_NOTED_MS : 0;
+}
+
+static int64_t start_of(const irx__row_note *note)
+{
+    const bool is_conflict = note->kind == IRX__NOTE_LACKING || note->kind == IRX__NOTE_CONFLICT;
+    return is_conflict ? note->began_ms + IRX__CONFLICT_NOTED_AFTER_MS : 0;
+}
+
+int64_t irx__row_notes_advance(irx__row_notes *notes, const irx__note_facts *facts,
+                               irx__row_notes *due)
+{
+    int64_t wake_ms = INT64_MAX;
+    const size_t count = notes->count;
+    notes->count = due->count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const irx__row_note note = notes->items[i];
+        int64_t change_ms = end_of(&note, facts->term);
+        if (facts->now_ms >= change_ms) {
+            continue;
+        }
+        notes->items[notes->count++] = note;
+        if (facts->now_ms >= start_of(&note)) {
+            due->items[due->count++] = note;
+        } else {
+            change_ms = start_of(&note);
+        }
+        wake_ms = change_ms < wake_ms ? change_ms : wake_ms;
+    }
+    return wake_ms;
+}
+
+/* ---- the stored form ------------------------------------------------------------------------- */
+
+static size_t words_for(const char *name)
+{
+    return (HEAD_BYTES + strlen(name) + WORD_BYTES) / WORD_BYTES;
+}
+
+void irx__row_notes_append(const irx__row_notes *notes, irx__work_list *list, size_t room)
+{
+    for (const irx__row_note *note = notes->items; note < notes->items + notes->count; note++) {
+        const size_t words = words_for(note->name);
+        if (list->count + words > room) {
+            continue;
+        }
+        uint8_t bytes[HEAD_BYTES + IRX__NOTE_NAME_MAX + WORD_BYTES] = {note->kind};
+        for (int i = 1; i < HEAD_BYTES; i++) {
+            bytes[i] = (uint8_t)(note->since_ms >> 8 * (HEAD_BYTES - 1 - i));
+        }
+        memcpy(bytes + HEAD_BYTES, note->name, strlen(note->name) + 1);
+        for (const uint8_t *at = bytes; at < bytes + words * WORD_BYTES; at += WORD_BYTES) {
+            list->digests[list->count++] = (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 |
+                                           (uint32_t)at[2] << 8 | IRX__WORK_NOTE_MARK;
+        }
+    }
+}
+
+void irx__row_notes_read(irx__row_notes *notes, const irx__work_list *list)
+{
+    uint8_t bytes[IRX__WORK_LISTED_MAX * WORD_BYTES + 1] = {0};
+    size_t length = 0;
+    for (size_t i = 0; list->count <= IRX__WORK_LISTED_MAX && i < list->count; i++) {
+        for (int shift = 24; shift > 0 && irx__work_is_note(list->digests[i]); shift -= 8) {
+            bytes[length++] = (uint8_t)(list->digests[i] >> shift);
+        }
+    }
+    notes->count = 0;
+    for (size_t at = 0; at + HEAD_BYTES < length && notes->count < IRX__NOTES_MAX;) {
+        const char *name = (const char *)bytes + at + HEAD_BYTES;
+        irx__row_note *note = &notes->items[notes->count++];
+        *note = (irx__row_note){.kind = bytes[at]};
+        for (size_t i = 1; i < HEAD_BYTES; i++) {
+            note->since_ms = note->since_ms << 8 | bytes[at + i];
+        }
+        set_name(note, name);
+        at += words_for(name) * WORD_BYTES;
+    }
+}

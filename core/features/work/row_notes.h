@@ -1,0 +1,55 @@
+/* Trouble that only one member can see, which it notes in its row so that all members can report it. A
+ * healthy member has no notes, and writes nothing. No decision may depend on a note. */
+#ifndef IRX_ROW_NOTES_H
+#define IRX_ROW_NOTES_H
+
+#include "ledger/work_list.h"
+
+/* The values are stored. */
+enum { IRX__NOTE_FAILING = 1, IRX__NOTE_LACKING, IRX__NOTE_CONFLICT, IRX__NOTE_LOSS };
+
+enum {
+    IRX__NOTES_MAX = 8,
+    IRX__NOTE_NAME_MAX = 64,
+    IRX__CONFLICT_NOTED_AFTER_MS = 60000, /* candidates differ during a rolling deploy */
+    IRX__RECOVERED_NOTED_MS = 10000,      /* the work may fail again */
+    IRX__MOVED_NOTED_MS = 45000,          /* it may fail on the next leader too */
+    IRX__LOSS_NOTED_MS = 300000           /* a monitor has to see it */
+};
+
+typedef struct irx__row_note {
+    uint8_t kind;
+    int64_t since_ms; /* Unix time */
+    char name[IRX__NOTE_NAME_MAX + 1];
+
+    /* Only its own member knows these. The times are monotonic. */
+    size_t causes; /* that have begun and not ended */
+    uint64_t term; /* of the leadership in which the last one began */
+    int64_t began_ms;
+    int64_t ended_ms;
+} irx__row_note;
+
+typedef struct irx__row_notes {
+    size_t count;
+    irx__row_note items[IRX__NOTES_MAX];
+} irx__row_notes;
+
+typedef struct irx__note_facts {
+    int64_t now_ms; /* monotonic */
+    int64_t wall_ms;
+    uint64_t term; /* of this member's leadership; 0: none */
+} irx__note_facts;
+
+/* Begins or ends one cause of a note. The name is cut, and a full table takes no further note. */
+void irx__row_notes_set(irx__row_notes *notes, uint8_t kind, const char *name, bool begins,
+                        const irx__note_facts *facts);
+/* Drops those that are over, and copies those that are due. Returns when to call again, or INT64_MAX. */
+int64_t irx__row_notes_advance(irx__row_notes *notes, const irx__note_facts *facts,
+                               irx__row_notes *due);
+
+/* Appends as many as fit, so that the list has at most `room` words. */
+void irx__row_notes_append(const irx__row_notes *notes, irx__work_list *list, size_t room);
+/* From a list that any member may have written. */
+void irx__row_notes_read(irx__row_notes *notes, const irx__work_list *list);
+
+#endif

@@ -1,0 +1,114 @@
+"""`interrex check`, `problems()`, the metric and the command's page give one answer."""
+
+import contextlib
+import json
+import os
+import subprocess
+
+from private_servers import LIMIT, eventually, free_port
+
+from interrex import Election
+from interrex.metrics import Collector
+
+from .command import PROGRAM, Place, clean_environment
+from .test_http import sidecar
+
+JOB = "it's $HOME; *"
+STOPPED = {"feed": 1, "isFailing": True, "isStopped": True}
+
+
+def member(url, name="x"):
+    return Election(name, url=url, links="off", heartbeat=0.2, timeout=30)
+
+
+def check(url, *feeds):
+    done = Place(url).ask("check", "--json", *feeds)
+    assert done.returncode == (1 if done.stdout else 0), done.stderr
+    rows = map(json.loads, done.stdout.splitlines())
+    return [tuple({**row, "since": row["since"] / 1000}.values()) for row in rows]
+
+
+def named(problems):
+    return [problem[:2] for problem in problems]
+
+
+def fail_once(election, job):
+    with contextlib.suppress(ZeroDivisionError):
+        election.run_once(job, 1, lambda _: 1 / 0)
+
+
+def test_all_agree_on_a_failed_job_until_it_is_paused_or_done(redis):
+    with member(redis.url) as leader:
+        eventually(leader.is_leader)
+        assert Place(redis.url).ask("check").stdout == "no problems\n"
+        fail_once(leader, JOB)
+        eventually(lambda: named(check(redis.url)) == [("job-failed", JOB)])
+        with member(redis.url) as standby:
+            assert standby.problems() == leader.problems() == check(redis.url)
+            (metric,) = (it for it in Collector().collect() if it.name == "interrex_problem")
+        labels = {"name": "x", "kind": "job-failed", "work": JOB}
+        assert [(it.labels, it.value) for it in metric.samples] == [(labels, 1)]
+        assert redis.url not in json.loads(leader._handle.state())["problems"][0]["remedy"]
+        leader.pause_job(JOB)
+        assert leader.problems() == []
+        leader.resume_job(JOB)
+        assert leader.problems() != []
+        leader.run_once(JOB, 2, lambda _: None)
+        eventually(lambda: check(redis.url) == [])
+
+
+def test_the_pasted_remedy_runs_the_failed_tick(redis):
+    ticks = []
+
+    def export(run):
+        ticks.append(run.tick)
+        raise OSError("disk full")
+
+    with member(redis.url) as leader:
+        eventually(leader.is_leader)
+        leader.every(JOB, 0.5, export)
+        eventually(lambda: ("job-failed", JOB) in named(leader.problems()))
+        path = f"{PROGRAM.parent}:{os.environ['PATH']}"
+        shell = ["sh", "-c", leader.problems()[0].remedy]
+        subprocess.run(shell, env=clean_environment(PATH=path), check=True, timeout=LIMIT)
+        eventually(lambda: len(set(ticks)) < len(ticks))
+
+
+def test_a_newcomer_learns_what_only_a_member_saw(redis):
+    with Election("x", url=redis.url, links="off", meta={"zone": "a"}) as leader:
+        eventually(leader.is_leader)
+        redis.call("FLUSHALL")
+        leader._handle.work_failing("Prices.follow", True)
+        expected = [("store-lost-data", "x"), ("work-failing", "Prices.follow")]
+        eventually(lambda: named(check(redis.url)) == expected)
+        assert leader.problems() == check(redis.url)
+        assert Place(redis.url).ask("members").stdout.endswith('"a"}\n')
+
+
+def test_a_store_that_does_not_answer_is_a_problem():
+    problems = check(f"redis://:hunter2@127.0.0.1:{free_port()}")
+    assert named(problems) == [("store-unreachable", "x")]
+    assert "hunter2" not in str(problems)
+
+
+def test_the_command_shows_the_work_of_others_once_it_is_asked(redis):
+    with member(redis.url) as leader, member(redis.url, "x.feed.orders") as feed:
+        eventually(lambda: leader.is_leader() and feed.is_leader())
+        feed.publish({**STOPPED, "lastError": {"message": "a gap", "at": 1}})
+        fail_once(leader, "export")
+        with sidecar(Place(redis.url), "--candidate=false", "--links=off") as page:
+            eventually(lambda: page.ask("/readyz")[0] == 200)
+            assert "export" not in page.ask("/healthz")[1]
+            series = [
+                'interrex_problem{name="x",kind="feed-stopped",work="orders"} 1',
+                'interrex_problem{name="x",kind="job-failed",work="export"} 1',
+                'interrex_job_last_outcome{name="x",job_name="export"} 3',
+                'interrex_feed_failing{name="x.feed.orders"} 1',
+            ]
+            eventually(lambda: set(series) <= set(page.ask("/metrics")[1].splitlines()))
+            assert 'interrex_is_leader{name="x.feed' not in page.ask("/metrics")[1]
+            assert page.ask("/healthz")[0] == 200
+            page.process.terminate()
+            assert page.process.wait(LIMIT) in (0, 143)
+        assert leader.problems() == check(redis.url) == check(redis.url, "orders")
+        assert Place(redis.url).ask("check", "order").returncode == 64

@@ -1,0 +1,304 @@
+/* When each kind of problem appears and clears, on a clock of the test's own. */
+#include "cmocka_all.h"
+#include "features/problems/problem_rules.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define T INT64_C(1900000000000)
+#define PLACE " --name x --url redis://db"
+
+static irx__problems list;
+static irx__problem_facts facts;
+static char remedy[512];
+
+static int reset(void **state)
+{
+    (void)state;
+    facts = (irx__problem_facts){.place = {.name = "x", .url = "redis://db"}};
+    return 0;
+}
+
+static const irx__problem_facts *at(int64_t ms)
+{
+    facts.now_ms = T + ms;
+    return &facts;
+}
+
+/* The only problem's kind. It empties the list, and keeps the remedy. */
+static const char *verdict(void)
+{
+    const char *kind = list.is_undecided ? "undecided" : "none";
+    irx__problems_sort(&list);
+    assert_in_range(list.count, 0, 1);
+    if (list.count > 0) {
+        kind = irx__problem_kind_text(list.items->kind);
+        assert_in_range(list.items->since_ms, T, facts.now_ms);
+        snprintf(remedy, sizeof remedy, "%s", list.items->remedy);
+    }
+    irx__problems_free(&list);
+    return kind;
+}
+
+static const char *election_at(int64_t ms)
+{
+    irx__judge_election(&list, at(ms));
+    return verdict();
+}
+
+static const char *job_at(int64_t ms, const irx__tick_record *record)
+{
+    irx__judge_job(&list, at(ms), "j", record);
+    return verdict();
+}
+
+static const char *feed_at(int64_t ms, const irx__feed_report *report)
+{
+    facts.place.name = "x.feed.f";
+    irx__judge_feed(&list, at(ms), "f", report);
+    return verdict();
+}
+
+static irx__tick_record daily(irx_job_outcome outcome)
+{
+    static char schedule[] = "every 86400000";
+    return (irx__tick_record){.tick = T,
+                              .at_ms = T,
+                              .next = T + 86400000,
+                              .skipped = IRX__NO_TICK,
+                              .outcome = outcome,
+                              .schedule = schedule};
+}
+
+static void a_failover_is_no_problem_but_a_vacancy_is(void **state)
+{
+    (void)state;
+    assert_string_equal(election_at(0), "none");
+    facts.leaderless_ms = T;
+    assert_string_equal(election_at(29999), "undecided");
+    assert_string_equal(election_at(30000), "no-leader");
+    facts.renewed_ms = T;
+    facts.leaderless_ms = T + 100000;
+    assert_string_equal(election_at(101999), "undecided");
+    assert_string_equal(election_at(102000), "no-leader");
+    facts.unanswered_ms = T + 100000;
+    assert_string_equal(election_at(114999), "no-leader");
+    assert_string_equal(election_at(115000), "store-unreachable");
+}
+
+static void a_failure_lasts_until_a_run_is_done(void **state)
+{
+    (void)state;
+    irx__tick_record r = daily(IRX_JOB_FAILED);
+    assert_string_equal(job_at(1, &r), "job-failed");
+    assert_string_equal(remedy, "interrex jobs" PLACE " --run j --tick 2030-03-17T17:46:40Z");
+    r.attempts.again_ms = T + 1000;
+    assert_string_equal(job_at(1, &r), "none");
+    r = daily(IRX_JOB_RUNNING);
+    r.past[r.past_count++] = (irx__past_run){T, 1, IRX_JOB_FAILED};
+    assert_string_equal(job_at(1, &r), "none"); /* its second attempt */
+    r.tick = r.at_ms = T + 1000;
+    r.manual = (irx__manual_run){.at_ms = T - 1, .outcome = IRX_JOB_DONE};
+    assert_string_equal(job_at(1000, &r), "job-failed");
+    r.outcome = IRX_JOB_DONE;
+    assert_string_equal(job_at(1000, &r), "none");
+    r.outcome = IRX_JOB_RUNNING;
+    r.manual.at_ms = T + 500;
+    assert_string_equal(job_at(1000, &r), "none");
+}
+
+static void a_new_leader_has_time_to_repeat_an_interrupted_run(void **state)
+{
+    (void)state;
+    const irx__tick_record r = daily(IRX_JOB_INTERRUPTED);
+    facts.elected_ms = T + 100000;
+    assert_string_equal(job_at(159999, &r), "none");
+    assert_string_equal(job_at(160000, &r), "job-failed");
+}
+
+static void a_missed_tick_lasts_until_the_job_runs(void **state)
+{
+    (void)state;
+    irx__tick_record r = daily(IRX_JOB_DONE);
+    r.misses.gaps[0] = (irx__gap){.first = T + 1000, .end = T + 1001, .count = 1};
+    assert_string_equal(job_at(2000, &r), "job-missed");
+    r.manual = (irx__manual_run){.at_ms = T + 1500, .outcome = IRX_JOB_DONE};
+    assert_string_equal(job_at(2000, &r), "none");
+    r.manual.outcome = IRX_JOB_FAILED;
+    assert_string_equal(job_at(2000, &r), "job-missed");
+    r.tick = T + 2000;
+    assert_string_equal(job_at(2000, &r), "none");
+}
+
+static void an_overdue_job_has_the_remedy_for_its_cause_unless_paused(void **state)
+{
+    (void)state;
+    irx__tick_record r = daily(IRX_JOB_DONE);
+    r.next = T + 1000;
+    assert_string_equal(job_at(120999, &r), "none");
+    assert_string_equal(job_at(121000, &r), "job-overdue");
+    assert_string_equal(remedy, "interrex resign" PLACE);
+    r.outcome = IRX_JOB_RUNNING;
+    job_at(121000, &r);
+    assert_string_equal(remedy, "interrex jobs" PLACE " --abort j");
+    r.is_unscheduled = true;
+    job_at(121000, &r);
+    assert_string_equal(remedy, "interrex jobs" PLACE " --reset j");
+    r.outcome = IRX_JOB_FAILED;
+    r.pause.from_ms = T;
+    assert_string_equal(job_at(121000, &r), "none");
+}
+
+static void only_an_unusually_long_run_counts_as_skipping(void **state)
+{
+    (void)state;
+    irx__tick_record r = daily(IRX_JOB_RUNNING);
+    assert_string_equal(job_at(7200000, &r), "none");
+    r.skipped = r.next;
+    r.next += 86400000;
+    assert_string_equal(job_at(86400000, &r), "job-skipping");
+    r.skipped = T + 60000;
+    r.next = T + 90000;
+    assert_string_equal(job_at(60000, &r), "none");
+    r.next = T + 80000;
+    assert_string_equal(job_at(59999, &r), "none");
+    assert_string_equal(job_at(60000, &r), "job-skipping");
+    r.past[r.past_count++] = (irx__past_run){T - 60000, 50000, IRX_JOB_DONE};
+    assert_string_equal(job_at(99999, &r), "none");
+    assert_string_equal(job_at(100000, &r), "job-skipping");
+    r.outcome = IRX_JOB_DONE;
+    assert_string_equal(job_at(100000, &r), "none");
+}
+
+static void a_feed_has_its_worst_problem_and_an_idle_one_none(void **state)
+{
+    (void)state;
+    irx__feed_report r = {.progress_at_ms = T, .complete_at_ms = T, .lost_at_ms = T};
+    assert_string_equal(feed_at(299999, &r), "store-lost-data");
+    assert_string_equal(feed_at(300000, &r), "none");
+    r.is_full = r.has_lag = true;
+    r.full_at_ms = T + 300000;
+    r.lag_ms = 299999;
+    assert_string_equal(feed_at(599999, &r), "none");
+    r.lag_ms++;
+    assert_string_equal(feed_at(599999, &r), "feed-behind");
+    assert_string_equal(feed_at(600000, &r), "feed-full");
+    r.is_hung = true;
+    assert_string_equal(feed_at(600000, &r), "feed-hung");
+    assert_string_equal(remedy, "interrex resign --name x.feed.f --url redis://db");
+    r = (irx__feed_report){.is_failing = true, .failing_at_ms = T};
+    assert_string_equal(feed_at(29999, &r), "none");
+    assert_string_equal(feed_at(30000, &r), "feed-failing");
+    assert_string_equal(remedy, "interrex feeds" PLACE " f");
+    r.is_stopped = true;
+    r.advice = "Skip it";
+    r.remedy = "interrex feeds" PLACE " f --seek 7";
+    assert_string_equal(feed_at(0, &r), "feed-stopped");
+    assert_string_equal(remedy, r.remedy);
+    facts.place.url = NULL;
+    feed_at(0, &r);
+    assert_null(strstr(remedy, "redis"));
+    facts.leaderless_ms = T;
+    assert_string_equal(feed_at(30000, &r), "feed-unowned");
+}
+
+static void partitions_may_move(void **state)
+{
+    (void)state;
+    irx__judge_partitions(&list, at(29999), 1, 0, T);
+    assert_string_equal(verdict(), "undecided");
+    irx__judge_partitions(&list, at(30000), 0, 1, T);
+    assert_string_equal(verdict(), "partition-idle");
+}
+
+static void a_remedy_quotes_names_and_has_no_credentials(void **state)
+{
+    (void)state;
+    irx__access access = {.tls_verify = true};
+    assert_true(irx__shared_text_set(&access.tls_ca, "/etc/ca.pem"));
+    assert_true(irx__shared_text_set(&access.tls_key, "-----BEGIN PRIVATE KEY-----"));
+    const irx__command_place place = {"a b", "$ns", "redis://***@db", &access};
+    char *text = IRX__REMEDY(&place, "jobs", "--run", "it's");
+    assert_string_equal(text, "interrex jobs --name 'a b' --namespace '$ns' --url "
+                              "\"${INTERREX_URL:?}\" --tls-ca /etc/ca.pem --run 'it'\"'\"'s'");
+    free(text);
+    irx__access_drop(&access);
+}
+
+/* As another member reads them. */
+static const char *notes_at(int64_t ms, uint64_t term, irx__row_notes notes)
+{
+    irx__row_notes due, read;
+    irx__work_list words = {0};
+    irx__row_notes_advance(&notes, &(irx__note_facts){ms, T + ms, term}, &due);
+    irx__row_notes_append(&due, &words, IRX__WORK_LISTED_MAX);
+    assert_true(irx__work_list_lacks(&words, IRX__WORK_UNNAMED));
+    irx__row_notes_read(&read, &words);
+    for (size_t i = 0; i < read.count; i++) {
+        irx__judge_note(&list, at(ms), "web-1", &read.items[i]);
+    }
+    return verdict();
+}
+
+static void notes_outlast_a_restart_and_ignore_a_deploy(void **state)
+{
+    (void)state;
+    const irx__note_facts start = {0, T, 1};
+    irx__row_notes work = {0}, conflict = {0}, loss = {0};
+    irx__row_notes_set(&work, IRX__NOTE_FAILING, "w", true, &start);
+    assert_string_equal(notes_at(900000, 1, work), "work-failing");
+    irx__row_notes_set(&work, IRX__NOTE_FAILING, "w", false, &start);
+    assert_string_equal(notes_at(9999, 1, work), "work-failing");
+    assert_string_equal(notes_at(10000, 1, work), "none");
+    assert_string_equal(notes_at(44999, 0, work), "work-failing");
+    assert_string_equal(notes_at(45000, 0, work), "none");
+    irx__row_notes_set(&conflict, IRX__NOTE_CONFLICT, "", true, &start);
+    assert_string_equal(notes_at(59999, 1, conflict), "none");
+    assert_string_equal(notes_at(60000, 1, conflict), "job-conflict");
+    irx__row_notes_set(&conflict, IRX__NOTE_CONFLICT, "", false, &start);
+    assert_string_equal(notes_at(60000, 1, conflict), "none");
+    irx__row_notes_set(&loss, IRX__NOTE_LOSS, "", true, &start);
+    irx__row_notes_set(&loss, IRX__NOTE_LOSS, "", false, &start);
+    assert_string_equal(notes_at(299999, 1, loss), "store-lost-data");
+    assert_string_equal(notes_at(300000, 1, loss), "none");
+}
+
+static void notes_stay_within_their_room(void **state)
+{
+    (void)state;
+    irx__row_notes notes = {0};
+    irx__work_list words = {1, {irx__work_digest("w")}};
+    char name[200] = "";
+    for (int i = 0; i < 2 * IRX__NOTES_MAX; i++) {
+        memset(name, 'a' + i, sizeof name - 1);
+        irx__row_notes_set(&notes, IRX__NOTE_FAILING, name, true, &(irx__note_facts){0, T, 1});
+    }
+    irx__row_notes_append(&notes, &words, IRX__WORK_LISTED_MAX);
+    irx__row_notes_read(&notes, &words);
+    assert_int_equal(notes.count, 2);
+    assert_int_equal(strspn(notes.items[1].name, "b"), IRX__NOTE_NAME_MAX);
+    for (words.count = 0; words.count < IRX__WORK_LISTED_MAX; words.count++) {
+        words.digests[words.count] = UINT32_C(0xffffff00) | IRX__WORK_NOTE_MARK;
+    }
+    irx__row_notes_read(&notes, &words);
+    irx__judge_note(&list, at(0), "web-1", notes.items);
+    assert_string_equal(verdict(), "none");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_failover_is_no_problem_but_a_vacancy_is, reset),
+        cmocka_unit_test_setup(a_failure_lasts_until_a_run_is_done, reset),
+        cmocka_unit_test_setup(a_new_leader_has_time_to_repeat_an_interrupted_run, reset),
+        cmocka_unit_test_setup(a_missed_tick_lasts_until_the_job_runs, reset),
+        cmocka_unit_test_setup(an_overdue_job_has_the_remedy_for_its_cause_unless_paused, reset),
+        cmocka_unit_test_setup(only_an_unusually_long_run_counts_as_skipping, reset),
+        cmocka_unit_test_setup(a_feed_has_its_worst_problem_and_an_idle_one_none, reset),
+        cmocka_unit_test_setup(partitions_may_move, reset),
+        cmocka_unit_test_setup(a_remedy_quotes_names_and_has_no_credentials, reset),
+        cmocka_unit_test_setup(notes_outlast_a_restart_and_ignore_a_deploy, reset),
+        cmocka_unit_test_setup(notes_stay_within_their_room, reset),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -180,3 +180,18 @@ async def test_a_test_election_takes_the_same_locks():
 
     async with serving(election, own):
         await election.elect()
+
+
+async def test_a_job_that_fails_in_every_leadership_is_a_problem(member):
+    election = member()
+
+    async def own(_):
+        yield
+
+    async def job(_):
+        raise OSError("no route")
+
+    async with serving(election, own, job):
+        while not (problems := election.connected and await election.problems()):
+            await asyncio.sleep(0.05)
+    assert [problem.kind for problem in problems] == ["work-failing"]

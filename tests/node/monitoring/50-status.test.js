@@ -1,6 +1,6 @@
 'use strict';
 // The status page in a browser, served by a Node and by a Python member. Their leader is killed while one looks, and both
-// pages show who follows, without being loaded again. With PICTURE=docs/status.png it renews the picture of docs/status.md.
+// pages show who follows, without being loaded again. States that take minutes to arise come from fixtures.
 
 const assert = require('node:assert/strict');
 const { execFileSync, spawn } = require('node:child_process');
@@ -13,6 +13,7 @@ const { Partitions } = require('interrex');
 const { statusPage } = require('interrex/status');
 const { run } = require('../support/child.js');
 const { LIMIT_MS, leading, next, started, until } = require('../support/elections.js');
+const states = require('../support/monitoring/states.js');
 const { freePort, startRedis } = require('../support/redis.js');
 
 const BROWSER = 'chromium-headless-shell'; // the Debian package, and its program
@@ -59,6 +60,8 @@ describe('the status page', () => {
     page.on('console', (said) => page.troubles.push(said.text()));
     page.on('request', (asked) => asked.url() === url || page.troubles.push(asked.url()));
     await page.goto(url);
+    assert.equal(await page.locator('#terms[open]').count(), 0);
+    await page.locator('#terms').evaluate((terms) => (terms.open = true));
     return page;
   }
 
@@ -105,8 +108,18 @@ describe('the status page', () => {
     first.kill('SIGKILL');
     await election.runOnce('report <i>', 1, () => {}, { grace: LIMIT_MS });
     await assert.rejects(election.runOnce('sweep', Date.now(), () => assert.fail('no <b>disk')));
-    await shows(pages[0], 'jobs', /^sweep\s+failed\s[^]*report <i>\s+done\s+tick 1 · on web-2/);
-    await shows(pages[0], 'jobs', /Last failure: tick .* on web-2: AssertionError: no <b>disk/);
+    await shows(
+      pages[0],
+      'jobs',
+      /sweep\s[^]*\sfailed\s[^]*report <i>\s+done\s+.*\s+tick 1 · on web-2/,
+    );
+    await shows(pages[0], 'jobs', /Last failure .* on web-2: AssertionError: no <b>disk/);
+    await shows(
+      pages[0],
+      'problems',
+      /^job-failed\s+sweep\s[^]*no <b>disk[^]*interrex jobs --name billing/,
+    );
+    assert.equal(await pages[0].title(), '1 problem · billing');
     assert.equal(await pages[0].locator('#jobs .runs .failed').count(), 1);
     for (const page of pages) {
       await shows(page, 'who', /^web-2 leads$/);
@@ -121,19 +134,16 @@ describe('the status page', () => {
         /^.*\d{4}.*\sweb-2 replaced web-1 <b>, which died or lost its connection\.\s.*\d{4}.*\sweb-1 <b> became the first leader\.$/,
       );
       await shows(page, 'history', /sees term \d+ beat \d+ of web-2|leads term/);
-      assert.match(await page.title(), /^web-2 leads billing$/);
       assert.ok(await page.evaluate('window.sameDocument'));
       const [wide, room] = await page.evaluate('[document.body.scrollWidth, innerWidth]');
       assert.ok(wide <= room, `${wide} of ${room} px`);
     }
     await shows(pages[0], 'hold', /^term \d+ · \d\.\d s left$/);
-    const { PICTURE } = process.env;
-    const clip = { x: 0, y: 0, width: 360, height: 392 };
-    if (PICTURE) await pages[0].screenshot({ path: PICTURE, clip });
 
     // A server that stands still sends nothing, and closes nothing either.
     python.kill('SIGSTOP');
     await shows(pages[1], 'silent', /^No update since /);
+    await shows(pages[1], 'verdict', /^Status unknown$/);
     python.kill('SIGCONT');
     await shows(pages[1], 'silent', /^$/);
     for (const page of pages) assert.deepEqual(page.troubles, []);
@@ -200,8 +210,71 @@ describe('the status page', () => {
     );
     await shows(page, 'who', /^3 of 3 partitions owned$/);
     await Promise.all([one.setEligible(false), two.setEligible(false)]);
-    await shows(page, 'hold', /^unowned: eu, us, <img src="x">/);
+    await shows(page, 'notice', /^unowned: eu, us, <img src="x">/);
+    assert.equal(await page.locator('#verdict.healthy').count(), 0);
     await shows(page, 'members', /^web-1\s+owns 0\s+not eligible/);
     assert.deepEqual(page.troubles, []);
+  });
+
+  it('opens with the verdict', async (t) => {
+    const server = createServer(statusPage(await leading(t, { name: 'shop', url: 'memory:' })));
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    t.after(() => server.close().closeAllConnections());
+    const page = await browser.newPage({ viewport: { width: 360, height: 740 } });
+    t.after(() => page.close());
+    page.setDefaultTimeout(LIMIT_MS);
+    const send = await states.openWithFixtures(page, `http://127.0.0.1:${server.address().port}/`);
+    const texts = (selector) => page.locator(selector).allTextContents();
+    const green = () => texts('#verdict.healthy');
+
+    await t.test('which is green only for fresh and complete data', async () => {
+      assert.deepEqual(await green(), []);
+      const doubts = [
+        { problems: null },
+        { connected: false },
+        { leader: null },
+        { feeds: [{ ...states.healthy.feeds[0], owner: null }] },
+        { jobCount: 0, feedCount: 0 },
+      ];
+      for (const doubt of doubts) {
+        await send({ ...states.healthy, ...doubt });
+        assert.deepEqual(await green(), [], JSON.stringify(doubt));
+      }
+      await send(states.healthy);
+      assert.deepEqual(await green(), ['No problems']);
+      await page.evaluate('now += 5000');
+      await assert.rejects(send({ ...states.healthy, jobs: 'malformed' }));
+      await shows(page, 'verdict', /^Status unknown$/);
+      assert.deepEqual(await green(), []);
+    });
+
+    await t.test('and lists the work with problems first, as text', async () => {
+      await send(states.broken);
+      assert.deepEqual(await texts('#verdict.alarm'), ['4 problems']);
+      assert.deepEqual(
+        await page.locator('code').allInnerTexts(),
+        states.broken.problems.map(({ remedy }) => remedy),
+      );
+      const names = (id) => texts(`#${id} td:first-child .name`);
+      assert.deepEqual(await names('jobs'), ['nightly', 'sync', states.MARKUP, 'orders']);
+      assert.deepEqual(await names('feeds'), ['orders', 'sync']);
+      assert.deepEqual(await texts('td .alarm'), ['missed', 'overdue', 'failed', 'hung']);
+      assert.deepEqual(await texts('.runs .missed, .runs .overdue'), ['2 missed', 'overdue']);
+      assert.deepEqual(await names('locks'), [states.MARKUP, 'export:42', 'new']);
+      assert.deepEqual(await texts('#locks td:last-child'), ['5 h ago', '3 min ago', 'unknown']);
+      assert.equal(await page.locator('img').count(), 0);
+      assert.ok(await page.evaluate('document.body.scrollWidth <= innerWidth'));
+    });
+
+    await t.test('and says what it leaves out of 1,000 jobs', async () => {
+      await send(states.crowded);
+      await shows(page, 'problems', /95 more\s+This page has 100 of 250\./);
+      await shows(page, 'jobs', /88 more\s+This page has 100 of 1,000\./);
+      await page.locator('#jobs details').evaluate((rest) => (rest.open = true));
+      await send(states.crowded);
+      assert.equal(await page.locator('#jobs details[open] tbody tr').count(), 88);
+      await send(states.healthy);
+      assert.deepEqual(await texts('.alarm, code, #jobs details'), []);
+    });
   });
 });

@@ -52,14 +52,17 @@ it('the dashboard and the alerts ask for metrics and labels that there are', () 
     const known = new Set(['name', 'instance']); // the second is Prometheus' own
     for (const metric of metrics) {
       assert.ok(table.has(metric), metric);
-      known.add(table.get(metric).label);
+      known.add(table.get(metric).label).add(table.get(metric).secondLabel);
     }
     for (const label of labels) assert.ok(known.has(label), `${label} in ${query}`);
   }
   for (const { targets } of dashboard.panels)
     for (const { expr, legendFormat } of targets)
       for (const [, label] of legendFormat.matchAll(/{{(\w+)}}/g))
-        assert.ok(expr.includes(`by (${label})`), `${label} in the legend of ${expr}`);
+        assert.ok(
+          /by \(([^)]*)\)/.exec(expr)[1].split(', ').includes(label),
+          `${label} in the legend of ${expr}`,
+        );
 });
 
 it('Prometheus reads every query of the dashboard', (t) => {
@@ -76,4 +79,15 @@ it('Prometheus reads every query of the dashboard', (t) => {
 
 it('each alert fires when it should, and not at a fail-over', () => {
   promtool('test', 'rules', 'tests/node/support/monitoring/alerts.test.yml');
+});
+
+it('each alert and each kind of problem has its section in the runbook', () => {
+  const headings = read('operations.md').match(/(?<=^#+ ).*/gm);
+  const anchors = headings.map((heading) => heading.toLowerCase().replaceAll(' ', '-'));
+  const kinds = read('../core/features/problems/problem_list.h').match(/(?<=X\(\w+, ")[^"]+/g);
+  for (const alert of read('monitoring/alerts.yml').split('- alert: ').slice(1)) {
+    const link = /runbook_url: docs\/operations\.md#(.*)/.exec(alert)?.[1];
+    for (const anchor of link === '{{ $labels.kind }}' ? kinds : [link])
+      assert.ok(anchors.includes(anchor), `${anchor} of ${alert}`);
+  }
 });

@@ -41,6 +41,7 @@ tests:
             exp_annotations:
               summary: 2 processes lead billing
               description: They probably use different backends. Compare their URLs and namespaces.
+              runbook_url: docs/operations.md#two-leaders
       - eval_time: 5m
         alertname: ElectionWithoutLeader
         exp_alerts:
@@ -48,6 +49,7 @@ tests:
             exp_annotations:
               summary: No leader in orphan
               description: Its members are running, but none has been elected for a minute. Check that they are connected.
+              runbook_url: docs/operations.md#no-leader
       - eval_time: 5m
         alertname: ElectionMemberDisconnected
         exp_alerts:
@@ -55,6 +57,7 @@ tests:
             exp_annotations:
               summary: a is disconnected from the election orphan
               description: It cannot lead or follow. Its log has the connection error.
+              runbook_url: docs/operations.md#store-unreachable
       - eval_time: 5m
         alertname: ElectionUnsettled
         exp_alerts:
@@ -62,6 +65,7 @@ tests:
             exp_annotations:
               summary: The leader of restless changed 6 times in 10 minutes
               description: interrex_defeated_total shows why each leadership ended.
+              runbook_url: docs/operations.md#why-a-leadership-ended
 
   # One operation in five fails at a, and one in a hundred at b.
   - interval: 15s
@@ -82,6 +86,7 @@ tests:
             exp_annotations:
               summary: 20% of the backend operations of a in billing fail
               description: The backend is slow, full or rejecting requests. If that continues, the leader loses its lease.
+              runbook_url: docs/operations.md#store-unreachable
 
   # Work fails once at a, before the first scrape at b, and never at c.
   - interval: 15s
@@ -100,6 +105,7 @@ tests:
             exp_annotations:
               summary: Leader work of billing failed on b
               description: The instance's log has the error. A failed @OnElected handler does not run again until the next election.
+              runbook_url: docs/operations.md#work-failing
       - eval_time: 16m
         alertname: LeaderWorkFailed
         exp_alerts:
@@ -107,6 +113,7 @@ tests:
             exp_annotations:
               summary: Leader work of billing failed on a
               description: The instance's log has the error. A failed @OnElected handler does not run again until the next election.
+              runbook_url: docs/operations.md#work-failing
       - { eval_time: 28m, alertname: LeaderWorkFailed }
 
   # The job "late" is due from the start and never runs, "fine" looks overdue only to b, which is cut off, and "bad" fails.
@@ -142,6 +149,7 @@ tests:
             exp_annotations:
               summary: No instance of billing schedules the job removed
               description: Start an instance that has the job. If the job was removed or renamed, delete its record with interrex jobs --reset.
+              runbook_url: docs/operations.md#job-overdue
       - eval_time: 4m
         alertname: JobOverdue
         exp_alerts:
@@ -149,6 +157,7 @@ tests:
             exp_annotations:
               summary: The job late of billing is overdue
               description: No leader has started its next tick. If the job was removed, delete its record with interrex jobs --reset.
+              runbook_url: docs/operations.md#job-overdue
       - eval_time: 4m
         alertname: JobFailed
         exp_alerts:
@@ -156,6 +165,7 @@ tests:
             exp_annotations:
               summary: The last run of the job bad of billing failed
               description: interrex jobs names the instance, whose log has the error.
+              runbook_url: docs/operations.md#job-failed
       - eval_time: 4m
         alertname: JobTickMissed
         exp_alerts:
@@ -163,6 +173,7 @@ tests:
             exp_annotations:
               summary: A tick of a job of billing was missed or interrupted
               description: The log of a names the job and the reason.
+              runbook_url: docs/operations.md#job-missed
       - { eval_time: 19m, alertname: JobTickMissed }
 
   # A deployment of "mail" renames a job. In "billing", two services share the election for good.
@@ -181,6 +192,7 @@ tests:
             exp_annotations:
               summary: The candidates of billing schedule different jobs
               description: A job cannot run. The status page and the JOB_CONFLICT error name it.
+              runbook_url: docs/operations.md#job-conflict
 
   # "hung" skips for good, and "daily" for the first time at 90m. "slow" skips but keeps starting. "once" skipped long ago.
   - interval: 1m
@@ -210,10 +222,12 @@ tests:
             exp_annotations:
               summary: The job hung of billing only skips its ticks
               description: Its last run began over an hour ago and may hang. interrex jobs names the instance.
+              runbook_url: docs/operations.md#job-skipping
           - exp_labels: { name: billing, job_name: daily, severity: critical }
             exp_annotations:
               summary: The job daily of billing only skips its ticks
               description: Its last run began over an hour ago and may hang. interrex jobs names the instance.
+              runbook_url: docs/operations.md#job-skipping
 
   # "imports" rebalances for 30 s, and loses three partitions for good at 5m. Only b, which is cut off, doubts "mail".
   - interval: 15s
@@ -236,6 +250,7 @@ tests:
             exp_annotations:
               summary: 3 partitions of imports have no owner
               description: interrex status lists them. Check that a member is eligible and not stalled.
+              runbook_url: docs/operations.md#partition-idle
 
   # One partition fails for 30 s until it has moved. From 5m on, two fail everywhere.
   - interval: 15s
@@ -253,6 +268,7 @@ tests:
             exp_annotations:
               summary: 2 partitions of imports are owned but not worked on
               description: interrex status lists them and their owners, whose logs have the errors.
+              runbook_url: docs/operations.md#partition-idle
 
   # A key fails for 30 s. From 5m on, one fails on each of two members.
   - interval: 15s
@@ -270,6 +286,7 @@ tests:
             exp_annotations:
               summary: The tasks of 2 keys of tenants keep failing
               description: interrex status names their owners, whose logs have the keys and errors.
+              runbook_url: docs/operations.md#failing-keys
 
   # A feed fails for 30 s, and again from 5m on.
   - interval: 15s
@@ -285,6 +302,7 @@ tests:
             exp_annotations:
               summary: The feed shop.feed.orders keeps failing
               description: interrex feeds shows its owner, position and last error.
+              runbook_url: docs/operations.md#feed-failing
 
   # One feed catches up, one stays behind, and one hangs.
   - interval: 1m
@@ -303,7 +321,28 @@ tests:
             exp_annotations:
               summary: The feed shop.feed.orders is behind its source
               description: interrex feeds shows its lag, and whether it is full, hung or failing.
+              runbook_url: docs/operations.md#feed-behind
           - exp_labels: { name: shop.feed.refunds, severity: warning }
             exp_annotations:
               summary: The feed shop.feed.refunds is behind its source
               description: interrex feeds shows its lag, and whether it is full, hung or failing.
+              runbook_url: docs/operations.md#feed-behind
+
+  # Two members report one failed job, which then recovers.
+  - interval: 15s
+    input_series:
+      - series: interrex_problem{name="shop", kind="job-failed", work="export", instance="a"}
+        values: _x4 1x8 stale
+      - series: interrex_problem{name="shop", kind="job-failed", work="export", instance="b"}
+        values: _x5 1x8 stale
+    alert_rule_test:
+      - { eval_time: 30s, alertname: InterrexProblem }
+      - eval_time: 2m
+        alertname: InterrexProblem
+        exp_alerts:
+          - exp_labels: { name: shop, kind: job-failed, work: export, severity: critical }
+            exp_annotations:
+              summary: 'job-failed: export in shop'
+              description: interrex check and the status page show the cause and a command to run.
+              runbook_url: docs/operations.md#job-failed
+      - { eval_time: 4m, alertname: InterrexProblem }

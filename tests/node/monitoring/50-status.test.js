@@ -119,7 +119,7 @@ describe('the status page', () => {
       'problems',
       /^job-failed\s+sweep\s[^]*no <b>disk[^]*interrex jobs --name billing/,
     );
-    assert.equal(await pages[0].title(), '1 problem · billing');
+    await until(async () => (await pages[0].title()) === '1 problem · billing', 'the title');
     assert.equal(await pages[0].locator('#jobs .runs .failed').count(), 1);
     for (const page of pages) {
       await shows(page, 'who', /^web-2 leads$/);

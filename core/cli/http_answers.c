@@ -98,7 +98,7 @@ static int tell_metrics(FILE *to, irx_election *election)
     size_t count;
     const irx_metric *last = NULL;
     (void)election; /* any others in this process observe its work */
-    if (irx_samples_take(&samples, &count) != 0) {
+    if (irx_samples_take_all(&samples, &count) != 0) {
         return 503;
     }
     for (const irx_sample *sample = samples; sample < samples + count; sample++) {

@@ -330,6 +330,9 @@ typedef struct irx_sample {
 IRX_API int irx_samples_take(irx_sample **samples, size_t *count);
 IRX_API void irx_samples_free(irx_sample *samples); /* accepts null */
 
+/* As irx_samples_take, but also with the samples that differ only in a second label. */
+IRX_API int irx_samples_take_all(irx_sample **samples, size_t *count);
+
 /* The name of a metric's label after `label`, and its value in a sample; null for all metrics but
  * interrex_problem. The name is static, and both of that metric's values belong to the samples. */
 IRX_API const char *irx_metric_second_label(const irx_metric *metric);

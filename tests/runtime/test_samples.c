@@ -60,6 +60,35 @@ static void failed_work_is_counted_and_keeps_the_leadership(void **state)
     irx_election_close(e);
 }
 
+static size_t count_problems(int (*take)(irx_sample **, size_t *))
+{
+    irx_sample *samples;
+    size_t count, problems = 0;
+    assert_int_equal(take(&samples, &count), 0);
+    for (size_t i = 0; i < count; i++) {
+        problems += strcmp(samples[i].metric->name, "interrex_problem") == 0;
+    }
+    irx_samples_free(samples);
+    return problems;
+}
+
+static void an_exporter_that_knows_one_label_gets_no_series_twice(void **state)
+{
+    (void)state;
+    irx_election *e = open_election("memory:samples", "problems", "timeout_ms", "60000", NULL);
+    irx_election_start(e);
+    await_leading(e);
+    assert_int_equal(irx_election_work_failing(e, "first", true), 0);
+    assert_int_equal(irx_election_work_failing(e, "second", true), 0);
+    const int64_t until_ms = now_ms() + PATIENCE_MS;
+    while (count_problems(irx_samples_take_all) != 2) {
+        assert_true(now_ms() < until_ms);
+        sleep_ms(1);
+    }
+    assert_int_equal(count_problems(irx_samples_take), 1);
+    irx_election_close(e);
+}
+
 static void *come_and_go(void *argument)
 {
     atomic_bool *over = argument;
@@ -98,6 +127,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_reading_is_no_sign_of_life),
         cmocka_unit_test(failed_work_is_counted_and_keeps_the_leadership),
+        cmocka_unit_test(an_exporter_that_knows_one_label_gets_no_series_twice),
         cmocka_unit_test(handles_come_and_go_meanwhile),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

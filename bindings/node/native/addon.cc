@@ -151,7 +151,7 @@ static Napi::Value Samples(const Napi::CallbackInfo &info)
     const Napi::Env env = info.Env();
     irx_sample *samples = nullptr;
     size_t count = 0;
-    irx_samples_take(&samples, &count); // without memory there are none
+    irx_samples_take_all(&samples, &count); // without memory there are none
     const std::unique_ptr<irx_sample, decltype(&irx_samples_free)> owner(samples, irx_samples_free);
     Napi::Object by_metric = Napi::Object::New(env);
     Napi::Array list;

@@ -54,20 +54,25 @@ irx_sample *irx__problem_samples_write(irx_sample *at, const irx_metric *metric,
     return at;
 }
 
+static int by_kind(const irx_sample *a, const irx_sample *b)
+{
+    const int order = strcmp(a->election, b->election);
+    return order != 0 ? order : strcmp(a->label_value, b->label_value);
+}
+
 static int by_labels(const void *first, const void *second)
 {
     const irx_sample *a = first, *b = second;
-    int order = strcmp(a->election, b->election);
-    order = order != 0 ? order : strcmp(a->label_value, b->label_value);
+    const int order = by_kind(a, b);
     return order != 0 ? order : strcmp(work_of(a), work_of(b));
 }
 
-irx_sample *irx__problem_samples_merge(irx_sample *first, irx_sample *end)
+irx_sample *irx__problem_samples_merge(irx_sample *first, irx_sample *end, bool by_work)
 {
     qsort(first, (size_t)(end - first), sizeof *first, by_labels);
     irx_sample *kept = first;
     for (const irx_sample *at = first; at < end; at++) {
-        if (kept == first || by_labels(kept - 1, at) != 0) {
+        if (kept == first || (by_work ? by_labels(kept - 1, at) : by_kind(kept - 1, at)) != 0) {
             *kept++ = *at;
         }
     }

@@ -13,7 +13,8 @@ size_t irx__problem_label_bytes(const irx__problems *list);
 irx_sample *irx__problem_samples_write(irx_sample *at, const irx_metric *metric,
                                        const char *election, const irx__problems *list,
                                        char *labels);
-/* Drops what several members in this process have all reported. Returns the new end. */
-irx_sample *irx__problem_samples_merge(irx_sample *first, irx_sample *end);
+/* Drops what several members in this process have all reported, and without `by_work` all but the first
+ * of each kind. Returns the new end. */
+irx_sample *irx__problem_samples_merge(irx_sample *first, irx_sample *end, bool by_work);
 
 #endif

@@ -338,14 +338,15 @@ static irx_sample *tell_jobs(const row *row, const facts *first, const facts *en
     return at;
 }
 
-static irx_sample *tell_problems(const facts *all, size_t elections, irx_sample *first)
+static irx_sample *tell_problems(const facts *all, size_t elections, irx_sample *first,
+                                 bool by_work)
 {
     irx_sample *at = first;
     for (const facts *f = all; f < all + elections; f++) {
         at = irx__problem_samples_write(at, &table[PROBLEM_ROW].metric, f->name, &f->problems,
                                         f->problem_labels);
     }
-    return irx__problem_samples_merge(first, at);
+    return irx__problem_samples_merge(first, at, by_work);
 }
 
 static int by_name(const void *a, const void *b)
@@ -438,7 +439,7 @@ static void free_all(facts *all, size_t elections)
     free(all);
 }
 
-int irx_samples_take(irx_sample **samples, size_t *count)
+static int take(irx_sample **samples, size_t *count, bool by_work)
 {
     *samples = NULL;
     *count = 0;
@@ -458,11 +459,21 @@ int irx_samples_take(irx_sample **samples, size_t *count)
             at = (table[i].of_job ? tell_jobs : tell)(&table[i], f, next, at);
         }
     }
-    at = tell_problems(all, elections, at);
+    at = tell_problems(all, elections, at, by_work);
     free_all(all, elections);
     *samples = list;
     *count = (size_t)(at - list);
     return 0;
+}
+
+int irx_samples_take(irx_sample **samples, size_t *count)
+{
+    return take(samples, count, false);
+}
+
+int irx_samples_take_all(irx_sample **samples, size_t *count)
+{
+    return take(samples, count, true);
 }
 
 void irx_samples_free(irx_sample *samples)

@@ -91,7 +91,7 @@ static PyObject *samples(PyObject *module, PyObject *unused)
     irx_sample *taken;
     size_t count;
     PyThreadState *state = PyEval_SaveThread();
-    int code = irx_samples_take(&taken, &count);
+    int code = irx_samples_take_all(&taken, &count);
     PyEval_RestoreThread(state);
     if (code != 0) {
         return irx__py_raise(code, NULL);

@@ -34,6 +34,22 @@ async def cancel(task):
     await asyncio.wait([task])
 
 
+async def test_a_key_waits_for_its_drain_with_a_timeout(site):
+    results = asyncio.Queue()
+
+    async def work(_, leadership):
+        results.put_nowait(await leadership.draining.wait(0.01))
+        results.put_nowait(await leadership.draining.wait(LIMIT))
+
+    site.keys = numbered(1)
+    async with asyncio.timeout(LIMIT):
+        async with aio.Partitions(**site.options) as group:
+            running = asyncio.create_task(group.run_keys(work, keys=site.list))
+            assert await results.get() is False
+        assert await results.get() is True
+        await running
+
+
 async def test_after_a_cancellation_until_it_runs_again(site):
     other = site.join("other")
     async with aio.Partitions(**site.options) as group:

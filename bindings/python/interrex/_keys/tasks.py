@@ -40,7 +40,15 @@ class _Bell:
                 with contextlib.suppress(RuntimeError):  # the loop is closed
                     waiter.get_loop().call_soon_threadsafe(_release, waiter)
 
-    async def until(self, look: Callable[[], bool]) -> None:
+    async def until(self, look: Callable[[], bool], timeout: float | None = None) -> bool:
+        try:
+            async with asyncio.timeout(timeout):
+                await self._until(look)
+        except TimeoutError:
+            return False
+        return True
+
+    async def _until(self, look: Callable[[], bool]) -> None:
         while True:
             waiter = asyncio.get_running_loop().create_future()
             self._waiters.append(waiter)  # before the look, since any thread may ring

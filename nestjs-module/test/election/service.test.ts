@@ -81,6 +81,7 @@ describe('LeaderElectionService', () => {
       lock: [async (it) => (await it.lock('key'))!.release(), undefined],
       lockHolder: [(it) => it.lockHolder('key'), null],
       jobs: [(it) => it.jobs(), []],
+      problems: [(it) => it.problems(), []],
       resetJob: [(it) => it.resetJob('job'), undefined],
       runNow: [(it) => it.runNow('job').catch(({ code }) => code), 'NO_HANDLER'],
       pauseJob: [(it) => it.pauseJob('job').catch(({ code }) => code), 'STATE'],

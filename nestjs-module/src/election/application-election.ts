@@ -108,6 +108,13 @@ export class ApplicationElection extends Election {
     );
   }
 
+  override problems(): ReturnType<Election['problems']> {
+    return this.#observer.request(
+      () => super.problems(),
+      (it) => it.problems(),
+    );
+  }
+
   override resetJob(job: string): Promise<void> {
     return this.#observer.request(
       () => super.resetJob(job),

@@ -90,8 +90,10 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         try:
             with db_connections.checked(may_idle=False):
                 self._step(*args, **kwargs)
-        except Exception as error:  # of whatever database; it would end each beat in turn
-            if self._leadership is None or self._standby.has_own_entries:
+        except Exception as error:
+            # An outage would end each beat in turn. Other errors end it as they do a plain one.
+            db = sys.modules.get("django.db")
+            if self._leadership is None or db is None or not isinstance(error, db.Error):
                 raise
             self._election._life.report(error, "scheduler", "celery beat")
             LOGGER.exception("beat: the scheduler failed, so this beat resigns and tries again")

@@ -23,9 +23,10 @@ module.exports = [
     title: 'Sentinel fails over while the old primary takes writes',
     async run(site, write, isFull) {
       const { primary, replica, sentinel } = site;
+      // Sentinel closes a server's client connections when it changes that server's role.
       const says = (server, words, pattern) =>
         site.until(
-          async () => pattern.test(await server.command(...words.split(' '))),
+          async () => pattern.test(await server.command(...words.split(' ')).catch(() => '')),
           `${words} says ${pattern}`,
         );
       await says(replica, 'LLEN bull:jobs:wait', new RegExp(`^:${site.written}\r`));

@@ -40,6 +40,9 @@ done
 # On a disk, one fsync of a database can wait seconds for what another job has written.
 if [ "$(df --output=avail /dev/shm | tail -n 1)" -gt 2000000 ]; then export INTERREX_TEST_DATA=/dev/shm; fi
 
+# Many images set this. Python then writes a line in pieces, which a kill or another writer can separate.
+unset PYTHONUNBUFFERED
+
 # The tests start hundreds of PostgreSQL servers, which run as nobody if we are root.
 export INTERREX_TEST_INITDB=$clusters/cached-initdb.sh
 install -m 644 tests/support/cached-initdb.sh "$clusters"

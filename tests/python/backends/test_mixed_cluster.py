@@ -37,7 +37,7 @@ class Processes:
             self.running[name] = subprocess.Popen(command, stdout=said, stderr=said)
 
     def said(self) -> str:
-        return "".join((self.directory / name).read_text("utf-8") for name in self.commands)
+        return "\n".join((self.directory / name).read_text("utf-8") for name in self.commands)
 
     def leaders(self) -> dict[int, str]:
         """Who said that it leads, by term."""
@@ -72,7 +72,7 @@ def test_three_languages_are_one_election(processes: Processes, saves: bool) -> 
         os.kill(processes.running[leader].pid, sent)
         assert processes.running[leader].wait(20) == (-sent if sent == signal.SIGKILL else 0)
         term = processes.next_leader(term)
-        assert processes.leaders()[term] != leader
+        assert processes.leaders()[term] != leader, processes.said()
         processes.start(leader, *more)  # the next round needs its vote
     eventually(lambda: len(list(state.glob("*.state"))) == (3 if saves else 0))
 

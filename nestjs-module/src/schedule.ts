@@ -6,9 +6,10 @@
  */
 import { Logger } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
+import * as schedule from '@nestjs/schedule';
 import { Cron, SchedulerRegistry } from '@nestjs/schedule';
 import { LOG_CONTEXT } from './common/constants.js';
-import { CRON_OPTIONS } from './jobs/cron-method.js';
+import { CRON_OPTIONS, instrumentation } from './jobs/cron-method.js';
 import {
   badArgument,
   type JobOptions,
@@ -30,6 +31,10 @@ export { LeaderScheduler } from './jobs/leader-scheduler.js';
 type CronTime = Parameters<typeof Cron>[0];
 
 const logger = new Logger(LOG_CONTEXT);
+
+// Not a named import, which a test's mock of the package may lack.
+instrumentation.asInterval = (call, { periodMs, key }) =>
+  decorated(schedule.Interval(periodMs!), {}, key, call);
 
 /**
  * `@Cron` for several instances: each has the cron, and only the leader runs it. A tick starts at most once, unless
@@ -53,7 +58,7 @@ export function LeaderCron(
       { ...job, key, where },
       target,
       descriptor,
-      (it) => withCron(Cron(asText(cronTime), job.cron), target, key, it),
+      (it) => decorated(Cron(asText(cronTime), job.cron), target, key, it),
     );
     const visible = descriptor!.value!;
     // For @SentryCron. Nest schedules a method by other metadata, which stays behind the guard.
@@ -72,13 +77,13 @@ function checkCatchUp(cronTime: CronTime, { ledger, cron }: JobOptions, where: s
   );
 }
 
-/** Sentry instruments whatever `@Cron` decorates. Behind the guard it sees every run, and no tick of a standby. */
-function withCron(cron: MethodDecorator, target: object, key: string | symbol, method: Method) {
+/** Sentry instruments whatever `@Cron` or `@Interval` decorates. Behind the guard it sees every run, and no tick of a standby. */
+function decorated(timer: MethodDecorator, target: object, key: string | symbol, method: Method) {
   const value: Method = function (this: object, ...args) {
     return method.apply(this, args);
   };
   const descriptor = { value: copyIdentity(method, value), configurable: true, writable: true };
-  cron(target, key, descriptor);
+  timer(target, key, descriptor);
   return descriptor.value;
 }
 

@@ -38,6 +38,7 @@ type Runnable = Pick<Election, 'start' | 'stop'>;
 interface Entry {
   readonly election: Election;
   readonly handlers: Handlers;
+  readonly hasErrorHook: boolean;
   /** What `forFeature` asked for; undefined for that of `forRoot`. */
   readonly asked: string | undefined;
 }
@@ -216,6 +217,10 @@ export class ElectionRegistry {
     this.beginning.abandon();
   }
 
+  hasErrorHook(election: Election): boolean {
+    return this.entry(election).hasErrorHook;
+  }
+
   logFailedStart(error: unknown): void {
     if (this.state === 'started') this.logger.error(error);
   }
@@ -254,7 +259,7 @@ export class ElectionRegistry {
     const name = asName(options.name);
     logElection(election, name, this.logger, (it) => this.feeds.logFailure(election, it));
     const handlers = new Handlers(election, this.logger);
-    this.entries.set(name, { election, handlers, asked });
+    this.entries.set(name, { election, handlers, asked, hasErrorHook: Boolean(options.onError) });
     this.startIfLate(election);
     return election;
   }

@@ -70,7 +70,8 @@ export class CronExplorer {
       setJob(instance, method, first.job);
       return;
     }
-    const table = JobTable.of(this.registry.named(election, where));
+    const member = this.registry.named(election, where);
+    const table = JobTable.of(member);
     const defaultName = defaultNameOf(instance, method);
     const name = cron.name || freeName(defaultName, table.jobs);
     if (table.jobs.get(name)?.settings) {
@@ -82,7 +83,12 @@ export class CronExplorer {
     if (namesake && (namesake.periodMs || method.periodMs)) {
       throw badArgument(`${where}: ${namesake.where} already has the name '${name}'`);
     }
-    const job = createJob(instance, method, table, name);
+    // Sentry sends an error only once, so it would drop the tags that onError gives it.
+    const isInstrumented =
+      method.periodMs !== undefined &&
+      !this.registry.hasErrorHook(member) &&
+      this.explorers.length > 0;
+    const job = createJob(instance, method, table, name, isInstrumented);
     table.jobs.set(name, job);
     const entry = { provider, method, job, timerName, copies: 1 };
     if (!this.canSchedule(entry)) return;

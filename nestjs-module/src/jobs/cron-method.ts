@@ -4,6 +4,7 @@ import { LedgerJob } from './cron-job.js';
 import type { JobOptions } from './cron-options.js';
 import type { JobTable } from './cron-table.js';
 import { type Method, stateOf } from '../common/instance-state.js';
+import { shared } from '../common/shared.js';
 import { whileGranted } from '../supervision/leader-only.js';
 
 /** The metadata keys of `@nestjs/schedule`, which it does not export. */
@@ -22,6 +23,11 @@ export interface CronMethod extends JobOptions {
   readonly loadedMs: number;
   argumentsOf(run: JobRun): unknown[];
 }
+
+/** Passes a job's call through `@Interval`, which Sentry instruments. `schedule.ts` sets it, since it alone may load that package. */
+export const instrumentation = shared('instrumentation', () => ({
+  asInterval: (call: Method, _: CronMethod) => call,
+}));
 
 export function jobOn(instance: object, method: CronMethod): LedgerJob | undefined {
   return stateOf(instance)?.jobs.get(method) as LedgerJob | undefined;
@@ -42,9 +48,12 @@ export function createJob(
   method: CronMethod,
   table: JobTable,
   name: string,
+  isInstrumented = false,
 ): LedgerJob {
   const methods = instance as Record<string | symbol, Method>;
-  const call = (run: JobRun) =>
-    whileGranted(method.guarded, () => methods[method.key]!(...method.argumentsOf(run)));
+  const plain: Method = (...args) =>
+    whileGranted(method.guarded, () => methods[method.key]!(...args));
+  const wrapped = isInstrumented ? instrumentation.asInterval(plain, method) : plain;
+  const call = (run: JobRun) => wrapped.apply(instance, method.argumentsOf(run));
   return setJob(instance, method, new LedgerJob(table, name, call, method.ledger, method.loadedMs));
 }

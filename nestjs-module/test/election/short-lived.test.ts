@@ -8,13 +8,16 @@ import { type DynamicModule, Inject, Logger, Module } from '@nestjs/common';
 import { NestFactory, repl } from '@nestjs/core';
 import { Test } from '@nestjs/testing';
 import {
+  ForEachKey,
+  InjectPartitions,
   LeaderElectionModule,
   LeaderElectionService,
   LeaderElectionTestingModule,
   LeaderInterval,
+  RunOnOwner,
   WhileLeader,
 } from '@interrex/nestjs';
-import { Election, type Leadership } from 'interrex';
+import { Election, type Leadership, type Partitions } from 'interrex';
 import { startRedis, tick, until, uniqueName } from '../support.js';
 
 type Close = () => Promise<unknown>;
@@ -116,6 +119,57 @@ describe('a short-lived application', () => {
       assert.deepEqual([first.runs(), second.priority, warnings], [0, 0, []]);
     });
   }
+
+  const KEYS = [1, 2, 3, 4, 5, 6];
+
+  async function startWithGroup(launch: Launch, candidate?: string) {
+    const group = `${name}-tenants`;
+    const made: Tenants[] = [];
+    class Tenants {
+      readonly started = new Set<number>();
+      constructor(@InjectPartitions(group) readonly partitions: Partitions) {
+        made.push(this);
+      }
+      list() {
+        return KEYS;
+      }
+      @ForEachKey(group, { keys: 'list' })
+      async hold(key: number, leadership: Leadership) {
+        this.started.add(key);
+        leadership.progress();
+        if (!leadership.draining.aborted) await once(leadership.draining, 'abort');
+      }
+      @RunOnOwner(group)
+      async ownerOf(_key: number) {
+        return this.partitions.id;
+      }
+    }
+    const imports = [
+      LeaderElectionModule.forRoot({
+        name,
+        url: redis.url,
+        links: 'off',
+        profile: 'wide',
+        candidate,
+      }),
+      LeaderElectionModule.forPartitions({ name: group, partitions: 2 }),
+    ];
+    closers.push(await launch({ module: AppModule, imports, providers: [Tenants] }));
+    return made[0]!;
+  }
+
+  it('leaves partitions and keys to a worker with candidate: false, and can call their owner', async () => {
+    const [first, second] = [await startWithGroup(command, 'false'), await startWithGroup(worker)];
+    await until('the worker has every key', () => second.started.size === KEYS.length);
+    for (const key of KEYS) assert.equal(await first.ownerOf(key), second.partitions.id);
+    assert.deepEqual([first.partitions.owned(), first.started.size, warnings], [[], 0, []]);
+  });
+
+  it('names its groups in the warning, and still works as their only member', async () => {
+    const alone = await startWithGroup(command);
+    await until('it has every key', () => alone.started.size === KEYS.length);
+    assert.match(warnings.join(), /-tenants', so it can take.* candidate: false/);
+  });
 
   it('is an ordinary candidate with candidate: true', async () => {
     assert.deepEqual([(await start(command, 'true')).priority, warnings], [0, []]);

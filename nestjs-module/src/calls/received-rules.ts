@@ -2,10 +2,11 @@
 import { Logger } from '@nestjs/common';
 import type { TransformFnParams } from 'class-transformer';
 import { LOG_CONTEXT } from '../common/constants.js';
+import { isSameRoute } from './route-options.js';
 import { isExact, type Mode, modesOf, without } from './serializer-modes.js';
 import { isEmpty, type Rules } from './serializer-rules.js';
 import { type Fields, IS_PROBE, isObject, serialized, transformer } from './transformer.js';
-import { protectSubclass } from './typed-routes.js';
+import { noteClass } from './typed-routes.js';
 
 const LIST_CLASS = 'List its class in the option classes of the remote method.';
 const UPGRADE =
@@ -32,29 +33,35 @@ export function applyRules(object: object, rules: Rules): void {
       });
     return;
   }
-  const { excluded, exposed, hidden = {} } = rules;
+  const { excluded, exposed, hidden = {}, absent = [], route } = rules;
   const changed = Object.keys(rules.changed);
-  const transformed = Object.keys({ ...rules.changed, ...hidden }).map(
+  const transformed = Object.keys({ ...rules.changed, ...hidden, ...route?.changed }).map(
     (key) => [key, Object.keys(hidden[key] ?? {})] as [string, Mode[]],
   );
-  Object.setPrototypeOf(object, prototypeFor(excluded, exposed, transformed));
+  Object.setPrototypeOf(
+    object,
+    prototypeFor([...excluded, ...absent], exposed, transformed, rules.isClosed),
+  );
   // A field that JSON has dropped must keep its rule if this object travels on.
   for (const key of [...excluded, ...changed].filter((it) => !Object.hasOwn(object, it)))
     Object.defineProperty(object, key, { enumerable: true, writable: true, configurable: true });
-  const json = new Map(changed.map((key) => [key, JSON.stringify((object as Fields)[key])]));
+  const fixed = Object.keys({ ...rules.changed, ...route?.changed });
+  const json = new Map(fixed.map((key) => [key, JSON.stringify((object as Fields)[key])]));
   received.set(object, { rules, json });
-  if (rules.bases) protectSubclass(object, rules.bases);
+  if (rules.bases || rules.name) noteClass(object, rules);
 }
 
 function prototypeFor(
   excluded: string[],
   exposed: string[],
   transformed: [string, Mode[]][],
+  isClosed = false,
 ): object {
-  const id = JSON.stringify([excluded, exposed, transformed]);
+  const id = JSON.stringify([excluded, exposed, transformed, isClosed]);
   if (prototypes.has(id)) return prototypes.get(id)!;
   const { Exclude, Expose, Transform } = transformer!;
   const { prototype } = class RemoteObject {};
+  if (isClosed) Exclude()(prototype.constructor);
   for (const key of excluded) Exclude({ toPlainOnly: true })(prototype, key);
   for (const key of exposed) Expose()(prototype, key);
   // In every direction: for @SerializeOptions({ type }), the serializer first makes a copy, which is not in `received`.
@@ -82,18 +89,26 @@ function serializerOf(key: string, dependsOn: Mode[]) {
             rules?.isFromOldLeader && UPGRADE,
           );
     if (!rules || !json) return hiding.length > 0 ? warnOfOptions() : value;
-    if (json.has(key) && JSON.stringify(obj[key]) !== json.get(key))
+    const route =
+      rules.route && isSameRoute(rules.route.options, { ...options }) ? rules.route : undefined;
+    if (route?.kept.includes(key)) return value;
+    const exact = route?.changed[key];
+    if (exact?.length === 0) return undefined;
+    const isChanged = Object.hasOwn(rules.changed, key);
+    if ((isChanged || exact) && JSON.stringify(obj[key]) !== json.get(key))
       return warn(
         ': it has changed since a remote call, and its @Transform or @Type did not travel with it',
       );
+    if (exact) return modes.includes('excludeAll') ? exposing(exact[0]) : exact[0];
     if (rules.isFromOldLeader && hiding.length > 0) return warnOfOptions();
     const prefixes = (options?.excludePrefixes ?? []).filter(
       (it) => it !== '_' || rules.isFromOldLeader,
     );
     const [, former = []] = rules.former?.find(([it]) => it === key) ?? [];
     if (prefixes.some((it) => former.some((name) => name.startsWith(it)))) return warnOfOptions();
-    if (!json.has(key) && (modes.length === 0 || rules.isFromOldLeader)) return value;
-    const usual = json.has(key) ? rules.changed[key] : serialized(obj[key]);
+    if (!isChanged && (modes.length === 0 || rules.isFromOldLeader || !rules.hidden?.[key]))
+      return value;
+    const usual = isChanged ? rules.changed[key] : serialized(obj[key]);
     if (!hiding.every(isExact)) warnOfOptions();
     const shown = without(
       usual,

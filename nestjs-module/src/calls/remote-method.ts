@@ -17,7 +17,8 @@ import { packArguments, unpackArguments } from './remote-data.js';
 import { packError, unpackError } from './remote-errors.js';
 import { type Classes, type Envelope, unwrap, wrapArguments, wrapResult } from './remote-values.js';
 import { RemoteWarnings } from './remote-warnings.js';
-import { loadTransformer } from './transformer.js';
+import { currentRoute, watchRoutes } from './route-options.js';
+import { type Fields, loadTransformer } from './transformer.js';
 
 const ENVELOPE_SUFFIX = '()';
 /** A leader of 0.5, which would not compare the class, has no handler of this name. */
@@ -45,6 +46,8 @@ interface Request extends Envelope {
   readonly classes?: string[];
   /** Of the caller's class, if that may be minified. */
   readonly digest?: string;
+  /** The serializer options of the calling route. */
+  readonly route?: Fields;
 }
 type Context = { signal: AbortSignal; key?: Key };
 
@@ -110,6 +113,7 @@ export class RemoteMethod {
       group === undefined
         ? registry.named(election, where)
         : registry.namedGroup(group, where).partitions;
+    watchRoutes();
     identities.delete(registry);
     const identity = this.identityOn(instance, registry);
     if (identity) this.warnings.ofMinifiedName(name);
@@ -118,10 +122,11 @@ export class RemoteMethod {
       const own = identity && this.identityOn(instance, registry);
       if ((mustVerify || own?.isAmbiguous) && own?.digest !== request.digest)
         throw this.otherBuild(name);
-      const result = await this.run(instance, unwrap(request), context, request.inner);
-      const { classes } = request;
+      const { classes, route } = request;
+      const run = () => this.run(instance, unwrap(request), context, request.inner);
+      const result = await (route ? currentRoute.run(route, run) : run());
       const common = classes && new Map([...this.classes].filter(([it]) => classes.includes(it)));
-      return wrapResult(result, common, (lost) => this.warnings.ofResult(lost));
+      return wrapResult(result, common, route, this.warnings);
     };
     try {
       target.handle(name, (payload: unknown, context) => this.run(instance, payload, context));
@@ -167,10 +172,20 @@ export class RemoteMethod {
     const { payload, signal } = packArguments(args);
     const { digest, isAmbiguous } = this.identityOn(instance, registry) ?? {};
     const envelope = wrapArguments(payload, (lost) => this.warnings.ofArgument(lost));
-    const request: Request = { ...envelope, ...flags, classes: [...this.classes.keys()], digest };
+    const request: Request = {
+      ...envelope,
+      ...flags,
+      classes: [...this.classes.keys()],
+      digest,
+      route: currentRoute.getStore(),
+    };
     const suffix = isAmbiguous ? VERIFIED_SUFFIX : ENVELOPE_SUFFIX;
     return this.ask(instance, args[0], suffix, request, signal).then(
-      (answer) => unwrap(answer as Envelope, this.classes),
+      (answer) => {
+        const isOld = (answer as Envelope).rules?.some(([it]) => !it.hidden);
+        if (isOld && this.classes.size === 0) this.warnings.ofOldLeader();
+        return unwrap(answer as Envelope, this.classes);
+      },
       (error: unknown) => {
         if (!hasCode(error, 'NO_HANDLER')) return unpackError(error, this.classes);
         if (isAmbiguous) throw this.otherBuild(this.nameOn(instance));

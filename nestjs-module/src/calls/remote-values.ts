@@ -2,6 +2,8 @@
 import { types } from 'node:util';
 import { prototypeChain } from '../common/metadata.js';
 import { applyRules, receivedRules, Undecorated } from './received-rules.js';
+import type { RemoteWarnings } from './remote-warnings.js';
+import { contextualKeys, forRoute } from './request-rules.js';
 import {
   forOldCaller,
   fromOldLeader,
@@ -30,8 +32,6 @@ export interface Envelope {
 export interface LostClass {
   readonly name: string;
   readonly hasMethods: boolean;
-  readonly hasRules: boolean;
-  readonly isSubclass: boolean;
 }
 
 type OnClass = (lost: LostClass) => void;
@@ -48,12 +48,28 @@ export function wrapArguments(value: unknown, onClass: OnClass): Envelope {
 export function wrapResult(
   value: unknown,
   classes: Classes | undefined,
-  onClass: OnClass,
+  route: Fields | undefined,
+  warnings: RemoteWarnings,
 ): Envelope {
   const { objects, strings, text } = partsOf(value, classes);
   const rules = notesOn(objects, (part) => {
-    const found = part.name === undefined ? rulesFor(part, onClass) : undefined;
-    return found && !classes ? forOldCaller(found) : found;
+    const { name, original, json } = part;
+    let found = name === undefined ? rulesFor(part, (it) => warnings.ofResult(it)) : undefined;
+    if (found === undefined) return undefined;
+    if (route) found = forRoute(found, original, json, route);
+    const contextual = contextualKeys(found, original, json);
+    warnings.ofFields(contextual, "its @Transform or getter reads the request's context");
+    const all = { ...found, excluded: [...new Set([...found.excluded, ...contextual])] };
+    if (classes) return all;
+    const old = forOldCaller(all);
+    warnings.ofFields(
+      [
+        ...old.excluded.filter((it) => !all.excluded.includes(it)),
+        ...all.exposed.filter((it) => !old.exposed.includes(it)),
+      ],
+      "it depends on the route's options, which a caller of Interrex 0.5 does not send. Upgrade that instance",
+    );
+    return old;
   });
   if (!classes?.size || text === undefined) return { value, rules };
   const instances = notesOn(objects, ({ name, original }) =>
@@ -103,11 +119,10 @@ function rulesFor({ original, json }: Part, onClass: OnClass): Rules | undefined
   if (chain.length === 0 || Array.isArray(json)) return undefined;
   const isBuiltIn = types.isMap(original) || types.isSet(original) || ArrayBuffer.isView(original);
   const rules = isBuiltIn ? undefined : rulesOf(original, json, receivedRules(original));
+  if (receivedRules(original)) return rules; // its first sender has named the class
   onClass({
     name: chain[0]!.constructor.name,
     hasMethods: chain.some((it) => Object.getOwnPropertyNames(it).length > 1),
-    hasRules: rules !== undefined && !isEmpty(rules),
-    isSubclass: chain.length > 1,
   });
   return rules;
 }

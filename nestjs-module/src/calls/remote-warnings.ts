@@ -31,12 +31,27 @@ export class RemoteWarnings {
     this.once('argument', `an argument's ${name} arrives without its class. Pass plain data`);
   }
 
-  ofResult({ name, hasMethods, hasRules, isSubclass }: LostClass): void {
-    // For @SerializeOptions({ type: Base }), the fields that a subclass changes are left out.
-    if (hasRules && !hasMethods && !isSubclass) return;
+  /** For every class, because a `@Transform` that changes nothing here cannot be noticed. */
+  ofResult({ name }: LostClass): void {
     this.once(
       'result',
-      `the result's ${name} arrives without its class. Return plain data, or list a class of your own in the option classes`,
+      `the result's ${name} arrives without its class, so its methods and @Transform functions do not run on the caller. ` +
+        'Return plain data, or list a class of your own in the option classes',
+    );
+  }
+
+  ofFields(keys: string[], reason: string): void {
+    for (const key of keys)
+      this.always(
+        `a response may lack the field ${key}: ${reason}. To have the caller decide, list its class in the option classes`,
+      );
+  }
+
+  ofOldLeader(): void {
+    this.once(
+      'old',
+      'Interrex 0.5 has answered, so a response can show a field that a version, a group or a nested @Type hides. ' +
+        'Upgrade that instance, or list the class in the option classes',
     );
   }
 
@@ -51,13 +66,10 @@ export class RemoteWarnings {
     );
   }
 
-  /** `quiet` does not cover this, since it is about what cannot travel. */
   ofMinifiedName(name: string): void {
-    if (this.logged.has(name)) return;
-    this.logged.add(name);
-    new common.Logger(LOG_CONTEXT).warn(
-      `${this.where}: the call's name '${name}' looks minified, so calls between two builds can fail during a deploy. ` +
-        'Set the option name, or have the bundler keep class names.',
+    this.always(
+      `the call's name '${name}' looks minified, so during a deploy a call can fail, or reach a class that has taken this name. ` +
+        'Set the option name, or have the bundler keep class names',
     );
   }
 
@@ -70,6 +82,13 @@ export class RemoteWarnings {
       `${this.where} returned a file or stream, which cannot travel between instances. ` +
         'Return its content or location, and create the stream in the caller',
     );
+  }
+
+  /** `quiet` accepts what cannot travel, but not a missing field or a failing call. */
+  private always(text: string): void {
+    if (this.logged.has(text)) return;
+    this.logged.add(text);
+    new common.Logger(LOG_CONTEXT).warn(`${this.where}: ${text}.`);
   }
 
   private once(kind: string, text: string): void {

@@ -14,7 +14,7 @@ import {
   PROBES,
   viewsOf,
 } from './serializer-modes.js';
-import { type Fields, isObject, serialized, transformer } from './transformer.js';
+import { declaredFields, type Fields, isObject, serialized, transformer } from './transformer.js';
 
 export interface Rules {
   readonly excluded: string[];
@@ -28,12 +28,22 @@ export interface Rules {
   readonly former?: [string, string[]][];
   /** The names of the class's base classes. */
   readonly bases?: string[];
+  /** The class's name, if it has changed fields. */
+  readonly name?: string;
+  /** Hidden fields that the instance lacks, and that the receiver might add. */
+  readonly absent?: string[];
+  /** The class shows only its exposed fields. */
+  readonly isClosed?: true;
+  /** The fields under the options of the calling route. A changed one has a list of its value, which is empty if it is hidden. */
+  readonly route?: { options: Fields; kept: string[]; changed: Record<string, unknown[]> };
   /** Set by the receiver. `hidden` then has whole fields only, and nested objects keep their own rules. */
   readonly isFromOldLeader?: true;
 }
 
-export function isEmpty({ excluded, exposed, changed, hidden }: Rules): boolean {
-  return excluded.length + exposed.length + Object.keys({ ...changed, ...hidden }).length === 0;
+export function isEmpty(rules: Rules): boolean {
+  const { excluded, exposed, changed, hidden, absent, isClosed, route } = rules;
+  const transformed = Object.keys({ ...changed, ...hidden, ...route?.changed });
+  return excluded.length + exposed.length + transformed.length === 0 && !absent && !isClosed;
 }
 
 /**
@@ -92,6 +102,17 @@ export function rulesOf(instance: object, json: object, carried?: Rules): Rules 
     const paths = modes.map((it) => [it, pathsIn(it)] as const).filter(([, it]) => it.length > 0);
     if (isAsSent || paths.length > 0) hidden.push([key, Object.fromEntries(paths)]);
   }
+  const declared = declaredFields(instance);
+  const absent: string[] = [];
+  for (const key of declared.keys) {
+    if (sent[key] !== undefined || plain?.[key] !== undefined || excluded.includes(key)) continue;
+    const lacks = (view: Fields) => !Object.hasOwn(view, key);
+    if (plain ? lacks(plain) : isExcluded(instance, key)) absent.push(key);
+    else if (carried?.hidden?.[key]?.version || views.get('version')!.some(lacks))
+      hidden.push([key, { version: [[]] }]);
+  }
+  const isClosed =
+    declared.isClosed && kept && Object.keys(kept).every((it) => exposed.includes(it));
   const chain = [...prototypeChain(Reflect.getPrototypeOf(instance))];
   const bases = carried?.bases ?? chain.slice(1).map((it) => it.constructor.name);
   return {
@@ -101,6 +122,9 @@ export function rulesOf(instance: object, json: object, carried?: Rules): Rules 
     hidden: Object.fromEntries(hidden),
     ...(former.size > 0 && { former: [...former] }),
     ...(bases.length > 0 && { bases }),
+    ...(changed.length > 0 && { name: carried?.name ?? chain[0]?.constructor.name ?? '' }),
+    ...(absent.length > 0 && { absent }),
+    ...(isClosed && { isClosed }),
   };
 }
 

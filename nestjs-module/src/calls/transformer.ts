@@ -38,6 +38,34 @@ export function serialized(value: unknown, options = {}, keepsClasses = true): u
   }
 }
 
+/**
+ * The fields of the class that have `@Expose` or `@Exclude`, and whether it hides all others. Each field of the stand-in is a
+ * cycle, which the serializer skips, so no getter or `@Transform` runs.
+ */
+export function declaredFields({ constructor }: object): { keys: string[]; isClosed: boolean } {
+  const keys = new Set<string>();
+  let isClosed = true;
+  // The discriminator of a @Type is not looked up for an instance of Array.
+  const standIn: object = new Proxy(Object.create(Array.prototype), {
+    get(_, key) {
+      if (key === 'constructor') return constructor;
+      if (typeof key === 'string' && key !== 'then') keys.add(key);
+      return standIn;
+    },
+    ownKeys() {
+      isClosed = false;
+      return [];
+    },
+  });
+  const options = { ignoreDecorators: true, excludeExtraneousValues: true };
+  try {
+    transformer!.classToPlain(standIn, { ...options, enableCircularCheck: true });
+  } catch {
+    // The function of a @Type has read the stand-in. The fields before it are known.
+  }
+  return { keys: [...keys], isClosed };
+}
+
 /** Without function-valued fields, which the serializer would call. What needs no change is not copied. */
 function dataOf(value: unknown, keepsClasses: boolean, path: unknown[]): unknown {
   if (typeof value === 'function') return undefined;

@@ -1,21 +1,22 @@
 /**
- * For `@SerializeOptions({ type })`, Nest leaves an instance of a subclass as it is, but copies any other object into the type
+ * For `@SerializeOptions({ type })`, Nest leaves an instance of the type or a subclass as it is, but copies any other object into the type
  * and ignores that object's rules. No rule of a received object can prevent this, so the interceptor's result is filtered.
  */
 import { ClassSerializerInterceptor, Logger } from '@nestjs/common';
 import { changedPackage } from 'interrex/internal';
 import { LOG_CONTEXT } from '../common/constants.js';
 import { isShort } from './minified-names.js';
+import type { Rules } from './serializer-rules.js';
+import { type Fields, serialized } from './transformer.js';
 
-const basesOf = new WeakMap<object, string[]>();
+const noted = new WeakMap<object, Rules>();
 const warned = new WeakSet<object>();
 let isFiltering = false;
 
-/** @param bases - the names of the classes that the original's class extends */
-export function protectSubclass(object: object, bases: string[]): void {
+export function noteClass(object: object, rules: Rules): void {
   if (!isFiltering) filterResponses();
   isFiltering = true;
-  basesOf.set(object, bases);
+  noted.set(object, rules);
 }
 
 function filterResponses(): void {
@@ -26,11 +27,21 @@ function filterResponses(): void {
   prototype.transformToPlain = function (object, options) {
     const typed = toPlain.call(this, object, options);
     const { type, ...untyped } = options ?? {};
+    const rules = noted.get(object);
+    if (type && rules?.name === type.name) {
+      // The copy has been transformed twice. Two classes can have one name, so the type must also give the sender's response.
+      const own = toPlain.call(this, object, untyped);
+      const fields = Object.entries(object).filter(([, it]) => it !== undefined);
+      const asType = serialized(
+        Object.setPrototypeOf(Object.fromEntries(fields), type.prototype),
+        untyped,
+      ) as Fields | undefined;
+      const agrees = (key: string) => JSON.stringify(own[key]) === JSON.stringify(asType?.[key]);
+      if (asType && Object.keys({ ...own, ...asType }).every(agrees))
+        for (const key of Object.keys(rules.changed)) if (key in own) typed[key] = own[key];
+    }
     // A minified name differs between builds.
-    if (
-      !type ||
-      !basesOf.get(object)?.some((it) => it === type.name || isShort(it) || isShort(type.name))
-    )
+    if (!type || !rules?.bases?.some((it) => it === type.name || isShort(it) || isShort(type.name)))
       return typed;
     const own = toPlain.call(this, object, untyped);
     const differing = Object.keys(typed).filter(

@@ -11,10 +11,10 @@ import { Test } from '@nestjs/testing';
 import { LeaderElectionModule, LeaderElectionService, RunOnLeader } from '@interrex/nestjs';
 import { bootWith, closeAll, RecordingLogger, uniqueName, until } from '../support.js';
 
-function finder(className: string, answer: string) {
+function finder(className: string, answer: string, name?: string) {
   @Injectable()
   class Finder {
-    @RunOnLeader() async find() {
+    @RunOnLeader({ name }) async find() {
       return answer;
     }
   }
@@ -44,7 +44,10 @@ describe('a remote method of a minified class', () => {
     const name = uniqueName();
     const { service, logger } = await build(name, 'a', 'b');
     await service.whenLeader();
-    assert.match(logger.problems[0]!, /'a.find' looks minified.* option name/);
+    assert.match(
+      logger.problems[0]!,
+      /'a.find' looks minified.* has taken this name.* option name/,
+    );
     assert.deepEqual(await (await build(name, 'a', 'b')).find(), ['prices', 'users']);
     for (const names of [['b', 'c'], ['b', 'a'], ['b']])
       assert.deepEqual(
@@ -62,6 +65,20 @@ describe('a remote method of a minified class', () => {
     await service.whenLeader();
     assert.deepEqual(await (await build(name, 'a', 'b')).find(), ['NO_HANDLER', 'NO_HANDLER']);
     assert.deepEqual(await (await build(name, 'a')).find(), ['old']);
+  });
+
+  it('works beside 0.5 in both directions if name keeps the names of that build', async () => {
+    const providers = [finder('b', 'prices', 'a.find'), finder('c', 'users', 'b.find')];
+    const name = uniqueName();
+    const { service } = await build(name);
+    service.handle('a.find()', () => ({ value: 'old prices' }));
+    await service.whenLeader();
+    const standby = await bootWith({ name }, { providers });
+    assert.equal(await standby.get(providers[0]!).find(), 'old prices');
+    const leader = (await bootWith({ name: uniqueName() }, { providers })).get(
+      LeaderElectionService,
+    );
+    assert.deepEqual(await leader.ask('b.find()', { value: [] }), { value: 'users' });
   });
 
   it('takes three letters for a real name, in calls to and from 0.5', async () => {

@@ -67,6 +67,7 @@ class Shop {
   @RunOnLeader({ classes: { Page } }) async partly() {
     return values();
   }
+  @RunOnLeader() async warning() {}
   @RunOnLeader({ quiet: true }) async relayed() {
     return this.undeclared();
   }
@@ -183,6 +184,14 @@ describe("a remote result under a route's serializer options", () => {
     const shop = await answeredWith('undeclared', { value: { city: 'Rome', pin: 1 }, rules });
     const result = await shop.undeclared();
     for (const route of ROUTES) assert.deepEqual(shown(result, route), ['/city=Rome']);
+  });
+
+  it('warns that a leader of 0.5 can show a hidden field', async () => {
+    const rules = [[{ excluded: [], exposed: ['city'], changed: {} }, [0]]];
+    const shop = await answeredWith('warning', { value: { city: 'Rome' }, rules });
+    const { logger } = await start();
+    await shop.warning();
+    assert.match(logger.problems.join(), /0\.5 has answered.* option classes/);
   });
 
   it('gives a caller of 0.5 rules that are safe on every route', async () => {

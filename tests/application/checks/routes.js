@@ -19,6 +19,7 @@ exports.clients = [(site, id) => site.request(ACCOUNTS[id % ACCOUNTS.length])];
 
 exports.logged = [
   LOST_CLASS,
+  /Routes\.(above|below|nested): the result's Account arrives without its class/,
   REFUSED_FILE,
   /the caller's context/,
   /ExceptionsHandler.*out of stock/,

@@ -25,6 +25,7 @@ RELEASES = [
     {"kept": 4, "removed": 8, "disabled": 8, "moved": 2, "added": 4},
     {"kept": 4, "disabled": 0, "moved": 2, "added": 4},
     {"kept": 4, "disabled": 0, "moved": 5, "added": 4},
+    {"kept": 4, "disabled": 0, "moved": 5, "swapped": 3},
 ]
 
 
@@ -110,6 +111,6 @@ def test_the_effects_are_equal(framework, successor, tmp_path):
         print(side, {name: len(times) for name, times in sorted(site.runs(side).items())})
         assert statistics.median(gaps(site.runs(side, deployed)["moved"])) > 4
     for name, times in site.runs("ours").items():
-        assert min(gaps(times)) >= RELEASES[1][name] / 2, name
+        assert min(gaps(times)) >= (RELEASES[-1] | RELEASES[1])[name] / 2, name
     for log in tmp_path.glob("*.log"):
         assert "schedule different jobs" not in log.read_text()

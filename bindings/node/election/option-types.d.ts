@@ -144,6 +144,8 @@ export interface FailedWork {
   readonly kind: 'job' | 'feed' | 'leader' | 'partition' | 'key' | 'keys' | 'handler' | 'call';
   /** The name of the job, feed or method, or the partition or key as text. */
   readonly name: string;
+  /** The name of the group of partitions that the work belongs to, if any. */
+  readonly group?: string;
 }
 
 interface ErrorReporting {

@@ -78,6 +78,8 @@ class Partitions extends EventEmitter {
   constructor(options, Handle = native.Handle, PartitionHandle = Handle) {
     super();
     const shaped = shape(options, ['partitions', 'weight']);
+    const { onError } = shaped;
+    shaped.onError = (error, kind, name) => onError(error, kind, name, this.#shaped.name);
     const list = new List(options.partitions);
     const weight = readWeight(options.weight);
     const group = this;

@@ -6,7 +6,7 @@ const { outsideWork } = require('./current.js');
 const { failure } = require('./interruption.js');
 
 /** @import { ElectionOptions, FailedWork } from '../index.js' */
-/** @typedef {(error: unknown, kind: FailedWork['kind'], name: string) => void} ErrorHook */
+/** @typedef {(error: unknown, kind: FailedWork['kind'], name: string, group?: string) => void} ErrorHook */
 
 const WARNING = { type: 'InterrexError', code: 'HANDLER_FAILED' };
 
@@ -16,10 +16,10 @@ function ignore() {}
 function errorHookOf(onError) {
   if (onError === undefined) return ignore;
   checkType('onError', onError, 'function');
-  return (error, kind, name) =>
+  return (error, kind, name, group) =>
     outsideWork(() => {
       Promise.resolve()
-        .then(() => onError(error, { kind, name }))
+        .then(() => onError(error, group === undefined ? { kind, name } : { kind, name, group }))
         .catch((thrown) => process.emitWarning(failure('onError failed', thrown).message, WARNING));
     });
 }

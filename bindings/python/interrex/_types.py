@@ -225,7 +225,11 @@ WorkKind: TypeAlias = Literal[
 
 
 class FailedWork(NamedTuple):
-    """The background work whose error ``on_error`` is given."""
+    """The background work whose error ``on_error`` is given.
+
+    ``group`` is the name of the `Partitions` that the work belongs to, if any.
+    """
 
     kind: WorkKind
     name: str
+    group: str | None = None

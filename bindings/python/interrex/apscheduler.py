@@ -384,6 +384,7 @@ class _Gate:
         run.due -= late_by
         is_on_time = late_by <= (job.misfire_grace_time or late_by)
         run.may_be_own = is_on_time and self._policy.may_be_own(job)
+        run.is_requested = run.may_be_own and self._policy.is_requested(job)
         if run.may_be_own and not (run.is_at_start or self._policy.may_be_reloaded(job)):
             run.has_fallback, run.once = True, replace(once, grace=once.grace + EXTRA_GRACE_S)
         return run

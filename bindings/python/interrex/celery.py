@@ -32,6 +32,7 @@ except ImportError as error:
     raise ImportError("interrex.celery needs Celery: pip install 'interrex[celery]'") from error
 
 from interrex._celery.broker import inherited_options, refuse_unencrypted
+from interrex._celery.deploy import Deploy
 from interrex._celery.ledger import Ledger, is_one_off, name_of
 from interrex._celery.queues import Queues
 from interrex._celery.signals import signals_deferred
@@ -63,9 +64,11 @@ class LeaderScheduler(beat.Scheduler):  # type: ignore[misc]
         _check_database_scheduler(app, scheduler)
         self._make: Callable[..., Any] = functools.partial(_led(scheduler), app=app, **kwargs)
         self._queues = Queues(app)
-        options["meta"] = self._queues.added_to(options.get("meta"))
+        deploy = Deploy(self._queues)
+        meta = self._queues.added_to(options.get("meta"))
+        options["meta"] = deploy.added_to(meta, app.now().timestamp())
         self._election = Election(**options)
-        self._standby = Standby(app, self._election, scheduler)
+        self._standby = Standby(app, self._election, scheduler, deploy)
         self._offer = Offer(self._election._life, lambda name: self._led.entry_named(name))
         self._leading = contextlib.ExitStack()
         self._leadership: Leadership | None = None

@@ -70,19 +70,19 @@ describe('onError', () => {
       }
       @WhileOwner('tenants')
       async partition() {
-        failOnce('partition 0');
+        failOnce('partition 0 of tenants');
       }
       @ForEachKey('tenants', { keys: 'list' })
       async key() {
-        failOnce('key acme');
+        failOnce('key acme of tenants');
       }
       list() {
-        failOnce('keys tenants');
+        failOnce('keys tenants of tenants');
         return ['acme'];
       }
     }
-    const onError = (error: unknown, { kind, name }: FailedWork) =>
-      reported.push([(error as Error).message, `${kind} ${name}`]);
+    const onError = (error: unknown, { kind, name, group }: FailedWork) =>
+      reported.push([(error as Error).message, `${kind} ${name}${group ? ` of ${group}` : ''}`]);
     const builder = Test.createTestingModule({
       imports: [
         ScheduleModule.forRoot(),

@@ -13,8 +13,8 @@ const YEAR = 366 * 86_400_000;
 
 function recording() {
   const reported = [];
-  const onError = (error, { kind, name }) =>
-    reported.push(`${kind} ${name}: ${error.code ?? error.message}`);
+  const onError = (error, { kind, name, group }) =>
+    reported.push(`${kind} ${name}${group ? ` of ${group}` : ''}: ${error.code ?? error.message}`);
   return { reported, options: { name: freshName(), url: 'memory:', timeout: 60_000, onError } };
 }
 
@@ -71,7 +71,9 @@ describe('onError', () => {
     void group.run(() => fail('a'));
     void group.runKeys({ keys: () => [7] }, () => fail('b'));
     await until(
-      () => reported.includes('partition eu: a') && reported.includes('key 7: b'),
+      () =>
+        reported.includes(`partition eu of ${options.name}: a`) &&
+        reported.includes(`key 7 of ${options.name}: b`),
       'both fail',
     );
   });

@@ -1,5 +1,6 @@
 """One-off jobs that the leader lacks, `on_error`, and the checks of private members."""
 
+import asyncio
 from concurrent.futures import Executor
 from datetime import timedelta
 
@@ -21,13 +22,22 @@ __all__ = ["member"]
 
 
 @pytest.fixture
-def serving(member, name, shared_redis, monkeypatch):
+def reported():
+    return []
+
+
+@pytest.fixture
+def serving(member, name, reported, shared_redis, monkeypatch):
     """Makes members that are past their startup, and wait too long for a takeover."""
     monkeypatch.setattr(policy, "_STARTUP_S", 0)
     monkeypatch.setattr(policy, "_AT_ONCE_S", 0)
 
+    def hook(error, work):
+        reported.append((error.code, work.name))
+
     def make(kind=Election):
-        election = kind(name, url=shared_redis.url, links="off", heartbeat=0.1, timeout=60)
+        options = {"links": "off", "heartbeat": 0.1, "timeout": 60, "on_error": hook}
+        election = kind(name, url=shared_redis.url, **options)
         return member(kind=kind, election=election)
 
     return make
@@ -36,6 +46,17 @@ def serving(member, name, shared_redis, monkeypatch):
 def end_grace(monkeypatch):
     monkeypatch.setattr(fallback, "now", lambda: now() + 30)
     monkeypatch.setattr(fallback, "_NEW_LEADER_S", 0)
+
+
+def refuse(*_):
+    raise InterrexError("this backend lacks that", "UNSUPPORTED")
+
+
+def in_handler(server, call):
+    """Makes a call as that module calls a handler: in a task of the request's own."""
+    module = {"__name__": server}
+    exec("async def handle(call): call()", module)
+    asyncio.run(module["handle"](call))
 
 
 def is_idle(one):
@@ -57,9 +78,6 @@ def test_a_one_off_that_only_standbys_have_runs_once(serving, kind, monkeypatch,
 
 @pytest.mark.parametrize("has_locks", [True, False])
 def test_a_one_off_does_not_misfire_in_a_failover(serving, has_locks, monkeypatch):
-    def refuse(*_):
-        raise InterrexError("this backend has no locks", "UNSUPPORTED")
-
     if not has_locks:
         monkeypatch.setattr(fallback, "Hold", refuse)
     monkeypatch.setattr(fallback, "_NEW_LEADER_S", 3600)
@@ -94,12 +112,12 @@ def test_a_waiting_one_off_is_not_replaced_by_the_next_with_its_id(serving):
 
 
 @pytest.mark.parametrize(
-    ("startup", "steps", "level"),
-    [(3600, 1, "WARNING"), (0, -1, "WARNING"), (0, 0, "INFO")],
+    ("startup", "steps", "is_error"),
+    [(3600, 1, False), (0, -1, True), (0, 0, False)],
     ids=["at start", "another time", "the same time"],
 )
 def test_a_one_off_that_is_taken_for_the_leaders_is_logged(
-    serving, startup, steps, level, monkeypatch, caplog
+    serving, startup, steps, is_error, reported, monkeypatch, caplog
 ):
     caplog.set_level("INFO", "interrex")
     monkeypatch.setattr(policy, "_STARTUP_S", startup)
@@ -111,12 +129,77 @@ def test_a_one_off_that_is_taken_for_the_leaders_is_logged(
     standby.scheduler.add_job(str, "date", ["b"], run_date=due + steps * STEP, id="mail")
     eventually(lambda: "is not run in this process" in caplog.text)
     levels = [it.levelname for it in caplog.records if "local option" in it.getMessage()]
-    assert (levels, results(standby)) == ([level], [])
+    assert (levels, results(standby)) == (["WARNING"], [])
+    assert reported == [("SKIPPED", "apscheduler:mail")] * is_error
+
+
+@pytest.mark.parametrize("server", ["aiohttp.web_protocol", "tornado.web"])
+@pytest.mark.parametrize(("job_id", "fraction"), [("mail", 500_000), (None, 0)])
+def test_equal_jobs_of_two_requests_both_run(serving, server, job_id, fraction, monkeypatch):
+    monkeypatch.setattr(policy, "_STARTUP_S", 3600)
+    monkeypatch.setattr(policy, "_JUST_NOW_S", 3600)
+    leader, standby = leading(serving()), serving()
+    job = {"run_date": soon(-10).replace(microsecond=fraction), "id": job_id}
+    in_handler(server, lambda: leader.scheduler.add_job(current, "date", **job))
+    in_handler(server, lambda: standby.scheduler.add_job(current, "date", **job))
+    eventually(lambda: results(leader) and results(standby) == [None])
+    assert results(leader)[0].attempt == 1
+
+
+def test_the_jobs_of_a_request_that_starts_the_scheduler_run_once(name, monkeypatch, caplog):
+    def first_request():
+        schedulers.append(scheduler := gate(BackgroundScheduler(), election))
+        scheduler.start()
+        scheduler.add_job(lambda: ran.append(1), id="warm", misfire_grace_time=None)
+
+    monkeypatch.setattr(policy, "_JUST_NOW_S", 3600)
+    ran, schedulers = [], []
+    with Election(name, url="memory:", **LASTING) as election:
+        in_handler("tornado.web", first_request)
+        eventually(lambda: ran)
+        in_handler("tornado.web", first_request)
+        eventually(lambda: "is not run in this process" in caplog.text)
+        for scheduler in schedulers:
+            scheduler.shutdown()
+    assert ran == [1]
+
+
+def test_a_requests_job_needs_no_lock(serving, monkeypatch):
+    monkeypatch.setattr(fallback, "Hold", refuse)
+    _, standby, due = leading(serving()), serving(), soon().replace(microsecond=0)
+    in_handler("tornado.web", lambda: standby.scheduler.add_job(current, "date", run_date=due))
+    end_grace(monkeypatch)
+    eventually(lambda: results(standby) == [None])
+
+
+@pytest.mark.parametrize("code", ["UNSUPPORTED", "TIMEOUT"])
+def test_without_the_ledger_a_job_is_run_or_reported(serving, reported, code, monkeypatch):
+    def ask(*_):
+        raise InterrexError("no ledger", code)
+
+    monkeypatch.setattr("interrex._apscheduler.runs.Runs._ask_for", ask)
+    _, standby, due = leading(serving()), serving(), soon().replace(microsecond=0)
+    in_handler("tornado.web", lambda: standby.scheduler.add_job(current, "date", run_date=due))
+    standby.scheduler.add_job(str, "date", run_date=due, id="mail")
+    eventually(lambda: results(standby) and reported)
+    assert (results(standby), reported) == ([None], [("SKIPPED", "apscheduler:mail")])
+
+
+def test_an_id_that_is_reused_for_another_given_time_runs_once(serving, reported):
+    leader, standbys = leading(serving()), [serving(), serving()]
+    due = soon().replace(microsecond=0)
+    leader.scheduler.add_job(str, "date", ["a"], run_date=due, id="mail")
+    eventually(lambda: results(leader))
+    for one in standbys:
+        one.scheduler.add_job(str, "date", ["b"], run_date=due - 10 * STEP, id="mail")
+    eventually(lambda: all(map(is_idle, standbys)) and any(map(results, standbys)))
+    assert (sorted(map(results, standbys)), reported) == ([[], ["b"]], [])
 
 
 @pytest.mark.parametrize("end", ["pause", "shutdown"])
-def test_a_waiting_one_off_is_not_given_up_in_silence(name, end, caplog):
-    with Election(name, url="memory:", **LASTING) as election:
+def test_a_waiting_one_off_is_not_given_up_in_silence(name, end, reported, caplog):
+    hook = {"on_error": lambda error, _: reported.append(error.code)}
+    with Election(name, url="memory:", **hook, **LASTING) as election:
         election.set_eligible(False)
         eventually(lambda: not election.is_leader())
         scheduler = gate(BackgroundScheduler(), election)
@@ -125,6 +208,7 @@ def test_a_waiting_one_off_is_not_given_up_in_silence(name, end, caplog):
         eventually(lambda: not scheduler.get_jobs())
         getattr(scheduler, end)()
         eventually(lambda: "apscheduler:mail is not run in this process" in caplog.text)
+        assert reported == ["SKIPPED"]
         if scheduler.running:
             scheduler.shutdown()
 
@@ -151,7 +235,7 @@ def test_errors_reach_on_error_once(member, name, work):
     for job_id in "ab":
         one.scheduler.add_job(work, id=job_id)
     eventually(lambda: len(one.heard(events.EVENT_JOB_ERROR)) == 2)
-    assert sorted(seen) == [("job", f"apscheduler:{job_id}", OSError) for job_id in "ab"]
+    assert sorted(seen) == [("job", f"apscheduler:{job_id}", None, OSError) for job_id in "ab"]
 
 
 @pytest.mark.parametrize(

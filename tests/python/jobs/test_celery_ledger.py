@@ -232,6 +232,45 @@ def test_a_beat_with_a_new_entry_takes_over_or_reports_the_conflict(beats, quick
         assert beats.sent == [(first, "task-0")]
 
 
+def release(task, **fields):
+    return {**overdue("kept"), **overdue(task, task=task, **fields)}
+
+
+@pytest.mark.parametrize("is_due", [True, False])
+def test_a_deploy_that_adds_and_removes_goes_by_the_new_beat(beats, quick_looks, caplog, is_due):
+    def both_until(look):
+        eventually(lambda: look() or old.tick() or new.tick())
+
+    settle(old := beats.lead(beat_schedule=release("removed"), **BRIEF))
+    fields = {} if is_due else {"last_run_at": None}
+    new = beats.make(beat_schedule=release("added", **fields), **BRIEF)
+    both_until(lambda: new._led and "added" in records(new))
+    both_until(lambda: len(beats.sent) == 2 + is_due)
+    assert beats.sent[2:] == [(new, "added")] * is_due
+    assert "schedule different jobs" not in caplog.text
+    old.close()
+    tick_until(new, lambda: records(new).keys() == {"kept", "added"})
+
+
+def test_an_old_beat_asks_for_a_removed_entry_only_if_it_stays(
+    beats, quick_looks, caplog, monkeypatch
+):
+    old = beats.make(beat_schedule=release("removed"))
+    settle(beats.lead(beat_schedule=release("added")))
+    tick_until(old, lambda: "which lacks removed" in caplog.text)
+    assert not old._standby._claims
+    monkeypatch.setattr("interrex._celery.deploy._DEPLOY_S", 0)
+    tick_until(old, lambda: old._standby._claims.keys() == {"removed"})
+
+
+def test_a_beat_of_another_environment_is_no_deploy(beats, quick_looks):
+    settle(beats.lead(beat_schedule=release("removed")))
+    prefix = {"broker_transport_options": {"global_keyprefix": "staging:"}}
+    other = beats.make(beat_schedule=release("added"), **prefix)
+    tick_until(other, lambda: "added" in other._standby._claims)
+    assert not other._standby._replaced
+
+
 def test_a_standby_records_nothing_that_the_leading_beat_has(beats, quick_looks):
     schedule = overdue("report")
     first = beats.lead(beat_schedule=schedule)
@@ -324,7 +363,7 @@ def test_an_entry_that_returns_ignores_a_stale_schedule_file(beats, tmp_path):
 def test_a_task_that_cannot_be_sent_reaches_on_error(beats):
     seen, schedule = [], overdue("report", args=[BeatLazyFunc(lambda: 1 / 0)])
     settle(beats.lead(beat_schedule=schedule, interrex_on_error=lambda _, work: seen.append(work)))
-    assert seen == [("job", "report")]
+    assert seen == [("job", "report", None)]
 
 
 def test_a_missing_private_member_is_refused_at_startup(beats, monkeypatch):

@@ -31,16 +31,16 @@ class Errors:
         return self.work()
 
     def hook(self, error, work):
-        self.seen.append((error, work.kind, work.name))
+        self.seen.append((error, work.kind, work.name, work.group))
         raise error
 
     async def awaited_hook(self, error, work):
         self.hook(error, work)
 
-    def expect(self, *work):
+    def expect(self, *work, group=None):
         eventually(lambda: len(self.seen) >= 2)
         assert len(self.seen) == 2
-        assert set(self.seen) == {(error, *work) for error in self.raised}
+        assert set(self.seen) == {(error, *work, group) for error in self.raised}
 
 
 @pytest.fixture
@@ -70,7 +70,9 @@ def test_a_job_that_never_returns(name, errors):
         election.run_now("export")
         eventually(lambda: errors.seen)
         release.set()
-    assert [(error.code, *work) for error, *work in errors.seen] == [("CANCELLED", "job", "export")]
+    assert [(error.code, *work) for error, *work in errors.seen] == [
+        ("CANCELLED", "job", "export", None)
+    ]
 
 
 async def test_neither_a_drain_nor_an_error_with_a_caller_is_reported(name, errors):
@@ -104,14 +106,14 @@ def run(group, kind, work):
 def test_a_group_of_threads(name, errors, kind):
     with Partitions(name, partitions=["eu"], on_error=errors.hook, **OPTIONS) as group:
         threading.Thread(target=run, args=(group, kind, errors.work), daemon=True).start()
-        errors.expect(kind, name if kind == "keys" else "eu")
+        errors.expect(kind, name if kind == "keys" else "eu", group=name)
 
 
 @pytest.mark.parametrize("kind", ["partition", "key"])
 async def test_a_group_of_tasks(name, errors, kind):
     async with aio.Partitions(name, partitions=["eu"], on_error=errors.hook, **OPTIONS) as group:
         running = asyncio.create_task(run(group, kind, errors.awaited))
-        await asyncio.to_thread(errors.expect, kind, "eu")
+        await asyncio.to_thread(errors.expect, kind, "eu", group=name)
     await running
 
 

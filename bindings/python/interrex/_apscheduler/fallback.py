@@ -8,12 +8,11 @@ that run time, since several members may have the job.
 from __future__ import annotations
 
 import enum
-import logging
 from collections.abc import Callable
 
+from interrex._apscheduler.left_out import is_paused, ticks_run
 from interrex._apscheduler.policy import RANDOM_ID
 from interrex._apscheduler.run import Run
-from interrex._common.background import LOGGER
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._jobs.once import fit
@@ -28,6 +27,7 @@ EXTRA_GRACE_S = 10.0  # keeps the ledger's request open until the fallback has d
 _RECORD_WITHIN_S = 0.5  # for the leader's record to arrive here
 _NEW_LEADER_S = 2.0  # for a leader to record the runs that it has been waiting with
 _UNLIMITED_S = 60.0  # stands for a misfire_grace_time of None
+_RUNS_KEPT = 20  # in `JobRecord.recent`
 _LOCK_KEPT_S = 120.0  # the other members' requests have expired by then
 
 
@@ -36,10 +36,6 @@ class Verdict(enum.Enum):
     WAIT = enum.auto()
     HERE = enum.auto()
     ELSEWHERE = enum.auto()
-
-
-def _ticks_run(record: JobRecord | None) -> set[int]:
-    return {it.tick for it in record.recent if it.outcome != "missed"} if record else set()
 
 
 class Fallback:
@@ -76,6 +72,8 @@ class Fallback:
             self._locks.pop()[1].end()
 
     def judge(self, run: Run) -> Verdict:
+        if run.is_requested:
+            return Verdict.HERE if self._is_stranded(run) else Verdict.LEDGER
         if not run.has_fallback or not self._term or not self._is_overdue(run):
             return Verdict.LEDGER
         try:
@@ -94,18 +92,13 @@ class Fallback:
             return Verdict.LEDGER
         return Verdict.HERE if answer.token else Verdict.ELSEWHERE
 
-    def has_run(self, run: Run) -> bool:
-        """Whether the ledger has a run with this very name and time."""
-        return run.once.tick in _ticks_run(self._record_of(run.once.job))
-
-    def log_left_out(self, run: Run, reason: str, level: int = logging.WARNING) -> None:
-        """Say that a one-off job is given up, if that may be the end of it."""
-        if run.may_be_own:
-            text = "%s: the one-off job %s is not run in this process: %s. If no other process has "
-            text += "it, give it an id that gate's local option names"
-            if run.is_at_start:
-                text += ". If all have it, add it before scheduler.start()"
-            LOGGER.log(level, text, self._life.name, run.once.job, reason)
+    def _is_stranded(self, run: Run) -> bool:
+        """Whether a request's job would not run otherwise. It needs no lock: nobody else has it."""
+        if not run.is_answered:
+            return bool(self._term) and self._is_overdue(run)
+        if run.is_granted or run.is_overrun or (run.is_unrecorded and self._life.token_in_force()):
+            return False
+        return not is_paused(run, self._record_of(run.once.job))
 
     def _is_overdue(self, run: Run) -> bool:
         grace: float = run.job.misfire_grace_time or _UNLIMITED_S
@@ -116,11 +109,19 @@ class Fallback:
         return late_by > _RECORD_WITHIN_S and is_leader_settled and not self._life.token_in_force()
 
     def _is_passed_over(self, run: Run) -> bool:
-        """Whether the ledger took another job for it: without ids, names have whole seconds."""
-        if run.error or not RANDOM_ID.fullmatch(run.job.id):
+        """Whether the ledger took another job with its name for it."""
+        if run.error:
             return False
-        ran = _ticks_run(self._record_of(run.once.job))
-        return bool(ran) and run.once.tick not in ran
+        record = self._record_of(run.once.job)
+        ran = ticks_run(record)
+        if record is None or not ran or run.once.tick in ran:
+            return False
+        if RANDOM_ID.fullmatch(run.job.id):  # its name has its time in whole seconds
+            return True
+        # A fraction of a second may come from each member's own clock, for a job that all have.
+        is_skipped = is_paused(run, record) or run.once.tick <= (record.skipped_tick or 0)
+        is_remembered = len(record.recent) < _RUNS_KEPT or min(ran) < run.once.tick
+        return not run.time.microsecond and is_remembered and not is_skipped
 
     def _lock(self, run: Run) -> Pending:
         key = fit(f"{run.once.job} at {run.once.tick}")

@@ -7,6 +7,7 @@ search of the stack only spares a request's job that delay, which programs rely 
 
 from __future__ import annotations
 
+import asyncio
 import inspect
 import math
 import re
@@ -30,7 +31,8 @@ _STARTUP_S = 10.0  # many applications start the scheduler first, and then add t
 _JUST_NOW_S = 0.5
 _AT_ONCE_S = 2.0
 # These call request handlers with no WSGI or ASGI application on the stack.
-_HANDLER_RUNNERS = ("anyio._backends.", "asgiref.sync", "aiohttp.web_protocol", "tornado.web")
+_SERVERS = ("aiohttp.web_protocol", "tornado.web")
+_HANDLER_RUNNERS = (*_SERVERS, "anyio._backends.", "asgiref.sync")  # the pools also run other code
 
 
 class Selection(dict[str, re.Pattern[str]]):
@@ -102,9 +104,16 @@ def _is_in_request() -> bool:
     return False
 
 
-def _is_in_handler() -> bool:
+def _is_called_by(modules: tuple[str, ...]) -> bool:
     callers = (str(frame.f_globals.get("__name__")) for frame, _ in traceback.walk_stack(None))
-    return any(name.startswith(_HANDLER_RUNNERS) for name in callers)
+    return any(name.startswith(modules) for name in callers)
+
+
+def _current_task() -> object:
+    try:
+        return asyncio.current_task()
+    except RuntimeError:  # this thread has no loop
+        return None
 
 
 class Policy:
@@ -116,6 +125,8 @@ class Policy:
         self._own: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
         self._undeclared: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
         self._reloaded: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
+        self._requested: weakref.WeakValueDictionary[str, Any] = weakref.WeakValueDictionary()
+        self._starter: object = None  # the task that has started the scheduler
         self._at_start: dict[str, datetime] = {}
         selections = [it for it in options._asdict().items() if isinstance(it[1], Selection)]
         selections += [(it.option, it.jobs) for it in options.limits]
@@ -128,6 +139,7 @@ class Policy:
 
     def started(self) -> None:
         self._startup_ends = now() + _STARTUP_S
+        self._starter = _current_task()
 
     def add(self, job: Any, *, shared: bool, is_running: bool, leads: Callable[[], bool]) -> None:
         """Classify a job, in the thread that adds it."""
@@ -149,6 +161,11 @@ class Policy:
             self._undeclared[job.id] = job
             if is_startup and time.timestamp() < unix_time():
                 self._reloaded[job.id] = job
+            # With one id and one given time, the jobs of several requests are the same job.
+            is_distinct = time.microsecond or RANDOM_ID.fullmatch(job.id)
+            # A first request may start the scheduler, and add the jobs that all members have.
+            if is_distinct and _current_task() is not self._starter and _is_called_by(_SERVERS):
+                self._requested[job.id] = job
         # Members can agree on a time in whole seconds. What leader work adds is leader work too.
         if time is None or not time.microsecond or current() is not None:
             return
@@ -156,7 +173,7 @@ class Policy:
         # A fraction of a second is no evidence alone: all members may read one from a database.
         is_at_once = 0 <= (datetime.now(UTC) - time).total_seconds() < _AT_ONCE_S
         # The leader runs such a job on time anyway, as recorded leader work.
-        if may_be_own and (_is_in_handler() or (is_at_once and not leads())):
+        if may_be_own and (_is_called_by(_HANDLER_RUNNERS) or (is_at_once and not leads())):
             self._own[job.id] = job
         elif not is_running or (is_startup and time.timestamp() > unix_time() - _JUST_NOW_S):
             self._at_start[job.id] = time
@@ -194,6 +211,10 @@ class Policy:
         """Whether it is a one-off job that other members may or may not have."""
         is_one_off = isinstance(job.trigger, DateTrigger)
         return is_one_off and self._undeclared.get(job.id) is job
+
+    def is_requested(self, job: Any) -> bool:
+        """Whether it is surely one request's job, although it goes through the ledger."""
+        return self._requested.get(job.id) is job
 
     def may_be_reloaded(self, job: Any) -> bool:
         """Whether it was added at startup with a past time, and so may have run before."""

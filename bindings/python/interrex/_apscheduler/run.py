@@ -49,6 +49,7 @@ class Run:
     is_at_start: bool = False
     catches_up: bool = False
     may_be_own: bool = False  # a one-off job that the other members may lack
+    is_requested: bool = False  # they surely lack it, so no run of theirs stands for it
     has_fallback: bool = False  # it runs here if the leader lacks it
     lock: Pending | None = None  # the fallback's request
     is_sole: bool = False  # no fallback can run it elsewhere, so it may start late
@@ -82,7 +83,11 @@ class Run:
         is_latest = not 0 < self.once.next <= datetime.now(UTC).timestamp() * 1000
         is_retry = self.call is not None and self.call.attempt > 1
         return not (
-            self.is_recovered or self.is_sole or is_retry or (self.catches_up and is_latest)
+            self.is_recovered
+            or self.is_sole
+            or self.is_requested
+            or is_retry
+            or (self.catches_up and is_latest)
         )
 
     def withdraw(self) -> None:

@@ -10,7 +10,6 @@ import collections
 import contextlib
 import functools
 import inspect
-import logging
 import threading
 import weakref
 from collections.abc import Callable
@@ -24,6 +23,7 @@ from apscheduler.util import iscoroutinefunction_partial
 
 from interrex._apscheduler.catch_up import CatchUp
 from interrex._apscheduler.fallback import Fallback, Verdict
+from interrex._apscheduler.left_out import LeftOut
 from interrex._apscheduler.pools import Pools
 from interrex._apscheduler.reporting import reporting
 from interrex._apscheduler.run import JobView, Run
@@ -40,8 +40,6 @@ from interrex._member.requests import Pending, Request
 from interrex._member.threads import Threads
 from interrex._once import JobRecord, Outcome, Overlap
 from interrex._types import Token
-
-_SAME_TIME = "another member runs a job of that name and time"
 
 
 class Runs:
@@ -67,6 +65,7 @@ class Runs:
         self._pools = Pools()
         self._fallback = Fallback(election._life, self._ask_for, self.record_of)
         self._has_fallen_back = False
+        self._left_out = LeftOut(election._life)
 
     def add(self, run: Run) -> None:
         queue = self._queues.setdefault(run.job.id, collections.deque())
@@ -203,13 +202,13 @@ class Runs:
         others: list[Run] = []
         for job_id, queue in list(self._queues.items()):
             while queue and (_is_superseded(queue) or self._has_joined_late(queue[0])):
-                self._fallback.log_left_out(queue[0], "it counts as a run at start")
+                self._left_out.dropped(queue[0], "it counts as a run at start")
                 queue.popleft().withdraw()
             while queue and (verdict := self._judge(queue[0])) is not Verdict.WAIT:
                 run = queue.popleft()
                 try:
                     if verdict is Verdict.ELSEWHERE:
-                        self._fallback.log_left_out(run, _SAME_TIME, logging.INFO)
+                        self._left_out.runs_elsewhere(run)
                         run.withdraw()
                     elif verdict is Verdict.HERE:
                         self._submit_here(run)
@@ -226,6 +225,10 @@ class Runs:
 
     def _judge(self, run: Run) -> Verdict:
         is_answered = self._is_answered(run)
+        if is_answered and run.may_be_own and not run.is_granted:
+            known = self.record_of(run.once.job)
+            if known is None or known.tick != run.once.tick:
+                self._records = None  # the answer may be newer
         verdict = self._fallback.judge(run) if run.call else Verdict.WAIT
         return Verdict.WAIT if verdict is Verdict.LEDGER and not is_answered else verdict
 
@@ -244,7 +247,9 @@ class Runs:
 
     def _has_joined_late(self, run: Run) -> bool:
         """Whether a standby's run at start is about to expire, under a leader that had its own."""
-        if not run.is_at_start or run.is_answered or now() - run.since < run.once.grace * 0.9:
+        if run.is_requested or not run.is_at_start:
+            return False
+        if run.is_answered or now() - run.since < run.once.grace * 0.9:
             return False
         record, election = self.record_of(run.once.job), self._election
         return bool(record and record.schedule and election.leader and not election.is_leader())
@@ -338,8 +343,8 @@ class Runs:
         else:
             if run.is_granted:  # to a leadership that is over
                 self._retry(run)
-            if run.may_be_own and (run.is_unrecorded or not run.error):
-                self._log_refusal(run)
+            if run.may_be_own:
+                self._left_out.refused(run, self.record_of(run.once.job))
             return False
         self._catching_up.started(run.job.id, run.time, run.due, is_late=run.is_late)
         if run.once.retry:
@@ -351,19 +356,6 @@ class Runs:
         run.submit(job, [run.time])
         return True
 
-    def _log_refusal(self, run: Run) -> None:
-        fallback = self._fallback
-        if not fallback.has_run(run):
-            self._records = None  # the answer may be newer
-        if run.is_unrecorded:
-            fallback.log_left_out(run, "without the job ledger, only the leader runs its jobs")
-        elif run.is_granted:
-            fallback.log_left_out(run, "its leadership ended before it could start")
-        elif fallback.has_run(run):
-            fallback.log_left_out(run, _SAME_TIME, logging.INFO)
-        else:
-            fallback.log_left_out(run, "another run of that name, or a pause, covers its time")
-
     def _func(self, run: Run, token: Token) -> Callable[..., Any]:
         election, call, func = self._election, run.call, _as_job(run)
         assert call is not None
@@ -373,6 +365,7 @@ class Runs:
             if election._life.is_over(token):  # it waited for a free thread
                 call.end()
                 self._retry(run)
+                self._left_out.deposed(run)
                 raise _deposed(election)
 
         async def awaited(*args: Any, **kwargs: Any) -> Any:
@@ -430,12 +423,15 @@ class Runs:
         if job_id in self._queues or job_id in self._catching_up or self._manual:
             self._wake()
 
-    def _drop_unrecorded(self, queue: collections.deque[Run]) -> list[Run]:
+    def _drop_unrecorded(
+        self, queue: collections.deque[Run], reason: str = "its id went to another job"
+    ) -> list[Run]:
         """Withdraw and return a job's runs, but for one that may be recorded by now."""
         leads, dropped = self._election.is_leader(), []
         while queue and (queue[-1].call is None or not (leads or queue[-1].is_answered)):
             dropped.append(queue.pop())
             dropped[-1].withdraw()
+            self._left_out.dropped(dropped[-1], reason)
         return dropped
 
     def pause(self) -> None:
@@ -443,14 +439,13 @@ class Runs:
         self._interrupted.clear()
         self.forget_attempts()
         for queue in self._queues.values():
-            for run in self._drop_unrecorded(queue):
-                self._fallback.log_left_out(run, "the scheduler was paused while it waited")
+            self._drop_unrecorded(queue, "the scheduler was paused while it waited")
 
     def shut_down(self) -> None:
         self._fallback.close()
         for queue in self._queues.values():
             while queue:
-                self._fallback.log_left_out(queue[-1], "the scheduler shut down while it waited")
+                self._left_out.dropped(queue[-1], "the scheduler shut down while it waited")
                 queue.pop().withdraw()
         while self._manual:
             request, run = self._manual.pop()

@@ -39,6 +39,9 @@ class Queues:
         """Return the application's metadata with the settings, if it has room for a key."""
         return {**(meta or {}), _KEY: self._own} if isinstance(meta, dict | None) else meta
 
+    def are_those_of(self, leader: Leader) -> bool:
+        return isinstance(leader.meta, dict) and leader.meta.get(_KEY) == self._own
+
     def compare(self, election: str, leader: Leader) -> None:
         """Log, once, that the leader sends elsewhere. An older beat publishes no settings."""
         theirs = leader.meta.get(_KEY) if isinstance(leader.meta, dict) else None

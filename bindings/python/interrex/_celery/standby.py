@@ -14,6 +14,7 @@ from typing import Any
 
 from celery import beat
 
+from interrex._celery.deploy import Deploy, Release
 from interrex._celery.ledger import (
     Claim,
     counts_from,
@@ -40,10 +41,13 @@ _CLAIMS_MAX = 8  # one moves the leadership; a few more make a conflict's messag
 class Standby:
     """The requests of one beat while another member leads."""
 
-    def __init__(self, app: Any, election: Election, scheduler: type) -> None:
+    def __init__(self, app: Any, election: Election, scheduler: type, deploy: Deploy) -> None:
         self._app = app
         self._election = election
         self._scheduler = scheduler
+        self._deploy = deploy
+        self._whole = fit(f"celery beat ({scheduler.__name__})")  # a job that no leader has
+        self._replaced: set[str] = set()  # the leader's entries that this beat's release removes
         # Only the leader opens any other scheduler, whose entries all beats share.
         self.has_own_entries = scheduler in (beat.Scheduler, beat.PersistentScheduler)
         self._recorded: set[str] = set()  # entries that may have been sent since this beat started
@@ -60,7 +64,7 @@ class Standby:
     def look(self, leader: Leader) -> None:
         """Ask for what is due."""
         with contextlib.suppress(InterrexError):  # the election logs its own trouble
-            if not self._has_read():
+            if leader.id == self._election.id or not self._has_read():
                 return
             for name, claim in list(self._claims.items()):
                 if claim.pending.settled and not claim.pending.settled.token:
@@ -68,11 +72,14 @@ class Standby:
             if self.has_own_entries:
                 self._look_at_entries(leader)
             else:
-                self._look_for_beat(leader)
+                self._seek_leadership(is_wanted=not self._is_beat(leader))
 
     def hand_over(self) -> dict[str, Claim]:
         """Return the open requests, which the caller has to end."""
         claims, self._claims = self._claims, {}
+        self._deploy.forget()
+        with contextlib.suppress(InterrexError):  # it has stopped
+            self._declare_replaced(set())
         return claims
 
     def _has_read(self) -> bool:
@@ -86,8 +93,9 @@ class Standby:
 
     def _is_beat(self, leader: Leader) -> bool:
         """Older beats have no metadata, but publish their entries' last runs."""
-        if is_of_a_beat(leader.meta):
-            return True
+        return is_of_a_beat(leader.meta) or self._has_published(leader)
+
+    def _has_published(self, leader: Leader) -> bool:
         published, notes = self._election._handle.value(), self._notes()
         return bool(published and published[0][0] == leader.term and notes)
 
@@ -96,13 +104,33 @@ class Standby:
         is_notes = isinstance(value, dict) and all(isinstance(at, float) for at in value.values())
         return value if is_notes else {}
 
-    def _look_for_beat(self, leader: Leader) -> None:
-        name = fit(f"celery beat ({self._scheduler.__name__})")
-        if not self._is_beat(leader):
-            self._ask(Once(name, self._now_ms(), grace=_GRACE_S), None)
-        elif claim := self._claims.pop(name, None):
+    def _seek_leadership(self, *, is_wanted: bool) -> None:
+        if is_wanted:
+            self._ask(Once(self._whole, self._now_ms(), grace=_GRACE_S), None)
+        elif claim := self._claims.pop(self._whole, None):
             claim.call.end()
-            Once(name, mode=Mode.WITHDRAW).send(self._election._life)
+            Once(self._whole, mode=Mode.WITHDRAW).send(self._election._life)
+
+    def _declare_replaced(self, names: set[str]) -> None:
+        """The core moves the leadership only to a member that declares all of the leader's jobs."""
+        for name in names ^ self._replaced:
+            mode = Mode.ANNOUNCE if name in names else Mode.WITHDRAW
+            Once(name, mode=mode).send(self._election._life)
+        self._replaced = names
+
+    def _follow_deploy(self, leader: Leader, notes: dict[str, Any]) -> Release:
+        """Replace an older leader before anything is due, or both would send a renamed entry."""
+        own = {note_key(entry.name) for entry in self._own_entries().values()}
+        release = self._deploy.compare(leader, own, notes.keys() if is_complete(notes) else own)
+        if release is Release.NEWER:
+            self._declare_replaced(set(map(fit, notes.keys() - own)))
+            self._seek_leadership(is_wanted=True)
+        else:
+            self._seek_leadership(is_wanted=False)
+            self._declare_replaced(set())
+        if release is Release.OLDER and self._has_published(leader):
+            self._deploy.warn(leader, own - notes.keys())
+        return release
 
     def note_led(self) -> None:
         """Note that this beat may have sent any of its entries."""
@@ -143,6 +171,8 @@ class Standby:
         # A leader whose notes cannot name all its entries deletes the records of those it lacks.
         goes_by_records = not is_complete(notes)
         self._recorded.update(known.keys() & entries.keys())
+        if self._follow_deploy(leader, notes) is Release.OLDER:
+            return
         for name in names:
             entry, record = entries[name], known.get(name)
             awaited = self._awaited.pop(name, None)

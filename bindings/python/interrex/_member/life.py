@@ -65,6 +65,7 @@ class Life:
         self.drain_limit = DRAIN_LIMIT_S
         self.is_retired = False  # its application is shutting down, so nothing waits to lead
         # Set by a group of partitions for its elections.
+        self.group_name: str | None = None
         self.partition: Partition | None = None
         self.index = 0  # of the partition
         self.kept_calls: Callable[[], Any] = lambda: None  # a weak reference to its `KeptCalls`
@@ -178,7 +179,7 @@ class Life:
     def report(self, error: BaseException, kind: WorkKind, name: str) -> None:
         """Call ``on_error``. Log afterwards: Sentry keeps only the first report of an exception."""
         if self.on_error is not None:
-            call_hook(self.name, self.on_error, error, FailedWork(kind, name))
+            call_hook(self.name, self.on_error, error, FailedWork(kind, name, self.group_name))
 
     def why_never_leads(self) -> str | None:
         """Return the cause and the remedy if this process takes no part, unless by `stop`."""

@@ -245,6 +245,7 @@ class Group(Generic[E]):
                 handle.ring(True)
 
         life.follow = follow
+        life.group_name = self.own.name
         life.is_served = lambda: (group := known()) is not None and group.is_active
         life.queues.keeps_backlog = False
         if index == _OWN:

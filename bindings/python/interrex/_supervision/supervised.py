@@ -139,6 +139,6 @@ class ElectionHost(Generic[W]):
     def _report(self, error: InterrexError, delay: float | None) -> None:
         self._wait.life.handle.work_failed()
         cause = error if error.__cause__ is None else error.__cause__
-        self._wait.life.report(cause, *self.scope.work)
+        self._wait.life.report(cause, self.scope.work.kind, self.scope.work.name)
         self.scope.log_failure(error, delay)
         self.scope.emit(error)

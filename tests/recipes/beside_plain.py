@@ -90,7 +90,8 @@ def gaps(times):
 def test_the_effects_are_equal(framework, successor, tmp_path):
     with contextlib.ExitStack() as stack:
         site = Site(tmp_path, stack, framework=framework, successor=successor)
-        for tasks in RELEASES:
+        # For APScheduler, a deploy that both adds and removes a job is a conflict.
+        for tasks in RELEASES[:-1] if framework == "apscheduler" else RELEASES:
             for host in HOSTS:
                 site.replace(host, tasks)
                 time.sleep(4 if host == "b" else 0)  # time for a takeover between the releases

@@ -63,6 +63,9 @@ class Site:
         eventually(lambda: "Started" in log.read_text() or new.poll() is not None, PATIENCE)
         assert new.poll() is None, log.read_text()
 
+    def has_conflict(self):
+        return any("schedule different jobs" in it.read_text() for it in self.folder.glob("*.log"))
+
     def runs(self, side, since=0):
         times = collections.defaultdict(list)
         for task, at in map(json.loads, (self.folder / side).read_text().splitlines()):
@@ -90,8 +93,9 @@ def gaps(times):
 def test_the_effects_are_equal(framework, successor, tmp_path):
     with contextlib.ExitStack() as stack:
         site = Site(tmp_path, stack, framework=framework, successor=successor)
-        # For APScheduler, a deploy that both adds and removes a job is a conflict.
-        for tasks in RELEASES[:-1] if framework == "apscheduler" else RELEASES:
+        for tasks in RELEASES:
+            if tasks is RELEASES[-1]:
+                assert not site.has_conflict()
             for host in HOSTS:
                 site.replace(host, tasks)
                 time.sleep(4 if host == "b" else 0)  # time for a takeover between the releases
@@ -113,5 +117,5 @@ def test_the_effects_are_equal(framework, successor, tmp_path):
         assert statistics.median(gaps(site.runs(side, deployed)["moved"])) > 4
     for name, times in site.runs("ours").items():
         assert min(gaps(times)) >= (RELEASES[-1] | RELEASES[1])[name] / 2, name
-    for log in tmp_path.glob("*.log"):
-        assert "schedule different jobs" not in log.read_text()
+    # APScheduler logs one while a deploy both adds and removes a job.
+    assert framework == "apscheduler" or not site.has_conflict()

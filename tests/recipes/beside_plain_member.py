@@ -1,5 +1,6 @@
 """One instance of beside_plain.py, on its framework's default settings."""
 
+import faulthandler
 import json
 import signal
 import sys
@@ -40,6 +41,7 @@ def apscheduler():
         print("Started", flush=True)
         signal.pause()
     finally:
+        faulthandler.dump_traceback_later(60)  # shows where an exit hangs
         election.stop()
 
 

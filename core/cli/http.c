@@ -83,7 +83,7 @@ static void send_answer(connection *c, cli_answer answer)
     c->answer = answer;
     c->sent = 0;
     if (answer.shows_work) {
-        cli_monitor_ask(c->http->monitor);
+        cli_monitor_ask(c->http->monitor, answer.shows_locks);
     }
     if (answer.bytes) {
         enter(c, ANSWERING, EV_WRITE, ANSWER_WITHIN_S);

@@ -29,6 +29,7 @@ typedef struct cli_answer {
     size_t length;
     bool live; /* events follow */
     bool shows_work;
+    bool shows_locks;
 } cli_answer;
 
 /* `status` as cli_request_read gives it, or another one that refuses. */

@@ -226,6 +226,7 @@ cli_answer cli_answer_to(irx_election *election, const cli_request *request, int
 {
     const page *found = status == 200 ? find(request) : NULL;
     cli_answer answer = {.live = found == &events && !request->head,
+                         .shows_locks = found == &events,
                          .shows_work = found == &events || (found && found->tell == tell_metrics)};
     irx__written body, whole = {0};
     FILE *to = irx__written_begin(&body);
@@ -256,5 +257,5 @@ cli_answer cli_answer_event(irx_election *election)
         tell_event(to, election);
         irx__written_end(&event, to);
     }
-    return (cli_answer){event.text, event.length, true, true};
+    return (cli_answer){event.text, event.length, true, true, true};
 }

@@ -4,6 +4,7 @@
 
 #include "cli/backends.h"
 #include "cli/lock_holder.h"
+#include "cli/lock_keys.h"
 #include "os/clock.h"
 #include "os/terminal.h"
 
@@ -21,20 +22,6 @@ typedef struct listing {
     int64_t notes_until_ns;
 } listing;
 
-/* The key within an election's name, or `~` and its hash. Null if that is no lock of the owner. */
-static const char *key_in(const char *name, const char *owner)
-{
-    static const char infix[] = ".lock.";
-    const size_t length = strlen(owner);
-    if (strncmp(name, owner, length) == 0 && strncmp(name + length, infix, strlen(infix)) == 0) {
-        return name + length + strlen(infix);
-    }
-    char hashed[IRX_NAME_MAX + 1]; /* a long owner is cut to make room for the hash */
-    irx__lock_name(owner, "~", hashed);
-    const size_t hash_at = (size_t)(strrchr(hashed, '~') - hashed);
-    return strncmp(name, hashed, hash_at + 1) == 0 ? name + hash_at : NULL;
-}
-
 static const char *age_text(int64_t since_ms, char text[AGE_SIZE])
 {
     if (since_ms == 0) {
@@ -51,14 +38,6 @@ static const char *age_text(int64_t since_ms, char text[AGE_SIZE])
     return text;
 }
 
-/* A note must not pass its lock off as that of another key. */
-static const char *key_of(const listing *l, const char *name, const irx__lock_note *note)
-{
-    char noted[IRX_NAME_MAX + 1];
-    irx__lock_name(l->owner, note->key, noted);
-    return strcmp(noted, name) == 0 ? note->key : key_in(name, l->owner);
-}
-
 static void print_lock(void *argument, const char *name, const irx_leader *holder,
                        irx_election *lock)
 {
@@ -67,7 +46,7 @@ static void print_lock(void *argument, const char *name, const irx_leader *holde
         return;
     }
     const irx__lock_note note = cli_lock_await_note(lock, holder, &l->notes_until_ns);
-    const char *key = l->key ? l->key : key_of(l, name, &note);
+    const char *key = l->key ? l->key : cli_lock_key_of(name, l->owner, &note);
     if (l->arguments->given[CLI_JSON]) {
         irx__lock_print(stdout, key, holder, note.since_ms);
         fputc('\n', stdout);
@@ -127,7 +106,7 @@ static int choose_all(const listing *l, const irx_medium_class *class, const irx
         status = cli_backend_of(class)->list ? CLI_UNAVAILABLE : CLI_USAGE;
     }
     for (size_t i = 0; i < all.count; i++) {
-        if (key_in(all.names[i], l->owner)) {
+        if (cli_lock_key_in(all.names[i], l->owner)) {
             cli_names_add(chosen, all.names[i]);
         }
     }

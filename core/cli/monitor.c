@@ -1,8 +1,9 @@
-/* Observes an election's job ledger and feeds for as long as somebody keeps asking for them. It has a
+/* Observes an election's job ledger, feeds and locks for as long as somebody keeps asking for them. It has a
  * thread of its own, because listing the feeds waits for the store, and no probe may wait with it. */
 #include "cli/monitor.h"
 
 #include "cli/backends.h"
+#include "cli/monitor_locks.h"
 #include "cli/observers.h"
 #include "os/clock.h"
 #include "os/thread.h"
@@ -19,13 +20,16 @@ struct cli_monitor {
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t changed;
-    int64_t wanted_until_ms; /* these two are under the lock */
+    int64_t wanted_until_ms; /* these three are under the lock */
+    int64_t locks_until_ms;
     bool is_ending;
 
     /* the thread's own */
     irx_election *observer; /* it is only stopped when idle, because a request may be reading it */
     cli_observer *feeds;
+    cli_monitor_locks locks;
     int64_t list_at_ms; /* 0: idle */
+    bool follows_locks;
     bool has_warned;
 };
 
@@ -49,7 +53,7 @@ static void follow_ledger(cli_monitor *m)
     }
 }
 
-static void follow_feeds(cli_monitor *m)
+static void follow_listed(cli_monitor *m)
 {
     cli_names names = {0};
     const bool is_reached =
@@ -58,9 +62,10 @@ static void follow_feeds(cli_monitor *m)
         cli_observe_feeds(&m->feeds, m->arguments, cli_url(m->arguments), &names);
     } else if (is_reached && !m->has_warned) {
         m->has_warned = true;
-        cli_say("the backend did not list its feeds, so the page and the metrics omit them");
+        cli_say(
+            "the backend did not list its feeds and locks, so the page and the metrics omit them");
     }
-    free(names.names);
+    cli_monitor_locks_take(&m->locks, names);
 }
 
 /* A restarted observer has the ledger of its earlier start until it has read it again. */
@@ -74,14 +79,23 @@ static void show_once_read(const cli_monitor *m)
     }
 }
 
-static void follow(cli_monitor *m)
+static void follow(cli_monitor *m, bool wants_locks)
 {
+    if (wants_locks && !m->follows_locks) {
+        m->list_at_ms = now_ms();
+    }
+    m->follows_locks = wants_locks;
     if (now_ms() >= m->list_at_ms && atomic_load(&m->election->connected)) {
         follow_ledger(m);
-        follow_feeds(m);
+        follow_listed(m);
         m->list_at_ms = now_ms() + LIST_EVERY_MS;
     }
     show_once_read(m);
+    if (wants_locks) {
+        cli_monitor_locks_advance(&m->locks, m->arguments, m->election);
+    } else {
+        cli_monitor_locks_clear(&m->locks, m->election);
+    }
     for (const cli_observer *feed = m->feeds; feed; feed = feed->next) {
         cli_discard_events(feed->election, 0);
     }
@@ -91,6 +105,7 @@ static void rest(cli_monitor *m)
 {
     atomic_store(&m->election->monitor, NULL);
     cli_observers_close(&m->feeds);
+    cli_monitor_locks_clear(&m->locks, m->election);
     if (m->observer) {
         irx_election_stop(m->observer);
         cli_discard_events(m->observer, 0);
@@ -104,12 +119,17 @@ static void *run(void *argument)
     pthread_mutex_lock(&m->lock);
     while (!m->is_ending) {
         const bool is_wanted = now_ms() < m->wanted_until_ms;
+        const bool wants_locks = now_ms() < m->locks_until_ms;
         if (!is_wanted && m->list_at_ms == 0) {
             pthread_cond_wait(&m->changed, &m->lock);
             continue;
         }
         pthread_mutex_unlock(&m->lock);
-        (is_wanted ? follow : rest)(m);
+        if (is_wanted) {
+            follow(m, wants_locks);
+        } else {
+            rest(m);
+        }
         const struct timespec until = irx__clock_wait_until(STEP_MS);
         pthread_mutex_lock(&m->lock);
         if (!m->is_ending) {
@@ -137,11 +157,12 @@ cli_monitor *cli_monitor_begin(const cli_arguments *arguments, irx_election *ele
     return NULL;
 }
 
-void cli_monitor_ask(cli_monitor *m)
+void cli_monitor_ask(cli_monitor *m, bool wants_locks)
 {
     if (m) {
         pthread_mutex_lock(&m->lock);
         m->wanted_until_ms = now_ms() + IDLE_MS;
+        m->locks_until_ms = wants_locks ? m->wanted_until_ms : m->locks_until_ms;
         pthread_cond_signal(&m->changed);
         pthread_mutex_unlock(&m->lock);
     }

@@ -30,7 +30,7 @@ void cli_discard_events(irx_election *election, int wait_ms)
     }
 }
 
-static void close_first(cli_observer **list)
+void cli_observers_close_first(cli_observer **list)
 {
     cli_observer *first = *list;
     *list = first->next;
@@ -46,6 +46,26 @@ static bool has(const cli_observer *list, const char *name)
     return list;
 }
 
+bool cli_observers_add(cli_observer **list, const cli_arguments *arguments, const char *url,
+                       const char *name)
+{
+    if (has(*list, name)) {
+        return true;
+    }
+    cli_observer *added = malloc(sizeof *added);
+    if (!added) {
+        cli_say("out of memory for an observer of %s", name);
+        return false;
+    }
+    *added = (cli_observer){.next = *list, .election = cli_observe(arguments, url, name)};
+    if (!added->election) {
+        free(added);
+        return false;
+    }
+    *list = added;
+    return true;
+}
+
 bool cli_observe_feeds(cli_observer **list, const cli_arguments *arguments, const char *url,
                        const cli_names *names)
 {
@@ -53,25 +73,15 @@ bool cli_observe_feeds(cli_observer **list, const cli_arguments *arguments, cons
         if (cli_names_have(names, (*link)->election->settings.name)) {
             link = &(*link)->next;
         } else {
-            close_first(link);
+            cli_observers_close_first(link);
         }
     }
     for (size_t i = 0; i < names->count; i++) {
         const char *name = names->names[i];
-        if (!irx__feed_name_in(name, arguments->options->settings.name) || has(*list, name)) {
-            continue;
-        }
-        cli_observer *added = malloc(sizeof *added);
-        if (!added) {
-            cli_say("out of memory for the feed %s", name);
+        if (irx__feed_name_in(name, arguments->options->settings.name) &&
+            !cli_observers_add(list, arguments, url, name)) {
             return false;
         }
-        *added = (cli_observer){.next = *list, .election = cli_observe(arguments, url, name)};
-        if (!added->election) {
-            free(added);
-            return false;
-        }
-        *list = added;
     }
     return true;
 }
@@ -79,6 +89,6 @@ bool cli_observe_feeds(cli_observer **list, const cli_arguments *arguments, cons
 void cli_observers_close(cli_observer **list)
 {
     while (*list) {
-        close_first(list);
+        cli_observers_close_first(list);
     }
 }

@@ -1,4 +1,4 @@
-/* Hidden observers of an election's feeds. While they are open, the core includes those feeds in the
+/* Hidden observers of an election's feeds and locks. While they are open, the core includes those feeds in the
  * election's problems, state and metrics. */
 #ifndef IRX_CLI_OBSERVERS_H
 #define IRX_CLI_OBSERVERS_H
@@ -16,6 +16,10 @@ irx_election *cli_observe(const cli_arguments *arguments, const char *url, const
 /* Discards its events, after waiting this long for the first. */
 void cli_discard_events(irx_election *election, int wait_ms);
 
+/* Adds an observer of this election, unless the list has one. False if that failed, which was reported. */
+bool cli_observers_add(cli_observer **list, const cli_arguments *arguments, const char *url,
+                       const char *name);
+void cli_observers_close_first(cli_observer **list);
 /* Makes the list observe exactly the feeds among `names`. False if one failed, which was reported. */
 bool cli_observe_feeds(cli_observer **list, const cli_arguments *arguments, const char *url,
                        const cli_names *names);

@@ -1,8 +1,11 @@
 /* Opens an election with the table of all features. No other file knows them all. */
 #include "features/features.h"
 
+#include "features/problems/relay.h"
+
 extern const irx__feature irx__calls_feature, irx__locks_feature, irx__lock_key_feature,
-    irx__jobs_feature, irx__work_feature, irx__group_feature, irx__routes_feature;
+    irx__jobs_feature, irx__work_feature, irx__group_feature, irx__routes_feature,
+    irx__relay_feature;
 
 int irx_election_open(irx_election **election, const char *url, const irx_options *options,
                       irx_error *error)
@@ -15,6 +18,11 @@ int irx_election_open(irx_election **election, const char *url, const irx_option
         [IRX__FEATURE_WORK] = &irx__work_feature,
         [IRX__FEATURE_GROUP] = &irx__group_feature,
         [IRX__FEATURE_ROUTES] = &irx__routes_feature,
+        [IRX__FEATURE_RELAY] = &irx__relay_feature,
     };
-    return irx__election_open(election, url, options, table, error);
+    const int failed = irx__election_open(election, url, options, table, error);
+    if (!failed) {
+        irx__relay_add(*election);
+    }
+    return failed;
 }

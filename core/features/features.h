@@ -4,12 +4,13 @@
 
 #include "runtime/election.h"
 
-/* In the order of a turn. Locks come before jobs, which wait for them. */
+/* In the order of a turn. Locks come before jobs, which wait for them, and the relay before the work, which writes its notes. */
 enum {
     IRX__FEATURE_CALLS,
     IRX__FEATURE_LOCKS,
     IRX__FEATURE_LOCK_KEY,
     IRX__FEATURE_JOBS,
+    IRX__FEATURE_RELAY,
     IRX__FEATURE_WORK,
     IRX__FEATURE_GROUP,
     IRX__FEATURE_ROUTES,

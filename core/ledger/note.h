@@ -4,7 +4,8 @@
  *     high half   12 bits of mark, 8 of reason, 44 of Unix milliseconds
  *     low half    the predecessor's short id, 32 bits of mark
  *
- * A RELEASE notes only its reason. A CLAIM notes all three. No decision may depend on a note. */
+ * A CLAIM notes all three. A RELEASE notes its reason, and may have IRX__NOTE_PLANNED as the predecessor.
+ * No decision may depend on a note. */
 #ifndef IRX_LEDGER_NOTE_H
 #define IRX_LEDGER_NOTE_H
 
@@ -13,6 +14,9 @@
 #define IRX__NOTE_MARK_HIGH UINT64_C(0xfff)
 #define IRX__NOTE_MARK_LOW UINT32_C(0x5ecc35ed)
 #define IRX__NOTE_TIME_MASK ((UINT64_C(1) << 44) - 1)
+
+/* The leader came for one run, so no successor is expected. Earlier releases ignore this. */
+enum { IRX__NOTE_PLANNED = 1 };
 
 typedef struct irx__note {
     irx_succession_reason reason;

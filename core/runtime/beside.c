@@ -5,6 +5,7 @@
 #include "runtime/election.h"
 
 #include <stdio.h>
+#include <string.h>
 
 irx_election *irx__election_beside(irx_election *owner, const char *name, size_t part,
                                    irx__lease lease, irx_error *error)
@@ -41,6 +42,13 @@ irx_election *irx__election_beside(irx_election *owner, const char *name, size_t
     }
     IRX__QUEUE_APPEND(&owner->children, e);
     return e;
+}
+
+bool irx__election_is_beside(const irx_election *e, const irx_election *other)
+{
+    return e->class == other->class &&
+           strcmp(e->settings.namespace_name, other->settings.namespace_name) == 0 &&
+           memcmp(e->url.target, other->url.target, IRX_TARGET_MAX) == 0;
 }
 
 void irx__election_recast(irx_election *e, bool is_candidate, bool overtakes)

@@ -137,6 +137,7 @@ struct irx_election {
     irx_leader leader;
     irx__roster roster;
     irx_value *value;             /* null: none yet */
+    const char *observed_locks;   /* a monitor's JSON fields for the status page; may be null */
     irx__outbox outbox;           /* in part */
     irx__caught_up caught_up;     /* in part */
     irx__successions successions; /* in part */
@@ -262,6 +263,8 @@ int irx__enter(irx_election *election);
  * application knows. It ends with its owner at the latest. Null, with *error, where that fails. */
 irx_election *irx__election_beside(irx_election *owner, const char *name, size_t part,
                                    irx__lease lease, irx_error *error);
+/* From any thread: are both held in the same store and namespace? */
+bool irx__election_is_beside(const irx_election *election, const irx_election *other);
 /* Makes a stopped one a candidate or a hidden observer. */
 void irx__election_recast(irx_election *election, bool is_candidate, bool overtakes);
 /* Neither started nor about to be, as is a null one. Only the loop thread starts and stops it. */

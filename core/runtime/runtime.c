@@ -1,5 +1,5 @@
 /* The handles of this process: the first one starts the background thread, the last one ends it.
- * Decides nothing else. The thread itself never takes this lock, so that it may be joined
+ * Decides nothing else. The thread itself never waits for this lock, so that it may be joined
  * under it. */
 #include "base/error.h"
 #include "runtime/fork.h"

@@ -135,7 +135,10 @@ irx_id irx__succession_stamp(irx_election *e, const irx_op *op)
         const irx_succession_reason unled =
             op->leave ? IRX_SUCCESSION_STOPPED : IRX_SUCCESSION_RELEASED;
         const bool has_led = was_held_as(s, (irx_token){op->term, op->incarnation});
-        return irx__note_write((irx__note){.reason = has_led ? s->release : unled});
+        return irx__note_write((irx__note){
+            .reason = has_led ? s->release : unled,
+            .predecessor = atomic_load(&s->plans_vacancy) ? IRX__NOTE_PLANNED : 0,
+        });
     }
     const bool is_claim = op->kind == IRX_OP_CLAIM || op->kind == IRX_OP_CLAIM_IF_GONE;
     return is_claim ? stamp_claim(e, op) : op->successor;
@@ -250,6 +253,9 @@ const irx_result *irx__succession_look(irx_election *e, const irx_result *result
     if (!result->has_record) {
         return result;
     }
+    atomic_store(&s->is_vacancy_planned,
+                 irx_id_none(record->session) &&
+                     irx__note_read(record->successor).predecessor == IRX__NOTE_PLANNED);
     if (is_recorded(e) && e->active && !record->contested && record->term > 0) {
         if (irx_id_none(record->session)) {
             s->vacancy = explain_vacancy(e, record);

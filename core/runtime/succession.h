@@ -16,7 +16,9 @@ typedef struct irx__succession {
 } irx__succession;
 
 typedef struct irx__successions {
-    _Atomic bool is_label_wanted; /* of the last one's predecessor */
+    _Atomic bool is_label_wanted;    /* of the last one's predecessor */
+    _Atomic bool plans_vacancy;      /* this member's releases note IRX__NOTE_PLANNED */
+    _Atomic bool is_vacancy_planned; /* the record as last seen has that note */
 
     /* under the election's lock */
     irx__succession *list; /* oldest first */

@@ -201,6 +201,11 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once_request *request, uint64_
     return 0;
 }
 
+bool irx__ticks_has_calls(const irx__ticks *ticks)
+{
+    return ticks->call_count > 0;
+}
+
 irx__call *irx__call_find(const irx__ticks *ticks, uint64_t ticket)
 {
     irx__call *call = ticks->calls[ticket % IRX__TICK_BUCKETS];

@@ -256,6 +256,7 @@ typedef struct irx__tick_needs {
 /* Does whatever is possible now. To be called after any change of calls, pages or facts. */
 irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *facts);
 
+bool irx__ticks_has_calls(const irx__ticks *ticks);
 /* Would the end of the leadership of this term interrupt a run? */
 bool irx__ticks_has_run(const irx__ticks *ticks, uint64_t term);
 

@@ -1,17 +1,20 @@
 """`interrex check`, `problems()`, the metric and the command's page give one answer."""
 
 import contextlib
+import dataclasses
 import json
 import os
 import subprocess
 
+import pytest
 from private_servers import LIMIT, eventually, free_port
 
-from interrex import Election
+from interrex import Election, Partitions
+from interrex._jobs import methods
 from interrex.metrics import Collector
 
 from .command import PROGRAM, Place, clean_environment
-from .test_http import sidecar
+from .test_http import sidecar, states
 
 JOB = "it's $HOME; *"
 STOPPED = {"feed": 1, "isFailing": True, "isStopped": True}
@@ -112,3 +115,78 @@ def test_the_command_shows_the_work_of_others_once_it_is_asked(redis):
             assert page.process.wait(LIMIT) in (0, 143)
         assert leader.problems() == check(redis.url) == check(redis.url, "orders")
         assert Place(redis.url).ask("check", "order").returncode == 64
+
+
+def test_a_member_without_jobs_stops_reading_the_ledger(redis, monkeypatch):
+    def shown(election):
+        return [job["tick"] for job in json.loads(election._handle.state())["jobs"]]
+
+    def unread_seconds():
+        return int(redis.call("OBJECT", "IDLETIME", "interrex:{x.cron}"))
+
+    def run_tick(tick):
+        Place(redis.url).ask("run", "--links=off", "--tick", tick, "--", "false")
+
+    run_tick("1")
+    with Election("x", url=redis.url, links="off", candidate=False, timeout=1.5) as web:
+        with monkeypatch.context() as patch:
+            brief = dataclasses.replace(methods._READ_BRIEFLY, window=1)
+            patch.setattr(methods, "_READ_BRIEFLY", brief)
+            web.problems()
+            eventually(lambda: shown(web) == [] and unread_seconds() >= 3)
+        run_tick("2")
+        assert ("job-failed", "x") in named(web.problems())
+        assert shown(web) == [2]
+
+
+@pytest.mark.parametrize("store", ["redis", "local"])
+def test_a_process_without_the_feed_reports_it(store, request, tmp_path):
+    url = request.getfixturevalue(store).url if store == "redis" else f"local://{tmp_path}"
+    with member(url) as worker:
+        eventually(worker.is_leader)
+        with sidecar(Place(url), "--links=off") as web, member(url, "x.feed.orders") as feed:
+            eventually(feed.is_leader)
+            feed.publish({**STOPPED, "lastError": {"message": "a gap", "at": 1}})
+            eventually(lambda: "feed-stopped: orders" in web.ask("/healthz")[1])
+            assert "a gap" in worker.problems()[0].message
+            feed.publish({"feed": 1})
+            assert worker.problems() == []
+            eventually(lambda: "orders" not in web.ask("/healthz")[1])
+
+
+def test_a_group_reports_its_keys_and_the_jobs_of_its_partitions(redis):
+    options = {"url": redis.url, "links": "off", "heartbeat": 0.2, "timeout": 30}
+    with Partitions("x", partitions=["eu"], **options) as group:
+        eventually(lambda: group.owns("eu"))
+        fail_once(group.election("eu"), "export")
+        group._handle.note_keys(5, 1)
+        eventually(
+            lambda: named(group.problems()) == [("work-failing", "x"), ("job-failed", "x/eu")]
+        )
+        eventually(lambda: check(redis.url) == group.problems())
+        assert group.problems()[1].remedy == f"interrex check --name x/eu --url {redis.url}"
+        assert "job-failed: export" in Place(redis.url, "x/eu").ask("check").stdout
+        group.election("eu").run_once("export", 2, lambda _: None)
+        group._handle.note_keys(6, 0)
+        eventually(lambda: check(redis.url) == [])
+
+
+def test_nobody_needs_to_lead_between_the_ticks_of_the_command(redis):
+    assert Place(redis.url).ask("run", "--links=off", "--tick", "1", "--", "true").returncode == 0
+    assert check(redis.url) == []
+
+
+def test_the_page_of_the_command_shows_the_locks_of_others(redis):
+    def locks():
+        with page.connect() as stream, stream.makefile() as lines:
+            stream.sendall(b"GET /events HTTP/1.1\r\n\r\n")
+            (state,) = states(next(line for line in lines if line.startswith("data:")) + "\n")
+        return [(lock["key"], bool(lock["since"])) for lock in state["locks"]]
+
+    with (
+        member(redis.url) as holder,
+        sidecar(Place(redis.url), "--candidate=false", "--links=off") as page,
+    ):
+        with holder.lock(JOB):
+            eventually(lambda: locks() == [(JOB, True)])
+        eventually(lambda: locks() == [])

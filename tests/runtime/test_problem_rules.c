@@ -285,6 +285,42 @@ static void notes_stay_within_their_room(void **state)
     assert_string_equal(verdict(), "none");
 }
 
+static void between_ticks_only_the_jobs_are_judged(void **state)
+{
+    (void)state;
+    const irx__tick_record r = daily(IRX_JOB_INTERRUPTED);
+    facts.leaderless_ms = T;
+    facts.is_between_ticks = true;
+    assert_string_equal(election_at(60000), "none");
+    assert_string_equal(job_at(60000, &r), "job-failed");
+}
+
+static const char *relayed(irx__problem_kind kind, const char *name, const char *own_feed)
+{
+    irx__row_notes notes = {0};
+    irx__row_notes_add(&notes, irx__relayed_kind(kind), name, T);
+    irx__judge_note(&list, at(0), "web-1", notes.items);
+    irx__drop_relayed_feed(&list, own_feed);
+    return verdict();
+}
+
+static void a_relayed_problem_yields_to_the_feed_itself(void **state)
+{
+    (void)state;
+    for (irx__problem_kind kind = IRX__PROBLEM_FEED_STOPPED; kind <= IRX__PROBLEM_JOB_MISSED;
+         kind++) {
+        assert_string_equal(relayed(kind, "f", "f2"), irx__problem_kind_text(kind));
+    }
+    assert_string_equal(relayed(IRX__PROBLEM_FEED_HUNG, "f", "f"), "none");
+    assert_string_equal(relayed(IRX__PROBLEM_FEED_HUNG, "f", "g"), "feed-hung");
+    assert_string_equal(remedy, "interrex check" PLACE " f");
+    char cut[IRX__NOTE_NAME_MAX + 9] = "";
+    memset(cut, 'f', sizeof cut - 1);
+    assert_string_equal(relayed(IRX__PROBLEM_FEED_HUNG, cut, cut), "none");
+    assert_string_equal(relayed(IRX__PROBLEM_FEED_HUNG, cut, "f"), "feed-hung");
+    assert_string_equal(remedy, "interrex check" PLACE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -299,6 +335,8 @@ int main(void)
         cmocka_unit_test_setup(a_remedy_quotes_names_and_has_no_credentials, reset),
         cmocka_unit_test_setup(notes_outlast_a_restart_and_ignore_a_deploy, reset),
         cmocka_unit_test_setup(notes_stay_within_their_room, reset),
+        cmocka_unit_test_setup(between_ticks_only_the_jobs_are_judged, reset),
+        cmocka_unit_test_setup(a_relayed_problem_yields_to_the_feed_itself, reset),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -343,7 +343,7 @@ class Election extends EventEmitter {
   }
 
   problems() {
-    return readProblems(this.#handle, () => this.#jobs.read());
+    return readProblems(this.#handle, (window) => this.#jobs.read(window));
   }
 
   [PROBLEMS]() {

@@ -174,8 +174,9 @@ class Jobs {
     return JSON.parse(this.#handle.jobs());
   }
 
-  read() {
-    return this.#ask({ mode: 'read', grace: LEDGER_GRACE_MS });
+  /** @param {number} window - for how many milliseconds to follow the ledger; 0: from now on */
+  read(window = 0) {
+    return this.#ask({ mode: 'read', grace: LEDGER_GRACE_MS, window });
   }
 
   /** @param {'reset' | 'pause' | 'resume' | 'abort'} mode @param {string} job @param {{ until?: unknown }} [options] */

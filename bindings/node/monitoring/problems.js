@@ -9,15 +9,18 @@ const { hasCode } = require('../common/error.js');
 /** The method of an election or a group that returns knownProblems() for a health check. */
 const PROBLEMS = Symbol.for('interrex.problems');
 
+/** Longer than a monitor's interval, so that its calls share one reading of the ledger. */
+const FOLLOW_MS = 300_000;
+
 /** It asks the store nothing. @param {Handle} handle @returns {Problem[]} */
 const knownProblems = (handle, { showsUrl = true } = {}) =>
   JSON.parse(handle.problems(showsUrl) || '[]');
 
-/** @param {Handle} handle @param {() => Promise<unknown>} readLedger */
+/** @param {Handle} handle @param {(window: number) => Promise<unknown>} readLedger */
 async function readProblems(handle, readLedger) {
   const isCutOff = () => knownProblems(handle)[0]?.kind === 'store-unreachable';
   try {
-    if (!isCutOff()) await readLedger();
+    if (!isCutOff()) await readLedger(FOLLOW_MS);
   } catch (error) {
     // A backend without a ledger has no jobs.
     if (!hasCode(error, 'UNSUPPORTED') && !isCutOff()) throw error;

@@ -21,26 +21,19 @@ static const char *name_of(const irx_election *e, const irx_election *parent)
         return infix ? infix + strlen(IRX__FEED_INFIX) : NULL;
     }
     const char *name = irx__feed_name_in(e->settings.name, parent->settings.name);
-    const bool is_beside =
-        name && e->class == parent->class &&
-        strcmp(e->settings.namespace_name, parent->settings.namespace_name) == 0 &&
-        memcmp(e->url.target, parent->url.target, IRX_TARGET_MAX) == 0;
-    return is_beside ? name : NULL;
+    return name && irx__election_is_beside(e, parent) ? name : NULL;
 }
 
 void irx__feeds_each(const irx_election *parent,
                      void (*visit)(void *argument, irx_election *election, const char *name),
                      void *argument)
 {
-    irx__runtime *runtime = &irx__runtime_state;
-    pthread_mutex_lock(&runtime->lock);
-    for (irx_election *e = runtime->handles; e; e = e->next_handle) {
+    for (irx_election *e = irx__runtime_state.handles; e; e = e->next_handle) {
         const char *name = name_of(e, parent);
         if (name) {
             visit(argument, e, name);
         }
     }
-    pthread_mutex_unlock(&runtime->lock);
 }
 
 static bool has(const feed *all, size_t count, const char *name)

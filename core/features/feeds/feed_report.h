@@ -75,7 +75,7 @@ void irx__feed_report_print(FILE *to, const char *name, const irx_leader *owner,
 /* feed_list.c: a JSON array of up to `most` of the election's feeds that run in this process, failing
  * ones first; returns how many there are in all. */
 size_t irx__feeds_print(FILE *to, const irx_election *parent, size_t most);
-/* Visits the handles of those feeds, under the runtime's lock. A feed can have several. */
+/* Visits the handles of those feeds. A feed can have several. The caller holds the runtime's lock. */
 void irx__feeds_each(const irx_election *parent,
                      void (*visit)(void *argument, irx_election *election, const char *name),
                      void *argument);

@@ -119,7 +119,10 @@ int irx_election_once_request(irx_election *e, const irx_once_request *given, ui
     if (ticket) {
         *ticket = number;
     }
+    const bool is_limited = request.once.mode == IRX_ONCE_READ && request.once.window > 0;
+    const int64_t follow_ms = is_limited ? request.once.window : INT64_MAX;
     pthread_mutex_lock(&jobs->lock);
+    jobs->follow_ms = follow_ms > jobs->follow_ms ? follow_ms : jobs->follow_ms;
     failed = irx__ticks_begin(jobs->ticks, &request, number, told, irx__clock_boot_ns() / 1000000,
                               error);
     pthread_mutex_unlock(&jobs->lock);
@@ -261,7 +264,9 @@ uint64_t irx__jobs_each(irx_election *e, irx__tick_visit *visit, void *argument)
         return 0;
     }
     pthread_mutex_lock(&jobs->lock);
-    irx__ticks_each(jobs->ticks, visit, argument);
+    if (!jobs->is_outdated) {
+        irx__ticks_each(jobs->ticks, visit, argument);
+    }
     const uint64_t missed = irx__ticks_missed(jobs->ticks);
     pthread_mutex_unlock(&jobs->lock);
     return missed;

@@ -127,6 +127,7 @@ void irx__jobs_ask_once(irx_election *e, bool has_deadline)
     irx__jobs *jobs = irx__feature_open(e, IRX__FEATURE_JOBS);
     if (jobs) {
         atomic_store(&jobs->asks_once, true);
+        atomic_store(&e->successions.plans_vacancy, true);
         atomic_store(&jobs->has_deadline, has_deadline);
     }
 }
@@ -217,6 +218,23 @@ static irx__page_role role_for(const irx__tick_facts *facts, const irx__tick_nee
     return facts->is_stopping ? IRX__PAGE_IDLE : IRX__PAGE_WATCH;
 }
 
+/* Whether a member that only read the ledger has stopped asking. A voter stores the pages for the others,
+ * and only the pages can show the end of a conflict. */
+static bool is_unwanted(irx__jobs *jobs, int64_t now_ms)
+{
+    if (jobs->follow_ms == 0 || jobs->follow_ms == INT64_MAX || jobs->owner->class->has_voters) {
+        return false;
+    }
+    if (irx__ticks_has_calls(jobs->ticks) || jobs->takeover.conflict.code) {
+        jobs->requested_ms = now_ms;
+    }
+    const int64_t until_ms = jobs->requested_ms + jobs->follow_ms;
+    if (now_ms < until_ms && until_ms < IRX_NEVER / 1000000) {
+        irx__feature_wake_by(jobs->owner, until_ms * 1000000);
+    }
+    return now_ms >= until_ms;
+}
+
 static void set_work(irx__jobs *jobs, bool works)
 {
     irx_election *e = jobs->owner;
@@ -282,6 +300,8 @@ static void advance(void *state)
         irx__ticks_lock_changed(jobs->ticks, cookie);
     }
     const irx__tick_facts facts = facts_of(jobs);
+    const bool is_idle = is_unwanted(jobs, facts.now_ms);
+    jobs->is_outdated = is_idle || (jobs->is_outdated && !irx__pages_are_read(&jobs->pages));
     const uint64_t losses = irx__ticks_losses(jobs->ticks);
     irx__tick_needs needs = irx__ticks_advance(jobs->ticks, &facts);
     const bool has_lost_data = irx__ticks_losses(jobs->ticks) != losses;
@@ -308,8 +328,8 @@ static void advance(void *state)
         end_leadership(e, &facts);
     }
     irx__job_takeover_seek(e, &jobs->takeover, &facts, &needs);
-    const bool is_steered =
-        irx__pages_steer(e, &jobs->pages, needs.pages, role_for(&facts, &needs));
+    const bool is_steered = irx__pages_steer(e, &jobs->pages, needs.pages,
+                                             is_idle ? IRX__PAGE_IDLE : role_for(&facts, &needs));
     set_work(jobs,
              facts.holds && (needs.is_busy || irx__pages_act_as(&jobs->pages, IRX__PAGE_OWN)));
     pass_reports_on(jobs, facts.is_stopping && !facts.holds);

@@ -22,6 +22,9 @@ struct irx__jobs {
     pthread_mutex_t lock;
     irx__ticks *ticks;       /* under the lock */
     uint64_t resigning_term; /* likewise: it is given up once it has no run; 0: none */
+    /* Likewise: how long the ledger is followed after a request. 0: none was made; INT64_MAX: for ever. */
+    int64_t follow_ms;
+    bool is_outdated; /* likewise: it was not followed for a while, so it is not shown */
 
     /* the loop thread's own */
     irx__pages pages;
@@ -30,6 +33,7 @@ struct irx__jobs {
     bool works;              /* it counts as one piece of leader work */
     int64_t silent_since_ns; /* of the last leader that was seen to miss a renewal */
     bool reads_locks;        /* the locks of its runs are yet to be read */
+    int64_t requested_ms;    /* when a request was last under way */
     int64_t ask_at_ms;
     size_t handovers; /* for earlier ticks */
     irx__job_takeover takeover;

@@ -131,6 +131,16 @@ bool irx__pages_act_as(const irx__pages *pages, irx__page_role role)
     return false;
 }
 
+bool irx__pages_are_read(const irx__pages *pages)
+{
+    for (size_t i = 0; i < pages->count; i++) {
+        if (!pages->elections[i]->started) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void irx__pages_ask(const irx__pages *pages)
 {
     for (size_t i = 0; i < pages->count; i++) {

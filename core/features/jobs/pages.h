@@ -24,6 +24,8 @@ typedef struct irx__pages {
 bool irx__pages_steer(irx_election *owner, irx__pages *pages, size_t count, irx__page_role role);
 /* Does any page still take part in this role? */
 bool irx__pages_act_as(const irx__pages *pages, irx__page_role role);
+/* Has the store answered for each open page since its start? */
+bool irx__pages_are_read(const irx__pages *pages);
 /* Takes the pages' events: outcomes of writes go to `ticks`, and requests to the owner's application. */
 void irx__pages_listen(irx_election *owner, irx__pages *pages, irx__ticks *ticks);
 irx__page_view irx__pages_look(const irx__pages *pages, size_t index);

@@ -83,7 +83,8 @@ static void judge_interruption(const job *j)
     const irx__problem_facts *facts = j->facts;
     const int64_t ended_ms = record->at_ms + (record->duration_ms > 0 ? record->duration_ms : 0);
     const int64_t from_ms = ended_ms > facts->elected_ms ? ended_ms : facts->elected_ms;
-    if (record->outcome == IRX_JOB_INTERRUPTED && facts->leaderless_ms == 0 &&
+    if (record->outcome == IRX_JOB_INTERRUPTED &&
+        (facts->leaderless_ms == 0 || facts->is_between_ticks) &&
         facts->now_ms - from_ms >= IRX__INTERRUPTED_MS && !was_run_manually(j, record->at_ms)) {
         add_undone(j, IRX__PROBLEM_JOB_FAILED, ended_ms, record->tick, "did not finish the tick",
                    "its instance stopped or lost the leadership");

@@ -50,7 +50,7 @@ void irx__problems_add(irx__problems *list, irx__problem_kind kind, const char *
     va_start(arguments, format);
     vsnprintf(message, sizeof message, format, arguments);
     va_end(arguments);
-    const irx__problem problem = {kind, since_ms, strdup(name), strdup(message), remedy};
+    const irx__problem problem = {kind, since_ms, strdup(name), strdup(message), remedy, false};
     if (!problem.name || !problem.message || !remedy || !make_room(list)) {
         free_texts(&problem);
         list->is_out_of_memory = true;
@@ -60,6 +60,12 @@ void irx__problems_add(irx__problems *list, irx__problem_kind kind, const char *
     irx__make_printable(problem.message);
     irx__make_printable(remedy);
     list->items[list->count++] = problem;
+}
+
+void irx__problems_remove(irx__problems *list, size_t index)
+{
+    free_texts(&list->items[index]);
+    list->items[index] = list->items[--list->count];
 }
 
 typedef struct subject {

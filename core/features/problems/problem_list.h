@@ -39,6 +39,7 @@ typedef struct irx__problem {
     char *name; /* of the job, feed or supervised work, or else of the election */
     char *message;
     char *remedy;
+    bool is_relayed_feed;
 } irx__problem;
 
 /* All zero is an empty list. */
@@ -55,6 +56,8 @@ const char *irx__problem_kind_text(irx__problem_kind kind);
 void irx__problems_add(irx__problems *list, irx__problem_kind kind, const char *name,
                        int64_t since_ms, char *remedy, const char *format, ...)
     __attribute__((format(printf, 6, 7)));
+/* The last problem takes its place. */
+void irx__problems_remove(irx__problems *list, size_t index);
 /* Sorts by kind and name, and keeps the oldest problem of each such pair. */
 void irx__problems_sort(irx__problems *list);
 /* The list must be sorted. */

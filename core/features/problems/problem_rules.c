@@ -44,7 +44,7 @@ void irx__judge_election(irx__problems *list, const irx__problem_facts *facts)
         irx__add_unreachable(list, facts);
         return;
     }
-    const int64_t since_ms = vacant_since(list, facts);
+    const int64_t since_ms = facts->is_between_ticks ? 0 : vacant_since(list, facts);
     if (since_ms > 0) {
         irx__problems_add(list, IRX__PROBLEM_NO_LEADER, facts->place.name, since_ms,
                           IRX__REMEDY(&facts->place, "members"),
@@ -85,7 +85,7 @@ void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const
                           "The store has lost data of this election, so work may have run twice. "
                           "The command checks the store's settings.");
         break;
-    default: break; /* of a later release */
+    default: irx__judge_relayed(list, facts, note); break;
     }
 }
 

@@ -60,6 +60,7 @@ typedef struct irx__problem_facts {
     int64_t leaderless_ms; /* since when this member has known no leader */
     int64_t renewed_ms;    /* the record's last renewal */
     int64_t elected_ms;    /* when the present leadership began */
+    bool is_between_ticks; /* the last leader came for one tick, and has left */
 } irx__problem_facts;
 
 /* Whether all else that the member knows is too old to be judged. */
@@ -78,5 +79,12 @@ void irx__judge_feed(irx__problems *list, const irx__problem_facts *facts, const
 /* job_problems.c */
 void irx__judge_job(irx__problems *list, const irx__problem_facts *facts, const char *name,
                     const irx__tick_record *record);
+
+/* relayed_problems.c. The kind of the note that relays a problem of a feed, a partition's job or a key. */
+uint8_t irx__relayed_kind(irx__problem_kind kind);
+void irx__judge_relayed(irx__problems *list, const irx__problem_facts *facts,
+                        const irx__row_note *note);
+/* For a feed that this process follows, and so knows sooner and in more detail. */
+void irx__drop_relayed_feed(irx__problems *list, const char *feed);
 
 #endif

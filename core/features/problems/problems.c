@@ -9,6 +9,7 @@
 #include "features/work/declared_work.h"
 #include "medium/seat.h"
 #include "os/clock.h"
+#include "runtime/fork.h"
 
 #include <string.h>
 
@@ -34,6 +35,7 @@ static bool read_facts(survey *s, irx_election *e)
         .unanswered_ms = atomic_load(&e->onsets.unanswered_ms),
         .leaderless_ms = atomic_load(&e->onsets.leaderless_ms),
         .renewed_ms = atomic_load(&e->onsets.renewed_ms),
+        .is_between_ticks = atomic_load(&e->successions.is_vacancy_planned),
     };
     pthread_mutex_lock(&e->lock);
     if (e->successions.count > 0) {
@@ -55,6 +57,13 @@ static void add_feed(void *argument, irx_election *e, const char *name)
         irx__judge_feed(&s->list, &s->facts, name, &report);
     }
     irx__feed_report_free(&report);
+}
+
+static void drop_relayed(void *list, irx_election *e, const char *name)
+{
+    if (irx__snapshot_read(&e->snapshot).role != IRX_ROLE_STOPPED) {
+        irx__drop_relayed_feed(list, name);
+    }
 }
 
 static void add_job(void *argument, const char *job, const irx__tick_record *record)
@@ -136,7 +145,10 @@ irx__problems irx__problems_of(irx_election *e, bool shows_url)
     survey s = {.shows_url = shows_url};
     add_election(&s, e);
     if (!irx__is_cut_off(&s.facts)) {
+        pthread_mutex_lock(&irx__runtime_state.lock);
+        irx__feeds_each(e, drop_relayed, &s.list);
         irx__feeds_each(e, add_feed, &s);
+        pthread_mutex_unlock(&irx__runtime_state.lock);
     }
     irx__problems_sort(&s.list);
     return s.list;
@@ -150,6 +162,20 @@ irx__problems irx__problems_of_handle(irx_election *e)
         add_feed(&s, e, infix + strlen(IRX__FEED_INFIX));
     } else {
         add_election(&s, e);
+    }
+    if (!infix && s.list.count > 0) {
+        irx__feeds_each(e, drop_relayed, &s.list);
+    }
+    return s.list;
+}
+
+/* A partition that has just returned to this member still has the ledger of its last stay. */
+irx__problems irx__problems_of_partition(irx_election *e)
+{
+    survey s = {0};
+    if (irx__holds(e, NULL) && read_facts(&s, e) &&
+        s.facts.now_ms - s.facts.elected_ms >= IRX__HANDOVER_MS) {
+        irx__jobs_each(e, add_job, &s);
     }
     return s.list;
 }

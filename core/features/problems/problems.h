@@ -10,7 +10,9 @@
 irx__command_place irx__command_place_of(const irx__settings *settings, const char *url);
 /* The sorted list, with the feeds that this process runs or observes. To be freed. */
 irx__problems irx__problems_of(irx_election *election, bool shows_url);
-/* Only those of this handle, which may be a feed's. The caller may hold the runtime's lock. */
+/* Only those of this handle, which may be a feed's. The caller holds the runtime's lock. */
 irx__problems irx__problems_of_handle(irx_election *election);
+/* Those of a partition's jobs, if this handle owns it. */
+irx__problems irx__problems_of_partition(irx_election *election);
 
 #endif

@@ -65,6 +65,20 @@ static bool has_problem(const void *problems, const char *job)
     return irx__problems_name_job(problems, job);
 }
 
+static void write_locks(FILE *to, irx_election *e)
+{
+    pthread_mutex_lock(&e->lock);
+    const bool are_observed = e->observed_locks;
+    if (are_observed) {
+        fprintf(to, ",\"locksOfAll\":true,%s", e->observed_locks);
+    }
+    pthread_mutex_unlock(&e->lock);
+    if (!are_observed) {
+        fputs(",\"locks\":", to);
+        fprintf(to, ",\"lockCount\":%zu", irx__locks_print(to, e, LOCKS_MAX));
+    }
+}
+
 static void write_state(FILE *to, const state *s)
 {
     const irx_status *status = &s->status;
@@ -106,8 +120,7 @@ static void write_state(FILE *to, const state *s)
     irx__problems_print(to, &s->problems, PROBLEMS_MAX);
     fputs(",\"feeds\":", to);
     fprintf(to, ",\"feedCount\":%zu", irx__feeds_print(to, s->election, FEEDS_MAX));
-    fputs(",\"locks\":", to);
-    fprintf(to, ",\"lockCount\":%zu", irx__locks_print(to, s->election, LOCKS_MAX));
+    write_locks(to, s->election);
     const irx__job_choice jobs = {JOBS_MAX, has_problem, &s->problems};
     fputs(",\"jobs\":", to);
     fprintf(to, ",\"jobCount\":%zu,\"partitions\":",

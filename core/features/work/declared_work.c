@@ -34,8 +34,9 @@ typedef struct irx__declared_work {
     irx__row_notes due_notes;
 
     /* the loop thread's own */
-    irx__work_list declared; /* as of its last leadership */
-    irx__work_list listed;   /* that, and the notes */
+    irx__work_list declared;       /* as of its last leadership */
+    irx__work_list listed;         /* that, and the notes */
+    const irx__row_notes *relayed; /* may be null */
     char noted_lacking[NAME_SHOWN_MAX + 1];
     uint64_t led_term;
     int64_t list_at_ms;
@@ -161,6 +162,22 @@ void irx__declared_work_notes(const irx_election *e, irx__row_notes *notes)
 {
     const declared_work *work = irx__feature_state(e, IRX__FEATURE_WORK);
     *notes = work ? work->due_notes : (irx__row_notes){0};
+}
+
+void irx__declared_work_relay(irx_election *e, const irx__row_notes *notes)
+{
+    declared_work *work = irx__feature_open(e, IRX__FEATURE_WORK);
+    if (work) {
+        work->relayed = notes;
+    }
+}
+
+static void add_relayed(declared_work *work)
+{
+    for (size_t i = 0; work->relayed && i < work->relayed->count; i++) {
+        const irx__row_note *note = &work->relayed->items[i];
+        irx__row_notes_add(&work->due_notes, note->kind, note->name, note->since_ms);
+    }
 }
 
 /* A loss is over as soon as it is seen, and its note stays for a while. */
@@ -296,6 +313,7 @@ static void advance(void *state)
     }
     const bool reads = compare(e, work, now_ms);
     const int64_t notes_ms = irx__row_notes_advance(&work->notes, &facts, &work->due_notes);
+    add_relayed(work);
     const bool writes = !is_new_leader && e->wanted && update_list(work);
     pthread_mutex_unlock(&e->lock);
 

@@ -12,5 +12,7 @@ void irx__declared_work_conflict(irx_election *election, irx_error *error);
 void irx__declared_work_notes(const irx_election *election, irx__row_notes *notes);
 /* Any thread: as irx__row_notes_set. IRX_ENOMEM. */
 int irx__declared_work_note(irx_election *election, uint8_t kind, const char *name, bool begins);
+/* On the loop thread, before this feature's step: the row also gets these notes, which are not copied. */
+void irx__declared_work_relay(irx_election *election, const irx__row_notes *notes);
 
 #endif

@@ -19,6 +19,28 @@ static void set_name(irx__row_note *note, const char *name)
     note->name[length] = '\0';
 }
 
+const irx__row_note *irx__row_notes_find(const irx__row_notes *notes, uint8_t kind,
+                                         const char *name)
+{
+    irx__row_note wanted;
+    set_name(&wanted, name);
+    for (const irx__row_note *note = notes->items; note < notes->items + notes->count; note++) {
+        if (note->kind == kind && strcmp(note->name, wanted.name) == 0) {
+            return note;
+        }
+    }
+    return NULL;
+}
+
+void irx__row_notes_add(irx__row_notes *notes, uint8_t kind, const char *name, int64_t since_ms)
+{
+    if (notes->count < IRX__NOTES_MAX && !irx__row_notes_find(notes, kind, name)) {
+        irx__row_note *note = &notes->items[notes->count++];
+        *note = (irx__row_note){.kind = kind, .since_ms = since_ms};
+        set_name(note, name);
+    }
+}
+
 void irx__row_notes_set(irx__row_notes *notes, uint8_t kind, const char *name, bool begins,
                         const irx__note_facts *facts)
 {

@@ -7,6 +7,7 @@
 
 /* The values are stored. */
 enum { IRX__NOTE_FAILING = 1, IRX__NOTE_LACKING, IRX__NOTE_CONFLICT, IRX__NOTE_LOSS };
+enum { IRX__NOTE_FIRST_RELAYED = 16 }; /* from here on, relayed_problems.c defines them */
 
 enum {
     IRX__NOTES_MAX = 8,
@@ -39,6 +40,14 @@ typedef struct irx__note_facts {
     int64_t wall_ms;
     uint64_t term; /* of this member's leadership; 0: none */
 } irx__note_facts;
+
+/* These two cut the name. Null if there is no such note. */
+const irx__row_note *irx__row_notes_find(const irx__row_notes *notes, uint8_t kind,
+                                         const char *name);
+/* Adds an untimed note, unless the table has it or is full. */
+void irx__row_notes_add(irx__row_notes *notes, uint8_t kind, const char *name, int64_t since_ms);
+/* A name is cut between characters, so a shorter one is whole. */
+enum { IRX__NOTE_NAME_CUT_LEAST = IRX__NOTE_NAME_MAX - 3 };
 
 /* Begins or ends one cause of a note. The name is cut, and a full table takes no further note. */
 void irx__row_notes_set(irx__row_notes *notes, uint8_t kind, const char *name, bool begins,

@@ -38,6 +38,8 @@ _Watch = Callable[[Call], contextlib.AbstractContextManager[object]]
 _NO_LOOP = "run_once can't await a coroutine here: use interrex.aio"
 _LEDGER_GRACE_S = 30.0
 _READ = Once("", mode=Mode.READ, grace=_LEDGER_GRACE_S)
+# It follows the ledger for longer than a monitor's interval, so that its calls share one reading.
+_READ_BRIEFLY = Once("", mode=Mode.READ, grace=_LEDGER_GRACE_S, window=300_000)
 
 
 def check_function(fn: object, caller: str = "run_once") -> None:
@@ -160,7 +162,7 @@ class ThreadJobs(_Jobs):
         life = self._wait.life
         try:
             if not is_cut_off(life.handle):
-                self._wait.request(Call(life, _READ).request, None)
+                self._wait.request(Call(life, _READ_BRIEFLY).request, None)
         except InterrexError as error:
             if hides_problems(life.handle, error):
                 raise
@@ -290,7 +292,7 @@ class TaskJobs(_Jobs):
         life = self._wait.life
         try:
             if not is_cut_off(life.handle):
-                await self._wait.request(Call(life, _READ).request, None)
+                await self._wait.request(Call(life, _READ_BRIEFLY).request, None)
         except InterrexError as error:
             if hides_problems(life.handle, error):
                 raise

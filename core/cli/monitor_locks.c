@@ -4,6 +4,7 @@
 
 #include "base/written.h"
 #include "cli/lock_keys.h"
+#include "engine/session.h"
 #include "runtime/election.h"
 #include "runtime/state.h"
 
@@ -53,9 +54,17 @@ static char *print_held(const cli_observer *observers, const char *owner)
         irx_election *lock = at->election;
         irx_status status;
         irx_election_status(lock, &status);
-        if (!irx_id_none(status.leader.session) &&
-            (lock->class->kernel || irx__state_sees_life(lock))) {
-            const irx__lock_note note = irx__lock_note_read(lock, status.leader.session);
+        const irx_id holder = status.leader.session;
+        if (irx_id_none(holder)) {
+            continue;
+        }
+        const irx__lock_note note = irx__lock_note_read(lock, holder);
+        const bool lives = lock->class->kernel || irx__state_sees_life(lock);
+        if (!lives || (note.since_ms == 0 && irx__session_notes_locks(holder))) {
+            uint64_t ticket; /* by itself, an observer may read only once in a lease */
+            (void)irx_election_refresh_members(lock, &ticket);
+        }
+        if (lives) {
             fputs(count++ > 0 ? "," : "", to);
             irx__lock_print(to, cli_lock_key_of(lock->settings.name, owner, &note), &status.leader,
                             note.since_ms);

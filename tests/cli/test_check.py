@@ -122,7 +122,7 @@ def test_a_member_without_jobs_stops_reading_the_ledger(redis, monkeypatch):
         return [job["tick"] for job in json.loads(election._handle.state())["jobs"]]
 
     def unread_seconds():
-        return int(redis.call("OBJECT", "IDLETIME", "interrex:{x.cron}"))
+        return int(redis.call("OBJECT", "IDLETIME", "interrex:{x.cron}").removeprefix(":"))
 
     def run_tick(tick):
         Place(redis.url).ask("run", "--links=off", "--tick", tick, "--", "false")

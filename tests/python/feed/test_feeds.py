@@ -269,4 +269,4 @@ async def test_a_failure_reaches_on_error(queue, shared_redis, name):
     hook = {"on_error": lambda error, work: seen.append((type(error), work))}
     async with aio.Election(f"{name}-hook", url=shared_redis.url, timeout=30, **hook) as election:
         feed_queue(queue, election, Log(1, lambda _: 1 / 0).source, **{**QUICK, "name": "orders"})
-        await until(lambda: seen[:1], [(ZeroDivisionError, ("feed", "orders"))])
+        await until(lambda: seen[:1], [(ZeroDivisionError, ("feed", "orders", None))])

@@ -1,6 +1,7 @@
 """PostgreSQL as hosted services offer it, imitated on a private server. No service is contacted."""
 
 import json
+import os
 import pathlib
 import socket
 import subprocess
@@ -16,6 +17,7 @@ from interrex import ConfigError, Election, fence
 
 from .command import ROOT
 from .command import interrex as command
+from .test_lock_release import holding_process, release
 
 PATIENT = {"heartbeat": 10, "timeout": 300}
 PASSWORD = "p@ss=w@rd"
@@ -271,6 +273,18 @@ def test_a_lock_behind_a_transaction_pooler_is_not_released(pooler: str) -> None
     with Election("x", url=pooler, heartbeat=0.1, timeout=300) as member, member.lock("key"):
         asked = command("locks", "--name", "x", "--url", pooler, "--release", "key")
         assert (asked.returncode, "receives no messages" in asked.stderr) == (69, True)
+
+
+@pytest.mark.skipif(os.environ.get("INTERREX_TESTS") != "all", reason="it waits out a lease")
+@pytest.mark.parametrize(("mode", "lifetime"), [("transaction", 3600)])
+def test_stopping_the_named_process_frees_a_lock_behind_a_pooler(pooler: str) -> None:
+    with holding_process(pooler, timeout=8) as holder:
+        refusal = release(pooler).stderr
+        assert f":{holder.pid} receives no messages" in refusal
+        assert "stop that process" in refusal
+        holder.terminate()
+        with Election("x", url=pooler, links="off") as other, other.lock("key", timeout=60) as lock:
+            assert lock.check()
 
 
 @pytest.mark.parametrize(("mode", "lifetime"), [("transaction", 3600)])

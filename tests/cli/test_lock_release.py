@@ -16,7 +16,8 @@ from .command import Place
 PATIENT = {"heartbeat": 0.1, "timeout": 300, "links": "off"}
 HOLDS = """
 import sys, interrex
-with interrex.Election("x", url=sys.argv[1], timeout=2, links="off") as member, member.lock("key"):
+member = interrex.Election("x", url=sys.argv[1], timeout=int(sys.argv[2]), links="off")
+with member, member.lock("key"):
     print(flush=True)
     sys.stdin.read()
 """
@@ -32,9 +33,9 @@ def release(url, *words):
 
 
 @contextlib.contextmanager
-def holding_process(url):
+def holding_process(url, timeout=2):
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-    with subprocess.Popen([sys.executable, "-c", HOLDS, url], **pipes) as process:
+    with subprocess.Popen([sys.executable, "-c", HOLDS, url, str(timeout)], **pipes) as process:
         try:
             assert process.stdout.readline()
             yield process

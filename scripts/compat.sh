@@ -30,5 +30,5 @@ all)
     python -m compat.releases
     check "$@"
     ;;
-*) check --ignore-glob 'tests/compat/test_mixed*.py' "$@" ;;
+*) check --ignore-glob 'tests/compat/test_mixed*.py' -m 'not long' "$@" ;;
 esac

@@ -19,21 +19,6 @@ PRODUCT = [
     *(f"build/{name}" for name in ("Release", "interrex", "libinterrex.a")),
 ]
 ALIAS = "import importlib, sys\nsys.modules[__name__] = importlib.import_module({!r})\n"
-# For names that have left a module or a package that still exists.
-FORWARD = """
-import typing as _typing
-if not _typing.TYPE_CHECKING:
-    def __getattr__(name):
-        if name not in {!r}:
-            raise AttributeError(name)
-        return getattr(__import__({!r}, fromlist=[name]), name)
-"""
-MOVED_NAMES = {
-    "_absent/__init__.py": (["FORKED", "options", "trim"], "interrex._absent.extension"),
-    "_once.py": (["Once"], "interrex._jobs.once"),
-    "_queue/__init__.py": (["EventQueue"], "interrex._member.event_queue"),
-}
-DELETED_SCRIPTS = ["bindings/node/partitions/once.js"]
 
 
 def moved_modules(pattern):
@@ -60,11 +45,6 @@ def add_aliases(tree):
         if not (tree / old).exists():
             (tree / old).parent.mkdir(exist_ok=True)
             (tree / old).write_text(f"module.exports = require('{tree / new}');\n")
-    for name in DELETED_SCRIPTS:
-        (tree / name).touch()
-    for name, target in MOVED_NAMES.items():
-        with (tree / PACKAGE / name).open("a") as file:
-            file.write(FORWARD.format(*target))
 
 
 def lay_out(tree):

@@ -14,11 +14,13 @@ BUILDS = ROOT / "build/releases"
 FIRST = "f63d5f5"
 WITH_GROUPS = "532043b"
 WITH_LOCKS = "70fa42d"  # and with calls, pauses, manual runs and succession notes
+WITH_FEEDS = "8bb99ec"  # and with steady leases, job histories and lists of supervised work
 COMMITS = {
     FIRST: "f63d5f5131d36bc549a2784df580741f8988f54f",
     "504ac8a": "504ac8aedca565cb498a302584015b1696fd4588",
     WITH_GROUPS: "532043bed26b1fd9c42fcea35c8e7d21bd980092",
     WITH_LOCKS: "70fa42d0bc2bd2672e60b69d8d626bf51918d969",
+    WITH_FEEDS: "8bb99ec4bcd56249c9a2e7049d7f3a7e0ee2c631",
 }
 RELEASES = list(COMMITS)
 

@@ -7,7 +7,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from . import listings, operators, stored_jobs_and_groups
+from . import listings, operators, stored_jobs_and_groups, workers
 from .processes import PROGRAMS, Member, ask, leader_of, until
 from .releases import COMMITS, FIRST, HERE, RELEASES, WITH_GROUPS, environment, run
 from .stores import STORES, Postgres, Redis, RedisMajority, backends
@@ -130,6 +130,8 @@ def main(tree):
         writers |= stored_jobs_and_groups.WRITERS
     if release in operators.SINCE_LOCKS:
         writers |= operators.WRITERS
+    if release in workers.SINCE_FEEDS:
+        writers |= workers.WRITERS
     for name, (writer, kind) in (writers | ({} if release == FIRST else INTEGRATIONS)).items():
         file = HERE / f"stored/{release}/{name}.json"
         if file.exists():  # identifiers are random, so a rewrite would only add noise

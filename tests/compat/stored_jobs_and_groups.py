@@ -64,9 +64,12 @@ def group(tree, store):
     importers.freeze("a", "b")
     data = store.dump()
     importers.signal(signal.SIGKILL, "a", "b")
+    # A write that was under way may have arrived after the dump.
+    copy = type(store)(store.stack, store.directory / "copy")
+    copy.load(data)
     checkpoints = {}
     for name in PARTITIONS:
-        reader = Member(store, tree, "reader", name=f"imports/{name}", hidden=True, candidate=False)
+        reader = Member(copy, tree, "reader", name=f"imports/{name}", hidden=True, candidate=False)
         state = reader.until(lambda state: state["version"])
         checkpoints[name] = {"offset": state["value"], "term": state["version"][0]}
     return {"data": data, "checkpoints": checkpoints, "partitionsOfKeys": partitions_of_keys(tree)}

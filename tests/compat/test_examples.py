@@ -112,7 +112,7 @@ def test_the_nest_demos_turn_an_event_into_a_job(stack, tmp_path):
             "worker": ["node", demo / "src/worker.js"],
             "reporter": [sys.executable, demo / "reporter.py"],
         }
-        shared = {"DEMO_PORT": store.server.port, "DEMO_REPORT": report}
+        shared = {"DEMO_PORT": store.server.port, "DEMO_REPORT": report, "DEMO_FEED": "events"}
         programs = [
             Program(
                 stack,

@@ -4,6 +4,7 @@ import sys
 
 import pytest
 
+from .operators import SINCE_LOCKS
 from .processes import LIMIT, PROGRAMS, Program
 from .releases import BUILDS, RELEASES, ROOT
 from .stores import Redis
@@ -67,8 +68,9 @@ def test_handovers_both_ways_double_no_tick(release, kind, ending, joins, stack,
 
 
 @pytest.mark.parametrize("kind", ["celery-in-a-zone", "cron-catch-up"])
-def test_a_tick_in_the_gap_of_an_upgrade_or_a_rollback_is_made_up(kind, stack, tmp_path):
-    store, old = Redis(stack, tmp_path), BUILDS / RELEASES[-1]
+@pytest.mark.parametrize("release", SINCE_LOCKS)
+def test_a_tick_in_the_gap_of_an_upgrade_or_a_rollback_is_made_up(release, kind, stack, tmp_path):
+    store, old = Redis(stack, tmp_path), BUILDS / release
     for day, tree in enumerate([old, ROOT, old], 1):
         noon = f"2020-06-{day:02}T12:00:00+00:00"
         leader = Scheduler(store, kind, tree, noon)

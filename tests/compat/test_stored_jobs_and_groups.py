@@ -37,7 +37,9 @@ def test_a_job_ledger_keeps_its_records_and_repeats_only_the_retry(restore):
     assert new["again"] == dict.fromkeys(old["jobs"]) | {"retried": 2}
     assert new["following"] == [1] * len(old["jobs"])
     del new["jobs"]["retried"], old["jobs"]["retried"]
-    old["jobs"]["crashed"]["outcome"] = "interrupted"
+    crashed = old["jobs"]["crashed"]
+    for run in (crashed, *crashed.get("recent", [])):
+        run["outcome"] = "interrupted"
     fields = old["jobs"]["done"].keys()  # a release may add others
     assert {job: {key: row[key] for key in fields} for job, row in new["jobs"].items()} == old[
         "jobs"

@@ -262,7 +262,7 @@ suite_recipes() {
     computes recipes/install-mosquitto scripts/bootstrap.sh mosquitto
     needs recipes/test_mqtt_gateway.py recipes/install-mosquitto
     install_queues
-    computes recipes/feed-trial "${offline[@]}" node --test --test-reporter=spec tests/feed-trial/trial.test.js
+    computes recipes/feed-trial "${offline[@]}" node --test --test-reporter=spec tests/feed-trial/{stalls,trial}.test.js
     needs recipes/feed-trial node/install-queues
     computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py
     # In full, each of these can fill two cores, and starved members lose their leases.

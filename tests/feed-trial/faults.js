@@ -95,6 +95,19 @@ module.exports = [
     }),
   },
   {
+    title: 'the source answers no instance for over a minute',
+    isSlow: true,
+    async run(site, write) {
+      for (const { toSource } of site.instances) toSource.silence();
+      await write();
+      // The failing feed changes its owner meanwhile, which must not hide the problem.
+      await site.monitor.named(20);
+      site.monitor.stalls.remedied();
+      for (const { toSource } of site.instances) toSource.restore();
+      await write();
+    },
+  },
+  {
     title: 'Redis returns from a snapshot, and the owner is killed',
     async run(site, write) {
       await site.primary.command('SAVE');

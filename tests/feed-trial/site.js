@@ -13,6 +13,7 @@ const { Redis } = require('../node/queues/libraries.js');
 const { upTo } = require('../node/support/feeds.js');
 const { startProxy } = require('../node/support/proxy.js');
 const { startRedis, startSentinel } = require('../node/support/redis.js');
+const { Monitor } = require('./monitor.js');
 const sources = require('./sources.js');
 
 const ROOT = path.join(__dirname, '../..');
@@ -33,6 +34,8 @@ class Site {
   /** The events of the jobs that Redis had before it was emptied. */
   completed = [];
   stops = 0;
+  /** Only if the plan asks for one. */
+  monitor;
   /** The longest time in which no instance reported that it runs the feed without failing. */
   longestPauseMs = 0;
   #workedAt;
@@ -56,6 +59,7 @@ class Site {
     );
     servers.push((this.sentinel = await startSentinel(this.primary, {})));
     await this.launch();
+    if (plan.isMonitored) this.monitor = new Monitor(this, t.signal);
   }
 
   async until(condition, what) {
@@ -103,7 +107,10 @@ class Site {
       });
       this.instances.add(instance);
     }
-    await this.#all(Boolean, 'the instances start');
+    await this.#all((status) => {
+      this.monitor?.stalls.remedied();
+      return status;
+    }, 'the instances start');
   }
 
   #noteWork() {
@@ -142,6 +149,7 @@ class Site {
     const { status } = await this.owner();
     assert.match(status.cause, cause);
     const env = { PATH: `${ROOT}/build:${process.env.PATH}` };
+    this.monitor?.stalls.remedied();
     await promisify(exec)(status.remedy, { env });
     this.stops++;
   }
@@ -177,12 +185,21 @@ class Site {
     }
   }
 
+  async queueLength() {
+    return parseInt((await this.primary.command('LLEN', 'bull:jobs:wait')).slice(1));
+  }
+
+  /** The events whose jobs belong in the queue. */
+  due() {
+    const done = new Set(this.completed.map(({ n }) => n));
+    return upTo(this.written).filter((n) => !done.has(n) && !this.destroyed.has(n));
+  }
+
   /** Waits for every event's job. Jobs and position go back together, so the queue never holds an event twice. */
   async delivered() {
-    const done = new Set(this.completed.map(({ n }) => n));
-    const due = upTo(this.written).filter((n) => !done.has(n) && !this.destroyed.has(n));
+    const due = this.due();
     const jobs = await this.until(async () => {
-      const length = parseInt((await this.primary.command('LLEN', 'bull:jobs:wait')).slice(1));
+      const length = await this.queueLength();
       const queued = length >= due.length ? await this.queued() : [];
       const found = new Set(queued.map(({ n }) => n));
       return due.every((n) => found.has(n)) && queued;
@@ -197,6 +214,7 @@ class Site {
   async settled() {
     await this.delivered();
     await this.#all((status) => !status.isFailing && !status.isStopped, 'the feed recovers');
+    await this.monitor?.cleared();
     for (const { child } of this.instances)
       assert.equal(child.exitCode ?? child.signalCode, null, this.warnings.join('\n'));
   }

@@ -2,8 +2,9 @@
 // Concurrent writers' events go through the faults of faults.js, from each source to the queue, with clean-up on. Each event must
 // get its job, in order, unless the fault destroyed it and the feed stopped to say so.
 //
-// INTERREX_TESTS=all runs 20,000 events for each source and language. Otherwise the languages share a feed, the slow faults are
-// left out, and the retention passes between two faults instead of in real time.
+// INTERREX_TESTS=all runs 20,000 events for each source and language. There `interrex check` must also name a feed that stalls,
+// and its list must clear after each fault. Otherwise the languages share a feed, the slow faults are left out,
+// and the retention passes between two faults instead of in real time.
 
 const { describe, it } = require('node:test');
 const FAULTS = require('./faults.js');
@@ -23,7 +24,7 @@ describe(`${EVENTS} events`, { concurrency: 2 }, () => {
         );
         const site = new Site();
         const write = () => site.write(Math.ceil(EVENTS / (2 * faults.length + 1)));
-        await site.start(t, { source, languages, retention: RETENTION });
+        await site.start(t, { source, languages, retention: RETENTION, isMonitored: isFull });
         await write();
         await site.settled();
         for (const { title, run } of faults) {
@@ -41,5 +42,7 @@ describe(`${EVENTS} events`, { concurrency: 2 }, () => {
           `${site.written} events, ${site.destroyed.size} trimmed unread, ${site.stops} stops`,
         );
         t.diagnostic(`at most ${(site.longestPauseMs / 1000).toFixed(1)} s without work`);
+        const kinds = new Set(site.monitor?.stalls.named.flat().map(({ kind }) => kind));
+        if (kinds.size > 0) t.diagnostic(`problems during stalls: ${[...kinds].join(', ')}`);
       });
 });

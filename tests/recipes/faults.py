@@ -188,6 +188,23 @@ def distant_deploy(trial) -> None:
     trial.relay.delay_s = 0
 
 
+def long_absence(trial) -> None:
+    """Only a candidate without the jobs is left, so the election is healthy while nothing runs."""
+
+    def are_checked() -> bool:
+        due = {it.job for it in trial.pauses.ongoing if any(c.is_due_in(it) for c in trial.checks)}
+        return due == set(trial.site.jobs)
+
+    _start(trial, BYSTANDER)
+    for machine in MACHINES:
+        trial.fleet.end(machine, signal.SIGTERM, trial.limit_s)
+    trial.wait("the documented time passes", lambda: trial.pauses.ongoing)
+    trial.wait("every stalled job is checked", are_checked)
+    trial.fleet.end(BYSTANDER, signal.SIGTERM, trial.limit_s)
+    for machine in MACHINES:
+        _start(trial, machine)
+
+
 FAULTS = [sigkill, sigterm, sigstop, rolling_deploy, dropped_connections, refused_writes]
 FAULTS += [store_restart, script_flush, skewed_clocks, throwing_job]
 # These leave a standby that has asked for every tick, so they may cost none that no runner had.

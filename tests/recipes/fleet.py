@@ -1,11 +1,13 @@
 """Three machines that run one program. Each is a process group, with a log and a clock."""
 
 import contextlib
+import json
 import os
 import pathlib
 import signal
 import socket
 import subprocess
+import time
 
 from pages import ROOT
 
@@ -94,9 +96,20 @@ class Fleet:
 
     def ask(self, *words: str, election: str | None = None) -> str:
         """What the `interrex` command prints."""
+        return self._run(*words, election=election).stdout
+
+    def problems(self) -> list[tuple[str, str]]:
+        """The kinds and names that `interrex check` lists. The file `checks` keeps its answers."""
+        asked = self._run("check", "--json")
+        assert asked.returncode == bool(asked.stdout), asked
+        with (self._folder / "checks").open("a") as file:
+            file.write(f"{time.time():.3f}\n{asked.stdout}")
+        return [(it["kind"], it["name"]) for it in map(json.loads, asked.stdout.splitlines())]
+
+    def _run(self, *words: str, election: str | None = None) -> subprocess.CompletedProcess[str]:
         where = ["--name", election or self.election, "--url", self._site.url]
         command = [ROOT / "build/interrex", *words, *where]
-        return subprocess.run(command, capture_output=True, text=True).stdout
+        return subprocess.run(command, capture_output=True, text=True)
 
     def label(self, machine: int) -> str:
         return f"{socket.gethostname()}:{self._running[machine].pid}"

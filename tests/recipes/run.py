@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 """Runs the scheduling recipes of the docs under faults, and prints what became of their ticks.
 
-With INTERREX_TESTS=all: every recipe, on both stores, with every fault, for over 1,000 ticks.
+With INTERREX_TESTS=all: every recipe, on both stores, with every fault, for over 1,000 ticks,
+and four recipes whose jobs stall until `interrex check` has to name them.
 Otherwise a share that the seed picks. The programs, logs and journals stay in build/recipes.
 """
 
 import argparse
 import concurrent.futures
+import dataclasses
 import os
 import pathlib
 import pickle
@@ -23,7 +25,7 @@ from collections.abc import Iterator
 TESTS = pathlib.Path(__file__).absolute().parents[1]
 sys.path.append(str(TESTS / "support"))
 
-from faults import FAULTS, handover, jobless_leader, possible_on, sigstop  # noqa: E402
+from faults import FAULTS, handover, jobless_leader, long_absence, possible_on, sigstop  # noqa: E402
 from recipes import (  # noqa: E402
     GATE_RECIPES,
     LONG_RECIPES,
@@ -40,6 +42,8 @@ from trial import Trial  # noqa: E402
 FOLDER = TESTS.parent / "build/recipes"
 TICKS = 505  # on each of the two stores
 SHARE, SHARE_FAULTS = 5, 3
+# A stall takes over two minutes, so it has trials of its own, which run side by side.
+STALLING = ["runOnce, Node.js", "@LeaderCron", "Celery beat", "APScheduler, memory"]
 IS_ALL = os.environ.get("INTERREX_TESTS") == "all"
 # Eight full trials starve two cores. A process that stalls for a second misses a tick of its timer,
 # which is a fault that no journal has.
@@ -52,6 +56,8 @@ COLUMNS = {
     "skipped": "skipped",
     "overlaps": "overlaps",
     "overlaps, frozen or cut off": "excused",
+    "stalled, named": "named",
+    "stalled, unnamed": "unnamed",
 }
 
 
@@ -61,11 +67,16 @@ def trial_of(recipe, store, faults, seed, **options) -> Trial:
 
 
 def in_full(seed: int) -> list[Trial]:
-    return [
-        trial_of(recipe, store, possible_on(recipe, store), seed, ticks=TICKS)
+    trials = [
+        trial_of(recipe, store, possible_on(recipe, store), seed, ticks=TICKS, must_clear=True)
         for recipe in RECIPES + LONG_RECIPES + GATE_RECIPES + PERIOD_RECIPES
         for store in STORES
     ]
+    by_name = {recipe.name: recipe for recipe in RECIPES}
+    for number, name in enumerate(STALLING, seed):
+        recipe = dataclasses.replace(by_name[name], name=f"{name}, stalled")
+        trials.append(trial_of(recipe, STORES[number % 2], [long_absence], seed))
+    return trials
 
 
 def share(seed: int) -> list[Trial]:

@@ -1,7 +1,8 @@
 """The verdict on made-up runs: each way of going wrong is noticed, and no other line excuses it."""
 
 import pytest
-from verdict import judge, judge_intervals, reports_in
+from stalls import LIMIT_S, Check, Stall, judge_stalls
+from verdict import Verdict, judge, judge_intervals, reports_in
 
 T = 1_800_000_000_000  # 2027-01-15T08:00:00Z
 A, B, C = DUE = [("job00", T + n * 1000) for n in range(3)]
@@ -79,3 +80,34 @@ def test_an_interval_may_drift_but_not_shrink_or_skip():
     gap = "beat: job00 missed ticks from 2027-01-15T08:00:01+00:00 on"
     assert intervals([0, 3500], gap).reported == [B, C]
     assert intervals([0, 3500, 6000], gap).unreported == [("job00", T + 4500)]
+
+
+STALL = Stall("job00", 0, LIMIT_S + 20)
+OVERDUE = [("job-overdue", "Reports.job00")]
+NAMED, UNNAMED = (["job00"], []), ([], ["job00"])
+
+
+@pytest.mark.parametrize(
+    ("problems", "expected"),
+    [
+        (OVERDUE, NAMED),
+        ([("no-leader", "billing")], NAMED),
+        ([("store-unreachable", "billing")], NAMED),
+        ([], UNNAMED),
+        ([("job-overdue", "job01")], UNNAMED),
+        ([("store-lost-data", "billing")], UNNAMED),
+    ],
+)
+def test_each_check_of_a_stall_names_the_job_its_election_or_its_store(problems, expected):
+    checks = [Check(LIMIT_S, LIMIT_S + 1, OVERDUE), Check(LIMIT_S + 2, LIMIT_S + 3, problems)]
+    assert judge_stalls([STALL], checks) == expected
+
+
+def test_a_check_before_the_limit_or_as_the_work_resumes_is_not_judged():
+    checks = [Check(LIMIT_S - 1, LIMIT_S + 1, []), Check(LIMIT_S, STALL.ended_s - 1, [])]
+    assert judge_stalls([STALL], checks) == ([], [])
+
+
+def test_a_long_stall_without_an_answer_is_a_violation():
+    _, unnamed = judge_stalls([Stall("job00", 0, 2 * LIMIT_S)], [])
+    assert Verdict(unnamed=unnamed).violations(retry=False) == ["1 stalled unnamed: ['job00']"]

@@ -18,6 +18,7 @@ from pauses import Pauses
 from private_servers import RedisServer
 from recipes import Recipe, Site, install, without_links
 from relay import Relay
+from stalls import Check, judge_stalls
 from verdict import PERIOD_MS, Verdict
 
 
@@ -31,10 +32,13 @@ class Trial:
     ticks: int = 0  # at least; the faults are repeated until then
     patience_s: float = 75  # for late reports: a tick times out after a grace period of 60 s
     limit_s: float = 150
+    must_clear: bool = False  # the list of problems, at the end, even if nothing has stalled
     applied: int = 0
     pause_s: float = 0  # the longest in which one job neither started nor advanced
     lossless: list[range] = dataclasses.field(default_factory=list)  # ticks that have to run
     verdict: Verdict = dataclasses.field(default_factory=Verdict)
+    pauses: Pauses | None = None
+    checks: list[Check] = dataclasses.field(default_factory=list)  # during stalls
 
     def __str__(self) -> str:
         return f"{self.recipe.name} on {self.kind.name}"
@@ -66,13 +70,14 @@ class Trial:
             self.work_goes_on("the start")
             self.first_ms = self._next_tick_ms()
             reader = Journal(self.folder / "journal")
-            pauses = Pauses(
+            self.pauses = Pauses(
                 lambda: (it.job for it in reader.news() if it.what in ("start", "wrote"))
             )
-            stack.callback(pauses.stop)
+            stack.callback(self.pauses.stop)
             self._disturb()
-            self.pause_s = pauses.longest_s
+            self.pause_s = self.pauses.longest_s
             self._settle()
+            self._judge_problems()
 
     def _next_tick_ms(self) -> int:
         return max(tick for _, tick in self.journal.ticks("start")) + PERIOD_MS
@@ -110,6 +115,22 @@ class Trial:
 
         self.wait("a verdict", is_settled, every_s=1)
 
+    def _judge_problems(self) -> None:
+        """A crontab has no lasting election, so its page says not to monitor it with `check`."""
+        if self.fleet.election is None:
+            return
+        if self.must_clear or self.checks:
+            self.wait("the list of problems clears", lambda: not self.fleet.problems(), every_s=1)
+        stalls = self.pauses.ended + self.pauses.ongoing
+        self.verdict.named, self.verdict.unnamed = judge_stalls(stalls, self.checks)
+
+    def _check_stalls(self) -> None:
+        now = time.monotonic()
+        is_recent = self.checks and now < self.checks[-1].ended_s + 1
+        if self.pauses and self.pauses.ongoing and self.fleet.election and not is_recent:
+            problems = self.fleet.problems()
+            self.checks.append(Check(now, time.monotonic(), problems))
+
     def _has_passed_the_end(self) -> bool:
         passed = {job for job, tick in self.journal.ticks("end") if tick > self.last_ms}
         return passed == set(self.site.jobs)
@@ -141,4 +162,5 @@ class Trial:
         while not condition():
             self.fleet.check()
             assert time.monotonic() < until, f"it did not happen: {what}"
+            self._check_stalls()
             assert not self._cancelled.wait(every_s), "cancelled"

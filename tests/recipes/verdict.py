@@ -49,12 +49,15 @@ class Verdict:
     unaware: list[Tick] = dataclasses.field(default_factory=list)  # excused, and not told
     stale: list[Tick] = dataclasses.field(default_factory=list)  # written after a later run's write
     rejected: int = 0  # writes of overlapping runs
+    named: list[str] = dataclasses.field(default_factory=list)  # stalled jobs, by `interrex check`
+    unnamed: list[str] = dataclasses.field(default_factory=list)
 
     def violations(self, retry: bool) -> list[str]:
         found = {"doubled": self.doubled, "lost unreported": self.unreported}
         found["unfinished"] = self.unfinished if retry else []
         found |= {"not run": self.dropped, "overlapping": self.overlaps}
         found |= {"not aborted": self.unaware, "not fenced": self.stale}
+        found["stalled unnamed"] = self.unnamed
         return [f"{len(ticks)} {what}: {ticks[:6]}" for what, ticks in found.items() if ticks]
 
 

@@ -67,7 +67,13 @@ class Site {
       const value = await condition();
       if (value) return value;
     }
-    const statuses = [...this.instances].map(({ status }) => JSON.stringify(status));
+    const statuses = [...this.instances].map(({ status, heardAt, child }) =>
+      JSON.stringify({
+        ...status,
+        silentMs: Date.now() - heardAt,
+        ended: child.exitCode ?? child.signalCode,
+      }),
+    );
     assert.fail(
       [`it did not happen: ${what}`, ...statuses, ...this.warnings.slice(-12)].join('\n'),
     );
@@ -102,7 +108,7 @@ class Site {
       readline.createInterface(child.stdout).on('line', (text) => {
         const line = JSON.parse(text);
         if (line.warning) this.warnings.push(line.warning);
-        else instance.status = line;
+        else Object.assign(instance, { status: line, heardAt: Date.now() });
         if (line.isOwner && !line.isFailing && !line.isStopped) this.#noteWork();
       });
       this.instances.add(instance);

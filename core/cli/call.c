@@ -176,5 +176,10 @@ int cli_run_now(cli_arguments *arguments)
                 text);
         return CLI_USAGE;
     }
-    return look_and_ask(arguments, (irx_call){0}, arguments->given[CLI_RUN_NOW], tick);
+    const char *job = arguments->given[CLI_RUN_NOW];
+    const int status = look_and_ask(arguments, (irx_call){0}, job, tick);
+    if (status == CLI_DONE && irx__terminal_is_present()) {
+        cli_say("job \"%s\" has started; interrex jobs shows its outcome", job);
+    }
+    return status;
 }

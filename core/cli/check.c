@@ -47,6 +47,12 @@ static int name_feeds(const check *c, cli_names *names)
         cli_say("the backend did not list its feeds, so none is checked; name them: interrex check "
                 "--name NAME FEED...");
     }
+    /* It still counts as no-leader, because the store may have lost or removed the election. */
+    const char *election = c->election->settings.name;
+    if (names->listed && !cli_names_have(names, election) && cli_sight(c->election).term == 0) {
+        cli_say("the store has no election named \"%s\"; interrex list shows those that it has",
+                election);
+    }
     return names->out_of_memory ? CLI_INTERNAL : CLI_DONE;
 }
 

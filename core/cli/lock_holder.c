@@ -4,8 +4,11 @@
 
 #include "engine/session.h"
 #include "features/locks/locks.h"
+#include "features/problems/problems.h"
 #include "os/clock.h"
+#include "runtime/election.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum { READ_MS = 50, REPEAT_MS = 250, ANSWER_MS = 5000, NOTE_MS = 5000, RELEASE_MS = 30000 };
@@ -62,7 +65,19 @@ irx__lock_note cli_lock_await_note(irx_election *lock, const irx_leader *holder,
 
 /* ---- --release ------------------------------------------------------------------------------- */
 
-static bool can_release(irx_election *lock, const irx_leader *holder)
+static void suggest_abort(irx_election *lock, const irx_leader *holder, const char *owner,
+                          const char *job)
+{
+    irx__command_place place = irx__command_place_of(&lock->settings, lock->url.shown);
+    place.name = owner;
+    char *command = IRX__REMEDY(&place, "jobs", "--abort", job);
+    cli_say("%s holds this lock for the job of that name; end its run with: %s", holder->label,
+            command ? command : "interrex jobs --name NAME --abort JOB");
+    free(command);
+}
+
+static bool can_release(irx_election *lock, const irx_leader *holder, const char *owner,
+                        const char *key)
 {
     if (!irx__session_notes_locks(holder->session)) {
         cli_say("%s runs version 0.5 or older, which cannot release a lock on request; stop that "
@@ -71,9 +86,7 @@ static bool can_release(irx_election *lock, const irx_leader *holder)
         return false;
     }
     if (cli_lock_await_note(lock, holder, &(int64_t){0}).is_for_job) {
-        cli_say(
-            "%s holds this lock for the job of that name; end its run with interrex jobs --abort",
-            holder->label);
+        suggest_abort(lock, holder, owner, key);
         return false;
     }
     if (!irx__lock_holder_is_reachable(lock, holder->session)) {
@@ -113,7 +126,7 @@ static bool revoke_within(irx_election *lock, const irx_leader *holder, int64_t 
     return false;
 }
 
-int cli_lock_release(cli_arguments *arguments, const char *name, const char *key)
+int cli_lock_release(cli_arguments *arguments, const char *name, const char *owner, const char *key)
 {
     const char *wait = arguments->given[CLI_WAIT];
     int exit_status;
@@ -129,7 +142,7 @@ int cli_lock_release(cli_arguments *arguments, const char *name, const char *key
     if (irx_id_none(holder.session)) {
         exit_status = CLI_NOT_SO;
     } else if (!has_ended(lock, &holder) &&
-               !(can_release(lock, &holder) &&
+               !(can_release(lock, &holder, owner, key) &&
                  revoke_within(lock, &holder, wait ? cli_time(wait) : RELEASE_MS))) {
         exit_status = CLI_UNAVAILABLE;
     } else {

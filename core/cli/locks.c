@@ -66,7 +66,7 @@ static void print_lock(void *argument, const char *name, const irx_leader *holde
 static int release(listing *l, cli_arguments *arguments, const cli_names *chosen)
 {
     for (size_t i = 0; i < chosen->count; i++) {
-        const int status = cli_lock_release(arguments, chosen->names[i], l->key);
+        const int status = cli_lock_release(arguments, chosen->names[i], l->owner, l->key);
         if (status != CLI_NOT_SO) {
             l->held_count++;
             return status;

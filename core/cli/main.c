@@ -51,7 +51,9 @@ static const cli_verb *find(const char *name)
         names[count++] = verb->name;
     }
     size_t nearest = irx_nearest_name(name, names, count);
-    if (nearest < count) {
+    if (strcmp(name, "problems") == 0) {
+        cli_say("unknown command problems; did you mean check?");
+    } else if (nearest < count) {
         cli_say("unknown command %s; did you mean %s?", cli_masked(name), names[nearest]);
     } else {
         cli_say("unknown command %s; interrex --help lists the commands", cli_masked(name));

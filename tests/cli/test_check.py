@@ -49,6 +49,7 @@ def test_all_agree_on_a_failed_job_until_it_is_paused_or_done(redis):
         with member(redis.url) as standby:
             assert standby.problems() == leader.problems() == check(redis.url)
             (metric,) = (it for it in Collector().collect() if it.name == "interrex_problem")
+        assert ": ZeroDivisionError: division by zero." in leader.problems()[0].message
         labels = {"name": "x", "kind": "job-failed", "work": JOB}
         assert [(it.labels, it.value) for it in metric.samples] == [(labels, 1)]
         assert redis.url not in json.loads(leader._handle.state())["problems"][0]["remedy"]
@@ -75,6 +76,14 @@ def test_the_pasted_remedy_runs_the_failed_tick(redis):
         shell = ["sh", "-c", leader.problems()[0].remedy]
         subprocess.run(shell, env=clean_environment(PATH=path), check=True, timeout=LIMIT)
         eventually(lambda: len(set(ticks)) < len(ticks))
+
+
+def test_a_misspelt_name_is_pointed_out(redis):
+    command = [PROGRAM, "check", "--name", "biling", "--url", redis.url]
+    with subprocess.Popen(command, env=clean_environment(), stderr=subprocess.PIPE) as process:
+        is_told = any(b'no election named "biling"; interrex list' in it for it in process.stderr)
+        process.kill()
+    assert is_told
 
 
 def test_a_newcomer_learns_what_only_a_member_saw(redis):
@@ -130,7 +139,7 @@ def test_a_member_without_jobs_stops_reading_the_ledger(redis, monkeypatch):
     run_tick("1")
     with Election("x", url=redis.url, links="off", candidate=False, timeout=1.5) as web:
         with monkeypatch.context() as patch:
-            brief = dataclasses.replace(methods._READ_BRIEFLY, window=1)
+            brief = dataclasses.replace(methods._READ_BRIEFLY, time_limit=0.001)
             patch.setattr(methods, "_READ_BRIEFLY", brief)
             web.problems()
             eventually(lambda: shown(web) == [] and unread_seconds() >= 3)

@@ -92,4 +92,5 @@ def test_a_frozen_holder_keeps_a_kernel_lock(url):
 def test_the_lock_of_a_job_is_refused(url):
     with Election("x", url=url, **PATIENT) as member:
         asked = member.run_once("key", 1, lambda run: release(url), overlap="skip").value
-    assert (asked.returncode, "jobs --abort" in asked.stderr) == (69, True)
+    assert (asked.returncode, "interrex jobs --name x --url " in asked.stderr) == (69, True)
+    assert asked.stderr.endswith(" --abort key\n")

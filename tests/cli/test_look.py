@@ -201,6 +201,7 @@ def test_watch_tells_each_change(place, members):
 @pytest.mark.parametrize(
     ("words", "said"),
     [
+        (["problems"], "unknown command problems; did you mean check?"),
         (["stats"], "unknown command stats; did you mean status?"),
         (["status"], "--name is missing"),
         (["status", "--nmae", "x"], "did you mean --name?"),

@@ -80,6 +80,14 @@ def shows(terminal: Terminal, expected: str) -> None:
     assert terminal.screen() == wanted
 
 
+def test_a_manual_run_is_confirmed(terminal, redis):
+    with Election("x", url=redis.url, links="off", heartbeat=0.2, timeout=30) as member:
+        member.every("export", 86_400, lambda _: None)
+        eventually(member.jobs)
+        terminal.type("interrex jobs --name x --run export")
+        eventually(lambda: 'job "export" has started' in terminal.screen())
+
+
 def test_who_leads_and_who_follows(terminal, redis):
     with (
         Election("job", url=redis.url, label="web-1", meta={"zone": "a"}, **LASTING) as one,

@@ -80,7 +80,7 @@ class Ticks {
 
   /** A warning, once per job, if it has limits that only the core applies. @param {Request} request */
   warningFor({ job, attempts, timeLimit }) {
-    if (!(attempts || timeLimit) || this.#warned.has(job)) return null;
+    if (!job || !(attempts || timeLimit) || this.#warned.has(job)) return null;
     this.#warned.add(job);
     const story = `job "${job}": attempts only means retry, and timeLimit has no effect, ${NO_ADDON}`;
     return new InterrexError(story, 'UNSUPPORTED');

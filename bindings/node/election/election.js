@@ -343,7 +343,7 @@ class Election extends EventEmitter {
   }
 
   problems() {
-    return readProblems(this.#handle, (window) => this.#jobs.read(window));
+    return readProblems(this.#handle, (timeLimit) => this.#jobs.read(timeLimit));
   }
 
   [PROBLEMS]() {

@@ -74,6 +74,8 @@ class Report {
   #warn;
   #author = randomUUID();
   #isChanged = false;
+  /** The published remedy may be a seek that was just made, and would repeat jobs. */
+  #isSought = false;
   #publishedAt = 0;
   /** In which this instance last read the position. */
   #term = 0;
@@ -152,9 +154,10 @@ class Report {
     this.#term = term;
     this.note({ position, events });
     if (lost) this.#tellOfLoss(lost, mark);
-    else if (known && seeks > known.seeks)
+    else if (known && seeks > known.seeks) {
+      this.#isSought = true;
       this.note({ needsProgress: false, lag: null, completeAt: null });
-    else if (known && events > known.events) this.note({ needsProgress: false });
+    } else if (known && events > known.events) this.note({ needsProgress: false });
   }
 
   /** @param {FeedPosition} position - of an event that the source has yielded */
@@ -190,6 +193,8 @@ class Report {
   /** The queue answers, and nothing keeps the source from running. */
   noteRunning() {
     this.note({ isStopped: false, stop: null, isFailing: this.state.needsProgress });
+    if (this.#isSought) this.publish();
+    this.#isSought = false;
   }
 
   noteProgress() {
@@ -226,6 +231,13 @@ class Report {
   noteError(trouble, needsProgress) {
     this.#record(`${this.failed}: ${trouble.cause}`, trouble);
     this.note({ isFailing: true, needsProgress: needsProgress || this.state.needsProgress });
+  }
+
+  /** A stop is not dated by the failures before it. @param {Trouble} trouble */
+  noteStop(trouble) {
+    if (!this.state.isStopped) this.state.failingAt = null;
+    this.noteError(trouble, false);
+    this.note({ isStopped: true, isFull: false, isHung: false });
   }
 
   /** @param {string} cause */

@@ -38,8 +38,8 @@ class Runner {
   #start;
   /** @type {Set<string>} */
   #warned = new Set();
-  /** Makes the owner read the stored position now, instead of at its next poll. */
-  look = () => {};
+  #supervisor;
+  #wake = () => {};
 
   /** @param {Plan} plan */
   constructor(plan) {
@@ -61,9 +61,16 @@ class Runner {
     const reach = new Reach(report, (error) => this.#giveUp(error));
     const warnOnce = this.#warnOnce.bind(this);
     this.#parts = { store, reach, report, activity, maxWaiting, warnOnce };
+    this.#supervisor = supervisor;
     this.#start = new Start(plan, reach);
     election.on('elected', (leadership) => void supervisor.supervise(leadership));
     election.on('defeated', () => reach.reset());
+  }
+
+  /** Makes the owner read the stored position now, instead of at its next poll or restart. */
+  look() {
+    this.#supervisor.endPause();
+    this.#wake();
   }
 
   /** @param {Leadership} leadership */
@@ -102,8 +109,7 @@ class Runner {
         if ('stored' in found) return found.stored;
         const text = withRemedy(found.trouble.cause, found.trouble);
         if (text !== told) {
-          report.noteError(found.trouble, false);
-          report.note({ isStopped: true, isFull: false, isHung: false });
+          report.noteStop(found.trouble);
           this.#work.failed();
           const error = new InterrexError(found.trouble.cause, 'STATE');
           this.#warn(', and is stopped', found.trouble, error, 1);
@@ -122,7 +128,7 @@ class Runner {
     report.noteRunning();
     activity.noteStart();
     const transfer = new Transfer(this.#parts, stored, leadership);
-    this.look = () => transfer.look();
+    this.#wake = () => transfer.look();
     try {
       return await transfer.run(this.#plan.source);
     } catch (error) {
@@ -155,7 +161,7 @@ class Runner {
   /** @param {number} ms @param {Leadership} leadership */
   async #pause(ms, leadership) {
     const controller = new AbortController();
-    const forget = onAbort(leadership.draining, (this.look = () => controller.abort()));
+    const forget = onAbort(leadership.draining, (this.#wake = () => controller.abort()));
     await sleep(ms, null, { signal: controller.signal, ref: false }).catch(() => {});
     forget();
   }

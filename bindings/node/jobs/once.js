@@ -174,9 +174,9 @@ class Jobs {
     return JSON.parse(this.#handle.jobs());
   }
 
-  /** @param {number} window - for how many milliseconds to follow the ledger; 0: from now on */
-  read(window = 0) {
-    return this.#ask({ mode: 'read', grace: LEDGER_GRACE_MS, window });
+  /** @param {number} timeLimit - for how many milliseconds to follow the ledger; 0: from now on */
+  read(timeLimit = 0) {
+    return this.#ask({ mode: 'read', grace: LEDGER_GRACE_MS, timeLimit });
   }
 
   /** @param {'reset' | 'pause' | 'resume' | 'abort'} mode @param {string} job @param {{ until?: unknown }} [options] */

@@ -16,7 +16,7 @@ const FOLLOW_MS = 300_000;
 const knownProblems = (handle, { showsUrl = true } = {}) =>
   JSON.parse(handle.problems(showsUrl) || '[]');
 
-/** @param {Handle} handle @param {(window: number) => Promise<unknown>} readLedger */
+/** @param {Handle} handle @param {(timeLimit: number) => Promise<unknown>} readLedger */
 async function readProblems(handle, readLedger) {
   const isCutOff = () => knownProblems(handle)[0]?.kind === 'store-unreachable';
   try {

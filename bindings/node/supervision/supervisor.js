@@ -62,6 +62,8 @@ class Supervisor {
   #delay = 0;
   /** @type {Promise<void> | null} Until the delay has passed. */
   #pause = null;
+  /** Ends the delay after a failure now, because its cause may be gone. */
+  endPause = () => {};
   /** Consecutive failures in this leadership. */
   #failures = 0;
   /** Those of them since the last progress. */
@@ -240,12 +242,13 @@ class Supervisor {
     const delay = Math.min(Math.max(2 * this.#delay, restartDelay), maxRestartDelay);
     this.#delay = delay;
     /** @type {Promise<void>} */
-    const pause = new Promise((resolve) =>
-      this.#after(delay, () => {
+    const pause = new Promise((resolve) => {
+      this.endPause = () => {
         if (this.#pause === pause) this.#pause = null;
         resolve();
-      }),
-    );
+      };
+      this.#after(delay, this.endPause);
+    });
     this.#pause = pause;
     if (++this.#fruitless >= failingAfter) {
       // In a microtask, so that a group learns of the revocation first.

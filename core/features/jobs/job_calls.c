@@ -119,8 +119,8 @@ int irx_election_once_request(irx_election *e, const irx_once_request *given, ui
     if (ticket) {
         *ticket = number;
     }
-    const bool is_limited = request.once.mode == IRX_ONCE_READ && request.once.window > 0;
-    const int64_t follow_ms = is_limited ? request.once.window : INT64_MAX;
+    const bool is_limited = request.once.mode == IRX_ONCE_READ && request.time_limit_ms > 0;
+    const int64_t follow_ms = is_limited ? request.time_limit_ms : INT64_MAX;
     pthread_mutex_lock(&jobs->lock);
     jobs->follow_ms = follow_ms > jobs->follow_ms ? follow_ms : jobs->follow_ms;
     failed = irx__ticks_begin(jobs->ticks, &request, number, told, irx__clock_boot_ns() / 1000000,

@@ -1,6 +1,8 @@
 /* The problems of a job, judged by its record in the ledger. */
 #include "features/problems/problem_rules.h"
 
+#include <string.h>
+
 typedef struct job {
     irx__problems *list;
     const irx__problem_facts *facts;
@@ -70,9 +72,15 @@ static bool judge_failure(const job *j)
     if (was_run_manually(j, started_ms)) {
         return false;
     }
+    char why[sizeof failure->name + sizeof ": " + sizeof failure->message] = "";
+    if (failure) {
+        const char *type = strcmp(failure->name, "Error") == 0 ? "" : failure->name;
+        snprintf(why, sizeof why, "%s%s%s", type, *type && *failure->message ? ": " : "",
+                 failure->message);
+    }
     add_undone(j, IRX__PROBLEM_JOB_FAILED,
                oldest != newest && has_scheduler(j) ? oldest->tick : failed_ms, newest->tick,
-               "failed at the tick", failure ? failure->message : "");
+               "failed at the tick", why);
     return true;
 }
 

@@ -62,6 +62,7 @@ function stepsOn(server, closers) {
   const name = freshName();
   const key = `bull:${name}:interrex:feed:orders:position`;
   const [log, instances] = [[], {}];
+  const onsets = new Set();
   let relay;
   let direct;
   let elsewhere;
@@ -183,6 +184,12 @@ function stepsOn(server, closers) {
     published: () => until(async () => (await shown()).events > 0, 'it has published'),
     remedy: (who) => shell(instances[who].feed.status().lastError.remedy),
     seek: (who, position) => instances[who].feed.seek(position),
+    async onsets(count) {
+      const place = `--name ${name}.feed.orders --namespace 'my shop' -u ${server.url}`;
+      onsets.add(JSON.parse(await shell(`interrex value ${place}`)).failingAt);
+      assert.equal(onsets.size, count);
+    },
+    lose: () => server.command('DEL', key),
     snapshot: () => server.command('COPY', key, `${key}:copy`),
     restore: () => server.command('RENAME', `${key}:copy`, key),
     redis: (...words) => server.command(...words),

@@ -87,7 +87,7 @@ class Steps:
         self.name = f"test-{uuid.uuid4().hex}"
         self.key = f"bull:{self.name}:interrex:feed:orders:position"
         self.log, self.elections, self.feeds, self.warnings = [], {}, {}, {}
-        self.elsewhere = {}
+        self.elsewhere, self.seen_onsets = {}, set()
 
     def queue_at(self, port):
         queue = Queue(self.name, {"connection": f"redis://127.0.0.1:{port}"})
@@ -105,8 +105,8 @@ class Steps:
         inclusive, reports, store, relayed, steady = (
             options.pop(key, None) for key in ("inclusive", "reports", "store", "relayed", "steady")
         )
-        if "progress_timeout" in options:
-            options["progress_timeout"] /= 1000
+        for key in options.keys() & {"progress_timeout", "restart_delay", "max_restart_delay"}:
+            options[key] /= 1000
         ports = {"queue": self.server.port, "election": self.server.port}
         if relayed:
             self.relay = Relay(self.server.port)
@@ -124,7 +124,7 @@ class Steps:
                 if event.kind == "warning" and "the feed" in str(event.error):
                     warnings.append(str(event.error))
 
-        options.update(name="orders", restart_delay=0.02, max_restart_delay=0.2)
+        options = {"name": "orders", "restart_delay": 0.02, "max_restart_delay": 0.2} | options
         source = source_of(self.log, inclusive, reports)
         self.feeds[who], self.warnings[who] = (
             feed_queue(queue, election, source, **options),
@@ -214,6 +214,14 @@ class Steps:
 
     def seek(self, who, position):
         return self.feeds[who].seek(position)
+
+    async def onsets(self, count):
+        place = f"--name {self.name}.feed.orders --namespace 'my shop' -u {self.server.url}"
+        self.seen_onsets.add(json.loads((await shell(f"interrex value {place}"))[1])["failingAt"])
+        assert len(self.seen_onsets) == count
+
+    def lose(self):
+        self.redis("DEL", self.key)
 
     def snapshot(self):
         self.redis("COPY", self.key, f"{self.key}:copy")

@@ -73,7 +73,8 @@ class Ticks:
 
     def warning_for(self, asked: Tick) -> RawError | None:
         """Return a warning, once per job, if it has limits that only the core applies."""
-        if not (asked.attempt_limit or asked.time_limit_ms) or asked.job in self._warned:
+        has_limit = asked.attempt_limit or asked.time_limit_ms
+        if not (asked.job and has_limit) or asked.job in self._warned:
             return None
         self._warned.add(asked.job)
         effect = "attempts only means retry, and time_limit has no effect"

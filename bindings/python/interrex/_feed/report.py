@@ -40,6 +40,7 @@ class Report:
         self._term = 0  # in which this instance last read the position
         self._has_ended = False  # the state has an error that is this instance's alone
         self._is_changed = False
+        self._is_sought = False  # the published remedy may be that seek, and would repeat jobs
         self._published_at = 0.0
         self._pending: Pending | None = None
         self._timer: asyncio.Handle | None = None  # until the next publish is allowed
@@ -65,6 +66,7 @@ class Report:
         if lost:
             self._tell_of_loss(lost, mark)
         elif known and mark.seeks > known.seeks:
+            self._is_sought = True
             self.note(needs_progress=False, lag_ms=None, complete_ms=None)
         elif known and mark.events > known.events:
             self.note(needs_progress=False)
@@ -76,6 +78,9 @@ class Report:
     def note_running(self) -> None:
         """Note that the queue answers, and nothing keeps the source from running."""
         self.note(is_stopped=False, stop=None, is_failing=self.state.needs_progress)
+        if self._is_sought:
+            self._is_sought = False
+            self.publish()
 
     def note_recovery(self) -> None:
         self.note(is_failing=False, needs_progress=False, is_hung=False)
@@ -98,6 +103,12 @@ class Report:
     def note_error(self, trouble: Trouble, *, needs_progress: bool) -> None:
         self._record(f"{self.failed}: {trouble.cause}", trouble)
         self.note(is_failing=True, needs_progress=needs_progress or self.state.needs_progress)
+
+    def note_stop(self, trouble: Trouble) -> None:
+        if not self.state.is_stopped:  # a stop is not dated by the failures before it
+            self.state.failing_ms = None
+        self.note_error(trouble, needs_progress=False)
+        self.note(is_stopped=True, is_full=False, is_hung=False)
 
     def note_end_of_election(self, error: InterrexError) -> None:
         self._has_ended = True

@@ -51,6 +51,10 @@ class _Host(TaskHost[None]):
         super().__init__(wait, Scope(wait, "its source", runner._plan.name, "feed"), fn)
         self._runner = runner
 
+    async def pause(self, seconds: float | None) -> None:
+        """A seek ends the delay after a failure, because its cause may be gone."""
+        await self._wait.until(lambda: self.is_ending() or self._runner._is_sought, seconds)
+
     def report_error(self, error: BaseException, delay: float | None) -> None:
         self._runner.report_failure(error, delay)
 
@@ -128,7 +132,7 @@ class Runner:
                     await host.pause(delay)
                 await supervise(supervisor, host)
                 self._parts.reach.reset()
-                await host.pause(None)
+                await wait.until(host.is_ending)
         finally:
             self._parts.reach.reset()
             self.report.rest()
@@ -201,8 +205,7 @@ class Runner:
                 return found
             if isinstance(found, Trouble) and found != told:
                 told = found
-                self.report.note_error(found, needs_progress=False)
-                self.report.note(is_stopped=True, is_full=False, is_hung=False)
+                self.report.note_stop(found)
                 self._warn_of_failure(
                     ", and is stopped", found, InterrexError(found.cause, "STATE")
                 )

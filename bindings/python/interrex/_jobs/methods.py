@@ -39,7 +39,7 @@ _NO_LOOP = "run_once can't await a coroutine here: use interrex.aio"
 _LEDGER_GRACE_S = 30.0
 _READ = Once("", mode=Mode.READ, grace=_LEDGER_GRACE_S)
 # It follows the ledger for longer than a monitor's interval, so that its calls share one reading.
-_READ_BRIEFLY = Once("", mode=Mode.READ, grace=_LEDGER_GRACE_S, window=300_000)
+_READ_BRIEFLY = Once("", mode=Mode.READ, grace=_LEDGER_GRACE_S, time_limit=300)
 
 
 def check_function(fn: object, caller: str = "run_once") -> None:

@@ -213,8 +213,9 @@ suite_application() {
     computes application/install nestjs-module/smoke/locked.sh ../../tests/application
     computes application/pack tests/application/pack.sh
     for file in tests/application/*.test.js; do
-        [[ $file != */tutorial.test.js || ${INTERREX_TESTS:-} = all ]] || continue
-        computes "${file#tests/}" "${offline[@]}" node --test --test-reporter=spec "$file"
+        [[ $file = */deploy.test.js || ${INTERREX_TESTS:-} = all ]] || continue
+        waits "${file#tests/}" "${offline[@]}" node --test --test-reporter=spec "$file"
+        [[ $file =~ /(healthy|problems).test.js ]] || busy "${file#tests/}"
         needs "${file#tests/}" application/{install,pack}
     done
     early application/{install,pack,deploy.test.js}

@@ -113,7 +113,7 @@ const OUTCOMES = {
 };
 
 test('a realistic application survives a kill and a rolling deploy', async (t) => {
-  const site = new Site();
+  const site = new Site('deploy');
   t.after(() => site.close());
   await site.open(NAMES);
   await callHooks('prepare', site);

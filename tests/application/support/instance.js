@@ -11,12 +11,12 @@ const { PATH, ROOT } = require('./project.js');
 // It only ends a hang. On a loaded machine, three boots outlast the limit of the other Node.js tests.
 const LIMIT_MS = 120_000;
 
-async function until(predicate, what) {
-  for (const end = Date.now() + LIMIT_MS; Date.now() < end; await sleep(100)) {
+async function until(predicate, what, { limitMs = LIMIT_MS, pauseMs = 100 } = {}) {
+  for (const end = Date.now() + limitMs; Date.now() < end; await sleep(pauseMs)) {
     const value = await predicate();
     if (value) return value;
   }
-  assert.fail(`it did not happen within ${LIMIT_MS} ms: ${what}`);
+  assert.fail(`it did not happen within ${limitMs} ms: ${what}`);
 }
 
 /** A fresh folder for the output of instances, which is kept after the test. */

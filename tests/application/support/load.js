@@ -16,14 +16,14 @@ class Load {
   #isRunning = true;
 
   /** A client is an async function of a unique id. It resolves with the answer to its request. */
-  start(clients) {
+  start(clients, pauseMs = PAUSE_MS) {
     this.#rounds = clients.map(() => 0);
     this.#loops = clients.map(async (client, index) => {
       while (this.#isRunning) {
         const id = `${this.#sent++}`;
         this.answers.push({ ...(await client(id)), id, phase: this.phase });
         this.#rounds[index]++;
-        await sleep(PAUSE_MS);
+        await sleep(pauseMs);
       }
     });
   }

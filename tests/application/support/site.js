@@ -15,8 +15,6 @@ const { Load } = require('./load.js');
 const { Project } = require('./project.js');
 
 class Site {
-  logs = logFolder('deploy');
-  journal = new Journal(path.join(this.logs, 'journal'));
   load = new Load();
   project = new Project();
   /** Every replica that was started. */
@@ -27,18 +25,26 @@ class Site {
   killed;
   /** Functions that close the checks' own clients, before the servers stop. */
   closers = [];
+  /** Further variables for the replicas. */
+  environment = {};
   #queues = new Map();
   #turn = 0;
 
-  async open(features) {
-    this.redis = await startRedis();
+  constructor(name) {
+    this.logs = logFolder(name);
+    this.journal = new Journal(path.join(this.logs, 'journal'));
+  }
+
+  /** `extend(project)` runs before the build. With `persists`, Redis keeps its data through a restart. */
+  async open(features, { extend, persists } = {}) {
+    this.redis = await startRedis({ persists });
     this.postgres = await startPostgres({ maxConnections: 120, fsync: false });
     this.observe = await startCollector();
     this.sentry = await startCollector();
-    await this.#build(features);
+    await this.#build(features, extend);
   }
 
-  async #build(features) {
+  async #build(features, extend) {
     const { project } = this;
     await project.generate();
     await project.run('npx nest generate module shop');
@@ -49,6 +55,7 @@ class Site {
     project.write('src/shop/features/index.ts', exported.join(''));
     project.beforeListen('app.enableShutdownHooks();');
     project.replace('src/main.ts', '?? 3000', "?? 3000, '127.0.0.1'");
+    extend?.(project);
     await project.run('npm run build');
   }
 
@@ -72,6 +79,7 @@ class Site {
         SENTRY_DSN: `http://made_up@${this.sentry.address}/1`,
         OBSERVE_APP_KEY: 'made-up',
         OBSERVE_APP_SECRET: 'made-up',
+        ...this.environment,
       },
     });
     this.replicas.push(Object.assign(replica, { port, connecting: new Set() }));

@@ -1,0 +1,69 @@
+'use strict';
+// The service that runs the NestJS block of docs/production.md as printed.
+
+const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const path = require('node:path');
+const { freePort } = require('../../node/support/redis.js');
+const { Events } = require('./events.js');
+const { Instance, until } = require('./instance.js');
+const { Operator } = require('./operator.js');
+const { ROOT } = require('./project.js');
+
+const page = fs.readFileSync(path.join(ROOT, 'docs/production.md'), 'utf8');
+const [, printedModule] = page.match(/^## NestJS$.*?^```ts\n(.*?)^```/ms);
+const [, printedRun] = page.match(/To try it now, run `(.*?)`/);
+
+class Billing {
+  serving = [];
+  #instances = [];
+  #site;
+  #label;
+
+  constructor(site, redis, label) {
+    this.#site = site;
+    this.#label = label;
+    this.redis = redis;
+    this.orders = new Events(redis, 'orders', 'invoices');
+    this.orders.startWorker();
+    this.operator = new Operator(site, 'billing', this);
+  }
+
+  async start() {
+    const port = await freePort();
+    const { project, logs, observe } = this.#site;
+    const instance = new Instance({
+      ...{ project, logs, observe },
+      name: `${this.#label}-${this.#instances.length + 1}`,
+      command: 'node dist/on-call/billing.js',
+      environment: { PORT: port, REDIS_URL: this.redis.url },
+    });
+    this.#instances.push(Object.assign(instance, { port, connecting: new Set() }));
+    const answers = async () => (await this.#site.request('GET /metrics', instance)).status === 200;
+    await instance.until(answers, 'it answers');
+    this.serving.push(instance);
+  }
+
+  async retire(instance, signal = 'SIGTERM') {
+    this.serving = this.serving.filter((other) => other !== instance);
+    await instance.stop(signal);
+  }
+
+  /** A new order gets its invoice, and the page's command runs the nightly job. */
+  async works() {
+    await this.orders.append();
+    await this.orders.delivered();
+    const billed = () => this.#instances.flatMap((instance) => instance.lines(/^billed /)).length;
+    const before = billed();
+    const { status, output } = await this.operator.run(printedRun);
+    assert.equal(status, 0, output);
+    await until(() => billed() > before, 'the nightly job finishes');
+  }
+
+  async close() {
+    await Promise.all(this.#instances.map((instance) => instance.stop('SIGKILL')));
+    await this.orders.stopWorker();
+  }
+}
+
+module.exports = { Billing, printedModule };

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { LOOK_MS = 100, WATCH_LIMIT_MS = IRX__LEADERLESS_MS + 5000 };
+enum { LOOK_MS = 100, REFUSAL_MS = 200, WATCH_LIMIT_MS = IRX__LEADERLESS_MS + 5000 };
 
 typedef struct check {
     cli_arguments *arguments;
@@ -110,6 +110,28 @@ static int read_all(check *c)
     return status;
 }
 
+static void close_all(check *c)
+{
+    cli_observers_close(&c->feeds);
+    irx_election_close(c->election);
+    c->election = NULL;
+}
+
+/* The command's timeouts are much shorter than a lease, so one late answer is no outage. A silent store
+ * gets as long as the members give it. A refusal, which comes sooner than any timeout, is final. */
+static int read_with_retries(check *c)
+{
+    const int64_t until_ms = now_ms() + IRX__UNREACHABLE_MS;
+    for (;;) {
+        const int64_t began_ms = now_ms();
+        const int status = read_all(c);
+        if (status != CLI_UNAVAILABLE || now_ms() - began_ms < REFUSAL_MS || now_ms() >= until_ms) {
+            return status;
+        }
+        close_all(c);
+    }
+}
+
 /* ---- the verdict ----------------------------------------------------------------------------- */
 
 /* One reading cannot tell a handover from an election that nobody will lead. */
@@ -169,13 +191,12 @@ int cli_check(cli_arguments *arguments)
         }
     }
     check c = {.arguments = arguments};
-    int status = cli_read_url(arguments, &c.url, &c.class) ? read_all(&c) : CLI_USAGE;
+    int status = cli_read_url(arguments, &c.url, &c.class) ? read_with_retries(&c) : CLI_USAGE;
     if (status == CLI_DONE || status == CLI_UNAVAILABLE) {
         irx__problems list = status == CLI_DONE ? watch(c.election) : without_store(&c);
         status = print(&list, arguments->given[CLI_JSON]);
         irx__problems_free(&list);
     }
-    cli_observers_close(&c.feeds);
-    irx_election_close(c.election);
+    close_all(&c);
     return status;
 }

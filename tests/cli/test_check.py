@@ -103,6 +103,19 @@ def test_a_store_that_does_not_answer_is_a_problem():
     assert "hunter2" not in str(problems)
 
 
+def test_one_late_answer_is_no_problem(redis):
+    command = [PROGRAM, "check", "--name", "x", "--url", redis.url]
+    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
+    with member(redis.url) as leader:
+        eventually(leader.is_leader)
+        redis.freeze()
+        with subprocess.Popen(command, env=clean_environment(), **pipes) as process:
+            error = process.stderr.readline()
+            redis.thaw()
+            assert "timed out" in error
+            assert process.communicate(timeout=LIMIT)[0] == "no problems\n"
+
+
 def test_the_command_shows_the_work_of_others_once_it_is_asked(redis):
     with member(redis.url) as leader, member(redis.url, "x.feed.orders") as feed:
         eventually(lambda: leader.is_leader() and feed.is_leader())

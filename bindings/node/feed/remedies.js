@@ -9,14 +9,16 @@
 const quote = (word) =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`;
 
-/** A URL that may hold a secret is named by the variable that has it. @param {string} url */
+/** A URL that may hold a secret is named by the variable that has it, which an operator's shell may lack. @param {string} url */
 function urlWord(url) {
   const withoutUser = url.replace(/^postgres(ql)?:\/\/[\w.-]+@/, '');
   if (!/@|(pass|pwd|secret|token|key|auth|%)[^=&?/]*=/i.test(withoutUser)) return quote(url);
   const variable = Object.keys(process.env).find(
-    (it) => /^\w+$/.test(it) && process.env[it] === url,
+    (it) => /^\w+$/.test(it) && it !== 'INTERREX_URL' && process.env[it] === url,
   );
-  return variable ? `"$${variable}"` : '"${INTERREX_URL:?set it to the URL of the election}"';
+  return variable
+    ? `"\${${variable}:-$INTERREX_URL}"`
+    : '"${INTERREX_URL:?set it to the URL of the election}"';
 }
 
 /** Null if no command can reach the election. @param {Place} place */

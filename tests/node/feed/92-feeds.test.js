@@ -448,7 +448,10 @@ describe('a feed', () => {
     const { feed } = await site(t).instance(eventLog().source, options);
     t.after(() => (delete process.env.SHOP_REDIS, own.stop()));
     const { remedy } = await until(() => feed.status().lastError, 'it waits');
-    assert.equal(remedy, `interrex feeds --name 'a b' --url "$SHOP_REDIS" --reset -- '-it'"'"'s'`);
+    assert.equal(
+      remedy,
+      `interrex feeds --name 'a b' --url "\${SHOP_REDIS:-$INTERREX_URL}" --reset -- '-it'"'"'s'`,
+    );
   });
 
   it('refuses what cannot be meant', async (t) => {

@@ -206,11 +206,16 @@ async def test_a_write_that_is_resent_after_a_lost_reply_adds_nothing(
     assert (await added(queue), log.starts) == ([None, None, None, 4], [None])
 
 
-async def test_a_printed_command_lacks_the_password(queue, own_redis):
+@pytest.mark.parametrize("has_variable", [False, True])
+async def test_a_printed_command_lacks_the_password(queue, own_redis, monkeypatch, has_variable):
+    store = f"redis://:hunter2@127.0.0.1:{own_redis.port}"
+    url = '"${INTERREX_URL:?set it to the URL of the election}"'
+    if has_variable:
+        monkeypatch.setenv("SHOP_REDIS", store)
+        url = '"${SHOP_REDIS:-$INTERREX_URL}"'
     own_redis.call("CONFIG", "SET", "requirepass", "hunter2")
-    async with aio.Election("a b", url=f"redis://:hunter2@127.0.0.1:{own_redis.port}") as election:
+    async with aio.Election("a b", url=store) as election:
         feed = feed_queue(queue, election, Log().source, name="orders", require_position=True)
-        url = '"${INTERREX_URL:?set it to the URL of the election}"'
         assert (await failure_of(feed)).endswith(f"--name 'a b' --url {url} orders --reset")
 
 

@@ -21,7 +21,9 @@ def _url_word(url: str) -> str:
     if not re.search(r"(?i)@|(pass|pwd|secret|token|key|auth|%)[^=&?/]*=", without_user):
         return quote(url)
     names = (name for name, value in os.environ.items() if value == url and name.isidentifier())
-    return f'"${next(names, "{INTERREX_URL:?set it to the URL of the election}")}"'
+    if name := next((name for name in names if name != "INTERREX_URL"), None):
+        return f'"${{{name}:-$INTERREX_URL}}"'  # an operator's shell may lack the first
+    return '"${INTERREX_URL:?set it to the URL of the election}"'
 
 
 def _words_of(options: dict[str, Any]) -> str:

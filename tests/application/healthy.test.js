@@ -12,6 +12,7 @@ const { Site } = require('./support/site.js');
 
 const MINUTE_MS = 60_000;
 const PAUSE_MS = 2000;
+const LOAD_PAUSE_MS = 8000;
 const PAUSED_JOB = 'cron-below';
 const { feeds, ...loaded } = FEATURES;
 
@@ -87,7 +88,7 @@ test('ten healthy minutes with two rolling deploys raise no problem', async (t) 
   clients.push(() => billing.orders.append().then(() => site.request('GET /')));
   site.load.start(
     clients.map((client) => (id) => client(site, id)),
-    2 * PAUSE_MS,
+    LOAD_PAUSE_MS,
   );
 
   // One set of replicas lives for over five minutes, so that even the slowest problem could appear on it.

@@ -31,6 +31,7 @@ exports.prepare = async (site) => {
   worker = new Worker('events', async ({ name, data }) => void handled[name].push(data.n), {
     connection: { url: site.redis.url },
   });
+  worker.on('error', (error) => error.code === 'ECONNREFUSED' || console.error(error)); // an incident stops Redis
   site.closers.push(
     () => worker.close(),
     () => database.end(),

@@ -41,10 +41,13 @@ module.exports = {
     orders.startWorker();
 
     const beside = ['store-lost-data', 'feed-stopped'];
-    const problem = await incident.named('store-lost-data', 'billing', 0, { beside });
+    const problem = await incident.named('store-lost-data', 'billing', 15, { beside });
     assert.match(await incident.remedy(problem), /appendonly to yes/);
     await redis.command('CONFIG', 'SET', 'appendonly', 'yes');
     await orders.append();
+    await incident.remedy(await incident.named('feed-stopped', 'orders', 0, { beside }));
+    // The stream was in that Redis too, which the feed finds out once it has a position again.
+    await incident.shows('feeds', /was deleted or replaced/);
     await incident.remedy(await incident.named('feed-stopped', 'orders', 0, { beside }));
     await billing.works();
     await incident.cleared(300);

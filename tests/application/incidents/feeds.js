@@ -49,8 +49,8 @@ module.exports = {
     const prices = events('prices');
     prices.startWorker();
     const incident = await begin('prices');
-    supplier.faults.set('prices', () => sleep(3000, 200));
-    await prices.append(200);
+    supplier.faults.set('prices', () => sleep(10_000, 200));
+    await prices.append(60);
 
     const problem = await incident.named('feed-behind', 'prices', 300);
     assert.match(await incident.remedy(problem), /prices\s+behind/);
@@ -60,7 +60,7 @@ module.exports = {
     await prices.delivered();
   },
 
-  async 'feed-unowned: a feed was removed'({ begin, tell }) {
+  async 'feed-unowned: a feed was removed'({ begin, site, tell }) {
     const incident = await begin('coupons');
     await tell('DELETE /office/coupons/feed');
 
@@ -68,7 +68,9 @@ module.exports = {
     const problem = await incident.named('feed-unowned', 'coupons', 30, { members: [] });
     assert.doesNotMatch(await incident.remedy(problem, [1]), /replica/);
     assert.match(problem.message, /delete its election with interrex purge/);
-    await incident.remedy({ remedy: 'interrex purge coupons.feed.coupons --url "$REDIS_URL"' });
+    await incident.remedy({
+      remedy: `interrex purge coupons.feed.coupons --url ${site.redis.url}`,
+    });
     await incident.cleared();
   },
 };

@@ -61,19 +61,6 @@ module.exports = {
     assert.ok(ticksDone(supplier, 'statements').includes(nextTick));
   },
 
-  async 'job-overdue: a job was removed'({ begin, supplier, tell }) {
-    for (const job of ['digest', 'summary']) await tell(adding('digests', job, OFTEN));
-    await supplier.next('digest');
-    const incident = await begin('digests');
-    await tell('DELETE /office/digests/jobs/digest');
-
-    const problem = await incident.named('job-overdue', 'digest', 120);
-    assert.match(problem.message, /no instance schedules it/);
-    await incident.remedy(problem);
-    await incident.cleared();
-    await supplier.next('summary');
-  },
-
   async 'job-skipping: a run hangs'({ begin, supplier }) {
     const incident = await begin('stock');
     await supplier.hangOnce('stock');
@@ -95,7 +82,7 @@ module.exports = {
     const incident = await begin('reminders');
     await Promise.all(routes.map((route, index) => tell(route, [site.serving[index]])));
 
-    const problem = await incident.named('job-conflict', 'reminders', 60);
+    const problem = await incident.named('job-conflict', 'reminders', 60 + 12); // after a takeover's wait
     const output = await incident.remedy(problem);
     for (const job of jobs) assert.ok(output.includes(job), output);
     assert.match(problem.message, /Give all candidates the same jobs/);

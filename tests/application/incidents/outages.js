@@ -31,6 +31,22 @@ module.exports = {
     await shopWorks(site);
   },
 
+  async 'job-overdue: a deploy removes a job'({ begin, site, supplier, tell }) {
+    await tell(`POST /office/stock/jobs/recount?cron=${encodeURIComponent('* * * * * *')}`);
+    await supplier.next('recount');
+    const incident = await begin('stock');
+    const old = [...site.serving];
+    await site.start();
+    await Promise.all(old.map((replica) => site.retire(replica)));
+    incident.causedAt(Number(supplier.accepted('recount').at(-1).key) + 1000);
+
+    const problem = await incident.named('job-overdue', 'recount', 120, { beside: ['job-missed'] });
+    assert.match(problem.message, /no instance schedules it/);
+    await incident.remedy(problem);
+    await incident.cleared();
+    await supplier.next('stock');
+  },
+
   async 'no-leader: every replica has stopped'({ begin, site }) {
     const incident = await begin('shop');
     await Promise.all(site.serving.map((replica) => site.retire(replica)));

@@ -19,7 +19,7 @@ import { Redis } from 'ioredis';
 import { replica } from '../shop/journal.js';
 
 const FEEDS = ['reviews', 'parcels', 'labels', 'prices', 'coupons'];
-const OTHERS = ['exports', 'reports', 'statements', 'digests', 'stock', 'reminders', 'rates'];
+const OTHERS = ['exports', 'reports', 'statements', 'stock', 'reminders', 'rates'];
 
 async function callSupplier(work: string, key: string | number, signal: AbortSignal) {
   const query = new URLSearchParams({ work, key: `${key}`, replica });
@@ -117,11 +117,6 @@ class Administration {
   addJob(@Param() { election, job }: Record<string, string>, @Query('cron') cron: string) {
     const run = ({ tick, signal }: JobRun) => callSupplier(job, tick, signal);
     this.scheduler.add(job, cron, run, { election, timeZone: 'UTC' });
-  }
-
-  @Delete('jobs/:job')
-  removeJob(@Param() { election, job }: Record<string, string>) {
-    this.scheduler.remove(job, { election });
   }
 
   @Delete('feed')

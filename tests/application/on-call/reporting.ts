@@ -5,6 +5,7 @@ import { getElectionToken, getPartitionsToken, LeaderElectionService } from '@in
 import { prometheus } from 'interrex/metrics';
 import { register } from 'prom-client';
 
+const ROOTS = ['shop', 'billing'];
 const GROUPS = ['tenants', 'warehouses'];
 
 prometheus();
@@ -18,7 +19,7 @@ class Reporting {
 
   @Get('problems/:name')
   problems(@Param('name') name: string) {
-    if (name === this.root.election.name) return this.root.problems();
+    if (ROOTS.includes(name)) return this.root.problems();
     const token = GROUPS.includes(name) ? getPartitionsToken(name) : getElectionToken(name);
     return this.modules.get(token, { strict: false }).problems();
   }

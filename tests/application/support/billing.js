@@ -6,7 +6,7 @@ const fs = require('node:fs');
 const path = require('node:path');
 const { freePort } = require('../../node/support/redis.js');
 const { Events } = require('./events.js');
-const { Instance, until } = require('./instance.js');
+const { BOOT, Instance, until } = require('./instance.js');
 const { Operator } = require('./operator.js');
 const { ROOT } = require('./project.js');
 
@@ -40,7 +40,7 @@ class Billing {
     });
     this.#instances.push(Object.assign(instance, { port, connecting: new Set() }));
     const answers = async () => (await this.#site.request('GET /metrics', instance)).status === 200;
-    await instance.until(answers, 'it answers');
+    await instance.until(answers, 'it answers', BOOT);
     this.serving.push(instance);
   }
 

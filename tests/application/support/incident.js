@@ -45,10 +45,10 @@ class Incident {
     return find(list);
   }
 
-  /** Runs the command exactly as printed, and resolves with its output. */
+  /** Runs the command exactly as printed, without the application's variables, and resolves with its output. */
   async remedy({ remedy }, statuses = [0]) {
     this.#remediedAt = Date.now();
-    const { status, output } = await this.#operator.run(remedy);
+    const { status, output } = await this.#operator.run(remedy, {});
     assert.ok(statuses.includes(status), `status ${status}: ${remedy}\n${output}`);
     return output;
   }

@@ -8,8 +8,9 @@ const path = require('node:path');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { PATH, ROOT } = require('./project.js');
 
-// It only ends a hang. On a loaded machine, three boots outlast the limit of the other Node.js tests.
+// These only end a hang. On a loaded machine, three boots outlast the limit of the other Node.js tests.
 const LIMIT_MS = 120_000;
+const BOOT = { limitMs: 3 * LIMIT_MS };
 
 async function until(predicate, what, { limitMs = LIMIT_MS, pauseMs = 100 } = {}) {
   for (const end = Date.now() + limitMs; Date.now() < end; await sleep(pauseMs)) {
@@ -68,12 +69,16 @@ class Instance {
   }
 
   /** Fails as soon as the process ends, and shows the end of its log. */
-  async until(predicate, what) {
+  async until(predicate, what, timing) {
     try {
-      await until(() => {
-        assert.equal(this.end, null, `it ended before this happened: ${what}`);
-        return predicate();
-      }, what);
+      await until(
+        () => {
+          assert.equal(this.end, null, `it ended before this happened: ${what}`);
+          return predicate();
+        },
+        what,
+        timing,
+      );
     } catch (error) {
       assert.fail([`${this.name}: ${error.message}`, ...this.lines().slice(-30)].join('\n'));
     }
@@ -85,4 +90,4 @@ class Instance {
   }
 }
 
-module.exports = { destinations, Instance, LIMIT_MS, linesOf, logFolder, until };
+module.exports = { BOOT, destinations, Instance, LIMIT_MS, linesOf, logFolder, until };

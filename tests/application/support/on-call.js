@@ -22,8 +22,26 @@ function addModules(project, modules) {
   fs.symlinkSync(path.join(ROOT, metrics), inProject(metrics));
 }
 
+// The shop's own pace suits a short test. Over minutes, a loaded machine falls behind it, and then really misses ticks.
+function slowDown(project) {
+  const features = 'src/shop/features';
+  for (const file of ['cron.ts', 'periods.ts']) {
+    project.replace(`${features}/${file}`, "'* * * * * *'", "'*/10 * * * * *'");
+  }
+  project.replace(`${features}/periods.ts`, '1000, work', '10_000, work');
+  project.replace(`${features}/periods.ts`, 'Interval(1000', 'Interval(10_000');
+  project.replace(`${features}/leadership.ts`, '(500)\n  async', '(5000)\n  async');
+  project.replace(`${features}/leadership.ts`, '(500)', '(5000)');
+  project.replace(`${features}/feeds.ts`, 'sleep(100,', 'sleep(2000,');
+  project.replace('src/shop/waiting.ts', 'sleep(50)', 'sleep(1000)');
+}
+
 async function openSite(site, modules) {
-  await site.open(NAMES, { persists: true, extend: (project) => addModules(project, modules) });
+  const extend = (project) => {
+    addModules(project, modules);
+    slowDown(project);
+  };
+  await site.open(NAMES, { persists: true, extend });
   await Promise.all(Object.values(FEATURES).map(({ prepare }) => prepare?.(site)));
 }
 

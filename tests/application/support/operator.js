@@ -24,12 +24,12 @@ class Operator {
   }
 
   /** Resolves with `status` and `output`, which also go to operator.log. */
-  run(command) {
+  run(command, variables = { REDIS_URL: this.service.redis.url }) {
     const { project, logs } = this.#site;
     const { url, password } = this.service.redis;
     const env = {
       PATH: `${project.folder}/node_modules/.bin:${PATH}`,
-      REDIS_URL: url,
+      ...variables,
       ...(password && { INTERREX_URL: url }), // otherwise a remedy has to name the store itself
     };
     return new Promise((resolve) => {

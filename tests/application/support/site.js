@@ -9,7 +9,7 @@ const { Queue } = require('bullmq');
 const { startPostgres } = require('../../node/support/postgres.js');
 const { freePort, startRedis } = require('../../node/support/redis.js');
 const { startCollector } = require('./collectors.js');
-const { Instance, LIMIT_MS, logFolder, until } = require('./instance.js');
+const { BOOT, Instance, LIMIT_MS, logFolder, until } = require('./instance.js');
 const { Journal } = require('./journal.js');
 const { Load } = require('./load.js');
 const { Project } = require('./project.js');
@@ -84,7 +84,7 @@ class Site {
     });
     this.replicas.push(Object.assign(replica, { port, connecting: new Set() }));
     const answers = async () => (await this.request('GET /', replica)).status === 200;
-    await replica.until(answers, 'it answers');
+    await replica.until(answers, 'it answers', BOOT);
     this.serving.push(replica);
     return replica;
   }

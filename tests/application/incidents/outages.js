@@ -5,12 +5,15 @@ const assert = require('node:assert/strict');
 const { until } = require('../support/instance.js');
 const { FEATURES } = require('../support/on-call.js');
 
+async function commitsAgain(site, kind) {
+  const { length } = await site.effects(kind);
+  const hasCommitted = async () => (await site.effects(kind)).length > length;
+  await until(hasCommitted, `"${kind}" commits`, { pauseMs: 2000 });
+}
+
 async function shopWorks(site) {
-  for (const kind of Object.values(FEATURES).flatMap(({ recurring = [] }) => recurring)) {
-    const { length } = await site.effects(kind);
-    const hasCommitted = async () => (await site.effects(kind)).length > length;
-    await until(hasCommitted, `"${kind}" commits`, { pauseMs: 500 });
-  }
+  const kinds = Object.values(FEATURES).flatMap(({ recurring = [] }) => recurring);
+  await Promise.all(kinds.map((kind) => commitsAgain(site, kind)));
   await FEATURES.feeds.clients[0](site);
   await FEATURES.feeds.finish();
 }

@@ -7,6 +7,7 @@ module.exports = {
     const incident = await begin('rates');
     const { replica: leader } = await supplier.next('rates');
     supplier.faults.set('rates', ({ replica }) => (replica === leader ? 403 : 200));
+    incident.causedAt(Date.now());
 
     const problem = await incident.named('work-failing', 'Work.rates', 1);
     assert.ok(problem.message.includes(leader), problem.message);

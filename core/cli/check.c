@@ -64,9 +64,12 @@ static int await_feed(const check *c, cli_observer *feed)
     const bool exists =
         irx__feed_report_read(feed->election, &report) && (report.document || feed->first.term > 0);
     irx__feed_report_free(&report);
-    if (status == CLI_DONE && !exists && c->arguments->rest_count > 0) {
-        cli_say("there is no feed %s", feed->election->settings.name);
-        return CLI_USAGE;
+    /* A named feed is judged even if the store lacks it, as after a loss of data. */
+    const bool is_named = c->arguments->rest_count > 0;
+    atomic_store(&feed->election->is_expected_feed, is_named);
+    if (status == CLI_DONE && !exists && is_named) {
+        cli_say("the store has no feed %s; waiting to see whether an instance starts it",
+                feed->election->settings.name);
     }
     return status;
 }

@@ -100,6 +100,7 @@ struct irx_election {
     _Atomic bool tracks_members;
     irx__onsets onsets;
     _Atomic bool is_monitor;         /* it only observes work, and has no metrics of its own */
+    _Atomic bool is_expected_feed;   /* it is judged as a feed even without a report */
     _Atomic(irx_election *) monitor; /* such an observer of this election; may be null */
 
     /* fixed since open */

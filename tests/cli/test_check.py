@@ -136,7 +136,19 @@ def test_the_command_shows_the_work_of_others_once_it_is_asked(redis):
             page.process.terminate()
             assert page.process.wait(LIMIT) in (0, 143)
         assert leader.problems() == check(redis.url) == check(redis.url, "orders")
-        assert Place(redis.url).ask("check", "order").returncode == 64
+
+
+def test_a_named_feed_that_the_store_lacks_is_a_problem(redis):
+    words = [PROGRAM, "check", "--name", "x", "--url", redis.url, "orders"]
+    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
+    with member(redis.url) as leader, contextlib.ExitStack() as stack:
+        eventually(leader.is_leader)
+        command = stack.enter_context(subprocess.Popen(words, env=clean_environment(), **pipes))
+        stack.callback(command.kill)
+        assert any("has no feed x.feed.orders" in line for line in command.stderr)
+        if os.environ.get("INTERREX_TESTS") == "all":  # the vacancy has to last for 30 s
+            assert command.stdout.read().startswith("feed-unowned: orders")
+            assert command.wait(LIMIT) == 1
 
 
 def test_a_member_without_jobs_stops_reading_the_ledger(redis, monkeypatch):

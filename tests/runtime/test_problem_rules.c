@@ -186,6 +186,9 @@ static void a_feed_has_its_worst_problem_and_an_idle_one_none(void **state)
     r.is_hung = true;
     assert_string_equal(feed_at(600000, &r), "feed-hung");
     assert_string_equal(remedy, "interrex resign --name x.feed.f --url redis://db");
+    r = (irx__feed_report){.crashing_at_ms = T};
+    assert_string_equal(feed_at(29999, &r), "none");
+    assert_string_equal(feed_at(30000, &r), "feed-failing");
     r = (irx__feed_report){.is_failing = true, .failing_at_ms = T};
     assert_string_equal(feed_at(29999, &r), "none");
     assert_string_equal(feed_at(30000, &r), "feed-failing");

@@ -11,8 +11,8 @@ class Activity {
   #report;
   #hungAfter;
   #forgetFailures;
-  /** Without that, silence cannot be told from a lack of events. */
-  #reportsIdleness = false;
+  /** On this instance. The report also knows of earlier owners. */
+  #hasReported = false;
   /** @type {number | null} When the source said that it has nothing more, unless an item has followed. */
   #idleAt = null;
   #startedAt = 0;
@@ -36,7 +36,7 @@ class Activity {
 
   /** The source has called `leadership.progress()`. */
   noteReport() {
-    this.#reportsIdleness = true;
+    this.#hasReported = true;
     this.noteIdle();
   }
 
@@ -47,6 +47,9 @@ class Activity {
 
   /** A batch has moved the position. @param {number} at - the time of its last event, or NaN */
   noteEvents(at) {
+    // The silence was a lack of events, so this release's source may no longer report.
+    if (performance.now() - this.#heardAt >= this.#hungAfter)
+      this.#report.note({ reportsIdleness: this.#hasReported });
     this.#heardAt = performance.now();
     const lag = at ? Math.max(Date.now() - at, 0) : null;
     this.#report.note({ lag, completeAt: at || null });
@@ -64,8 +67,11 @@ class Activity {
   review(isFull) {
     const now = performance.now();
     if (isFull) this.#heardAt = now; // it is not being read
-    if (now - this.#heardAt >= this.#hungAfter) {
-      if (this.#reportsIdleness) this.#report.noteHang(this.#hungAfter);
+    if (this.#hasReported) this.#report.note({ reportsIdleness: true });
+    const isSilent = now - this.#heardAt >= this.#hungAfter;
+    if (isFull || isSilent) this.#report.forgetAttempts();
+    if (isSilent) {
+      if (this.#report.state.reportsIdleness) this.#report.noteHang(this.#hungAfter);
       else this.#report.note({ lag: null });
     } else if (this.#idleAt) {
       this.#report.noteCaughtUp(this.#idleAt);

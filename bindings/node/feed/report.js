@@ -26,6 +26,8 @@ const IDLE_PUBLISH_MS = 30_000;
 /** In bytes. A published value has 64 KiB. */
 const MESSAGE_MAX = 4000;
 const CAUSE_MAX = 16_000;
+/** As in the core's feed_report.c. */
+const CRASH_LOOP_ATTEMPTS = 4;
 
 const initialState = () => ({
   position: /** @type {FeedPosition | undefined} */ (undefined),
@@ -47,6 +49,11 @@ const initialState = () => ({
   completeAt: /** @type {number | null} */ (null),
   /** The failure does not end merely because the queue answers again. */
   needsProgress: false,
+  /** The source calls `progress()`. Without that, silence cannot be told from a lack of events. */
+  reportsIdleness: false,
+  /** How many owners in a row have started the source, and neither made progress nor handed over, and since when. */
+  attempts: 0,
+  attemptsAt: /** @type {number | null} */ (null),
   /** When an owner last found nothing stored, and started from the beginning. */
   createdAt: /** @type {number | null} */ (null),
   /** A stop that the next owner stores if Redis lacks it, because the source will not show its cause again. */
@@ -81,6 +88,8 @@ class Report {
   #term = 0;
   /** The state has an error that is this instance's alone. */
   #hasEnded = false;
+  /** In which this instance last counted an attempt, and whether that is still in the count. */
+  #attempt = { term: 0, isCounted: false };
   /** @type {NodeJS.Timeout | undefined} Until the next publish is allowed. */
   #timer;
 
@@ -108,7 +117,8 @@ class Report {
   status(hasOwner) {
     const { position, progressAt, isFailing, isStopped, isHung, isFull, events } = this.state;
     const { completeAt, lastError: error } = this.state;
-    const isReading = hasOwner && !isFailing && !isHung && !isFull;
+    const isCrashing = this.state.attempts >= CRASH_LOOP_ATTEMPTS;
+    const isReading = hasOwner && !isCrashing && !isFailing && !isHung && !isFull;
     const lag = isReading ? this.state.lag : completeAt && Math.max(Date.now() - completeAt, 0);
     const lastError = error && {
       message: isFailing ? withRemedy(error.message, error) : error.message,
@@ -149,6 +159,7 @@ class Report {
     const known = this.memory.mark;
     const mark = { seeks, events, position: toJson(position) };
     const lost = this.memory.note(mark, term);
+    if (known && (seeks > known.seeks || events > known.events)) this.forgetAttempts();
     // A stopped feed reads the same every second.
     if (term !== this.#term || seeks !== known?.seeks) this.#change({});
     this.#term = term;
@@ -203,6 +214,29 @@ class Report {
 
   noteRecovery() {
     this.note({ isFailing: false, needsProgress: false, isHung: false });
+    this.forgetAttempts();
+  }
+
+  /** An owner cannot report its own crash, so it is counted before its source runs. @param {number} term */
+  countAttempt(term) {
+    if (!this.#election || term === this.#attempt.term) return;
+    this.#attempt = { term, isCounted: true };
+    const { attempts, attemptsAt } = this.state;
+    this.note({ attempts: attempts + 1, attemptsAt: attempts ? attemptsAt : Date.now() });
+    this.publish();
+  }
+
+  /** The source's call has ended. That was no crash if this instance still owns the feed. */
+  withdrawAttempt() {
+    const { term, isCounted } = this.#attempt;
+    if (isCounted && this.#election?.token?.term === term)
+      this.note({ attempts: this.state.attempts - 1 });
+    this.#attempt.isCounted = false;
+  }
+
+  forgetAttempts() {
+    this.#attempt.isCounted = false;
+    this.note({ attempts: 0 });
   }
 
   /** @param {number} at */

@@ -94,6 +94,7 @@ class Runner {
         report.noteError(this.#troubleOf(error), error !== this.#parts.reach.readError);
       throw error;
     } finally {
+      report.withdrawAttempt();
       report.publish();
     }
   }
@@ -126,6 +127,7 @@ class Runner {
   async #transfer(stored, leadership) {
     const { activity, reach, report, store } = this.#parts;
     report.noteRunning();
+    report.countAttempt(leadership.term);
     activity.noteStart();
     const transfer = new Transfer(this.#parts, stored, leadership);
     this.#wake = () => transfer.look();

@@ -14,7 +14,10 @@
 
 #define YEAR_10000_MS INT64_C(253402300800000)
 
-enum { BEHIND_MS = 10000 };
+enum {
+    BEHIND_MS = 10000,
+    CRASH_LOOP_ATTEMPTS = 4 /* three owners that have crashed, and the present one */
+};
 
 /* ---- positions ------------------------------------------------------------------------------- */
 
@@ -123,6 +126,9 @@ bool irx__feed_report_read(irx_election *e, irx__feed_report *report)
     report->failing_at_ms = time_in(root, "failingAt");
     report->full_at_ms = time_in(root, "fullAt");
     report->lost_at_ms = time_in(root, "lostAt");
+    if (is_between(yyjson_obj_get(root, "attempts"), CRASH_LOOP_ATTEMPTS, INT32_MAX)) {
+        report->crashing_at_ms = time_in(root, "attemptsAt");
+    }
     report->has_lag = count_in(root, "lag", &report->lag_ms);
     report->has_events = count_in(root, "events", &report->events);
     yyjson_val *error = yyjson_obj_get(root, "lastError");
@@ -150,7 +156,7 @@ void irx__feed_report_free(irx__feed_report *report)
 int64_t irx__feed_lag_ms(const irx__feed_report *report, const irx_leader *owner)
 {
     if (!irx_id_none(owner->session) && !report->is_failing && !report->is_hung &&
-        !report->is_full) {
+        !report->is_full && report->crashing_at_ms == 0) {
         return report->has_lag ? report->lag_ms : -1;
     }
     if (report->complete_at_ms == 0) {
@@ -165,7 +171,7 @@ const char *irx__feed_state(const irx__feed_report *report, const irx_leader *ow
     if (irx_id_none(owner->session)) {
         return "unowned";
     }
-    if (report->is_failing) {
+    if (report->is_failing || report->crashing_at_ms > 0) {
         return report->is_stopped ? "stopped" : "failing";
     }
     if (report->is_hung || report->is_full) {

@@ -46,6 +46,7 @@ typedef struct irx__feed_report {
     int64_t failing_at_ms;  /* since when it has been failing; 0: it is not, or that is unknown */
     int64_t full_at_ms;     /* likewise, full */
     int64_t lost_at_ms;     /* when Redis was last found to have lost its position; 0: never */
+    int64_t crashing_at_ms; /* since when its owners keep ending without progress; 0: they do not */
     int64_t lag_ms;         /* as the owner last measured it */
     int64_t events;
     bool has_lag;

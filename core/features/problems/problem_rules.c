@@ -157,6 +157,13 @@ static void judge_owned_feed(irx__problems *list, const irx__problem_facts *fact
         first_known(report->complete_at_ms, report->progress_at_ms, facts->now_ms);
     if (report->is_failing) {
         judge_failing_feed(list, facts, name, report);
+    } else if (has_lasted(facts, report->crashing_at_ms, IRX__FEED_FAILING_MS)) {
+        irx__problems_add(
+            list, IRX__PROBLEM_FEED_FAILING, name, report->crashing_at_ms, show_feed(facts, name),
+            "The owners of the feed \"%s\" keep crashing or losing their lease before "
+            "it makes progress. Read their logs: the next event may be the cause. The "
+            "command shows its position.",
+            name);
     } else if (report->is_hung) {
         irx__problems_add(list, IRX__PROBLEM_FEED_HUNG, name, complete_ms,
                           IRX__REMEDY(&facts->place, "resign"),

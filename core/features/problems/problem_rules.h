@@ -18,7 +18,8 @@
  *                    as any recent success, has made
  *                    3 ticks skip (after an hour, 1)
  * feed-stopped       at once                           after a seek             the feed's own, or else
- * feed-failing       30 s without recovery             when it recovers           feeds FEED
+ * feed-failing       30 s without recovery from an     when it recovers           feeds FEED
+ *                    error, or from 3 owners' crashes
  * feed-unowned       30 s without an owner             when it has one          members, of the feed
  * feed-hung          its source is silent for 30 s     when the source reports  resign, of the feed
  * feed-behind        its lag is 5 min                  when the lag is less     feeds FEED

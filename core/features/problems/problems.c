@@ -53,7 +53,7 @@ static void add_feed(void *argument, irx_election *e, const char *name)
         return;
     }
     /* An observer has found the election by its name alone, which may not be that of a feed. */
-    if (report.document || !e->options.hidden) {
+    if (report.document || !e->options.hidden || atomic_load(&e->is_expected_feed)) {
         irx__judge_feed(&s->list, &s->facts, name, &report);
     }
     irx__feed_report_free(&report);

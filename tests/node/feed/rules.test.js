@@ -102,7 +102,7 @@ function stepsOn(server, closers) {
       const election = join({
         url,
         ...elsewhere,
-        ...(steady && { profile: 'steady', timeout: 600_000 }),
+        ...(steady && { profile: 'steady', timeout: 600_000, drainLimit: 10_000 }),
       });
       const warnings = [];
       election.on('warning', ({ feed, message }) => feed && warnings.push(message));
@@ -117,10 +117,23 @@ function stepsOn(server, closers) {
       await election.start();
       await election.whenLeader();
     },
-    async reported05(position) {
+    report(expected) {
+      const line = `interrex value --name ${name}.feed.orders --namespace 'my shop' -u ${server.url}`;
+      return until(
+        async () => {
+          const value = JSON.parse(await shell(line).catch(() => '{}'));
+          return isDeepStrictEqual(value, { ...value, ...expected });
+        },
+        `the report has ${inspect(expected)}`,
+      );
+    },
+    reported05(position) {
+      return this.inherit({ position });
+    },
+    async inherit(fields) {
       const election = join({ name: `${name}.feed.orders`, url: server.url });
       await election.start();
-      await election.lead(() => election.publish({ feed: 1, key, position }));
+      await election.lead(() => election.publish({ feed: 1, key, ...fields }));
       await election.stop();
     },
     digest: async (hash) => assert.ok((await server.command('HGET', key, 'digest')).includes(hash)),

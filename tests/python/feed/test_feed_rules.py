@@ -113,7 +113,7 @@ class Steps:
             ports[relayed] = self.relay.port
         queue = self.queue_at(ports["queue"])
         url = f"redis://127.0.0.1:{ports['election']}/{1 if store else 0}"
-        pace = {"profile": "steady", "timeout": 600} if steady else {}
+        pace = {"profile": "steady", "timeout": 600, "drain_limit": 10} if steady else {}
         election = self.join(who, self.name, **{"url": url} | pace | self.elsewhere)
         if relayed:  # before the stop, which would wait for a silent store
             self.stack.callback(self.relay.end)
@@ -140,10 +140,22 @@ class Steps:
         await election.start()
         await election.wait_leader()
 
-    async def reported05(self, position):
+    def report(self, expected):
+        place = f"--name {self.name}.feed.orders --namespace 'my shop' -u {self.server.url}"
+
+        async def read():
+            value = json.loads((await shell(f"interrex value {place}"))[1] or "{}")
+            return {key: value.get(key) for key in expected}
+
+        return until(read, expected)
+
+    def reported05(self, position):
+        return self.inherit({"position": position})
+
+    async def inherit(self, fields):
         async with self.join("old", f"{self.name}.feed.orders", url=self.server.url) as election:
             await election.wait_leader()
-            await election.publish({"feed": 1, "key": self.key, "position": position})
+            await election.publish({"feed": 1, "key": self.key, **fields})
 
     async def digest(self, expected):
         assert expected in await self.queue_at(self.server.port).client.hget(self.key, "digest")

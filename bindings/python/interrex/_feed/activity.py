@@ -19,7 +19,7 @@ class Activity:
         self._report = report
         self._hung_after = max(_HUNG_S, progress_timeout or 0.0)
         self._forget_failures = forget_failures
-        self._reports_idleness = False  # without that, silence may be a lack of events
+        self._has_reported = False  # on this instance; the report also knows of earlier owners
         self._idle_ms: int | None = None  # when it had nothing more, unless an item has followed
         self._started_at = self._heard_at = 0.0
 
@@ -32,7 +32,7 @@ class Activity:
 
     def note_report(self) -> None:
         """Note that the source has called ``leadership.progress()``, in any thread."""
-        self._reports_idleness = True
+        self._has_reported = True
         self.note_idle()
 
     def note_idle(self) -> None:
@@ -40,6 +40,9 @@ class Activity:
 
     def note_events(self, at_ms: int | None) -> None:
         """Note that a batch has moved the position, to an event of that time."""
+        # The silence was a lack of events, so this release's source may no longer report.
+        if now() - self._heard_at >= self._hung_after:
+            self._report.note(reports_idleness=self._has_reported)
         self._heard_at = now()
         self._report.note(lag_ms=at_ms and max(now_ms() - at_ms, 0), complete_ms=at_ms)
         self._report.note_recovery()
@@ -55,8 +58,13 @@ class Activity:
         """Update the report, now that all that the source has yielded is stored."""
         if is_full:  # it is not being read
             self._heard_at = now()
-        if now() - self._heard_at >= self._hung_after:
-            if self._reports_idleness:
+        if self._has_reported:
+            self._report.note(reports_idleness=True)
+        is_silent = now() - self._heard_at >= self._hung_after
+        if is_full or is_silent:
+            self._report.forget_attempts()
+        if is_silent:
+            if self._report.state.reports_idleness:
                 self._report.note_hang(self._hung_after)
             else:
                 self._report.note(lag_ms=None)

@@ -38,6 +38,8 @@ class Report:
         self._author = ""
         self._warn = warn
         self._term = 0  # in which this instance last read the position
+        self._attempt_term = 0  # in which it last counted an attempt
+        self._is_counted = False  # that attempt is still in the count
         self._has_ended = False  # the state has an error that is this instance's alone
         self._is_changed = False
         self._is_sought = False  # the published remedy may be that seek, and would repeat jobs
@@ -59,6 +61,8 @@ class Report:
     def note_stored(self, stored: Stored, term: int) -> None:
         known, mark = self.memory.mark, Mark(stored.seeks, stored.events, stored.position)
         lost = self.memory.note(mark, term)
+        if known and (mark.seeks > known.seeks or mark.events > known.events):
+            self.forget_attempts()
         if (term, mark) != (self._term, known):  # a stopped feed reads the same every second
             self.publish_soon()
         self._term = term
@@ -84,6 +88,26 @@ class Report:
 
     def note_recovery(self) -> None:
         self.note(is_failing=False, needs_progress=False, is_hung=False)
+        self.forget_attempts()
+
+    def count_attempt(self, term: int) -> None:
+        """Count this owner before its source runs, because it cannot report its own crash."""
+        if term != self._attempt_term:
+            self._attempt_term, self._is_counted = term, True
+            since_ms = self.state.attempts_ms if self.state.attempts else now_ms()
+            self.note(attempts=self.state.attempts + 1, attempts_ms=since_ms)
+            self.publish()
+
+    def withdraw_attempt(self) -> None:
+        """Note the end of the source's call: no crash, if this instance still owns the feed."""
+        token = self._wait.life.token_in_force()
+        if self._is_counted and token and token.term == self._attempt_term:
+            self.note(attempts=self.state.attempts - 1)
+        self._is_counted = False
+
+    def forget_attempts(self) -> None:
+        self._is_counted = False
+        self.note(attempts=0)
 
     def note_caught_up(self, at_ms: int) -> None:
         self.state.complete_ms = at_ms

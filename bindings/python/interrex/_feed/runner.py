@@ -187,12 +187,15 @@ class Runner:
 
     async def _lead(self, leadership: Leadership) -> None:
         delay = 0.0
-        while stored := await self._await_position(leadership):
-            if await self._transfer_once(stored, leadership) == "ended":
-                had_events = self.report.state.events > stored.events
-                self._parts.activity.note_end(had_events)
-                delay = self._doubled(0.0 if had_events else delay)
-                await self._pause(delay, leadership)
+        try:
+            while stored := await self._await_position(leadership):
+                if await self._transfer_once(stored, leadership) == "ended":
+                    had_events = self.report.state.events > stored.events
+                    self._parts.activity.note_end(had_events)
+                    delay = self._doubled(0.0 if had_events else delay)
+                    await self._pause(delay, leadership)
+        finally:
+            self.report.withdraw_attempt()
         self.report.publish()
 
     async def _await_position(self, leadership: Leadership) -> Stored | None:
@@ -217,6 +220,7 @@ class Runner:
         """Return None if the feed has stopped."""
         reach = self._parts.reach
         self.report.note_running()
+        self.report.count_attempt(leadership.token.term)
         self._parts.activity.note_start()
         transfer = self._transfer = Transfer(self._parts, stored, leadership)
         try:

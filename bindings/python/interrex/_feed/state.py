@@ -14,6 +14,8 @@ from interrex._feed.position import from_json, to_json
 _MESSAGE_MAX = 4000
 _CAUSE_MAX = 16_000
 
+_CRASH_LOOP_ATTEMPTS = 4  # as in the core's feed_report.c
+
 _NUMBERS = {
     "createdAt": "created_ms",
     "progressAt": "progress_ms",
@@ -23,6 +25,8 @@ _NUMBERS = {
     "lostAt": "lost_ms",
     "lag": "lag_ms",
     "events": "events",
+    "attempts": "attempts",
+    "attemptsAt": "attempts_ms",
 }
 _FLAGS = {
     "isFailing": "is_failing",
@@ -30,6 +34,7 @@ _FLAGS = {
     "isStopped": "is_stopped",
     "isHung": "is_hung",
     "isFull": "is_full",
+    "reportsIdleness": "reports_idleness",
 }
 
 
@@ -62,6 +67,11 @@ class State:
     is_stopped: bool = False
     is_hung: bool = False
     is_full: bool = False
+    reports_idleness: bool = False  # without that, silence may be a lack of events
+    # How many owners in a row have started the source, and neither made progress nor handed over,
+    # and since when.
+    attempts: int = 0
+    attempts_ms: int | None = None
     # The reason and the number of seeks. The next owner stores this stop if Redis lacks it,
     # because the source will not show its cause again.
     stop: tuple[str, int] | None = None
@@ -75,7 +85,8 @@ class State:
         self.full_ms = (self.full_ms or now_ms()) if self.is_full else None
 
     def lag(self, has_owner: bool) -> float | None:
-        if has_owner and not (self.is_failing or self.is_hung or self.is_full):
+        is_crashing = self.attempts >= _CRASH_LOOP_ATTEMPTS
+        if has_owner and not (is_crashing or self.is_failing or self.is_hung or self.is_full):
             return self.lag_ms and self.lag_ms / 1000
         return self.complete_ms and max(now_ms() - self.complete_ms, 0) / 1000
 

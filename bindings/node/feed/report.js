@@ -272,6 +272,7 @@ class Report {
     if (!this.state.isStopped) this.state.failingAt = null;
     this.noteError(trouble, false);
     this.note({ isStopped: true, isFull: false, isHung: false });
+    this.publish(); // the command checks the printed seek against the published report
   }
 
   /** @param {string} cause */

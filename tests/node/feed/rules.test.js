@@ -94,7 +94,7 @@ function stepsOn(server, closers) {
   const said = (who, pattern) =>
     instances[who].warnings.filter((text) => new RegExp(pattern).test(text));
   return {
-    async start(who, { inclusive, reports, store, relayed, steady, ...options } = {}) {
+    async start(who, { inclusive, reports, store, relayed, steady, drains, ...options } = {}) {
       if (relayed) relay = await startProxy({ after: (close) => closers.push(close) }, server.port);
       const portOf = (user) => (relayed === user ? relay : server).port;
       const queue = queueAt(portOf('queue'));
@@ -102,7 +102,8 @@ function stepsOn(server, closers) {
       const election = join({
         url,
         ...elsewhere,
-        ...(steady && { profile: 'steady', timeout: 600_000, drainLimit: 10_000 }),
+        ...(steady && { profile: 'steady', timeout: 600_000 }),
+        ...(drains && { drainLimit: 30_000 }),
       });
       const warnings = [];
       election.on('warning', ({ feed, message }) => feed && warnings.push(message));

@@ -113,7 +113,9 @@ class Steps:
             ports[relayed] = self.relay.port
         queue = self.queue_at(ports["queue"])
         url = f"redis://127.0.0.1:{ports['election']}/{1 if store else 0}"
-        pace = {"profile": "steady", "timeout": 600, "drain_limit": 10} if steady else {}
+        pace = {"profile": "steady", "timeout": 600} if steady else {}
+        if options.pop("drains", None):
+            pace["drain_limit"] = 30
         election = self.join(who, self.name, **{"url": url} | pace | self.elsewhere)
         if relayed:  # before the stop, which would wait for a silent store
             self.stack.callback(self.relay.end)

@@ -102,7 +102,8 @@ class Report:
         """Note the end of the source's call: no crash, if this instance still owns the feed."""
         token = self._wait.life.token_in_force()
         if self._is_counted and token and token.term == self._attempt_term:
-            self.note(attempts=self.state.attempts - 1)
+            self.state.attempts -= 1
+            self._is_changed = True  # published with the error or at the handover
         self._is_counted = False
 
     def forget_attempts(self) -> None:
@@ -133,6 +134,7 @@ class Report:
             self.state.failing_ms = None
         self.note_error(trouble, needs_progress=False)
         self.note(is_stopped=True, is_full=False, is_hung=False)
+        self.publish()  # the command checks the printed seek against the published report
 
     def note_end_of_election(self, error: InterrexError) -> None:
         self._has_ended = True

@@ -210,6 +210,7 @@ RULES = [
             "bindings/node/feed/activity.js",  # a source's lag and silence
             "bindings/node/feed/start.js",  # the wait for instances that know a lost position
             "bindings/node/feed/report.js",  # the times that a status shows
+            "bindings/node/supervision/slow-failures.js",  # the length of a failed call
             "bindings/node/partitions/reports.js",  # when a repeated error is news again
             "nestjs-module/src/compat/fxdigital/service.ts",  # answers with dates, as the old one
             "nestjs-module/src/jobs/cron-job.ts",  # ticks go by the clock of the package cron

@@ -36,6 +36,7 @@ static const cli_backend backends[] = {
     {.class = &irx__medium_memory, .diagnose = doctor_memory},
     {.class = &irx__medium_redis,
      .diagnose = doctor_redis,
+     .is_full = cli_is_redis_full,
      .list = cli_list_redis,
      .list_advice = redis_advice,
      .can_purge = true,

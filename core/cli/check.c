@@ -161,6 +161,20 @@ static irx__problems without_store(const check *c)
     return list;
 }
 
+/* The command writes nothing, so it sees only the effect of a store that refuses the members' writes. */
+static irx__problems with_store(const check *c)
+{
+    irx__problems list = watch(c->election);
+    const cli_backend *backend = cli_backend_of(c->class);
+    if (list.count > 0 && list.items->kind == IRX__PROBLEM_NO_LEADER && backend->is_full &&
+        backend->is_full(&c->arguments->options->settings, &c->url)) {
+        cli_say("the store is full, and refuses writes");
+        irx__problems_free(&list);
+        return without_store(c);
+    }
+    return list;
+}
+
 static int print(const irx__problems *list, bool as_json)
 {
     for (size_t i = 0; i < list->count; i++) {
@@ -196,7 +210,7 @@ int cli_check(cli_arguments *arguments)
     check c = {.arguments = arguments};
     int status = cli_read_url(arguments, &c.url, &c.class) ? read_with_retries(&c) : CLI_USAGE;
     if (status == CLI_DONE || status == CLI_UNAVAILABLE) {
-        irx__problems list = status == CLI_DONE ? watch(c.election) : without_store(&c);
+        irx__problems list = status == CLI_DONE ? with_store(&c) : without_store(&c);
         status = print(&list, arguments->given[CLI_JSON]);
         irx__problems_free(&list);
     }

@@ -1,6 +1,7 @@
 /* Asks a Redis server what the library itself never asks. It must not answer for it: what was refused is
  * told as such. */
 #include "base/digits.h"
+#include "cli/backends.h"
 #include "cli/names.h"
 #include "cli/visits.h"
 #include "medium/redis/internal.h"
@@ -136,4 +137,39 @@ static bool ask_names(doctor *d, irx_medium *medium, cli_tell_name *tell, void *
 bool cli_list_redis(cli_names *all, const irx__settings *settings, const irx_url *url)
 {
     return cli_names_of_server(all, settings, url, &irx__medium_redis, ask_names);
+}
+
+/* ---- whether it takes writes ----------------------------------------------------------------- */
+
+static unsigned long long number_after(const char *text, const char *name)
+{
+    const char *at = strstr(text, name);
+    return at ? strtoull(at + strlen(name), NULL, 10) : 0;
+}
+
+/* A server that may evict any key is normally at its limit, and makes room. */
+static void take_fullness(void *to, const redisReply *reply)
+{
+    const char *info = reply->type == REDIS_REPLY_STRING ? reply->str : "";
+    const unsigned long long most = number_after(info, "\nmaxmemory:");
+    const unsigned long long uncounted = number_after(info, "\nmem_not_counted_for_evict:");
+    *(bool *)to = most > 0 && number_after(info, "\nused_memory:") > most + uncounted &&
+                  !strstr(info, "\nmaxmemory_policy:allkeys");
+}
+
+bool cli_is_redis_full(const irx__settings *settings, const irx_url *url)
+{
+    bool is_full = false;
+    doctor d = {.settings = settings, .silent = true, .loop = ev_loop_new(EVFLAG_AUTO)};
+    if (!d.loop) {
+        return false;
+    }
+    irx_medium *medium = doctor_open(&d, &irx__medium_redis, url, settings->namespace_name);
+    if (!d.refusals[IRX_CHANNEL_COMMAND].code) {
+        cli_ask_redis(&d, medium, (const char *const[]){"INFO", "memory", NULL}, take_fullness,
+                      &is_full);
+    }
+    doctor_close(&d, &irx__medium_redis, medium);
+    ev_loop_destroy(d.loop);
+    return is_full;
 }

@@ -250,6 +250,7 @@ static bool is_from_earlier_start(const irx_election *e, const irx_result *resul
 void irx__drive_result(irx_election *e, const irx_result *result)
 {
     const uint64_t renewal_id = e->last_op.kind == IRX_OP_RENEW ? e->last_op.id : 0;
+    const irx_op_kind kind = result->id == e->last_op.id ? e->last_op.kind : IRX_OP_READ;
     measure(e, result);
     if (e->owner) {
         irx__value_trace(e, result, !e->value_confirmed && !is_from_earlier_start(e, result));
@@ -271,7 +272,7 @@ void irx__drive_result(irx_election *e, const irx_result *result)
         irx_input input = {.kind = IRX_IN_RESULT};
         input.result = irx__succession_look(e, result, &plain);
         irx__drive_feed(e, &input);
-        irx__onsets_note_result(e, result);
+        irx__onsets_note_result(e, kind, result);
     }
     if (changed && e->active) {
         irx__drive_tell(e, &(irx_event){.kind = IRX_MEMBERS});

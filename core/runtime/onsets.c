@@ -20,6 +20,7 @@ void irx__onsets_start(irx_election *e)
     atomic_store(&e->onsets.leaderless_ms, 0);
     atomic_store(&e->onsets.renewed_ms, 0);
     atomic_store(&e->onsets.idle_ms, 0);
+    e->onsets.is_write_refused = false;
 }
 
 /* The holder of a kernel lock does not renew, and is alive for as long as it has a row. */
@@ -31,7 +32,30 @@ void irx__onsets_note_leader(irx_election *e)
     irx__onset_set(&e->onsets.leaderless_ms, irx_id_none(leader) || is_gone);
 }
 
-void irx__onsets_note_result(irx_election *e, const irx_result *result)
+static bool has_failed(const irx_result *result)
+{
+    return result->status == IRX_RESULT_FAILED || result->status == IRX_RESULT_UNKNOWN;
+}
+
+/* A store that is full or read-only still answers reads, and may allow deletions. Only a written lease
+ * shows that it works again, whoever wrote it. A member that no longer claims cannot tell. */
+static void note_write(irx_election *e, irx_op_kind kind, const irx_result *result)
+{
+    irx__onsets *o = &e->onsets;
+    const bool writes_lease = kind == IRX_OP_CREATE || kind == IRX_OP_CLAIM ||
+                              kind == IRX_OP_CLAIM_IF_GONE || kind == IRX_OP_RENEW;
+    const bool is_led = e->options.kernel ? atomic_load(&o->leaderless_ms) == 0
+                                          : e->beat != o->beat && !irx_id_none(e->holder);
+    o->beat = e->beat;
+    if (writes_lease && has_failed(result) && !result->is_contended) {
+        o->is_write_refused = true;
+    } else if ((writes_lease && result->status == IRX_RESULT_OK) || is_led ||
+               !e->standing.is_eligible || e->snapshot.last.stalled) {
+        o->is_write_refused = false;
+    }
+}
+
+void irx__onsets_note_result(irx_election *e, irx_op_kind kind, const irx_result *result)
 {
     if (e->owner) {
         return;
@@ -39,7 +63,7 @@ void irx__onsets_note_result(irx_election *e, const irx_result *result)
     const bool is_dated = e->beat >= DATED_BEAT_LEAST && e->beat <= INT64_MAX;
     atomic_store(&e->onsets.renewed_ms, is_dated ? (int64_t)e->beat : 0);
     irx__onsets_note_leader(e);
-    irx__onset_set(&e->onsets.unanswered_ms, result->status == IRX_RESULT_FAILED ||
-                                                 result->status == IRX_RESULT_UNKNOWN ||
-                                                 !atomic_load(&e->connected));
+    note_write(e, kind, result);
+    irx__onset_set(&e->onsets.unanswered_ms,
+                   has_failed(result) || e->onsets.is_write_refused || !atomic_load(&e->connected));
 }

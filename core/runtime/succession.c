@@ -243,6 +243,13 @@ static void see_holder(irx_election *e, const irx_record *record)
     if (change.note.since_ms != 0 || explain_unnoted(s, record, &change)) {
         keep(e, &change);
     }
+    /* A newcomer that finds the store empty cannot know of the loss. A member without a row may have
+     * watched a purge. */
+    if (change.note.reason == IRX_SUCCESSION_FIRST && s->is_watching && s->holder.term > 0 &&
+        !irx_id_equal(s->incarnation, record->incarnation) && !e->options.ephemeral &&
+        !e->options.hidden) {
+        irx__features_notify(e, IRX__ON_LOSS, NULL);
+    }
     set_holder(s, &change.leader, record->incarnation);
 }
 

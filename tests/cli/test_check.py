@@ -97,6 +97,28 @@ def test_a_newcomer_learns_what_only_a_member_saw(redis):
         assert Place(redis.url).ask("members").stdout.endswith('"a"}\n')
 
 
+def test_an_observer_reports_a_loss_that_no_candidate_saw(redis):
+    with Election("x", url=redis.url, links="off", candidate=False) as observer:
+        with Election("x", url=redis.url, links="off"):
+            eventually(observer.successions)
+        assert "store-lost-data" not in dict(named(observer.problems()))
+        redis.call("FLUSHALL")
+        with Election("x", url=redis.url, links="off"):
+            eventually(lambda: named(check(redis.url)) == [("store-lost-data", "x")])
+
+
+@pytest.mark.skipif(os.environ.get("INTERREX_TESTS") != "all", reason="it takes 30 s")
+def test_all_agree_that_a_full_store_refuses_writes(redis):
+    with Election("x", url=redis.url, links="off") as leader:
+        eventually(leader.is_leader)
+        redis.call("CONFIG", "SET", "maxmemory", "1")
+        expected = [("store-unreachable", "x")]
+        eventually(lambda: named(leader.problems()) == expected, 15 + LIMIT)
+        assert named(check(redis.url)) == expected
+        redis.call("CONFIG", "SET", "maxmemory", "0")
+        eventually(lambda: leader.problems() == [])
+
+
 def test_a_store_that_does_not_answer_is_a_problem():
     problems = check(f"redis://:hunter2@127.0.0.1:{free_port()}")
     assert named(problems) == [("store-unreachable", "x")]
@@ -195,13 +217,17 @@ def test_a_group_reports_its_keys_and_the_jobs_of_its_partitions(redis):
         fail_once(group.election("eu"), "export")
         group._handle.note_keys(5, 1)
         eventually(
-            lambda: named(group.problems()) == [("work-failing", "x"), ("job-failed", "x/eu")]
+            lambda: named(group.problems()) == [("work-failing", "x"), ("job-failed", "x/eu")],
+            LIMIT + 7,  # keys have to fail for that long
         )
         eventually(lambda: check(redis.url) == group.problems())
         assert group.problems()[1].remedy == f"interrex check --name x/eu --url {redis.url}"
         assert "job-failed: export" in Place(redis.url, "x/eu").ask("check").stdout
         group.election("eu").run_once("export", 2, lambda _: None)
         group._handle.note_keys(6, 0)
+        group._handle.work_failing("", True)
+        eventually(lambda: "partitions or keys" in str(check(redis.url)))
+        group._handle.work_failing("", False)
         eventually(lambda: check(redis.url) == [])
 
 

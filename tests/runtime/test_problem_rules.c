@@ -1,6 +1,7 @@
 /* When each kind of problem appears and clears, on a clock of the test's own. */
 #include "cmocka_all.h"
 #include "features/problems/problem_rules.h"
+#include "runtime/election.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -84,6 +85,27 @@ static void a_failover_is_no_problem_but_a_vacancy_is(void **state)
     facts.unanswered_ms = T + 100000;
     assert_string_equal(election_at(114999), "no-leader");
     assert_string_equal(election_at(115000), "store-unreachable");
+}
+
+static bool is_unanswered_after(irx_election *e, irx_op_kind kind, irx_outcome status)
+{
+    irx__onsets_note_result(e, kind, &(irx_result){.status = status});
+    return atomic_load(&e->onsets.unanswered_ms) > 0;
+}
+
+static void only_a_written_lease_ends_a_refusal_of_writes(void **state)
+{
+    (void)state;
+    static irx_election e = {.connected = true, .standing.is_eligible = true, .holder = {1, 1}};
+    assert_true(is_unanswered_after(&e, IRX_OP_READ, IRX_RESULT_FAILED));
+    assert_false(is_unanswered_after(&e, IRX_OP_READ, IRX_RESULT_OK));
+    assert_true(is_unanswered_after(&e, IRX_OP_RENEW, IRX_RESULT_FAILED));
+    assert_true(is_unanswered_after(&e, IRX_OP_READ, IRX_RESULT_OK));
+    assert_true(is_unanswered_after(&e, IRX_OP_STRIKE, IRX_RESULT_OK));
+    assert_false(is_unanswered_after(&e, IRX_OP_CLAIM, IRX_RESULT_OK));
+    assert_true(is_unanswered_after(&e, IRX_OP_CLAIM, IRX_RESULT_FAILED));
+    e.beat++; /* another member has renewed */
+    assert_false(is_unanswered_after(&e, IRX_OP_READ, IRX_RESULT_OK));
 }
 
 static void a_failure_lasts_until_a_run_is_done(void **state)
@@ -328,6 +350,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_failover_is_no_problem_but_a_vacancy_is, reset),
+        cmocka_unit_test_setup(only_a_written_lease_ends_a_refusal_of_writes, reset),
         cmocka_unit_test_setup(a_failure_lasts_until_a_run_is_done, reset),
         cmocka_unit_test_setup(a_new_leader_has_time_to_repeat_an_interrupted_run, reset),
         cmocka_unit_test_setup(a_missed_tick_lasts_until_the_job_runs, reset),

@@ -46,6 +46,7 @@ export interface KeyHost {
   readonly startLimit: number;
   readonly handler: KeyHandler;
   readonly pacer: Pacer;
+  readonly ability: Ability;
   detached(fn: () => void): void;
   readonly count: KeyGroup['count'];
   readonly onError: ErrorHook;

@@ -44,6 +44,7 @@ function readSettings(options, drainLimit, policy) {
       ...{ ...DEFAULTS, progressTimeout: readProgressTimeout(options.progressTimeout), ...policy },
       ...{ drainLimit, patience: Math.max(drainLimit, DEFAULTS.patience) },
       ...{ isScoped: true, failingAfter: 1, keepsDelay: false, isOverdueFailure: false },
+      movesOnFailure: false,
     },
   };
 }

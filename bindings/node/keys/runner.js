@@ -41,6 +41,7 @@ class KeyRunner {
     this.#group = group;
     this.#host = {
       ...{ policy, startLimit, handler, count: group.count, onError: group.onError },
+      ability: group.ability,
       pacer: new Pacer(concurrency, group.slices),
       detached: (fn) => group.slices.detached(fn),
       startedLate: (key, wasAwaited) => {

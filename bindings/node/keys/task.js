@@ -220,6 +220,11 @@ class KeyTask {
     this.#count();
   }
 
+  /** @param {boolean} isFailing */
+  noteFailing(isFailing) {
+    this.#host.ability.noteFailing(isFailing);
+  }
+
   // One key never moves its partition.
   isAlone() {
     return true;

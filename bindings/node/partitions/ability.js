@@ -24,7 +24,7 @@ class Ability {
 
   /**
    * @param {import('node:events').EventEmitter} group
-   * @param {{ noteWorking(index: number | null, isWorking: boolean): void }} handle
+   * @param {{ noteWorking(index: number | null, isWorking: boolean): void, workFailing(name: string, isFailing: boolean): void }} handle
    * @param {Reports} reports
    * @param {boolean} mayLead
    */
@@ -43,6 +43,11 @@ class Ability {
     if (count > 0) this.#failing.set(index, count);
     else this.#failing.delete(index);
     this.#handle.noteWorking(index, count === 0);
+  }
+
+  /** Begins or ends one cause of the problem work-failing. It moves nothing. @param {boolean} isFailing */
+  noteFailing(isFailing) {
+    this.#handle.workFailing('', isFailing);
   }
 
   /** The application has given a handler, or has asked what it owns. */

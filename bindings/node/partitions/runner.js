@@ -80,6 +80,7 @@ class Runner {
       isAlone: () => true,
       giveUp() {},
       noteWorking: (isWorking) => ability.note(index, isWorking),
+      noteFailing: (isFailing) => ability.noteFailing(isFailing),
     };
   }
 }

@@ -24,6 +24,8 @@ export interface Policy {
   readonly failingAfter: number;
   /** It is declared working again once a call has lasted this long. */
   readonly workingAfter: number;
+  /** Whether failures can move the work to another member. */
+  readonly movesOnFailure: boolean;
 }
 
 export interface Problem {
@@ -59,6 +61,8 @@ export interface Task {
   giveUp(why: 'failures' | 'stalled'): void;
   /** Called at each change; the work is working at first. */
   noteWorking?(isWorking: boolean): void;
+  /** Begins or ends the report of calls that keep failing later than `workingAfter`. */
+  noteFailing?(isFailing: boolean): void;
   /** The handler has returned, or has run for `resetAfter`. */
   recovered?(leadership: Leadership): void;
 }

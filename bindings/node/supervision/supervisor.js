@@ -10,10 +10,11 @@ const { isEnding, isInterruption } = require('./interruption.js');
 const { Scope } = require('../election/leadership.js');
 const { asNumber } = require('../common/settings.js');
 const { abortedOr, onAbort } = require('../common/signals.js');
+const { SlowFailures } = require('./slow-failures.js');
 
 /** @import { Leadership } from '../index.js' */
 /** @import { Policy, Problem, Task } from './supervisor-types.js' */
-/** @typedef {Pick<typeof globalThis, 'setTimeout' | 'clearTimeout'>} Clock */
+/** @typedef {Pick<typeof globalThis, 'setTimeout' | 'clearTimeout' | 'performance'>} Clock */
 /**
  * @typedef {object} Call
  * @property {Leadership} leadership
@@ -44,6 +45,7 @@ const DEFAULTS = {
   isScoped: false,
   failingAfter: 3,
   workingAfter: 5000,
+  movesOnFailure: true,
 };
 
 /** @param {unknown} option @returns {number | undefined} */
@@ -57,6 +59,7 @@ class Supervisor {
   #policy;
   #task;
   #clock;
+  #slowFailures;
   /** @type {Call | null} Until the handler has returned. */
   #call = null;
   #delay = 0;
@@ -81,6 +84,7 @@ class Supervisor {
     this.#policy = policy;
     this.#task = task;
     this.#clock = clock;
+    this.#slowFailures = task.noteFailing && new SlowFailures(policy, task, clock);
   }
 
   /** Resolves when the handler has done its work, or will not be called again under this leadership. @param {Leadership} leadership */
@@ -88,13 +92,14 @@ class Supervisor {
     this.#failures = this.#fruitless = 0;
     if (!this.#policy.keepsDelay) [this.#delay, this.#pause] = [0, null];
     while (!isEnding(leadership)) {
-      if (this.#resigned === leadership) return;
+      if (this.#resigned === leadership) break;
       let turn;
       if (this.#pause) await abortedOr(leadership.draining, this.#pause);
       else if (this.#call) await this.#outlast(this.#call, leadership);
       else if ((turn = this.#task.pace?.(leadership))) await turn;
-      else if (await this.#run(leadership)) return;
+      else if (await this.#run(leadership)) break;
     }
+    this.#slowFailures?.left();
   }
 
   /** Resolves when the handler has returned, or was given up. */
@@ -129,6 +134,7 @@ class Supervisor {
       hasSucceeded: false,
     };
     this.#call = call;
+    this.#slowFailures?.began();
     // Under a progressTimeout, a call that merely lasts may be stalling.
     if (progressTimeout) call.deadline = this.#after(progressTimeout, () => this.#stalled(call));
     else this.#awaitRecovery(call);
@@ -146,11 +152,13 @@ class Supervisor {
       await this.#task.call(own, onProgress);
       call.hasSucceeded = call.state === 'running';
       if (call.hasSucceeded) this.#recovered(leadership);
+      if (call.hasSucceeded && !isEnding(leadership)) this.#slowFailures?.recovered();
     } catch (error) {
       if (!isEnding(own)) this.#fail(leadership, 'error', error);
       else if (!isInterruption(error, own)) this.#report({ kind: 'error', error, leadership });
       scope?.abort(new InterrexError(`${this.#task.name} has failed`, 'NOT_LEADER'));
     }
+    this.#slowFailures?.ended(false);
     this.#call = null;
     this.#isBlocked = false;
     this.#update();
@@ -206,6 +214,7 @@ class Supervisor {
     call.deadline?.refresh();
     if (cause !== WRITE) this.#task.progressed?.();
     this.#fruitless = 0;
+    this.#slowFailures?.recovered();
     this.#stopFailing();
     this.#awaitRecovery(call);
   }
@@ -250,6 +259,7 @@ class Supervisor {
       this.#after(delay, this.endPause);
     });
     this.#pause = pause;
+    if (kind !== 'overdue') this.#slowFailures?.ended(true);
     if (++this.#fruitless >= failingAfter) {
       // In a microtask, so that a group learns of the revocation first.
       const ended = () => queueMicrotask(() => this.#stopFailing());

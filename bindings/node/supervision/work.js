@@ -120,6 +120,8 @@ class Work {
         hasRunningJobs: () => this.hasRunningJobs(),
         // A call that hangs in a job of its own would wait for itself.
         giveUp: () => this.resign({ afterJobs: !isInsideJob(latest) }),
+        // On an election, noteWorking only reports, and the core counts its causes.
+        noteFailing: task.noteWorking && ((isFailing) => task.noteWorking?.(!isFailing)),
         ...task,
         call: (leadership, onProgress) => task.call(leadership, (latest = onProgress)),
         report: (problem) => {

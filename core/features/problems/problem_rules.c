@@ -49,7 +49,8 @@ void irx__judge_election(irx__problems *list, const irx__problem_facts *facts)
         irx__problems_add(list, IRX__PROBLEM_NO_LEADER, facts->place.name, since_ms,
                           IRX__REMEDY(&facts->place, "members"),
                           "No instance leads, so no leader work runs. Start or restart a "
-                          "candidate. The command lists the members.");
+                          "candidate, unless its log shows that the store refuses writes. "
+                          "The command lists the members.");
     }
 }
 
@@ -65,6 +66,13 @@ void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const
                           "The supervised work \"%s\" keeps failing on %s, whose log has the "
                           "errors. The command lets another instance take over.",
                           name, label);
+        break;
+    case IRX__NOTE_GROUP_FAILING:
+        irx__problems_add(list, IRX__PROBLEM_WORK_FAILING, name, note->since_ms,
+                          IRX__REMEDY(place, "status"),
+                          "The work of some partitions or keys keeps failing on %s, whose log has "
+                          "their names and the errors. The command lists the owners.",
+                          label);
         break;
     case IRX__NOTE_LACKING:
         irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,

@@ -2,6 +2,7 @@
  *
  * kind               appears                           clears                   remedy: interrex …
  * store-unreachable  15 s without an answer            at the next answer       doctor
+ *                    or with its writes refused        or write
  * no-leader          30 s without a leader             when one is elected      members
  * store-lost-data    a member finds the record, the    after 5 min              doctor; feeds FEED
  *                    ledger or a position lost
@@ -26,6 +27,7 @@
  * feed-full          its queue is full for 5 min       when there is room       feeds FEED
  * work-failing       3 failures in a row, or a call    10 s after it recovers;  resign
  *                    that ignores its abort            45 s after it has moved
+ *                    (late failures: slow-failures.js)                          status, in a group
  * partition-idle     30 s without an owner or work     when all have both       status
  *
  * The metric is interrex_problem{name, kind, work}, where `work` is the problem's name. */
@@ -50,6 +52,7 @@ enum {
     IRX__FEED_FAILING_MS = 30000,
     IRX__FEED_BEHIND_MS = 300000,
     IRX__FEED_FULL_MS = 300000,
+    IRX__KEYS_FAILING_MS = 7000, /* after a single failure, a key counts as failing for 5 s */
     IRX__PARTITION_IDLE_MS = 30000
 };
 
@@ -57,7 +60,7 @@ enum {
 typedef struct irx__problem_facts {
     irx__command_place place;
     int64_t now_ms;
-    int64_t unanswered_ms; /* since when the store has not answered */
+    int64_t unanswered_ms; /* since when the store has not answered, or has refused writes */
     int64_t leaderless_ms; /* since when this member has known no leader */
     int64_t renewed_ms;    /* the record's last renewal */
     int64_t elected_ms;    /* when the present leadership began */

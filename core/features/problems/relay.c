@@ -18,6 +18,7 @@ enum { SURVEY_NS = 1000000000, PER_HANDLE_NS = 5000000, RETRY_NS = 50000000 };
 typedef struct relay {
     irx_election *election;
     int64_t survey_at_ns;
+    _Atomic int64_t keys_failing_ms;
     irx__row_notes notes;
     irx__row_notes earlier; /* of the survey before */
 } relay;
@@ -59,8 +60,10 @@ static void note_keys(relay *r, const irx__grouping *g)
     pthread_mutex_lock(&r->election->lock);
     const bool are_failing = g->keys.failing > 0;
     pthread_mutex_unlock(&r->election->lock);
-    if (are_failing) {
-        note(r, IRX__PROBLEM_WORK_FAILING, "", irx__clock_wall_ns() / 1000000);
+    irx__onset_set(&r->keys_failing_ms, are_failing);
+    const int64_t now_ms = irx__clock_wall_ns() / 1000000;
+    if (are_failing && now_ms - atomic_load(&r->keys_failing_ms) >= IRX__KEYS_FAILING_MS) {
+        note(r, IRX__PROBLEM_WORK_FAILING, "", now_ms);
     }
 }
 
@@ -100,6 +103,7 @@ static void advance(void *state)
     if (!e->started) {
         r->notes.count = 0;
         r->survey_at_ns = 0;
+        irx__onset_set(&r->keys_failing_ms, false);
         return;
     }
     if (now_ns >= r->survey_at_ns) {

@@ -154,8 +154,12 @@ int irx__declared_work_note(irx_election *e, uint8_t kind, const char *name, boo
 int irx_election_work_failing(irx_election *e, const char *name, bool is_failing)
 {
     const int failed = irx__enter(e);
-    return failed ? failed
-                  : irx__declared_work_note(e, IRX__NOTE_FAILING, name ? name : "", is_failing);
+    if (failed) {
+        return failed;
+    }
+    const uint8_t kind =
+        atomic_load(&e->tracks_members) ? IRX__NOTE_GROUP_FAILING : IRX__NOTE_FAILING;
+    return irx__declared_work_note(e, kind, name ? name : "", is_failing);
 }
 
 void irx__declared_work_notes(const irx_election *e, irx__row_notes *notes)

@@ -6,7 +6,13 @@
 #include "ledger/work_list.h"
 
 /* The values are stored. */
-enum { IRX__NOTE_FAILING = 1, IRX__NOTE_LACKING, IRX__NOTE_CONFLICT, IRX__NOTE_LOSS };
+enum {
+    IRX__NOTE_FAILING = 1,
+    IRX__NOTE_LACKING,
+    IRX__NOTE_CONFLICT,
+    IRX__NOTE_LOSS,
+    IRX__NOTE_GROUP_FAILING
+};
 enum { IRX__NOTE_FIRST_RELAYED = 16 }; /* from here on, relayed_problems.c defines them */
 
 enum {

@@ -12,6 +12,7 @@ const table = require('../../supervisor/cases.json');
 
 class Clock {
   now = 0;
+  performance = { now: () => this.now };
   #timers = new Set();
 
   setTimeout(callback, ms) {
@@ -67,7 +68,7 @@ function errorOf(kind, leadership) {
 async function play({ policy: overrides, alone = false, jobRuns = false, calls }) {
   const limits = Object.entries({ ...table.defaults, ...overrides });
   const policy = { ...DEFAULTS, ...Object.fromEntries(limits.filter(([, ms]) => ms !== null)) };
-  const seen = { reports: [], delays: [], working: [], giveUps: [] };
+  const seen = { reports: [], delays: [], working: [], failing: [], giveUps: [] };
   const [clock, remaining, faults] = [new Clock(), [...calls], []];
   let [terms, supervising, running, holds, notBefore] = [0, 0, 0, 0, 0];
   let now, thrown;
@@ -111,6 +112,7 @@ async function play({ policy: overrides, alone = false, jobRuns = false, calls }
     hasRunningJobs: () => jobRuns,
     giveUp: (why) => seen.giveUps.push(why),
     noteWorking: (isWorking) => seen.working.push(isWorking),
+    noteFailing: (isFailing) => seen.failing.push([isFailing, clock.now]),
     report({ kind, error, failure }) {
       seen.reports.push(kind);
       if (kind === 'error' ? error !== thrown : error.code !== 'TIMEOUT') faults.push(error);
@@ -124,13 +126,14 @@ async function play({ policy: overrides, alone = false, jobRuns = false, calls }
   elect();
   for (await turn(); running + supervising > 0; await turn())
     if (running === 0) assert.ok(await clock.fire(), 'the supervisor waits for nothing');
+  while (seen.failing.length % 2) assert.ok(await clock.fire(), 'the report never ends');
   assert.deepEqual({ faults, remaining, holds }, { faults: [], remaining: [], holds: 0 });
   return seen;
 }
 
 for (const scenario of table.cases) {
   it(scenario.name, async () => {
-    const nothing = { reports: [], delays: [], working: [], giveUps: [] };
+    const nothing = { reports: [], delays: [], working: [], failing: [], giveUps: [] };
     assert.deepEqual(await play(scenario), { ...nothing, ...scenario.expect });
   });
 }

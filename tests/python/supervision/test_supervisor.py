@@ -45,7 +45,7 @@ class Script:
         assert given.keys() == TIMES.keys() | COUNTS.keys()
         self.supervisor = Supervisor(Policy(**times, **counts), self)
         self.calls = list(case["calls"])
-        self.seen = {"reports": [], "delays": [], "working": [], "giveUps": []}
+        self.seen = {"reports": [], "delays": [], "working": [], "failing": [], "giveUps": []}
         self.now, self.timers = 0.0, {}
         self.alone = case.get("alone", False)
         self.job_runs = case.get("jobRuns", False)
@@ -126,6 +126,9 @@ class Script:
     def note_working(self, is_working):
         self.seen["working"].append(is_working)
 
+    def note_failing(self, is_failing):
+        self.seen["failing"].append([is_failing, round(self.now * 1000)])
+
     def give_up(self, cause):
         self.seen["giveUps"].append(cause)
 
@@ -148,6 +151,8 @@ class AwaitedScript(Script):
 def checked(script, case, monkeypatch):
     monkeypatch.setattr(_supervisor, "now", lambda: script.now)
     yield script
+    if len(script.seen["failing"]) % 2:
+        script.let_pass(3600)
     assert {key: seen for key, seen in script.seen.items() if seen} == case["expect"]
     assert (script.calls, script.mistakes, script.timers) == ([], [], {})
 

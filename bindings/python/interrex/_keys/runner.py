@@ -95,6 +95,8 @@ class Keys:
 class KeyGroup(GroupView, Protocol):
     keys: Keys
 
+    def note_failing(self, is_failing: bool) -> None: ...
+
 
 class Shard:
     """The keys of one partition under one leadership."""
@@ -141,6 +143,7 @@ class Runner:
             drain_limit=drain_limit,
             patience=max(drain_limit, _PATIENCE_S),
             failing_after=1,
+            moves_on_failure=False,
         )
         self.group, self.fn, self.keys, self.start_limit = group, fn, keys, start_limit
         self.lock = group.keys.lock

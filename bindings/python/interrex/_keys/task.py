@@ -56,6 +56,9 @@ class _KeyScope(Scope):
     def emit(self, error: InterrexError) -> None:
         self._runner.group.report("error", error, self._index, self._key)
 
+    def note_failing(self, is_failing: bool) -> None:
+        self._runner.group.note_failing(is_failing)
+
     def warn_once(self, story: str, code: str) -> None:
         if code not in self._runner.warned:
             self._runner.warned.add(code)

@@ -165,6 +165,10 @@ class Group(Generic[E]):
             with contextlib.suppress(InterrexError):  # closed, or the child of a fork
                 self.own._handle.note_working(_OWN, is_able)
 
+    def note_failing(self, is_failing: bool) -> None:
+        """Begin or end one cause of the problem work-failing. It moves nothing."""
+        self.own._handle.work_failing("", is_failing)
+
     def note_working(self, index: int, work: object, is_working: bool) -> None:
         """Note the state of one `run`'s work on a partition, which works if all of them do."""
         with self.lock:

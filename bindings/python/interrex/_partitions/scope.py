@@ -25,6 +25,9 @@ class PartitionScope(Scope):
     def note_working(self, is_working: bool) -> None:
         self._group.note_working(self._index, self, is_working)
 
+    def note_failing(self, is_failing: bool) -> None:
+        self._group.note_failing(is_failing)
+
     def note_early_return(self) -> None:
         if self._warned.acquire(blocking=False):
             self._group.warn(

@@ -43,6 +43,10 @@ class Scope:
         if self.work.kind == "leader":
             self._wait.life.handle.work_failing(self.work.name, not is_working)
 
+    def note_failing(self, is_failing: bool) -> None:
+        """Report slow failures in the same way: the core counts the causes."""
+        self.note_working(not is_failing)
+
     def note_early_return(self) -> None:
         """Do nothing: an election's work may be done before its leadership is."""
 
@@ -101,6 +105,9 @@ class ElectionHost(Generic[W]):
 
     def note_working(self, is_working: bool) -> None:
         self.scope.note_working(is_working)
+
+    def note_failing(self, is_failing: bool) -> None:
+        self.scope.note_failing(is_failing)
 
     def give_up(self, cause: Cause) -> None:
         if cause == "stalled":

@@ -16,6 +16,7 @@ from typing import Literal, Protocol
 from interrex._common import option_values
 from interrex._errors import InterrexError
 from interrex._interrex import now
+from interrex._supervision.slow_failures import Reporter, SlowFailures
 
 Cause = Literal["failures", "stalled"]
 
@@ -39,6 +40,7 @@ class Policy:
     patience: float = 0.0  # how long a new leadership waits quietly for the previous one's call
     working_after: float = 5.0
     failing_after: int = 3
+    moves_on_failure: bool = True  # to another member
 
     def __post_init__(self) -> None:
         timeout: object = self.progress_timeout
@@ -56,7 +58,7 @@ def is_duration(value: object) -> bool:
     return option_values.is_number(value) and 0 < value < math.inf
 
 
-class Host(Protocol):
+class Host(Reporter, Protocol):
     """What a supervisor asks and tells. Timers make these calls too, so none may wait."""
 
     def is_ending(self) -> bool:
@@ -70,9 +72,6 @@ class Host(Protocol):
 
     def has_running_jobs(self) -> bool:
         """Whether giving up now would abort a job."""
-
-    def later(self, seconds: float, call: Callable[[], None]) -> Callable[[], None]:
-        """Start a timer, and return the function that cancels it."""
 
     def abort(self) -> None:
         """Interrupt the running call."""
@@ -138,6 +137,7 @@ class Supervisor:
         "_is_working",
         "_lock",
         "_run",
+        "_slow_failures",
         "is_hung",
         "policy",
         "resume_at",
@@ -150,6 +150,9 @@ class Supervisor:
         self._delay = 0.0
         self._host = host
         self._lock = lock or threading.RLock()
+        self._slow_failures = SlowFailures(
+            policy.working_after, policy.progress_timeout, host, self._lock
+        )
         self._run: Run | None = None
         self._cancel_timer: Callable[[], None] | None = None
         self._awaited_since: float | None = None
@@ -161,6 +164,7 @@ class Supervisor:
         """Note that the handler is about to be called."""
         with self._lock:
             run = self._run = Run(self)
+            self._slow_failures.began(run.began_at)
             self._set_timer(self._next_deadline(run))
             return run
 
@@ -187,6 +191,8 @@ class Supervisor:
             if run.is_aborted and not is_ending:
                 self._tell_working()
                 return self._delay
+            if not was_told_to_end:
+                self._slow_failures.recovered()
             if not was_told_to_end or now() - run.began_at >= self.policy.reset_after:
                 self._delay = 0.0
             return None
@@ -195,6 +201,8 @@ class Supervisor:
         """Note that this leadership has no further call."""
         with self._lock:
             self._forget_run()
+            self._slow_failures.ended(now(), has_failed=False)
+            self._slow_failures.left(may_have_moved=self.policy.moves_on_failure)
             self._failures, self._is_failing = 0, False
             self._tell_working()
 
@@ -202,6 +210,7 @@ class Supervisor:
         with self._lock:
             if run is self._run and not run.is_aborted:
                 run.progressed_at = now()
+                self._slow_failures.recovered()
                 self._failures, self._is_failing = 0, False
                 self._tell_working()
 
@@ -264,6 +273,7 @@ class Supervisor:
 
     def _count_failure(self, worked_for: float) -> None:
         policy = self.policy
+        self._slow_failures.ended(now(), has_failed=True)
         if worked_for >= policy.reset_after:
             self._failures, self._delay = 0, 0.0
         self._failures += 1

@@ -505,7 +505,8 @@ typedef enum irx_once_mode {
     /* Deletes the job's record. Any member may. */
     IRX_ONCE_RESET,
     /* Takes no job, and settles once irx_election_jobs shows the ledger. The member follows the ledger from
-     * then on. With `time_limit_ms` it may stop after that time, unless it makes any other request. */
+     * then on. With `time_limit_ms` it may stop after that time, unless it makes any other request,
+     * and a leader answers as a standby does, from what it last read. */
     IRX_ONCE_READ,
     /* The job is no longer scheduled here. On the leader its record loses its schedule too. */
     IRX_ONCE_WITHDRAW,

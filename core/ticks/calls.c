@@ -160,7 +160,8 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
         return false;
     }
     if (call->once.mode == IRX_ONCE_READ) {
-        if (irx__pages_are_known(ticks, facts->leads)) {
+        /* A read with a window serves monitoring, which must answer while the store does not. */
+        if (irx__pages_are_known(ticks, facts->leads && call->once.window == 0)) {
             irx__call_finish(ticks, call, NULL);
         }
         return false;

@@ -27,10 +27,44 @@ size_t irx__recent_runs(const irx__tick_record *record, irx__past_run runs[IRX__
     return record->past_count + 1;
 }
 
+static void add_older(irx__older_runs *older, const irx__past_run *run)
+{
+    if (run->outcome == IRX_JOB_DONE) {
+        *older = (irx__older_runs){.success_ms = run->duration_ms > 0 ? run->duration_ms : 1};
+    } else if (older->first == 0 || run->tick < older->first) {
+        older->first = run->tick;
+    }
+    if (run->outcome == IRX_JOB_FAILED && run->tick > older->failed) {
+        older->failed = run->tick;
+    }
+}
+
+irx__older_runs irx__runs_before(const irx__tick_record *record, size_t kept)
+{
+    irx__older_runs older = record->older;
+    bool shows_success = record->outcome == IRX_JOB_DONE;
+    for (size_t i = record->past_count; i-- > 0 && !shows_success;) {
+        const irx__past_run *run = &record->past[i];
+        const bool was_repeated = run->tick == (i > 0 ? run[-1].tick : record->tick);
+        if (i < kept) {
+            shows_success = run->outcome == IRX_JOB_DONE;
+        } else if (!was_repeated) {
+            add_older(&older, run);
+        }
+    }
+    return shows_success ? (irx__older_runs){0} : older;
+}
+
 void irx__history_add(irx__tick_record *record, int64_t tick)
 {
     irx__past_run runs[IRX__RUNS_KEPT] = {0};
     const size_t count = irx__recent_runs(record, runs);
+    record->older = irx__runs_before(record, IRX__RUNS_KEPT - 2);
+    if (record->outcome == IRX_JOB_DONE) {
+        record->interruptions = 0;
+    } else if (record->outcome == IRX_JOB_INTERRUPTED && tick != record->tick) {
+        record->interruptions++;
+    }
     record->past_count = count < IRX__RUNS_KEPT ? count : IRX__RUNS_KEPT - 1;
     memcpy(record->past, runs, sizeof record->past);
     record->success = IRX__RULE(TICK_SUCCESS) ? irx__last_success(record) : record->tick;
@@ -45,20 +79,40 @@ void irx__history_add(irx__tick_record *record, int64_t tick)
     }
 }
 
+/* A run that lasts for many periods has left the history by the time it ends. */
+static bool end_older(irx__tick_record *record, const irx__past_run *run)
+{
+    const int64_t failed = record->older.failed;
+    const bool is_news =
+        record->past_count == IRX__RUNS_KEPT - 1 &&
+        run->tick < record->past[record->past_count - 1].tick &&
+        run->tick > irx__last_success(record) &&
+        (run->outcome == IRX_JOB_DONE || (run->outcome == IRX_JOB_FAILED && run->tick > failed));
+    if (is_news) {
+        add_older(&record->older, run);
+    }
+    if (is_news && failed > run->tick) { /* a success clears only earlier failures */
+        record->older.first = record->older.failed = failed;
+    }
+    return is_news;
+}
+
 bool irx__history_end_earlier(const irx__call *call)
 {
     irx__tick_record *record = &call->job->record;
     const int64_t tick = call->once.tick;
-    bool is_news = tick == record->open;
+    const irx__past_run ended = {tick, clamped(call->duration_ms), call->outcome};
+    bool is_news = end_older(record, &ended) || tick == record->open;
     for (size_t i = 0; i < record->past_count && IRX__RULE(TICK_EARLIER_END); i++) {
         irx__past_run *run = &record->past[i];
         if (run->tick == tick && run->outcome == IRX_JOB_RUNNING) {
-            *run = (irx__past_run){tick, clamped(call->duration_ms), call->outcome};
+            *run = ended;
             is_news = true;
         }
     }
     if (is_news && call->outcome == IRX_JOB_DONE && tick > record->success) {
         record->success = tick;
+        record->interruptions = 0;
     }
     return is_news;
 }

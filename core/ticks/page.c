@@ -181,6 +181,9 @@ static bool read_record(yyjson_val *object, irx__tick_record *record)
         .pause = pause_of(object),
         .misses.count = number_of(object, "misses", 0),
         .success = number_of(object, "ok", IRX__NO_TICK),
+        .older = {number_of(object, "okMs", 0), number_of(object, "undone", 0),
+                  number_of(object, "failed", 0)},
+        .interruptions = number_of(object, "cuts", 0),
         .manual = manual_run_of(yyjson_obj_get(object, "manual")),
     };
     read_steps(yyjson_obj_get(object, "steps"), record->steps);
@@ -325,6 +328,21 @@ static bool add_failure(yyjson_mut_doc *document, yyjson_mut_val *record,
            (!text[0] || yyjson_mut_obj_add_strcpy(document, to, "text", text));
 }
 
+static bool add_runs(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__tick_record *record,
+                     size_t most)
+{
+    char text[IRX__PAST_RUNS_SIZE];
+    irx__past_runs_print(record, most, text);
+    const irx__older_runs older = irx__runs_before(record, most);
+    return yyjson_mut_obj_add_strcpy(document, to, "runs", text) &&
+           (older.success_ms == 0 ||
+            yyjson_mut_obj_add_int(document, to, "okMs", older.success_ms)) &&
+           (older.first == 0 || yyjson_mut_obj_add_int(document, to, "undone", older.first)) &&
+           (older.failed == 0 || yyjson_mut_obj_add_int(document, to, "failed", older.failed)) &&
+           (record->interruptions == 0 || record->outcome == IRX_JOB_DONE ||
+            yyjson_mut_obj_add_int(document, to, "cuts", record->interruptions));
+}
+
 static bool add_history(yyjson_mut_doc *document, yyjson_mut_val *to,
                         const irx__tick_record *record, form how, bool is_brief)
 {
@@ -333,9 +351,8 @@ static bool add_history(yyjson_mut_doc *document, yyjson_mut_val *to,
     bool ok = success == IRX__NO_TICK || is_implied || how == WITHOUT_SUCCESS ||
               yyjson_mut_obj_add_int(document, to, "ok", success);
     if (record->past_count > 0 && how < WITHOUT_RUNS && !is_brief) {
-        char text[IRX__PAST_RUNS_SIZE];
-        irx__past_runs_print(record, how == WHOLE ? record->past_count : FEW_PAST_RUNS, text);
-        ok = ok && yyjson_mut_obj_add_strcpy(document, to, "runs", text);
+        ok =
+            ok && add_runs(document, to, record, how == WHOLE ? record->past_count : FEW_PAST_RUNS);
     }
     if (record->misses.count > 0 && how < TIGHT) {
         ok = ok && yyjson_mut_obj_add_int(document, to, "misses", record->misses.count) &&

@@ -46,6 +46,13 @@ typedef struct irx__past_run {
     irx_job_outcome outcome;
 } irx__past_run;
 
+/* What is kept of the runs that have left a job's history, back to the last success. 0: none. */
+typedef struct irx__older_runs {
+    int64_t success_ms; /* how long that success took */
+    int64_t first;      /* the first tick after it */
+    int64_t failed;     /* the latest tick whose last attempt failed */
+} irx__older_runs;
+
 /* A job's last failed run. Its texts are printable, and empty if they are unknown. */
 typedef struct irx__failure {
     int64_t tick; /* of a manual run: when it started */
@@ -118,12 +125,16 @@ typedef struct irx__tick_record {
     irx__failure *failure;                  /* null: none */
     irx__past_run past[IRX__RUNS_KEPT - 1]; /* back from the latest run, without it */
     size_t past_count;
+    irx__older_runs older; /* read it with irx__runs_before */
+    int64_t interruptions; /* between the last success and `tick`; overlapping runs count once */
 } irx__tick_record;
 
 /* The latest tick whose run was done, or IRX__NO_TICK. */
 int64_t irx__last_success(const irx__tick_record *record);
 /* The latest run and those before it, newest first. Returns how many there are. */
 size_t irx__recent_runs(const irx__tick_record *record, irx__past_run runs[IRX__RUNS_KEPT]);
+/* Sums up what precedes the latest run and `kept` more. All 0 if one of those was done. */
+irx__older_runs irx__runs_before(const irx__tick_record *record, size_t kept);
 
 /* A run, or with `gap` missed ticks. */
 typedef struct irx__history_entry {

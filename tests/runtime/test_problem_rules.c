@@ -138,6 +138,80 @@ static void a_new_leader_has_time_to_repeat_an_interrupted_run(void **state)
     assert_string_equal(job_at(160000, &r), "job-failed");
 }
 
+/* The latest of `count` runs, which started a second apart from T on. */
+static irx__tick_record series(irx_job_outcome outcome, int64_t count)
+{
+    irx__tick_record r = daily(outcome);
+    r.tick = r.at_ms = T + (count - 1) * 1000;
+    for (int64_t tick = r.tick - 1000; tick >= T && r.past_count < IRX__RUNS_KEPT - 1;
+         tick -= 1000) {
+        r.past[r.past_count++] = (irx__past_run){tick, -1, outcome};
+    }
+    r.older.first = count > IRX__RUNS_KEPT ? T : 0;
+    r.open = outcome == IRX_JOB_RUNNING && count > 1 ? T : IRX__NO_TICK;
+    return r;
+}
+
+static void repeated_interruptions_last_through_elections_and_runs(void **state)
+{
+    (void)state;
+    irx__tick_record r = series(IRX_JOB_INTERRUPTED, 5);
+    facts.elected_ms = T + 59000;
+    r.interruptions = 1;
+    assert_string_equal(job_at(60000, &r), "none");
+    r.interruptions = 2;
+    assert_string_equal(job_at(59999, &r), "none");
+    assert_string_equal(job_at(60000, &r), "job-failed");
+    r.interruptions = 3;
+    r.outcome = IRX_JOB_RUNNING;
+    r.older.success_ms = 50000;
+    assert_string_equal(job_at(99999, &r), "none");
+    assert_string_equal(job_at(100000, &r), "job-failed");
+    r.outcome = IRX_JOB_DONE;
+    assert_string_equal(job_at(100000, &r), "none");
+}
+
+static void runs_that_hang_are_overdue_but_long_ones_are_not(void **state)
+{
+    (void)state;
+    irx__tick_record r = series(IRX_JOB_RUNNING, 50);
+    assert_string_equal(job_at(3599999, &r), "none");
+    assert_string_equal(job_at(3600000, &r), "job-overdue");
+    assert_string_equal(remedy, "interrex jobs" PLACE " --abort j");
+    r.older.success_ms = 1;
+    assert_string_equal(job_at(59999, &r), "none");
+    assert_string_equal(job_at(60000, &r), "job-overdue");
+    r.older.success_ms = 50000;
+    assert_string_equal(job_at(99999, &r), "none");
+    r.past[0].outcome = IRX_JOB_DONE;
+    assert_string_equal(job_at(200000, &r), "none");
+
+    r = series(IRX_JOB_RUNNING, 1);
+    r.past[r.past_count++] = (irx__past_run){T - 86400000, 0, IRX_JOB_DONE};
+    assert_string_equal(job_at(3599999, &r), "none");
+    assert_string_equal(job_at(3600000, &r), "job-overdue");
+    r.past[0].duration_ms = 1000000;
+    assert_string_equal(job_at(3999999, &r), "none");
+    assert_string_equal(job_at(4000000, &r), "job-overdue");
+    facts.elected_ms = T + 1;
+    assert_string_equal(job_at(4000000, &r), "none");
+}
+
+static void a_failure_keeps_its_beginning_and_shows_the_latest_error(void **state)
+{
+    (void)state;
+    irx__tick_record r = series(IRX_JOB_FAILED, 50);
+    r.attempts.again_ms = T + 51000;
+    r.failure = &(irx__failure){.tick = r.tick, .at_ms = r.tick, .message = "quota"};
+    irx__judge_job(&list, at(50000), "j", &r);
+    assert_int_equal(list.items->since_ms, T);
+    assert_non_null(strstr(list.items->message, "quota"));
+    assert_string_equal(verdict(), "job-failed");
+    r = series(IRX_JOB_RUNNING, 50);
+    r.older.failed = T;
+    assert_string_equal(job_at(50000, &r), "job-failed");
+}
+
 static void a_missed_tick_lasts_until_the_job_runs(void **state)
 {
     (void)state;
@@ -353,6 +427,9 @@ int main(void)
         cmocka_unit_test_setup(only_a_written_lease_ends_a_refusal_of_writes, reset),
         cmocka_unit_test_setup(a_failure_lasts_until_a_run_is_done, reset),
         cmocka_unit_test_setup(a_new_leader_has_time_to_repeat_an_interrupted_run, reset),
+        cmocka_unit_test_setup(repeated_interruptions_last_through_elections_and_runs, reset),
+        cmocka_unit_test_setup(runs_that_hang_are_overdue_but_long_ones_are_not, reset),
+        cmocka_unit_test_setup(a_failure_keeps_its_beginning_and_shows_the_latest_error, reset),
         cmocka_unit_test_setup(a_missed_tick_lasts_until_the_job_runs, reset),
         cmocka_unit_test_setup(an_overdue_job_has_the_remedy_for_its_cause_unless_paused, reset),
         cmocka_unit_test_setup(only_an_unusually_long_run_counts_as_skipping, reset),

@@ -278,6 +278,13 @@ static void a_leader_reads_only_pages_that_it_owns(void **state)
     assert_true(is_declined(r) && f.writes == 0);
 }
 
+static void a_read_for_monitoring_does_not_wait_to_own_the_pages(void **state)
+{
+    (void)state;
+    f.page_term = 0;
+    assert_true(is_declined(ASK(.mode = IRX_ONCE_READ, .window = 1000)));
+}
+
 static void a_tick_within_the_window_counts_as_the_recorded_one(void **state)
 {
     (void)state;
@@ -352,6 +359,7 @@ int run_call_cases(void)
         CASE(a_reset_job_is_recorded_anew),
         CASE(a_standby_asks_for_the_pages_to_reset_a_job),
         CASE(a_leader_reads_only_pages_that_it_owns),
+        CASE(a_read_for_monitoring_does_not_wait_to_own_the_pages),
         CASE(a_tick_within_the_window_counts_as_the_recorded_one),
         CASE(a_request_that_waits_for_a_reset_is_recorded_after_it),
         CASE(a_new_run_does_not_show_the_last_one_s_duration),

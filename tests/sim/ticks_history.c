@@ -70,6 +70,40 @@ static void overlapping_runs_each_keep_their_outcome(void **state)
     assert_true(page_has("'runs':'i@1d0f0d0i'") && page_has("'text':'late'"));
 }
 
+static void runs_that_have_left_the_history_are_summed_up(void **state)
+{
+    (void)state;
+    set_page("{'a':{'outcome':'done','tick':1,'ms':7}}");
+    const request *runs[30];
+    for (int i = 2; i < 30; i++) {
+        runs[i] = ASK(.tick = i);
+    }
+    assert_true(page_has("'okMs':7,'undone':2"));
+    pass_time(9);
+    fail_with(runs[5], "late");
+    end_request(runs[3], IRX_JOB_DONE);
+    fail_with(runs[6], "late");
+    replace_member();
+    run(30, IRX_JOB_FAILED);
+    assert_true(page_has("'ok':3,") && page_has("'okMs':9,'undone':5,'failed':6"));
+    run(31, IRX_JOB_DONE);
+    assert_false(page_has("'undone'"));
+}
+
+static void a_crash_counts_once_until_a_run_is_done(void **state)
+{
+    (void)state;
+    for (int64_t crashes = 0; crashes < 3; crashes++) {
+        ASK(.tick = 2 * crashes);
+        ASK(.tick = 2 * crashes + 1);
+        assert_int_equal(stored("a")->interruptions, crashes);
+        replace_member();
+    }
+    run(6, IRX_JOB_DONE);
+    ASK(.tick = 7);
+    assert_int_equal(stored("a")->interruptions, 0);
+}
+
 static void a_refused_write_neither_loses_nor_repeats_a_run(void **state)
 {
     (void)state;
@@ -125,6 +159,8 @@ int run_history_cases(void)
         CASE(the_last_success_outlasts_failures_and_its_runner),
         CASE(a_success_of_a_clock_that_was_ahead_is_disregarded),
         CASE(overlapping_runs_each_keep_their_outcome),
+        CASE(runs_that_have_left_the_history_are_summed_up),
+        CASE(a_crash_counts_once_until_a_run_is_done),
         CASE(a_refused_write_neither_loses_nor_repeats_a_run),
         CASE(a_message_is_masked_and_printable),
         CASE(malformed_runs_are_left_out),

@@ -1,6 +1,8 @@
 /* The problems of a job, judged by its record in the ledger. */
 #include "features/problems/problem_rules.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 typedef struct job {
@@ -8,12 +10,44 @@ typedef struct job {
     const irx__problem_facts *facts;
     const char *name;
     const irx__tick_record *record;
+    irx__past_run runs[IRX__RUNS_KEPT];
+    size_t undone; /* how many of these follow the last success */
+    irx__older_runs older;
+    int64_t longest_ms; /* of the recent successes; 0: none is known */
 } job;
+
+static void read_history(job *j)
+{
+    j->undone = irx__recent_runs(j->record, j->runs);
+    j->older = irx__runs_before(j->record, IRX__RUNS_KEPT);
+    j->longest_ms = j->older.success_ms;
+    for (size_t i = j->undone; i-- > 0;) {
+        if (j->runs[i].outcome == IRX_JOB_DONE) {
+            const int64_t ms = j->runs[i].duration_ms > 0 ? j->runs[i].duration_ms : 1;
+            j->longest_ms = ms > j->longest_ms ? ms : j->longest_ms;
+            j->undone = i;
+        }
+    }
+}
 
 /* The ticks of runOnce need not be times, and the leader has no function to run for them. */
 static bool has_scheduler(const job *j)
 {
     return j->record->schedule;
+}
+
+/* Only the latest run is dated. An earlier one started at about its tick, if that is a time. */
+static int64_t start_of(const job *j, int64_t tick)
+{
+    const irx__tick_record *record = j->record;
+    const bool is_time =
+        has_scheduler(j) || llabs(record->at_ms - record->tick) <= IRX_GRACE_DEFAULT_MS;
+    return is_time && tick < record->tick ? tick : record->at_ms;
+}
+
+static int64_t first_undone(const job *j)
+{
+    return j->older.first > 0 ? j->older.first : j->runs[j->undone - 1].tick;
 }
 
 static bool was_run_manually(const job *j, int64_t after_ms)
@@ -48,39 +82,61 @@ static void add_undone(const job *j, irx__problem_kind kind, int64_t since_ms, i
                       j->name, what, text, *why ? ": " : "", why, advice);
 }
 
-/* A failure lasts through later runs until one is done. A tick that has attempts left has not failed. */
-static bool judge_failure(const job *j)
+/* IRX__NO_TICK: none since the last success. A tick that has attempts left has not failed. */
+static int64_t last_failed(const job *j)
 {
     const irx__tick_record *record = j->record;
     const bool is_open = record->outcome != IRX_JOB_FAILED || record->attempts.again_ms > 0;
-    irx__past_run runs[IRX__RUNS_KEPT];
-    const size_t count = irx__recent_runs(record, runs);
-    const irx__past_run *newest = NULL, *oldest = NULL;
-    for (size_t i = 0; i < count && runs[i].outcome != IRX_JOB_DONE; i++) {
-        if (runs[i].outcome == IRX_JOB_FAILED && !(is_open && runs[i].tick == record->tick)) {
-            oldest = &runs[i];
-            newest = newest ? newest : oldest;
+    for (size_t i = 0; i < j->undone; i++) {
+        if (j->runs[i].outcome == IRX_JOB_FAILED && !(is_open && j->runs[i].tick == record->tick)) {
+            return j->runs[i].tick;
         }
     }
-    if (!newest) {
+    return j->older.failed > 0 ? j->older.failed : IRX__NO_TICK;
+}
+
+/* A failure lasts through later runs until one is done. */
+static bool judge_failure(const job *j)
+{
+    const int64_t tick = last_failed(j);
+    if (tick == IRX__NO_TICK || was_run_manually(j, start_of(j, tick))) {
         return false;
     }
-    const irx__failure *failure =
-        record->failure && record->failure->tick == newest->tick ? record->failure : NULL;
-    const int64_t started_ms = newest != runs && has_scheduler(j) ? newest->tick : record->at_ms;
-    const int64_t failed_ms = failure ? failure->at_ms : started_ms;
-    if (was_run_manually(j, started_ms)) {
-        return false;
-    }
-    char why[sizeof failure->name + sizeof ": " + sizeof failure->message] = "";
-    if (failure) {
+    const irx__failure *failure = j->record->failure;
+    const int64_t first = first_undone(j);
+    char why[IRX__ERROR_NAME_MAX + IRX__MESSAGE_MAX + 32] = "";
+    if (failure && failure->tick >= first) {
         const char *type = strcmp(failure->name, "Error") == 0 ? "" : failure->name;
-        snprintf(why, sizeof why, "%s%s%s", type, *type && *failure->message ? ": " : "",
-                 failure->message);
+        const bool is_other = failure->tick != tick && (*type || *failure->message);
+        snprintf(why, sizeof why, is_other ? "its latest error is \"%s%s%s\"" : "%s%s%s", type,
+                 *type && *failure->message ? ": " : "", failure->message);
     }
-    add_undone(j, IRX__PROBLEM_JOB_FAILED,
-               oldest != newest && has_scheduler(j) ? oldest->tick : failed_ms, newest->tick,
+    const bool is_dated = failure && failure->tick == tick && first == tick;
+    add_undone(j, IRX__PROBLEM_JOB_FAILED, is_dated ? failure->at_ms : start_of(j, first), tick,
                "failed at the tick", why);
+    return true;
+}
+
+/* A rolling deploy can interrupt several runs too, so the job first gets time for a success. */
+static bool judge_repeated_interruptions(const job *j)
+{
+    const irx__tick_record *record = j->record;
+    if (record->interruptions + (record->outcome == IRX_JOB_INTERRUPTED) < IRX__INTERRUPTIONS) {
+        return false;
+    }
+    int64_t tick = first_undone(j);
+    const int64_t since_ms = start_of(j, tick);
+    const int64_t age_ms = j->facts->now_ms - since_ms;
+    const bool is_dated = since_ms != record->at_ms;
+    for (size_t i = j->undone; i-- > 0;) {
+        tick = j->runs[i].outcome == IRX_JOB_INTERRUPTED ? j->runs[i].tick : tick;
+    }
+    if ((is_dated && (age_ms < IRX__INTERRUPTED_MS || age_ms < 2 * j->longest_ms)) ||
+        was_run_manually(j, start_of(j, tick))) {
+        return false;
+    }
+    add_undone(j, IRX__PROBLEM_JOB_FAILED, since_ms, tick, "did not finish the tick",
+               "its instances keep stopping or losing the leadership while it runs");
     return true;
 }
 
@@ -142,16 +198,11 @@ static void judge_lateness(const job *j)
                       remedy, "The job \"%s\" is overdue: %s.", j->name, advice);
 }
 
-static int64_t longest_success_ms(const irx__tick_record *record)
+/* Whether a run is unusually long, given that `ticks` later ones have come due during it. */
+static bool outlasts_ticks(const job *j, int64_t age_ms, int64_t ticks)
 {
-    irx__past_run runs[IRX__RUNS_KEPT];
-    int64_t longest_ms = 0;
-    for (size_t i = irx__recent_runs(record, runs); i-- > 0;) {
-        if (runs[i].outcome == IRX_JOB_DONE && runs[i].duration_ms > longest_ms) {
-            longest_ms = runs[i].duration_ms;
-        }
-    }
-    return longest_ms;
+    return age_ms >= (ticks >= IRX__SKIPPING_TICKS ? IRX__SKIPPING_MS : IRX__SKIPPING_ONCE_MS) &&
+           age_ms >= 2 * j->longest_ms;
 }
 
 /* A job whose runs always outlast its period skips ticks by design. */
@@ -166,9 +217,7 @@ static void judge_skips(const job *j)
     }
     const int64_t period = record->next - record->skipped;
     const int64_t skips = period > 0 ? span / period : record->skips;
-    const int64_t age_ms = j->facts->now_ms - started_ms;
-    if (age_ms >= (skips >= IRX__SKIPPING_TICKS ? IRX__SKIPPING_MS : IRX__SKIPPING_ONCE_MS) &&
-        age_ms >= 2 * longest_success_ms(record)) {
+    if (outlasts_ticks(j, j->facts->now_ms - started_ms, skips)) {
         irx__problems_add(j->list, IRX__PROBLEM_JOB_SKIPPING, j->name, started_ms,
                           IRX__REMEDY(&j->facts->place, "jobs", "--abort", j->name),
                           "The job \"%s\" skips its ticks, because one run has not finished. The "
@@ -177,17 +226,56 @@ static void judge_skips(const job *j)
     }
 }
 
+/* A run that holds no tick up: its job allows overlap, or is not due again yet. */
+static void judge_hang(const job *j)
+{
+    const irx__tick_record *record = j->record;
+    int64_t running = 0, tick = record->tick;
+    for (size_t i = 0; i < j->undone; i++) {
+        if (j->runs[i].outcome == IRX_JOB_RUNNING) {
+            running++;
+            tick = j->runs[i].tick;
+        }
+    }
+    if (running == 0 || j->facts->leaderless_ms > 0) {
+        return;
+    }
+    if (j->older.first > 0 && record->open != IRX__NO_TICK && record->open < tick) {
+        tick = record->open > j->older.first ? record->open : j->older.first;
+    }
+    /* A tick that a new leader catches up on is older than its run. */
+    const int64_t started_ms = start_of(j, tick);
+    const int64_t since_ms = started_ms > j->facts->elected_ms ? started_ms : j->facts->elected_ms;
+    const int64_t age_ms = j->facts->now_ms - since_ms;
+    /* Without a success to compare with, runs may overlap by design. */
+    const bool is_known = j->longest_ms > 0;
+    if (outlasts_ticks(j, age_ms, is_known ? running - 1 : 0) &&
+        (running > 1 || (is_known && age_ms >= IRX__LONE_RUN_FACTOR * j->longest_ms))) {
+        irx__problems_add(
+            j->list, IRX__PROBLEM_JOB_OVERDUE, j->name, since_ms,
+            IRX__REMEDY(&j->facts->place, "jobs", "--abort", j->name),
+            "The job \"%s\" is overdue: a run has lasted unusually long, and no later "
+            "one has succeeded. The command aborts its runs.",
+            j->name);
+    }
+}
+
 void irx__judge_job(irx__problems *list, const irx__problem_facts *facts, const char *name,
                     const irx__tick_record *record)
 {
-    const job j = {list, facts, name, record};
+    job j = {.list = list, .facts = facts, .name = name, .record = record};
     if (irx__pause_is_on(record, facts->now_ms)) {
         return;
     }
-    if (!judge_failure(&j)) {
+    read_history(&j);
+    judge_gap(&j);
+    const size_t count = list->count;
+    if (j.undone > 0 && !judge_failure(&j) && !judge_repeated_interruptions(&j)) {
         judge_interruption(&j);
     }
-    judge_gap(&j);
     judge_lateness(&j);
     judge_skips(&j);
+    if (list->count == count) {
+        judge_hang(&j);
+    }
 }

@@ -7,12 +7,15 @@
  * store-lost-data    a member finds the record, the    after 5 min              doctor; feeds FEED
  *                    ledger or a position lost
  * job-failed         a tick's last attempt fails, or   a later run, scheduled   jobs --run --tick
- *                    60 s after an interruption        or manual, is done
+ *                    60 s after an interruption, or    or manual, is done
+ *                    after the first of 3 in a row
  * job-missed         the ledger records a missed tick  a later tick starts, or  jobs --run --tick
  *                                                      a manual run is done
  * job-overdue        a tick has been due for 2 min     a tick is recorded       resign; jobs --abort if
  *                                                                               it runs; jobs --reset if
  *                                                                               nobody schedules it
+ *                    or a run lasts unusually long     it ends, or a later run  jobs --abort
+ *                                                      is done
  * job-conflict       candidates have had different     when they agree          jobs; members
  *                    jobs or supervised work for 60 s
  * job-skipping       a run of 60 s, and twice as long  when that run ends       jobs --abort
@@ -45,6 +48,8 @@ enum {
     IRX__LEADERLESS_MS = 30000,  /* more than a steady failover */
     IRX__HANDOVER_MS = 2000,
     IRX__INTERRUPTED_MS = 60000,
+    IRX__INTERRUPTIONS = 3,
+    IRX__LONE_RUN_FACTOR = 4,
     IRX__OVERDUE_MS = 2 * IRX_GRACE_DEFAULT_MS,
     IRX__SKIPPING_MS = 60000,
     IRX__SKIPPING_TICKS = 3,

@@ -54,6 +54,17 @@ static bool has_foreign_page(const irx__ticks *ticks)
     return false;
 }
 
+/* Enough for monitoring, which must answer while a leader waits for the store to give its pages back. */
+static bool were_pages_read(const irx__ticks *ticks)
+{
+    for (size_t i = 0; i < ticks->page_count; i++) {
+        if (!ticks->pages[i].was_read || !ticks->pages[i].is_loaded) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* ---- one call -------------------------------------------------------------------------------- */
 
 static void record_call(irx__ticks *ticks, irx__call *call, irx__verdict verdict)
@@ -160,8 +171,8 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
         return false;
     }
     if (call->once.mode == IRX_ONCE_READ) {
-        /* A read with a window serves monitoring, which must answer while the store does not. */
-        if (irx__pages_are_known(ticks, facts->leads && call->once.window == 0)) {
+        if (call->time_limit_ms > 0 ? were_pages_read(ticks)
+                                    : irx__pages_are_known(ticks, facts->leads)) {
             irx__call_finish(ticks, call, NULL);
         }
         return false;

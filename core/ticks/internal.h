@@ -157,6 +157,7 @@ struct irx__page {
     bool has_more;   /* another page follows */
     bool is_foreign; /* it holds something else, and is never written */
     bool is_read;
+    bool was_read;  /* since the member began to follow the ledger */
     bool is_loaded; /* the jobs are those of `version` */
     bool is_dirty;
     bool is_writing;

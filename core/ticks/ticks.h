@@ -173,6 +173,7 @@ typedef struct irx__tick_facts {
     bool asks_once;     /* this member leaves after one tick, as the command does */
     int64_t pulse_ms;   /* the application's last sign of life; 0: it gives none */
     int64_t drain_limit_ms;
+    bool is_idle; /* it no longer follows the ledger */
     bool is_stopping;
     bool is_closing; /* runs in progress will never be ended */
     const char *label;

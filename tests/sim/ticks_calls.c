@@ -282,7 +282,14 @@ static void a_read_for_monitoring_does_not_wait_to_own_the_pages(void **state)
 {
     (void)state;
     f.page_term = 0;
-    assert_true(is_declined(ASK(.mode = IRX_ONCE_READ, .window = 1000)));
+    f.limits.time_limit_ms = 1000;
+    assert_true(is_declined(ASK(.mode = IRX_ONCE_READ)));
+    f.is_unread = true;
+    assert_true(is_declined(ASK(.mode = IRX_ONCE_READ)));
+    f.facts.is_idle = true;
+    advance();
+    f.facts.is_idle = false;
+    assert_true(ASK(.mode = IRX_ONCE_READ)->is_open);
 }
 
 static void a_tick_within_the_window_counts_as_the_recorded_one(void **state)

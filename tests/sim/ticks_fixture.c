@@ -11,7 +11,7 @@ static irx__page_view look(void *owner, size_t index)
     assert_true(index < FIXTURE_PAGES);
     const fixture_page *page = &f.pages[index];
     return (irx__page_view){
-        true, f.page_term, page->version, page->text, strlen(page->text), page->breaks, 0};
+        !f.is_unread, f.page_term, page->version, page->text, strlen(page->text), page->breaks, 0};
 }
 
 static void write_page(void *owner, size_t index, const char *text, size_t length)

@@ -39,7 +39,8 @@ typedef struct fixture {
     int writes;
     irx__lock_state lock;
     bool drops_lock_requests; /* as without memory */
-    void *lock_cookie;        /* null: no lock is requested */
+    bool is_unread;
+    void *lock_cookie; /* null: no lock is requested */
     int lock_requests;
     irx_once_request limits; /* the attempts, delay and time limit of each request */
     const int64_t *waiting;  /* other members' ticks, in order, up to IRX__NO_TICK; null: none */

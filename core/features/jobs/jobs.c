@@ -299,9 +299,9 @@ static void advance(void *state)
     for (void *cookie; (cookie = irx__locks_next_changed(e));) {
         irx__ticks_lock_changed(jobs->ticks, cookie);
     }
-    const irx__tick_facts facts = facts_of(jobs);
-    const bool is_idle = is_unwanted(jobs, facts.now_ms);
-    jobs->is_outdated = is_idle || (jobs->is_outdated && !irx__pages_are_read(&jobs->pages));
+    irx__tick_facts facts = facts_of(jobs);
+    facts.is_idle = is_unwanted(jobs, facts.now_ms);
+    jobs->is_outdated = facts.is_idle || (jobs->is_outdated && !irx__pages_are_read(&jobs->pages));
     const uint64_t losses = irx__ticks_losses(jobs->ticks);
     irx__tick_needs needs = irx__ticks_advance(jobs->ticks, &facts);
     const bool has_lost_data = irx__ticks_losses(jobs->ticks) != losses;
@@ -328,8 +328,8 @@ static void advance(void *state)
         end_leadership(e, &facts);
     }
     irx__job_takeover_seek(e, &jobs->takeover, &facts, &needs);
-    const bool is_steered = irx__pages_steer(e, &jobs->pages, needs.pages,
-                                             is_idle ? IRX__PAGE_IDLE : role_for(&facts, &needs));
+    const bool is_steered = irx__pages_steer(
+        e, &jobs->pages, needs.pages, facts.is_idle ? IRX__PAGE_IDLE : role_for(&facts, &needs));
     set_work(jobs,
              facts.holds && (needs.is_busy || irx__pages_act_as(&jobs->pages, IRX__PAGE_OWN)));
     pass_reports_on(jobs, facts.is_stopping && !facts.holds);

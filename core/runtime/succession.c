@@ -253,6 +253,16 @@ static void see_holder(irx_election *e, const irx_record *record)
     set_holder(s, &change.leader, record->incarnation);
 }
 
+/* A group keeps no successions, so only a record that starts over shows a loss. */
+static void see_group_record(irx_election *e, const irx_record *record)
+{
+    const bool is_lost = e->successions.is_watching && record->term == 0;
+    e->successions.is_watching = record->term > 0;
+    if (is_lost && !e->options.ephemeral && !e->options.hidden) {
+        irx__features_notify(e, IRX__ON_LOSS, NULL);
+    }
+}
+
 const irx_result *irx__succession_look(irx_election *e, const irx_result *result, irx_result *plain)
 {
     irx__successions *s = &e->successions;
@@ -271,6 +281,9 @@ const irx_result *irx__succession_look(irx_election *e, const irx_result *result
         } else if (!irx_id_equal(record->session, e->session)) {
             see_holder(e, record);
         }
+    }
+    if (atomic_load(&e->tracks_members) && e->active && !record->contested) {
+        see_group_record(e, record);
     }
     if (!irx__is_note(record->successor)) {
         return result;

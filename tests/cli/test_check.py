@@ -97,6 +97,15 @@ def test_a_newcomer_learns_what_only_a_member_saw(redis):
         assert Place(redis.url).ask("members").stdout.endswith('"a"}\n')
 
 
+def test_a_group_reports_a_loss(redis):
+    with Partitions("x", url=redis.url, links="off", partitions=1) as group:
+        eventually(group.owned)
+        assert check(redis.url) == []
+        redis.call("FLUSHALL")
+        eventually(lambda: ("store-lost-data", "x") in named(group.problems()))
+        eventually(lambda: ("store-lost-data", "x") in named(check(redis.url)))
+
+
 def test_an_observer_reports_a_loss_that_no_candidate_saw(redis):
     with Election("x", url=redis.url, links="off", candidate=False) as observer:
         with Election("x", url=redis.url, links="off"):

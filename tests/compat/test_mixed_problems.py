@@ -56,6 +56,19 @@ def test_an_old_leaders_failed_job_is_a_problem_until_it_recovers(store):
     until(lambda: not problems(store))
 
 
+def test_a_summary_of_older_failures_leaves_the_history_readable(store):
+    new = Worker(store, ROOT, "new").leading()
+    new.succeed_and_fail(1)
+    for tick in range(3, 26):  # more than the history keeps
+        assert new.call("tick", tick, "no disk") == "no disk"
+    until(lambda: new.history()[0]["lastFailure"]["tick"] == 25)
+    old, before = Worker(store, OLD, "old"), new.history()
+    new.call("close")
+    assert old.leading().history() == before
+    assert old.call("tick", 26) == 1
+    until(lambda: not problems(store))
+
+
 def test_a_lock_with_its_key_stored_excludes_an_old_member_until_it_is_released(store):
     new, old = Worker(store, ROOT, "new"), Worker(store, OLD, "old")
     term = new.take()

@@ -4,7 +4,7 @@ import { types } from 'node:util';
 export type Fields = Record<string, unknown>;
 type Transformer = Pick<
   typeof import('class-transformer'),
-  'classToPlain' | 'Exclude' | 'Expose' | 'Transform'
+  'classToPlain' | 'plainToClass' | 'Exclude' | 'Expose' | 'Transform'
 >;
 
 /** Among the options of our own runs, which are no response. */

@@ -155,6 +155,24 @@ describe('a remote result without classes', () => {
     assert.deepEqual(await respond(() => shop.get(), { type: Namesake }), { id: 7 });
   });
 
+  it('obeys a type of its name that hides fields only when an object is copied into it', async () => {
+    const upper = Transform(({ value }) => value?.toUpperCase(), { toPlainOnly: true });
+    class Account {
+      @upper owner = 'a';
+      @upper iban = 'secret';
+      @upper pin = 'secret';
+    }
+    class Namesake {
+      @upper owner: unknown;
+      @upper @Exclude({ toClassOnly: true }) iban: unknown;
+      @upper @Transform(() => '*', { toClassOnly: true }) pin: unknown;
+    }
+    Object.defineProperty(Namesake, 'name', { value: 'Account' });
+    const { shop } = await start(() => new Account());
+    for (const get of [async () => new Account(), () => shop.get()])
+      assert.deepEqual(await respond(get, { type: Namesake }), { owner: 'A', pin: '*' });
+  });
+
   it('names the option for every class, and for each field that a caller of 0.5 loses', async () => {
     const { service, logger } = await start(() => new Item(), false);
     await service.ask('Shop.get()', { value: [] });

@@ -141,9 +141,21 @@ def test_equal_jobs_of_two_requests_both_run(serving, server, job_id, fraction, 
     leader, standby = leading(serving()), serving()
     job = {"run_date": soon(-10).replace(microsecond=fraction), "id": job_id}
     in_handler(server, lambda: leader.scheduler.add_job(current, "date", **job))
+    if job_id:  # each request has read its own clock
+        job["run_date"] += timedelta(milliseconds=5)
     in_handler(server, lambda: standby.scheduler.add_job(current, "date", **job))
     eventually(lambda: results(leader) and results(standby) == [None])
     assert results(leader)[0].attempt == 1
+
+
+def test_a_job_that_each_members_request_loads_runs_once(serving, monkeypatch, caplog):
+    monkeypatch.setattr(policy, "_STARTUP_S", 3600)
+    leader, standby = leading(serving()), serving()
+    job = {"run_date": soon().replace(microsecond=500_000), "id": "reminder-7"}
+    in_handler("tornado.web", lambda: leader.scheduler.add_job(current, "date", **job))
+    in_handler("tornado.web", lambda: standby.scheduler.add_job(current, "date", **job))
+    eventually(lambda: results(leader) and "runs a job of that name and time" in caplog.text)
+    assert results(standby) == []
 
 
 def test_the_jobs_of_a_request_that_starts_the_scheduler_run_once(name, monkeypatch, caplog):

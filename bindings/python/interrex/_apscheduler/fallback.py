@@ -98,7 +98,10 @@ class Fallback:
             return bool(self._term) and self._is_overdue(run)
         if run.is_granted or run.is_overrun or (run.is_unrecorded and self._life.token_in_force()):
             return False
-        return not is_paused(run, self._record_of(run.once.job))
+        record = self._record_of(run.once.job)
+        # One id and one time make one job, as when each member's request loads it from a database.
+        has_run = not RANDOM_ID.fullmatch(run.job.id) and run.once.tick in ticks_run(record)
+        return not has_run and not is_paused(run, record)
 
     def _is_overdue(self, run: Run) -> bool:
         grace: float = run.job.misfire_grace_time or _UNLIMITED_S

@@ -1,4 +1,4 @@
-"""What twenty idle members of one election ask of each store, beside its rival.
+"""What the idle members of one election ask of each store, beside its rival.
 
 Each member is a process. These are counts, not times, so all stores are measured at once.
 """
@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import etcd, load
@@ -20,6 +20,7 @@ from harness.server import redis
 from harness.silent import RIVAL, SEMAPHORE
 
 MEMBERS = 20
+FEW_MEMBERS = 3
 SETTLE_S = 8
 
 # Requests so far by the server's own count, and bytes that it has sent to the members.
@@ -73,10 +74,12 @@ def on_etcd(ours: bool) -> Iterator[Store]:
         yield start, counters
 
 
-def rates(store: contextlib.AbstractContextManager[Store], window_s: float) -> tuple[float, float]:
+def rates(
+    store: contextlib.AbstractContextManager[Store], members: int, window_s: float
+) -> tuple[float, float]:
     """Requests and kilobytes a second."""
     with store as (start, counters), Cluster(start) as cluster:
-        load.start(cluster, MEMBERS)
+        load.start(cluster, members)
         cluster.until(lambda: bool(cluster.leaders()), CAP_S, "a leader")
         cluster.listen(SETTLE_S)
         cluster.forget()
@@ -88,27 +91,48 @@ def rates(store: contextlib.AbstractContextManager[Store], window_s: float) -> t
     return (after[0] - before[0]) / seconds, (after[1] - before[1]) / seconds / 1000
 
 
+def measure(
+    stores: Mapping[str, contextlib.AbstractContextManager[Store]],
+    members: int,
+    window_s: float,
+    results: Results,
+) -> dict[str, tuple[float, float]]:
+    """Add a table of the stores' rates, and return them."""
+    with ThreadPoolExecutor(len(stores)) as pool:
+        pending = {
+            name: pool.submit(rates, store, members, window_s) for name, store in stores.items()
+        }
+    for name, future in pending.items():
+        if error := future.exception():
+            error.add_note(f"while measuring {name}")
+    found = {name: future.result() for name, future in pending.items()}
+    for name, (requests, kilobytes) in found.items():
+        results.round(
+            section="idle", case=name, members=members, requests=requests, kilobytes=kilobytes
+        )
+    rows = [[name, *map(text, values)] for name, values in found.items()]
+    heading = f"{members} idle members, over {window_s} s"
+    results.table(heading, ["Elector", "Requests/s", "kB/s sent"], rows)
+    return found
+
+
 def run(quick: bool, results: Results) -> None:
     window_s = 3 if quick else 15
     stores = {
         "Redis": on_redis(COMMANDS["C"]),
+        "Redis with same-host links": on_redis(COMMANDS["C"], LINKS="host"),
         "Redis, `protocol: 'quorum'`": on_redis(COMMANDS["C"], PROTOCOL="quorum"),
         RIVAL: on_redis(SEMAPHORE),
         "PostgreSQL": on_postgres(),
         "etcd": on_etcd(ours=True),
         ETCDCTL: on_etcd(ours=False),
     }
-    with ThreadPoolExecutor(len(stores)) as pool:
-        pending = {name: pool.submit(rates, store, window_s) for name, store in stores.items()}
-    for name, future in pending.items():
-        if error := future.exception():
-            error.add_note(f"while measuring {name}")
-    found = {name: future.result() for name, future in pending.items()}
-    for name, (requests, kilobytes) in found.items():
-        results.round(section="idle", case=name, requests=requests, kilobytes=kilobytes)
-    rows = [[name, *map(text, values)] for name, values in found.items()]
-    heading = f"{MEMBERS} idle members, over {window_s} s"
-    results.table(heading, ["Elector", "Requests/s", "kB/s sent"], rows)
+    found = measure(stores, MEMBERS, window_s, results)
+    apart = {
+        f"Redis across hosts, profile `{it}`": on_redis(COMMANDS["C"], LINKS="off", PROFILE=it)
+        for it in ("default", "steady")
+    }
+    measure(apart, FEW_MEMBERS, window_s, results)
     for backend, unit, rival in (("Redis", "commands/s", RIVAL), ("etcd", "requests/s", ETCDCTL)):
         scenario = f"{MEMBERS} idle members, {backend}"
         results.compare(scenario, unit, found[backend][0], rival, found[rival][0])

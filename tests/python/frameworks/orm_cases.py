@@ -29,10 +29,14 @@ def backend(alias="default"):
         return cursor.execute("select pg_backend_pid()").fetchone()[0]
 
 
+def terminate(pid):
+    with psycopg.connect(URL) as other:
+        other.execute("select pg_terminate_backend(%s, 30000)", [pid])
+
+
 def drop():
     """Has the server end this thread's connection, and raises as the next query does."""
-    with psycopg.connect(URL) as other:
-        other.execute("select pg_terminate_backend(%s, 30000)", [backend()])
+    terminate(backend())
     backend()
 
 
@@ -141,8 +145,7 @@ async def idle_connection():
     async with aio.Election("idle", **OPTIONS) as election:
         for tick in (1, 2, 3):
             ran = await election.run_once("job", tick, lambda _: sync_to_async(backend)())
-            async with await psycopg.AsyncConnection.connect(URL) as other:
-                await other.execute("select pg_terminate_backend(%s, 30000)", [ran.value])
+            await asyncio.to_thread(terminate, ran.value)
 
 
 async def async_key_task():

@@ -7,7 +7,6 @@ import pytest
 from conftest import LASTING, LIMIT, eventually, refused
 
 from interrex import Election, Partitions, aio
-from interrex.fastapi import lifespan
 
 OPTIONS = {"url": "memory:", **LASTING}
 
@@ -91,6 +90,8 @@ async def test_neither_a_drain_nor_an_error_with_a_caller_is_reported(name, erro
 
 
 async def test_the_job_of_a_lifespan(name, errors):
+    from interrex.fastapi import lifespan  # here, since Wine cannot import it
+
     election = aio.Election(name, on_error=errors.hook, **OPTIONS)
     async with lifespan(election, errors.awaited)(None):
         await asyncio.to_thread(errors.expect, "leader", "Errors.awaited")

@@ -25,6 +25,7 @@ from private_servers import (  # noqa: F401 - tests import them from here
 from interrex import Election, InterrexError, aio
 from interrex._supervision import supervisor as _supervisor
 
+ROOT = pathlib.Path(__file__).parents[2]
 POSTGRES_MESSAGE_MAX = 5901  # bytes: what is left of a NOTIFY's 8000
 
 # For leaderships that last until somebody ends them: no pause of a busy machine is as long.

@@ -13,8 +13,7 @@ import weakref
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from conftest import LASTING, LIMIT, eventually, refused
-from pages import ROOT
+from conftest import LASTING, LIMIT, ROOT, eventually, refused
 
 from interrex import (
     ConfigError,

@@ -13,8 +13,8 @@ from subprocess import PIPE
 
 import pytest
 from bullmq import Queue
+from conftest import ROOT
 from feeds import until
-from pages import ROOT
 from private_servers import PostgresServer, RedisServer
 from relay import Relay
 

@@ -7,8 +7,8 @@ from subprocess import PIPE
 
 import pytest
 from bullmq import Job, Queue
+from conftest import ROOT
 from feeds import Log, failure_of, item_of, until, up_to
-from pages import ROOT
 
 from interrex import aio
 from interrex.bullmq import feed_queue, fenced_queue, origin

@@ -6,9 +6,8 @@ import contextlib
 import psycopg
 import pytest
 from bullmq import Queue
-from conftest import PostgresServer
+from conftest import ROOT, PostgresServer
 from feeds import until, up_to
-from pages import ROOT
 from psycopg.adapt import Loader
 from psycopg.rows import dict_row
 from psycopg_pool import AsyncConnectionPool, ConnectionPool

@@ -11,8 +11,7 @@ from apscheduler import events
 from apscheduler.schedulers.asyncio import AsyncIOScheduler
 from apscheduler.schedulers.background import BackgroundScheduler
 from beats import asked, records, settle
-from conftest import LASTING, LIMIT, eventually, refused
-from pages import ROOT
+from conftest import LASTING, LIMIT, ROOT, eventually, refused
 from test_apscheduler_ledger import GATES, leading, member, nothing, stores, wait_for  # noqa: F401
 from test_celery_ledger import HOUR, beats  # noqa: F401
 

@@ -9,9 +9,8 @@ import threading
 import time
 
 import pytest
-from conftest import LIMIT, eventually, refused
+from conftest import LIMIT, ROOT, eventually, refused
 from key_sites import Site, numbered
-from pages import ROOT
 
 import interrex
 from interrex import current

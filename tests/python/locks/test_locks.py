@@ -10,8 +10,7 @@ import weakref
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from conftest import LASTING, LIMIT, eventually, refused
-from pages import ROOT
+from conftest import LASTING, LIMIT, ROOT, eventually, refused
 from redis import Redis
 
 from interrex import Election, ElectionTimeout, LeadershipLost, LockTaken, aio, current

@@ -9,8 +9,7 @@ import time
 
 import pytest
 from bullmq import FlowProducer, Job, Queue, Worker
-from conftest import LIMIT, STALL, eventually
-from pages import ROOT
+from conftest import LIMIT, ROOT, STALL, eventually
 
 from interrex import ConfigError, Election, NotLeaderError, aio, fence
 from interrex.bullmq import Origin, claim, during, fenced_queue, origin, resource_of

@@ -8,8 +8,7 @@ import threading
 
 import pytest
 from bullmq import Queue
-from conftest import LIMIT
-from pages import ROOT
+from conftest import LIMIT, ROOT
 
 from interrex import Election, Partitions, aio, fence
 from interrex.bullmq import fenced_queue

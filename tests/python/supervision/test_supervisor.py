@@ -5,7 +5,7 @@ import contextlib
 import json
 
 import pytest
-from pages import ROOT
+from conftest import ROOT
 
 from interrex import InterrexError, LeadershipLost, NotLeaderError, Token
 from interrex._supervision import supervisor as _supervisor

@@ -275,6 +275,9 @@ suite_recipes() {
     fi
 }
 
+# The macOS and Windows workflows' steps. They run several test files at a time, which fills the cores.
+suite_workflows() { computes workflows "${limited[@]}" tests/ports/rehearse.sh && alone workflows; }
+
 suite_cross() { computes cross-check scripts/cross-check.sh && early cross-check; }
 
 suite_new() { computes lint/new scripts/lint-new.sh && early lint/new; }

@@ -4,7 +4,7 @@
 #   native.sh elect BACKEND...   from Node.js, Python and the command, on local: and on these servers: postgres, redis
 #   native.sh compile            the source builds
 #   native.sh packages           `make packages` there, with the system's OpenSSL and libpq and with its own; replaces dist/
-# It runs in macOS's bash 3.2 and in Git Bash.
+# It runs in macOS's bash 3.2 and in Git Bash. rehearse.sh runs the first two steps on Linux.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 root=$PWD
@@ -13,20 +13,39 @@ cd build/native
 
 free_port() { python -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1], end="")'; }
 
+# manifest PACKAGE...: a package.json with these and their dependencies, in the versions of the checkout's lock file.
+manifest() {
+    node - "$@" <<'JS'
+const { packages } = require('../../package-lock.json');
+const names = new Set(process.argv.slice(2));
+const dependencies = {};
+for (const name of names) {
+  const locked = packages[`node_modules/${name}`];
+  dependencies[name] = locked.version;
+  for (const needed in locked.dependencies) names.add(needed);
+}
+console.log(JSON.stringify({ private: true, dependencies }));
+JS
+}
+
 install_packages() {
-    echo '{ "private": true }' >package.json
+    local json # Node.js would read the empty file that a redirection makes
+    json=$(manifest node-cron prom-client @opentelemetry/sdk-metrics)
+    echo "$json" >package.json
     npm install --legacy-peer-deps "$root"/dist/interrex-{,nestjs-,"$(node -p 'process.platform + "-" + process.arch')"-}[0-9]*.tgz
     python -m pip install --no-index --only-binary :all: --find-links "$root/dist" interrex
     # The versions without their hashes, which would make pip refuse the dependencies that only this system has.
-    sed -nE 's/^([a-z][a-z0-9_.-]*)(\[.*\])?(==[^ ]+).*/\1\3/p' "$root/requirements-dev.txt" >requirements.txt
-    python -m pip install --quiet -r requirements.txt
+    sed -nE 's/^([a-z][a-z0-9_.-]*)(\[.*\])?(==[^ ]+).*/\1\3/p' "$root/requirements-dev.txt" |
+        grep -vE '^(ast-serialize|clang-format|librt|mypy|ruff)==' >requirements.txt # the tests use no linter
+    python -m pip install --quiet --no-compile -r requirements.txt
     cp "$root"/tests/package/matrix/project/elect.{cjs,py} .
 }
 
 start_postgres() {
     local port
+    initdb --auth=trust --no-sync --username=interrex postgres >/dev/null
+    printf '%s\n' 'fsync = off' "unix_socket_directories = ''" >>postgres/postgresql.conf
     port=$(free_port)
-    initdb --auth=trust --username=interrex postgres >/dev/null
     pg_ctl start --wait -D postgres -l postgres.log -o "-h 127.0.0.1 -p $port"
     urls+=("postgres://interrex@127.0.0.1:$port/postgres")
 }

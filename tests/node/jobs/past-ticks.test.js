@@ -19,7 +19,7 @@ const COMMAND = `${__dirname}/../../../build/interrex`;
 const YEAR = 365 * 86_400_000;
 
 function itOnRedis(title, test) {
-  it(title, async (t) => {
+  it(`redis: ${title}`, async (t) => {
     const store = await STORES.redis();
     const options = { name: freshName(), url: store.url, timeout: 600_000, links: 'off' };
     await test(t, options).finally(() => t.after(store.stop));

@@ -185,6 +185,18 @@ if IN_FULL:
             site.assert_one_job_per_order()
 
     @pytest.mark.timeout(300)
+    @pytest.mark.parametrize("section", FAULTS)
+    def test_a_tick_survives_a_restart_that_outlasts_the_next_tick(section, own_redis, tmp_path):
+        edits = {old: new.replace("< 4", "< 2") for old, new in FAULTS[section].items()}
+        with Deployment(section, own_redis, tmp_path, edits) as site:
+            only = site.start()
+            tick = site.printed(r"billing (\d+) attempt 1")[1]
+            stop(only)
+            eventually(lambda: time.time() * 1000 > int(tick) + 5000)
+            site.start()
+            site.printed(rf"(?s)billed {tick}.*billing \d+ attempt 1")
+
+    @pytest.mark.timeout(300)
     def test_a_task_survives_a_crash_and_a_hang(own_redis, tmp_path):
         with Deployment("Celery", own_redis, tmp_path, CELERY_FAULTS) as site:
             site.start()

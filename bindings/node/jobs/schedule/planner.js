@@ -157,8 +157,9 @@ class TickPlanner {
     const wasPaused = (record.pausedUntil ?? 0) > (record.startedAt ?? 0);
     if (wasPaused && record.outcome !== 'running' && tick !== latest.tick) return; // a pause drops the retry
     const next = (schedule === calendar.schedule && record.next) || latest.next;
-    // After all were down, the tick to catch up must not time out behind an older one.
-    if (startsAsLeader && this.#policy.catchUp && next <= latest.tick) return;
+    // After all were down, the tick to catch up must not time out behind an older one. With 'wait' it cannot.
+    const { catchUp, overlap } = this.#policy;
+    if (startsAsLeader && catchUp && overlap !== 'wait' && next <= latest.tick) return;
     this.ask(calendar, { tick, next }, 'run');
   }
 

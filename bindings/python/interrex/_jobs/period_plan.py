@@ -131,7 +131,8 @@ class Cursor:
         self.announced_to = term
         next_tick = record.next if record and record.schedule == plan.once.schedule else None
         # After all were down, the tick to catch up must not time out behind an older one.
-        is_replaced = is_new_leader and plan.catch_up and next_tick and next_tick <= now
+        may_time_out = plan.catch_up and plan.once.overlap != Overlap.WAIT
+        is_replaced = is_new_leader and may_time_out and next_tick and next_tick <= now
         # An unfinished run may be from before this member's start, or from another schedule.
         unfinished = None if is_replaced else _unfinished_tick(record, tick, plan.once)
         if plan.once.retry and unfinished is not None and unfinished <= now:

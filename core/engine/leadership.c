@@ -228,9 +228,10 @@ void irx__drain_begin(irx_engine *e, irx_reason reason, irx_id successor)
         return;
     }
     if (e->role != IRX_ROLE_LEADER) {
-        const int64_t limit_ns = e->now_ns + e->options.drain_limit_ns;
-        if (reason == IRX_REASON_STOPPED && !e->is_lock && limit_ns < e->release.until_ns) {
-            e->release.until_ns = limit_ns; /* of an earlier resignation */
+        /* A shutdown may resign first and stop afterwards. Both must fit into one drain limit. */
+        if (reason == IRX_REASON_STOPPED && !e->is_lock &&
+            e->drain_until_ns < e->release.until_ns) {
+            e->release.until_ns = e->drain_until_ns;
         }
         return;
     }

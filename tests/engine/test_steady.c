@@ -256,6 +256,21 @@ static void a_stop_waits_no_longer_than_the_drain_limit(void **state)
     assert_int_equal(d->snapshot.role, IRX_ROLE_STOPPED);
 }
 
+static void a_resignation_and_the_stop_after_it_share_one_drain_limit(void **state)
+{
+    (void)state;
+    const int64_t half_ms = driver_options().drain_limit_ns / MS / 2;
+    lead();
+    disconnect();
+    driver_do(d, IRX_IN_RESIGN);
+    driver_advance(d, half_ms);
+    driver_do(d, IRX_IN_STOP);
+    driver_advance(d, half_ms - 1);
+    assert_int_not_equal(d->snapshot.role, IRX_ROLE_STOPPED);
+    driver_advance(d, 1);
+    assert_int_equal(d->snapshot.role, IRX_ROLE_STOPPED);
+}
+
 static void a_stop_that_has_waited_for_calls_does_not_wait_again(void **state)
 {
     (void)state;
@@ -420,6 +435,7 @@ int main(void)
         CASE(it_reconnects_once_per_heartbeat),
         CASE(a_stop_releases_in_the_new_epoch),
         CASE(a_stop_waits_no_longer_than_the_drain_limit),
+        CASE(a_resignation_and_the_stop_after_it_share_one_drain_limit),
         CASE(a_stop_that_has_waited_for_calls_does_not_wait_again),
         CASE(a_release_that_may_have_landed_forbids_the_renewal),
         CASE(a_release_after_the_lease_comes_without_the_renewal),

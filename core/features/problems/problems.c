@@ -183,7 +183,10 @@ irx__problems irx__problems_of_partition(irx_election *e)
 int irx_election_problems(irx_election *e, bool shows_url, char **json)
 {
     *json = NULL;
-    const int failed = e && !atomic_load(&e->forked) ? 0 : irx__enter(e);
+    if (!e) {
+        return IRX_ESTATE;
+    }
+    const int failed = atomic_load(&e->forked) ? irx__enter(e) : 0;
     if (failed) {
         return failed;
     }

@@ -208,6 +208,7 @@ RULES = [
             "core/os/*/clock.c",
             *STAND_INS,
             "bindings/node/feed/activity.js",  # a source's lag and silence
+            "bindings/node/feed/connection.js",  # when a request to the queue is given up
             "bindings/node/feed/start.js",  # the wait for instances that know a lost position
             "bindings/node/feed/report.js",  # the times that a status shows
             "bindings/node/supervision/slow-failures.js",  # the length of a failed call
@@ -281,6 +282,7 @@ RULES = [
             "bindings/*/*/_sources/stream_reader.py",
             "bindings/node/feed/runner.js",  # restarts the application's source
             "bindings/node/feed/feed.js",  # and its election, once the engine has given that up
+            "bindings/node/feed/connection.js",  # the engine has no connection to the queue
             "bindings/python/interrex/_sources/postgres_outbox.py",  # polls an idle table
             "bindings/*/status.js",  # they tell at a pace
             "bindings/*/*/status.py",

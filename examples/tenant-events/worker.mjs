@@ -49,10 +49,10 @@ async function feed(partition, leadership) {
   }
 }
 
+await group.start();
 process.once('SIGTERM', () => group.stop());
 process.once('SIGINT', () => group.stop());
 
-await group.start();
 await group.run(feed); // until stop(), which lets the running batches finish
 await Promise.all(queues.map((queue) => queue.close()));
 redis.disconnect();

@@ -10,6 +10,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -155,6 +156,15 @@ def test_the_job_runs_and_an_order_is_queued(section, own_redis, tmp_path):
         assert "Traceback" not in site.output()
 
 
+def test_node_exits_cleanly_before_redis_has_answered(own_redis, tmp_path):
+    with Deployment("Node.js", own_redis, tmp_path) as site, socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        site.url = f"redis://127.0.0.1:{unused.getsockname()[1]}"
+        instance = site.start()
+        site.printed("UNREACHABLE")
+        stop(instance)
+
+
 def test_beat_sends_the_task(own_redis, tmp_path):
     with Deployment("Celery", own_redis, tmp_path) as site:
         beat = site.start()
@@ -165,6 +175,16 @@ def test_beat_sends_the_task(own_redis, tmp_path):
 
 
 if IN_FULL:
+
+    def test_node_exits_while_redis_does_not_answer(own_redis, tmp_path):
+        with Deployment("Node.js", own_redis, tmp_path) as site:
+            instance = site.start()
+            site.order()
+            site.assert_one_job_per_order()
+            server = site.client.info()["process_id"]
+            os.kill(server, signal.SIGSTOP)
+            site.callback(os.kill, server, signal.SIGCONT)
+            stop(instance)
 
     @pytest.mark.timeout(300)
     @pytest.mark.parametrize("section", FAULTS)

@@ -91,6 +91,7 @@ class Feed {
       remedies,
       warn,
     });
+    if (store instanceof RedisStore) election.on('defeated', () => store.release());
     this.#answerCommand(url);
     this.#forwardTrouble();
     this.#restartAfterErrors(settings.policy);

@@ -72,4 +72,4 @@ class Reach {
   }
 }
 
-module.exports = { Reach, answerTo };
+module.exports = { ANSWER_MS, Reach, answerTo };

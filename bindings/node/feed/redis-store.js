@@ -9,6 +9,7 @@ const { configError, hasCode } = require('../common/error.js');
 const fences = require('../fence/redis.js');
 const { withTexts } = require('../fence/texts.js');
 const tokens = require('../fence/token.js');
+const { Connection } = require('./connection.js');
 
 /** @import { Token } from '../index.js' */
 /** @import { Entry, Library, Store, Stored } from './store-types.js' */
@@ -18,7 +19,6 @@ const tokens = require('../fence/token.js');
 const texts = withTexts({}, { lua: 'feed' });
 /** The recording only inherits from the queue, so it lacks such members. */
 const PRIVATE_MEMBER = /^TypeError: (Cannot .*private|Receiver must be an instance)/;
-const CONNECTING = ['close', 'reconnecting', 'connecting', 'connect'];
 
 /** @implements {Store} */
 class RedisStore {
@@ -28,12 +28,10 @@ class RedisStore {
   #register;
   #addBulk;
   #isProbed = false;
-  /** @type {Promise<void> | undefined} */
-  #ready;
-  /** @type {any} Kept, so that a live event is sent without awaiting it. */
-  #client;
-  /** @type {Map<string, string>} The commands that are defined on the client, by their parts. */
-  #commands = new Map();
+  /** @type {Connection | undefined} Kept, so that a live event is sent without awaiting the client. */
+  #connection;
+  /** @type {WeakMap<object, Map<string, string>>} The commands that are defined on each client, by their parts. */
+  #commands = new WeakMap();
 
   /** @param {any} queue @param {Library} library @param {string} name @param {string} election */
   constructor(queue, library, name, election) {
@@ -145,6 +143,10 @@ class RedisStore {
     return this.#send(['unfence'], undefined, [], [...this.#keys, this.#register]);
   }
 
+  release() {
+    this.#connection?.release();
+  }
+
   async age() {
     return 1000 * Number(await this.#evaluate(['age']));
   }
@@ -180,18 +182,18 @@ class RedisStore {
 
   /** @param {unknown[]} words @param {Token} [token] @param {string[]} adders */
   async #evaluate(words, token, adders = [], keys = this.#keys) {
-    const client = (this.#client ??= await this.#library.client());
-    // A command in ioredis's offline queue would keep queue.close() waiting for the server.
-    if (CONNECTING.includes(client.status)) {
-      await (this.#ready ??= new Promise((resolve) => client.once('ready', resolve)));
-      this.#ready = undefined;
+    if (!this.#connection) {
+      const client = await this.#library.client();
+      this.#connection ??= new Connection(client);
     }
-    const command = this.#command(client, adders, keys.length, token !== undefined);
     const args = token
       ? [...keys, this.#register, ...words, tokens.print(token)]
       : [...keys, ...words];
     try {
-      return await (client.runCommand ? client.runCommand(command, args) : client[command](args));
+      return await this.#connection.send((client) => {
+        const command = this.#command(client, adders, keys.length, token !== undefined);
+        return client.runCommand ? client.runCommand(command, args) : client[command](args);
+      });
     } catch (error) {
       // ioredis attaches the command, and a log would then show the data of every job.
       Reflect.deleteProperty(Object(error), 'command');
@@ -202,7 +204,7 @@ class RedisStore {
   /** @param {any} client @param {string[]} adders @param {number} keyCount @param {boolean} isFenced */
   #command(client, adders, keyCount, isFenced) {
     const parts = `${isFenced} ${keyCount} ${adders}`;
-    const known = this.#commands.get(parts);
+    const known = this.#commands.get(client)?.get(parts);
     if (known) return known;
     const functions = adders
       .map((name) => this.#library.scripts.get(name))
@@ -211,7 +213,7 @@ class RedisStore {
     const lua = isFenced ? fences.before(text) : text;
     const command = `interrex:feed:${keyCount}:${createHash('sha1').update(lua).digest('hex')}`;
     client.defineCommand(command, { lua, numberOfKeys: keyCount + Number(isFenced) });
-    this.#commands.set(parts, command);
+    this.#commands.set(client, (this.#commands.get(client) ?? new Map()).set(parts, command));
     return command;
   }
 }

@@ -12,7 +12,7 @@ const { ROOT } = require('./project.js');
 
 const page = fs.readFileSync(path.join(ROOT, 'docs/production.md'), 'utf8');
 const [, printedModule] = page.match(/^## NestJS$.*?^```ts\n(.*?)^```/ms);
-const [, printedRun] = page.match(/To try it now, run `(.*?)`/);
+const [, printedRun] = page.match(/Start the job now.*?`(.*?)`/);
 
 class Billing {
   serving = [];

@@ -109,6 +109,31 @@ for (const copy of COPIES)
       assert.deepEqual([await jobCount(), log.starts, warnings], [3, [undefined], []]);
     });
 
+    it("uses a spare connection while the queue's is silent, and doubles no job", async (t) => {
+      const { instance, queueAt, jobCount, added } = site(t, copy);
+      const closers = [];
+      const proxy = await startProxy({ after: (close) => closers.push(close) }, server.port);
+      const log = eventLog(1);
+      const { feed, queue } = await instance(log.source, { queue: queueAt(proxy.port) });
+      t.after(closers[0]);
+      await reached(feed, 1);
+      try {
+        proxy.dropRepliesFrom('\r\nwrite\r\n');
+        log.append();
+        await until(async () => (await jobCount()) === 2, 'the second arrives');
+        queue.add('own', { n: 'own' }).catch(() => {});
+        await until(async () => (await jobCount()) === 3, "the application's job arrives");
+        proxy.dropRepliesFrom(null);
+        log.append();
+        await until(() => feed.status().position === 3, 'it continues');
+        assert.deepEqual(await added(), [1, 2, 'own', 3]);
+        await feed.stop();
+        await until(() => proxy.connections() === 1, 'the spare closes');
+      } finally {
+        proxy.restore();
+      }
+    });
+
     it('stops reading at maxWaiting, also while the queue is paused', async (t) => {
       const { instance, queueAt, jobCount } = site(t, copy);
       const log = eventLog(1000, (n) => ({
@@ -418,6 +443,28 @@ describe('a feed', () => {
     await sleep(1200); // it polls meanwhile
     await election.stop();
     await assert.doesNotReject(queue.close());
+  });
+
+  it('uses a spare connection while a client or a cluster waits to reconnect', async (t) => {
+    const node = await startNode();
+    await node.command('CONFIG', 'SET', 'cluster-announce-ip', '127.0.0.1');
+    const late = () => 600_000;
+    const clients = [
+      new Redis(server.url, { retryStrategy: late, lazyConnect: true, enableOfflineQueue: false }),
+      new Cluster([{ host: '127.0.0.1', port: node.port }], { clusterRetryStrategy: late }),
+    ];
+    t.after(() => (clients.forEach((client) => client.disconnect()), node.stop()));
+    for (const client of clients) {
+      const queue = load('bullmq-6').open(freshName(), client, { prefix: '{bull}' });
+      const log = eventLog(1);
+      const { feed } = await site(t).instance(log.source, { queue });
+      await reached(feed, 1);
+      client.disconnect(true);
+      await until(() => client.status === 'reconnecting', 'it waits');
+      log.append();
+      await reached(feed, 2);
+      await feed.stop();
+    }
   });
 
   it('works through node-redis and on a cluster', async (t) => {

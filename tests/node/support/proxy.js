@@ -40,6 +40,7 @@ async function startProxy(t, port, delayMs = 0) {
   });
   return {
     port: server.address().port,
+    connections: () => sockets.size / 2,
     delay: (ms) => (delayMs = ms),
     /** From now on nothing passes, in either direction. */
     silence: () => (silent = true),

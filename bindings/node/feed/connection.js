@@ -1,0 +1,136 @@
+'use strict';
+// Sends a feed's requests over the queue's client, and over a spare connection while that client does not answer. Making the
+// client reconnect instead would resend the application's commands, which can double a job. The feed's own are safe to repeat.
+
+const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
+const { ANSWER_MS } = require('./reach.js');
+
+/** @typedef {(client: any) => Promise<any>} Request */
+
+const CONNECTING = ['close', 'reconnecting', 'connecting', 'connect'];
+/** Soon enough for the spare to answer before the feed counts as failing. */
+const SILENT_MS = 3000;
+const SPARE_ANSWER_MS = 10_000;
+/** Longer than the poll of an idle feed. */
+const SPARE_IDLE_MS = 2000;
+const RETRY_MS = 1000;
+const SPARE_SETTINGS = { retryStrategy: null, sentinelRetryStrategy: null, disconnectTimeout: 0 };
+const NO_ANSWER = Symbol('no answer');
+
+/** @param {number} ms @param {Promise<any>} answer @returns {Promise<any>} */
+function within(ms, answer) {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(resolve, ms, NO_ANSWER).unref();
+    void answer.then(resolve, reject).then(() => clearTimeout(timer));
+  });
+}
+
+/** A copy of a client of ioredis, which closes at its first failure or when it is idle. */
+class Spare {
+  isClosed = false;
+  #client;
+  #ready;
+  #pending = 0;
+  /** @type {NodeJS.Timeout | undefined} */
+  #idle;
+
+  /** @param {any} original */
+  constructor(original) {
+    // BullMQ's adapter and ioredis disagree on the arguments for a cluster.
+    const client = original.isCluster ? original.duplicate() : original.duplicate(SPARE_SETTINGS);
+    this.#client = client;
+    this.#ready = new Promise((resolve, reject) => {
+      client.once('ready', resolve);
+      client.once('close', reject);
+      client.on('error', reject); // the queue reports an outage
+      if (client.status === 'wait') client.connect().catch(reject);
+    });
+  }
+
+  /** Rejects only if Redis refuses the request itself. @param {Request} request */
+  async send(request) {
+    clearTimeout(this.#idle);
+    this.#pending++;
+    let answer = NO_ANSWER;
+    try {
+      const sent = this.#ready.then(
+        () => request(this.#client),
+        () => NO_ANSWER,
+      );
+      answer = await within(SPARE_ANSWER_MS, sent);
+    } catch (error) {
+      if (Object(error).name === 'ReplyError') throw error;
+    } finally {
+      if (answer === NO_ANSWER) this.close();
+      else if (--this.#pending === 0)
+        this.#idle = setTimeout(() => this.close(), SPARE_IDLE_MS).unref();
+    }
+    return answer;
+  }
+
+  close() {
+    if (!this.isClosed) this.#client.disconnect();
+    this.isClosed = true;
+  }
+}
+
+class Connection {
+  #client;
+  /** @type {Promise<void> | undefined} */
+  #ready;
+  /** From an overdue request until the client settles any. */
+  #isSilent = false;
+  /** @type {Spare | undefined} */
+  #spare;
+  #releases = 0;
+
+  /** @param {any} client */
+  constructor(client) {
+    this.#client = client;
+  }
+
+  /** @param {Request} request */
+  async send(request) {
+    // BullMQ's adapters for other drivers do not take ioredis's settings.
+    if (typeof this.#client.getBuiltinCommands !== 'function') return this.#sendDirectly(request);
+    const [releases, deadline] = [this.#releases, performance.now() + ANSWER_MS];
+    let direct;
+    if (!this.#isSilent) {
+      const answer = await within(SILENT_MS, (direct = this.#sendDirectly(request)));
+      if (answer !== NO_ANSWER) return answer;
+      this.#isSilent = true;
+    }
+    const isWanted = () => releases === this.#releases && performance.now() < deadline;
+    while (isWanted() && this.#client.status !== 'end') {
+      if (!this.#spare || this.#spare.isClosed) this.#spare = new Spare(this.#client);
+      const spare = this.#spare.send(request);
+      let answer = await (direct ? Promise.race([direct, spare]) : spare);
+      if (answer === NO_ANSWER)
+        answer = await within(RETRY_MS, (direct ??= this.#sendDirectly(request)));
+      if (answer !== NO_ANSWER) return answer;
+    }
+    return direct ?? this.#sendDirectly(request);
+  }
+
+  /** Closes the spare, which would keep the process alive. The present requests open no other. */
+  release() {
+    this.#releases++;
+    this.#spare?.close();
+  }
+
+  /** @param {Request} request */
+  async #sendDirectly(request) {
+    // A command in ioredis's offline queue would keep queue.close() waiting for the server.
+    if (CONNECTING.includes(this.#client.status)) {
+      await (this.#ready ??= new Promise((resolve) => this.#client.once('ready', resolve)));
+      this.#ready = undefined;
+    }
+    try {
+      return await request(this.#client);
+    } finally {
+      this.#isSilent = false;
+    }
+  }
+}
+
+module.exports = { Connection };

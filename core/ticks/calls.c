@@ -349,6 +349,7 @@ void irx__job_advance(irx__ticks *ticks, irx__job *job)
             }
         }
         irx__scheduled_mark(ticks, job);
+        irx__queued_note(ticks, job);
         irx__differing_advance(ticks, job);
     }
     expire(ticks, job);

@@ -131,6 +131,7 @@ struct irx__job {
         int64_t leaves_ms;
         int64_t at_ms;
     } cancelled; /* its last call that was cancelled while the leader lacked the job */
+    int64_t notes_queue_at_ms; /* when the record's `queued` may be written again */
     IRX__QUEUE(irx__call) calls;
     char name[];
 };
@@ -300,6 +301,14 @@ void irx__backlog_extend_grace(const irx__ticks *ticks, irx__call *call);
 irx__verdict irx__backlog_choose(irx__ticks *ticks, irx__call *call);
 /* Can the write that skips this call's tick skip the next call's too? */
 bool irx__backlog_shares_write(const irx__call *call);
+
+/* queued.c */
+
+void irx__queued_note(irx__ticks *ticks, irx__job *job);
+/* The job's record is about to show the call's run. */
+void irx__queued_note_start(const irx__call *call);
+/* The oldest tick that is known to wait behind a run; 0: none. */
+int64_t irx__queued_tick(const irx__tick_record *record, int64_t wall_ms);
 
 /* gaps.c */
 

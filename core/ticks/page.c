@@ -178,6 +178,8 @@ static bool read_record(yyjson_val *object, irx__tick_record *record)
         .schedule = schedule ? strdup(schedule) : NULL,
         .attempts = attempts_of(object),
         .abort_mark = number_of(object, "abort", 0),
+        .queued = number_of(object, "queued", 0),
+        .queued_until_ms = number_of(object, "queuedUntil", 0),
         .pause = pause_of(object),
         .misses.count = number_of(object, "misses", 0),
         .success = number_of(object, "ok", IRX__NO_TICK),
@@ -382,6 +384,8 @@ static bool add_record(yyjson_mut_doc *document, yyjson_mut_val *to, const irx__
         {"by", record->by == (int64_t)record->term ? -1 : record->by, -1},
         {"skipped", record->skipped, IRX__NO_TICK},
         {"skips", is_tight ? 0 : record->skips, 0},
+        {"queued", how < WITHOUT_STEPS ? record->queued : 0, 0},
+        {"queuedUntil", how < WITHOUT_STEPS ? record->queued_until_ms : 0, 0},
     };
     bool ok = !record->schedule || yyjson_mut_obj_add_str(document, to, "rule", record->schedule);
     const bool is_brief = record->is_brief || (is_tight && record->schedule && record->next > 0);

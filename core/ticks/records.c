@@ -102,6 +102,7 @@ int irx__record_verdict(irx__ticks *ticks, irx__call *call, irx__verdict verdict
     }
     if (verdict == IRX__START) {
         irx__runs_note_open(job);
+        irx__queued_note_start(call);
         irx__tick_start(call, record, facts);
         job->skip_term = 0;
     } else {

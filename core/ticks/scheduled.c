@@ -71,8 +71,8 @@ static bool is_left_overdue(irx__ticks *ticks, irx__job *job)
 }
 
 /* A job with a tick that is due is marked by that tick's record, which irx__scheduled_holds_back may
- * delay, unless that tick waits for a run here. Once no tick waits, the record stops saying so: the
- * standbys' grace periods stand still until then. */
+ * delay, unless that tick waits for a run here or for another attempt. Once no tick waits, the record
+ * stops saying so: the standbys' grace periods stand still until then. */
 void irx__scheduled_mark(irx__ticks *ticks, irx__job *job)
 {
     irx__tick_record *record = &job->record;
@@ -82,9 +82,9 @@ void irx__scheduled_mark(irx__ticks *ticks, irx__job *job)
     }
     const bool is_marked = irx__scheduled_by(record, ticks->facts.token.term);
     const bool is_idle = !has_waiting_tick(job);
-    if (is_marked
-            ? is_idle
-            : (is_idle && (!is_due || is_left_overdue(ticks, job))) || irx__job_runs_here(job)) {
+    const bool is_busy =
+        irx__job_runs_here(job) || (irx__attempts_are_pending(job) && IRX__RULE(TICK_MARK_DELAYED));
+    if (is_marked ? is_idle : (is_idle && (!is_due || is_left_overdue(ticks, job))) || is_busy) {
         record->by = (int64_t)ticks->facts.token.term;
         record->is_blocked = false;
         job->page->is_dirty = true;

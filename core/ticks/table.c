@@ -118,6 +118,7 @@ void irx__ticks_each(const irx__ticks *ticks, irx__tick_visit *visit, void *argu
         for (const irx__job *job = ticks->pages[i].jobs.first; job; job = job->next) {
             irx__tick_record record = job->record;
             record.is_unscheduled = irx__job_is_unscheduled(ticks, job);
+            record.queued = irx__queued_tick(&record, ticks->facts.wall_ms);
             visit(argument, job->name, &record);
         }
     }

@@ -118,6 +118,8 @@ typedef struct irx__tick_record {
     irx__tick_step steps[IRX__STEPS_KEPT]; /* back from `tick` */
     irx__attempts attempts;
     int64_t abort_mark; /* grows with each request to abort the job; 0: none */
+    int64_t queued;     /* the oldest tick behind a run; 0: none; a visit gets irx__queued_tick */
+    int64_t queued_until_ms;
     irx__pause pause;
     irx__manual_run manual;
     irx__misses misses;

@@ -104,6 +104,81 @@ static void later_ticks_treat_the_delay_as_part_of_the_run(void **state)
     assert_true(has_started(later, 1));
 }
 
+static void a_leader_that_inherits_a_delay_is_not_taken_to_lack_the_job(void **state)
+{
+    (void)state;
+    f.limits = (irx_once_request){.attempts = 2, .retry_delay_ms = 10 * PATIENCE_MS};
+    end_request(ASK_AS(WAIT, .tick = 1), IRX_JOB_FAILED);
+    fail_over();
+    ASK_AS(WAIT, .tick = 1);
+    replace_member();
+    follow(TERM + 1);
+    ASK_AS(WAIT, .tick = 1);
+    ASK_AS(WAIT, .tick = 2);
+    for (int i = 0; i < 10; i++) {
+        pass_time(PATIENCE_MS);
+        assert_false(f.needs.seeks_leadership);
+    }
+}
+
+static const request *ask_in_turn(int64_t tick)
+{
+    return ASK_AS(WAIT, .tick = tick, .next = tick + 1000, .schedule = "every 1000 ms");
+}
+
+static void take_queued_tick(void *tick, const char *job, const irx__tick_record *record)
+{
+    (void)job;
+    *(int64_t *)tick = record->queued;
+}
+
+static int64_t queued_tick(void)
+{
+    int64_t tick = -1;
+    advance();
+    irx__ticks_each(f.ticks, take_queued_tick, &tick);
+    return tick;
+}
+
+static void ticks_that_wait_long_behind_a_run_are_recorded_until_they_start(void **state)
+{
+    (void)state;
+    const request *hung = ask_in_turn(NOW - 1000);
+    const request *next = ask_in_turn(NOW);
+    ask_in_turn(NOW + 1000);
+    pass_time(IRX_GRACE_DEFAULT_MS / 2 - 1);
+    assert_int_equal(f.writes, 1);
+    pass_time(1);
+    assert_int_equal(f.writes, 2);
+    assert_int_equal(queued_tick(), NOW);
+    pass_time(IRX_GRACE_DEFAULT_MS);
+    assert_int_equal(f.writes, 6);
+    end_request(hung, IRX_JOB_DONE);
+    assert_int_equal(queued_tick(), NOW + 1000);
+    end_request(next, IRX_JOB_DONE);
+    assert_false(page_has("queued"));
+}
+
+static void a_newcomer_learns_of_the_ticks_behind_a_delay_unless_all_were_down(void **state)
+{
+    (void)state;
+    f.limits = (irx_once_request){.attempts = 2, .retry_delay_ms = 3600000};
+    end_request(ask_in_turn(NOW - 1000), IRX_JOB_FAILED);
+    ask_in_turn(NOW - 1000);
+    ask_in_turn(NOW);
+    pass_time(600000);
+    replace_member();
+    follow(TERM);
+    assert_int_equal(queued_tick(), NOW);
+    pass_time(IRX_GRACE_DEFAULT_MS);
+    assert_int_equal(queued_tick(), 0);
+    fail_over();
+    ask_in_turn(NOW - 1000);
+    ask_in_turn(NOW + 660000);
+    pass_time(IRX_GRACE_DEFAULT_MS);
+    assert_int_equal(queued_tick(), NOW + 660000);
+}
+
 static void limits_cost_a_healthy_run_no_write_and_repeat_no_manual_run(void **state)
 {
     (void)state;
@@ -193,6 +268,9 @@ int run_limit_cases(void)
         CASE(a_failure_is_repeated_after_a_growing_delay_and_through_a_failover),
         CASE(a_clock_that_is_behind_does_not_extend_the_delay),
         CASE(later_ticks_treat_the_delay_as_part_of_the_run),
+        CASE(a_leader_that_inherits_a_delay_is_not_taken_to_lack_the_job),
+        CASE(ticks_that_wait_long_behind_a_run_are_recorded_until_they_start),
+        CASE(a_newcomer_learns_of_the_ticks_behind_a_delay_unless_all_were_down),
         CASE(limits_cost_a_healthy_run_no_write_and_repeat_no_manual_run),
         CASE(a_run_that_reaches_its_time_limit_has_failed),
         CASE(an_abandoned_run_loses_its_lock_and_its_term),

@@ -96,6 +96,8 @@ export interface JobRecord {
   readonly skips: number;
   /** How many ticks no member ran, apart from skipped and paused ones. */
   readonly misses: number;
+  /** With a scheduler's `overlap: 'wait'`: the oldest tick behind a run. Absent until one has waited for half of `grace`. */
+  readonly queuedTick?: number;
   readonly paused: boolean;
   /** When the pause ends, or when the last one did. */
   readonly pausedUntil: number | null;

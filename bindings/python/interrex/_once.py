@@ -141,6 +141,7 @@ class JobRecord(_JobFields):
     last_failure: JobFailure | None = None
     recent: tuple[RecentRun, ...] = ()
     """Up to 20 runs and `MissedTicks`, oldest first, with the run that this record describes."""
+    _queued_tick = 0  # the oldest tick that has long waited behind a run, for `every`
 
     def __new__(
         cls,

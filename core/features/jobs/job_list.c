@@ -111,6 +111,9 @@ void irx__job_print(FILE *to, const char *job, const irx__tick_record *record)
     fprintf(to, ",\"unscheduled\":%s", record->is_unscheduled ? "true" : "false");
     fprintf(to, ",\"paused\":%s", irx__job_is_paused(record) ? "true" : "false");
     print_number(to, "pausedUntil", record->pause.until_ms, record->pause.until_ms > 0);
+    if (record->queued > 0) {
+        print_number(to, "queuedTick", record->queued, true);
+    }
     print_manual_run(to, &record->manual);
     print_history(to, record);
     fputc('}', to);

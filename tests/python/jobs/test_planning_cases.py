@@ -27,6 +27,7 @@ def plan_of(options):
 
 def record_of(row, schedule):
     times = {"started_at": row.get("startedAt"), "paused_until": row.get("pausedUntil")}
+    times["_queued_tick"] = row.get("queuedTick", 0)
     return SimpleNamespace(**{"schedule": schedule, **row, **times})
 
 

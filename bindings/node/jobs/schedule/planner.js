@@ -178,7 +178,9 @@ class TickPlanner {
     const now = Date.now();
     const record = await this.#table.record(this.#job.name);
     if (!record?.next || record.schedule !== calendar.schedule) return;
-    const earlier = this.#ticksIn(calendar, record.next, now).filter(({ tick }) => tick !== asked);
+    const queued = this.#policy.overlap === 'wait' ? record.queuedTick : undefined;
+    const open = this.#ticksIn(calendar, record.next, now, queued);
+    const earlier = open.filter(({ tick }) => tick !== asked);
     for (const ticks of earlier) this.ask(calendar, ticks, 'run');
     this.#asked = Math.max(this.#asked, earlier.at(-1)?.tick ?? -1);
   }
@@ -208,12 +210,12 @@ class TickPlanner {
     return this.#policy.trustLeader && member?.id.endsWith(native.sessionMark) === false;
   }
 
-  /** Those within the grace period, oldest first. @param {Calendar} calendar @param {number} first @param {number} last */
-  #ticksIn(calendar, first, last) {
+  /** Those within the grace period or from `queued` on, oldest first. @param {Calendar} calendar @param {number} first @param {number} last */
+  #ticksIn(calendar, first, last, queued = Infinity) {
     if (first > last) return [];
     const now = Date.now();
     const grace = extendedGrace(this.#election, this.#policy.grace);
-    const from = Math.max(first, now - grace, calendar.backlogStart?.(now) ?? 0);
+    const from = Math.max(first, Math.min(now - grace, queued), calendar.backlogStart?.(now) ?? 0);
     const found = [];
     let ticks = calendar.ticksAt(last);
     while (ticks.tick >= from && found.length < EARLIER_TICKS_MAX) {

@@ -54,6 +54,8 @@ def _record_of(row: dict[str, Any]) -> JobRecord:
     record.skipped_tick, record.skips = row["skippedTick"], row["skips"]
     record.misses = row["misses"]
     record.unscheduled = row["unscheduled"]
+    if "queuedTick" in row:
+        record._queued_tick = row["queuedTick"]
     record.paused, record.paused_until = row["paused"], row["pausedUntil"]
     record.last_success = row["lastSuccess"]
     record.last_failure = row["lastFailure"] and JobFailure(**row["lastFailure"])

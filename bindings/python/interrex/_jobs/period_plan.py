@@ -102,11 +102,14 @@ class Cursor:
         grace = self._plan.once.grace
         return (grace + self._extension(grace)) * 1000
 
-    def advance(self, now: int, own_term: int | None) -> Iterator[Once]:
-        """Yield the requests for the ticks that have become due, oldest first."""
+    def advance(self, now: int, own_term: int | None, queued: int = 0) -> Iterator[Once]:
+        """Yield the requests for the ticks that have become due, oldest first.
+
+        Those from ``queued`` on have waited behind a run, which does not count toward the grace.
+        """
         plan = self._plan
         if self.expected <= now:
-            since = int(max(self.expected, now - self._grace_ms()))
+            since = int(max(self.expected, min(now - self._grace_ms(), queued or now)))
             queues = plan.once.retry or plan.once.overlap == Overlap.WAIT
             # A job that blocks its leader for longer than its period would build up a backlog.
             if not queues and own_term is not None and own_term == self._own_term:
@@ -139,9 +142,12 @@ class Cursor:
             yield replace(plan.request(unfinished, Mode.RUN), next=next_tick or tick + plan.period)
         # A leader whose clock is behind may stop before ticks that have already passed here.
         # A leader that has just booted runs the ticks that older candidates wait with.
-        if is_newcomer and is_recent and next_tick:
-            self.expected = min(self.expected, next_tick)
-        yield from self.advance(now, own_term)
+        queued = 0
+        if is_newcomer and record and next_tick:
+            queued = record._queued_tick if plan.once.overlap == Overlap.WAIT else 0
+            if is_recent or queued:
+                self.expected = min(self.expected, next_tick)
+        yield from self.advance(now, own_term, queued)
         if not (tick == self._asked and is_recent):
             makes_up = plan.catch_up or is_recent
             yield plan.request(tick, Mode.CATCH_UP if makes_up else Mode.ANNOUNCE)

@@ -120,7 +120,8 @@ def test_who_leads_and_who_follows(terminal, redis):
 
 def test_a_standby_takes_over_and_is_interrupted(terminal, redis):
     with Election("job", url=redis.url, label="web-1", **LASTING):
-        terminal.type("interrex run --name job -- sh -c 'echo works; sleep 60'")
+        # The child prints, because dash loses a SIGINT that arrives while it forks.
+        terminal.type("interrex run --name job -- sh -c '(echo works; exec sleep 60); :'")
         terminal.await_line("interrex: job: web-1 leads, standing by")
     terminal.await_line("works")
     terminal.interrupt()
@@ -129,7 +130,7 @@ def test_a_standby_takes_over_and_is_interrupted(terminal, redis):
     shows(
         terminal,
         """
-        $ interrex run --name job -- sh -c 'echo works; sleep 60'
+        $ interrex run --name job -- sh -c '(echo works; exec sleep 60); :'
         interrex: job: web-1 leads, standing by
         interrex: job: no leader, standing by
         interrex: job: leading: it replaced web-1, which shut down

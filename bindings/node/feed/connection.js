@@ -3,6 +3,7 @@
 // client reconnect instead would resend the application's commands, which can double a job. The feed's own are safe to repeat.
 
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
+const { databaseOf } = require('../common/redis-database.js');
 const { ANSWER_MS } = require('./reach.js');
 
 /** @typedef {(client: any) => Promise<any>} Request */
@@ -37,7 +38,9 @@ class Spare {
   /** @param {any} original */
   constructor(original) {
     // BullMQ's adapter and ioredis disagree on the arguments for a cluster.
-    const client = original.isCluster ? original.duplicate() : original.duplicate(SPARE_SETTINGS);
+    const client = original.isCluster
+      ? original.duplicate()
+      : original.duplicate({ ...SPARE_SETTINGS, db: databaseOf(original) });
     this.#client = client;
     this.#ready = new Promise((resolve, reject) => {
       client.once('ready', resolve);

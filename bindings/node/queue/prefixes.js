@@ -7,6 +7,7 @@
 const { EventEmitter } = require('node:events');
 const { setTimeout } = require('node:timers'); // not the fake timers of an application's test
 const { configError, tell } = require('../common/error.js');
+const { databaseOf } = require('../common/redis-database.js');
 const { hasFlag, setFlag } = require('./script-cache.js');
 
 /**
@@ -34,8 +35,8 @@ const watchers = new WeakMap();
 /** @param {Producer} producer @returns {Promise<Place>} */
 async function placeOf(producer) {
   const client = await producer.client();
-  const { db, database: named, keyPrefix } = client.options ?? {};
-  const database = Number(client.condition?.select ?? db ?? named ?? 0);
+  const { keyPrefix } = client.options ?? {};
+  const database = databaseOf(client);
   const prefix = `${keyPrefix ?? ''}${producer.prefix}`;
   return { client, prefix, database, key: `${database} ${prefix}` };
 }

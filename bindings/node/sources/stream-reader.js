@@ -3,6 +3,7 @@
 // repeats a request, and judges nothing that it reads.
 
 const { InterrexError } = require('../common/error.js');
+const { databaseOf } = require('../common/redis-database.js');
 const { failure } = require('../supervision/interruption.js');
 const { onAbort } = require('../common/signals.js');
 const { IDLE_MS, bounded } = require('./common.js');
@@ -39,7 +40,7 @@ const SETTINGS = {
 
 /** @param {any} redis */
 function duplicate(redis) {
-  if (!redis.isCluster) return redis.duplicate(SETTINGS);
+  if (!redis.isCluster) return redis.duplicate({ ...SETTINGS, db: databaseOf(redis) });
   return redis.duplicate([], {
     ...SETTINGS,
     clusterRetryStrategy: null,

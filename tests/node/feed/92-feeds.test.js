@@ -10,7 +10,7 @@ const { COPIES, Cluster, Redis, createClient, load } = require('../queues/librar
 const { freshName, leading, open, started, until } = require('../support/elections.js');
 const { eventLog, itemOf, upTo } = require('../support/feeds.js');
 const { startProxy } = require('../support/proxy.js');
-const { startNode, startRedis } = require('../support/redis.js');
+const { startNode, startRedis, startSentinel } = require('../support/redis.js');
 
 let server;
 let redis;
@@ -448,12 +448,16 @@ describe('a feed', () => {
   it('uses a spare connection while a client or a cluster waits to reconnect', async (t) => {
     const node = await startNode();
     await node.command('CONFIG', 'SET', 'cluster-announce-ip', '127.0.0.1');
+    const sentinel = await startSentinel(server, {});
+    const sentinels = [{ host: '127.0.0.1', port: sentinel.port }];
     const late = () => 600_000;
     const clients = [
       new Redis(server.url, { retryStrategy: late, lazyConnect: true, enableOfflineQueue: false }),
       new Cluster([{ host: '127.0.0.1', port: node.port }], { clusterRetryStrategy: late }),
+      new Redis({ name: 'main', sentinels, retryStrategy: late, failoverDetector: true }),
     ];
     t.after(() => (clients.forEach((client) => client.disconnect()), node.stop()));
+    t.after(() => sentinel.stop());
     for (const client of clients) {
       const queue = load('bullmq-6').open(freshName(), client, { prefix: '{bull}' });
       const log = eventLog(1);
@@ -465,6 +469,30 @@ describe('a feed', () => {
       await reached(feed, 2);
       await feed.stop();
     }
+  });
+
+  it('keeps to the selected database on a spare connection', async (t) => {
+    const { name, instance } = site(t);
+    let attempts = 0;
+    const retryStrategy = () => (++attempts < 2 ? 0 : 600_000);
+    const client = new Redis(server.url, { retryStrategy });
+    const reader = new Redis(`${server.url}/3`);
+    t.after(() => [client, reader].forEach((it) => it.disconnect()));
+    await client.select(3);
+    const queue = load('bullmq-6')
+      .open(name, client)
+      .on('error', () => {});
+    const log = eventLog(1);
+    const { feed } = await instance(log.source, { queue });
+    await reached(feed, 1);
+    // A failed attempt to reconnect leaves ioredis with the database of its options.
+    client.once('connect', () => client.stream.destroy()).disconnect(true);
+    await until(() => attempts === 2, 'it waits');
+    log.append();
+    await reached(feed, 2);
+    await feed.stop();
+    assert.equal(await reader.llen(`bull:${name}:wait`), 2);
+    assert.deepEqual(await redis.keys(`bull:${name}:*`), []);
   });
 
   it('works through node-redis and on a cluster', async (t) => {

@@ -107,6 +107,14 @@ describe('clients and faults', { concurrency: true, timeout: 120_000 }, () => {
       await until(async () => (await others()) === 0, 'its connections close');
     });
 
+  it('it reads the database that the client has selected', async (t) => {
+    const { redis, add } = await setUp(t);
+    await add(1, 1);
+    await redis.select(3);
+    await add(2, 2);
+    assert.deepEqual(numbers(await follow(t, redis).read()), [2]);
+  });
+
   it('a silent server is named, and an abort does not wait for it', async (t) => {
     const proxy = await startProxy(t, (await setUp(t)).server.port);
     const [idle, connecting, aborted] = upTo(3).map(() => follow(t, lazy(proxy.port)));

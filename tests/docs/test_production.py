@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import socket
@@ -54,6 +55,27 @@ FAULTS = {
         "days=1": "seconds=5",
     },
 }
+# Ticks wait behind the first run for longer than their grace period.
+BACKLOGS = {
+    "Node.js": {
+        "setTimeout(100,": "setTimeout(process.env.HANGS ? 600_000 : 0,",
+        "attempts: 3": "attempts: 3, grace: 2000",
+        "profile:": "links: 'off', profile:",
+        "86_400_000": "1000",
+    },
+    "FastAPI": {
+        "sleep(0.1)": 'sleep(600 if "HANGS" in os.environ else 0)',
+        "attempts=3": "attempts=3, grace=2",
+        "profile=": 'links="off", profile=',
+        "days=1": "seconds=1",
+    },
+}
+RETRY_DELAY = {
+    "await setTimeout(100,": "if (process.env.THROWS) throw new Error('no'); await setTimeout(0,",
+    "retryDelay: 60_000": "retryDelay: 30_000",
+    "profile:": "links: 'off', profile:",
+    "86_400_000": "2000",
+}
 # The first run kills its process, and the second hangs.
 CELERY_FAULTS = {
     "time.sleep(0.1)": """if not os.path.exists("killed"):
@@ -87,8 +109,8 @@ class Deployment(contextlib.ExitStack):
         self.log = self.enter_context((folder / "log").open("a"))
         self.callback(lambda: print(self.output()))  # pytest shows it after a failure
 
-    def start(self, command=0):
-        variables = {"REDIS_URL": self.url, "PYTHONUNBUFFERED": "1", "UVICORN_PORT": "0"}
+    def start(self, command=0, **variables):
+        variables |= {"REDIS_URL": self.url, "PYTHONUNBUFFERED": "1", "UVICORN_PORT": "0"}
         process = subprocess.Popen(
             COMMANDS[self.section][command],
             cwd=self.folder,
@@ -116,6 +138,19 @@ class Deployment(contextlib.ExitStack):
         eventually(lambda: "nightly" in (self.client.hget(ledger, "value") or ""))
         with Election(name, url=self.url, candidate=False, profile="steady") as operator:
             operator.run_now("nightly")
+
+    def await_members(self, count):
+        with Election("billing", url=self.url, candidate=False, profile="steady") as operator:
+            eventually(lambda: len(operator.members()) > count)
+
+    def shell(self, command):
+        path = f"{ROOT / 'build'}{os.pathsep}{os.environ['PATH']}"
+        environment = {**os.environ, "REDIS_URL": self.url, "PATH": path}
+        done = subprocess.run(
+            command, shell=True, env=environment, capture_output=True, text=True, timeout=LIMIT
+        )
+        print(done.stdout, done.stderr)  # pytest shows it after a failure
+        return done
 
     def order(self):
         self.client.xadd("orders", {"order": self.client.xlen("orders")})
@@ -154,6 +189,23 @@ def test_the_job_runs_and_an_order_is_queued(section, own_redis, tmp_path):
         stop(instance)
         assert site.client.hget("interrex:{billing}", "session") == ""
         assert "Traceback" not in site.output()
+
+
+def test_the_commands_for_trying_it(own_redis, tmp_path):
+    table = (ROOT / PRODUCTION).read_text().partition("## Trying it")[2].partition("\n## ")[0]
+    run, show, add, count, check = re.findall(r"(?m)^\| [^|]+ \| `([^`]+)`", table)
+    with Deployment("Node.js", own_redis, tmp_path) as site:
+        instance = site.start()
+        eventually(lambda: "nightly" in site.shell(show).stdout)
+        assert site.shell(run).returncode == 0
+        site.printed("billed")
+        at_a_terminal = shlex.join(["script", "-qec", show, "/dev/null"])
+        eventually(lambda: re.search(r"done .*manual run", site.shell(at_a_terminal).stdout))
+        assert json.loads(site.shell(f"{show} --json").stdout)["manual"]["outcome"] == "done"
+        site.shell(add)
+        eventually(lambda: site.shell(count).stdout == "1\n")
+        assert site.shell(check).stdout == "no problems\n"
+        stop(instance)
 
 
 def test_node_exits_cleanly_before_redis_has_answered(own_redis, tmp_path):
@@ -215,6 +267,44 @@ if IN_FULL:
             eventually(lambda: time.time() * 1000 > int(tick) + 5000)
             site.start()
             site.printed(rf"(?s)billed {tick}.*billing \d+ attempt 1")
+
+    @pytest.mark.timeout(300)
+    @pytest.mark.parametrize("section", BACKLOGS)
+    def test_waiting_ticks_survive_a_rolling_deploy(section, own_redis, tmp_path):
+        with Deployment(section, own_redis, tmp_path, BACKLOGS[section]) as site:
+            old = site.start(HANGS="1")
+            first = int(site.printed(r"billing (\d+) attempt 1")[1])
+            eventually(lambda: time.time() * 1000 > first + 8000)
+            site.start()
+            site.await_members(2)
+            stop(old)
+            site.printed(f"billed {first + 15_000}")
+            billed = [int(tick) - first for tick in re.findall(r"billed (\d+)", site.output())]
+            assert billed[:16] == list(range(0, 16_000, 1000))
+
+    @pytest.mark.timeout(300)
+    def test_waiting_ticks_are_reported_if_all_instances_stop(own_redis, tmp_path):
+        with Deployment("Node.js", own_redis, tmp_path, BACKLOGS["Node.js"]) as site:
+            only = site.start(HANGS="1")
+            first = int(site.printed(r"billing (\d+) attempt 1")[1])
+            stop(only)
+            site.start()
+            later = int(site.printed(rf"(?s)billed {first}.*?billed (\d+)")[1])
+            site.printed("was missed")
+            with Election("billing", url=site.url, candidate=False, profile="steady") as operator:
+                assert [job.misses for job in operator.jobs()] == [(later - first) // 1000 - 1]
+
+    @pytest.mark.timeout(300)
+    def test_a_deploy_during_a_retry_delay_moves_the_leadership_once(own_redis, tmp_path):
+        with Deployment("Node.js", own_redis, tmp_path, RETRY_DELAY) as site:
+            old = site.start(THROWS="1")
+            tick = site.printed(r"billing (\d+) attempt 1")[1]
+            site.start()
+            site.start()
+            site.await_members(3)
+            stop(old)
+            site.printed(f"billed {tick}")
+            assert site.output().count("leading:") == 2
 
     @pytest.mark.timeout(300)
     def test_a_task_survives_a_crash_and_a_hang(own_redis, tmp_path):

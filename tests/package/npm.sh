@@ -14,7 +14,7 @@ for file in bindings/node/index.js bindings/node/index.mjs bindings/node/index.d
     third_party/libev/ev.c third_party/libev/LICENSE third_party/hiredis/COPYING third_party/llhttp/llhttp.c third_party/yyjson/LICENSE third_party/libyaml/config.h LICENSE THIRD_PARTY.md README.md; do
     claim "the package has $file" grep -qx "package/$file" <<<"$listing"
 done
-claim 'it has no tests and no built files' bash -c '! grep -E "^package/(tests|build|nestjs)" <<<"$1"' \
+claim 'it has no tests and no built files' bash -c '! grep -E "^package/(tests|build|nestjs)|/(dist|__pycache__)/" <<<"$1"' \
     - "$listing"
 claim 'it has no binding.gyp at its root, which installers would build or refuse' \
     bash -c '! grep -qx package/binding.gyp <<<"$1"' - "$listing"

@@ -1,6 +1,8 @@
 'use strict';
 // Renews docs/status.png, in about a minute. It runs two instances of an application on Redis until its export fails.
+// It needs pngquant, because the picture ships in the npm package, which has a size limit.
 
+const { execFileSync } = require('node:child_process');
 const { once } = require('node:events');
 const { createServer } = require('node:http');
 const path = require('node:path');
@@ -54,6 +56,7 @@ async function main() {
       await page.locator('#verdict.alarm').waitFor();
       await page.screenshot({ path: PICTURE, fullPage: true });
     });
+    execFileSync('pngquant', ['--force', '--strip', '--nofs', '--output', PICTURE, '64', PICTURE]);
   } finally {
     await browser.close();
     server.close();

@@ -1,6 +1,6 @@
 'use strict';
 // Renews docs/status.png, in about a minute. It runs two instances of an application on Redis until its export fails.
-// It needs pngquant, because the picture ships in the npm package, which has a size limit.
+// It reduces the colours, because the picture ships in the npm package, which has a size limit.
 
 const { execFileSync } = require('node:child_process');
 const { once } = require('node:events');
@@ -14,7 +14,8 @@ const { feedQueue } = require('interrex/bullmq');
 const { statusPage } = require('interrex/status');
 const { startRedis } = require('../redis.js');
 
-const PICTURE = path.join(__dirname, '../../../../docs/status.png');
+const ROOT = path.join(__dirname, '../../../..');
+const PICTURE = path.join(ROOT, 'docs/status.png');
 const work = () => setTimeout(100 + 700 * Math.random());
 
 async function* orders({ after = 0, signal, leadership }) {
@@ -39,6 +40,8 @@ function instance(label, url, queue) {
 }
 
 async function main() {
+  const packages = ['chromium-headless-shell', 'pngquant'];
+  execFileSync(path.join(ROOT, 'scripts/bootstrap.sh'), packages, { stdio: 'inherit' });
   const browser = await chromium.launch({ executablePath: '/usr/bin/chromium-headless-shell' });
   const store = await startRedis();
   const url = `redis://127.0.0.1:${store.port}`;

@@ -85,6 +85,7 @@ flags="-g0 -fno-sanitize=undefined -ffile-prefix-map=$root=. -ffile-prefix-map=$
 # yyjson's forced inlining would make it as large as the core.
 flags+=" -Dyyjson_inline=inline -O2"
 if [ $system = Linux ]; then
+    flags+=" -ffunction-sections -fdata-sections" # the linker drops unused code only by whole sections
     goals=(all)
     options=(-DCMAKE_LINKER="$(command -v "$processor-linux-gnu-ld")" -DCMAKE_OBJCOPY="$(command -v "$processor-linux-gnu-objcopy")"
         -DCMAKE_INSTALL_PREFIX=/usr -DCMAKE_INSTALL_LIBDIR="lib/$processor-linux-gnu")

@@ -283,7 +283,27 @@ if IN_FULL:
             assert billed[:16] == list(range(0, 16_000, 1000))
 
     @pytest.mark.timeout(300)
-    def test_waiting_ticks_are_reported_if_all_instances_stop(own_redis, tmp_path):
+    @pytest.mark.parametrize("grace", [20, 60])  # only the shorter one gets a note in the ledger
+    @pytest.mark.parametrize("end", [stop, kill])
+    @pytest.mark.parametrize("section", BACKLOGS)
+    def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, own_redis, tmp_path):
+        edits = {
+            old: re.sub("(grace.*)2", rf"\g<1>{grace}", new)
+            for old, new in BACKLOGS[section].items()
+        }
+        with Deployment(section, own_redis, tmp_path, edits) as site:
+            only = site.start(HANGS="1")
+            first = int(site.printed(r"billing (\d+) attempt 1")[1])
+            time.sleep(25 if grace == 20 else 3)
+            end(only)
+            site.start()
+            last = round(time.time() + 2) * 1000
+            site.printed(f"billed {last}")
+            billed = [int(tick) - first for tick in re.findall(r"billed (\d+)", site.output())]
+            assert billed == list(range(0, 1000 * len(billed), 1000))
+
+    @pytest.mark.timeout(300)
+    def test_waiting_ticks_are_reported_if_a_restart_outlasts_their_grace(own_redis, tmp_path):
         with Deployment("Node.js", own_redis, tmp_path, BACKLOGS["Node.js"]) as site:
             only = site.start(HANGS="1")
             first = int(site.printed(r"billing (\d+) attempt 1")[1])

@@ -27,6 +27,7 @@ def plan_of(options):
 
 def record_of(row, schedule):
     times = {"started_at": row.get("startedAt"), "paused_until": row.get("pausedUntil")}
+    times["duration"] = row["durationMs"] / 1000 if "durationMs" in row else None
     times["_queued_tick"] = row.get("queuedTick", 0)
     return SimpleNamespace(**{"schedule": schedule, **row, **times})
 
@@ -47,7 +48,8 @@ def test_case(case, monkeypatch):
         if "leader" in step:
             own_term = term if step["leader"] == "self" else None
             follows = own_term is None or case.get("hasElder", False)
-            requests = cursor.announce(step["at"], term, own_term, record, follows=follows)
+            known = record if cursor.needs_record(follows=follows) else None
+            requests = cursor.announce(step["at"], term, own_term, known, follows=follows)
         else:
             requests = cursor.advance(step["at"], own_term)
         asked, asks = [shown(once) for once in requests], step["asks"]

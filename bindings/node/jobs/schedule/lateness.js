@@ -1,7 +1,7 @@
 'use strict';
 // How far back a scheduler looks for ticks that no timer of its own has fired.
 
-/** @import { Election } from '../../index.js' */
+/** @import { Election, JobRecord } from '../../index.js' */
 
 const GRACE_EXTENSION = Symbol.for('interrex.graceExtension');
 
@@ -16,4 +16,10 @@ function hasElder(election) {
   return oldest !== undefined && oldest.id !== election.id;
 }
 
-module.exports = { GRACE_EXTENSION, extendedGrace, hasElder };
+/** Until when the recorded tick kept later ones waiting. @param {JobRecord} record @param {{ attempts?: number }} policy */
+function busyUntil({ outcome, attempt, startedAt, durationMs }, { attempts = 1 }) {
+  if (outcome === 'failed' && attempt < attempts) return Infinity;
+  return startedAt ? startedAt + (durationMs ?? Infinity) : 0;
+}
+
+module.exports = { GRACE_EXTENSION, busyUntil, extendedGrace, hasElder };

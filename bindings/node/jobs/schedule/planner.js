@@ -9,7 +9,7 @@ const { isInterruption } = require('../../supervision/interruption.js');
 const native = require('../../native/native.js');
 const { SCHEDULER, failedAt } = require('../once.js');
 const { retries, runOptionsOf } = require('../options.js');
-const { extendedGrace, hasElder } = require('./lateness.js');
+const { busyUntil, extendedGrace, hasElder } = require('./lateness.js');
 
 /** @import { Election, JobRun } from '../../index.js' */
 /** @import { Calendar, JobPolicy, ScheduledJob, Thrown, Ticks } from '../../internal.js' */
@@ -166,19 +166,25 @@ class TickPlanner {
   /**
    * If this clock is ahead of the leader's, no timer here fires for the leader's next ticks. It may stop before them.
    * A leader that has just booted runs the ticks that older candidates wait with, so that they need not take over.
+   * Without such a candidate, it looks back only if ticks were waiting behind a run when the last one stopped.
    *
    * @param {Calendar} calendar @param {boolean} isLeader
    */
   async #askForEarlierTicks(calendar, isLeader) {
     const election = this.#election;
-    if (isLeader && !hasElder(election)) return;
+    const follows = !isLeader || hasElder(election);
+    const waits = this.#policy.overlap === 'wait';
+    if (!follows && !waits) return;
     const runners = isLeader ? election.members() : [election.leader];
     if (runners.some((it) => this.#mayRunUnrecorded(it))) return;
     const asked = this.#asked;
     const now = Date.now();
     const record = await this.#table.record(this.#job.name);
     if (!record?.next || record.schedule !== calendar.schedule) return;
-    const queued = this.#policy.overlap === 'wait' ? record.queuedTick : undefined;
+    const queued = waits ? record.queuedTick : undefined;
+    const isRecent = now - record.next <= extendedGrace(election, this.#policy.grace);
+    if (!follows && !queued && !(isRecent && record.next <= busyUntil(record, this.#policy)))
+      return;
     const open = this.#ticksIn(calendar, record.next, now, queued);
     const earlier = open.filter(({ tick }) => tick !== asked);
     for (const ticks of earlier) this.ask(calendar, ticks, 'run');

@@ -153,11 +153,7 @@ class Agenda:
         own_term = term if self._life.handle.leads() else None
         unannounced = {it for it in self._cursors.values() if term and it.announced_to != term}
         follows = own_term is None or (bool(unannounced) and self._has_elder())
-        needs_records = any(
-            plan.once.retry or (it.announced_to is None and follows)
-            for plan, it in self._cursors.items()
-            if it in unannounced
-        )
+        needs_records = any(it.needs_record(follows=follows) for it in unannounced)
         known = self._read() if needs_records else {}
         if known is None:
             return

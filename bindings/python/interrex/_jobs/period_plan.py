@@ -5,6 +5,7 @@ The core computes the ticks, and decides who runs them. Times are Unix milliseco
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -40,6 +41,15 @@ def _unfinished_tick(record: JobRecord | None, latest: int, once: Once) -> int |
         return None  # a pause drops the retry
     is_repeated = record.outcome == "failed" and once.attempts  # the ledger knows if any are left
     return record.tick if is_repeated or record.outcome in {"running", "interrupted"} else None
+
+
+def _busy_until(record: JobRecord, once: Once) -> float:
+    """Return until when the recorded tick kept later ones waiting."""
+    if record.outcome == "failed" and record.attempt < (once.attempts or 1):
+        return math.inf
+    if record.started_at is None:
+        return 0
+    return math.inf if record.duration is None else record.started_at + record.duration * 1000
 
 
 class Plan:
@@ -120,6 +130,12 @@ class Cursor:
         self.expected = plan.due(now) + plan.period
         self._own_term = own_term
 
+    def needs_record(self, *, follows: bool) -> bool:
+        """Return whether `announce` uses the job's record."""
+        once = self._plan.once
+        looks_back = follows or once.overlap == Overlap.WAIT
+        return once.retry or (self.announced_to is None and looks_back)
+
     def announce(
         self, now: int, term: int, own_term: int | None, record: JobRecord | None, *, follows: bool
     ) -> Iterator[Once]:
@@ -129,8 +145,8 @@ class Cursor:
         """
         plan, tick = self._plan, self._plan.due(now)
         is_recent = now - tick <= self._grace_ms()
-        is_newcomer = self.announced_to is None and follows
-        is_new_leader = self.announced_to is None and own_term is not None
+        is_newcomer = self.announced_to is None
+        is_new_leader = is_newcomer and own_term is not None
         self.announced_to = term
         next_tick = record.next if record and record.schedule == plan.once.schedule else None
         # After all were down, the tick to catch up must not time out behind an older one.
@@ -141,11 +157,14 @@ class Cursor:
         if plan.once.retry and unfinished is not None and unfinished <= now:
             yield replace(plan.request(unfinished, Mode.RUN), next=next_tick or tick + plan.period)
         # A leader whose clock is behind may stop before ticks that have already passed here.
-        # A leader that has just booted runs the ticks that older candidates wait with.
+        # A leader that has just booted runs the ticks that older candidates wait with, and
+        # those that were waiting behind a run when the last candidate stopped.
         queued = 0
         if is_newcomer and record and next_tick:
-            queued = record._queued_tick if plan.once.overlap == Overlap.WAIT else 0
-            if is_recent or queued:
+            if plan.once.overlap == Overlap.WAIT:
+                has_waited = now - self._grace_ms() <= next_tick <= _busy_until(record, plan.once)
+                queued = record._queued_tick or (next_tick if has_waited else 0)
+            if (follows and is_recent) or queued:
                 self.expected = min(self.expected, next_tick)
         yield from self.advance(now, own_term, queued)
         if not (tick == self._asked and is_recent):

@@ -23,6 +23,8 @@ import subprocess
 import sys
 import threading
 
+from freeze import freeze
+
 PROGRAMS = ["redis-server", "setpriv", "etcdctl", "psql", "openssl", "promtool", "base64"]
 PROGRAMS += ["git", "free-port", "certificates", "private_postgres.py"]
 PROGRAMS += ["mariadbd", "mariadb-install-db", "redis-cli"]
@@ -47,7 +49,7 @@ class Launcher(socketserver.ThreadingTCPServer):
     def __init__(self, prefix: pathlib.Path) -> None:
         super().__init__(("127.0.0.1", 0), Request)
         self.token = secrets.token_hex(16)
-        self.drives = prefix / "dosdevices"
+        self.prefix = prefix
         self.children: dict[int, subprocess.Popen] = {}
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 
@@ -67,7 +69,7 @@ class Launcher(socketserver.ThreadingTCPServer):
         found = re.fullmatch(r"(|.*=)([A-Za-z]:)\\(.*)", word)
         if not found:
             return word
-        drive = (self.drives / found[2].lower()).resolve()
+        drive = (self.prefix / "dosdevices" / found[2].lower()).resolve()
         return found[1] + str(drive / found[3].replace("\\", "/"))
 
 
@@ -88,7 +90,9 @@ class Request(socketserver.StreamRequestHandler):
             pid = None
             with contextlib.suppress(ProcessLookupError):
                 pid = process_with(asked["mark"])
-                if asked["signal"]:
+                if asked["signal"] == "SIGSTOP":
+                    freeze(pid, self.server.prefix)
+                elif asked["signal"]:
                     os.kill(pid, signal.Signals[asked["signal"]])
             self.answer(pid=pid)
         elif "signal" in asked:

@@ -119,8 +119,9 @@ static void try_to_start(irx__ticks *ticks, irx__call *call)
         record_call(ticks, call, IRX__OMIT);
         return;
     }
-    if (irx__scheduled_holds_back(ticks, call) || irx__order_defers(ticks, call) ||
-        irx__abort_awaits_term(ticks, call->job) || irx__backlog_waits(ticks, call)) {
+    if (irx__early_waits(ticks, call) || irx__scheduled_holds_back(ticks, call) ||
+        irx__order_defers(ticks, call) || irx__abort_awaits_term(ticks, call->job) ||
+        irx__backlog_waits(ticks, call)) {
         return;
     }
     irx__verdict verdict = irx__overlap_judge(ticks, call, &why);
@@ -321,6 +322,7 @@ void irx__job_advance(irx__ticks *ticks, irx__job *job)
 {
     irx__kept_advance(ticks, job);
     irx__aborts_advance(ticks, job);
+    irx__early_note(ticks, job);
     bool is_behind = awaits_attempt(ticks, job);
     bool is_tentative = false;
     if (!job->page || (!job->page->is_writing && job->page->is_loaded)) {

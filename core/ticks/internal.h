@@ -43,6 +43,7 @@ typedef struct irx__call {
     bool needs_recount; /* one of the lock's renewals was counted before it was due */
     bool is_superseded; /* it is skipped for a newer tick, and not for a run */
     bool is_newest;     /* earlier ticks were skipped for it */
+    bool is_early;      /* a scheduler asked for it before this member knew any leader */
     bool wants_lock;
     bool has_lost_lock; /* during its run */
     bool is_finished;   /* its run was completed under the lock, so it records that whoever leads */
@@ -132,6 +133,8 @@ struct irx__job {
         int64_t at_ms;
     } cancelled; /* its last call that was cancelled while the leader lacked the job */
     int64_t notes_queue_at_ms; /* when the record's `queued` may be written again */
+    uint64_t early_term;       /* the leadership in which its early calls waited; 0: none */
+    int64_t early_until_ms;
     IRX__QUEUE(irx__call) calls;
     char name[];
 };
@@ -198,6 +201,7 @@ struct irx__ticks {
     bool declares;                 /* any job with a schedule */
     int64_t schedules_since_ms;    /* by the wall clock */
     bool has_stranded;
+    bool has_seen_leader;    /* since its start */
     bool reads_leader;       /* in this step */
     irx__job_set listed;     /* by the standbys */
     uint64_t lost_lock_term; /* of the last leadership in which a run lost its lock; 0: none */
@@ -309,6 +313,13 @@ void irx__queued_note(irx__ticks *ticks, irx__job *job);
 void irx__queued_note_start(const irx__call *call);
 /* The oldest tick that is known to wait behind a run; 0: none. */
 int64_t irx__queued_tick(const irx__tick_record *record, int64_t wall_ms);
+
+/* early.c */
+
+void irx__early_admit(const irx__call *call);
+void irx__early_note(irx__ticks *ticks, irx__job *job);
+/* Must a call that could start leave its scheduler time to ask for older ticks? */
+bool irx__early_waits(irx__ticks *ticks, const irx__call *call);
 
 /* gaps.c */
 

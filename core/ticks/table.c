@@ -198,6 +198,7 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once_request *request, uint64_
     irx__overlap_admit(ticks, call);
     irx__scheduled_admit(ticks, call);
     irx__differing_admit(call);
+    irx__early_admit(call);
     irx__call_stir(ticks, call, now_ms);
     return 0;
 }

@@ -139,6 +139,12 @@ class Deployment(contextlib.ExitStack):
         with Election(name, url=self.url, candidate=False, profile="steady") as operator:
             operator.run_now("nightly")
 
+    def assert_billed_each_second(self, first):
+        last = round(time.time() + 2) * 1000
+        self.printed(f"billed {last}")
+        billed = [int(tick) - first for tick in re.findall(r"billed (\d+)", self.output())]
+        assert billed == list(range(0, 1000 * len(billed), 1000))
+
     def await_members(self, count):
         with Election("billing", url=self.url, candidate=False, profile="steady") as operator:
             eventually(lambda: len(operator.members()) > count)
@@ -297,10 +303,22 @@ if IN_FULL:
             time.sleep(25 if grace == 20 else 3)
             end(only)
             site.start()
-            last = round(time.time() + 2) * 1000
-            site.printed(f"billed {last}")
-            billed = [int(tick) - first for tick in re.findall(r"billed (\d+)", site.output())]
-            assert billed == list(range(0, 1000 * len(billed), 1000))
+            site.assert_billed_each_second(first)
+
+    @pytest.mark.timeout(300)
+    @pytest.mark.parametrize("section", BACKLOGS)
+    def test_waiting_ticks_survive_a_start_while_the_store_is_down(section, own_redis, tmp_path):
+        edits = {old: new for old, new in BACKLOGS[section].items() if "grace" not in new}
+        with Deployment(section, own_redis, tmp_path, edits) as site:
+            only = site.start(HANGS="1")
+            first = int(site.printed(r"billing (\d+) attempt 1")[1])
+            stop(only)
+            own_redis.call("SAVE")
+            own_redis.kill()
+            site.start()
+            time.sleep(5)  # ticks fall due before the instance can read the ledger
+            own_redis.restart()
+            site.assert_billed_each_second(first)
 
     @pytest.mark.timeout(300)
     def test_waiting_ticks_are_reported_if_a_restart_outlasts_their_grace(own_redis, tmp_path):

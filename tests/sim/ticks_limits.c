@@ -179,6 +179,57 @@ static void a_newcomer_learns_of_the_ticks_behind_a_delay_unless_all_were_down(v
     assert_int_equal(queued_tick(), NOW + 660000);
 }
 
+static const request *ask_before_any_leader(int64_t tick, int64_t for_ms)
+{
+    replace_member();
+    follow(0);
+    const request *early = ask_in_turn(tick);
+    pass_time(for_ms);
+    lead(TERM + 1);
+    return early;
+}
+
+static void a_tick_from_before_the_first_leader_follows_the_retry(void **state)
+{
+    (void)state;
+    f.limits = (irx_once_request){.attempts = 3};
+    ask_in_turn(NOW - 1000);
+    const request *early = ask_before_any_leader(NOW, 100);
+    const request *retry = ask_in_turn(NOW - 1000);
+    assert_true(has_started(retry, 2));
+    end_request(retry, IRX_JOB_DONE);
+    assert_true(has_started(early, 1));
+}
+
+static void a_tick_from_before_the_first_leader_follows_the_waiting_ones(void **state)
+{
+    (void)state;
+    end_request(ask_in_turn(NOW - 2000), IRX_JOB_DONE);
+    const request *early = ask_before_any_leader(NOW, 100);
+    const request *older = ask_in_turn(NOW - 1000);
+    assert_true(has_started(older, 1));
+    end_request(older, IRX_JOB_DONE);
+    assert_true(has_started(early, 1));
+}
+
+static void the_wait_for_older_ticks_ends_when_the_job_is_declared(void **state)
+{
+    (void)state;
+    end_request(ask_in_turn(NOW - 2000), IRX_JOB_DONE);
+    const request *early = ask_before_any_leader(NOW, 100);
+    assert_true(early->is_open);
+    ASK_AS(WAIT, .tick = NOW, .next = NOW + 1000, .schedule = "every 1000 ms",
+           .mode = IRX_ONCE_CATCH_UP);
+    assert_true(has_started(early, 1));
+}
+
+static void the_wait_for_older_ticks_ends_and_does_not_use_up_the_grace(void **state)
+{
+    (void)state;
+    end_request(ask_in_turn(NOW - 2000), IRX_JOB_DONE);
+    assert_starts_after(ask_before_any_leader(NOW, IRX_GRACE_DEFAULT_MS - 100), 2000, 1);
+}
+
 static void limits_cost_a_healthy_run_no_write_and_repeat_no_manual_run(void **state)
 {
     (void)state;
@@ -271,6 +322,10 @@ int run_limit_cases(void)
         CASE(a_leader_that_inherits_a_delay_is_not_taken_to_lack_the_job),
         CASE(ticks_that_wait_long_behind_a_run_are_recorded_until_they_start),
         CASE(a_newcomer_learns_of_the_ticks_behind_a_delay_unless_all_were_down),
+        CASE(a_tick_from_before_the_first_leader_follows_the_retry),
+        CASE(a_tick_from_before_the_first_leader_follows_the_waiting_ones),
+        CASE(the_wait_for_older_ticks_ends_when_the_job_is_declared),
+        CASE(the_wait_for_older_ticks_ends_and_does_not_use_up_the_grace),
         CASE(limits_cost_a_healthy_run_no_write_and_repeat_no_manual_run),
         CASE(a_run_that_reaches_its_time_limit_has_failed),
         CASE(an_abandoned_run_loses_its_lock_and_its_term),

@@ -28,6 +28,7 @@ def plan_of(options):
 def record_of(row, schedule):
     times = {"started_at": row.get("startedAt"), "paused_until": row.get("pausedUntil")}
     times["duration"] = row["durationMs"] / 1000 if "durationMs" in row else None
+    times["manual"] = record_of(row["manual"], None) if "manual" in row else None
     times["_queued_tick"] = row.get("queuedTick", 0)
     return SimpleNamespace(**{"schedule": schedule, **row, **times})
 

@@ -16,10 +16,12 @@ function hasElder(election) {
   return oldest !== undefined && oldest.id !== election.id;
 }
 
-/** Until when the recorded tick kept later ones waiting. @param {JobRecord} record @param {{ attempts?: number }} policy */
-function busyUntil({ outcome, attempt, startedAt, durationMs }, { attempts = 1 }) {
-  if (outcome === 'failed' && attempt < attempts) return Infinity;
-  return startedAt ? startedAt + (durationMs ?? Infinity) : 0;
+/** Until when the recorded runs may have kept ticks waiting. @param {JobRecord} record @param {{ attempts?: number }} policy */
+function busyUntil(record, { attempts = 1 }) {
+  if (record.outcome === 'failed' && attempts > 1) return Infinity; // only the ledger knows if any are left
+  const { manual } = record;
+  const last = manual && manual.startedAt > (record.startedAt ?? 0) ? manual : record;
+  return last.startedAt ? last.startedAt + (last.durationMs ?? Infinity) : 0;
 }
 
 module.exports = { GRACE_EXTENSION, busyUntil, extendedGrace, hasElder };

@@ -117,6 +117,9 @@ class TickPlanner {
     this.#expectFirstTick();
     // The first announcements must not wait here, because they share one read of the ledger.
     const isFirst = this.#joined === undefined;
+    const { retry, overlap } = this.#policy;
+    // The ledger holds such a tick back until the job is declared, so that older ones go first.
+    const hasEarlyTick = isFirst && this.#asked >= 0 && (retry || overlap === 'wait');
     if (!isFirst) await pacer.turn();
     const isLeader = this.#election.isLeader();
     const calendar = this.#job.calendar();
@@ -130,7 +133,7 @@ class TickPlanner {
     this.#askForDroppedTicks(calendar, ticks);
     const isRecent = Date.now() - ticks.tick <= extendedGrace(this.#election, this.#policy.grace);
     // A tick that was asked for is waiting still, or was left to a leader that keeps no ledger.
-    if (ticks.tick === this.#asked && isRecent) return;
+    if (ticks.tick === this.#asked && isRecent && !hasEarlyTick) return;
     // A standby chooses as a leader does, because it may be one by the time that its request is judged.
     const makesUp = this.#policy.catchUp || isRecent;
     if (!makesUp && !isFirst && !isLeader) return; // the core knows already that this standby has the job

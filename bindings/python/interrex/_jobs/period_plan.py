@@ -44,12 +44,15 @@ def _unfinished_tick(record: JobRecord | None, latest: int, once: Once) -> int |
 
 
 def _busy_until(record: JobRecord, once: Once) -> float:
-    """Return until when the recorded tick kept later ones waiting."""
-    if record.outcome == "failed" and record.attempt < (once.attempts or 1):
-        return math.inf
-    if record.started_at is None:
+    """Return until when the recorded runs may have kept ticks waiting."""
+    if record.outcome == "failed" and (once.attempts or 1) > 1:
+        return math.inf  # only the ledger knows if any attempts are left
+    started_at, duration = record.started_at or 0, record.duration
+    if record.manual and record.manual.started_at > started_at:
+        started_at, duration = record.manual.started_at, record.manual.duration
+    if not started_at:
         return 0
-    return math.inf if record.duration is None else record.started_at + record.duration * 1000
+    return math.inf if duration is None else started_at + duration * 1000
 
 
 class Plan:
@@ -70,6 +73,7 @@ class Plan:
             raise TypeError(f"catch_up is {catch_up!r}: it must be True or False")
         self.fn = fn
         self.catch_up = catch_up
+        self.keeps_ticks = once.retry or once.overlap == Overlap.WAIT
         self.period = _milliseconds("period", period, _PERIOD_MIN_MS, _PERIOD_MAX_MS, "366 days")
         jitter_ms = _milliseconds("jitter", jitter, 0, self.period, "the period")
         self._offset = _interrex.jitter_offset(election, once.job, jitter_ms)
@@ -120,9 +124,8 @@ class Cursor:
         plan = self._plan
         if self.expected <= now:
             since = int(max(self.expected, min(now - self._grace_ms(), queued or now)))
-            queues = plan.once.retry or plan.once.overlap == Overlap.WAIT
             # A job that blocks its leader for longer than its period would build up a backlog.
-            if not queues and own_term is not None and own_term == self._own_term:
+            if not plan.keeps_ticks and own_term is not None and own_term == self._own_term:
                 since = now
             for tick in range(plan.due(now, since), now + 1, plan.period):
                 self._asked = tick
@@ -147,6 +150,8 @@ class Cursor:
         is_recent = now - tick <= self._grace_ms()
         is_newcomer = self.announced_to is None
         is_new_leader = is_newcomer and own_term is not None
+        # The ledger holds such a tick back until the job is declared, so that older ones go first.
+        has_early_tick = is_newcomer and self._asked >= 0 and plan.keeps_ticks
         self.announced_to = term
         next_tick = record.next if record and record.schedule == plan.once.schedule else None
         # After all were down, the tick to catch up must not time out behind an older one.
@@ -167,6 +172,6 @@ class Cursor:
             if (follows and is_recent) or queued:
                 self.expected = min(self.expected, next_tick)
         yield from self.advance(now, own_term, queued)
-        if not (tick == self._asked and is_recent):
+        if has_early_tick or not (tick == self._asked and is_recent):
             makes_up = plan.catch_up or is_recent
             yield plan.request(tick, Mode.CATCH_UP if makes_up else Mode.ANNOUNCE)

@@ -324,7 +324,8 @@
     X(TICK_MARK_DELAYED, "and a job whose failed run it waits to repeat")                          \
     X(TICK_QUEUE_NOTED, "a leader records the oldest tick that has long waited behind a run")      \
     X(TICK_QUEUE_EXPIRES, "that note expires unless a leader renews it")                           \
-    X(TICK_EARLY, "a tick from before the first leader lets its scheduler ask for older ones")     \
+    X(TICK_RECOVERY, "a new leader's tick waits until its scheduler has asked for older ones")     \
+    X(TICK_GRACE_RECOVERY, "that wait does not count toward the grace period")                     \
     X(TICK_WORK_GRACE, "a leader has time to declare its work before a standby reports it")        \
     X(TICK_WORK_TERM, "each leader has that time anew")                                            \
     X(TICK_WORK_ALIVE, "a leader that could not write its list of work is not reported")           \

@@ -526,7 +526,10 @@ typedef enum irx_once_mode {
     IRX_ONCE_KEEP,
     /* Aborts the job's runs in progress, on any member, and ends the attempts at its tick. Any member
      * may. Settles once that request is stored, or with IRX_ESTATE if the ledger has no such job. */
-    IRX_ONCE_ABORT
+    IRX_ONCE_ABORT,
+    /* The scheduler has asked for the job's open ticks in the leadership whose term is `tick`. This ends
+     * the wait of `recovery_ms`. */
+    IRX_ONCE_RECOVERED
 } irx_once_mode;
 
 /* What becomes of a tick while the job is running, here or on any other member. All but ALLOW run the
@@ -592,6 +595,10 @@ typedef struct irx_once_request {
     int64_t attempts;
     int64_t retry_delay_ms; /* after the first failure; it doubles up to an hour. 0: one second */
     int64_t time_limit_ms;  /* of each attempt: see irx_election_once_aborted. 0: none */
+    /* For a scheduler that looks in the ledger for unfinished and waiting ticks whenever it is elected. A
+     * tick that would pass over one waits at most this long for IRX_ONCE_RECOVERED, and `grace_ms` does
+     * not count meanwhile. 0: it does not wait. */
+    int64_t recovery_ms;
 } irx_once_request;
 
 /* As irx_election_once_begin, which is a short form of this. IRX_ECONFIG also for a bad `size`. */

@@ -119,7 +119,7 @@ static void try_to_start(irx__ticks *ticks, irx__call *call)
         record_call(ticks, call, IRX__OMIT);
         return;
     }
-    if (irx__early_waits(ticks, call) || irx__scheduled_holds_back(ticks, call) ||
+    if (irx__recovery_waits(ticks, call) || irx__scheduled_holds_back(ticks, call) ||
         irx__order_defers(ticks, call) || irx__abort_awaits_term(ticks, call->job) ||
         irx__backlog_waits(ticks, call)) {
         return;
@@ -166,6 +166,10 @@ static bool advance_waiting(irx__ticks *ticks, irx__call *call, bool is_behind)
 {
     const irx__tick_facts *facts = &ticks->facts;
     irx__job *job = call->job;
+    if (call->once.mode == IRX_ONCE_RECOVERED) { /* it took effect when it was admitted */
+        irx__call_finish(ticks, call, NULL);
+        return false;
+    }
     if (!job->page && has_foreign_page(ticks)) {
         fail(ticks, call, IRX_EFOREIGN,
              "the job ledger's election (<name>.cron) holds a value that is not a job ledger");
@@ -261,8 +265,8 @@ static void expire(irx__ticks *ticks, irx__job *job)
             continue;
         } else if (facts->now_ms < call->deadline_ms) {
             irx__ticks_wake_by(ticks, call->deadline_ms);
-        } else if (waits && !is_obsolete(call) && !is_paused(ticks, call) &&
-                   !irx__differing_explains(ticks, call)) {
+        } else if (waits && call->once.mode != IRX_ONCE_RECOVERED && !is_obsolete(call) &&
+                   !is_paused(ticks, call) && !irx__differing_explains(ticks, call)) {
             irx__gaps_note_timeout(ticks, call);
             irx__report_timeout(ticks, call, &error);
             irx__call_finish(ticks, call, &error);
@@ -322,7 +326,6 @@ void irx__job_advance(irx__ticks *ticks, irx__job *job)
 {
     irx__kept_advance(ticks, job);
     irx__aborts_advance(ticks, job);
-    irx__early_note(ticks, job);
     bool is_behind = awaits_attempt(ticks, job);
     bool is_tentative = false;
     if (!job->page || (!job->page->is_writing && job->page->is_loaded)) {

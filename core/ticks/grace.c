@@ -1,9 +1,13 @@
-/* Stops a tick's grace period while it waits only for a lease or a quarantine to end. An outage counts, and
- * so does any time beyond the end that was foreseen, so that a frozen process gains nothing. */
+/* Stops a tick's grace period while it waits only for a lease, a quarantine or its job's recovery to end. An
+ * outage counts, and so does any time beyond the end that was foreseen, so that a frozen process gains nothing. */
 #include "ticks/internal.h"
 
 static int64_t own_wait_ends(const irx__call *call, const irx__tick_facts *facts)
 {
+    const int64_t recovery_ends_ms = irx__recovery_ends(call->job, facts);
+    if (recovery_ends_ms > 0 && IRX__RULE(TICK_GRACE_RECOVERY)) {
+        return recovery_ends_ms;
+    }
     if (facts->leads && call->job->lock && !irx__job_runs_here(call->job)) {
         return IRX__RULE(TICK_GRACE_LOCK) ? facts->lock_wait_ends_ms : 0;
     }

@@ -31,6 +31,7 @@ typedef struct irx__call {
     int64_t attempts; /* these three are as in irx_once_request */
     int64_t retry_delay_ms;
     int64_t time_limit_ms;
+    int64_t recovery_ms;
     uint64_t ticket;
     void *cookie;
     bool is_settled;
@@ -43,7 +44,6 @@ typedef struct irx__call {
     bool needs_recount; /* one of the lock's renewals was counted before it was due */
     bool is_superseded; /* it is skipped for a newer tick, and not for a run */
     bool is_newest;     /* earlier ticks were skipped for it */
-    bool is_early;      /* a scheduler asked for it before this member knew any leader */
     bool wants_lock;
     bool has_lost_lock; /* during its run */
     bool is_finished;   /* its run was completed under the lock, so it records that whoever leads */
@@ -133,8 +133,11 @@ struct irx__job {
         int64_t at_ms;
     } cancelled; /* its last call that was cancelled while the leader lacked the job */
     int64_t notes_queue_at_ms; /* when the record's `queued` may be written again */
-    uint64_t early_term;       /* the leadership in which its early calls waited; 0: none */
-    int64_t early_until_ms;
+    struct {
+        uint64_t done_term;    /* of the last IRX_ONCE_RECOVERED; 0: none */
+        uint64_t awaited_term; /* the leadership that `until_ms` belongs to */
+        int64_t until_ms;
+    } recovery;
     IRX__QUEUE(irx__call) calls;
     char name[];
 };
@@ -201,7 +204,6 @@ struct irx__ticks {
     bool declares;                 /* any job with a schedule */
     int64_t schedules_since_ms;    /* by the wall clock */
     bool has_stranded;
-    bool has_seen_leader;    /* since its start */
     bool reads_leader;       /* in this step */
     irx__job_set listed;     /* by the standbys */
     uint64_t lost_lock_term; /* of the last leadership in which a run lost its lock; 0: none */
@@ -314,12 +316,13 @@ void irx__queued_note_start(const irx__call *call);
 /* The oldest tick that is known to wait behind a run; 0: none. */
 int64_t irx__queued_tick(const irx__tick_record *record, int64_t wall_ms);
 
-/* early.c */
+/* recovery.c */
 
-void irx__early_admit(const irx__call *call);
-void irx__early_note(irx__ticks *ticks, irx__job *job);
+void irx__recovery_admit(const irx__call *call);
 /* Must a call that could start leave its scheduler time to ask for older ticks? */
-bool irx__early_waits(irx__ticks *ticks, const irx__call *call);
+bool irx__recovery_waits(irx__ticks *ticks, const irx__call *call);
+/* When that wait ends at the latest; 0: the job has none. */
+int64_t irx__recovery_ends(const irx__job *job, const irx__tick_facts *facts);
 
 /* gaps.c */
 

@@ -47,6 +47,21 @@ static void skip_up_to(irx__call *last)
     }
 }
 
+/* A tick counts once, since a scheduler's recovery may ask for one that is waiting already. */
+static irx__call *newest_beyond_backlog(const irx__job *job)
+{
+    irx__call *call = job->calls.last;
+    int64_t counted = IRX__NO_TICK;
+    for (size_t kept = 0; call && (kept < IRX_BACKLOG_MAX || call->once.tick == counted);
+         call = call->previous) {
+        if (may_run(call) && call->once.tick != counted) {
+            counted = call->once.tick;
+            kept++;
+        }
+    }
+    return call;
+}
+
 void irx__overlap_admit(irx__ticks *ticks, irx__call *call)
 {
     if (irx__call_skips(call) && call->job->lock && ticks->port.doubt) {
@@ -65,11 +80,7 @@ void irx__overlap_admit(irx__ticks *ticks, irx__call *call)
         return;
     }
     /* Timers that are late together fire in any order, so this call may not be the newest. */
-    irx__call *oldest = call->job->calls.last;
-    for (size_t kept = 0; oldest && kept < IRX_BACKLOG_MAX; oldest = oldest->previous) {
-        kept += may_run(oldest);
-    }
-    skip_up_to(oldest);
+    skip_up_to(newest_beyond_backlog(call->job));
     if (call->next && call->next->is_skipped) {
         skip_up_to(call);
     }

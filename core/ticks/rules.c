@@ -34,7 +34,7 @@ int irx__tick_check_text(const char *what, const char *text, irx_error *error)
 
 int irx__once_check(const irx_once *once, irx_error *error)
 {
-    if (!once || (unsigned)once->mode > IRX_ONCE_ABORT) {
+    if (!once || (unsigned)once->mode > IRX_ONCE_RECOVERED) {
         return irx__error_set(error, IRX_ECONFIG, "the request is missing, or has an unknown mode");
     }
     int failed =

@@ -50,7 +50,7 @@ irx__job *irx__job_get(irx__ticks *ticks, const char *name)
 void irx__job_tidy(irx__ticks *ticks, irx__job *job)
 {
     if (!job->page && !job->calls.first && !job->is_stirred && !job->is_declared &&
-        job->stranded_term == 0) {
+        job->stranded_term == 0 && job->recovery.done_term == 0) {
         *job_link(ticks, job->name) = job->next_in_bucket;
         IRX__QUEUE_REMOVE(&ticks->unplaced, job);
         free(job);
@@ -175,6 +175,7 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once_request *request, uint64_
     call->attempts = request->attempts;
     call->retry_delay_ms = request->retry_delay_ms;
     call->time_limit_ms = request->time_limit_ms;
+    call->recovery_ms = request->recovery_ms;
     call->once.retry = once->retry || request->attempts > 0;
     call->once.schedule = size > 0 ? memcpy(call->schedule, once->schedule, size) : NULL;
     call->once.grace_ms = once->grace_ms > 0 ? once->grace_ms : IRX_GRACE_DEFAULT_MS;
@@ -198,7 +199,7 @@ int irx__ticks_begin(irx__ticks *ticks, const irx_once_request *request, uint64_
     irx__overlap_admit(ticks, call);
     irx__scheduled_admit(ticks, call);
     irx__differing_admit(call);
-    irx__early_admit(call);
+    irx__recovery_admit(call);
     irx__call_stir(ticks, call, now_ms);
     return 0;
 }

@@ -70,6 +70,26 @@ BACKLOGS = {
         "days=1": "seconds=1",
     },
 }
+# The event loop stands still between the election and the scheduler's look at the ledger.
+BLOCKS_WHEN_ELECTED = {
+    "Node.js": {
+        "election.every(": """election.on('elected', () => {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000);
+  console.log('blocked');
+});
+election.every("""
+    },
+    "FastAPI": {
+        "import os": "import os, time",
+        "election.every(": """async def block():
+        while not election.is_leader():
+            await asyncio.sleep(0)
+        time.sleep(3)
+        print("blocked")
+    blocking = asyncio.create_task(block())
+    election.every(""",
+    },
+}
 RETRY_DELAY = {
     "await setTimeout(100,": "if (process.env.THROWS) throw new Error('no'); await setTimeout(0,",
     "retryDelay: 60_000": "retryDelay: 30_000",
@@ -307,8 +327,12 @@ if IN_FULL:
 
     @pytest.mark.timeout(300)
     @pytest.mark.parametrize("section", BACKLOGS)
-    def test_waiting_ticks_survive_a_start_while_the_store_is_down(section, own_redis, tmp_path):
+    @pytest.mark.parametrize("blocks", [False, True])
+    def test_waiting_ticks_survive_a_start_while_the_store_is_down(
+        blocks, section, own_redis, tmp_path
+    ):
         edits = {old: new for old, new in BACKLOGS[section].items() if "grace" not in new}
+        edits |= BLOCKS_WHEN_ELECTED[section] if blocks else {}
         with Deployment(section, own_redis, tmp_path, edits) as site:
             only = site.start(HANGS="1")
             first = int(site.printed(r"billing (\d+) attempt 1")[1])
@@ -319,6 +343,7 @@ if IN_FULL:
             time.sleep(5)  # ticks fall due before the instance can read the ledger
             own_redis.restart()
             site.assert_billed_each_second(first)
+            assert len(re.findall("(?m)^blocked", site.output())) == 2 * blocks
 
     @pytest.mark.timeout(300)
     def test_waiting_ticks_are_reported_if_a_restart_outlasts_their_grace(own_redis, tmp_path):

@@ -43,11 +43,12 @@ const MODES = [
   'omit',
   'keep',
   'abort',
+  'recovered',
 ];
 const OVERLAPS = ['allow', 'skip', 'wait', 'prefer-skip', 'prefer-wait'];
 const [DONE, INTERRUPTED] = [2, 4];
 
-// For our own schedulers, which may use another copy of this package: { mode, schedule, trustLeader, overlap }.
+// For our own schedulers, which may use another copy of this package: { mode, schedule, trustLeader, overlap, recovery }.
 const SCHEDULER = Symbol.for('interrex.scheduler');
 const LEDGER_GRACE_MS = 30_000;
 

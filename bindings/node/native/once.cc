@@ -22,6 +22,7 @@ Napi::Value Handle::OnceBegin(const Napi::CallbackInfo &info)
     request.attempts = number("attempts");
     request.retry_delay_ms = number("retryDelay");
     request.time_limit_ms = number("timeLimit");
+    request.recovery_ms = number("recovery");
     irx_once &once = request.once;
     once.job = job.c_str();
     once.tick = number("tick");

@@ -20,6 +20,7 @@ class Mode(enum.IntEnum):
     MANUAL = 8
     KEEP = 10
     ABORT = 11
+    RECOVERED = 12
 
 
 class Overlap(enum.IntEnum):

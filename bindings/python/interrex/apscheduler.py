@@ -154,8 +154,8 @@ class _Gate:
         self._runs = Runs(election, self._wake)
         self._held: dict[str, Run] = {}  # due in a shared store, by job id
         self._backlogs: dict[str, datetime] = {}  # the last run time that such a job catches up on
-        recovery = Recovery(self._ticks, self._runs, self._bind)
-        self._schedule = Schedule(election._life, self._ticks, self._runs, recovery)
+        self._recovery = Recovery(election._life, self._ticks, self._runs, self._bind)
+        self._schedule = Schedule(election._life, self._ticks, self._runs, self._recovery)
         self._offer = Offer(election._life, self._find, self._wake)
         self._submits: dict[Any, Any] = {}  # each executor's own `submit_job`
         self._now = datetime.fromtimestamp(0, UTC)  # when the scheduler last looked for due jobs
@@ -267,7 +267,8 @@ class _Gate:
                 self._schedule.withdraw_all()
             for request, job in self._offer.take():
                 self._run_manually(request, job)
-            submitted, skipped = self._runs.advance()
+            with self._recovery.as_leader(self._held.values(), self._is_shared):
+                submitted, skipped = self._runs.advance()
         for run in submitted:
             self._tell(events.EVENT_JOB_SUBMITTED, run)
         for run in skipped:  # to the logger that APScheduler reports this to

@@ -17,6 +17,8 @@ const { busyUntil, extendedGrace, hasElder } = require('./lateness.js');
 
 /** Five minutes of a job that runs every second: the ledger tolerates no larger difference between clocks. */
 const EARLIER_TICKS_MAX = 300;
+/** How long a new leader's tick may wait in the ledger until older ones are asked for. */
+const RECOVERY_MS = 60_000;
 /** A manual run is never repeated, and waits as long as its caller. The scheduler's preference carries its overlap. */
 const MANUAL = {
   retry: false,
@@ -39,6 +41,8 @@ class TickPlanner {
   #lastLeader = null;
   /** @type {Promise<unknown> | undefined} Set once a leader is known. Later ticks wait for it, or they would cover earlier ones. */
   #joined;
+  /** @type {Promise<unknown> | undefined} The requests for ticks from before this member's start. Unset if their read fails. */
+  #lookingBack;
   #waiting = new AbortController();
 
   /** @param {ScheduleTable<any>} table @param {ScheduledJob} job @param {JobPolicy} policy */
@@ -57,7 +61,7 @@ class TickPlanner {
   restart(first) {
     this.#expected = first;
     this.#asked = -1;
-    this.#joined = undefined;
+    this.#joined = this.#lookingBack = undefined;
     this.announce();
   }
 
@@ -75,7 +79,11 @@ class TickPlanner {
   }
 
   announce() {
-    this.#announce().catch((error) => this.#job.refused(error));
+    this.#announce().catch((error) => {
+      if (hasCode(error, 'TIMEOUT'))
+        this.announce(); // a ledger that was not read may have open ticks
+      else this.#job.refused(error);
+    });
   }
 
   /** @param {Calendar} calendar @param {Ticks} ticks @param {string} mode */
@@ -116,34 +124,57 @@ class TickPlanner {
     const { pacer } = this.#table;
     this.#expectFirstTick();
     // The first announcements must not wait here, because they share one read of the ledger.
-    const isFirst = this.#joined === undefined;
-    const { retry, overlap } = this.#policy;
-    // The ledger holds such a tick back until the job is declared, so that older ones go first.
-    const hasEarlyTick = isFirst && this.#asked >= 0 && (retry || overlap === 'wait');
+    const isFirst = this.#lookingBack === undefined;
     if (!isFirst) await pacer.turn();
+    const term = this.#election.token?.term;
     const isLeader = this.#election.isLeader();
     const calendar = this.#job.calendar();
-    if (calendar === undefined || (!isLeader && this.#election.leader === null)) return;
+    if (calendar !== undefined && (isLeader || this.#election.leader !== null)) {
+      await this.#askForOpenTicks(calendar, isFirst, isLeader);
+      if (isFirst) await pacer.turn();
+      this.#declare(calendar, isFirst, isLeader);
+    }
+    if (term === this.#election.token?.term) this.#endRecovery();
+  }
+
+  /** @param {Calendar} calendar @param {boolean} isFirst @param {boolean} isLeader */
+  #askForOpenTicks(calendar, isFirst, isLeader) {
     const retrying = this.#askForUnfinishedTick(calendar, isFirst && isLeader);
-    this.#joined ??= Promise.all([retrying, this.#askForEarlierTicks(calendar, isLeader)]);
-    await this.#joined;
-    await retrying;
-    if (isFirst) await pacer.turn();
+    if (this.#lookingBack === undefined) {
+      this.#lookingBack = Promise.all([retrying, this.#askForEarlierTicks(calendar, isLeader)]);
+      const settled = this.#lookingBack.catch(() => (this.#lookingBack = undefined));
+      this.#joined ??= settled; // ticks wait for one read only, because they report an outage
+    }
+    return Promise.all([this.#lookingBack, retrying]);
+  }
+
+  /** @param {Calendar} calendar @param {boolean} isFirst @param {boolean} isLeader */
+  #declare(calendar, isFirst, isLeader) {
     const ticks = calendar.ticksAt(Date.now());
     this.#askForDroppedTicks(calendar, ticks);
     const isRecent = Date.now() - ticks.tick <= extendedGrace(this.#election, this.#policy.grace);
     // A tick that was asked for is waiting still, or was left to a leader that keeps no ledger.
-    if (ticks.tick === this.#asked && isRecent && !hasEarlyTick) return;
+    if (ticks.tick === this.#asked && isRecent) return;
     // A standby chooses as a leader does, because it may be one by the time that its request is judged.
     const makesUp = this.#policy.catchUp || isRecent;
     if (!makesUp && !isFirst && !isLeader) return; // the core knows already that this standby has the job
     this.ask(calendar, ticks, makesUp ? 'catch-up' : 'announce');
   }
 
+  get #keepsTicks() {
+    return this.#policy.retry || this.#policy.overlap === 'wait';
+  }
+
+  /** Lets the ledger start the ticks that it has held back for older ones. */
+  #endRecovery() {
+    const term = this.#election.token?.term;
+    if (term === undefined || !this.#keepsTicks || this.#waiting.signal.aborted) return;
+    this.#run(term, { [SCHEDULER]: { mode: 'recovered' } }).catch(() => {}); // a tick reports the same trouble
+  }
+
   /** An instance that has just booted may block before its timer has fired once, and before it knows a leader. */
   #expectFirstTick() {
-    const { retry, overlap } = this.#policy;
-    if (this.#expected !== Infinity || !(retry || overlap === 'wait')) return;
+    if (this.#expected !== Infinity || !this.#keepsTicks) return;
     this.#expected = this.#job.calendar()?.ticksAt(Date.now()).next ?? Infinity;
   }
 
@@ -237,11 +268,15 @@ class TickPlanner {
   /** @param {Calendar} calendar @param {Ticks} ticks @param {string} mode */
   async #request({ schedule }, { tick, next }, mode) {
     // The application may start a timer again that it had deleted.
-    if (this.#waiting.signal.aborted && this.#job.calendar()) this.#waiting = new AbortController();
+    if (this.#waiting.signal.aborted && this.#job.calendar()) {
+      this.#waiting = new AbortController();
+      queueMicrotask(() => this.#endRecovery()); // the withdrawal has undone it
+    }
     const { signal } = this.#waiting;
     setMaxListeners(0, signal); // one for each waiting tick
     const { overlap, trustLeader } = this.#policy;
-    const scheduler = { mode, schedule, trustLeader, overlap };
+    const recovery = this.#keepsTicks ? RECOVERY_MS : 0;
+    const scheduler = { mode, schedule, trustLeader, overlap, recovery };
     const strict = overlap === 'prefer-skip' ? 'allow' : overlap;
     const options = {
       ...runOptionsOf(this.#policy),

@@ -1,6 +1,7 @@
 'use strict';
 // The jobs that one scheduler has on an election, by name. It offers them to runNow(), and reads their records.
 
+const { hasCode } = require('../../common/error.js');
 const { OFFER_JOBS } = require('../run-now.js');
 const { Pacer } = require('./pacer.js');
 
@@ -28,18 +29,20 @@ class ScheduleTable {
     for (const { ticks } of this.jobs.values()) ticks.announce();
   }
 
-  /** Jobs that ask at the same time share one read. @param {string} job */
+  /** Jobs that ask at the same time share one read. It rejects with TIMEOUT in an outage. @param {string} job */
   async record(job) {
-    this.#reading ??= this.election
-      .jobs()
-      .catch(() => []) // the next request has the same trouble, and reports it
-      .then((records) => {
-        this.#reading = undefined;
-        return new Map(records.map((record) => [record.job, record]));
-      });
+    this.#reading ??= this.#read().finally(() => (this.#reading = undefined));
     const records = await this.#reading;
     await this.pacer.turn();
     return records.get(job);
+  }
+
+  async #read() {
+    const records = await this.election.jobs().catch((error) => {
+      if (hasCode(error, 'TIMEOUT')) throw error;
+      return []; // the next request has the same trouble, and reports it
+    });
+    return new Map(records.map((record) => [record.job, record]));
   }
 }
 

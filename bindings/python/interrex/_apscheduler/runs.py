@@ -14,7 +14,7 @@ import threading
 import weakref
 from collections.abc import Callable
 from dataclasses import replace
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from apscheduler.executors.debug import DebugExecutor
@@ -33,12 +33,12 @@ from interrex._common.background import LOGGER, until_closed
 from interrex._common.wrappers import refuse_unstarted
 from interrex._errors import InterrexError, NotLeaderError
 from interrex._interrex import now
-from interrex._jobs.once import Call, records
+from interrex._jobs.once import Call, Once, records
 from interrex._jobs.running import Running
 from interrex._member.base import BaseElection
 from interrex._member.requests import Pending, Request
 from interrex._member.threads import Threads
-from interrex._once import JobRecord, Outcome, Overlap
+from interrex._once import JobRecord, Mode, Outcome, Overlap
 from interrex._types import Token
 
 
@@ -93,6 +93,11 @@ class Runs:
     def forget_attempts(self) -> None:
         """Let a new leader ask again, since a request may have expired in an outage."""
         self._attempts.clear()
+        self._records = None
+
+    def firsts(self) -> list[Run]:
+        """Return each job's earliest waiting run."""
+        return [queue[0] for queue in self._queues.values() if queue]
 
     def record_of(self, name: str) -> JobRecord | None:
         if self._records is None:
@@ -156,6 +161,12 @@ class Runs:
             run.pending = self._ask_for(run.call.request)
         except InterrexError as error:
             run.refusal = error
+
+    def read_ledger(self) -> Run:
+        """Return a request that is answered once the records are current."""
+        reading = Run(None, Once("", mode=Mode.READ), datetime.now(UTC), False, 0.0)
+        self.ask(reading)
+        return reading
 
     def _ask_for(self, request: Request) -> Pending:
         wait = self._election._wait

@@ -29,7 +29,6 @@ from interrex._once import JobRecord, Mode, Overlap
 
 _EXIT_WITHIN_S = 1.0
 _READ_AGAIN_S = 0.5
-_READ = Once("", mode=Mode.READ)
 
 
 def is_shared(store: Any) -> bool:
@@ -178,8 +177,7 @@ class Schedule:
         reading = self._reading
         if reading is None or (reading.error and now() - reading.since > _READ_AGAIN_S):
             self._has_failed = reading is not None
-            reading = self._reading = Run(None, _READ, datetime.now(UTC), False, 0.0)
-            self._runs.ask(reading)
+            reading = self._reading = self._runs.read_ledger()
         return reading.is_answered and not reading.error
 
     def _announce(self) -> None:
@@ -214,6 +212,7 @@ class Schedule:
             self._announced.pop(job_id, None)
         for name in names and names.difference(self.names.values()):
             self._send(Once(name, mode=Mode.WITHDRAW))
+            self._recovery.forget(name)
 
     def _send(self, once: Once) -> None:
         with contextlib.suppress(InterrexError):  # a run reports the same trouble

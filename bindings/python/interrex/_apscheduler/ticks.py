@@ -14,7 +14,7 @@ from apscheduler.triggers.interval import IntervalTrigger
 
 from interrex._apscheduler.policy import PREFIX, RANDOM_ID, Policy
 from interrex._apscheduler.triggers import text_of
-from interrex._jobs.once import Once, fit
+from interrex._jobs.once import RECOVERY_MS, Once, fit
 from interrex._jobs.schedule_text import ADDRESS
 from interrex._once import JobRecord, Overlap
 
@@ -126,6 +126,8 @@ class Ticks:
         grace = max(job.misfire_grace_time or 0, _GRACE_S) + lag_ms / 1000
         rest: dict[str, Any] = {"next": due_again, "schedule": schedule_of(job), "window": window}
         rest.update(self.policy.limits(job), retry=self.policy.retries(job))
+        if rest["retry"]:
+            rest["recovery_ms"] = RECOVERY_MS
         if job.max_instances == 1:
             rest["overlap"] = Overlap.PREFER_SKIP
         return Once(name, max(tick, 0), grace=grace, trust_leader=True, **rest), lag_ms / 1000

@@ -32,6 +32,8 @@ from interrex._types import Token
 
 R = TypeVar("R")
 
+RECOVERY_MS = 60_000  # how long a new leader's tick may wait until older ones are asked for
+
 _TICK_MAX = 2**53 - 1
 _NAME_MAX = 1024  # bytes
 
@@ -106,6 +108,7 @@ class Once(JobOptions):
     schedule: str | None = None
     window: int = 0
     trust_leader: bool = False
+    recovery_ms: int = 0
 
     def __post_init__(self) -> None:
         check_text("job name", self.job)
@@ -121,6 +124,12 @@ class Once(JobOptions):
     def send(self, life: Life, tickets: list[int] | None = None) -> None:
         """Hand it to the core. Whoever waits for the answer gives a list for its ticket."""
         with_value_errors(life.handle.once_begin, self, tickets)
+
+
+def end_recovery(life: Life, job: str, term: int) -> None:
+    """Let the ledger start the job's ticks that it has held back for older ones."""
+    with contextlib.suppress(InterrexError):  # a tick reports the same trouble
+        Once(job, term, mode=Mode.RECOVERED).send(life)
 
 
 class Call(Work):

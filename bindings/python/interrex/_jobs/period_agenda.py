@@ -14,7 +14,7 @@ from typing import NamedTuple
 from interrex._calls.run_now import Offer, RunRequest
 from interrex._common.background import LOGGER
 from interrex._errors import InterrexError
-from interrex._jobs.once import Call, Once, records
+from interrex._jobs.once import Call, Once, end_recovery, records
 from interrex._jobs.period_plan import Cursor, Plan, now_ms
 from interrex._jobs.running import Running
 from interrex._member.life import Life
@@ -53,6 +53,7 @@ class Agenda:
         self._turns: list[Turn] = []
         self._running: Running[Plan] = Running()
         self._reading: tuple[Call, Pending] | None = None
+        self._has_read_failed = False  # ticks wait for one read only, because they report an outage
         self._offer = Offer(life, plans.get)
         self._offer.open()
 
@@ -77,7 +78,8 @@ class Agenda:
 
     def sleep_s(self) -> float:
         now = now_ms()
-        cursors = [] if self.is_over() or self._reading else list(self._cursors.values())
+        awaits_read = self._reading and not self._has_read_failed
+        cursors = [] if self.is_over() or awaits_read else list(self._cursors.values())
         return max(min([_SLEEP_MAX_MS, *(it.expected - now for it in cursors)]), 1) / 1000
 
     def step(self) -> Iterator[Turn]:
@@ -149,35 +151,41 @@ class Agenda:
                 )
 
     def _ask_for_ticks(self) -> None:
-        term = self._term = self._leader_term()
+        term = self._leader_term()
+        if term != self._term and self._reading and self._reading[1].settled:
+            self._reading = None  # it may be older than the last leader's writes
+        self._term = term
         own_term = term if self._life.handle.leads() else None
         unannounced = {it for it in self._cursors.values() if term and it.announced_to != term}
         follows = own_term is None or (bool(unannounced) and self._has_elder())
         needs_records = any(it.needs_record(follows=follows) for it in unannounced)
         known = self._read() if needs_records else {}
-        if known is None:
+        if known is not None:
+            self._reading, self._has_read_failed = None, False
+        elif not self._has_read_failed:
             return
-        self._reading = None
         now = now_ms()
         for plan, cursor in self._cursors.items():
-            if term and cursor in unannounced:
-                requests = cursor.announce(
-                    now, term, own_term, known.get(plan.once.job), follows=follows
-                )
+            if term and known is not None and cursor in unannounced:
+                record = known.get(plan.once.job)
+                for once in cursor.announce(now, term, own_term, record, follows=follows):
+                    self._ask(plan, once)
+                if plan.keeps_ticks:
+                    end_recovery(self._life, plan.once.job, term)
             else:
-                requests = cursor.advance(now, own_term)
-            for once in requests:
-                self._ask(plan, once)
+                for once in cursor.advance(now, own_term):
+                    self._ask(plan, once)
 
     def _read(self) -> dict[str, JobRecord] | None:
         """Return the ledger, or None while it is being read."""
         try:
+            settled = self._reading[1].settled if self._reading else None
+            if settled and settled.error and settled.error.code == "TIMEOUT":
+                settled, self._reading, self._has_read_failed = None, None, True
             if self._reading is None:
                 call = Call(self._life, _READ)
                 self._reading = call, self._wait.ask(call.request)
-            if self._reading[1].settled is None:
-                return None
-            return {record.job: record for record in records(self._life)}
+            return {record.job: record for record in records(self._life)} if settled else None
         except InterrexError:  # the next request has the same trouble, and reports it
             return {}
 

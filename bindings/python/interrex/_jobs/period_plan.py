@@ -15,7 +15,7 @@ from typing import Any
 from interrex import _interrex
 from interrex._common.option_values import checked_number
 from interrex._errors import error_for
-from interrex._jobs.once import Once, fit
+from interrex._jobs.once import RECOVERY_MS, Once, fit
 from interrex._once import JobRecord, Mode, Overlap
 
 _PERIOD_MIN_MS = 10
@@ -78,7 +78,8 @@ class Plan:
         jitter_ms = _milliseconds("jitter", jitter, 0, self.period, "the period")
         self._offset = _interrex.jitter_offset(election, once.job, jitter_ms)
         delay = f" +{self._offset} ms" if self._offset else ""
-        self.once = replace(once, schedule=f"every {self.period} ms{delay}")
+        recovery = RECOVERY_MS if self.keeps_ticks else 0
+        self.once = replace(once, schedule=f"every {self.period} ms{delay}", recovery_ms=recovery)
         self.has_blocked = False  # the event loop, which was reported
         self.made_at = now_ms()
 
@@ -150,8 +151,6 @@ class Cursor:
         is_recent = now - tick <= self._grace_ms()
         is_newcomer = self.announced_to is None
         is_new_leader = is_newcomer and own_term is not None
-        # The ledger holds such a tick back until the job is declared, so that older ones go first.
-        has_early_tick = is_newcomer and self._asked >= 0 and plan.keeps_ticks
         self.announced_to = term
         next_tick = record.next if record and record.schedule == plan.once.schedule else None
         # After all were down, the tick to catch up must not time out behind an older one.
@@ -172,6 +171,6 @@ class Cursor:
             if (follows and is_recent) or queued:
                 self.expected = min(self.expected, next_tick)
         yield from self.advance(now, own_term, queued)
-        if has_early_tick or not (tick == self._asked and is_recent):
+        if not (tick == self._asked and is_recent):
             makes_up = plan.catch_up or is_recent
             yield plan.request(tick, Mode.CATCH_UP if makes_up else Mode.ANNOUNCE)

@@ -15,6 +15,7 @@ PyObject *irx__py_once_begin(PyObject *object, PyObject *args)
         .attempts = irx__py_number_field(given, "attempt_limit"),
         .retry_delay_ms = irx__py_number_field(given, "retry_delay_ms"),
         .time_limit_ms = irx__py_number_field(given, "time_limit_ms"),
+        .recovery_ms = irx__py_number_field(given, "recovery_ms"),
         .once.job = irx__py_text_field(given, "job"),
         .once.tick = irx__py_number_field(given, "tick"),
         .once.grace_ms = irx__py_number_field(given, "grace_ms"),

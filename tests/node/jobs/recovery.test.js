@@ -1,0 +1,78 @@
+'use strict';
+// A new leader repeats an unfinished tick although newer ones reach the ledger first.
+
+const assert = require('node:assert/strict');
+const { once } = require('node:events');
+const { it } = require('node:test');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { InterrexError } = require('interrex');
+const { freshName, leading, started, until } = require('../support/elections.js');
+
+const PERIOD = 250;
+const POLICY = { retry: true, overlap: 'wait' };
+const fresh = () => ({ name: freshName(), url: 'memory:', timeout: 20_000, drainLimit: 10 });
+
+/** Stops a leader during its next run, and resolves with that tick. */
+async function interrupt(leader) {
+  const tick = await new Promise((resolve) => {
+    const hang = (run) => (resolve(run.tick), once(run.leadership.signal, 'abort'));
+    leader.every('job', PERIOD, hang, POLICY);
+  });
+  await leader.stop();
+  return tick;
+}
+
+function schedule(election, policy = POLICY) {
+  const runs = [];
+  election.every('job', PERIOD, ({ tick, attempt }) => runs.push([tick, attempt]), policy);
+  return runs;
+}
+
+async function assertNoneIsLost(runs, tick) {
+  const end = Date.now();
+  await until(() => runs.at(-1)?.[0] > end, 'the job catches up');
+  assert.deepEqual(
+    runs,
+    runs.map((_, n) => [tick + n * PERIOD, n === 0 ? 2 : 1]),
+  );
+}
+
+it('the tick is repeated after reads of the ledger have timed out', async (t) => {
+  const options = fresh();
+  const tick = await interrupt(await leading(t, options));
+  const election = await leading(t, options);
+  const fail = () => sleep(PERIOD).then(() => Promise.reject(new InterrexError('no', 'TIMEOUT')));
+  t.mock.method(election, 'jobs', fail, { times: 3 });
+  await assertNoneIsLost(schedule(election), tick);
+});
+
+it('the tick is repeated after a deploy that changes the period', async (t) => {
+  const options = fresh();
+  const old = await leading(t, options);
+  let hangs = false;
+  let hung;
+  const work = (run) => hangs && ((hung ??= run.tick), once(run.leadership.signal, 'abort'));
+  old.every('job', 101, work, POLICY);
+  const election = await started(t, options);
+  const runs = schedule(election);
+  await sleep(PERIOD);
+  hangs = true;
+  await until(() => Date.now() > hung + 2 * PERIOD, 'newer ticks wait');
+  const read = election.jobs.bind(election);
+  t.mock.method(election, 'jobs', () => sleep(PERIOD).then(read));
+  await old.stop();
+  await until(() => runs.length > 1, 'the successor runs the job');
+  assert.deepEqual(runs[0], [hung, 2]);
+});
+
+it('a gap that is not made up does not hold the job back', async (t) => {
+  const options = fresh();
+  const old = await leading(t, options);
+  const earlier = schedule(old);
+  await until(() => earlier.length > 0, 'the job runs');
+  await old.stop();
+  await sleep(4 * PERIOD);
+  const runs = schedule(await leading(t, options), { overlap: 'wait', grace: PERIOD });
+  await until(() => runs.length > 0, 'the job goes on after the gap');
+  assert.ok(runs[0][0] > earlier.at(-1)[0] + PERIOD);
+});

@@ -166,7 +166,8 @@ static void tell_links(doctor *d, irx_medium *medium)
         doctor_tell(d, "links", DOCTOR_OK, NULL,
                     "participating processes: %d, on this machine: %d; when a leader dies, "
                     "processes on its machine notice at once, and others poll every %d ms (the "
-                    "counts cover all databases of this server)",
+                    "counts cover all databases of this server, and a process can count more than "
+                    "once if its elections have different settings)",
                     all, here, (int)d->settings->probe_ms);
     }
 }

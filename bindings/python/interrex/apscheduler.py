@@ -238,7 +238,7 @@ class _Gate:
             with self._scheduler._jobstores_lock:
                 self._offer.close()
                 self._runs.shut_down()
-                self._held.clear()
+                self._withdraw_held()
                 self._schedule.leave()
 
     def _process(self, process_jobs: Any) -> float:
@@ -263,7 +263,7 @@ class _Gate:
                 return
             if self._scheduler.state == STATE_PAUSED:
                 self._runs.pause()
-                self._held.clear()
+                self._withdraw_held()
                 self._schedule.withdraw_all()
             for request, job in self._offer.take():
                 self._run_manually(request, job)
@@ -275,6 +275,10 @@ class _Gate:
             text = 'Job "%s" is skipped at %s: it is still running (max_instances=%d)'
             self._scheduler._logger.warning(text, run.job, run.time, run.job.max_instances)
             self._tell(events.EVENT_JOB_MAX_INSTANCES, run)
+
+    def _withdraw_held(self) -> None:
+        while self._held:
+            self._held.popitem()[1].withdraw()
 
     def _find(self, name: str) -> Any:
         """Return the job that has this name in the ledger, or None."""
@@ -400,6 +404,8 @@ class _Gate:
             self._now = now
             if not shared:
                 return get_due_jobs(now)
+            if self._scheduler.state == STATE_STOPPED:  # its thread looks once more before it ends
+                return []
             life = self._election._life
             if life.why_never_leads() and not life.has_warned() and (skipped := get_due_jobs(now)):
                 life.warn_skipped(skipped[0])
@@ -414,7 +420,7 @@ class _Gate:
                     job_id not in ids
                     and self._scheduler._jobstores.get(run.job._jobstore_alias) is store
                 ):
-                    del self._held[job_id]
+                    self._held.pop(job_id).withdraw()
             return [job for job in due if self._is_ready(job, now)]
 
         @functools.wraps(get_next_run_time)

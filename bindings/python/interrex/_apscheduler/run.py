@@ -82,8 +82,11 @@ class Run:
     def may_misfire(self) -> bool:
         is_latest = not 0 < self.once.next <= datetime.now(UTC).timestamp() * 1000
         is_retry = self.call is not None and self.call.attempt > 1
+        # A misfire would be repeated, and that delay would make the next run misfire in turn.
+        has_attempts = (self.once.attempts or 1) > 1
         return not (
             self.is_recovered
+            or has_attempts
             or self.is_sole
             or self.is_requested
             or is_retry

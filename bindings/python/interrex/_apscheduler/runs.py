@@ -450,7 +450,11 @@ class Runs:
         self._interrupted.clear()
         self.forget_attempts()
         for queue in self._queues.values():
-            self._drop_unrecorded(queue, "the scheduler was paused while it waited")
+            why = "the scheduler was paused while it waited"
+            for run in self._drop_unrecorded(queue, why):
+                if not run.may_be_own and self._election.is_leader():
+                    text = "%s: %s is not run here at %s: %s"
+                    LOGGER.warning(text, self._election.name, run.job, run.time, why)
 
     def shut_down(self) -> None:
         self._fallback.close()

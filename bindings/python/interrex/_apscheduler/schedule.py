@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import threading
+import weakref
 from collections.abc import Callable, Iterable
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -29,6 +30,8 @@ from interrex._once import JobRecord, Mode, Overlap
 
 _EXIT_WITHIN_S = 1.0
 _READ_AGAIN_S = 0.5
+
+_schedules: weakref.WeakValueDictionary[int, Schedule] = weakref.WeakValueDictionary()
 
 
 def is_shared(store: Any) -> bool:
@@ -103,6 +106,7 @@ class Schedule:
         self._has_failed = False  # to read the ledger, which the backend may lack
         self._leaving: threading.Timer | None = None
         self._last_manual = datetime.fromtimestamp(0, UTC)
+        _schedules[id(self)] = self
 
     def renew(self) -> None:
         """Announce every job again."""
@@ -210,9 +214,16 @@ class Schedule:
         for job_id in job_ids:
             self._gone.discard(job_id)
             self._announced.pop(job_id, None)
-        for name in names and names.difference(self.names.values()):
-            self._send(Once(name, mode=Mode.WITHDRAW))
+        for name in names:
             self._recovery.forget(name)
+        for name in names and names - self._names_in_use():
+            self._send(Once(name, mode=Mode.WITHDRAW))
+
+    def _names_in_use(self) -> set[str]:
+        """Return those of all of the election's schedulers, since another may replace this one."""
+        found = (ref() for ref in _schedules.valuerefs())
+        tables = [it.names.copy() for it in found if it and it._life is self._life]
+        return {name for table in tables for name in table.values()}
 
     def _send(self, once: Once) -> None:
         with contextlib.suppress(InterrexError):  # a run reports the same trouble

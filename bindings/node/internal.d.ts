@@ -166,6 +166,9 @@ export class TickPlanner {
   /** Declares that this member has the job. A leader also makes up the latest tick, or has it reported. */
   announce(): void;
   ask(calendar: Calendar, ticks: Ticks, mode: 'omit'): void;
+  /** The election has started again, under a timer that kept running. */
+  rejoin(): void;
+  timerStarted(): void;
   timerStopped(): void;
   /** Gives up the ticks that wait. A run in progress continues. */
   cancel(): void;

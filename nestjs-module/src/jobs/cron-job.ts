@@ -83,6 +83,11 @@ export class LedgerJob implements ScheduledJob {
     this.timers.set(timer, null);
     if (this.options.jitter) applyJitter(timer, this.offsetMs);
     const state = timer as CronState;
+    const start = timer.start.bind(timer);
+    timer.start = () => {
+      start();
+      this.ticks.timerStarted();
+    };
     const stop = timer.stop.bind(timer);
     timer.stop = () => {
       this.ticks.timerStopped();

@@ -76,3 +76,14 @@ it('a gap that is not made up does not hold the job back', async (t) => {
   await until(() => runs.length > 0, 'the job goes on after the gap');
   assert.ok(runs[0][0] > earlier.at(-1)[0] + PERIOD);
 });
+
+it('a job that is removed and added again keeps its attempts and waiting ticks', async (t) => {
+  const election = await leading(t, fresh());
+  const policy = { ...POLICY, attempts: 9, retryDelay: 1000 };
+  const job = election.every('job', PERIOD, () => assert.fail('no'), policy);
+  const failed = async () => (await election.jobs()).find(({ outcome }) => outcome === 'failed');
+  const { tick } = await until(failed, 'it fails');
+  job.stop();
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PERIOD);
+  await assertNoneIsLost(schedule(election, policy), tick);
+});

@@ -43,6 +43,8 @@ class TickPlanner {
   #joined;
   /** @type {Promise<unknown> | undefined} The requests for ticks from before this member's start. Unset if their read fails. */
   #lookingBack;
+  /** The job had no running timer when the leader changed. */
+  #wasAbsent = false;
   #waiting = new AbortController();
 
   /** @param {ScheduleTable<any>} table @param {ScheduledJob} job @param {JobPolicy} policy */
@@ -65,6 +67,25 @@ class TickPlanner {
     this.announce();
   }
 
+  /** The election has started again, under a timer that kept running. */
+  rejoin() {
+    if (this.#keepsTicks) this.restart(Infinity);
+  }
+
+  /** It makes up no tick of its pause, but repeats an unfinished one. */
+  timerStarted() {
+    const isBack = this.#wasAbsent || this.#waiting.signal.aborted;
+    const calendar = isBack ? this.#job.calendar() : undefined;
+    if (calendar === undefined) return;
+    this.#wasAbsent = false;
+    if (this.#waiting.signal.aborted) this.#waiting = new AbortController();
+    this.#untilRead(async () => {
+      const term = this.#election.token?.term;
+      await this.#askForUnfinishedTick(calendar, false);
+      this.#endRecovery(term);
+    });
+  }
+
   timerStopped() {
     this.#expected = Infinity;
   }
@@ -79,11 +100,7 @@ class TickPlanner {
   }
 
   announce() {
-    this.#announce().catch((error) => {
-      if (hasCode(error, 'TIMEOUT'))
-        this.announce(); // a ledger that was not read may have open ticks
-      else this.#job.refused(error);
-    });
+    this.#untilRead(() => this.#announce());
   }
 
   /** @param {Calendar} calendar @param {Ticks} ticks @param {string} mode */
@@ -115,8 +132,23 @@ class TickPlanner {
 
   withdraw() {
     this.cancel();
-    this.#run(0, { [SCHEDULER]: { mode: 'withdraw' } }).catch((error) => {
+    this.#withdraw().catch((error) => {
       if (!hasCode(error, 'STOPPED', 'UNSUPPORTED')) this.#job.refused(error);
+    });
+  }
+
+  /** A job that is added again at once needs its record's schedule to find the open ticks. */
+  async #withdraw() {
+    if (this.#keepsTicks) await Promise.resolve();
+    const isReplaced = (this.#table.jobs.get(this.#job.name)?.ticks ?? this) !== this;
+    if (!isReplaced) await this.#run(0, { [SCHEDULER]: { mode: 'withdraw' } });
+  }
+
+  /** Repeats a step whose read of the ledger times out, since ticks may be open. @param {() => Promise<void>} step */
+  #untilRead(step) {
+    step().catch((error) => {
+      if (hasCode(error, 'TIMEOUT')) this.#untilRead(step);
+      else this.#job.refused(error);
     });
   }
 
@@ -129,12 +161,13 @@ class TickPlanner {
     const term = this.#election.token?.term;
     const isLeader = this.#election.isLeader();
     const calendar = this.#job.calendar();
+    this.#wasAbsent = calendar === undefined;
     if (calendar !== undefined && (isLeader || this.#election.leader !== null)) {
       await this.#askForOpenTicks(calendar, isFirst, isLeader);
       if (isFirst) await pacer.turn();
       this.#declare(calendar, isFirst, isLeader);
     }
-    if (term === this.#election.token?.term) this.#endRecovery();
+    this.#endRecovery(term);
   }
 
   /** @param {Calendar} calendar @param {boolean} isFirst @param {boolean} isLeader */
@@ -145,7 +178,8 @@ class TickPlanner {
       const settled = this.#lookingBack.catch(() => (this.#lookingBack = undefined));
       this.#joined ??= settled; // ticks wait for one read only, because they report an outage
     }
-    return Promise.all([this.#lookingBack, retrying]);
+    const queueing = !isFirst && isLeader && this.#askForQueuedTicks(calendar);
+    return Promise.all([this.#lookingBack, retrying, queueing]);
   }
 
   /** @param {Calendar} calendar @param {boolean} isFirst @param {boolean} isLeader */
@@ -165,10 +199,10 @@ class TickPlanner {
     return this.#policy.retry || this.#policy.overlap === 'wait';
   }
 
-  /** Lets the ledger start the ticks that it has held back for older ones. */
-  #endRecovery() {
-    const term = this.#election.token?.term;
-    if (term === undefined || !this.#keepsTicks || this.#waiting.signal.aborted) return;
+  /** Lets the ledger start the ticks that it has held back for older ones. @param {number | undefined} term */
+  #endRecovery(term) {
+    if (!this.#keepsTicks || this.#waiting.signal.aborted) return;
+    if (term === undefined || term !== this.#election.token?.term) return;
     this.#run(term, { [SCHEDULER]: { mode: 'recovered' } }).catch(() => {}); // a tick reports the same trouble
   }
 
@@ -225,6 +259,16 @@ class TickPlanner {
     this.#asked = Math.max(this.#asked, earlier.at(-1)?.tick ?? -1);
   }
 
+  /** A standby that was frozen or cut off lacks some of the ticks behind the last run. @param {Calendar} calendar */
+  async #askForQueuedTicks(calendar) {
+    if (this.#policy.overlap !== 'wait') return;
+    const record = await this.#table.record(this.#job.name);
+    if (!record?.queuedTick || !record.next || record.schedule !== calendar.schedule) return;
+    const first = Math.max(record.queuedTick, record.next);
+    for (const ticks of this.#ticksIn(calendar, first, Date.now(), first))
+      this.ask(calendar, ticks, 'run');
+  }
+
   /** The timer of a frozen process drops ticks. They may still be open when this member takes over. @param {Calendar} calendar @param {Ticks} latest */
   #askForDroppedTicks(calendar, { tick, next }) {
     if (this.#job.calendar() !== calendar) return;
@@ -268,10 +312,7 @@ class TickPlanner {
   /** @param {Calendar} calendar @param {Ticks} ticks @param {string} mode */
   async #request({ schedule }, { tick, next }, mode) {
     // The application may start a timer again that it had deleted.
-    if (this.#waiting.signal.aborted && this.#job.calendar()) {
-      this.#waiting = new AbortController();
-      queueMicrotask(() => this.#endRecovery()); // the withdrawal has undone it
-    }
+    if (this.#waiting.signal.aborted) this.timerStarted();
     const { signal } = this.#waiting;
     setMaxListeners(0, signal); // one for each waiting tick
     const { overlap, trustLeader } = this.#policy;

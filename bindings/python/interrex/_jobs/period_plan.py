@@ -136,9 +136,7 @@ class Cursor:
 
     def needs_record(self, *, follows: bool) -> bool:
         """Return whether `announce` uses the job's record."""
-        once = self._plan.once
-        looks_back = follows or once.overlap == Overlap.WAIT
-        return once.retry or (self.announced_to is None and looks_back)
+        return self._plan.keeps_ticks or (self.announced_to is None and follows)
 
     def announce(
         self, now: int, term: int, own_term: int | None, record: JobRecord | None, *, follows: bool
@@ -160,17 +158,28 @@ class Cursor:
         unfinished = None if is_replaced else _unfinished_tick(record, tick, plan.once)
         if plan.once.retry and unfinished is not None and unfinished <= now:
             yield replace(plan.request(unfinished, Mode.RUN), next=next_tick or tick + plan.period)
-        # A leader whose clock is behind may stop before ticks that have already passed here.
-        # A leader that has just booted runs the ticks that older candidates wait with, and
-        # those that were waiting behind a run when the last candidate stopped.
         queued = 0
-        if is_newcomer and record and next_tick:
-            if plan.once.overlap == Overlap.WAIT:
-                has_waited = now - self._grace_ms() <= next_tick <= _busy_until(record, plan.once)
-                queued = record._queued_tick or (next_tick if has_waited else 0)
-            if (follows and is_recent) or queued:
-                self.expected = min(self.expected, next_tick)
+        if record and next_tick and is_newcomer:
+            queued = self._rewind_as_newcomer(now, record, next_tick, follows=follows and is_recent)
+        elif record and next_tick and own_term is not None:
+            # A standby that was frozen or cut off lacks some of the ticks behind the last run.
+            queued = record._queued_tick if plan.once.overlap == Overlap.WAIT else 0
+            if queued:
+                self.expected = min(self.expected, max(queued, next_tick))
         yield from self.advance(now, own_term, queued)
         if not (tick == self._asked and is_recent):
             makes_up = plan.catch_up or is_recent
             yield plan.request(tick, Mode.CATCH_UP if makes_up else Mode.ANNOUNCE)
+
+    def _rewind_as_newcomer(self, now: int, record: JobRecord, first: int, *, follows: bool) -> int:
+        """Go back to the first unrecorded tick if it is owed; return the first that has waited."""
+        # A leader whose clock is behind may stop before ticks that have already passed here.
+        # A leader that has just booted runs the ticks that older candidates wait with, and
+        # those that were waiting behind a run when the last candidate stopped.
+        once, queued = self._plan.once, 0
+        if once.overlap == Overlap.WAIT:
+            has_waited = now - self._grace_ms() <= first <= _busy_until(record, once)
+            queued = record._queued_tick or (first if has_waited else 0)
+        if follows or queued:
+            self.expected = min(self.expected, first)
+        return queued

@@ -1,0 +1,67 @@
+/** Ticks that are left open while a timer or the election is stopped. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { Injectable } from '@nestjs/common';
+import { LeaderElectionService, LeaderInterval } from '@interrex/nestjs';
+import { LeaderCron } from '@interrex/nestjs/schedule';
+import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
+import type { JobRun } from 'interrex';
+import { bootWith, closeAll, uniqueName, until } from '../support.js';
+
+describe('open ticks', () => {
+  let runs: [number, number][];
+  beforeEach(() => void (runs = []));
+  afterEach(closeAll);
+
+  async function hangOnce({ tick, attempt, leadership }: JobRun) {
+    if (runs.push([tick, attempt]) === 1) await once(leadership.signal, 'abort');
+  }
+
+  it('run after the election has stopped and started again', async () => {
+    @Injectable()
+    class Work {
+      @LeaderInterval(100, { name: 'export', overlap: 'wait', retry: true })
+      async work(run: JobRun) {
+        await hangOnce(run);
+      }
+    }
+    const options = { name: uniqueName(), timeout: 60_000, drainLimit: 20 };
+    const app = await bootWith(options, { providers: [Work] });
+    const { election } = app.get(LeaderElectionService);
+    await until('ticks wait', () => runs.length > 0 && Date.now() > runs[0]![0] + 300);
+    const [first] = runs[0]!;
+    await election.stop();
+    await until('more are due', () => Date.now() > first + 700);
+    await election.start();
+    await until('it catches up', () => runs.length > 10);
+    const ticks = runs.slice(1).map(([tick]) => tick - first);
+    assert.deepEqual(
+      ticks,
+      [...ticks.keys()].map((n) => n * 100),
+    );
+  });
+
+  it('are repeated by a timer that starts after the election', async () => {
+    const options = { name: uniqueName(), timeout: 60_000, drainLimit: 20 };
+    const boot = (disabled: boolean) => {
+      @Injectable()
+      class Work {
+        @LeaderCron('* * * * * *', { name: 'export', retry: true, disabled })
+        async work(run: JobRun) {
+          await hangOnce(run);
+        }
+      }
+      return bootWith(options, { imports: [ScheduleModule.forRoot()], providers: [Work] });
+    };
+    const old = await boot(false);
+    await until('it runs', () => runs.length > 0);
+    await old.get(LeaderElectionService).election.stop();
+    const app = await boot(true);
+    const { election } = app.get(LeaderElectionService);
+    await election.whenLeader();
+    await election.jobs();
+    app.get(SchedulerRegistry).getCronJob('export').start();
+    await until('it goes on', () => runs.length > 2);
+    assert.deepEqual(runs[1], [runs[0]![0], 2]);
+  });
+});

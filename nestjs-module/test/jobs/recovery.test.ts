@@ -41,6 +41,36 @@ describe('open ticks', () => {
     );
   });
 
+  it('are taken over by a standby whose timer was deleted and added again', async () => {
+    @Injectable()
+    class Work {
+      @LeaderCron('* * * * * *', { name: 'export', overlap: 'wait' })
+      async work(run: JobRun) {
+        await hangOnce(run);
+      }
+    }
+    const options = { name: uniqueName(), timeout: 60_000, drainLimit: 20 };
+    const boot = () =>
+      bootWith(options, { imports: [ScheduleModule.forRoot()], providers: [Work] });
+    const old = await boot();
+    await until('it runs', () => runs.length > 0);
+    const [first] = runs[0]!;
+    const registry = (await boot()).get(SchedulerRegistry);
+    const timer = registry.getCronJob('export');
+    await until('ticks wait', () => Date.now() > first + 2200);
+    registry.deleteCronJob('export');
+    await new Promise(setImmediate);
+    registry.addCronJob('export', timer);
+    timer.start();
+    await until('another is due', () => Date.now() > first + 3200);
+    await old.get(LeaderElectionService).election.stop();
+    await until('it catches up', () => runs.length > 3);
+    assert.deepEqual(
+      runs.slice(0, 4).map(([tick]) => tick - first),
+      [0, 1000, 2000, 3000],
+    );
+  });
+
   it('are repeated by a timer that starts after the election', async () => {
     const options = { name: uniqueName(), timeout: 60_000, drainLimit: 20 };
     const boot = (disabled: boolean) => {

@@ -43,7 +43,7 @@ class TickPlanner {
   #joined;
   /** @type {Promise<unknown> | undefined} The requests for ticks from before this member's start. Unset if their read fails. */
   #lookingBack;
-  /** The job had no running timer when the leader changed. */
+  /** The job's timer was stopped, or was not running when the leader changed. */
   #wasAbsent = false;
   #waiting = new AbortController();
 
@@ -72,22 +72,29 @@ class TickPlanner {
     if (this.#keepsTicks) this.restart(Infinity);
   }
 
-  /** It makes up no tick of its pause, but repeats an unfinished one. */
+  /** A leader makes up no tick of the pause. A standby asks for those that still wait at its leader. */
   timerStarted() {
     const isBack = this.#wasAbsent || this.#waiting.signal.aborted;
     const calendar = isBack ? this.#job.calendar() : undefined;
     if (calendar === undefined) return;
     this.#wasAbsent = false;
-    if (this.#waiting.signal.aborted) this.#waiting = new AbortController();
+    if (this.#waiting.signal.aborted) {
+      this.#waiting = new AbortController();
+      this.#asked = -1;
+    }
     this.#untilRead(async () => {
       const term = this.#election.token?.term;
       await this.#askForUnfinishedTick(calendar, false);
+      const follows = term === undefined && this.#election.leader !== null;
+      if (follows && this.#policy.overlap === 'wait')
+        await this.#askForEarlierTicks(calendar, false);
       this.#endRecovery(term);
     });
   }
 
   timerStopped() {
     this.#expected = Infinity;
+    this.#wasAbsent = true;
   }
 
   /** @param {Calendar} calendar @param {Ticks} ticks */

@@ -42,6 +42,7 @@ def interrupted_tick(name, url, schedule):
         raise InterruptedError
 
     with contextlib.ExitStack() as stack, Election(name, url=url, **OPTIONS) as election:
+        eventually(election.is_leader)  # only a leader records an announcement
         for n in range(OTHER_JOBS):
             Once(f"{n:0900}", mode=Mode.ANNOUNCE, schedule="never").send(election._life)
         eventually(lambda: len(election.jobs()) == OTHER_JOBS)

@@ -29,7 +29,7 @@ from interrex._apscheduler.reporting import reporting
 from interrex._apscheduler.run import JobView, Run
 from interrex._calls.run_now import RunRequest
 from interrex._common import db_connections
-from interrex._common.background import LOGGER, until_closed
+from interrex._common.background import LOGGER, spawn, until_closed
 from interrex._common.wrappers import refuse_unstarted
 from interrex._errors import InterrexError, NotLeaderError
 from interrex._interrex import now
@@ -193,7 +193,7 @@ class Runs:
             self._listened.append(pending)
             was_listening, self._is_listening = self._is_listening, True
         if not was_listening:
-            threading.Thread(target=listen, name="interrex-apscheduler", daemon=True).start()
+            spawn("interrex-apscheduler", listen)
 
     def _release_abandoned(self) -> None:
         for call, run in self._running.take_abandoned():

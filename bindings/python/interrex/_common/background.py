@@ -11,9 +11,42 @@ from interrex._errors import InterrexError
 
 LOGGER = logging.getLogger("interrex")
 
+_EXIT_WITHIN_S = 0.5
+_START_WITHIN_S = 2.0
+
+
+class Starts:
+    """The threads that are being started. CPython 3.11.2 crashes if it ends during such a start."""
+
+    def __init__(self) -> None:
+        self.pending: set[threading.Event] = set()
+        self._is_exiting = False
+
+    def start(self, thread: threading.Thread) -> None:
+        done = threading.Event()
+        try:
+            self.pending.add(done)
+            if self._is_exiting and threading.current_thread() is not threading.main_thread():
+                done.set()
+                # The process usually ends meanwhile. If not, an exit handler may need the thread.
+                threading.Event().wait(_EXIT_WITHIN_S)
+            thread.start()
+        finally:
+            self.pending.discard(done)
+            done.set()
+
+    def prepare_exit(self) -> None:
+        """Wait for the starts under way, and delay further ones."""
+        self._is_exiting = True
+        for done in self.pending.copy():
+            done.wait(_START_WITHIN_S)
+
+
+STARTS = Starts()
+
 
 def spawn(name: str, target: Callable[..., None], *arguments: object) -> None:
-    threading.Thread(target=target, args=arguments, name=name, daemon=True).start()
+    STARTS.start(threading.Thread(target=target, args=arguments, name=name, daemon=True))
 
 
 def log_unless_closed(what: str, error: InterrexError) -> None:

@@ -15,6 +15,8 @@ import threading
 import weakref
 from collections.abc import Callable
 
+from interrex._common.background import spawn
+
 _LOOK_UP_S = 0.1  # how soon the thread notices that it is done
 _HOLD_S = 3600.0
 
@@ -43,9 +45,7 @@ class _Watcher:
         self._hold(callback)
         selector = selectors.DefaultSelector()
         selector.register(descriptor, selectors.EVENT_READ)
-        threading.Thread(
-            target=self._run, args=(selector,), name="interrex-asyncio", daemon=True
-        ).start()
+        spawn("interrex-asyncio", self._run, selector)
 
     def cancel(self) -> None:
         self._is_cancelled = True

@@ -7,6 +7,8 @@ import threading
 import weakref
 from collections.abc import Callable
 
+from interrex._common.background import STARTS
+
 START_WITHIN_S = 10.0
 
 _timers: weakref.WeakSet[threading.Timer] = weakref.WeakSet()
@@ -22,7 +24,7 @@ def remind(method: Callable[[], None]) -> threading.Timer:
 
     timer = threading.Timer(START_WITHIN_S, call)
     timer.name, timer.daemon = "interrex-reminder", True
-    timer.start()
+    STARTS.start(timer)
     _timers.add(timer)
     return timer
 

@@ -7,6 +7,7 @@ import os
 import weakref
 from typing import TYPE_CHECKING, Any, Protocol
 
+from interrex._common.background import STARTS
 from interrex._common.weak import those_alive
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
@@ -70,9 +71,11 @@ def _close_all() -> None:
     Exit.begun = True
     for waiting in those_alive(_known):
         waiting.life.handle.close()
+    STARTS.prepare_exit()
 
 
 def _after_fork_in_child() -> None:
+    STARTS.pending.clear()
     for waiting in those_alive(_known):
         waiting.reset()
 

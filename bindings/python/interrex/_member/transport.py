@@ -50,7 +50,7 @@ class Lane:
         self._news = threading.Event()
         self._ended = False
         self._used = now()
-        threading.Thread(target=self._serve, name=f"{name}-{to}", daemon=True).start()
+        spawn(f"{name}-{to}", self._serve)
 
     def is_idle(self) -> bool:
         return now() - self._used > _IDLE_S

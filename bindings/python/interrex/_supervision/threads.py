@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Generic, Protocol, TypeVar
 
 from interrex._common import db_connections
+from interrex._common.background import STARTS
 from interrex._common.wrappers import name_of, report_unstarted
 from interrex._member.lead import Leadership
 from interrex._member.threads import Threads
@@ -94,7 +95,7 @@ class ThreadHost(ElectionHost[Threads], Generic[R]):
         # Under gevent on Windows, a timer below a millisecond gives a warning.
         timer = threading.Timer(max(seconds, 0.001), self._guarded, (call,))
         timer.name, timer.daemon = f"interrex-supervisor-{self._wait.life.name}", True
-        timer.start()
+        STARTS.start(timer)
         return timer.cancel
 
     def abort(self) -> None:

@@ -27,6 +27,18 @@ static bool is_pattern(const char *word)
     return word[strcspn(word, "*?[\\")] != '\0';
 }
 
+/* Finds the only name that a pattern can match. Returns false if it has a wildcard, or is too long. */
+static bool unescape(const char *word, char name[IRX_NAME_MAX + 1])
+{
+    size_t length = 0;
+    for (; *word && !strchr("*?[", *word) && length < IRX_NAME_MAX; word++) {
+        word += word[0] == '\\' && word[1] != '\0';
+        name[length++] = *word;
+    }
+    name[length] = '\0';
+    return *word == '\0';
+}
+
 static int choose(purge *p, const cli_backend *backend, const cli_names *all)
 {
     int status = CLI_DONE;
@@ -37,8 +49,12 @@ static int choose(purge *p, const cli_backend *backend, const cli_names *all)
     }
     for (int i = 0; i < p->word_count; i++) {
         bool whole = !is_pattern(p->words[i]) && all->unused_ms == 0;
-        if (!all->listed && whole) {
-            cli_names_add(&p->chosen, p->words[i]);
+        char name[IRX_NAME_MAX + 1];
+        if (!all->listed && all->unused_ms == 0 && unescape(p->words[i], name)) {
+            cli_names_add(&p->chosen, name);
+        } else if (!all->listed && whole) {
+            cli_say("an election's name has at most %d bytes", IRX_NAME_MAX);
+            return CLI_USAGE;
         } else if (!backend->list) {
             cli_say("give full names, not patterns: %s", backend->list_advice);
             return CLI_USAGE;

@@ -132,6 +132,9 @@ def test_a_cluster_takes_whole_names(tmp_path):
         hold(node.url, "job", "other")
         assert purge(node.url, "job", "other") == ["job\tforgotten", "other\tforgotten"]
         assert interrex("purge", "--url", node.url, "*").returncode == 69
+        hold(node.url, r"a[*]?\b")
+        assert states(node.url, r"a\[\*]\?\\b") == {r"a[*]?\b": "forgotten"}
+        assert "name has at most" in interrex("purge", "--url", node.url, "a" * 1000).stderr
     finally:
         node.end()
 

@@ -115,11 +115,12 @@ irx__job *irx__job_take_stirred(irx__ticks *ticks)
 
 void irx__ticks_each(const irx__ticks *ticks, irx__tick_visit *visit, void *argument)
 {
+    const uint64_t latest_owner = irx__ticks_last_owner(ticks);
     for (size_t i = 0; i < ticks->page_count; i++) {
         for (const irx__job *job = ticks->pages[i].jobs.first; job; job = job->next) {
             irx__tick_record record = job->record;
             record.is_unscheduled = irx__job_is_unscheduled(ticks, job);
-            record.is_retired = irx__job_is_retired(ticks, job);
+            record.is_retired = irx__job_is_retired(ticks, job, latest_owner);
             if (record.by == 0) { /* it keeps its place, but nothing is due */
                 record.schedule = NULL;
                 record.next = 0;

@@ -171,7 +171,7 @@ typedef struct irx__tick_facts {
     bool keeps_jobs;     /* a standby has jobs that the leader lacks, and no deploy explains that */
     bool ends_abruptly;  /* the stop is caused by a crash of the program */
     bool began_by_fault; /* the leader before that term crashed or stalled */
-    bool has_old_member; /* so is a member of this leader's election */
+    bool has_old_member; /* a member's release runs ticks without recording them */
     bool declares;       /* as a leader, it says on each page when it has marked all its jobs */
     bool leader_declares; /* so does the other member that leads, which has opened the ledger */
     int64_t waited_ms;    /* the length of the last wait for a lease or a quarantine */

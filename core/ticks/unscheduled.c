@@ -90,8 +90,20 @@ void irx__unscheduled_note_crash(const irx__ticks *ticks, irx__page *page)
     }
 }
 
+uint64_t irx__ticks_last_owner(const irx__ticks *ticks)
+{
+    uint64_t latest = 0;
+    for (size_t i = 0; i < ticks->page_count; i++) {
+        for (const irx__job *job = ticks->pages[i].jobs.first; job; job = job->next) {
+            const uint64_t owner = irx__job_last_owner(&job->record);
+            latest = owner > latest ? owner : latest;
+        }
+    }
+    return latest;
+}
+
 /* Unlike being unscheduled, this lasts through later changes of leader. */
-bool irx__job_is_retired(const irx__ticks *ticks, const irx__job *job)
+bool irx__job_is_retired(const irx__ticks *ticks, const irx__job *job, uint64_t latest_owner)
 {
     const irx__tick_facts *facts = &ticks->facts;
     const irx__tick_record *record = &job->record;
@@ -99,16 +111,18 @@ bool irx__job_is_retired(const irx__ticks *ticks, const irx__job *job)
     if (job->is_scheduled || record->is_brief || has(&ticks->listed, irx__work_digest(job->name))) {
         return false;
     }
+    /* A leader without any job may be another service, which is left when all workers are down. */
+    const bool was_replaced = latest_owner > owner || IRX__LEFT_OUT(TICK_GONE_REPLACED);
     if (owner == 0) {
-        return record->by == 0 || irx__job_is_unscheduled(ticks, job);
+        return record->by == 0 || (was_replaced && irx__job_is_unscheduled(ticks, job));
     }
     if (!record->schedule || owner == facts->latest_term || record->crashed == owner ||
         shows_crash(facts, job->page, owner)) {
         return false;
     }
-    /* A leader without any job declares nothing. Leaders that keep crashing may not get that far. */
+    /* A leader may have stopped before it declared its jobs. One that crashed shows nothing. */
     const bool was_passed_over =
         owner + 1 < facts->latest_term && !facts->began_by_fault && !facts->leader_is_old;
-    return job->page->declared_term > owner || was_passed_over ||
-           irx__job_is_unscheduled(ticks, job);
+    return job->page->declared_term > owner ||
+           (was_replaced && (was_passed_over || irx__job_is_unscheduled(ticks, job)));
 }

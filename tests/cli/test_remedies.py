@@ -6,6 +6,7 @@ import os
 import subprocess
 import sys
 import threading
+import time
 
 import pytest
 from private_servers import LIMIT, eventually
@@ -70,8 +71,8 @@ def release(url, *names):
         yield election
 
 
-@pytest.mark.parametrize("remaining", [["renamed"], []])
-def test_a_removed_job_is_listed_but_no_problem(redis, remaining):
+def test_a_removed_job_is_listed_but_no_problem(redis):
+    remaining = ["renamed"]
     with release(redis.url) as old:
         old.every("legacy", 0.2, lambda _: 1 / 0)
         eventually(lambda: ("job-failed", "legacy") in named(old.problems()))
@@ -89,6 +90,22 @@ def test_a_removed_job_is_listed_but_no_problem(redis, remaining):
         new.pause_job("legacy")
         paste(remedy)
         assert jobs(redis.url)["legacy"]["paused"]
+
+
+def test_a_job_stays_a_problem_while_only_instances_without_jobs_are_left(redis):
+    failure = [("job-failed", "legacy")]
+    with release(redis.url) as worker:
+        worker.every("legacy", 0.2, lambda _: 1 / 0)
+        eventually(lambda: named(worker.problems()) == failure)
+    with release(redis.url) as web:
+        eventually(web.is_leader)
+        assert named(web.problems()) == failure
+    with release(redis.url) as web:
+        eventually(lambda: jobs(redis.url)["legacy"]["unscheduled"], LIMIT + 10)
+        assert named(web.problems()) == named(check(redis.url)) == failure
+        paste(Place(redis.url).ask("check").stdout.splitlines()[-1])
+        assert check(redis.url) == []
+        assert jobs(redis.url) == {}
 
 
 def test_a_removed_feed_is_listed_but_no_problem(redis):
@@ -176,6 +193,21 @@ def test_a_job_that_only_a_standby_had_is_removed_by_its_clean_stop_alone(redis,
     with release(redis.url, "other"):
         eventually(lambda: jobs(redis.url)["legacy"]["unscheduled"], LIMIT + 10)
         assert named(check(redis.url)) == ([] if end == "stop" else [("job-failed", "legacy")])
+
+
+@pytest.mark.skipif(os.environ.get("INTERREX_TESTS") != "all", reason="it takes a minute")
+def test_a_standby_older_than_its_leader_marks_its_job_only_after_a_deploy_would_have_ended(redis):
+    with release(redis.url, "legacy") as old, Redis.from_url(redis.url) as client:
+        eventually(lambda: "legacy" in jobs(redis.url))
+        with release(redis.url, "legacy"), release(redis.url, "other") as new:
+            eventually(lambda: len(old.members()) == 3)
+            began = time.monotonic()
+            old.stop()
+            eventually(new.is_leader)
+            eventually(
+                lambda: '"crashed":' in str(client.hget("interrex:{x.cron}", "value")), LIMIT + 60
+            )
+            assert time.monotonic() - began > 59
 
 
 def test_a_rerun_makes_up_for_no_later_tick(redis):

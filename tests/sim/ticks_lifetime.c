@@ -183,6 +183,54 @@ static void a_job_is_unscheduled_unless_a_member_may_have_it(void **state)
     expect_unscheduled(&own, "");
 }
 
+static void count_retired(void *argument, const char *job, const irx__tick_record *record)
+{
+    (void)job;
+    *(int *)argument += record->is_retired;
+}
+
+static int retired_under(uint64_t term, const char *page)
+{
+    int count = 0;
+    f.facts.latest_term = term;
+    follow(term);
+    set_page(page);
+    advance();
+    irx__ticks_note_listed(f.ticks, &(irx__job_set){0});
+    irx__ticks_each(f.ticks, count_retired, &count);
+    return count;
+}
+
+static void leaders_without_any_job_remove_none(void **state)
+{
+    (void)state;
+    assert_int_equal(retired_under(10, "{" FORMER "}"), 0);
+    assert_int_equal(retired_under(11, "{" FORMER "}"), 0);
+    assert_int_equal(retired_under(12, "{" FORMER ",'b':{'rule':'r','outcome':'none','by':12}}"),
+                     1);
+    assert_int_equal(retired_under(13, "{" FORMER ",'b':{'rule':'r','outcome':'none','by':12}}"),
+                     1);
+}
+
+static void a_standby_writes_once_to_a_page_without_room_for_its_mark(void **state)
+{
+    (void)state;
+    const char *page = "{'a':{'rule':'r','outcome':'none','by':8}}";
+    follow(9);
+    set_page(page);
+    ASK(.mode = IRX_ONCE_ANNOUNCE, .schedule = "r");
+    f.ticks->page_bytes = strlen(page);
+    f.facts.keeps_jobs = true;
+    f.page_term = 20;
+    f.writes = 0;
+    for (int reads = 0; reads < 3; reads++) {
+        set_page(page);
+        advance();
+        assert_false(page_has("'crashed'") || f.needs.resets);
+        assert_int_equal(f.writes, 1);
+    }
+}
+
 static void keep_job_as_standby(void)
 {
     follow(9);
@@ -254,6 +302,8 @@ int run_lifetime_cases(void)
         CASE(a_coalesced_tick_continues_the_wait_for_a_takeover),
         CASE(a_job_that_was_only_missing_on_the_leader_loses_no_tick),
         CASE(a_job_is_unscheduled_unless_a_member_may_have_it),
+        CASE(leaders_without_any_job_remove_none),
+        CASE(a_standby_writes_once_to_a_page_without_room_for_its_mark),
         CASE(a_standby_that_stops_cleanly_takes_its_mark_back),
         CASE(a_standby_that_crashes_leaves_its_mark),
         CASE(an_outage_delays_the_stop_of_a_standby_only_briefly),

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define AFTER_CRASH                                                                                \
-    "The last one that did has crashed: start it again. If the job was removed, the command "      \
+#define START_OR_RESET                                                                             \
+    "Start an instance that has it. If the job was removed, the command "                          \
     "deletes its record, and skips the ticks that are due"
 #define ABORT_EFFECT "which is not attempted again"
 
@@ -78,7 +78,7 @@ static void add_undone(const job *j, irx__problem_kind kind, int64_t since_ms, i
     const char *advice;
     if (j->record->is_unscheduled) {
         remedy = IRX__GUARDED_REMEDY(place, "jobs", "--reset", j->name);
-        advice = "No instance schedules it. " AFTER_CRASH;
+        advice = "No instance schedules it. " START_OR_RESET;
     } else if (has_scheduler(j)) {
         remedy = IRX__GUARDED_REMEDY(place, "jobs", "--run", j->name, "--tick", text);
         advice = kind == IRX__PROBLEM_JOB_MISSED
@@ -200,7 +200,7 @@ static void judge_lateness(const job *j)
         advice = "there is no leader. The command lists the members";
     } else if (j->record->is_unscheduled) {
         remedy = IRX__GUARDED_REMEDY(place, "jobs", "--reset", j->name);
-        advice = "no instance schedules it. " AFTER_CRASH;
+        advice = "no instance schedules it. " START_OR_RESET;
     } else if (is_running(j->record) || j->record->is_blocked || j->record->attempts.again_ms > 0) {
         remedy = IRX__GUARDED_REMEDY(place, "jobs", "--abort", j->name);
         advice = "an earlier run has not finished. The command aborts that run, " ABORT_EFFECT;

@@ -27,7 +27,7 @@ from freeze import freeze
 
 PROGRAMS = ["redis-server", "setpriv", "etcdctl", "psql", "openssl", "promtool", "base64"]
 PROGRAMS += ["git", "free-port", "certificates", "private_postgres.py"]
-PROGRAMS += ["mariadbd", "mariadb-install-db", "redis-cli"]
+PROGRAMS += ["mariadbd", "mariadb-install-db", "redis-cli", "pg_dump", "pg_restore"]
 
 
 def process_with(mark: str) -> int:

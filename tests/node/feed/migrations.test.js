@@ -3,7 +3,6 @@
 
 const assert = require('node:assert/strict');
 const { execFile } = require('node:child_process');
-const path = require('node:path');
 const { describe, it } = require('node:test');
 const { promisify } = require('node:util');
 const { schema } = require('interrex');
@@ -105,8 +104,8 @@ describe('a migration', () => {
   it('by pg_restore works beside a reader', async (t) => {
     const { psql, url, directory } = place.server;
     const run = (program, ...args) =>
-      promisify(execFile)(path.join(path.dirname(psql), program), ['-d', url, ...args]);
-    const dump = path.join(directory, 'shop.dump');
+      promisify(execFile)(psql.replace(/psql$/, program), ['-d', url, ...args]);
+    const dump = `${directory}/shop.dump`;
     await place.server.say('CREATE SCHEMA shop');
     const { sql, source, delivers, stops, position } = await used(t, 'shop.outbox');
     await run('pg_dump', '-Fc', '-n', 'shop', '-f', dump);

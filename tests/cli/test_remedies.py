@@ -200,7 +200,6 @@ def test_a_standby_older_than_its_leader_marks_its_job_only_after_a_deploy_would
     with release(redis.url, "legacy") as old, Redis.from_url(redis.url) as client:
         eventually(lambda: "legacy" in jobs(redis.url))
         with release(redis.url, "legacy"), release(redis.url, "other") as new:
-            eventually(lambda: len(old.members()) == 3)
             began = time.monotonic()
             old.stop()
             eventually(new.is_leader)

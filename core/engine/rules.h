@@ -333,7 +333,7 @@
     X(TICK_GONE_DECLARED, "only a scheduler's job can be shown as unscheduled")                    \
     X(TICK_GONE_LISTED, "and only if no standby lists it")                                         \
     X(TICK_GONE_DOUBT, "and the lists are complete")                                               \
-    X(TICK_GONE_REPLACED, "a job counts as removed only once a later leader has had other jobs")   \
+    X(TICK_GONE_REPLACED, "a job counts as removed only once a later member has had other jobs")   \
     X(TICK_STANDBY_MARKS, "a job that only a standby has is marked as crashed in advance")         \
     X(TICK_STANDBY_UNMARKS, "until that standby shuts down cleanly")                               \
     X(TICK_MARK_OVERDUE, "a leader marks an overdue job for which nobody takes over")              \

@@ -563,7 +563,8 @@ bool irx__renamed_has_run(irx__ticks *ticks, irx__call *call);
 bool irx__job_is_unscheduled(const irx__ticks *ticks, const irx__job *job);
 /* The term of the last leader that scheduled it; 0: that leader removed it. */
 uint64_t irx__job_last_owner(const irx__tick_record *record);
-/* The highest of those terms in the ledger, which irx__job_is_retired takes as `latest_owner`. */
+/* The highest of those terms in the ledger, for `latest_owner` below. A standby that has a job counts
+ * as the term after that job's last leader. */
 uint64_t irx__ticks_last_owner(const irx__ticks *ticks);
 bool irx__job_is_retired(const irx__ticks *ticks, const irx__job *job, uint64_t latest_owner);
 /* The page's next write takes this along, at the latest that of the leader's declaration. */

@@ -96,7 +96,10 @@ uint64_t irx__ticks_last_owner(const irx__ticks *ticks)
     for (size_t i = 0; i < ticks->page_count; i++) {
         for (const irx__job *job = ticks->pages[i].jobs.first; job; job = job->next) {
             const uint64_t owner = irx__job_last_owner(&job->record);
-            latest = owner > latest ? owner : latest;
+            const bool has_standby = (owner > 0 && job->record.crashed == owner) ||
+                                     has(&ticks->listed, irx__work_digest(job->name));
+            const uint64_t term = owner + has_standby;
+            latest = term > latest ? term : latest;
         }
     }
     return latest;
@@ -123,6 +126,6 @@ bool irx__job_is_retired(const irx__ticks *ticks, const irx__job *job, uint64_t 
     /* A leader may have stopped before it declared its jobs. One that crashed shows nothing. */
     const bool was_passed_over =
         owner + 1 < facts->latest_term && !facts->began_by_fault && !facts->leader_is_old;
-    return job->page->declared_term > owner ||
-           (was_replaced && (was_passed_over || irx__job_is_unscheduled(ticks, job)));
+    return was_replaced && (job->page->declared_term > owner || was_passed_over ||
+                            irx__job_is_unscheduled(ticks, job));
 }

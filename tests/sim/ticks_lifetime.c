@@ -206,10 +206,25 @@ static void leaders_without_any_job_remove_none(void **state)
     (void)state;
     assert_int_equal(retired_under(10, "{" FORMER "}"), 0);
     assert_int_equal(retired_under(11, "{" FORMER "}"), 0);
+    assert_int_equal(retired_under(11, "{" FORMER ",'':{'by':11}}"), 0);
     assert_int_equal(retired_under(12, "{" FORMER ",'b':{'rule':'r','outcome':'none','by':12}}"),
                      1);
     assert_int_equal(retired_under(13, "{" FORMER ",'b':{'rule':'r','outcome':'none','by':12}}"),
                      1);
+}
+
+static void a_standby_with_other_jobs_shows_a_removal(void **state)
+{
+    (void)state;
+    int count = retired_under(10, "{" FORMER ",'b':{'rule':'r','outcome':'none','by':9}}");
+    assert_int_equal(count, 0);
+    irx__job_set listed = {0};
+    irx__job_set_add(&listed, irx__work_digest("b"));
+    irx__ticks_note_listed(f.ticks, &listed);
+    irx__ticks_each(f.ticks, count_retired, &count);
+    assert_int_equal(count, 1);
+    count = retired_under(11, "{" FORMER ",'b':{'rule':'r','outcome':'none','by':9,'crashed':9}}");
+    assert_int_equal(count, 1);
 }
 
 static void a_standby_writes_once_to_a_page_without_room_for_its_mark(void **state)
@@ -303,6 +318,7 @@ int run_lifetime_cases(void)
         CASE(a_job_that_was_only_missing_on_the_leader_loses_no_tick),
         CASE(a_job_is_unscheduled_unless_a_member_may_have_it),
         CASE(leaders_without_any_job_remove_none),
+        CASE(a_standby_with_other_jobs_shows_a_removal),
         CASE(a_standby_writes_once_to_a_page_without_room_for_its_mark),
         CASE(a_standby_that_stops_cleanly_takes_its_mark_back),
         CASE(a_standby_that_crashes_leaves_its_mark),

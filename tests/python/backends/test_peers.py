@@ -18,18 +18,20 @@ def is_closed(peer):
 def test_a_message_to_a_dead_member_is_told_as_that():
     peers = [f"127.0.0.1:{free_port()}" for _ in range(3)]
     urls = [f"peers://{','.join(peers)}?self={peer}" for peer in peers]
+    members = [Election("billing", url=url, timeout=6) for url in urls[1:]]
+    with ThreadPoolExecutor() as threads:  # each waits for a majority
+        list(threads.map(lambda member: member.start(), members))
+    # The dead member has to stay listed, which it does for a timeout unless the leader changes.
+    eventually(lambda: members[0].leader)
     child = Program(
         """
         import sys, time
         from interrex import Election
-        with Election("billing", url=sys.argv[1], label="child") as election:
+        with Election("billing", url=sys.argv[1], label="child", timeout=6) as election:
             time.sleep(60)
         """,
         urls[0],
     )
-    members = [Election("billing", url=url) for url in urls[1:]]
-    with ThreadPoolExecutor() as threads:  # each waits for a majority
-        list(threads.map(lambda member: member.start(), members))
     found = None
     while found is None:
         found = next((row.id for row in members[0].members() if row.label == "child"), None)

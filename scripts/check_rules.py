@@ -87,6 +87,8 @@ FEATURES = {
     "problems": ("feeds", "jobs", "groups", "work"),
     "status": ("feeds", "jobs", "groups", "locks", "problems"),
 }
+# The folders of core/ticks, from the ground up.
+LEDGER_LAYERS = ("records", "state", "reports", "rules", "changes", "calls")
 # What several wings of the medium's floor share. A wing includes from itself, from these and below.
 GROUND_OF_MEDIA = ("server", "inprocess")
 SHARED_BY_MEDIA = (*GROUND_OF_MEDIA, "majority", "http", "document")  # which stand on that ground
@@ -155,9 +157,43 @@ def feature_rules() -> Iterator[Rule]:
         )
 
 
+def ledger_rules() -> Iterator[Rule]:
+    ledger = ("core/ticks/**/*.c",)
+    assigns = r"(\s*[-+|&]?=(?!=)|\+\+|--)"
+    yield Rule(
+        "one layer changes records",
+        "Return a verdict, and apply it in core/ticks/changes.",
+        where=tuple(f"core/ticks/{it}.c" for it in ("reports/*", "rules/*", "calls/*", "ticks")),
+        forbidden=rf"(?<!const )\birx__tick_record \*|->record\b[\w.\[\]]*{assigns}"
+        r"|\birx__(page_stage|record_stage|steps_add|history_\w+|gaps_(?!before)\w+)\(",
+    )
+    yield Rule(
+        "one file marks a page",
+        "Call irx__page_stage.",
+        where=ledger,
+        besides=("core/ticks/changes/staging.c",),
+        forbidden=rf"\bis_dirty{assigns}(?! false;)",
+    )
+    yield Rule(
+        "one file knows the mode",
+        "Admission translates a public request into a run, a schedule or a command.",
+        where=(*ledger, "core/ticks/*/*.h"),
+        besides=("core/ticks/calls/admission.c",),
+        forbidden=r"\b(IRX_ONCE_|irx_once)",
+    )
+    yield Rule(
+        "one file knows old members",
+        "Put the allowance in core/ticks/rules/earlier_releases.c.",
+        where=ledger,
+        besides=("core/ticks/rules/earlier_releases.c",),
+        forbidden=r"\b(leader_is_old|follows_old|has_old_member)\b",
+    )
+
+
 RULES = [
     *floor_rules(),
     *feature_rules(),
+    *ledger_rules(),
     Rule(
         "includes start at core",
         "Write the path from core/.",
@@ -169,7 +205,7 @@ RULES = [
         "rules without I/O",
         "The simulator runs these, so they take facts and return decisions.",
         where=tuple(
-            f"core/{name}/*.[ch]"
+            f"core/{name}/**/*.[ch]"
             for name in FLOORS[FLOORS.index("ledger") : FLOORS.index("medium")]
         ),
         within="includes",
@@ -210,7 +246,7 @@ RULES = [
             "bindings/node/feed/activity.js",  # a source's lag and silence
             "bindings/node/feed/connection.js",  # when a request to the queue is given up
             "bindings/node/feed/start.js",  # the wait for instances that know a lost position
-            "bindings/node/sources/redis-stream.js",  # whether a forced id is in the past
+            "bindings/node/sources/stream-follower.js",  # whether a forced id is past; losses
             "bindings/node/feed/report.js",  # the times that a status shows
             "bindings/node/supervision/slow-failures.js",  # the length of a failed call
             "bindings/node/supervision/failed-runs.js",  # the gap between failed calls
@@ -370,28 +406,54 @@ def violations(root: pathlib.Path) -> Iterator[str]:
                     yield f"{name}:{number}: {rule.name}: {line.strip()}\n    {rule.why}"
 
 
+def sections(header: pathlib.Path) -> dict[pathlib.Path, set[str]]:
+    """The files that a header lists, in its order, each with the functions declared there."""
+    listed: dict[pathlib.Path, set[str]] = {}
+    names: set[str] = set()
+    for line in header.read_text(encoding="utf-8").splitlines() if header.exists() else []:
+        if section := re.match(r"/\* ---- (\w+\.c):", line):
+            names = listed[header.parent / section[1]] = set()
+        elif not line.startswith("/*"):
+            names |= set(re.findall(r"\b(irx__\w+)\(", line))
+    return listed
+
+
+def calls_out_of_order(
+    root: pathlib.Path, rule: str, order: dict[pathlib.Path, set[str]]
+) -> Iterator[str]:
+    """No file names a function of a later one, not even to take its address."""
+    later: dict[str, pathlib.Path] = {}
+    for path, declared in reversed(order.items()):
+        lines = view(path, "code") if path.exists() else []
+        for number, line in enumerate(lines, 1):
+            for name in later.keys() & re.findall(r"\birx__\w+", line):
+                yield (
+                    f"{path.relative_to(root)}:{number}: {rule}: {line.strip()}\n    "
+                    f"{later[name].relative_to(root)} is later in the order: return what happened"
+                )
+        defined = re.findall(r"^\w[\w *]*\b(irx__\w+)\(", "\n".join(lines), re.MULTILINE)
+        later |= dict.fromkeys((*declared, *defined), path)
+
+
 def engine_order(root: pathlib.Path) -> Iterator[str]:
     """The engine's files have an order, that of engine.h, and none calls one below itself."""
-    header = root / "core/engine/engine.h"
-    if not header.exists():
-        return
-    order: list[str] = []
-    home: dict[str, str] = {}
-    for line in header.read_text(encoding="utf-8").splitlines():
-        if section := re.match(r"/\* ---- (\w+\.c):", line):
-            order.append(section[1])
-        elif order and not line.startswith("/*"):
-            home |= {name: order[-1] for name in re.findall(r"\b(irx__\w+)\(", line)}
-    for path in sorted(header.parent.glob("*.c")):
-        below = order[order.index(path.name) + 1 :] if path.name in order else []
-        for number, line in enumerate(view(path, "code"), 1):
-            for name in re.findall(r"\b(irx__\w+)\(", line):
-                if home.get(name) in below:
-                    yield (
-                        f"core/engine/{path.name}:{number}: engine without a circle: "
-                        f"{line.strip()}\n"
-                        f"    {home[name]} stands below it in engine.h: return what happened"
-                    )
+    order = sections(root / "core/engine/engine.h")
+    return calls_out_of_order(root, "engine without a circle", order)
+
+
+def ledger_order(root: pathlib.Path) -> Iterator[str]:
+    """So have the job ledger's: by layer, then by the layer's header, and its top files last."""
+    folder, rule = root / "core/ticks", "job ledger without a cycle"
+    order: dict[pathlib.Path, set[str]] = {}
+    for layer in LEDGER_LAYERS:
+        order |= sections(folder / layer / f"{layer}.h")
+    order |= {path: set() for path in sorted(folder.glob("*.c"))}
+    for path in sorted(set(folder.rglob("*.c")) - order.keys()):
+        yield (
+            f"{path.relative_to(root)}:1: {rule}: it has no place in the order\n"
+            "    Give it a section in the header of its layer."
+        )
+    yield from calls_out_of_order(root, rule, order)
 
 
 def paths_told(root: pathlib.Path) -> Iterator[str]:
@@ -470,7 +532,15 @@ def long_files(root: pathlib.Path) -> Iterator[str]:
 
 
 def main(root: pathlib.Path) -> int:
-    checks = (violations, engine_order, paths_told, files_named, streams, python_cycles)
+    checks = (
+        violations,
+        engine_order,
+        ledger_order,
+        paths_told,
+        files_named,
+        streams,
+        python_cycles,
+    )
     found = [violation for check in checks for violation in check(root)]
     rules = len(RULES) + len(checks) - 1
     print(*long_files(root), *(found or [f"{rules} rules, no violation"]), sep="\n")

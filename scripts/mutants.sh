@@ -95,6 +95,9 @@ STEADY_ANNOUNCES        -
 STEADY_RECLAIMS         -
 STEADY_RECLAIM_LEASE    -
 STEADY_DEATH            steady              lease  fast maintenance       5000  0
+EXIT_NAMES              exclusion           lease  fast maintenance       5000  0
+EXIT_REPORTED           steady              lease  fast maintenance       5000  0
+EXIT_REPEATED           steady              lease  fast maintenance       5000  0
 SAFE_KEEPS              late                lease  safe members           5000  0
 CLOCK_JUMP              exclusion,late      lease  safe guest             5000  0
 CLOCK_NEW_SESSION       exclusion           lease  safe guest             5000  0

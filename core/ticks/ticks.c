@@ -1,30 +1,15 @@
-/* One step of the tick ledger: take in the pages as the store shows them, advance the jobs that
+/* One step of the job ledger: take in the pages as the store shows them, advance the jobs that
  * something happened to, and write the pages that changed. */
-#include "ticks/internal.h"
+#include "ticks/calls/calls.h"
 
 #include <stdlib.h>
 
 enum { PAUSE_LEAST_MS = 10, PAUSE_DOUBLINGS = 6 };
 
-bool irx__page_is_writable(const irx__ticks *ticks, const irx__page *page)
+static void wake_page(irx__ticks *ticks, const irx__page *page)
 {
-    /* A restored job may have a newer record on a page that is not owned yet. */
-    if (ticks->must_merge || (page->is_restored && !irx__pages_are_known(ticks, true))) {
-        return false;
-    }
-    return page->term > 0 && page->is_loaded && !page->is_writing && !page->is_foreign &&
-           ticks->facts.now_ms >= page->paused_until_ms;
-}
-
-void irx__ticks_wake_by(irx__ticks *ticks, int64_t at_ms)
-{
-    ticks->deadline_ms = at_ms < ticks->deadline_ms ? at_ms : ticks->deadline_ms;
-}
-
-static void stir_page(irx__ticks *ticks, const irx__page *page)
-{
-    irx__jobs_stir(ticks, &page->jobs);
-    irx__jobs_stir(ticks, &ticks->unplaced);
+    irx__jobs_wake(ticks, &page->jobs);
+    irx__jobs_wake(ticks, &ticks->unplaced);
 }
 
 /* ---- writes ---------------------------------------------------------------------------------- */
@@ -36,7 +21,7 @@ static void end_write(irx__ticks *ticks, size_t index)
     page->is_writing = page->is_answered = false;
     irx__jobs_written(ticks, &page->jobs,
                       outcome == IRX__WRITE_CONFIRMED || IRX__LEFT_OUT(TICK_CONFIRMED));
-    stir_page(ticks, page);
+    wake_page(ticks, page);
     if (outcome == IRX__WRITE_CONFIRMED) {
         const int64_t ms = ticks->facts.now_ms - page->write_began_ms;
         page->usual_write_ms = ms < page->last_write_ms ? ms : page->last_write_ms;
@@ -105,7 +90,7 @@ static void look_at(irx__ticks *ticks, size_t index)
         page->version = view.version;
     }
     if (is_other || resumes || term != page->term || view.is_read != page->is_read) {
-        stir_page(ticks, page);
+        wake_page(ticks, page);
     }
     if (page->term > 0 && term != page->term) {
         irx__contention_note_loss(ticks, page);
@@ -138,7 +123,7 @@ static bool is_alike(const irx__tick_facts *a, const irx__tick_facts *b)
 
 irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *facts)
 {
-    const bool stirs_all = !is_alike(facts, &ticks->facts) || facts->now_ms >= ticks->deadline_ms;
+    bool wakes_all = !is_alike(facts, &ticks->facts) || facts->now_ms >= ticks->deadline_ms;
     const bool is_elected = facts->leads && facts->token.term != ticks->facts.token.term;
     ticks->facts = *facts;
     ticks->reads_leader = false;
@@ -148,34 +133,39 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
             ticks->pages[i].paused_until_ms = 0;
             ticks->pages[i].refusals = 0;
         }
-        if (stirs_all) {
-            irx__jobs_stir(ticks, &ticks->pages[i].jobs);
+        if (i == 0) {
+            wakes_all = wakes_all || ticks->sees_drain != irx__drain_is_on(ticks);
+            ticks->sees_drain = irx__drain_is_on(ticks);
+        }
+        if (wakes_all) {
+            irx__jobs_wake(ticks, &ticks->pages[i].jobs);
         }
     }
-    if (stirs_all) {
-        irx__jobs_stir(ticks, &ticks->unplaced);
+    if (wakes_all) {
+        irx__jobs_wake(ticks, &ticks->unplaced);
         ticks->deadline_ms = INT64_MAX;
     }
     irx__plans_note_time(ticks, is_elected);
     const bool restores = irx__memory_advance(ticks);
-    for (irx__job *job; (job = irx__job_take_stirred(ticks));) {
+    for (irx__job *job; (job = irx__job_take_woken(ticks));) {
         irx__job_advance(ticks, job);
         irx__job_tidy(ticks, job);
     }
     for (size_t i = 0; i < ticks->page_count; i++) {
-        irx__declaration_write(ticks, &ticks->pages[i]);
+        irx__apply_declaration(ticks, &ticks->pages[i]);
     }
-    const bool marks = irx__standby_marks_advance(ticks);
+    const bool marks = irx__apply_standby_marks(ticks);
+    const bool notes_drain = irx__apply_drain_note(ticks);
     irx__tick_needs needs = {
         .pages = ticks->page_count,
-        .is_busy = ticks->busy > 0,
+        .is_busy = ticks->busy > 0 || notes_drain,
         .reads_leader = ticks->reads_leader,
-        .resets = irx__contention_claims(ticks, ticks->resets > 0 || restores || marks),
+        .claims_pages = irx__contention_claims(ticks, ticks->claims > 0 || restores || marks),
         .delays_stop = ticks->has_standby_marks,
         .has_abandoned = facts->leads && ticks->abandoned_term == facts->token.term,
         .has_lost_lock = facts->holds && ticks->lost_lock_term == facts->token.term,
     };
-    irx__scheduled_decide(ticks, &needs);
+    irx__takeover_decide(ticks, &needs);
     needs.wake_ms = ticks->deadline_ms;
     for (size_t i = 0; i < ticks->page_count; i++) {
         const irx__page *page = &ticks->pages[i];

@@ -1,4 +1,4 @@
-/* The tick ledger: which tick of each job was started, by whom, and how it ended.
+/* The job ledger: which tick of each job was started, by whom, and how it ended.
  *
  * The ledger is stored in pages. A page is a register that one member owns at a time: owning it shows
  * its newest content and makes every write of an earlier owner fail. A run starts only after its
@@ -30,6 +30,13 @@ typedef struct irx__pause {
     int64_t until_ms; /* 0: no end is set */
     bool is_resumed;  /* at `until_ms`: it is over even by a clock that is behind */
 } irx__pause;
+
+/* The removal of a job that has not been given up, by the wall clock. */
+typedef struct irx__removal {
+    int64_t at_ms;     /* 0: there is none, or version 0.7 has written the record */
+    int64_t grace_ms;  /* the job's */
+    int64_t passed_ms; /* a leader has passed its ticks from the removal until then; 0: none */
+} irx__removal;
 
 /* A job's last run outside its schedule. */
 typedef struct irx__manual_run {
@@ -65,10 +72,11 @@ typedef struct irx__failure {
 
 /* The attempts at the recorded tick. */
 typedef struct irx__attempts {
-    int64_t spent;    /* how many before the latest count toward the limit */
-    int64_t again_ms; /* when a failed run is to be repeated, by the wall clock; 0: never */
-    bool is_exempt;   /* the latest does not count */
-    bool is_last;     /* the job was aborted on request */
+    int64_t spent;     /* how many before the latest count toward the limit */
+    int64_t again_ms;  /* when a failed run is to be repeated, by the wall clock; 0: never */
+    bool is_exempt;    /* the latest does not count */
+    bool is_unstarted; /* its scheduler withdrew it before its function was called */
+    bool is_last;      /* the job was aborted on request */
 } irx__attempts;
 
 typedef enum irx__gap_cause {
@@ -110,12 +118,16 @@ typedef struct irx__tick_record {
     int64_t skips;       /* how many were, because the job was running */
     bool is_blocked;     /* that leader has a tick that waits for the job's lock */
     bool is_unscheduled; /* no live member has the job; not stored, but set for a visit */
+    bool is_live;        /* the leader or a standby is known to have it; likewise */
     bool is_retired;     /* the application has dropped the job; likewise */
-    uint64_t crashed;    /* the term of a leader that crashed, and whose successor lacked the job */
+    bool awaits_drain;   /* the leader is draining; likewise */
+    uint64_t crashed;    /* the term of a leader that crashed, and whose successor lacked the job;
+ * or of the last one, if a standby has had the job since */
     uint32_t attempt;
     irx_job_outcome outcome;
-    bool
-        is_brief; /* as 504ac8a writes it: all that is known is that ticks before `next` are over */
+    /* Stored without an outcome, by an old release or on a full page: all that is known is that ticks before
+     * `next` are over. */
+    bool is_brief;
     char *schedule; /* null: none */
     char runner[IRX__RUNNER_MAX + 1];
     irx__tick_step steps[IRX__STEPS_KEPT]; /* back from `tick` */
@@ -124,6 +136,7 @@ typedef struct irx__tick_record {
     int64_t queued;     /* the oldest tick behind a run; 0: none; a visit gets irx__queued_tick */
     int64_t queued_until_ms;
     irx__pause pause;
+    irx__removal removal;
     irx__manual_run manual;
     irx__misses misses;
     int64_t success;                        /* the latest tick before `tick` whose run was done */
@@ -134,6 +147,8 @@ typedef struct irx__tick_record {
     int64_t interruptions; /* between the last success and `tick`; overlapping runs count once */
 } irx__tick_record;
 
+/* How long before `next` the job was last due. It stands in for the period where no calendar is at hand. */
+int64_t irx__last_interval(const irx__tick_record *record);
 /* The latest tick whose run was done, or IRX__NO_TICK. */
 int64_t irx__last_success(const irx__tick_record *record);
 /* The latest run and those before it, newest first. Returns how many there are. */
@@ -183,13 +198,16 @@ typedef struct irx__tick_facts {
     int64_t lock_wait_ends_ms;  /* likewise, for any of this member's locks */
     int64_t read_every_ms;      /* how often a waiting tick sets `reads_leader`; 0: never */
     bool leader_lives;          /* another member leads, and was seen to renew */
-    bool may_take_over; /* this member could lead instead, and that leader records what it runs */
-    bool has_elder;     /* a candidate that does not lead joined before this member */
-    bool asks_once;     /* this member leaves after one tick, as the command does */
-    int64_t pulse_ms;   /* the application's last sign of life; 0: it gives none */
+    bool may_take_over;  /* this member could lead instead, and that leader records what it runs */
+    bool has_elder;      /* a candidate that does not lead joined before this member */
+    bool is_alone;       /* the election has no other member */
+    bool has_other_work; /* leader work besides the ledger's, for which a drain waits */
+    bool asks_once;      /* this member leaves after one tick, as the command does */
+    int64_t pulse_ms;    /* the application's last sign of life; 0: it gives none */
     int64_t drain_limit_ms;
     bool is_idle; /* it no longer follows the ledger */
     bool is_stopping;
+    bool is_exiting; /* it drains or closes without a clean shutdown, which a run may have caused */
     bool is_closing; /* runs in progress will never be ended */
     const char *label;
     const char *trouble; /* the store's last error, or null */
@@ -275,7 +293,7 @@ typedef struct irx__tick_needs {
     int64_t wake_ms;       /* INT64_MAX: only when something happens */
     size_t pages;          /* how many to watch or own */
     bool is_busy;          /* a graceful end of the leadership has to wait */
-    bool resets;           /* pages are to be owned even without leadership */
+    bool claims_pages;     /* pages are to be owned even without leadership */
     bool has_lost_lock;    /* of a run of this leadership, whose end alone can tell that run */
     bool has_abandoned;    /* a run of this leadership, which is to end once no other runs */
     bool reads_leader;     /* the election's record is to be read now */
@@ -303,8 +321,13 @@ typedef struct irx__job_set {
 void irx__job_set_add(irx__job_set *set, uint32_t digest);
 /* Adds the recorded jobs that this member schedules and the leader has not marked. */
 void irx__ticks_list_unmarked(const irx__ticks *ticks, irx__job_set *own);
-/* Takes the union of all standbys' lists. */
-void irx__ticks_note_listed(irx__ticks *ticks, const irx__job_set *listed);
+/* Adds those that no leader has had yet. */
+void irx__ticks_list_unrecorded(const irx__ticks *ticks, irx__job_set *own);
+bool irx__ticks_is_listed(const irx__ticks *ticks, const char *job);
+/* Takes the union of all standbys' lists. True: that needs another advance. */
+bool irx__ticks_note_listed(irx__ticks *ticks, const irx__job_set *listed);
+/* The length of the last drain of a leader, or 0 if it ended more than `within_ms` ago. */
+int64_t irx__ticks_drained_ms(const irx__ticks *ticks, int64_t wall_ms, int64_t within_ms);
 
 typedef void irx__tick_visit(void *argument, const char *job, const irx__tick_record *record);
 /* Visits the jobs as last read or written. */

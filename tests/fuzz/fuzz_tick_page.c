@@ -1,6 +1,6 @@
 /* Whatever a store holds as a page of the job ledger, reading it must not crash, leak or read past an
  * end, and what was read must come back the same after it was printed. */
-#include "ticks/internal.h"
+#include "ticks/state/state.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Checks at every step of a random world that no job is kept waiting for longer than a fault may cost.
  * These worlds elect at any time, so a leader that comes later than a lease still gets three heartbeats. */
-#include "ticks/internal.h"
+#include "ticks/state/state.h"
 #include "ticks_world.h"
 
 #define REQUESTS_MS (8 * ROUND_TRIP_MS)
@@ -31,8 +31,9 @@ static unsigned waiting_jobs(void)
 static int64_t held_back_ms(int job)
 {
     const member *m = &w.members[w.leader];
-    for (const irx__call *c = irx__job_get(m->ticks, names[job])->calls.first; c; c = c->next) {
-        if (c->held_back_term == m->term) {
+    for (const irx__run *r = irx__first_run(irx__job_get(m->ticks, names[job])); r;
+         r = irx__next_run(r)) {
+        if (r->order.held_back_term == m->term) {
             return w.patience_ms / 4 * 5;
         }
     }
@@ -43,16 +44,16 @@ static int64_t held_back_ms(int job)
 static bool is_delayed(int job)
 {
     const irx__job *found = irx__job_get(w.members[w.leader].ticks, names[job]);
-    const irx__call *first = found->calls.first;
-    return w.now_ms < found->awaits_term_until_ms || (first && w.now_ms < first->delayed_until_ms);
+    const irx__run *first = irx__as_run(found->calls.first);
+    return w.now_ms < found->awaits_term_until_ms || (first && w.now_ms < first->delay.until_ms);
 }
 
 /* The last tick names a next one, which the ledger awaits for a moment and these worlds never ask for. */
 static bool awaits_tick_after_last(int job)
 {
     const irx__job *found = irx__job_get(w.members[w.leader].ticks, names[job]);
-    return w.now_ms < found->gathers_until_ms && found->calls.last &&
-           found->calls.last->once.next == tick_of(TICKS);
+    const irx__run *last = irx__as_run(found->calls.last);
+    return w.now_ms < found->gathers_until_ms && last && last->due.next == tick_of(TICKS);
 }
 
 void check_bound(void)

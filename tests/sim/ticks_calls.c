@@ -256,7 +256,7 @@ static void a_reset_job_is_recorded_anew(void **state)
     (void)state;
     assert_int_equal(end_request(ASK(.tick = 7), IRX_JOB_DONE), 0);
     assert_true(is_declined(ASK(.mode = IRX_ONCE_RESET)));
-    assert_true(page_has("{'':{'reset':1800000000000}}") && !f.needs.resets);
+    assert_true(page_has("{'':{'reset':1800000000000}}") && !f.needs.claims_pages);
     assert_true(has_started(ASK(.tick = 7), 1));
     assert_true(page_has("{'a':{'outcome':'running','tick':7"));
 }
@@ -266,10 +266,10 @@ static void a_standby_asks_for_the_pages_to_reset_a_job(void **state)
     (void)state;
     follow(TERM + 1);
     const request *r = ASK(.mode = IRX_ONCE_RESET, .grace_ms = 500);
-    assert_true(r->is_open && f.needs.resets);
+    assert_true(r->is_open && f.needs.claims_pages);
     pass_time(500);
     assert_true(has_failed(r, IRX_ETIMEOUT, "the job ledger was not written within 500 ms") &&
-                !f.needs.resets);
+                !f.needs.claims_pages);
 }
 
 static void a_leader_reads_only_pages_that_it_owns(void **state)

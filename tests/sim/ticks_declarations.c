@@ -61,12 +61,12 @@ static void a_leader_that_adds_the_job_later_owes_the_standbys_tick(void **state
     (void)state;
     wait_as_standby("{'':{'by':9}}");
     set_page("{'a':{'rule':'r','dueMs':1800003600000,'outcome':'none','by':9},'':{'by':9}}");
-    assert_true(f.needs.resets);
+    assert_true(f.needs.claims_pages);
     f.page_term = 1000;
     advance();
     assert_true(page_has("'dueMs':1800000000000"));
     pass_time(2 * PATIENCE_MS);
-    assert_false(f.needs.seeks_leadership || f.needs.resets);
+    assert_false(f.needs.seeks_leadership || f.needs.claims_pages);
 }
 
 static void an_idle_job_costs_no_request(void **state)
@@ -79,14 +79,75 @@ static void an_idle_job_costs_no_request(void **state)
     assert_true(plan->is_open && f.writes == writes && f.lock_requests == 0);
 }
 
-static void ticks_that_expire_while_a_job_is_removed_are_missed(void **state)
+#define OTHER_JOB(rule)                                                                            \
+    "{'b':{'rule':'" rule "','dueMs':1800000000000,'outcome':'none','by':9},'':{'by':9}}"
+
+static void a_standby_records_the_missed_first_tick_of_a_job_that_its_leader_lacks(void **state)
 {
     (void)state;
+    f.limits.catch_up = 1;
+    wait_as_standby(OTHER_JOB("s"));
+    pass_time(IRX_GRACE_DEFAULT_MS - 1);
+    assert_false(f.needs.claims_pages);
+    pass_time(1);
+    assert_true(f.needs.claims_pages);
+    f.is_unread = true; /* while it claims the page */
+    advance();
+    assert_true(f.needs.claims_pages);
+    f.is_unread = false;
+    f.page_term = 1000;
+    advance();
+    assert_true(page_has("'misses':1,'gaps':[[1800000000000,") && !f.needs.claims_pages);
+    replace_member(); /* the next leader is another instance */
+    lead(10);
+    assert_true(declare(NOW)->is_open && page_has("'misses':1"));
+}
+
+static void so_does_a_leader_whose_store_was_down(void **state)
+{
+    (void)state;
+    f.limits.catch_up = 1;
+    f.page_term = 0;
+    const request *plan = declare(NOW - HOUR_MS);
+    ASK(.tick = NOW, .next = NOW + HOUR_MS, .schedule = "r");
+    pass_time(INT64_C(2) * IRX_GRACE_DEFAULT_MS);
+    lead(TERM);
+    assert_true(page_has("'dueMs':1800003600000") && page_has("'misses':1") && plan->is_open);
+}
+
+static void so_does_a_standby_whose_new_leader_has_recorded_a_later_tick(void **state)
+{
+    (void)state;
+    wait_as_standby(OTHER_JOB("s"));
+    pass_time(IRX_GRACE_DEFAULT_MS);
+    follow(10);
+    set_page("{'a':{'rule':'r','dueMs':1800003600000,'outcome':'none','by':10},'':{'by':10}}");
+    f.page_term = 1000;
+    advance();
+    assert_true(page_has("'by':10,'misses':1"));
+}
+
+static void a_tick_that_may_run_under_a_former_name_is_not_missed(void **state)
+{
+    (void)state;
+    wait_as_standby(OTHER_JOB("r +120000 ms"));
+    pass_time(IRX_GRACE_DEFAULT_MS);
+    assert_false(f.needs.claims_pages);
+    lead(10);
     declare(NOW);
-    ASK(.mode = IRX_ONCE_UNSCHEDULE);
-    pass_time(2 * HOUR_MS + HOUR_MS / 2);
-    assert_true(declare(NOW + 2 * HOUR_MS)->is_open);
-    assert_true(page_has("'misses':2") && was_reported(1, "missed"));
+    assert_true(page_has("'a':") && !page_has("'misses'"));
+}
+
+static void nor_is_one_that_the_leader_ran_while_the_standby_was_cut_off(void **state)
+{
+    (void)state;
+    wait_as_standby("");
+    pass_time(IRX_GRACE_DEFAULT_MS);
+    set_page("{'a':{'rule':'r','dueMs':1800003600000,'outcome':'done','tick':1800000000000,'term':"
+             "9},'':{'by':9}}");
+    assert_false(f.needs.claims_pages);
+    lead(10);
+    assert_false(page_has("'misses'"));
 }
 
 /* Returns what a leader owes that adds the job a moment after its election. */
@@ -160,7 +221,11 @@ int run_declaration_cases(void)
         CASE(a_takeover_waits_half_of_the_grace_for_a_run),
         CASE(a_leader_that_adds_the_job_later_owes_the_standbys_tick),
         CASE(an_idle_job_costs_no_request),
-        CASE(ticks_that_expire_while_a_job_is_removed_are_missed),
+        CASE(a_standby_records_the_missed_first_tick_of_a_job_that_its_leader_lacks),
+        CASE(so_does_a_leader_whose_store_was_down),
+        CASE(so_does_a_standby_whose_new_leader_has_recorded_a_later_tick),
+        CASE(a_tick_that_may_run_under_a_former_name_is_not_missed),
+        CASE(nor_is_one_that_the_leader_ran_while_the_standby_was_cut_off),
         CASE(a_crash_counts_as_a_failover_whenever_the_job_is_added),
         CASE(the_ticks_of_a_downtime_are_missed_for_lack_of_a_leader),
         CASE(waiting_ticks_of_a_replaced_schedule_are_missed),

@@ -4,7 +4,7 @@
 #define TICKS_FIXTURE_H
 
 #include "cmocka_all.h"
-#include "ticks/internal.h"
+#include "ticks/rules/rules.h"
 
 #include <stdio.h>
 #include <string.h>

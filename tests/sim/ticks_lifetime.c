@@ -241,7 +241,7 @@ static void a_standby_writes_once_to_a_page_without_room_for_its_mark(void **sta
     for (int reads = 0; reads < 3; reads++) {
         set_page(page);
         advance();
-        assert_false(page_has("'crashed'") || f.needs.resets);
+        assert_false(page_has("'crashed'") || f.needs.claims_pages);
         assert_int_equal(f.writes, 1);
     }
 }
@@ -251,15 +251,15 @@ static void keep_job_as_standby(void)
     follow(9);
     set_page("{'a':{'rule':'r','outcome':'none','by':8}}");
     ASK(.mode = IRX_ONCE_ANNOUNCE, .schedule = "r");
-    assert_false(f.needs.resets || f.needs.delays_stop);
+    assert_false(f.needs.claims_pages || f.needs.delays_stop);
     f.facts.keeps_jobs = true;
     advance();
-    assert_true(f.needs.resets);
+    assert_true(f.needs.claims_pages);
     f.page_term = 20;
     for (int stopped_siblings = 0; stopped_siblings < 30; stopped_siblings++) {
         set_page("{'a':{'rule':'r','outcome':'none','by':8}}");
         advance();
-        assert_true(page_has("'crashed':8") && !f.needs.resets && f.needs.delays_stop);
+        assert_true(page_has("'crashed':8") && !f.needs.claims_pages && f.needs.delays_stop);
     }
     f.facts.keeps_jobs = false;
     f.facts.is_stopping = true;
@@ -270,7 +270,7 @@ static void a_standby_that_stops_cleanly_takes_its_mark_back(void **state)
     (void)state;
     keep_job_as_standby();
     advance();
-    assert_false(page_has("'crashed'") || f.needs.resets || f.needs.delays_stop);
+    assert_false(page_has("'crashed'") || f.needs.claims_pages || f.needs.delays_stop);
 }
 
 static void a_standby_that_crashes_leaves_its_mark(void **state)
@@ -290,7 +290,7 @@ static void an_outage_delays_the_stop_of_a_standby_only_briefly(void **state)
     advance();
     assert_true(f.needs.delays_stop);
     pass_time(IRX__UNMARK_LIMIT_MS);
-    assert_false(f.needs.resets || f.needs.delays_stop);
+    assert_false(f.needs.claims_pages || f.needs.delays_stop);
 }
 
 static void a_leader_marks_an_overdue_job_once_no_standby_has_taken_over(void **state)

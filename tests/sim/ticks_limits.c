@@ -28,9 +28,11 @@ static void a_tick_fails_when_five_runners_have_died(void **state)
     (void)state;
     for (uint32_t attempt = 1; attempt <= 5; attempt++) {
         assert_true(has_started(ASK(.tick = 1, .retry = true), attempt));
-        f.facts.is_closing = f.facts.is_stopping = attempt % 2; /* an exit, or a kill */
+        f.facts.is_exiting = f.facts.is_stopping = attempt % 2; /* an exit, or a kill */
+        f.facts.is_closing = attempt == 1;                      /* the other exits drain first */
+        f.facts.leads = attempt % 2 == 0 || attempt == 1;
         advance();
-        f.facts.is_closing = f.facts.is_stopping = false;
+        f.facts.is_exiting = f.facts.is_closing = f.facts.is_stopping = false;
         fail_over();
     }
     assert_true(is_declined(ASK(.tick = 1, .retry = true)));
@@ -350,7 +352,7 @@ static void an_abort_reaches_a_runner_that_no_longer_leads(void **state)
     const request *r = ASK_AS(SKIP, .tick = 1);
     follow(TERM + 1);
     set_page("{'a':{'outcome':'interrupted','tick':1,'term':5,'attempt':1,'abort':7}}");
-    assert_true(abort_of(r) == IRX_ABORT_ABANDONED && !f.lock_cookie && f.needs.resets);
+    assert_true(abort_of(r) == IRX_ABORT_ABANDONED && !f.lock_cookie && f.needs.claims_pages);
 }
 
 int run_limit_cases(void)

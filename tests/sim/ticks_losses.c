@@ -47,7 +47,7 @@ static void no_tick_is_repeated_or_lost(void **state)
             CHECK(w.tallies[job][1].starts == 1 && w.tallies[job][2].starts == 1, job, 2);
         }
         for (int i = 0; i < MEMBERS; i++) {
-            CHECK(!w.members[i].needs.resets, i, 0);
+            CHECK(!w.members[i].needs.claims_pages, i, 0);
         }
     }
 }

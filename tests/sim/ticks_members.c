@@ -32,6 +32,7 @@ static irx__tick_facts facts_of(const member *m)
         .patience_ms = w.patience_ms,
         .may_take_over = (w.faults & TAKE_OVER) && !holds && w.leader >= 0,
         .has_elder = (w.faults & TAKE_OVER) && holds && has_elder(m),
+        .has_other_work = holds && w.now_ms < w.works_until_ms,
         .declares = w.faults & PLANNED,
         .leader_declares = w.faults & PLANNED,
         .drain_limit_ms = HEARTBEAT_MS,
@@ -183,8 +184,7 @@ static void ask_for_tick(member *m, int job, int64_t tick, irx_once_mode mode)
     irx_overlap overlap = IRX_OVERLAP_ALLOW;
     if ((w.faults & LONG) && job == WAITS) {
         overlap = w.faults & NO_LOCKS ? IRX_OVERLAP_PREFER_WAIT : IRX_OVERLAP_WAIT;
-        /* The grace period counts during a drain, which has no limit here. */
-        once.grace_ms = w.faults & HANDOVER ? 0 : SHORT_GRACE_MS;
+        once.grace_ms = SHORT_GRACE_MS;
     } else if ((w.faults & LONG) && job != RETRIES) {
         overlap = w.faults & NO_LOCKS ? IRX_OVERLAP_PREFER_SKIP : IRX_OVERLAP_SKIP;
     }
@@ -300,7 +300,8 @@ void restart(member *m)
 static bool has_changed(const irx__tick_facts *a, const irx__tick_facts *b)
 {
     return a->leads != b->leads || a->holds != b->holds || a->leader_term != b->leader_term ||
-           a->is_stopping != b->is_stopping || a->leader_is_silent != b->leader_is_silent;
+           a->has_other_work != b->has_other_work || a->is_stopping != b->is_stopping ||
+           a->leader_is_silent != b->leader_is_silent;
 }
 
 /* The ledger is advanced only when something has happened, or when it has asked to be. */
@@ -321,5 +322,5 @@ void step(member *m)
         m->facts = facts;
         m->needs = irx__ticks_advance(m->ticks, &facts);
     }
-    tend_pages(m, facts.leads || (facts.holds && m->needs.is_busy) || m->needs.resets);
+    tend_pages(m, facts.leads || (facts.holds && m->needs.is_busy) || m->needs.claims_pages);
 }

@@ -16,7 +16,7 @@ static void a_leader_restores_ticks_pauses_and_successes(void **state)
     ASK(.mode = IRX_ONCE_PAUSE);
     show_after_break("");
     assert_true(page_has("'paused'") && page_has("'failed','tick':2") && page_has("'ok':1"));
-    assert_true(was_reported(1, "the store has lost data") && !f.needs.resets);
+    assert_true(was_reported(1, "the store has lost data") && !f.needs.claims_pages);
 }
 
 static void a_standby_completes_the_ledger_of_a_leader_without_a_memory(void **state)
@@ -28,11 +28,11 @@ static void a_standby_completes_the_ledger_of_a_leader_without_a_memory(void **s
     show_after_break(
         "{'a':{'outcome':'running','tick':2,'term':9},'b':{'outcome':'done','tick':7}}");
     pass_time(200);
-    assert_true(f.needs.resets);
+    assert_true(f.needs.claims_pages);
     f.page_term = 1;
     advance();
     assert_true(page_has("'paused'") && page_has("'running','tick':2") && page_has("'ok':1"));
-    assert_true(page_has("'tick':7") && !f.needs.resets);
+    assert_true(page_has("'tick':7") && !f.needs.claims_pages);
 }
 
 static void ignore_release(void *owner, size_t page)
@@ -55,12 +55,12 @@ static void check_backoff(void)
 {
     f.delays_writes = true;
     lose_page(1);
-    assert_true(f.needs.resets);
+    assert_true(f.needs.claims_pages);
     lose_page(3);
     pass_time(49);
-    assert_false(f.needs.resets);
+    assert_false(f.needs.claims_pages);
     pass_time(101);
-    assert_true(f.needs.resets);
+    assert_true(f.needs.claims_pages);
     f.delays_writes = false;
     f.page_term = 5;
     advance();
@@ -74,11 +74,11 @@ static void a_standby_that_keeps_losing_the_page_lets_its_rival_write(void **sta
     show_after_break("");
     pass_time(200);
     check_backoff();
-    assert_true(page_has("'done','tick':1") && !f.needs.resets);
+    assert_true(page_has("'done','tick':1") && !f.needs.claims_pages);
     follow(0);
     ASK(.mode = IRX_ONCE_PAUSE);
     check_backoff();
-    assert_true(page_has("'paused'") && !f.needs.resets);
+    assert_true(page_has("'paused'") && !f.needs.claims_pages);
 }
 
 static void a_resumption_is_not_undone(void **state)

@@ -288,13 +288,13 @@ static void the_command_records_its_own_skip_beside_a_live_leader(void **state)
     follow(9);
     set_page("{'a':{'outcome':'running','tick':1,'term':9}}");
     const request *r = ASK_AS(SKIP, .tick = 2);
-    assert_false(f.needs.resets);
+    assert_false(f.needs.claims_pages);
     f.facts.leader_lives = true;
     advance();
-    assert_true(r->is_open && f.needs.resets);
+    assert_true(r->is_open && f.needs.claims_pages);
     f.page_term = 1;
     advance();
-    assert_true(is_declined(r) && !f.needs.resets && f.reports == 0);
+    assert_true(is_declined(r) && !f.needs.claims_pages && f.reports == 0);
     assert_true(page_has("'outcome':'running','tick':1,'term':9,'skipped':2"));
 }
 
@@ -355,6 +355,23 @@ static void a_skipped_tick_is_ahead_by_the_same_five_minutes_as_a_started_one(vo
     assert_true(has_started(ASK(.job = "b", .tick = NOW + 300000), 1));
 }
 
+static void with_retry_the_lock_is_kept_until_the_end_is_stored(void **state)
+{
+    (void)state;
+    set_lock(IRX__LOCK_HELD);
+    const request *r = ASK(.tick = 1, .retry = true);
+    assert_true(has_started(r, 1));
+    follow(TERM + 1);
+    assert_int_equal(complete_request(r), 0);
+    assert_true(page_has("'running'") && f.lock_cookie && f.needs.claims_pages);
+    f.delays_writes = true;
+    f.page_term = 100;
+    advance();
+    assert_true(f.pages[0].is_writing && f.lock_cookie);
+    answer_write(IRX__WRITE_CONFIRMED);
+    assert_true(page_has("'done'") && !f.lock_cookie);
+}
+
 int run_overlap_cases(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -388,6 +405,7 @@ int run_overlap_cases(void)
         CASE(a_tick_that_is_caught_up_waits_like_any_other),
         CASE(without_a_leader_no_tick_waits_without_limit),
         CASE(a_skipped_tick_is_ahead_by_the_same_five_minutes_as_a_started_one),
+        CASE(with_retry_the_lock_is_kept_until_the_end_is_stored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -185,17 +185,17 @@ static bool ask_for_owed(void)
 
 static bool finish_earliest_run(void)
 {
-    const irx__call *call = irx__job_get(f.ticks, "a")->calls.first;
-    while (call && call->state != IRX__CALL_RUNNING) {
-        call = call->next;
+    const irx__run *run = irx__first_run(irx__job_get(f.ticks, "a"));
+    while (run && run->state != IRX__RUN_RUNNING) {
+        run = irx__next_run(run);
     }
-    if (!call) {
+    if (!run) {
         return false;
     }
     const size_t length = strlen(s.runs);
     snprintf(s.runs + length, sizeof s.runs - length, "%s%" PRId64, length ? " " : "",
-             call->once.tick / PERIOD);
-    assert_int_equal(complete_request(call->cookie), 0);
+             run->due.tick / PERIOD);
+    assert_int_equal(complete_request(run->call.cookie), 0);
     return true;
 }
 

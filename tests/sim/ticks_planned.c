@@ -12,8 +12,12 @@ enum {
 static call *ask_as(member *m, int job, irx_once_mode mode, int64_t tick)
 {
     const int64_t next = tick + (tick < tick_of(TICKS - 1) ? PERIOD_MS : DAY_MS);
-    const irx_once once = {
-        .mode = mode, .tick = tick, .next = next, .schedule = "r", .retry = true};
+    const irx_once once = {.mode = mode,
+                           .tick = tick,
+                           .next = next,
+                           .schedule = "r",
+                           .retry = true,
+                           .grace_ms = w.grace_ms};
     return ask_with(m, job, once, IRX_OVERLAP_WAIT);
 }
 
@@ -91,6 +95,30 @@ static void deploy_either_way(void)
     (draw(2) ? deploy_in_turn : deploy_at_once)();
 }
 
+/* The others stand by, or are replaced before or after the end of the drain. */
+static void drain_beyond_grace(void)
+{
+    if (w.leader < 0 || w.works_until_ms > 0) {
+        return;
+    }
+    member *leader = &w.members[w.leader];
+    leader->stops = leader->drains = true;
+    w.drains_until_ms = INT64_MAX;
+    w.works_until_ms = w.now_ms + 2 * w.grace_ms;
+    run_for(w.grace_ms + draw(w.grace_ms));
+    for (member *m = w.members; m < w.members + MEMBERS; m++) {
+        if (m != leader && draw(4) > 0) {
+            restart(m);
+            m->asleep_until_ms = draw(2) ? 0 : w.works_until_ms + draw(300);
+        }
+    }
+    while (leader->holds_until_ms > w.now_ms) {
+        run_for(STEP_MS);
+    }
+    restart(leader);
+    leader->stops = false;
+}
+
 static void block_applications(void)
 {
     w.members[draw(MEMBERS)].schedules_from_ms = w.now_ms + 3 * w.patience_ms;
@@ -108,7 +136,7 @@ static void check_ticks(void)
     CHECK(w.takeovers == 0, 0, 0);
 }
 
-static void explore(unsigned faults, void (*event)(void))
+static void explore(unsigned faults, int64_t grace_ms, void (*event)(void))
 {
     for (uint64_t seed = first_seed(); seed <= last_seed(seed_count(4)); seed++) {
         begin_world(seed, PLANNED | TAKE_OVER);
@@ -117,6 +145,7 @@ static void explore(unsigned faults, void (*event)(void))
                 (irx_once_request){.attempts = ATTEMPTS, .retry_delay_ms = 100, .catch_up = 1};
         }
         w.defects[0] = THROWS;
+        w.grace_ms = grace_ms;
         run_for(3 * (int64_t)PERIOD_MS); /* nothing is owed before a job's first record */
         w.faults |= faults;
         while (w.now_ms < FAULTS_END_MS) {
@@ -131,19 +160,25 @@ static void explore(unsigned faults, void (*event)(void))
 static void deploys_lose_no_tick(void **state)
 {
     (void)state;
-    explore(0, deploy_either_way);
+    explore(0, 0, deploy_either_way);
 }
 
 static void deploys_amid_crashes_freezes_and_outages_lose_no_tick(void **state)
 {
     (void)state;
-    explore(FAULTS | HANDOVER | LINGER, deploy_either_way);
+    explore(FAULTS | HANDOVER | LINGER, 0, deploy_either_way);
 }
 
 static void blocked_applications_lose_no_tick_and_cause_no_takeover(void **state)
 {
     (void)state;
-    explore(HANDOVER | REFUSE, block_applications);
+    explore(HANDOVER | REFUSE, 0, block_applications);
+}
+
+static void a_drain_that_outlasts_the_grace_loses_no_tick(void **state)
+{
+    (void)state;
+    explore(0, 3 * (int64_t)SHORT_GRACE_MS / 2, drain_beyond_grace);
 }
 
 int run_planned_worlds(void)
@@ -151,6 +186,7 @@ int run_planned_worlds(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(deploys_lose_no_tick, end_world),
         cmocka_unit_test_teardown(deploys_amid_crashes_freezes_and_outages_lose_no_tick, end_world),
+        cmocka_unit_test_teardown(a_drain_that_outlasts_the_grace_loses_no_tick, end_world),
         cmocka_unit_test_teardown(blocked_applications_lose_no_tick_and_cause_no_takeover,
                                   end_world),
     };

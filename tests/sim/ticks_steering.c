@@ -133,10 +133,10 @@ static void a_standby_asks_for_the_pages_to_pause_or_resume(void **state)
     pass_time(100);
     follow(TERM + 1);
     const request *resume = RESUME(), *pause = PAUSE(0);
-    assert_true(resume->is_open && pause->is_open && f.needs.resets);
+    assert_true(resume->is_open && pause->is_open && f.needs.claims_pages);
     f.page_term = 1000;
     advance();
-    assert_true(is_declined(resume) && is_declined(pause) && !f.needs.resets);
+    assert_true(is_declined(resume) && is_declined(pause) && !f.needs.claims_pages);
     assert_true(page_has("'paused':1800000000600,'outcome'"));
 }
 

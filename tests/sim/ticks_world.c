@@ -129,6 +129,11 @@ static bool resigns(const member *leader)
     return leader->needs.has_abandoned && !irx__ticks_has_run(leader->ticks, leader->term);
 }
 
+static bool is_busy(const member *leader)
+{
+    return leader->needs.is_busy || w.now_ms < w.works_until_ms;
+}
+
 static void disturb(void)
 {
     const int who = w.successor >= 0 ? w.successor : (int)draw(MEMBERS), asker = who_asks();
@@ -144,7 +149,7 @@ static void disturb(void)
             elect(who);
         }
         w.successor = -1;
-    } else if (leader->drains && (!leader->needs.is_busy || w.now_ms >= w.drains_until_ms)) {
+    } else if (leader->drains && (!is_busy(leader) || w.now_ms >= w.drains_until_ms)) {
         depose(0);
     } else if (!leader->drains && asker >= 0) {
         w.successor = asker;

@@ -167,6 +167,8 @@ typedef struct world {
     int flight_count; /* those beyond it are unused */
     int successor;    /* whom the leader yields to; -1: anybody */
     int64_t drains_until_ms;
+    int64_t works_until_ms; /* the leader has other work than jobs */
+    int64_t grace_ms;       /* with PLANNED; 0: the default */
     int takeovers;
     int overlaps;
     int lock_warnings;

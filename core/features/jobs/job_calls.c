@@ -141,7 +141,7 @@ static int end_run(irx_election *e, uint64_t ticket, irx_job_outcome outcome, bo
     if (code) {
         return code;
     }
-    if (outcome < IRX_JOB_DONE || outcome > IRX_JOB_INTERRUPTED) {
+    if (outcome == IRX_JOB_RUNNING || (unsigned)outcome > IRX_JOB_INTERRUPTED) {
         return IRX_ECONFIG;
     }
     irx__jobs *jobs = irx__feature_state(e, IRX__FEATURE_JOBS);
@@ -189,6 +189,21 @@ int64_t irx_election_once_last_success(irx_election *e, uint64_t ticket)
     const int64_t tick = irx__ticks_last_success(jobs->ticks, ticket);
     pthread_mutex_unlock(&jobs->lock);
     return tick;
+}
+
+int64_t irx_election_grace_extension_ms(irx_election *e, int64_t grace_ms)
+{
+    const int64_t waited_ms = e ? irx__waits_length_ms(e, grace_ms) : 0;
+    irx__jobs *jobs = irx__enter(e) == 0 ? irx__feature_state(e, IRX__FEATURE_JOBS) : NULL;
+    if (!jobs) {
+        return waited_ms;
+    }
+    const int64_t within_ms = (grace_ms < IRX_TICK_MAX ? grace_ms : IRX_TICK_MAX) + waited_ms;
+    pthread_mutex_lock(&jobs->lock);
+    const int64_t drained_ms =
+        irx__ticks_drained_ms(jobs->ticks, irx__clock_wall_ns() / 1000000, within_ms);
+    pthread_mutex_unlock(&jobs->lock);
+    return waited_ms + drained_ms;
 }
 
 bool irx_election_once_owed(irx_election *e, uint64_t ticket, irx_owed *owed)
@@ -283,4 +298,16 @@ uint64_t irx__jobs_each(irx_election *e, irx__tick_visit *visit, void *argument)
     const uint64_t missed = irx__ticks_missed(jobs->ticks);
     pthread_mutex_unlock(&jobs->lock);
     return missed;
+}
+
+bool irx__jobs_standby_has(irx_election *e, const char *job)
+{
+    irx__jobs *jobs = irx__feature_state(e, IRX__FEATURE_JOBS);
+    if (!jobs) {
+        return false;
+    }
+    pthread_mutex_lock(&jobs->lock);
+    const bool is_listed = !jobs->is_outdated && irx__ticks_is_listed(jobs->ticks, job);
+    pthread_mutex_unlock(&jobs->lock);
+    return is_listed;
 }

@@ -18,7 +18,7 @@
 void irx__job_order_announce(irx_election *e, const irx_once *once)
 {
     irx__written written = {0};
-    FILE *to = e->settings.meta[0] ? NULL : irx__written_begin(&written);
+    FILE *to = e->was_given_meta ? NULL : irx__written_begin(&written);
     if (!to) {
         return;
     }

@@ -1,4 +1,4 @@
-/* Lets members that ask for a single tick find each other in the member table, for ticks/order.c. */
+/* Lets members that ask for a single tick find each other in the member table, for ticks/rules/order.c. */
 #ifndef IRX_JOB_ORDER_H
 #define IRX_JOB_ORDER_H
 

@@ -1,5 +1,5 @@
 /* A row is {"term":…,"conflict":"…","jobs":[digests],"partial":true}, and counts only under the leader of
- * its term. Release 0.4 reads the first two fields. ticks/unscheduled.c interprets the lists. */
+ * its term. Release 0.4 reads the first two fields. ticks/rules/unscheduled.c interprets the lists. */
 #include "features/jobs/job_rows.h"
 
 #include "base/json.h"
@@ -106,7 +106,7 @@ static int64_t deploy_ends_ms(const irx__jobs *jobs)
 /* Earlier releases drop the mark with each write. Writing it would interrupt the report of a conflict. */
 bool irx__job_rows_keep_jobs(const irx__jobs *jobs, const irx__tick_facts *facts)
 {
-    return jobs->rows.own.count > 0 && jobs->rows.term == facts->leader_term &&
+    return jobs->rows.has_recorded && jobs->rows.term == facts->leader_term &&
            facts->may_take_over && (facts->leader_declares || facts->leader_is_silent) &&
            !jobs->takeover.conflict.code && facts->now_ms >= deploy_ends_ms(jobs);
 }
@@ -126,8 +126,10 @@ void irx__job_rows_advance(irx__jobs *jobs, const irx__tick_facts *facts, irx__t
         rows->list_at_ms = facts->now_ms + LIST_EVERY_MS;
         rows->own = (irx__job_set){0};
         irx__ticks_list_unmarked(jobs->ticks, &rows->own);
+        rows->has_recorded = rows->own.count > 0;
+        irx__ticks_list_unrecorded(jobs->ticks, &rows->own);
     }
-    if (rows->own.count > 0 && !facts->keeps_jobs && is_due(deploy_ends_ms(jobs), facts, needs) &&
+    if (rows->has_recorded && !facts->keeps_jobs && is_due(deploy_ends_ms(jobs), facts, needs) &&
         irx__job_rows_keep_jobs(jobs, facts)) {
         needs->wake_ms = facts->now_ms;
     }
@@ -140,5 +142,7 @@ void irx__job_rows_advance(irx__jobs *jobs, const irx__tick_facts *facts, irx__t
         listed.is_partial = false;
         read_lists(&pages->elections[0]->seat, rows->term, &listed);
     }
-    irx__ticks_note_listed(jobs->ticks, &listed);
+    if (irx__ticks_note_listed(jobs->ticks, &listed)) {
+        needs->wake_ms = facts->now_ms;
+    }
 }

@@ -10,6 +10,7 @@ typedef struct irx__job_rows {
     int64_t since_ms;   /* when that leadership began */
     int64_t list_at_ms; /* `own` stays as it is until then */
     irx__job_set own;
+    bool has_recorded; /* some of them have a record */
 } irx__job_rows;
 
 /* Sets this member's row, and tells the ledger what the others list. May lower needs->wake_ms. */

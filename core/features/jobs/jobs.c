@@ -1,6 +1,6 @@
 /* Drives the tick ledger of one election. Requests come from job_calls.c, under the ledger's lock; the
  * loop thread tells the ledger how things stand and carries out what it asks for. The rules are in
- * ticks/rules.c. */
+ * ticks/rules/starts.c. */
 #include "features/jobs/jobs.h"
 
 #include "base/error.h"
@@ -191,6 +191,7 @@ static irx__tick_facts facts_of(irx__jobs *jobs)
     irx__tick_facts facts = irx__jobs_leadership(e);
     pthread_mutex_lock(&e->lock);
     facts.is_closing = e->close_asked;
+    facts.is_exiting = e->close_asked || e->exits_unstopped;
     facts.is_stopping = e->close_asked || !e->wanted || (!e->active && e->pending == 0);
     pthread_mutex_unlock(&e->lock);
     const bool is_led =
@@ -211,7 +212,9 @@ static irx__tick_facts facts_of(irx__jobs *jobs)
     for (size_t i = 0; facts.leads && i < e->roster.count && !facts.has_old_member; i++) {
         facts.has_old_member = !irx__session_is_marked(e->roster.members[i].session);
     }
-    facts.waited_ms = irx_election_grace_extension_ms(e, INT64_MAX);
+    facts.is_alone = e->roster.count == 1 && e->roster.omitted == 0;
+    facts.has_other_work = atomic_load(&e->work) > (uint32_t)jobs->works;
+    facts.waited_ms = irx__waits_length_ms(e, INT64_MAX);
     facts.waited_until_ms = atomic_load(&e->waits.until_ns) / 1000000;
     facts.asks_once = atomic_load(&jobs->asks_once);
     irx__job_takeover_facts(e, &facts);
@@ -236,7 +239,7 @@ static irx__tick_facts facts_of(irx__jobs *jobs)
 /* A draining leader gives its pages up before its leadership, so that its successor finds them free. */
 static irx__page_role role_for(const irx__tick_facts *facts, const irx__tick_needs *needs)
 {
-    if (facts->leads || (facts->holds && needs->is_busy) || needs->resets) {
+    if (facts->leads || (facts->holds && needs->is_busy) || needs->claims_pages) {
         return IRX__PAGE_OWN;
     }
     return facts->is_stopping ? IRX__PAGE_IDLE : IRX__PAGE_WATCH;
@@ -304,6 +307,7 @@ static void notice(void *state, irx__notice what, const void *data)
     }
 }
 
+/* If this member is elected and finds the lock unchanged, the takeover delay counts from this reading. */
 static void read_lock(void *owner, const char *job)
 {
     irx__locks_read_for_job(((irx__jobs *)owner)->owner, job);
@@ -361,7 +365,7 @@ static void advance(void *state)
         irx__loop_poke(e->loop, e);
     }
     pass_reports_on(jobs, facts.is_stopping && !facts.holds);
-    const bool asks = needs.resets && !facts.holds;
+    const bool asks = needs.claims_pages && !facts.holds;
     if (asks && facts.now_ms >= jobs->ask_at_ms) {
         jobs->ask_at_ms = facts.now_ms + AGAIN_MS;
         irx__pages_ask(&jobs->pages);

@@ -173,7 +173,7 @@ static void judge_gap(const job *j)
         [IRX__GAP_NO_LEADER] = "there was no leader",
         [IRX__GAP_STORE] = "the store failed",
         [IRX__GAP_RUNNING] = "an earlier run had not finished",
-        [IRX__GAP_NOT_ASKED] = "the leader did not request it",
+        [IRX__GAP_NOT_ASKED] = "the leader lacked the job, or was blocked",
     };
     const irx__gap *gap = j->record->misses.gaps;
     if (gap->count > 0 && j->record->tick < gap->end - 1 &&
@@ -201,6 +201,10 @@ static void judge_lateness(const job *j)
     } else if (j->record->is_unscheduled) {
         remedy = IRX__GUARDED_REMEDY(place, "jobs", "--reset", j->name);
         advice = "no instance schedules it. " START_OR_RESET;
+    } else if (j->record->awaits_drain && !is_running(j->record)) {
+        remedy = IRX__REMEDY(place, "jobs");
+        advice = "the leader is draining, so it waits for the next leader. The command shows any "
+                 "job that is still running";
     } else if (is_running(j->record) || j->record->is_blocked || j->record->attempts.again_ms > 0) {
         remedy = IRX__GUARDED_REMEDY(place, "jobs", "--abort", j->name);
         advice = "an earlier run has not finished. The command aborts that run, " ABORT_EFFECT;

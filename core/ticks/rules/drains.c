@@ -1,0 +1,56 @@
+/* A draining leader starts no tick, so its drain must cost no tick its grace period. Only that leader knows of
+ * the drain, and notes it on the first page for the standbys and for members that start later. The note must
+ * never prolong a drain, or delay a quick handover. */
+#include "interrex_engine.h"
+#include "ticks/rules/rules.h"
+
+enum { NOTED_AFTER_MS = 250, RENEW_MS = 1000 };
+
+irx__drain_verdict irx__drain_judge(irx__ticks *ticks)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    irx__drain_verdict verdict = {0};
+    if (!facts->holds || facts->leads) {
+        return verdict;
+    }
+    if (ticks->drain.term != facts->token.term) {
+        ticks->drain.term = facts->token.term;
+        ticks->drain.began_ms = facts->now_ms;
+        ticks->drain.notes_at_ms = facts->now_ms + NOTED_AFTER_MS;
+    }
+    const bool goes_on = ticks->busy > 0 || (facts->has_other_work && IRX__RULE(TICK_DRAIN_WORK));
+    if (!ticks->schedules || !goes_on || facts->is_closing || IRX__LEFT_OUT(TICK_DRAIN_NOTED)) {
+        return verdict;
+    }
+    /* The page cannot time the renewals, because a full one drops the note. */
+    if (facts->now_ms >= ticks->drain.notes_at_ms && irx__page_is_writable(ticks, ticks->pages)) {
+        ticks->drain.notes_at_ms = facts->now_ms + RENEW_MS;
+        verdict.note = (irx__drain_note){
+            facts->token.term, irx__wall_time(facts, ticks->drain.began_ms), facts->wall_ms};
+    }
+    irx__ticks_await(ticks, ticks->drain.notes_at_ms);
+    verdict.needs_page = facts->now_ms >= ticks->drain.began_ms + NOTED_AFTER_MS;
+    return verdict;
+}
+
+/* A drain ends only with its leadership, so this needs no clock. */
+bool irx__drain_is_on(const irx__ticks *ticks)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    return facts->holds
+               ? !facts->leads
+               : facts->leader_term > 0 && ticks->pages[0].drain.term == facts->leader_term;
+}
+
+int64_t irx__ticks_drained_ms(const irx__ticks *ticks, int64_t wall_ms, int64_t within_ms)
+{
+    const irx__drain_note *note = &ticks->pages[0].drain;
+    const bool goes_on = note->term == ticks->facts.leader_term;
+    const int64_t until_ms = goes_on || wall_ms < note->until_ms ? wall_ms : note->until_ms;
+    const int64_t ms = until_ms - note->from_ms;
+    if (note->term == 0 || ms < 0 || wall_ms - until_ms > within_ms ||
+        IRX__LEFT_OUT(TICK_DRAIN_OWED)) {
+        return 0;
+    }
+    return ms < IRX_DRAIN_LIMIT_MOST_MS ? ms : IRX_DRAIN_LIMIT_MOST_MS;
+}

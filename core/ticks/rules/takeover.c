@@ -1,0 +1,262 @@
+/* Brings leadership to a member that can run a due job. A leader marks the records of the jobs that it
+ * schedules with its term. A standby whose tick goes unanswered, and unmarked, asks for the leadership,
+ * unless the leader has jobs that the standby lacks: leadership would then move back and forth. */
+#include "base/error.h"
+#include "ticks/rules/rules.h"
+
+#include <string.h>
+
+enum {
+    RECENT_MS = 600000, /* for how long a job without a schedule is assumed to come again */
+    SAME_MOMENT_MS = 500,
+    REPLACED_MS = 2000, /* how soon a call must follow a cancelled one to stand for it */
+    NAMES_SHOWN = 2,
+    NAME_BYTES = 28
+};
+
+/* ---- one tick -------------------------------------------------------------------------------- */
+
+/* A brief record has no room for a term. */
+static bool is_unmarked(const irx__ticks *ticks, const irx__job *job)
+{
+    return !job->page ||
+           (!job->record.is_brief && !irx__scheduled_by(&job->record, ticks->facts.leader_term));
+}
+
+/* A leader that has recorded an earlier tick since will reach this one too. Its `next` does not show
+ * that, because an interval's tick may be due at any time within the interval. */
+static bool leader_catches_up(const irx__run *run, const irx__tick_record *record)
+{
+    return irx__tick_last(record) != run->leader.lacking_tick &&
+           (record->term == run->leader.lacking_term || record->skipped > record->tick) &&
+           IRX__RULE(TICK_CATCHING_UP);
+}
+
+/* The leader has added the job since, with a schedule that begins after this tick. */
+static bool is_left_behind(const irx__ticks *ticks, const irx__run *run)
+{
+    const irx__tick_record *record = &run->call.job->record;
+    const bool rewinds = run->call.job->plan.schedule && ticks->facts.leader_declares;
+    return !rewinds && run->state == IRX__RUN_WAITING && run->leader.lacking_term > 0 &&
+           run->leader.lacking_term == ticks->facts.leader_term && run->due.tick > record->tick &&
+           run->due.tick + run->due.window < record->next && !leader_catches_up(run, record) &&
+           irx__tick_same_schedule(&run->due, record);
+}
+
+static bool has_tick_left_behind(const irx__ticks *ticks, const irx__job *job)
+{
+    const irx__run *run = irx__first_run(job);
+    while (run && !is_left_behind(ticks, run)) {
+        run = irx__next_run(run);
+    }
+    return run;
+}
+
+/* A leader with many new jobs adds one page after another, and each takes several round trips. While
+ * the ledger grows, a job without a record may only be waiting for its page. */
+static int64_t patient_until(const irx__ticks *ticks, const irx__run *run)
+{
+    const int64_t grows_until_ms = ticks->grown_ms + ticks->facts.patience_ms;
+    return !run->call.job->page && grows_until_ms > run->leader.patient_until_ms &&
+                   IRX__RULE(TICK_GROWING)
+               ? grows_until_ms
+               : run->leader.patient_until_ms;
+}
+
+void irx__takeover_note_end(const irx__run *run, int64_t now_ms)
+{
+    if (run->state == IRX__RUN_WAITING && run->leader.lacking_term > 0) {
+        run->call.job->cancelled.lacking_term = run->leader.lacking_term;
+        run->call.job->cancelled.patient_until_ms = run->leader.patient_until_ms;
+        run->call.job->cancelled.at_ms = now_ms;
+    }
+}
+
+/* A scheduler that coalesces replaces its waiting tick at each run time. If the wait began anew each
+ * time, a standby would never take over for a job whose period is shorter than its patience. */
+static int64_t wait_ends(const irx__job *job, const irx__tick_facts *facts)
+{
+    const bool replaces =
+        job->cancelled.lacking_term > 0 && job->cancelled.lacking_term == facts->leader_term &&
+        facts->now_ms < job->cancelled.at_ms + REPLACED_MS && IRX__RULE(TICK_COALESCED);
+    return replaces ? job->cancelled.patient_until_ms : facts->now_ms + facts->patience_ms;
+}
+
+/* A steady leader outlasts an outage that is longer than the patience, and must not be replaced for it. */
+void irx__takeover_note_leader(irx__run *run, const irx__tick_facts *facts)
+{
+    if (run->leader.term != facts->leader_term) {
+        run->leader.term = facts->leader_term;
+        run->leader.since_ms = facts->now_ms;
+        run->leader.patient_until_ms = wait_ends(run->call.job, facts);
+    } else if ((facts->leader_is_unheard || run->leader.was_unheard) &&
+               facts->now_ms < run->leader.since_ms + facts->unheard_limit_ms &&
+               IRX__RULE(TICK_UNHEARD)) {
+        run->leader.patient_until_ms = facts->now_ms + facts->patience_ms;
+    }
+    run->leader.was_unheard = facts->leader_is_unheard;
+}
+
+void irx__takeover_wait(irx__ticks *ticks, irx__run *run)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    irx__job *job = run->call.job;
+    if (!facts->may_take_over || !irx__run_is_due(run) ||
+        !(is_unmarked(ticks, job) || is_left_behind(ticks, run))) {
+        return;
+    }
+    run->leader.lacking_term = facts->leader_term;
+    run->leader.lacking_tick = irx__tick_last(&job->record);
+    /* The oldest standby goes first. A younger one might hold its ticks back for it in turn. */
+    const int64_t asks_ms =
+        patient_until(ticks, run) + (facts->has_elder ? facts->patience_ms / 8 : 0);
+    if (irx__ticks_await(ticks, asks_ms)) {
+        return;
+    }
+    ticks->has_stranded = true;
+    job->stranded_term = facts->leader_term;
+    job->stranded_until_ms = job->is_declared ? INT64_MAX : facts->now_ms + RECENT_MS;
+}
+
+/* ---- all jobs -------------------------------------------------------------------------------- */
+
+/* Only on evidence, because a job without a schedule is unknown here until its first tick. */
+static bool is_lacking_here(const irx__ticks *ticks, const irx__job *job)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    const irx__tick_record *record = &job->record;
+    if (job->is_scheduled || !job->page || !irx__scheduled_by(record, facts->leader_term)) {
+        return false;
+    }
+    if ((record->schedule && ticks->declares) ||
+        (record->outcome == IRX_JOB_RUNNING && record->term == facts->leader_term)) {
+        return true;
+    }
+    const int64_t gap_ms = record->previous >= 0 ? record->tick - record->previous : 0;
+    const int64_t age_ms = facts->wall_ms - record->at_ms;
+    const bool comes_again =
+        record->next > facts->wall_ms || age_ms < RECENT_MS || age_ms / 2 < gap_ms;
+    return record->tick != IRX__NO_TICK && comes_again &&
+           record->at_ms >= ticks->schedules_since_ms - SAME_MOMENT_MS;
+}
+
+typedef struct names {
+    size_t count;
+    char text[NAMES_SHOWN * (NAME_BYTES + 8) + 32];
+} names;
+
+static void add_name(names *list, const char *name)
+{
+    const size_t at = strlen(list->text);
+    int length = (int)strnlen(name, NAME_BYTES);
+    while (((unsigned char)name[length] & 0xc0) == 0x80) {
+        length--;
+    }
+    if (list->count++ < NAMES_SHOWN) {
+        snprintf(list->text + at, sizeof list->text - at, "%s\"%.*s%s\"", at > 0 ? ", " : "",
+                 length, name, name[length] ? "..." : "");
+    }
+}
+
+static const char *text_of(names *list)
+{
+    const size_t at = strlen(list->text);
+    if (list->count > NAMES_SHOWN) {
+        snprintf(list->text + at, sizeof list->text - at, " and %zu more",
+                 list->count - NAMES_SHOWN);
+    }
+    return list->text;
+}
+
+typedef struct survey {
+    names stranded;
+    names lacking;
+    bool is_waiting;
+    bool is_urgent;
+    bool has_run; /* the leader is running a job */
+} survey;
+
+/* A handover aborts the leader's long runs, and it may only be a little late in adding this job, or early in
+ * removing it. So a scheduler's tick spends up to half of its grace period waiting for them. */
+static bool is_urgent(irx__ticks *ticks, const irx__job *job)
+{
+    for (const irx__run *run = irx__first_run(job); run; run = irx__next_run(run)) {
+        if (run->state == IRX__RUN_WAITING && irx__run_is_due(run)) {
+            const int64_t grace_ms = run->call.grace_ms;
+            const int64_t spared_ms =
+                (grace_ms < IRX_GRACE_DEFAULT_MS ? grace_ms : IRX_GRACE_DEFAULT_MS) / 2;
+            const int64_t at_ms =
+                run->leader.patient_until_ms - ticks->facts.patience_ms + spared_ms;
+            const int64_t latest_ms = run->call.deadline_ms - spared_ms;
+            const int64_t until_ms = at_ms < latest_ms ? at_ms : latest_ms;
+            if (!job->is_declared || ticks->facts.now_ms >= until_ms ||
+                IRX__LEFT_OUT(TICK_SPARES_RUN)) {
+                return true;
+            }
+            irx__ticks_wake_by(ticks, until_ms);
+        }
+    }
+    return false;
+}
+
+static bool is_running_under(const irx__tick_record *record, uint64_t term)
+{
+    return ((record->outcome == IRX_JOB_RUNNING || record->open != IRX__NO_TICK) &&
+            record->term == term) ||
+           (record->manual.outcome == IRX_JOB_RUNNING && record->manual.term == term);
+}
+
+static void survey_jobs(irx__ticks *ticks, const irx__job_list *jobs, survey *found)
+{
+    const irx__tick_facts *facts = &ticks->facts;
+    for (irx__job *job = jobs->first, *next; job; job = next) {
+        next = job->next;
+        if (is_lacking_here(ticks, job) && IRX__RULE(TICK_NO_BOUNCE)) {
+            add_name(&found->lacking, job->name);
+        }
+        found->has_run = found->has_run || is_running_under(&job->record, facts->leader_term);
+        if (job->stranded_term == 0) {
+            continue;
+        }
+        const bool counts = facts->may_take_over && job->stranded_term == facts->leader_term &&
+                            job->is_scheduled && facts->now_ms < job->stranded_until_ms;
+        if (counts && is_unmarked(ticks, job) && !irx__declaration_is_awaited(ticks, job)) {
+            add_name(&found->stranded, job->name);
+            found->is_waiting = found->is_waiting || irx__job_has_waiting_tick(job);
+            found->is_urgent = found->is_urgent || is_urgent(ticks, job);
+            irx__ticks_wake_by(ticks, job->stranded_until_ms);
+        } else if (counts && has_tick_left_behind(ticks, job)) {
+            found->is_waiting = found->is_urgent =
+                true; /* but it is no conflict: the job's later ticks run */
+        } else {
+            job->stranded_term = 0;
+            irx__job_tidy(ticks, job);
+        }
+    }
+}
+
+void irx__takeover_decide(irx__ticks *ticks, irx__tick_needs *needs)
+{
+    survey found = {0};
+    if (ticks->schedules && ticks->schedules_since_ms == 0) {
+        ticks->schedules_since_ms = ticks->facts.wall_ms;
+    }
+    if (!ticks->has_stranded) {
+        return;
+    }
+    for (size_t i = 0; i < ticks->page_count; i++) {
+        survey_jobs(ticks, &ticks->pages[i].jobs, &found);
+    }
+    survey_jobs(ticks, &ticks->unplaced, &found);
+    ticks->has_stranded = found.stranded.count > 0 || found.is_waiting;
+    needs->seeks_leadership = found.is_waiting && (found.is_urgent || !found.has_run) &&
+                              found.lacking.count == 0 && IRX__RULE(TICK_TAKE_OVER);
+    if (found.stranded.count > 0 && found.lacking.count > 0) {
+        irx__error_set(
+            &needs->conflict, IRX_ECONFLICT,
+            "the candidates schedule different jobs: the leader lacks %s, which cannot "
+            "run, and the standby %.40s lacks %s. Give every candidate all jobs, or each "
+            "set of jobs an election of its own",
+            text_of(&found.stranded), ticks->facts.label, text_of(&found.lacking));
+    }
+}

@@ -6,24 +6,29 @@
 -- text, and the owner puts fence.lua before both.
 --
 -- KEYS: 1 the feed's hash; 2 to 4 the queue's wait, paused and prioritized; then the keys of each adder.
--- ARGV: 1 the operation, 2 the election's name, 3 a new stamp.
+-- ARGV: 1 the operation, 2 the election's name, 3 a new stamp. If a space and the sender's Unix milliseconds follow the
+-- operation, the queue's workers are checked too.
 --   read, create: nothing more.
 --   age:     answers for how many seconds this server has kept its data at least.
+--   checkpoints: answers the source's checkpoints, of which argument 2 is "latest" or "all".
 --   unfence: deletes the fence's register, which is key 5.
 --   seek:    does that too. 4 the position, 5 the number of seeks that its sender has read, so that a late one cannot undo a
 --            newer one; 6 and 7 the numbers of seeks and of events to count on from if nothing is stored; 8, if given, the
 --            position that must still be stored.
 --   stop:    4 the reason, 5 the number of seeks at which it was found.
 --   write:   4 the expected stamp, 5 the digest of the last event, 6 a reason to stop after it, or ""; then for each item its
---            position and number of jobs, and for each of its jobs the number of the adder, the number of its arguments, and those.
+--            position, checkpoints and number of jobs, and for each of its jobs the number of the adder, the number of its arguments, and those.
 --            An item with -1 jobs only gives a starting position.
 -- Answers {waiting jobs, stamp, position, election, number of seeks, refused position, cause, number of events, digest, reason
--- of a stop, number of those events that were starting positions}, with "" for what is absent.
+-- of a stop, number of those events that were starting positions, since when no worker has taken the due jobs}, with "" for
+-- what is absent.
 local FORMAT = '1'
 -- Version 0.5 knows no stop. But it refuses to run under another election's name, and its seek restores the name.
 local STOPPED = ' (stopped until a seek)'
-local key, operation, election, stamp = KEYS[1], ARGV[1], ARGV[2], ARGV[3]
-local stored = redis.call('HMGET', key, 'format', 'stamp', 'position', 'refused', 'added', 'seek', 'events', 'election', 'starts')
+local key, election, stamp = KEYS[1], ARGV[2], ARGV[3]
+local operation, now = ARGV[1]:match('^(%l+) ?(%d*)$')
+local stored = redis.call('HMGET', key, 'format', 'stamp', 'position', 'refused', 'added', 'seek', 'events', 'election', 'starts',
+    'checkpoints')
 if stored[1] and stored[1] ~= FORMAT then
     return redis.error_reply('ERR interrex: ' .. key .. ' has a format of a later version: upgrade this instance')
 end
@@ -44,6 +49,42 @@ local function age()
         return 0
     end
     return math.max((tonumber(server:match('uptime_in_seconds:(%d+)')) or 0) - 1, 0)
+end
+
+-- The checkpoints are words, of which a ring of fields keeps the last megabyte. They count only while they end at the stored
+-- position, so a seek or a write of version 0.7 voids them.
+local PAGE_BYTES, PAGES = 512, 2048
+
+local function checkpoint_bytes()
+    local bytes, position = (stored[10] or ''):match('^(%d+) (.*)$')
+    return position == stored[3] and tonumber(bytes) or 0
+end
+
+local function page_field(page)
+    return string.format('checkpoints:%d', page % PAGES)
+end
+
+local function add_checkpoints(words, position)
+    local bytes, from = checkpoint_bytes(), 1
+    while from <= #words do
+        local used, field = bytes % PAGE_BYTES, page_field(math.floor(bytes / PAGE_BYTES))
+        local part = words:sub(from, from + PAGE_BYTES - used - 1)
+        redis.call('HSET', key, field, (used > 0 and redis.call('HGET', key, field) or '') .. part)
+        bytes, from = bytes + #part, from + #part
+    end
+    if bytes > 0 then
+        redis.call('HSET', key, 'checkpoints', string.format('%d %s', bytes, position))
+    end
+end
+
+local function read_checkpoints(most_pages)
+    local last = math.ceil(checkpoint_bytes() / PAGE_BYTES) - 1
+    local first, pages = math.max(last - most_pages + 1, 0), {}
+    for page = first, last do
+        pages[#pages + 1] = redis.call('HGET', key, page_field(page)) or ''
+    end
+    local words = table.concat(pages)
+    return first > 0 and words:sub((words:find(' ', 1, true) or 0) + 1) or words
 end
 
 -- Why the job was refused, or nil.
@@ -71,20 +112,23 @@ local function write()
     end
     local position, refused, added = stored[3], stored[4], tonumber(stored[5])
     local events = tonumber(stored[7]) or 0
+    local checkpoints = {}
     at = 7
     while ARGV[at] do
-        local item, count = ARGV[at], tonumber(ARGV[at + 1])
-        at = at + 2
+        local item, words, count = ARGV[at], ARGV[at + 1], tonumber(ARGV[at + 2])
+        at = at + 3
         for job = 1, count do
             local last = at + 1 + tonumber(ARGV[at + 1])
             local cause = (item ~= refused or job > added) and add(ADDERS[tonumber(ARGV[at])], {unpack(ARGV, at + 2, last)})
             if cause then
                 redis.call('HSET', key, 'position', position, 'refused', item, 'added', job - 1, 'cause', cause,
                     'events', events)
+                add_checkpoints(table.concat(checkpoints), position)
                 return
             end
             at = last + 1
         end
+        checkpoints[#checkpoints + 1] = words
         if item ~= position then
             position, refused, events = item, '', events + 1
             if count < 0 then
@@ -93,6 +137,7 @@ local function write()
         end
     end
     redis.call('HSET', key, 'position', position, 'refused', refused, 'cause', '', 'events', events, 'digest', stamp .. ARGV[5])
+    add_checkpoints(table.concat(checkpoints), position)
     if ARGV[6] ~= '' then
         stop(ARGV[6])
     end
@@ -111,11 +156,91 @@ local function read()
     return fields
 end
 
+-- The queue's other keys have the same prefix, and so are in the same slot of a cluster.
+local function queue_key(name)
+    return KEYS[2]:sub(1, -#'wait' - 1) .. name
+end
+
+-- Only a worker moves a job out of `delayed`. Both libraries score it with 4096 times its time, plus a counter.
+local function next_due_job()
+    local id = redis.call('LINDEX', KEYS[2], -1) or redis.call('ZRANGE', KEYS[4], 0, 0)[1]
+    if id then
+        return id
+    end
+    local first = redis.call('ZRANGE', queue_key('delayed'), 0, 0, 'WITHSCORES')
+    return first[1] and tonumber(first[2]) / 4096 <= tonumber(now) and first[1]
+end
+
+-- A dead worker's jobs stay in `active`, but their locks expire. A live worker soon clears those, so the newest are enough.
+local function is_running(active)
+    for _, id in ipairs(active) do
+        if redis.call('EXISTS', queue_key(id .. ':lock')) == 1 then
+            return true
+        end
+    end
+    return false
+end
+
+local function is_paused()
+    return redis.call('HGET', queue_key('meta'), 'paused') or redis.call('EXISTS', queue_key('meta-paused')) == 1
+end
+
+-- Workers renew a key while they check for stalled jobs, which is optional. Once it was seen, its absence shows that they have
+-- gone, although a limiter's key outlives them and the application may remove jobs. The second result is whether it was seen.
+local function have_workers_gone(were_checking, is_busy)
+    local are_checking = redis.call('EXISTS', queue_key('stalled-check')) == 1
+    were_checking = are_checking or (were_checking and not is_busy)
+    return were_checking and not are_checking, were_checking
+end
+
+-- It changes when the job is taken or removed. Its place in the queue would also change when another is put before it.
+-- Bull makes it active one request before it stores `processedOn`.
+local function job_state(id, active)
+    local times = redis.call('HMGET', queue_key(id), 'timestamp', 'processedOn')
+    return (times[1] or '') .. '/' .. (times[2] or '') .. (id == active[1] and '/active' or '')
+end
+
+-- Healthy workers often leave a job for a moment, which is not worth a new report of the feed.
+local UNTAKEN_REPORTED_MS = 60000
+
+-- Since when jobs have been due, and no worker has taken or run any. The job that is next is remembered, to notice workers
+-- that come and go between two calls. An idle queue causes no write.
+local function untaken_since()
+    local before = redis.call('HMGET', key, 'untakenAt', 'nextJob', 'nextJobState', 'workersChecked')
+    local active = redis.call('LRANGE', queue_key('active'), 0, 99)
+    local is_busy = is_running(active)
+    local have_gone, were_checking = have_workers_gone(before[4] == '1', is_busy)
+    local is_limited = not have_gone and redis.call('EXISTS', queue_key('limiter')) == 1
+    local id = not is_limited and not is_busy and (next_due_job() or active[1])
+    local after = {'', '', '', were_checking and '1' or ''}
+    if id and not is_paused() then
+        local continues = tonumber(before[1]) and before[2] and (have_gone or job_state(before[2], active) == before[3])
+        after[1], after[2], after[3] = continues and before[1] or now, id, job_state(id, active)
+    end
+    for index, value in ipairs(after) do
+        if value ~= (before[index] or '') then
+            -- Not HDEL, which succeeds without memory, and would then let the jobs' writes pass too.
+            redis.call('HSET', key, 'untakenAt', after[1], 'nextJob', after[2], 'nextJobState', after[3],
+                'workersChecked', after[4])
+            break
+        end
+    end
+    return after[1] ~= '' and now - after[1] >= UNTAKEN_REPORTED_MS and after[1] or ''
+end
+
+-- Before a write, whose jobs no worker can have taken yet. A refused command, as under an ACL, must not fail the feed.
+local is_checked, untaken_at = false, ''
+if now ~= '' and stored[1] then
+    is_checked, untaken_at = pcall(untaken_since)
+end
+
 local fields
 if operation == 'write' and stored[2] == ARGV[4] then
     fields = write()
 elseif operation == 'age' then
     return age()
+elseif operation == 'checkpoints' then
+    return read_checkpoints(ARGV[2] == 'all' and PAGES or 2)
 elseif operation == 'create' and not stored[1] then
     place('', 0, 0)
 elseif operation == 'stop' and stored[6] == ARGV[5] and stored[8] == election then
@@ -133,4 +258,5 @@ for index, value in ipairs(fields or read()) do
     answer[index + 1] = value or ''
 end
 answer[#answer + 1] = stored[9] or ''
+answer[#answer + 1] = is_checked and untaken_at or ''
 return answer

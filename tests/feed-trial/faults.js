@@ -4,6 +4,7 @@
 
 const assert = require('node:assert/strict');
 const { rm } = require('node:fs/promises');
+const { setTimeout: sleep } = require('node:timers/promises');
 const { upTo } = require('../node/support/feeds.js');
 
 const WENT_BACK = /went back from position .+ to position/;
@@ -18,17 +19,34 @@ const duringWrites = (strike) => async (site, write) => {
 const replaceOwner = (signal) =>
   duringWrites((site, owner) => site.end(owner, signal).then(() => site.launch()));
 
+/** Writers alternate between the primaries, so the ids interleave. The feed reads the old one until Sentinel closes its connection. */
+const writeToBothPrimaries = (onOld, onNew) => async (site, write) => {
+  const ROUNDS = 50;
+  const draw = (count, account) => upTo(count).map(() => site.event(account));
+  await write();
+  await site.source.failOverBySentinel(site.says, async (newPort, writeToNew) => {
+    for (let round = 0; round < ROUNDS; round++) {
+      // Their jobs follow those of the old primary, so they need an account of their own.
+      await writeToNew(draw(onNew, 'promoted'));
+      await site.source.write(1, (account) => draw(onOld, account));
+      await sleep(5);
+    }
+    await site.until(
+      async () => (await site.queued()).at(-1).n === site.written,
+      "the old primary's events have their jobs",
+    );
+    for (const { toSource } of site.instances) toSource.redirect(newPort);
+  });
+  await write();
+  await site.delivered();
+  await site.warned(new RegExp(`continues: .* has lost ${ROUNDS * onOld} entries`));
+};
+
 module.exports = [
   {
     title: 'Sentinel fails over while the old primary takes writes',
     async run(site, write, isFull) {
-      const { primary, replica, sentinel } = site;
-      // Sentinel closes a server's client connections when it changes that server's role.
-      const says = (server, words, pattern) =>
-        site.until(
-          async () => pattern.test(await server.command(...words.split(' ')).catch(() => '')),
-          `${words} says ${pattern}`,
-        );
+      const { primary, replica, sentinel, says } = site;
       await says(replica, 'LLEN bull:jobs:wait', new RegExp(`^:${site.written}\r`));
       await says(sentinel, 'SENTINEL FAILOVER main', /^\+OK/);
       await says(replica, 'ROLE', /master/);
@@ -72,6 +90,18 @@ module.exports = [
       await write();
       await site.warned(/continues: .* has lost 3 entries/);
     },
+  },
+  {
+    title: "Sentinel fails over the stream's Redis, and the old primary takes more writes",
+    only: 'stream',
+    isSlow: true,
+    run: writeToBothPrimaries(3, 1),
+  },
+  {
+    title: "Sentinel fails over the stream's Redis, and the new primary takes more writes",
+    only: 'stream',
+    isSlow: true,
+    run: writeToBothPrimaries(1, 3),
   },
   {
     title: 'an older dump is restored',

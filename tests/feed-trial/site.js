@@ -79,6 +79,13 @@ class Site {
     );
   }
 
+  // Sentinel closes a server's client connections when it changes that server's role.
+  says = (server, words, pattern) =>
+    this.until(
+      async () => pattern.test(await server.command(...words.split(' ')).catch(() => '')),
+      `${words} says ${pattern}`,
+    );
+
   // ---- instances -------------------------------------------------------------------------------
 
   /** Starts those that are missing. Every third is 50 ms from the queue and the source. */

@@ -5,7 +5,7 @@ const { outboxSchema } = require('interrex/sources');
 const { Pool } = require('pg');
 const { Redis } = require('../node/queues/libraries.js');
 const { startPostgres } = require('../node/support/postgres.js');
-const { startRedis } = require('../node/support/redis.js');
+const { startRedis, startSentinel } = require('../node/support/redis.js');
 
 async function outbox(t) {
   const server = await startPostgres({ fsync: false });
@@ -63,26 +63,58 @@ async function stream(t, retention) {
   let server = await startRedis();
   let redis = new Redis(server.url).on('error', () => {});
   t.after(() => (redis.disconnect(), server.stop()));
+
+  async function startReplica() {
+    const replica = await startRedis();
+    t.after(() => replica.stop());
+    await redis.config('SET', 'repl-diskless-sync-delay', '0');
+    await replica.command('REPLICAOF', '127.0.0.1', `${server.port}`);
+    await redis.wait(1, 0);
+    return replica;
+  }
+
+  async function moveTo(replica) {
+    redis.disconnect();
+    await server.stop();
+    server = replica;
+    redis = new Redis(server.url).on('error', () => {});
+  }
+
+  const append = (client, events) =>
+    client
+      .multi(events.map((event) => ['xadd', 'events', '*', 'event', JSON.stringify(event)]))
+      .exec();
+
   return {
-    server,
+    get server() {
+      return server;
+    },
     /** Promotes a replica that lacks what `lose` writes. */
     async failOver(lose) {
-      const replica = await startRedis();
-      t.after(() => replica.stop());
-      await redis.config('SET', 'repl-diskless-sync-delay', '0');
-      await replica.command('REPLICAOF', '127.0.0.1', `${server.port}`);
-      await redis.wait(1, 0);
+      const replica = await startReplica();
       await replica.command('REPLICAOF', 'NO', 'ONE');
       await lose();
-      redis.disconnect();
-      await server.stop();
-      this.server = server = replica;
-      redis = new Redis(server.url).on('error', () => {});
+      await moveTo(replica);
     },
-    write: (writer, draw) =>
-      redis
-        .multi(draw(writer).map((event) => ['xadd', 'events', '*', 'event', JSON.stringify(event)]))
-        .exec(),
+    /** Runs `SENTINEL FAILOVER`. Both servers are primaries during `diverge`, which gets the new one's port and a way to write there. */
+    async failOverBySentinel(says, diverge) {
+      const replica = await startReplica();
+      const sentinel = await startSentinel(server, {});
+      t.after(() => sentinel.stop());
+      // Sentinel demotes the old primary after four of these periods, which a starved trial could outlast.
+      await says(sentinel, 'SENTINEL DEBUG PUBLISH-PERIOD 600000', /^\+OK/);
+      await says(sentinel, 'SENTINEL FAILOVER main', /^\+OK/);
+      await says(replica, 'ROLE', /master/);
+      const promoted = new Redis(replica.url);
+      await diverge(replica.port, (events) => append(promoted, events)).finally(() =>
+        promoted.disconnect(),
+      );
+      await says(sentinel, 'SENTINEL DEBUG PUBLISH-PERIOD 2000', /^\+OK/);
+      await says(server, 'ROLE', /slave/);
+      await sentinel.stop();
+      await moveTo(replica);
+    },
+    write: (writer, draw) => append(redis, draw(writer)),
     kept: async () =>
       (await redis.xrange('events', '-', '+')).map(([, fields]) => JSON.parse(fields[1]).n),
     trim: (length) => redis.xtrim('events', 'MAXLEN', length),

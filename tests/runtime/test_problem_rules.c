@@ -267,6 +267,35 @@ static void only_an_unusually_long_run_counts_as_skipping(void **state)
     assert_string_equal(job_at(100000, &r), "none");
 }
 
+static void a_stream_that_has_lost_entries_is_a_problem(void **state)
+{
+    (void)state;
+    irx__feed_report r = {.source_lost_at_ms = T};
+    assert_string_equal(feed_at(299999, &r), "store-lost-data");
+    assert_string_equal(feed_at(300000, &r), "none");
+    r = (irx__feed_report){.rewound_at_ms = T};
+    assert_string_equal(feed_at(29999, &r), "none");
+    assert_string_equal(feed_at(30000, &r), "store-lost-data");
+    assert_string_equal(feed_at(86400000, &r), "store-lost-data");
+    r.is_full = true;
+    r.full_at_ms = T;
+    assert_string_equal(feed_at(30000, &r), "none");
+}
+
+static void due_jobs_that_no_worker_takes_are_a_problem_before_the_queue_is_full(void **state)
+{
+    (void)state;
+    irx__feed_report r = {.untaken_at_ms = T, .progress_at_ms = T + 299000};
+    assert_string_equal(feed_at(299999, &r), "none");
+    assert_string_equal(feed_at(300000, &r), "feed-full");
+    assert_string_equal(remedy, "interrex feeds" PLACE " f");
+    r.is_full = true;
+    r.full_at_ms = T + 299000;
+    assert_string_equal(feed_at(300000, &r), "feed-full");
+    r.untaken_at_ms = 0;
+    assert_string_equal(feed_at(300000, &r), "none");
+}
+
 static void a_feed_has_its_worst_problem_and_an_idle_one_none(void **state)
 {
     (void)state;
@@ -454,6 +483,9 @@ int main(void)
         cmocka_unit_test_setup(a_missed_tick_lasts_until_the_job_runs, reset),
         cmocka_unit_test_setup(an_overdue_job_has_the_remedy_for_its_cause_unless_paused, reset),
         cmocka_unit_test_setup(only_an_unusually_long_run_counts_as_skipping, reset),
+        cmocka_unit_test_setup(a_stream_that_has_lost_entries_is_a_problem, reset),
+        cmocka_unit_test_setup(due_jobs_that_no_worker_takes_are_a_problem_before_the_queue_is_full,
+                               reset),
         cmocka_unit_test_setup(a_feed_has_its_worst_problem_and_an_idle_one_none, reset),
         cmocka_unit_test_setup(a_tick_needs_a_rerun_until_a_run_makes_up_for_it, reset),
         cmocka_unit_test_setup(partitions_may_move, reset),

@@ -58,8 +58,9 @@ class Feed {
     this.#parent = parent;
     this.#electionName = `${parent.toJSON().name}.feed.${name}`;
     const library = libraryOf(queue);
+    const checksWorkers = settings.maxWaiting < Infinity;
     if (typeof library !== 'string')
-      this.#store = new RedisStore(queue, library, name, this.#electionName);
+      this.#store = new RedisStore(queue, library, name, this.#electionName, checksWorkers);
     else if (this.#dependents.isForTests) this.#store = new MockStore(queue, this.#electionName);
     else
       throw configError(

@@ -29,6 +29,7 @@ class MockStore {
       cause: '',
       events: 0,
       starts: 0,
+      untakenAt: null,
       digest: '*',
       stop: '',
     };
@@ -76,6 +77,10 @@ class MockStore {
 
   async age() {
     return Infinity;
+  }
+
+  async checkpoints() {
+    return '';
   }
 
   /** One call for each item, so that a test's assertions do not depend on the batches. @type {Store['write']} */

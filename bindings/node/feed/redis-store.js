@@ -26,6 +26,7 @@ class RedisStore {
   #election;
   #keys;
   #register;
+  #checksWorkers;
   #addBulk;
   #isProbed = false;
   /** @type {Connection | undefined} Kept, so that a live event is sent without awaiting the client. */
@@ -33,8 +34,9 @@ class RedisStore {
   /** @type {WeakMap<object, Map<string, string>>} The commands that are defined on each client, by their parts. */
   #commands = new WeakMap();
 
-  /** @param {any} queue @param {Library} library @param {string} name @param {string} election */
-  constructor(queue, library, name, election) {
+  /** @param {any} queue @param {Library} library @param {string} name @param {string} election @param {boolean} checksWorkers */
+  constructor(queue, library, name, election, checksWorkers) {
+    this.#checksWorkers = checksWorkers;
     this.#library = library;
     this.#election = election;
     /** @type {string} Under the queue's prefix, and so in its slot of a cluster. */
@@ -152,6 +154,11 @@ class RedisStore {
     return 1000 * Number(await this.#evaluate(['age']));
   }
 
+  /** @type {Store['checkpoints']} */
+  checkpoints(extent) {
+    return this.#evaluate(['checkpoints', extent]);
+  }
+
   /** @type {Store['write']} */
   write({ entries, digest, stop }, stamp, expected, token) {
     /** @type {unknown[]} */
@@ -159,8 +166,8 @@ class RedisStore {
     /** @type {string[]} */
     const adders = [];
     const keys = [...this.#keys];
-    for (const { position, jobs, isStart } of entries) {
-      words.push(position, isStart ? -1 : jobs.length);
+    for (const { position, jobs, isStart, checkpoints = '' } of entries) {
+      words.push(position, checkpoints, isStart ? -1 : jobs.length);
       for (const { script, args } of /** @type {Call[]} */ (jobs)) {
         const keyCount = this.#library.scripts.get(script)?.numberOfKeys ?? 0;
         if (!adders.includes(script)) {
@@ -175,8 +182,9 @@ class RedisStore {
 
   /** @param {[words: unknown[], token?: Token | undefined, adders?: string[], keys?: string[]]} call @returns {Promise<Stored>} */
   async #send(...call) {
-    const [waiting, stamp, position, election, seek, refused, cause, events, digest, stop, starts] =
+    const [waiting, stamp, position, election, seek, refused, cause, events, ...rest] =
       await this.#evaluate(...call);
+    const [digest, stop, starts, untakenAt] = rest;
     const counts = { waiting: Number(waiting), seek: Number(seek), events: Number(events) };
     return {
       stamp,
@@ -188,6 +196,7 @@ class RedisStore {
       stop,
       ...counts,
       starts: Number(starts),
+      untakenAt: Number(untakenAt) || null,
     };
   }
 
@@ -197,6 +206,7 @@ class RedisStore {
       const client = await this.#library.client();
       this.#connection ??= new Connection(client);
     }
+    if (token && this.#checksWorkers) words[0] = `${words[0]} ${Date.now()}`;
     const args = token
       ? [...keys, this.#register, ...words, tokens.print(token)]
       : [...keys, ...words];

@@ -6,6 +6,7 @@ const { randomUUID } = require('node:crypto');
 const { clearTimeout, setTimeout } = require('node:timers'); // taken now, before a test fakes them
 const { outsideWork } = require('../supervision/current.js');
 const { InterrexError } = require('../common/error.js');
+const { withInnermost } = require('../common/thrown.js');
 const { Memory } = require('./memory.js');
 const { decode, describe, fromJson, toJson } = require('./position.js');
 
@@ -40,8 +41,14 @@ const initialState = () => ({
   /** Since when it has been published as failing, and as full. */
   failingAt: /** @type {number | null} */ (null),
   fullAt: /** @type {number | null} */ (null),
+  /** Since when no worker has taken the jobs that are due. */
+  untakenAt: /** @type {number | null} */ (null),
   /** When Redis was last found to have lost the position. */
   lostAt: /** @type {number | null} */ (null),
+  /** When the source was last found to have lost events that it had counted and not delivered. */
+  sourceLostAt: /** @type {number | null} */ (null),
+  /** Since when the source has gone back, and has had no new event. */
+  rewoundAt: /** @type {number | null} */ (null),
   events: 0,
   /** As last measured. */
   lag: /** @type {number | null} */ (null),
@@ -58,6 +65,8 @@ const initialState = () => ({
   createdAt: /** @type {number | null} */ (null),
   /** What a source has noted to tell its stream from another. */
   origin: '',
+  /** What a source has noted of its latest event, while that is ahead of the position. */
+  counted: '',
   /** A stop that the next owner stores if Redis lacks it, because the source will not show its cause again. */
   stop: /** @type {{ reason: string, seeks: number } | null} */ (null),
 });
@@ -169,8 +178,9 @@ class Report {
     if (lost) this.#tellOfLoss(lost, mark);
     else if (known && seeks > known.seeks) {
       this.#isSought = true;
-      this.note({ needsProgress: false, lag: null, completeAt: null, origin: '' });
-    } else if (known && events > known.events) this.note({ needsProgress: false });
+      this.note({ needsProgress: false, lag: null, completeAt: null });
+      this.note({ origin: '', counted: '', rewoundAt: null });
+    } else if (known && events > known.events) this.note({ needsProgress: false, rewoundAt: null });
   }
 
   /** @param {FeedPosition} position - of an event that the source has yielded */
@@ -184,7 +194,7 @@ class Report {
     const [later, earlier] = [from, to].map(({ position }) => describe(fromJson(position)));
     this.#tell(
       `went back from ${later} to ${earlier}, so the jobs in between are added again. Redis no longer has ${later}, ` +
-        'as after a restart from a snapshot or a failover',
+        'as after a restart from a snapshot or a failover. If the source has gone back too, the events that it lost get no job',
     );
   }
 
@@ -271,9 +281,10 @@ class Report {
     return `${this.#title} failed after ${describe(this.state.position)}`;
   }
 
-  /** @param {Trouble} trouble @param {boolean} needsProgress */
-  noteError(trouble, needsProgress) {
-    this.#record(`${this.failed}: ${trouble.cause}`, trouble);
+  /** @param {Trouble} trouble @param {boolean} needsProgress @param {unknown} [error] */
+  noteError(trouble, needsProgress, error) {
+    const cause = withInnermost(trouble.cause, error, MESSAGE_MAX / 2);
+    this.#record(`${this.failed}: ${cause}`, { ...trouble, cause });
     this.note({ isFailing: true, needsProgress: needsProgress || this.state.needsProgress });
     if (needsProgress) this.note({ isStopped: false });
   }

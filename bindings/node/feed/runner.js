@@ -98,7 +98,7 @@ class Runner {
     } catch (error) {
       // Now, because the supervisor may resign before it reports.
       if (!isEnding(leadership))
-        report.noteError(this.#troubleOf(error), error !== this.#parts.reach.readError);
+        report.noteError(this.#troubleOf(error), error !== this.#parts.reach.readError, error);
       throw error;
     } finally {
       report.withdrawAttempt();
@@ -229,7 +229,7 @@ class Runner {
         counted.next === 'resign'
           ? ', and moves to another instance'
           : `, and restarts in ${counted.delay} ms`;
-      if (kind !== 'error') this.#plan.report.noteError(trouble, true);
+      if (kind !== 'error') this.#plan.report.noteError(trouble, true, error);
     }
     this.#warn(next, trouble, error, counted?.attempt);
   }

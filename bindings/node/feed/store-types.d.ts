@@ -17,6 +17,8 @@ export interface Stored {
   events: number;
   /** How many of those only gave a starting position. */
   starts: number;
+  /** Since when no worker has taken the jobs that are due. Only the owner of a feed with `maxWaiting` is told. */
+  untakenAt: number | null;
   /** Of the jobs of the event at the position: "*" after a seek, and empty if it is unknown. */
   digest: string;
   /** A `Stop` as JSON, or empty. */
@@ -55,6 +57,7 @@ export interface Entry {
   bytes: number;
   /** It only gives a starting position, and is no event. */
   isStart?: boolean;
+  checkpoints?: string;
 }
 
 /** With a token, a call is fenced. */
@@ -70,6 +73,8 @@ export interface Store {
   unfence(): Promise<Stored>;
   /** For how many milliseconds the server has kept its data at least. */
   age(): Promise<number>;
+  /** The words that were stored with the entries up to the position, oldest first. */
+  checkpoints(extent: 'latest' | 'all'): Promise<string>;
   /** It was applied if the answer has the new stamp. */
   write(batch: Batch, stamp: string, expected: string, token: Token): Promise<Stored>;
 }

@@ -8,6 +8,7 @@ const { refusal } = require('../common/arguments.js');
 const { WRITE } = require('../supervision/current.js');
 const { failure } = require('../supervision/interruption.js');
 const { onAbort } = require('../common/signals.js');
+const { Checkpoints, checkpointsOf } = require('./checkpoints.js');
 const { checkItem, timeOf } = require('./item.js');
 const { ANY, Order } = require('./order.js');
 const { decode, describe, encode, toJson } = require('./position.js');
@@ -47,6 +48,7 @@ class Transfer {
   stop;
   #parts;
   #order;
+  #checkpoints;
   #stored;
   #leadership;
   #controller = new AbortController();
@@ -63,6 +65,8 @@ class Transfer {
     this.#stored = stored;
     this.#order = new Order(decode(stored.position), stored.digest);
     this.#leadership = leadership;
+    this.#checkpoints = new Checkpoints(parts.store);
+    checkpointsOf.set(leadership, this.#checkpoints);
   }
 
   /** Reads the stored position now, instead of at the next poll. */
@@ -161,6 +165,7 @@ class Transfer {
   #append(item, entry) {
     const { activity, report, warnOnce } = this.#parts;
     entry.isStart = entry.jobs.length === 0 && item.at == null && this.#order.isAtStart;
+    entry.checkpoints = this.#checkpoints.take(item.position);
     const verdict = this.#order.admit(item);
     if (verdict === 'disordered') throw this.#stopAt(item.position);
     if (verdict === 'next') report.noteRead(item.position);
@@ -216,7 +221,7 @@ class Transfer {
     const { activity, maxWaiting, report } = this.#parts;
     for (;;) {
       const isFull = this.#stored.waiting >= maxWaiting;
-      report.note({ isFull });
+      report.note({ isFull, untakenAt: this.#stored.untakenAt });
       if (isFull) preventStall(this.#leadership); // waiting for the workers is no stall
       if (this.#batch.entries.length === 0 && !this.#end) activity.review(isFull);
       if (this.#batch.entries.length === 0 && !this.#end && !this.#controller.signal.aborted)

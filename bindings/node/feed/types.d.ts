@@ -39,7 +39,8 @@ export interface FeedOptions {
   name: string;
   /**
    * Stop reading while this many jobs wait in the queue, including prioritized ones and those of a paused queue. Delayed
-   * and active jobs do not count. An item is never split, so it can exceed the limit. Default: no limit.
+   * and active jobs do not count. An item is never split, so it can exceed the limit. With a limit, it is also the problem
+   * `feed-full` if no worker takes the due jobs for five minutes. We recommend 10,000. Default: no limit.
    */
   maxWaiting?: number | string | undefined;
   /** Whether this instance competes for the feed. Default: as the election's `candidate`. */

@@ -1,5 +1,5 @@
 'use strict';
-// Decides whether a Redis Stream continues from a position. It does no I/O, and stream_position.py has the same rules.
+// Decides what a page of a Redis Stream says about a position. It does no I/O, and stream_position.py has the same rules.
 //
 // A trim leaves no trace but in the stream's counters, so a position is `ID/COUNT`: exactly `entries-added` minus COUNT entries
 // must follow ID. A third part is the highest id ahead that had been deleted before the feed was told to start there.
@@ -14,6 +14,9 @@ const { FeedStop } = require('../feed/stop.js');
 /** @typedef {{ id: string, isForced: boolean }} Start A position without a count. */
 
 const ZERO = '0-0';
+/** A seek voids the checkpoints, and an entry that returns without one ends the search for the newest. */
+const NO_REPEAT =
+  'which repeats no job (except those from before a seek, or if deleted entries have returned)';
 const PART_MAX = 2n ** 64n - 1n;
 const FORM = /^(\d{1,20})(?:-(\d{1,20})(?:\/(force)|\/(\d{1,15})(?:\/(\d+-\d+))?)?)?$/;
 
@@ -64,51 +67,53 @@ function hasOrigin(origin, page) {
   return (isAfter(page.first, first) ? trimmed > 0 : trimmed < 0) ? undefined : false;
 }
 
-/** The origin of a stream that has gone back, with its count up to the position. @param {Page} page @param {string} id @param {number} kept */
+/** The origin of a stream that has gone back, with the count of the checkpoint that it confirms. @param {Page} page @param {string} id @param {number} kept */
 const rewoundOrigin = (page, id, kept) => `${originOf(page)} ${id}/${kept}`;
 
-/** Takes that count once a trim has passed the position, since the two losses could cancel out. @param {Cursor | Start} from @param {Page} page @param {string} origin */
+/** That count, if the origin has one for this position. @param {string} origin @param {string} id */
+function keptCount(origin, id) {
+  const [, kept] = origin.split(` ${id}/`);
+  return kept === undefined ? undefined : Number(kept);
+}
+
+/** Takes that count once a trim has passed the position, since the two losses could cancel out. @param {Cursor} from @param {Page} page @param {string} origin */
 function recount(from, page, origin) {
-  const [, id, kept] = / (\d+-\d+)\/(\d+)$/.exec(origin) ?? [];
-  if ('count' in from && id === from.id && isAfter(page.length > 0 ? page.first : page.last, id))
-    from.count = Number(kept);
+  if (isAfter(page.length > 0 ? page.first : page.last, from.id))
+    from.count = keptCount(origin, from.id) ?? from.count;
 }
 
-/** Whether the stream shows that it never had the entry at the position. @param {Cursor | Start} from @param {Page} page @param {boolean} [isSame] - by its origin */
-function lacks(from, page, isSame) {
-  if ('isForced' in from && from.isForced) return false;
+/** @param {Page} page @param {string} id */
+const hasOlder = (page, id) => page.length > 0 && isAfter(id, page.first);
+
+/** Whether the stream has reused its ids, since its first entry is another. @param {Cursor} from @param {Page} page @param {string} origin */
+const isReplaced = (from, page, origin) => !timeOf(from.id) && hasOrigin(origin, page) === false;
+
+/** Whether the page leaves no doubt that the stream has had the entry at the position. @param {Cursor | Start} from @param {Page} page */
+function confirms(from, page) {
+  if ('isForced' in from && from.isForced) return true;
   const { id } = from;
-  if (isSame === false && 'count' in from && !timeOf(id)) return true;
-  const hasOlder = page.length > 0 && isAfter(id, page.first);
-  if (isAfter(id, page.last) || (hasOlder && !page.hasOwn && isAfter(id, page.deleted)))
-    return true;
-  return 'count' in from && (remaining(page, id) ?? page.entries.length) > page.added - from.count;
+  const isDeleted =
+    page.deleted === id ||
+    (isAfter(page.deleted, id) && (!('count' in from) || page.deleted === from.deleted));
+  if (isAfter(id, page.last) || (hasOlder(page, id) && !page.own && !isDeleted)) return false;
+  return (
+    !('count' in from) || (remaining(page, id) ?? page.entries.length) <= page.added - from.count
+  );
 }
 
-/**
- * Throws the stop for a stream that lacks the position, unless it has only lost its latest entries. If its origin does not
- * tell, the count does: another stream, as in a wrong database, is unlikely to have nearly as many entries up to that id.
- *
- * @param {string} who @param {Cursor | Start} from @param {Page} page @param {boolean | undefined} isSame
- * @param {number} kept - how many entries it counts up to the position @param {number} [keptBefore] - the same at an earlier read
- */
-function checkRewind(who, from, page, isSame, kept, keptBefore = kept) {
+/** The stop for a stream that confirms no checkpoint. @param {string} who @param {Cursor | Start} from @param {Page} page @param {string} origin @param {number} kept - how many entries it counts up to the position */
+function unconfirmed(who, from, page, origin, kept) {
   const { id } = from;
   const count = 'count' in from ? from.count : 0;
-  const hasOlder = page.length > 0 && isAfter(id, page.first);
-  const isRewound = hasOlder && kept < count && (isSame ?? kept > count / 2);
-  const isNumbered = !timeOf(id);
-  // In both other cases, new entries can come before the position.
-  if (isRewound && !isNumbered && kept <= keptBefore) return;
   const cause = `${who} was deleted or replaced, or has gone back: it does not continue from ${id}`;
-  const mayRegrow = isNumbered && isAfter(id, page.last);
+  const mayRegrow = !timeOf(id) && isAfter(id, page.last);
   // Without older entries, further trims would make the counts agree for a moment.
-  const mayBeHidden = kept > keptBefore || (kept > 0 && (mayRegrow || (!hasOlder && kept < count)));
-  if (isNumbered && count > 0 && !isRewound)
-    throw new FeedStop(cause, null, undefined, mayBeHidden);
+  const mayBeHidden = kept > 0 && (mayRegrow || (!hasOlder(page, id) && kept < count));
+  if (!timeOf(id) && count > 0 && !(hasOlder(page, id) && hasOrigin(origin, page)))
+    return new FeedStop(cause, null, undefined, mayBeHidden);
   const end = mayRegrow ? page.last : id;
-  const advice = `If it is the wrong database, correct that. To skip its entries up to ${end}, which repeats nothing`;
-  throw new FeedStop(cause, `${end}/force`, advice, mayBeHidden);
+  const advice = `If it is the wrong database, correct that. To skip its entries up to ${end}, even those without a job, ${NO_REPEAT}`;
+  return new FeedStop(cause, `${end}/force`, advice, mayBeHidden);
 }
 
 /** A forced id from the past must not move back to the stream's end, which may be that of a wrong database. @param {FeedPosition | undefined} position @param {Page} page @param {number} now */
@@ -128,7 +133,7 @@ function checkGap(who, from, page) {
     new FeedStop(
       `${who} ${problem}. Entries that are trimmed while the feed is stopped are lost too`,
       `${id}/force`,
-      'To skip the lost entries, which repeats nothing',
+      `To skip the lost entries, ${NO_REPEAT}`,
     );
   if ('count' in from) {
     const missing = page.added - from.count - (remaining(page, id) ?? Infinity);
@@ -149,14 +154,17 @@ module.exports = {
   ZERO,
   awaitsEntry,
   checkGap,
-  checkRewind,
+  confirms,
   format,
-  hasOrigin,
-  lacks,
+  hasOlder,
+  isAfter,
+  isReplaced,
+  keptCount,
   originOf,
   parse,
   recount,
   remaining,
   rewoundOrigin,
   timeOf,
+  unconfirmed,
 };

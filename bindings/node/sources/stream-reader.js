@@ -9,10 +9,13 @@ const { onAbort } = require('../common/signals.js');
 const { IDLE_MS, bounded } = require('./common.js');
 const { ZERO } = require('./stream-position.js');
 
+/** @typedef {[id: string, fields: string[]]} Entry */
 /**
  * @typedef {object} Page The entries after an id, and the stream's counters at the same instant.
- * @property {[id: string, fields: string[]][]} entries
- * @property {boolean} hasOwn The entry with that id exists.
+ * @property {Entry[]} entries
+ * @property {Entry | undefined} own The entry with that id.
+ * @property {Entry | undefined} watched The entry with the id that the reader watches.
+ * @property {Entry | undefined} newest
  * @property {boolean} isLast No entry follows these.
  * @property {number} length
  * @property {number} added How many entries were ever added.
@@ -27,6 +30,7 @@ const PAGE_MIN = 2;
 const PAGE_MAX = 500;
 const PAGE_BYTES = 2 ** 22;
 const PAGE_GROWTH = 8;
+const EARLIER_PAGES = 23;
 /** The source sets the time limits and the feed reconnects. A replica that lags would seem to have gone back. */
 const SETTINGS = {
   keyPrefix: '',
@@ -69,7 +73,7 @@ function toObject(list) {
 /**
  * XRANGE limits only the number of entries. So that follows from the largest of those just read, and grows by steps.
  *
- * @param {Page['entries']} entries
+ * @param {Entry[]} entries
  */
 function limitAfter(entries) {
   let largest = 1;
@@ -82,7 +86,15 @@ function limitAfter(entries) {
   return Math.max(limit, PAGE_MIN);
 }
 
+/** @param {Error} error */
+function noneIfForbidden(error) {
+  if (error.message.startsWith('NOPERM')) return [];
+  throw error;
+}
+
 class StreamReader {
+  /** @type {string | undefined} The id of an entry that each page looks up too. */
+  watched;
   #limit = PAGE_MIN;
   #client;
   #key;
@@ -105,14 +117,16 @@ class StreamReader {
 
   /** @param {string} id @returns {Promise<Page>} */
   async page(id) {
-    const [info, entries] = await this.#ask(async (client) => {
-      const both = client
+    const { watched } = this;
+    const [info, entries, found] = await this.#ask(async (client) => {
+      const all = client
         .multi()
         .xrange(this.#key, id, '+', 'COUNT', this.#limit)
         .xinfo('STREAM', this.#key);
-      const [[rangeError, range], [infoError, reply]] = await both.exec();
+      if (watched && watched !== id) all.xrange(this.#key, watched, watched);
+      const [[rangeError, range], [infoError, reply], looked] = await all.exec();
       if (rangeError) throw rangeError;
-      if (!infoError) return [Array.isArray(reply) ? toObject(reply) : reply, range];
+      if (!infoError) return [Array.isArray(reply) ? toObject(reply) : reply, range, looked?.[1]];
       if (!infoError.message.includes('no such key')) throw infoError;
       return [{ length: 0, 'entries-added': 0 }, range];
     });
@@ -123,10 +137,12 @@ class StreamReader {
       );
     const newest = info['last-entry'];
     this.#limit = limitAfter(newest ? [...entries, newest] : []);
-    const hasOwn = entries[0]?.[0] === id;
+    const own = entries[0]?.[0] === id ? entries[0] : undefined;
     return {
-      entries: hasOwn ? entries.slice(1) : entries,
-      hasOwn,
+      entries: own ? entries.slice(1) : entries,
+      own,
+      watched: watched === id ? own : found?.[0],
+      newest: newest ?? undefined,
       isLast: entries.length === 0 || entries.at(-1)[0] === newest[0],
       length: Number(info.length),
       added: Number(info['entries-added']),
@@ -149,6 +165,21 @@ class StreamReader {
       this.#limit = limitAfter(entries);
     }
     return count;
+  }
+
+  /** Up to about 10,000 entries that end at the id, oldest first. Earlier versions needed no right to XREVRANGE. @param {string} id */
+  async before(id, mostPages = EARLIER_PAGES) {
+    /** @type {Entry[]} */
+    const found = [];
+    for (let pages = 0, limit = PAGE_MIN, from = id; pages < mostPages; pages++) {
+      const entries = await this.#ask((client) =>
+        client.xrevrange(this.#key, from, '-', 'COUNT', limit).catch(noneIfForbidden),
+      );
+      found.push(...entries);
+      if (entries.length < limit) break;
+      [from, limit] = [`(${entries.at(-1)[0]}`, limitAfter(entries)];
+    }
+    return found.reverse();
   }
 
   /** Resolves when an entry follows the id, or after a second. @param {string} id */

@@ -174,7 +174,8 @@ def feed_queue(
     name : str
         The position is stored under this name.
     max_waiting : int, optional
-        Stop reading while this many jobs wait in the queue.
+        Stop reading while this many jobs wait in the queue. With a limit, it is also the problem
+        ``feed-full`` if no worker takes the due jobs for five minutes. We recommend 10,000.
     candidate : bool, optional
         Whether this instance competes for the feed; by default as in the election.
     restart_delay : float, default 0.25
@@ -218,7 +219,8 @@ def feed_queue(
     own_name = f"{election.name}.feed.{name}"
     store: Store
     if issubclass(type(queue), Queue):  # a mock with a spec passes isinstance()
-        store = RedisStore(queue, _commands_of(queue), name, own_name)
+        has_limit = plan.max_waiting < math.inf
+        store = RedisStore(queue, _commands_of(queue), name, own_name, checks_workers=has_limit)
     elif election._dependents.is_for_tests:
         store = MockStore(queue, own_name)
     else:

@@ -125,7 +125,10 @@ bool irx__feed_report_read(irx_election *e, irx__feed_report *report)
     report->complete_at_ms = time_in(root, "completeAt");
     report->failing_at_ms = time_in(root, "failingAt");
     report->full_at_ms = time_in(root, "fullAt");
+    report->untaken_at_ms = time_in(root, "untakenAt");
     report->lost_at_ms = time_in(root, "lostAt");
+    report->source_lost_at_ms = time_in(root, "sourceLostAt");
+    report->rewound_at_ms = time_in(root, "rewoundAt");
     if (is_between(yyjson_obj_get(root, "attempts"), CRASH_LOOP_ATTEMPTS, INT32_MAX)) {
         report->crashing_at_ms = time_in(root, "attemptsAt");
     }

@@ -45,7 +45,10 @@ typedef struct irx__feed_report {
     int64_t complete_at_ms; /* every event up to this time is stored; 0: unknown */
     int64_t failing_at_ms;  /* since when it has been failing; 0: it is not, or that is unknown */
     int64_t full_at_ms;     /* likewise, full */
+    int64_t untaken_at_ms;  /* since when jobs are due, and no worker takes any; 0: not so */
     int64_t lost_at_ms;     /* when Redis was last found to have lost its position; 0: never */
+    int64_t source_lost_at_ms; /* likewise, its source to have lost events that it had counted */
+    int64_t rewound_at_ms;  /* since when its source has gone back and not grown; 0: it has not */
     int64_t crashing_at_ms; /* since when its owners keep ending without progress; 0: they do not */
     int64_t lag_ms;         /* as the owner last measured it */
     int64_t events;

@@ -18,9 +18,10 @@ const char *irx__problem_kind_text(irx__problem_kind kind)
         IRX__PROBLEM_MAP(X)
 #undef X
     };
-    return kind == IRX__REMOVED_FEED  ? "removed-feed"
-           : kind == IRX__REMOVED_JOB ? "removed-job"
-                                      : texts[kind];
+    return kind == IRX__MISSING_WORK   ? "work-missing"
+           : kind == IRX__REMOVED_FEED ? "removed-feed"
+           : kind == IRX__REMOVED_JOB  ? "removed-job"
+                                       : texts[kind];
 }
 
 static void free_texts(const irx__problem *problem)

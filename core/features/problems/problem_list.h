@@ -30,6 +30,8 @@ typedef enum irx__problem_kind {
 #define X(name, text) IRX__PROBLEM_##name,
     IRX__PROBLEM_MAP(X)
 #undef X
+    /* Only `check --expect` knows which work must exist. */
+    IRX__MISSING_WORK,
     /* No problems: these are kept in a list of their own. */
     IRX__REMOVED_FEED,
     IRX__REMOVED_JOB

@@ -186,11 +186,53 @@ static void judge_owned_feed(irx__problems *list, const irx__problem_facts *fact
                           "The feed \"%s\" waits for room in its queue. Start or add workers. The "
                           "command shows its position.",
                           name);
+    } else if (has_lasted(facts, report->untaken_at_ms, IRX__FEED_FULL_MS)) {
+        irx__problems_add(list, IRX__PROBLEM_FEED_FULL, name, report->untaken_at_ms,
+                          show_feed(facts, name),
+                          "Jobs are due in the queue of the feed \"%s\", and no worker has taken "
+                          "or run any for %d min. Start its workers. This clears when one takes a "
+                          "job. The command shows the feed's position.",
+                          name, IRX__FEED_FULL_MS / 60000);
     } else if (report->has_lag && report->lag_ms >= IRX__FEED_BEHIND_MS) {
         irx__problems_add(list, IRX__PROBLEM_FEED_BEHIND, name, complete_ms, show_feed(facts, name),
                           "The feed \"%s\" is %.0f min behind its source. Repeat the command to "
                           "see whether it is catching up.",
                           name, (double)report->lag_ms / 60e3);
+    }
+}
+
+static bool is_recent(const irx__problem_facts *facts, int64_t at_ms)
+{
+    return at_ms > 0 && !has_lasted(facts, at_ms, IRX__LOSS_NOTED_MS);
+}
+
+/* The feed runs on through all of these. They share a kind, so only the gravest is listed. */
+static void judge_losses(irx__problems *list, const irx__problem_facts *facts, const char *name,
+                         const irx__feed_report *report)
+{
+    const bool is_reading = !report->is_stopped && !report->is_full; /* else it sees no growth */
+    if (is_recent(facts, report->source_lost_at_ms)) {
+        irx__problems_add(list, IRX__PROBLEM_STORE_LOST_DATA, name, report->source_lost_at_ms,
+                          show_feed(facts, name),
+                          "The stream of the feed \"%s\" has lost entries that the feed had "
+                          "counted and not delivered, so they get no job. Add them again if you "
+                          "can. This clears after %d min. The command shows their range.",
+                          name, IRX__LOSS_NOTED_MS / 60000);
+    } else if (is_reading && has_lasted(facts, report->rewound_at_ms, IRX__REWOUND_MS)) {
+        irx__problems_add(list, IRX__PROBLEM_STORE_LOST_DATA, name, report->rewound_at_ms,
+                          show_feed(facts, name),
+                          "The stream of the feed \"%s\" has gone back and has not grown since, so "
+                          "the feed may be reading an old copy. Check its database. This clears "
+                          "when the stream gets a new entry, or its lost ones return. The command "
+                          "shows the positions.",
+                          name);
+    } else if (is_recent(facts, report->lost_at_ms)) {
+        irx__problems_add(
+            list, IRX__PROBLEM_STORE_LOST_DATA, name, report->lost_at_ms, show_feed(facts, name),
+            "The queue's Redis has lost the position of the feed \"%s\", so jobs are "
+            "added again. If its stream is on that Redis too, the waiting jobs in between are "
+            "lost instead. Check its persistence. The command shows the positions.",
+            name);
     }
 }
 
@@ -222,13 +264,7 @@ void irx__judge_feed(irx__problems *list, const irx__problem_facts *facts, const
     if (facts->is_retired || irx__is_cut_off(facts)) {
         return;
     }
-    if (report->lost_at_ms > 0 && !has_lasted(facts, report->lost_at_ms, IRX__LOSS_NOTED_MS)) {
-        irx__problems_add(list, IRX__PROBLEM_STORE_LOST_DATA, name, report->lost_at_ms,
-                          show_feed(facts, name),
-                          "The queue's Redis has lost the position of the feed \"%s\", so jobs are "
-                          "added again. Check its persistence. The command shows the positions.",
-                          name);
-    }
+    judge_losses(list, facts, name, report);
     const int64_t since_ms = vacant_since(list, facts);
     if (since_ms == 0) {
         judge_owned_feed(list, facts, name, report);

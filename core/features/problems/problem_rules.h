@@ -5,7 +5,10 @@
  *                    or with its writes refused        or write
  * no-leader          30 s without a leader             when one is elected      members
  * store-lost-data    a member finds the record, the    after 5 min              doctor; feeds FEED
- *                    ledger or a position lost
+ *                    ledger, a position or counted
+ *                    entries of a stream lost
+ *                    or a stream has gone back, and    when it grows
+ *                    has not grown for 30 s
  * job-failed         a tick's last attempt fails, or   a later run, scheduled   jobs --run --tick
  *                    60 s after an interruption, or    or manual, is done
  *                    after the first of 3 in a row
@@ -28,6 +31,8 @@
  * feed-hung          its source is silent for 30 s     when the source reports  resign, of the feed
  * feed-behind        its lag is 5 min                  when the lag is less     feeds FEED
  * feed-full          its queue is full for 5 min       when there is room       feeds FEED
+ *                    or jobs are due, and no worker    when one takes a job
+ *                    takes or runs any for 5 min
  * work-failing       3 failures in a row, or a call    10 s after it recovers;  resign
  *                    that ignores its abort            45 s after it has moved
  *                    (late failures: slow-failures.js)                          status, in a group
@@ -56,6 +61,7 @@ enum {
     IRX__SKIPPING_TICKS = 3,
     IRX__SKIPPING_ONCE_MS = 3600000,
     IRX__FEED_FAILING_MS = 30000,
+    IRX__REWOUND_MS = 30000,
     IRX__FEED_BEHIND_MS = 300000,
     IRX__FEED_FULL_MS = 300000,
     IRX__KEYS_FAILING_MS = 7000, /* after a single failure, a key counts as failing for 5 s */

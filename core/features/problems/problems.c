@@ -31,7 +31,7 @@ irx__command_place irx__command_place_of(const irx__settings *settings, const ch
 static bool read_facts(survey *s, irx_election *e)
 {
     s->facts = (irx__problem_facts){
-        .place = irx__command_place_of(&e->settings, s->shows_url ? e->url.shown : NULL),
+        .place = irx__command_place_of(&e->settings, s->shows_url ? e->url->shown : NULL),
         .now_ms = irx__clock_wall_ns() / 1000000,
         .unanswered_ms = atomic_load(&e->onsets.unanswered_ms),
         .leaderless_ms = atomic_load(&e->onsets.leaderless_ms),

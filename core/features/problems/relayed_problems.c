@@ -12,12 +12,12 @@ static const struct {
     const char *text;
 } RELAYED[] = {
     {IRX__PROBLEM_WORK_FAILING, KEYS, "keep failing"},
-    {IRX__PROBLEM_STORE_LOST_DATA, FEED, "has lost its position"},
+    {IRX__PROBLEM_STORE_LOST_DATA, FEED, "has lost its position, or entries of its stream"},
     {IRX__PROBLEM_FEED_STOPPED, FEED, "is stopped"},
     {IRX__PROBLEM_FEED_FAILING, FEED, "keeps failing"},
     {IRX__PROBLEM_FEED_UNOWNED, FEED, "has no owner"},
     {IRX__PROBLEM_FEED_HUNG, FEED, "makes no progress"},
-    {IRX__PROBLEM_FEED_FULL, FEED, "waits for room in its queue"},
+    {IRX__PROBLEM_FEED_FULL, FEED, "has a full queue, or jobs that no worker takes"},
     {IRX__PROBLEM_FEED_BEHIND, FEED, "is behind its source"},
     {IRX__PROBLEM_JOB_SKIPPING, PARTITION, "skips its ticks"},
     {IRX__PROBLEM_JOB_OVERDUE, PARTITION, "is overdue"},

@@ -364,6 +364,15 @@ describe('a feed', () => {
     );
   });
 
+  it('stores the innermost cause of a long error', async (t) => {
+    const cause = new Error('query failed', { cause: new Error('disk full') });
+    const { feed } = await site(t).instance(() => {
+      throw new Error('SELECT '.repeat(5000), { cause });
+    });
+    const { message } = await until(() => feed.status().lastError, 'it fails');
+    assert.match(message, /SELECT .*\.\.\.: disk full$/);
+  });
+
   it('tells its successor of the error that made it resign', async (t) => {
     const { instance } = site(t);
     const log = eventLog(0, () => assert.fail('broken'));

@@ -4,19 +4,19 @@
 const assert = require('node:assert/strict');
 const { describe, it } = require('node:test');
 const { redisStream } = require('interrex/sources');
-const { Report } = require('../../../bindings/node/feed/report.js');
-const { cases } = require('../../sources/stream-cases.json');
+const { cases, checkpoints } = require('../../sources/stream-cases.json');
 const { Redis } = require('../queues/libraries.js');
 const { until } = require('../support/elections.js');
-const { drive, upTo } = require('../support/feeds.js');
+const { drive, feedMemory, upTo } = require('../support/feeds.js');
 const { startProxy } = require('../support/proxy.js');
 const { startNode, startRedis, startSentinel } = require('../support/redis.js');
 
 const host = '127.0.0.1';
+const BASE = 1700000000000;
 const toJobs = ({ fields }) => [{ name: 'event', data: Number(fields.n) }];
 const numbers = (items) => items.flatMap(({ jobs }) => jobs.map(({ data }) => data));
-const follow = (t, client, after, map = toJobs, report) =>
-  drive(t, redisStream(client, { key: 's' }, map), after, report);
+const follow = (t, client, after, map = toJobs, memory) =>
+  drive(t, redisStream(client, { key: 's' }, map), after, memory?.report, memory);
 const lazy = (port, options) => new Redis({ host, port, lazyConnect: true, ...options });
 
 async function setUp(t, start = startRedis, base = 0) {
@@ -26,16 +26,18 @@ async function setUp(t, start = startRedis, base = 0) {
     redis.disconnect();
     return server.stop();
   });
-  const add = (first, last, key = 's') =>
-    Promise.all(upTo(last, first).map((n) => redis.xadd(key, `${base + n}-0`, 'n', n)));
-  return { server, redis, add };
+  const add = (first, last, key = 's', ...more) =>
+    Promise.all(upTo(last, first).map((n) => redis.xadd(key, `${base + n}-0`, 'n', n, ...more)));
+  const restore = () => server.kill().then(() => server.run());
+  return { server, redis, add, restore };
 }
 
 describe('the shared cases', { timeout: 300_000 }, () => {
   for (const {
     name,
     base,
-    hasReport,
+    isFrom07,
+    isRewound = false,
     after,
     steps,
     stop,
@@ -43,21 +45,24 @@ describe('the shared cases', { timeout: 300_000 }, () => {
     reads,
     position,
   } of cases)
-    for (const isRunning of after === undefined ? [true, false] : [false])
+    for (const isRunning of after === undefined && !isFrom07 ? [true, false] : [false])
       it(`${name}, ${isRunning ? 'while running' : 'at a start'}`, async (t) => {
-        const { server, redis, add } = await setUp(t, startRedis, base);
+        const { redis, add, restore } = await setUp(t, startRedis, base);
         await add(1, 3);
         if (steps.includes('restore')) await redis.save();
         await add(4, 5);
-        const report = hasReport && new Report(null, '', '', () => {});
-        let run = follow(t, redis, undefined, toJobs, report);
+        const memory = feedMemory();
+        let run = follow(t, redis, undefined, toJobs, memory);
         const stored = (await run.read(5))[4].position;
         for (const [command, ...words] of steps.map((step) => step.split(' '))) {
           if (command === 'add') await add(...words.map(Number));
-          else if (command === 'restore') await server.kill().then(() => server.run());
+          else if (command === 'restore') await restore();
+          else if (command === 'other') await add(...words.map(Number), 's', 'on', 'other');
           else await redis.call(command, ...words);
         }
-        if (!isRunning) run = follow(t, redis, after ?? stored, toJobs, report);
+        if (isFrom07) memory.words = '';
+        if (after !== undefined) run = follow(t, redis, after, toJobs, feedMemory());
+        else if (!isRunning) run = follow(t, redis, stored, toJobs, memory);
         if (stop) {
           const error = await run.read(1).catch((thrown) => thrown);
           assert.match(error.message, new RegExp(stop));
@@ -71,6 +76,7 @@ describe('the shared cases', { timeout: 300_000 }, () => {
           reads.flatMap(([first, last]) => upTo(last, first)),
         );
         if (position) assert.equal(items.at(-1)?.position ?? stored, position);
+        assert.equal(memory.report.state.rewoundAt !== null, isRewound);
         if (items[0])
           assert.deepEqual(await follow(t, redis, items[0].position).read(), items.slice(1));
       });
@@ -86,7 +92,11 @@ describe('clients and faults', { concurrency: true, timeout: 120_000 }, () => {
     enableAutoPipelining: true,
   };
   const cluster = (port, options) =>
-    new Redis.Cluster([{ host, port }], { lazyConnect: true, ...options });
+    new Redis.Cluster([{ host, port }], {
+      lazyConnect: true,
+      slotsRefreshTimeout: 9000,
+      ...options,
+    });
   const clients = {
     'strict settings': (t, { port }) => lazy(port, strict),
     '50 ms away': async (t, { port }) => lazy((await startProxy(t, port, 25)).port, strict),
@@ -128,20 +138,58 @@ describe('clients and faults', { concurrency: true, timeout: 120_000 }, () => {
     assert.deepEqual(numbers(await follow(t, redis).read()), [2]);
   });
 
-  it('after a failover, a new entry before the position stops it', async (t) => {
-    const { redis, add } = await setUp(t, startRedis, 1700000000000);
-    await add(1, 3);
-    const run = follow(t, redis, '1700000000009-0/5');
+  /** The feed has delivered five entries, of which the stream has lost two. */
+  async function failedOver(t) {
+    const site = await setUp(t, startRedis, BASE);
+    const memory = feedMemory();
+    await site.add(1, 3);
+    await site.redis.save();
+    await site.add(4, 5);
+    const start = (after = `${BASE + 5}-0/5`) => follow(t, site.redis, after, toJobs, memory);
+    const first = start('0');
+    await first.read();
+    await first.end();
+    await site.restore();
+    return { ...site, memory, start };
+  }
+
+  it('after a failover, a new entry before the position gets its job', async (t) => {
+    const { add, memory, start } = await failedOver(t);
+    const run = start();
     assert.deepEqual(await run.read(), []);
-    await Promise.all([assert.rejects(run.read(1), { mayBeHidden: true }), add(4, 4)]);
+    await add(4, 4, 's', 'on', 'other');
+    assert.deepEqual(numbers(await run.read(1)), [4]);
+    assert.equal(memory.report.state.rewoundAt, null);
+    assert.match(
+      memory.warnings.join(),
+      /^[^,]*gone back to \d+3-0, .* lost 2 entries up to \d+5-0/,
+    );
+  });
+
+  it('lost entries that return are not repeated, and end the problem', async (t) => {
+    const { add, memory, start } = await failedOver(t);
+    const run = start();
+    for (const returned of [4, 5]) {
+      assert.deepEqual(await run.read(), []);
+      assert.notEqual(memory.report.state.rewoundAt, null);
+      await add(returned, returned);
+    }
+    await until(() => memory.report.state.rewoundAt === null, 'the problem ends');
+    await add(6, 6);
+    assert.deepEqual(numbers(await run.read(1)), [6]);
+  });
+
+  it('a failover that version 0.7 has accepted needs no checkpoints', async (t) => {
+    const { add, memory, start } = await failedOver(t);
+    memory.words = '';
+    memory.report.note({ origin: `${BASE + 1}-0 0  ${BASE + 5}-0/3` });
+    await add(6, 7);
+    assert.deepEqual(numbers(await start().read()), [6, 7]);
   });
 
   for (const trimmed of [0, 1, 2, 3])
     it(`a failover that lost 2 entries does not hide a trim of ${trimmed}`, async (t) => {
-      const { redis, add } = await setUp(t, startRedis, 1700000000000);
-      await add(1, 3);
-      const report = new Report(null, '', '', () => {});
-      const start = () => follow(t, redis, '1700000000005-0/5', toJobs, report);
+      const { redis, add, start } = await failedOver(t);
       const first = start();
       assert.deepEqual(await first.read(), []);
       await first.end();
@@ -151,6 +199,89 @@ describe('clients and faults', { concurrency: true, timeout: 120_000 }, () => {
       for (let reads = 0; reads < 2; reads++)
         await assert.rejects(start().read(1), new RegExp(`lost ${trimmed} of its unread`));
     });
+
+  for (const after of [`${BASE + 5}-0/5`, '$'])
+    it(`the entries before a start at ${after} become its checkpoints`, async (t) => {
+      const { redis, add, restore } = await setUp(t, startRedis, BASE);
+      const memory = feedMemory();
+      await add(1, 3);
+      await redis.save();
+      await add(4, 5);
+      const first = follow(t, redis, after, toJobs, memory);
+      assert.deepEqual(await first.read(), [{ position: `${BASE + 5}-0/5`, jobs: [] }]);
+      await first.end();
+      await restore();
+      await add(6, 7);
+      const items = await follow(t, redis, `${BASE + 5}-0/5`, toJobs, memory).read();
+      assert.deepEqual(numbers(items), [6, 7]);
+    });
+
+  it('it needs no right to read backwards', async (t) => {
+    const { redis, add } = await setUp(t);
+    await add(1, 3);
+    await redis.acl('SETUSER', 'default', '-xrevrange');
+    assert.deepEqual(numbers(await follow(t, redis, '2-0/2', toJobs, feedMemory()).read()), [3]);
+  });
+
+  for (const [later, isRestarted] of [
+    [0, false],
+    [0, true],
+    [2000, false],
+    [2000, true],
+  ])
+    it(`counted entries that are lost are reported, after ${later} new ones${isRestarted ? ' and a restart' : ''}`, async (t) => {
+      const { redis, add } = await setUp(t, startRedis, BASE);
+      const memory = feedMemory();
+      await add(1, 700);
+      await redis.copy('s', 'old');
+      await add(701, 900);
+      let run = follow(t, redis, undefined, toJobs, memory);
+      const [{ position }] = await run.read(1);
+      // A restart could break the read of the next page, which is under way.
+      await redis.rename('old', 's');
+      await add(1001, 1000 + later);
+      if (isRestarted) run = follow(t, redis, position, toJobs, memory);
+      assert.deepEqual(numbers(await run.read()), [...upTo(700, 2), ...upTo(1000 + later, 1001)]);
+      assert.notEqual(memory.report.state.sourceLostAt, null);
+      assert.equal(memory.warnings.length, 1);
+      assert.match(
+        memory.warnings[0],
+        new RegExp(`up to ${BASE + 900}-0 that the feed had counted`),
+      );
+    });
+
+  it('counted entries that are lost are reported if others take their ids', async (t) => {
+    const { redis, add } = await setUp(t);
+    const memory = feedMemory();
+    await add(1, 700);
+    await redis.copy('s', 'old');
+    await add(701, 900);
+    const run = follow(t, redis, undefined, toJobs, memory);
+    await run.read(1);
+    await add(701, 900, 'old', 'on', 'other');
+    await redis.rename('old', 's');
+    assert.deepEqual(numbers(await run.read()), upTo(900, 2));
+    assert.match(memory.warnings.join(), /up to 900-0 that the feed had counted/);
+  });
+
+  it('a return to a former primary that was trimmed repeats nothing', async (t) => {
+    const { redis, add, memory, start } = await failedOver(t);
+    await add(4, 4, 's', 'on', 'other');
+    const [{ position }] = await start().read(1);
+    await redis.del('s');
+    await add(1, 6);
+    await redis.xtrim('s', 'MAXLEN', 2);
+    assert.deepEqual(numbers(await follow(t, redis, position, toJobs, memory).read()), [6]);
+  });
+
+  it('its checkpoints are those of Python', async (t) => {
+    const { redis } = await setUp(t);
+    const memory = feedMemory();
+    await redis.xadd('s', '1-0', 'n', 1, 'é', Buffer.from([0xff, 0xe2, 0x82]));
+    await redis.xadd('s', '2-0', 'n', 2);
+    await follow(t, redis, undefined, toJobs, memory).read();
+    assert.equal(memory.words, checkpoints);
+  });
 
   it('a page of large entries is short', async (t) => {
     const { redis } = await setUp(t);

@@ -41,12 +41,23 @@ function recipe(heading, language = 'js') {
   return page.split(`\n## ${heading}`)[1].split(`\`\`\`${language}\n`)[1].split('```')[0];
 }
 
+/** What a feed keeps for its source between calls. */
+function feedMemory() {
+  const { Report } = require('../../../bindings/node/feed/report.js');
+  const warnings = [];
+  const report = new Report(null, '', '', ({ message }) => warnings.push(message));
+  return { report, warnings, words: '' };
+}
+
 /** Calls a source as a feed does. `read()` resolves to its items once it has caught up, and leaves it running. */
-function drive(t, source, after, report) {
+function drive(t, source, after, report, memory) {
+  const { Checkpoints, checkpointsOf } = require('../../../bindings/node/feed/checkpoints.js');
   const controller = new AbortController();
   let caughtUp, pending;
   const leadership = { progress: () => caughtUp?.() };
   if (report) require('../../../bindings/node/feed/stop.js').reports.set(leadership, report);
+  const checkpoints = memory && new Checkpoints({ checkpoints: async () => memory.words });
+  if (memory) checkpointsOf.set(leadership, checkpoints);
   const items = source({ after, signal: controller.signal, leadership });
   const end = () => {
     controller.abort();
@@ -64,10 +75,11 @@ function drive(t, source, after, report) {
       if (!step) break;
       pending = null;
       found.push(step.value);
+      if (memory) memory.words += checkpoints.take(step.value.position);
     }
     return found;
   }
   return { read, end };
 }
 
-module.exports = { drive, eventLog, itemOf, recipe, upTo };
+module.exports = { drive, eventLog, feedMemory, itemOf, recipe, upTo };

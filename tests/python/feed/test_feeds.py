@@ -166,6 +166,14 @@ async def test_redis_refuses_an_owner_that_has_a_successor(queue, election):
     assert await added(queue) == [1]
 
 
+async def test_a_long_error_is_stored_with_its_innermost_cause(queue, election):
+    def fail(n):
+        raise ValueError("SELECT " * 5000) from OSError("disk full")
+
+    stored = await failure_of(feed_queue(queue, election, Log(1, fail).source, **QUICK))
+    assert stored.endswith("...: OSError: disk full")
+
+
 async def test_a_failing_feed_moves_alone(queue, election, shared_redis):
     def fail(n):
         raise OSError("amqp://ann:hunter2@broker is down")

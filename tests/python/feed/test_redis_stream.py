@@ -5,7 +5,6 @@ import contextlib
 import json
 import pathlib
 import subprocess
-from unittest.mock import Mock
 
 import pytest
 from feeds import until
@@ -14,22 +13,54 @@ from redis import Redis as SyncRedis
 from redis.asyncio import Redis, RedisCluster, Sentinel
 
 from interrex import InterrexError
+from interrex._feed.checkpoints import CHECKPOINTS, Checkpoints
+from interrex._feed.state import State
 from interrex._feed.stop import REPORT, FeedStop
 from interrex._sources import common
-from interrex._sources import redis_stream as module
+from interrex._sources import stream_follower as module
 from interrex.sources import redis_stream
 
 HOST = "127.0.0.1"
-TABLE = pathlib.Path(__file__).parents[2] / "sources/stream-cases.json"
+BASE = 1700000000000
+TABLE = json.loads((pathlib.Path(__file__).parents[2] / "sources/stream-cases.json").read_bytes())
 CASES = [
     pytest.param(case, mode, id=f"{case['name']}, {mode}")
-    for case in json.loads(TABLE.read_text("utf-8"))["cases"]
-    for mode in (["starting"] if "after" in case else ["starting", "running"])
+    for case in TABLE["cases"]
+    for mode in (["starting"] if {"after", "isFrom07"} & case.keys() else ["starting", "running"])
 ]
 
 
 class CaughtUp(Exception):
     pass
+
+
+class Memory:
+    """What a feed keeps for its source between calls."""
+
+    def __init__(self):
+        self.state, self.warnings, self.words = State(), [], ""
+        self.note_warning = self.warnings.append
+
+    def note(self, **changes):
+        for name, value in changes.items():
+            setattr(self.state, name, value)
+
+    async def checkpoints(self, extent):
+        return self.words
+
+    async def follow(self, client, after=None):
+        own = Checkpoints(self)
+        tokens = REPORT.set(self), CHECKPOINTS.set(own)
+        async with contextlib.aclosing(follow(client, after)) as items:
+            try:
+                item = await anext(items)
+            finally:
+                for token in tokens:
+                    token.var.reset(token)
+            while True:
+                self.words += own.take(item["position"])
+                yield item
+                item = await anext(items)
 
 
 def to_jobs(entry):
@@ -44,11 +75,16 @@ def numbers(items):
     return [job["data"] for item in items for job in item["jobs"]]
 
 
-def add(server, first, last, base=0):
+def add(server, first, last, base=0, **more):
     with SyncRedis(HOST, server.port) as client, client.pipeline() as commands:
         for n in range(int(first), int(last) + 1):
-            commands.xadd("s", {"n": n}, id=f"{base + n}-0")
+            commands.xadd("s", {"n": n, **more}, id=f"{base + n}-0")
         commands.execute()
+
+
+async def restore(server):
+    server.kill()
+    await asyncio.to_thread(server.restart)
 
 
 async def read(items, reports=1):
@@ -75,27 +111,27 @@ async def client(own_redis):
 
 @pytest.mark.parametrize(("case", "mode"), CASES)
 async def test_a_shared_case(case, mode, own_redis, client):
-    if "hasReport" in case:
-        state = Mock(origin="")
-        REPORT.set(Mock(state=state, note=state.configure_mock))
-    base = case.get("base", 0)
+    memory, base = Memory(), case.get("base", 0)
     add(own_redis, 1, 3, base)
     if "restore" in case["steps"]:
         own_redis.call("SAVE")
     add(own_redis, 4, 5, base)
-    run = follow(client)
+    run = memory.follow(client)
     last = [await anext(run) for _ in range(5)][-1]
     for command, *words in map(str.split, case["steps"]):
         if command == "add":
             add(own_redis, *words, base)
+        elif command == "other":
+            add(own_redis, *words, base, on="other")
         elif command == "restore":
-            own_redis.kill()
-            await asyncio.to_thread(own_redis.restart)
+            await restore(own_redis)
         else:
             own_redis.call(command, *words)
     if mode == "starting":
         await run.aclose()
-        run = follow(client, case.get("after", last["position"]))
+        memory = Memory() if "after" in case else memory
+        memory.words = "" if "isFrom07" in case else memory.words
+        run = memory.follow(client, case.get("after", last["position"]))
     if "stop" in case:
         with pytest.raises(FeedStop, match=case["stop"]) as stop:
             await anext(run)
@@ -105,25 +141,147 @@ async def test_a_shared_case(case, mode, own_redis, client):
     assert numbers(items) == [n for low, high in case["reads"] for n in range(low, high + 1)]
     if "position" in case:
         assert [last, *items][-1]["position"] == case["position"]
+    assert (memory.state.rewound_ms is not None) == case.get("isRewound", False)
     if items:
         assert await read(follow(client, items[0]["position"])) == items[1:]
 
 
+POSITION = f"{BASE + 5}-0/5"
+
+
+@pytest.fixture
+async def failed_over(own_redis, client):
+    """The feed has delivered five entries, of which the stream has lost two."""
+    memory = Memory()
+    add(own_redis, 1, 3, BASE)
+    own_redis.call("SAVE")
+    add(own_redis, 4, 5, BASE)
+    await read(memory.follow(client))
+    await restore(own_redis)
+    return memory
+
+
+async def test_after_a_failover_a_new_entry_before_the_position_gets_its_job(
+    own_redis, client, failed_over, monkeypatch
+):
+    monkeypatch.setattr(module, "report_caught_up", lambda: add(own_redis, 4, 4, BASE, on="other"))
+    assert numbers([await anext(failed_over.follow(client, POSITION))]) == [4]
+    assert failed_over.state.rewound_ms is None
+    (warning,) = failed_over.warnings
+    assert f"back to {BASE + 3}-0, as in a failover. It has lost 2 entries" in warning
+
+
+async def test_lost_entries_that_return_are_not_repeated(
+    own_redis, client, failed_over, monkeypatch
+):
+    rewound = []
+
+    def grow():
+        rewound.append(failed_over.state.rewound_ms is not None)
+        add(own_redis, 3 + len(rewound), 3 + len(rewound), BASE)
+
+    monkeypatch.setattr(module, "report_caught_up", grow)
+    assert numbers([await anext(failed_over.follow(client, POSITION))]) == [6]
+    assert rewound == [True, True, False]
+
+
+async def test_a_failover_that_0_7_has_accepted_needs_no_checkpoints(
+    own_redis, client, failed_over
+):
+    failed_over.words, failed_over.state.origin = "", f"{BASE + 1}-0 0  {BASE + 5}-0/3"
+    add(own_redis, 6, 7, BASE)
+    assert numbers(await read(failed_over.follow(client, POSITION))) == [6, 7]
+
+
 @pytest.mark.parametrize("trimmed", range(4))
-async def test_a_failover_that_lost_two_entries_hides_no_trim(trimmed, own_redis, client):
-    state, base = Mock(origin=""), 1700000000000
-    REPORT.set(Mock(state=state, note=state.configure_mock))
-    position = f"{base + 5}-0/5"
-    add(own_redis, 1, 3, base)
-    assert await read(follow(client, position)) == []
-    add(own_redis, 6, 9, base)
+async def test_a_failover_that_lost_two_entries_hides_no_trim(
+    trimmed, own_redis, client, failed_over
+):
+    assert await read(failed_over.follow(client, POSITION)) == []
+    add(own_redis, 6, 9, BASE)
     await client.xtrim("s", maxlen=4 - trimmed, approximate=False)
     if not trimmed:
-        assert numbers(await read(follow(client, position))) == [6, 7, 8, 9]
+        assert numbers(await read(failed_over.follow(client, POSITION))) == [6, 7, 8, 9]
         return
     for _ in range(2):
         with pytest.raises(FeedStop, match=f"lost {trimmed} of its unread"):
-            await read(follow(client, position))
+            await read(failed_over.follow(client, POSITION))
+
+
+@pytest.mark.parametrize("after", [POSITION, "$"])
+async def test_the_entries_before_a_start_become_its_checkpoints(after, own_redis, client):
+    memory = Memory()
+    add(own_redis, 1, 3, BASE)
+    own_redis.call("SAVE")
+    add(own_redis, 4, 5, BASE)
+    assert await read(memory.follow(client, after)) == [{"position": POSITION, "jobs": []}]
+    await restore(own_redis)
+    add(own_redis, 6, 7, BASE)
+    assert numbers(await read(memory.follow(client, POSITION))) == [6, 7]
+
+
+async def test_it_needs_no_right_to_read_backwards(own_redis, client):
+    add(own_redis, 1, 3)
+    own_redis.call("ACL", "SETUSER", "default", "-xrevrange")
+    assert numbers(await read(Memory().follow(client, "2-0/2"))) == [3]
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+@pytest.mark.parametrize("later", [0, 2000])
+async def test_counted_entries_that_are_lost_are_reported(later, is_restarted, own_redis, client):
+    memory = Memory()
+    add(own_redis, 1, 700, BASE)
+    own_redis.call("SAVE")
+    add(own_redis, 701, 900, BASE)
+    run = memory.follow(client)
+    first = await anext(run)
+    await restore(own_redis)
+    add(own_redis, 1001, 1000 + later, BASE)
+    if is_restarted:
+        await run.aclose()
+        run = memory.follow(client, first["position"])
+    assert numbers(await read(run)) == [*range(2, 701), *range(1001, 1001 + later)]
+    assert memory.state.source_lost_ms is not None
+    (warning,) = memory.warnings
+    assert f"up to {BASE + 900}-0 that the feed had counted" in warning
+
+
+async def test_lost_counted_entries_are_reported_if_others_take_their_ids(own_redis, client):
+    memory = Memory()
+    add(own_redis, 1, 700)
+    own_redis.call("SAVE")
+    add(own_redis, 701, 900)
+    run = memory.follow(client)
+    await anext(run)
+    await restore(own_redis)
+    add(own_redis, 701, 900, on="other")
+    assert numbers(await read(run)) == [*range(2, 901)]
+    (warning,) = memory.warnings
+    assert "up to 900-0 that the feed had counted" in warning
+
+
+async def test_a_return_to_a_former_primary_that_was_trimmed_repeats_nothing(own_redis, client):
+    memory = Memory()
+    add(own_redis, 1, 3, BASE)
+    own_redis.call("COPY", "s", "second")
+    add(own_redis, 4, 5, BASE)
+    *_, last = await read(memory.follow(client))
+    own_redis.call("RENAME", "s", "first")
+    own_redis.call("RENAME", "second", "s")
+    add(own_redis, 4, 4, BASE, on="other")
+    (last,) = await read(memory.follow(client, last["position"]))
+    own_redis.call("RENAME", "first", "s")
+    add(own_redis, 6, 6, BASE)
+    own_redis.call("XTRIM", "s", "MAXLEN", "2")
+    assert numbers(await read(memory.follow(client, last["position"]))) == [6]
+
+
+async def test_its_checkpoints_are_those_of_node(client):
+    memory = Memory()
+    await client.xadd("s", {"n": 1, "é": b"\xff\xe2\x82"}, id="1-0")
+    await client.xadd("s", {"n": 2}, id="2-0")
+    await read(memory.follow(client))
+    assert memory.words == TABLE["checkpoints"]
 
 
 async def test_a_page_of_large_entries_is_short(client):
@@ -241,3 +399,12 @@ async def test_bad_input_is_refused_with_the_fix(own_redis, client):
     for after in ("", "x", -1, "1-2/", "9" * 20):
         with pytest.raises(ValueError, match="such as 1700000000000-0"):
             await anext(follow(client, after))
+
+
+async def test_checkpoints_follow_a_wrapped_position_past_items_that_are_left_out():
+    own = Checkpoints()
+    own.note("other", "7-0/7", "other ")
+    for n in range(1, 25_001):
+        own.note("s", f"{n}-0/{n}" + ("" if n % 2 else "/1-0"), f"{n} ")
+    assert own.take("v1:24999-0/24999").split() == [str(n) for n in range(1, 25_000)]
+    assert own.take(json.dumps(["25000-0/25000/1-0", "7-0/7"])) == "other 25000 "

@@ -12,7 +12,7 @@ from typing import Any
 
 from interrex._errors import ConfigError
 from interrex._feed.item import Jobs
-from interrex._feed.store import Batch, Entry, Mark, Stored
+from interrex._feed.store import Batch, Entry, Extent, Mark, Stored
 from interrex._types import Token
 
 
@@ -57,6 +57,9 @@ class MockStore:
 
     async def age(self) -> float:
         return math.inf
+
+    async def checkpoints(self, extent: Extent) -> str:
+        return ""
 
     async def write(self, batch: Batch, stamp: str, expected: str, token: Token) -> Stored:
         """Make one call for each item, so that a test's assertions do not depend on the batches."""

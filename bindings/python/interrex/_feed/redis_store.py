@@ -17,9 +17,12 @@ from interrex import _interrex, fence
 from interrex._errors import ConfigError
 from interrex._feed.item import Jobs
 from interrex._feed.reach import ANSWER_S, silence
-from interrex._feed.store import Batch, Entry, Mark, Stored
+from interrex._feed.state import now_ms
+from interrex._feed.store import Batch, Entry, Extent, Mark, Stored
 from interrex._queue.gate import _encoded, _refusing
 from interrex._types import Token
+
+_TEXT = (str, bytes)
 
 
 class _Call(NamedTuple):
@@ -55,7 +58,16 @@ def _pooled(client: Any) -> Any:
 
 
 class RedisStore:
-    def __init__(self, queue: Any, commands: Mapping[str, Any], name: str, election: str) -> None:
+    def __init__(
+        self,
+        queue: Any,
+        commands: Mapping[str, Any],
+        name: str,
+        election: str,
+        *,
+        checks_workers: bool = False,
+    ) -> None:
+        self._checks_workers = checks_workers
         self.key: str = queue.toKey(f"interrex:feed:{_encoded(name)}:position")
         self._keys = [self.key, *map(queue.toKey, ("wait", "paused", "prioritized"))]
         self._register = f"{self.key}:fence:{_encoded(election)}"
@@ -75,7 +87,7 @@ class RedisStore:
         calls = [job.id for job in await self._add_bulk(signed) if isinstance(job.id, _Call)]
         if len(calls) != len(jobs):
             raise ConfigError("this version of the queue adds jobs in an unsupported way", "CONFIG")
-        size = sum(len(it) for call in calls for it in call.args if isinstance(it, str | bytes))
+        size = sum([len(it) for call in calls for it in call.args if isinstance(it, _TEXT)])
         return Entry(position, calls, size)
 
     async def read(self, token: Token | None = None) -> Stored:
@@ -101,14 +113,22 @@ class RedisStore:
     async def age(self) -> float:
         return float(await self._evaluate(["age"], None, {}))
 
+    async def checkpoints(self, extent: Extent) -> str:
+        words: str | bytes = await self._evaluate(["checkpoints", extent], None, {})
+        return words.decode() if isinstance(words, bytes) else words
+
     async def write(self, batch: Batch, stamp: str, expected: str, token: Token) -> Stored:
         words: list[object] = ["write", self._election, stamp, expected, batch.digest, batch.stop]
         adders: dict[str, Sequence[str]] = {}  # a script's keys depend only on the queue
-        for entry in batch.entries:
-            words += (entry.position, -1 if entry.is_start else len(entry.jobs))
-            for script, keys, args in entry.jobs:
-                adders.setdefault(script, keys)
-                words += (list(adders).index(script) + 1, len(args), *args)
+        numbers: dict[str, bytes] = {}
+        # redis-py passes bytes on at once, and takes several times as long for any other type.
+        for position, jobs, _, is_start, checkpoints in batch.entries:
+            count = b"-1" if is_start else b"%d" % len(jobs)
+            words += (position, checkpoints.encode(), count)
+            for script, keys, args in jobs:
+                if script not in adders:
+                    adders[script], numbers[script] = keys, b"%d" % (len(adders) + 1)
+                words += (numbers[script], b"%d" % len(args), *args)
         return await self._send(words, token, adders)
 
     async def _send(
@@ -124,6 +144,8 @@ class RedisStore:
         keys = [*self._keys, *(key for its in adders.values() for key in its), self._register]
         if token is not None:
             words.append(fence.print(token))
+            if self._checks_workers:
+                words[0] = f"{words[0]} {now_ms()}"
         script = self._script(adders, is_fenced=token is not None)
         try:
             async with asyncio.timeout(ANSWER_S):

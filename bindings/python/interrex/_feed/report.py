@@ -71,9 +71,10 @@ class Report:
             self._tell_of_loss(lost, mark)
         elif known and mark.seeks > known.seeks:
             self._is_sought = True
-            self.note(needs_progress=False, lag_ms=None, complete_ms=None, origin="")
+            self.note(needs_progress=False, lag_ms=None, complete_ms=None)
+            self.note(origin="", counted="", rewound_ms=None)
         elif known and mark.events > known.events:
-            self.note(needs_progress=False)
+            self.note(needs_progress=False, rewound_ms=None)
 
     def note_read(self, position: str) -> None:
         if loss := self.memory.note_read(position):
@@ -197,7 +198,8 @@ class Report:
         later, earlier = (describe(decode(mark.position)) for mark in marks)
         self._tell(
             f"went back from {later} to {earlier}, so the jobs in between are added again. Redis "
-            f"no longer has {later}, as after a restart from a snapshot or a failover"
+            f"no longer has {later}, as after a restart from a snapshot or a failover. If the "
+            "source has gone back too, the events that it lost get no job"
         )
 
     def _tell(self, story: str) -> None:

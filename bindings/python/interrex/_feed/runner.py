@@ -191,7 +191,7 @@ class Runner:
         trouble, sequel = self._trouble_of(error), ""
         if delay is not None:
             is_of_read = error is self._parts.reach.read_error
-            self.report.note_error(trouble, needs_progress=not is_of_read)
+            self.report.note_error(trouble.with_innermost(error), needs_progress=not is_of_read)
             moves = self.is_giving_up()
             sequel = (
                 ", and moves to another instance" if moves else f", and restarts in {delay:g} s"

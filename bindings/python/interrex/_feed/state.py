@@ -7,6 +7,7 @@ import time
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from interrex._common.error_report import with_innermost
 from interrex._common.option_values import is_whole
 from interrex._feed.position import from_json, to_json
 
@@ -22,7 +23,10 @@ _NUMBERS = {
     "completeAt": "complete_ms",
     "failingAt": "failing_ms",
     "fullAt": "full_ms",
+    "untakenAt": "untaken_ms",
     "lostAt": "lost_ms",
+    "sourceLostAt": "source_lost_ms",
+    "rewoundAt": "rewound_ms",
     "lag": "lag_ms",
     "events": "events",
     "attempts": "attempts",
@@ -44,6 +48,9 @@ class Trouble(NamedTuple):
     advice: str = ""  # leads up to the remedy
     remedy: str = ""
 
+    def with_innermost(self, error: BaseException) -> Trouble:
+        return self._replace(cause=with_innermost(self.cause, error, _MESSAGE_MAX // 2))
+
     def with_remedy(self, message: str) -> str:
         return f"{message}. {self.advice}: {self.remedy}" if self.remedy else message
 
@@ -58,7 +65,11 @@ class State:
     lag_ms: int | None = None  # as last measured
     failing_ms: int | None = None  # since when it has been published as failing
     full_ms: int | None = None  # likewise, as full
+    untaken_ms: int | None = None  # since when no worker has taken the jobs that are due
     lost_ms: int | None = None  # when Redis was last found to have lost the position
+    # When the source was last found to have lost events that it had counted and not delivered.
+    source_lost_ms: int | None = None
+    rewound_ms: int | None = None  # since when the source has gone back, and has had no new event
     error: str | None = None
     error_ms: int | None = None
     trouble: Trouble = Trouble("")  # noqa: RUF009 - it is immutable
@@ -73,6 +84,7 @@ class State:
     attempts: int = 0
     attempts_ms: int | None = None
     origin: str = ""  # what a source has noted to tell its stream from another
+    counted: str = ""  # and of its latest event, while that is ahead of the position
     # The reason and the number of seeks. The next owner stores this stop if Redis lacks it,
     # because the source will not show its cause again.
     stop: tuple[str, int] | None = None
@@ -98,6 +110,7 @@ class State:
             **{name: getattr(self, field) for name, field in (_NUMBERS | _FLAGS).items()},
             "position": to_json(self.position),
             "origin": self.origin,
+            "counted": self.counted,
             "lastError": None if self.error is None else error,
             "stop": self.stop and {"reason": self.stop[0], "seeks": self.stop[1]},
         }
@@ -123,6 +136,7 @@ def state_of(value: dict[str, Any]) -> State:
     for name, field in _FLAGS.items():
         setattr(state, field, value.get(name) is True)
     state.origin = str(value.get("origin") or "")
+    state.counted = str(value.get("counted") or "")
     match value.get("stop"):
         case {"reason": str(reason), "seeks": int(seeks)}:
             state.stop = (reason, seeks)

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, NamedTuple, Protocol
+from typing import Any, Literal, NamedTuple, Protocol
 
 from interrex._feed.item import Jobs
 from interrex._types import Token
+
+Extent = Literal["latest", "all"]
 
 
 class Stored(NamedTuple):
@@ -23,6 +25,7 @@ class Stored(NamedTuple):
     digest: str = ""  # of the jobs of the event at the position; "*" after a seek
     stop: str = ""  # why it waits for a seek: JSON with a cause, and a position or resumeAt
     starts: str = ""  # how many of the counted items only gave a starting position
+    untaken_at: str = ""  # since when no worker has taken the jobs that are due, in Unix ms
 
     @property
     def events(self) -> int:
@@ -32,6 +35,10 @@ class Stored(NamedTuple):
     def seeks(self) -> int:
         return int(self.seek or 0)
 
+    @property
+    def untaken_ms(self) -> int | None:
+        return int(self.untaken_at) if self.untaken_at else None
+
 
 class Entry(NamedTuple):
     """An item that is ready to be written."""
@@ -40,6 +47,7 @@ class Entry(NamedTuple):
     jobs: list[Any]
     size: int  # bytes
     is_start: bool = False  # it only gives a starting position, and is no event
+    checkpoints: str = ""
 
 
 class Batch(NamedTuple):
@@ -81,6 +89,9 @@ class Store(Protocol):
 
     async def age(self) -> float:
         """Return for how many seconds the server has kept its data at least."""
+
+    async def checkpoints(self, extent: Extent) -> str:
+        """Return the words that were stored with the entries up to the position, oldest first."""
 
     async def write(self, batch: Batch, stamp: str, expected: str, token: Token) -> Stored:
         """Write if the stored stamp is the expected one; the answer then has ``stamp``."""

@@ -17,6 +17,7 @@ from typing import Any, Literal, NamedTuple, TypeVar
 
 from interrex._errors import InterrexError
 from interrex._feed.activity import Activity
+from interrex._feed.checkpoints import CHECKPOINTS, Checkpoints
 from interrex._feed.item import Source, check_jobs, time_of
 from interrex._feed.order import ANY, Order
 from interrex._feed.position import Position, decode, describe, encode, to_json
@@ -91,6 +92,7 @@ class Transfer:
         self._stored = stored
         self._leadership = leadership
         self._order = Order(decode(stored.position), stored.digest)
+        self._checkpoints = Checkpoints(parts.store)
         self._batch = _Batch()
         self._jobs_in_flight = 0
         self._is_aborted = False
@@ -106,6 +108,8 @@ class Transfer:
         reader = asyncio.create_task(self._read(source))
         draining = asyncio.create_task(self._leadership.draining.wait())
         reader.add_done_callback(self.look)
+        # After a handover or a seek, nobody asks for its error, and asyncio would log that.
+        reader.add_done_callback(lambda it: it.cancelled() or it.exception())
         draining.add_done_callback(self.look)
         try:
             return await self._write(reader)
@@ -121,6 +125,7 @@ class Transfer:
         is_early = self._stored.seeks > 0 and self._stored.digest == ANY
         if not is_early:
             await self._room()
+        CHECKPOINTS.set(self._checkpoints)
         items: object = source(self._order.position)
         if not isinstance(items, AsyncIterable):
             if inspect.iscoroutine(items):
@@ -180,6 +185,8 @@ class Transfer:
                 f"has delivered the event at {describe(item['position'])} again, which gets no "
                 "second job. If that was another event, give each item a position of its own",
             )
+        if words := self._checkpoints.take(item["position"]):
+            entry = Entry(entry.position, entry.jobs, entry.size, entry.is_start, words)
         batch.entries.append(entry)
         batch.jobs += len(entry.jobs)
         batch.size += entry.size
@@ -220,7 +227,7 @@ class Transfer:
     async def _write(self, reader: asyncio.Task[None]) -> Outcome:
         while True:
             is_full = self._stored.waiting >= self._parts.max_waiting
-            self._parts.report.note(is_full=is_full)
+            self._parts.report.note(is_full=is_full, untaken_ms=self._stored.untaken_ms)
             if is_full:
                 prevent_stall(self._leadership)  # waiting for the workers is no stall
             if not self._batch.entries and not reader.done():

@@ -11,21 +11,9 @@ from typing import Any, NamedTuple
 
 from interrex._feed.item import FeedItem
 from interrex._feed.position import Position
-from interrex._feed.state import now_ms
-from interrex._feed.stop import REPORT
-from interrex._sources.common import ToJobs, check_to_jobs, jobs_of, report_caught_up
-from interrex._sources.stream_position import (
-    Cursor,
-    Page,
-    Start,
-    awaits_entry,
-    check_gap,
-    check_rewind,
-    lacks,
-    parse,
-    recount,
-    time_of,
-)
+from interrex._sources.common import ToJobs, check_to_jobs, jobs_of
+from interrex._sources.stream_follower import StreamFollower
+from interrex._sources.stream_position import parse, time_of
 from interrex._sources.stream_reader import StreamReader
 
 
@@ -67,72 +55,22 @@ def redis_stream(
         start = parse(after)
         reader = StreamReader(redis, key)
         try:
-            while awaits_entry(after, page := await reader.page(start.id), now_ms() / 1000):
-                report_caught_up()
-                await reader.wait(start.id)
-            page = await _checked(reader, start, page)
-            cursor = start if isinstance(start, Cursor) else await _locate(reader, start.id, page)
-            if cursor is not start and not page.entries:
-                # Without a stored count, a trim before the next start could not be judged.
-                yield {"position": str(cursor), "jobs": []}
+            follower = StreamFollower(reader, after)
+            page, position = await follower.open(start)
+            if position:
+                yield {"position": position, "jobs": []}
             while True:
-                for entry, fields in page.entries:
-                    cursor.id = entry.decode()
-                    cursor.count += 1
-                    position = str(cursor)
-                    jobs = await jobs_of(to_jobs, StreamEntry(cursor.id, _decode(fields)), position)
-                    yield {"position": position, "jobs": jobs, "at": time_of(cursor.id)}
+                for entry in page.entries:
+                    position, own = follower.pass_over(entry), follower.cursor.id
+                    jobs = await jobs_of(to_jobs, StreamEntry(own, _decode(entry[1])), position)
+                    yield {"position": position, "jobs": jobs, "at": time_of(own)}
                 if not page.entries:
-                    report_caught_up()
-                    await reader.wait(cursor.id)
-                page = await _checked(reader, cursor, await reader.page(cursor.id))
+                    await follower.wait(follower.cursor.id)
+                page = await follower.check(await reader.page(follower.cursor.id))
         finally:
             await reader.close()
 
     return source
-
-
-async def _checked(reader: StreamReader, start: Cursor | Start, page: Page) -> Page:
-    """Return a page that continues from there.
-
-    If the stream has gone back, the position stays until an entry follows it, so nothing is
-    repeated if the lost entries return.
-    """
-    before, report = 0, REPORT.get(None)
-    origin = report.state.origin if report else ""
-    recount(start, page, origin)
-    while lacks(start, page, origin):
-        kept = (await _locate(reader, start.id, page)).count
-        check_rewind(reader.who, start, page, origin, (kept, before or kept))
-        assert isinstance(start, Cursor)
-        origin = page.rewound_origin(start.id, kept)
-        if not before and report:
-            report.note(origin=origin)
-            report.note_warning(
-                f"{reader.who} has gone back, as in a failover. It has lost {start.count - kept} "
-                f"entries up to {start.id}, which have their jobs, and any later ones that the "
-                "feed had not read"
-            )
-        if page.entries:
-            start.count = kept
-            break
-        before = kept
-        report_caught_up()
-        await reader.wait(start.id)
-        page = await reader.page(start.id)
-        recount(start, page, origin)
-    check_gap(reader.who, start, page)
-    if report:
-        report.note(origin=page.origin())
-    return page
-
-
-async def _locate(reader: StreamReader, after: str, page: Page) -> Cursor:
-    """Give a position its count."""
-    remaining = page.remaining(after)
-    if remaining is None:
-        remaining = await reader.count(page)
-    return Cursor(after if page.entries else page.last, page.added - remaining, page.deleted)
 
 
 def _decode(fields: list[bytes]) -> dict[str, str]:

@@ -1,4 +1,4 @@
-"""Decides whether a Redis Stream continues from a position, by the rules of stream-position.js.
+"""Decides what a page of a Redis Stream says about a position, by the rules of stream-position.js.
 
 A trim leaves no trace but in the stream's counters, so a position is ``ID/COUNT``: exactly
 ``entries-added`` minus COUNT entries must follow ID. A third part is the highest id ahead that had
@@ -19,18 +19,28 @@ ZERO = "0-0"
 _PART_MAX = 2**64 - 1
 _FORM = re.compile(r"(\d{1,20})(?:-(\d{1,20})(?:/(force)|/(\d{1,15})(?:/(\d+-\d+))?)?)?", re.ASCII)
 _TIME_DIGITS = 13
+# A seek voids the checkpoints, and an entry that returns without one ends the search.
+_NO_REPEAT = (
+    "which repeats no job (except those from before a seek, or if deleted entries have returned)"
+)
+
+Entry = tuple[bytes, list[bytes]]
 
 
-def _is_after(one: str, other: str) -> bool:
-    return one != ZERO and [*map(int, one.split("-"))] > [*map(int, other.split("-"))]
+def rank(entry: str) -> list[int]:
+    return [*map(int, entry.split("-"))]
+
+
+def is_after(one: str, other: str) -> bool:
+    return one != ZERO and rank(one) > rank(other)
 
 
 @dataclass(frozen=True, slots=True)
 class Page:
     """The entries after an id, and the stream's counters at the same instant."""
 
-    entries: list[tuple[bytes, list[bytes]]]
-    has_own: bool  # the entry with that id exists
+    entries: list[Entry]
+    own: Entry | None  # the entry with that id
     is_last: bool  # no entry follows these
     length: int
     added: int  # how many entries were ever added
@@ -38,6 +48,8 @@ class Page:
     last: str  # the highest id that was ever added
     deleted: str  # the highest id that XDEL has removed
     first_fields: Sequence[bytes] = ()
+    watched: Entry | None = None  # the entry with the id that the reader watches
+    newest: Entry | None = None
 
     def origin(self) -> str:
         """Return the first id, the number of dropped entries, and a digest if ids can be reused."""
@@ -48,7 +60,7 @@ class Page:
         return f"{self.first} {self.added - self.length} {digest}" if self.length else ""
 
     def rewound_origin(self, own: str, kept: int) -> str:
-        """Return the origin of a stream that has gone back, with its count up to the position."""
+        """Return the origin of a stream that has gone back, with its checkpoint's count."""
         return f"{self.origin()} {own}/{kept}"
 
     def has_origin(self, origin: str) -> bool | None:
@@ -58,16 +70,16 @@ class Page:
         if found[1] == self.first:
             return self.origin().endswith(found[3])
         trimmed = self.added - self.length - int(found[2])
-        return None if (trimmed > 0 if _is_after(self.first, found[1]) else trimmed < 0) else False
+        return None if (trimmed > 0 if is_after(self.first, found[1]) else trimmed < 0) else False
 
     def has_older(self, entry: str) -> bool:
-        return self.length > 0 and _is_after(entry, self.first)
+        return self.length > 0 and is_after(entry, self.first)
 
     def remaining(self, after: str) -> int | None:
         """Return how many entries follow the id, if this page shows that."""
         if self.is_last:
             return len(self.entries)
-        return self.length if _is_after(self.first, after) else None
+        return self.length if is_after(self.first, after) else None
 
 
 @dataclass(slots=True)
@@ -77,7 +89,7 @@ class Cursor:
     deleted: str
 
     def __str__(self) -> str:
-        ahead = f"/{self.deleted}" if _is_after(self.deleted, self.id) else ""
+        ahead = f"/{self.deleted}" if is_after(self.deleted, self.id) else ""
         return f"{self.id}/{self.count}{ahead}"
 
 
@@ -109,56 +121,52 @@ def awaits_entry(position: Position | None, page: Page, now: float) -> bool:
     """A forced id from the past must not move back to the end of what may be a wrong stream."""
     own = parse(position).id
     is_past = (time_of(own) or now) < now
-    return str(position).endswith("/force") and _is_after(own, page.last) and is_past
+    return str(position).endswith("/force") and is_after(own, page.last) and is_past
 
 
-def recount(start: Cursor | Start, page: Page, origin: str) -> None:
-    """Take a rewound origin's count once a trim has passed it, since both losses can cancel out."""
-    if isinstance(start, Cursor) and _is_after(page.first if page.length else page.last, start.id):
-        kept = origin.partition(f" {start.id}/")[2]
-        start.count = int(kept) if kept.isdecimal() else start.count
+def kept_count(origin: str, own: str) -> int | None:
+    """Return the count in a rewound origin, if it has one for this position."""
+    kept = origin.partition(f" {own}/")[2]
+    return int(kept) if kept.isdecimal() else None
 
 
-def lacks(start: Cursor | Start, page: Page, origin: str) -> bool:
-    """Whether the stream shows that it never had the entry at the position."""
+def recount(cursor: Cursor, page: Page, origin: str) -> None:
+    """Take that count once a trim has passed the position, since the losses could cancel out."""
+    kept = kept_count(origin, cursor.id)
+    if kept is not None and is_after(page.first if page.length else page.last, cursor.id):
+        cursor.count = kept
+
+
+def is_replaced(cursor: Cursor, page: Page, origin: str) -> bool:
+    """Whether the stream has reused its ids, since its first entry is another."""
+    return not time_of(cursor.id) and page.has_origin(origin) is False
+
+
+def confirms(start: Cursor | Start, page: Page) -> bool:
+    """Whether the page leaves no doubt that the stream has had the entry at the position."""
     if isinstance(start, Start) and start.is_forced:
+        return True
+    own, is_accepted = start.id, isinstance(start, Start) or page.deleted == start.deleted
+    is_deleted = page.deleted == own or (is_after(page.deleted, own) and is_accepted)
+    if is_after(own, page.last) or (page.has_older(own) and not page.own and not is_deleted):
         return False
-    own = start.id
-    if isinstance(start, Cursor) and not time_of(own) and page.has_origin(origin) is False:
-        return True
-    if _is_after(own, page.last) or (
-        page.has_older(own) and not page.has_own and _is_after(own, page.deleted)
-    ):
-        return True
     found = page.remaining(own) or len(page.entries)
-    return isinstance(start, Cursor) and found > page.added - start.count
+    return isinstance(start, Start) or found <= page.added - start.count
 
 
-def check_rewind(
-    who: str, start: Cursor | Start, page: Page, origin: str, counts: tuple[int, int]
-) -> None:
-    """Raise the stop for a stream that lacks the position, unless it only lost its latest entries.
-
-    The counts are those of its entries up to the position, now and at an earlier read. They decide
-    if the origin does not: another stream is unlikely to count nearly as many as the position does.
-    """
+def unconfirmed(who: str, start: Cursor | Start, page: Page, origin: str, kept: int) -> FeedStop:
+    """Return the stop for a stream that confirms no checkpoint, and has `kept` entries so far."""
     own, count = start.id, start.count if isinstance(start, Cursor) else 0
-    (kept, before), is_same, has_older = counts, page.has_origin(origin), page.has_older(own)
-    is_rewound = has_older and kept < count and (kept > count / 2 if is_same is None else is_same)
-    is_numbered = not time_of(own)
-    # In both other cases, new entries can come before the position.
-    if is_rewound and not is_numbered and kept <= before:
-        return
     cause = f"{who} was deleted or replaced, or has gone back: it does not continue from {own}"
-    may_regrow = is_numbered and _is_after(own, page.last)
+    may_regrow = not time_of(own) and is_after(own, page.last)
     # Without older entries, further trims would make the counts agree for a moment.
-    may_be_hidden = kept > before or (kept > 0 and (may_regrow or (not has_older and kept < count)))
-    if is_numbered and count and not is_rewound:
-        raise FeedStop(cause, None, may_be_hidden=may_be_hidden)
+    may_be_hidden = kept > 0 and (may_regrow or (not page.has_older(own) and kept < count))
+    if not time_of(own) and count and not (page.has_older(own) and page.has_origin(origin)):
+        return FeedStop(cause, None, may_be_hidden=may_be_hidden)
     end = page.last if may_regrow else own
     advice = "If it is the wrong database, correct that. "
-    advice += f"To skip its entries up to {end}, which repeats nothing"
-    raise FeedStop(cause, f"{end}/force", advice, may_be_hidden=may_be_hidden)
+    advice += f"To skip its entries up to {end}, even those without a job, {_NO_REPEAT}"
+    return FeedStop(cause, f"{end}/force", advice, may_be_hidden=may_be_hidden)
 
 
 def check_gap(who: str, start: Cursor | Start, page: Page) -> None:
@@ -171,17 +179,17 @@ def check_gap(who: str, start: Cursor | Start, page: Page) -> None:
         return FeedStop(
             f"{who} {problem}. Entries that are trimmed while the feed is stopped are lost too",
             f"{own}/force",
-            "To skip the lost entries, which repeats nothing",
+            f"To skip the lost entries, {_NO_REPEAT}",
         )
 
     if isinstance(start, Cursor):
         due, found = page.added - start.count, page.remaining(own)
         if found is not None and found < due:
             raise lost(f"has lost {due - found} of its unread entries to a trim or XDEL")
-    elif not page.has_own and not page.has_older(own) and page.last != own:
+    elif not page.own and not page.has_older(own) and page.last != own:
         raise lost(f"no longer has the entry {own}, so entries after it may have been trimmed too")
     accepted = start.deleted if isinstance(start, Cursor) else ZERO
-    if _is_after(page.deleted, own) and page.deleted != accepted:
+    if is_after(page.deleted, own) and page.deleted != accepted:
         raise lost(f"has lost its unread entry {page.deleted} to XDEL")
 
 

@@ -12,12 +12,13 @@ from typing import Any
 
 from interrex._errors import ConfigError, InterrexError
 from interrex._sources.common import IDLE_S, bounded
-from interrex._sources.stream_position import ZERO, Page
+from interrex._sources.stream_position import ZERO, Entry, Page
 
 _PAGE_MIN = 2  # a page begins with the entry at the position
 _PAGE_MAX = 500
 _PAGE_BYTES = 2**22
 _PAGE_GROWTH = 8
+_EARLIER_PAGES = 23
 # The source sets the time limits, and the feed reconnects.
 _SETTINGS = {
     "socket_timeout": None,
@@ -28,7 +29,7 @@ _SETTINGS = {
 }
 
 
-def _limit_after(entries: list[tuple[bytes, list[bytes]]]) -> int:
+def _limit_after(entries: list[Entry]) -> int:
     """XRANGE limits only the number of entries, so that follows from the largest one just read."""
     largest = max((sum(map(len, fields)) for _, fields in entries), default=0)
     limit = min(_PAGE_BYTES // (largest or 1), _PAGE_GROWTH * len(entries), _PAGE_MAX)
@@ -38,20 +39,23 @@ def _limit_after(entries: list[tuple[bytes, list[bytes]]]) -> int:
 class StreamReader:
     def __init__(self, redis: Any, key: str) -> None:
         self.who = f"the Redis Stream {json.dumps(key, ensure_ascii=False)}"
+        self.watched: str | None = None  # the id of an entry that each page looks up too
         self._redis = redis
         self._key = key
         self._limit = _PAGE_MIN
         self._connection: Any = None
 
     async def page(self, after: str) -> Page:
-        entries, info = await self._ask(
+        watched = self.watched
+        entries, info, *found = await self._ask(
             ("MULTI",),
             ("XRANGE", self._key, after, "+", "COUNT", self._limit),
             ("XINFO", "STREAM", self._key),
+            *([("XRANGE", self._key, watched, watched)] if watched not in (None, after) else []),
             ("EXEC",),
         )
         if isinstance(info, Exception) and "no such key" in str(info):
-            return Page([], False, True, length=0, added=0, first=ZERO, last=ZERO, deleted=ZERO)
+            return Page([], None, True, length=0, added=0, first=ZERO, last=ZERO, deleted=ZERO)
         for reply in (entries, info):
             if isinstance(reply, Exception):
                 raise self._failure(reply) from reply
@@ -65,10 +69,12 @@ class StreamReader:
             )
         newest = info[b"last-entry"]
         self._limit = _limit_after([*entries, newest] if newest else [])
-        has_own = bool(entries) and entries[0][0].decode() == after
+        own = entries[0] if entries and entries[0][0].decode() == after else None
         return Page(
-            entries=entries[1:] if has_own else entries,
-            has_own=has_own,
+            entries=entries[1:] if own else entries,
+            own=own,
+            watched=own if watched == after else next((it[0] for it in found if it), None),
+            newest=newest,
             is_last=not entries or entries[-1][0] == newest[0],
             length=info[b"length"],
             added=info[b"entries-added"],
@@ -87,6 +93,24 @@ class StreamReader:
             entries = await self._ask(("XRANGE", self._key, after, page.last, "COUNT", self._limit))
             self._limit = _limit_after(entries)
         return count
+
+    async def before(self, last: str, most_pages: int = _EARLIER_PAGES) -> list[Entry]:
+        """Return up to about 10,000 entries that end at the id, oldest first."""
+        found: list[Entry] = []
+        end, limit = last.encode(), _PAGE_MIN
+        for _ in range(most_pages):
+            try:
+                entries = await self._ask(("XREVRANGE", self._key, end, "-", "COUNT", limit))
+            except InterrexError as error:
+                # Earlier versions needed no right to this command.
+                if type(error.__cause__).__name__ != "NoPermissionError":
+                    raise
+                break
+            found += entries
+            if len(entries) < limit:
+                break
+            end, limit = b"(" + entries[-1][0], _limit_after(entries)
+        return found[::-1]
 
     async def wait(self, after: str) -> None:
         """Return when an entry follows the id, or after a second."""

@@ -1,0 +1,86 @@
+"""Knows which entries of a Redis Stream the feed has delivered, as stream-checkpoints.js does.
+
+Two primaries can give different entries the same id and count, so an entry's checkpoint is a digest
+of its id and fields. Some entries also have their id stored, from which a search can begin. Each
+word begins with a tag of its stream.
+"""
+
+from __future__ import annotations
+
+import binascii
+import hashlib
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from interrex._feed.checkpoints import CHECKPOINTS, Checkpoints
+from interrex._feed.store import Extent
+from interrex._sources.common import bounded
+from interrex._sources.stream_position import Entry, is_after
+
+_ID_EVERY = 100
+_CACHED_MAX = 200_000  # nearly twice as many as Redis keeps; beyond that, they are read anew
+
+
+@dataclass(slots=True)
+class Delivered:
+    """All checkpoints, and the lowest id among them."""
+
+    oldest: str | None = None
+    digests: set[str] = field(default_factory=set)
+
+    def include(self, words: list[str]) -> Delivered:
+        for word in words:
+            if "-" not in word:
+                self.digests.add(word)
+            elif not self.oldest or is_after(self.oldest, word):
+                self.oldest = word
+        return self
+
+
+def digest_of(entry: Entry) -> str:
+    """Return 36 bits, without a hyphen."""
+    text = b"%b %b" % (entry[0], b" ".join(entry[1]))
+    if not text.isascii():
+        text = text.decode(errors="replace").encode()  # as Node.js reads it
+    return binascii.b2a_base64(hashlib.sha256(text).digest()[:6])[:6].decode()
+
+
+class StreamCheckpoints:
+    def __init__(self, who: str) -> None:
+        self._tag = binascii.b2a_base64(hashlib.sha256(who.encode()).digest())[:3].decode()
+        self._checkpoints = CHECKPOINTS.get(Checkpoints())
+        self.are_stored = self._checkpoints.are_stored
+        self._noted = 0
+        # A feed whose workers delete their entries needs them for each page.
+        self._cached: Delivered | None = None
+
+    def note(self, position: str, entries: Iterable[Entry]) -> str | None:
+        """Note the entries that the item at this position completes. Return the last digest."""
+        tag, digest, words = self._tag, None, ""
+        for entry in entries:
+            digest = digest_of(entry)
+            if not self._noted % _ID_EVERY:
+                words += f"{tag}{entry[0].decode()} "
+            words += f"{tag}{digest} "
+            self._noted += 1
+        self._checkpoints.note(tag, position, words)
+        cached = self._cached
+        if cached and len(cached.include(self._of_stream(words.split())).digests) > _CACHED_MAX:
+            self._cached = None
+        return digest
+
+    async def latest(self) -> str | None:
+        """Return the digest of the last entry up to the stored position, if it has one."""
+        words = await self._read("latest") or await self._read("all")
+        return words[-1] if words else None
+
+    async def all(self) -> Delivered:
+        self._cached = self._cached or Delivered().include(await self._read("all"))
+        return self._cached
+
+    async def _read(self, extent: Extent) -> list[str]:
+        async with bounded("the queue's Redis"):
+            return self._of_stream(await self._checkpoints.read(extent))
+
+    def _of_stream(self, words: list[str]) -> list[str]:
+        return [word.removeprefix(self._tag) for word in words if word.startswith(self._tag)]

@@ -1,7 +1,8 @@
 /* The verb check: lists the problems of elections, and exits with 1 if there are any. It never joins, and it
  * never takes what it could not read for healthy. */
+#include "cli/check.h"
+
 #include "cli/backends.h"
-#include "cli/observers.h"
 #include "features/problems/problem_rules.h"
 #include "features/problems/problems.h"
 #include "os/clock.h"
@@ -12,17 +13,6 @@
 
 enum { LOOK_MS = 100, REFUSAL_MS = 200, WATCH_LIMIT_MS = IRX__LEADERLESS_MS + 5000 };
 
-typedef struct check {
-    cli_arguments *arguments;
-    const irx_medium_class *class;
-    irx_url url;
-    irx_election *election;
-    cli_sighting first;
-    cli_observer *feeds;
-    irx__problems problems;
-    irx__problems removed;
-} check;
-
 static int64_t now_ms(void)
 {
     return irx__clock_boot_ns() / 1000000;
@@ -30,7 +20,7 @@ static int64_t now_ms(void)
 
 /* ---- reading; each function returns an exit status ------------------------------------------- */
 
-static int name_feeds(const check *c, cli_names *names)
+static int name_feeds(const cli_checked *c, cli_names *names)
 {
     const cli_arguments *arguments = c->arguments;
     for (char **feed = arguments->rest; *feed; feed++) {
@@ -46,7 +36,9 @@ static int name_feeds(const check *c, cli_names *names)
     if (arguments->rest_count == 0 && !cli_names_read(names, arguments, c->class, &c->url)) {
         return CLI_UNAVAILABLE;
     }
-    if (arguments->rest_count == 0 && !names->listed) {
+    if (arguments->rest_count == 0 && !names->listed && arguments->expected_count > 0) {
+        cli_say("the backend did not list its feeds, so only those of --expect are checked");
+    } else if (arguments->rest_count == 0 && !names->listed) {
         cli_say("the backend did not list its feeds, so none is checked; name them: interrex check "
                 "--name NAME FEED...");
     }
@@ -59,25 +51,21 @@ static int name_feeds(const check *c, cli_names *names)
     return names->out_of_memory ? CLI_INTERNAL : CLI_DONE;
 }
 
-static int await_feed(const check *c, cli_observer *feed)
+static int await_feed(const cli_checked *c, cli_observer *feed)
 {
     const int status = cli_await_answer(c->arguments, feed->election);
-    irx__feed_report report;
     feed->first = cli_sight(feed->election);
-    const bool exists =
-        irx__feed_report_read(feed->election, &report) && (report.document || feed->first.term > 0);
-    irx__feed_report_free(&report);
     /* A named feed is judged even if the store lacks it, as after a loss of data. */
     const bool is_named = c->arguments->rest_count > 0;
     atomic_store(&feed->election->is_expected_feed, is_named);
-    if (status == CLI_DONE && !exists && is_named) {
+    if (status == CLI_DONE && is_named && !cli_feed_exists(feed)) {
         cli_say("the store has no feed %s; waiting to see whether an instance starts it",
                 feed->election->settings.name);
     }
     return status;
 }
 
-static int read_feeds(check *c)
+static int read_feeds(cli_checked *c)
 {
     cli_names names = {0};
     char *guest = cli_url_of_guest(c->arguments);
@@ -86,6 +74,7 @@ static int read_feeds(check *c)
                                                  guest ? guest : cli_url(c->arguments), &names)) {
         status = CLI_USAGE;
     }
+    c->has_all_feeds = names.listed;
     free(guest);
     free(names.names);
     for (cli_observer *feed = c->feeds; feed && status == CLI_DONE; feed = feed->next) {
@@ -94,7 +83,7 @@ static int read_feeds(check *c)
     return status;
 }
 
-static int read_all(check *c)
+static int read_all(cli_checked *c)
 {
     int status;
     c->election = cli_look(c->arguments, &status);
@@ -109,7 +98,7 @@ static int read_all(check *c)
     return status;
 }
 
-static void close_all(check *c)
+static void close_all(cli_checked *c)
 {
     cli_observers_close(&c->feeds);
     irx_election_close(c->election);
@@ -118,7 +107,7 @@ static void close_all(check *c)
 
 /* The command's timeouts are much shorter than a lease, so one late answer is no outage. A silent store
  * gets as long as the members give it. A refusal, which comes sooner than any timeout, is final. */
-static int read_with_retries(check *c, int64_t until_ms)
+static int read_with_retries(cli_checked *c, int64_t until_ms)
 {
     for (;;) {
         const int64_t began_ms = now_ms();
@@ -133,7 +122,7 @@ static int read_with_retries(check *c, int64_t until_ms)
 /* ---- the verdict ----------------------------------------------------------------------------- */
 
 /* One reading cannot tell a handover from an election that nobody will lead. */
-static irx__problems watch(check *c)
+static irx__problems watch(cli_checked *c)
 {
     irx_status seen;
     cli_await_life(c->election, c->first, &seen);
@@ -152,7 +141,7 @@ static irx__problems watch(check *c)
     }
 }
 
-static irx__problems without_store(const check *c)
+static irx__problems without_store(const cli_checked *c)
 {
     irx__problems list = {0};
     const irx__problem_facts facts = {
@@ -164,7 +153,7 @@ static irx__problems without_store(const check *c)
 }
 
 /* The command writes nothing, so it sees only the effect of a store that refuses the members' writes. */
-static irx__problems with_store(check *c)
+static irx__problems with_store(cli_checked *c)
 {
     irx__problems list = watch(c);
     const cli_backend *backend = cli_backend_of(c->class);
@@ -185,11 +174,11 @@ static void select_election(cli_arguments *arguments, size_t index)
 }
 
 /* All are opened before any is watched, so that their waits overlap. */
-static int judge_all(cli_arguments *arguments, check *all, size_t count)
+static int judge_all(cli_arguments *arguments, cli_checked *all, size_t count)
 {
     int64_t until_ms = now_ms() + IRX__UNREACHABLE_MS;
     for (size_t i = 0; i < count; i++) {
-        check *c = &all[i];
+        cli_checked *c = &all[i];
         c->arguments = arguments;
         select_election(arguments, i);
         const int status = cli_read_url(arguments, &c->url, &c->class)
@@ -203,10 +192,13 @@ static int judge_all(cli_arguments *arguments, check *all, size_t count)
             return status;
         }
     }
+    cli_expected expected[CLI_EXPECTED_MAX];
+    cli_watch_expected(expected, all, count);
     for (size_t i = 0; i < count; i++) {
         select_election(arguments, i);
         all[i].problems = all[i].election ? with_store(&all[i]) : without_store(&all[i]);
     }
+    cli_report_expected(expected, all, count);
     return CLI_DONE;
 }
 
@@ -234,7 +226,7 @@ static void print_list(FILE *to, const irx__problems *list, const char *election
     }
 }
 
-static int print(const cli_arguments *arguments, const check *all, size_t count)
+static int print(const cli_arguments *arguments, const cli_checked *all, size_t count)
 {
     const bool as_json = arguments->given[CLI_JSON];
     size_t problems = 0;
@@ -270,7 +262,7 @@ int cli_check(cli_arguments *arguments)
         cli_say("feeds can be named only with a single --name");
         return CLI_USAGE;
     }
-    check *all = calloc(count, sizeof *all);
+    cli_checked *all = calloc(count, sizeof *all);
     if (!all) {
         cli_say("out of memory");
         return CLI_INTERNAL;

@@ -52,6 +52,7 @@ typedef enum cli_key {
     CLI_TO,
     CLI_DRY_RUN,
     CLI_OLDER_THAN,
+    CLI_EXPECT,
     CLI_JSON,
     CLI_HELP,
     CLI_KEYS
@@ -81,13 +82,15 @@ typedef enum cli_verb_bit {
     CLI_PRINTS = 1 << 16 /* man and completion, which know no election */
 } cli_verb_bit;
 
-enum { CLI_ELECTIONS_MAX = 64 };
+enum { CLI_ELECTIONS_MAX = 64, CLI_EXPECTED_MAX = 256 };
 
 typedef struct cli_arguments {
     const char *given[CLI_KEYS]; /* null: not given; a switch: "" */
     irx_options *options;
     const char *elections[CLI_ELECTIONS_MAX]; /* each --name of check */
     size_t election_count;
+    const char *expected[CLI_EXPECTED_MAX]; /* each --expect */
+    size_t expected_count;
     char **rest; /* ends with a null */
     int rest_count;
     bool has_opened; /* cli_open has been called */
@@ -120,6 +123,8 @@ extern const cli_option cli_options[CLI_KEYS + 1];
 bool cli_takes(const irx_option *option, const cli_verb *verb);
 /* Its name there: "stall-limit". */
 const char *cli_name_of(const irx_option *option, char name[32]);
+/* True for an option that the verb takes several times. */
+bool cli_repeats(const char *option, const cli_verb *verb);
 /* Reads what follows the verb. 0, or an exit status, and the error was told. */
 int cli_read(int count, char **words, const cli_verb *verb, cli_arguments *arguments);
 /* Milliseconds of "300ms", "1.5s", "2m", "1h", "1d" or seconds; -1: none of these. */

@@ -179,7 +179,7 @@ static const char zsh_ends[] = "    esac\n"
                                "    compdef _interrex interrex\n"
                                "fi\n";
 
-static void print_zsh_option(const cli_option *option)
+static void print_zsh_option(const cli_verb *verb, const cli_option *option)
 {
     const char *argument = option->argument;
     const char *joint = !argument ? "" : takes_word(option) ? "=" : "=-";
@@ -188,7 +188,7 @@ static void print_zsh_option(const cli_option *option)
         printf("'(-%c --%s)'{-%c%s,--%s%s}'[", option->letter, option->name, option->letter,
                argument ? "+" : "", option->name, joint);
     } else {
-        printf("'--%s%s[", option->name, joint);
+        printf("'%s--%s%s[", cli_repeats(option->name, verb) ? "*" : "", option->name, joint);
     }
     print_quoted(option->help, "[]:\\");
     putchar(']');
@@ -222,7 +222,7 @@ static void print_zsh(void)
         cli_entry entry;
         for (size_t i = 0; cli_entry_at(i, &entry); i++) {
             if (entry.option.verbs & verb->bit) {
-                print_zsh_option(&entry.option);
+                print_zsh_option(verb, &entry.option);
             }
         }
         if (runs_command(verb)) {

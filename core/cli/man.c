@@ -91,7 +91,8 @@ static void print_exit_statuses(void)
     } rows[] = {
         {CLI_DONE, "Success."},
         {CLI_NOT_SO,
-         "There is no leader, no value, or no such member. run: another process is the leader."},
+         "There is no leader, no value, or no such member. run: another process is the leader. "
+         "check: there is a problem, or expected work is missing."},
         {CLI_USAGE, "The command line is invalid."},
         {CLI_UNAVAILABLE, "The backend is unreachable, or a member did not respond."},
         {CLI_INTERNAL, "Internal error."},

@@ -57,7 +57,7 @@ static void follow_listed(cli_monitor *m)
 {
     cli_names names = {0};
     const bool is_reached =
-        cli_names_read(&names, m->arguments, m->election->class, &m->election->url);
+        cli_names_read(&names, m->arguments, m->election->class, m->election->url);
     if (is_reached && names.listed) {
         cli_observe_feeds(&m->feeds, m->arguments, cli_url(m->arguments), &names);
     } else if (is_reached && !m->has_warned) {

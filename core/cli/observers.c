@@ -86,6 +86,15 @@ bool cli_observe_feeds(cli_observer **list, const cli_arguments *arguments, cons
     return true;
 }
 
+bool cli_feed_exists(const cli_observer *feed)
+{
+    irx__feed_report report;
+    const bool exists =
+        irx__feed_report_read(feed->election, &report) && (report.document || feed->first.term > 0);
+    irx__feed_report_free(&report);
+    return exists;
+}
+
 void cli_observers_close(cli_observer **list)
 {
     while (*list) {

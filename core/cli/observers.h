@@ -23,6 +23,8 @@ void cli_observers_close_first(cli_observer **list);
 /* Makes the list observe exactly the feeds among `names`. False if one failed, which was reported. */
 bool cli_observe_feeds(cli_observer **list, const cli_arguments *arguments, const char *url,
                        const cli_names *names);
+/* Whether the store shows that this feed has ever had an owner. */
+bool cli_feed_exists(const cli_observer *feed);
 void cli_observers_close(cli_observer **list);
 
 #endif

@@ -7,6 +7,7 @@
 #include "cli/cli.h"
 #include "cli/http.h"
 #include "cli/tick.h"
+#include "ticks/ticks.h"
 
 #include <getopt.h>
 #include <stdlib.h>
@@ -78,6 +79,8 @@ const cli_option cli_options[CLI_KEYS + 1] = {
                      "list the elections and their leaders, but delete nothing"},
     [CLI_OLDER_THAN] = {"older-than", 0, "TIME", CLI_PURGE,
                         "only elections that have had no leader for this long"},
+    [CLI_EXPECT] = {"expect", 0, "NAME", CLI_CHECK,
+                    "fail if no running instance has this job or feed for 30s; repeat it for each"},
     [CLI_JSON] = {"json", 'j', NULL, CLI_LOOKS | CLI_SEND | CLI_DOCTOR | CLI_PURGE,
                   "print JSON, one object per line"},
     [CLI_HELP] = {"help", 'h', NULL, CLI_EVERY | CLI_PRINTS, "show this help"},
@@ -109,6 +112,11 @@ bool cli_takes(const irx_option *option, const cli_verb *verb)
         return verb->bit == CLI_RUN || verb->bit == CLI_DOCTOR;
     }
     return verb->bit == CLI_RUN || strncmp(option->name, "tls", 3) == 0;
+}
+
+bool cli_repeats(const char *option, const cli_verb *verb)
+{
+    return verb->bit == CLI_CHECK && (strcmp(option, "name") == 0 || strcmp(option, "expect") == 0);
 }
 
 const char *cli_name_of(const irx_option *option, char name[32])
@@ -299,18 +307,41 @@ static int check_rest(const cli_arguments *arguments, const cli_verb *verb)
     return check_values(arguments, verb);
 }
 
-static bool add_election(cli_arguments *arguments, const char *name)
+/* False if the list is full. */
+static bool add_once(const char **names, size_t *count, size_t most, const char *name)
 {
-    for (size_t i = 0; i < arguments->election_count; i++) {
-        if (strcmp(arguments->elections[i], name) == 0) {
+    for (size_t i = 0; i < *count; i++) {
+        if (strcmp(names[i], name) == 0) {
             return true;
         }
     }
-    if (arguments->election_count == CLI_ELECTIONS_MAX) {
+    if (*count == most) {
+        return false;
+    }
+    names[(*count)++] = name;
+    return true;
+}
+
+static bool add_election(cli_arguments *arguments, const char *name)
+{
+    if (!add_once(arguments->elections, &arguments->election_count, CLI_ELECTIONS_MAX, name)) {
         cli_say("check takes at most %d names", CLI_ELECTIONS_MAX);
         return false;
     }
-    arguments->elections[arguments->election_count++] = name;
+    return true;
+}
+
+static bool add_expected(cli_arguments *arguments, const char *name)
+{
+    irx_error error;
+    if (irx__tick_check_text("value of --expect", name, &error) != 0) {
+        cli_say("%s: give the name of a job or feed", error.text);
+        return false;
+    }
+    if (!add_once(arguments->expected, &arguments->expected_count, CLI_EXPECTED_MAX, name)) {
+        cli_say("check takes --expect at most %d times", CLI_EXPECTED_MAX);
+        return false;
+    }
     return true;
 }
 
@@ -333,8 +364,8 @@ int cli_read(int count, char **words, const cli_verb *verb, cli_arguments *argum
         }
         value = key_of(value);
         int row = find_row(&all, value);
-        if (verb->bit == CLI_CHECK && strcmp(all.rows[row].name, "name") == 0) {
-            if (!add_election(arguments, optarg)) {
+        if (cli_repeats(all.rows[row].name, verb)) {
+            if (!(value == CLI_EXPECT ? add_expected : add_election)(arguments, optarg)) {
                 return CLI_USAGE;
             }
         } else if (all.seen[row]) {

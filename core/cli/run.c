@@ -11,6 +11,7 @@
 #include "os/clock.h"
 #include "os/service.h"
 #include "os/signals.h"
+#include "runtime/deaths.h"
 #include "runtime/options.h"
 #include "runtime/state.h"
 
@@ -291,6 +292,9 @@ int cli_run(cli_arguments *arguments)
     cli_monitor *monitor = only_shows ? cli_monitor_begin(arguments, r.election) : NULL;
     if (!address ||
         (http = cli_http_begin(address, hosts, r.election, monitor, &r.exit_status)) != 0) {
+        if (only_shows) {
+            irx__deaths_watch_all(r.election);
+        }
         irx_election_start(r.election);
         if (arguments->given[CLI_TICK]) {
             cli_run_ask(&r);

@@ -93,6 +93,9 @@
     X(STEADY_RECLAIMS, "a steady claim that landed unanswered is repeated without quarantine")     \
     X(STEADY_RECLAIM_LEASE, "but only that very claim, and within its lease")                      \
     X(STEADY_DEATH, "a steady holder whose process has exited is replaced at once")                \
+    X(EXIT_NAMES, "an exit frees only a record that names that very presence")                     \
+    X(EXIT_REPORTED, "a process that proves an exit reports it to the others")                     \
+    X(EXIT_REPEATED, "and repeats the report, which may have been lost")                           \
     X(SAFE_KEEPS, "under safe a lost presence costs nothing")                                      \
     X(CLOCK_JUMP, "a forward jump of the wall clock ends leadership")                              \
     X(CLOCK_NEW_SESSION, "after a clock jump the member is somebody new")                          \
@@ -346,6 +349,22 @@
     X(TICK_OWED_FIRST, "later ticks wait until the owed ones are asked for")                       \
     X(TICK_OWED_CLOCK, "a tick is owed even if its timer does not fire")                           \
     X(TICK_KEEPS_PLACE, "a job that is removed keeps its schedule and its next tick")              \
+    X(TICK_REMOVAL_ENDS, "until a leader has run for its grace without any member having it")      \
+    X(TICK_REMOVAL_MISSED, "the ticks from before the removal are then recorded as missed")        \
+    X(TICK_REMOVAL_ATTEMPTS, "and an unfinished one gets no further attempt")                      \
+    X(TICK_REMOVAL_PASSED, "a tick that a leader has passed without the job is not missed")        \
+    X(TICK_REMOVAL_DOWNTIME, "but one of a downtime is")                                           \
+    X(TICK_REMOVAL_STANDBY, "a standby records its removal of a job when it is elected")           \
+    X(TICK_REMOVAL_LOCAL, "unless other members have gone on running that job")                    \
+    X(TICK_UNSTARTED, "a tick that is withdrawn while its start is written stays owed")            \
+    X(TICK_GRACE_DRAIN, "a leader's drain does not count toward the grace period")                 \
+    X(TICK_DRAIN_BOUND, "for the latest tick, or the latest hundred if runs cannot overlap")       \
+    X(TICK_DRAIN_NOTED, "a leader notes a long drain in the ledger")                               \
+    X(TICK_DRAIN_WORK, "also if it waits for other work than a job")                               \
+    X(TICK_DRAIN_OWED, "a member that starts later owes the ticks of that drain")                  \
+    X(TICK_DRAIN_LATEST, "beyond their grace only the latest, if runs can overlap")                \
+    X(TICK_GAP_EARLY, "a tick that times out before its job has a record is recorded as missed")   \
+    X(TICK_GAP_RENAMED, "unless it may run under the job's former name")                           \
     X(TICK_RECOVERY, "a new leader's tick waits until its scheduler has asked for older ones")     \
     X(TICK_GRACE_RECOVERY, "that wait does not count toward the grace period")                     \
     X(TICK_WORK_GRACE, "a leader has time to declare its work before a standby reports it")        \

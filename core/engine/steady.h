@@ -14,7 +14,7 @@ void irx__engine_expect_stop(irx_engine *e);
 /* The coming or present stop is not to wait through an outage. False if that was known. */
 bool irx__engine_end_patience(irx_engine *e);
 
-/* The kernel has shown that the process behind this presence has exited. It counts from the next step.
+/* A kernel has shown that the process behind this presence has exited. It counts from the next step.
  * False if that is no news, or the record does not name that process for a steady holder. */
 bool irx__engine_note_death(irx_engine *e, irx_id process);
 

@@ -77,7 +77,8 @@ bool irx__engine_end_patience(irx_engine *e)
 bool irx__engine_note_death(irx_engine *e, irx_id process)
 {
     const bool is_news = irx__held_by_other(e) && irx__session_is_steady(e->record.session) &&
-                         !irx_id_none(process) && irx_id_equal(process, e->record.process) &&
+                         !irx_id_none(process) &&
+                         (irx_id_equal(process, e->record.process) || !IRX__RULE(EXIT_NAMES)) &&
                          !irx_id_equal(e->dead, e->record.session);
     e->dead = is_news ? e->record.session : e->dead;
     return is_news;

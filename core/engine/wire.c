@@ -12,6 +12,7 @@
  *     SIGN            clock, timeout
  *     FRAME           process (a flag and, if set, an id), then the frame to the end
  *     PREDECESSOR     term, presence (a flag and, if set, an id), then a label to the end
+ *     EXIT            the presence of the process that has exited
  *
  * A message that is longer or shorter than that is malformed. A later version may put anything
  * after the version byte; such a message is counted and dropped. This file decides what a message
@@ -137,6 +138,7 @@ size_t irx_message_encode(const irx_message *message, void *bytes, size_t room)
         put_data(&w, message);
         w.full = w.full || message->length > IRX_LABEL_MAX;
         break;
+    case IRX_MESSAGE_EXIT: put_id(&w, message->holder); break;
     }
     return w.full ? 0 : room - w.left;
 }
@@ -251,7 +253,7 @@ static irx_decoded take_prefix(reader *r, irx_message_kind *kind)
     if (version == 0 || named == 0) {
         return IRX_DECODED_MALFORMED;
     }
-    if (named > IRX_MESSAGE_PREDECESSOR) {
+    if (named > IRX_MESSAGE_EXIT) {
         return IRX_DECODED_NEWER;
     }
     *kind = (irx_message_kind)named;
@@ -309,6 +311,7 @@ irx_decoded irx_message_decode(const void *bytes, size_t length, irx_message *me
         take_rest(&r, message);
         break;
     case IRX_MESSAGE_PREDECESSOR: take_predecessor(&r, message); break;
+    case IRX_MESSAGE_EXIT: message->holder = take_id(&r); break;
     case IRX_MESSAGE_YIELD:
         take_token(&r, message);
         message->successor = take_name(&r);

@@ -35,7 +35,7 @@
 extern "C" {
 #endif
 
-#define IRX_VERSION "0.7.0"
+#define IRX_VERSION "0.8.0"
 
 /* The version of a component: "hiredis", "libev", "llhttp", "yyjson" or "libyaml", or "libpq" and
  * "openssl", which are loaded when the first postgres:// or rediss:// election is opened. Null if
@@ -539,7 +539,8 @@ typedef enum irx_once_mode {
      * the latest tick that is due, and `next` the one after it. A scheduler that cannot name past ticks
      * leaves both 0, and sends IRX_ONCE_ANNOUNCE too. */
     IRX_ONCE_SCHEDULE,
-    /* As IRX_ONCE_WITHDRAW, but a job that is declared again continues where it stood. */
+    /* As IRX_ONCE_WITHDRAW, but a job that is declared again continues where it stood, unless a leader
+     * has run for the job's grace period without any member having it. */
     IRX_ONCE_UNSCHEDULE
 } irx_once_mode;
 
@@ -635,7 +636,10 @@ IRX_API bool irx_election_once_owed(irx_election *election, uint64_t ticket, irx
  * waits. The outcome is recorded in the background; a stop and a close wait for that. IRX_ENOTLEADER:
  * it counts as interrupted, as it does when its leadership is over or when it fails during a handover.
  * With `retry`, ask for the tick again then. IRX_EMISSED: it has failed and has `attempts` left, so ask
- * again at once. IRX_ESTATE: no such request is open; IRX_ECONFIG. */
+ * again at once. IRX_ESTATE: no such request is open; IRX_ECONFIG.
+ *
+ * A scheduler that has not called the function withdraws with IRX_JOB_NONE. The tick then stays owed,
+ * even if it has just been granted. */
 IRX_API int irx_election_once_end(irx_election *election, uint64_t ticket, irx_job_outcome outcome);
 
 /* As irx_election_once_end with IRX_JOB_DONE, for a run that cannot have stopped early because of a lost
@@ -668,7 +672,8 @@ IRX_API int64_t irx_election_once_last_success(irx_election *election, uint64_t 
 
 /* For a scheduler that judges by itself whether a tick is too old: the milliseconds to add to a grace
  * period. That is how long this member last waited for a silent holder's lease or a quarantine, of the
- * election or one of its locks. It is 0 if that wait ended more than `grace_ms` ago. Any thread. */
+ * election or one of its locks, and how long a leader last drained. Neither counts if it ended more than
+ * `grace_ms` ago. Any thread. */
 IRX_API int64_t irx_election_grace_extension_ms(irx_election *election, int64_t grace_ms);
 
 /* The delay of a job with this jitter: from 0 to `jitter_ms` - 1, and the same on every member. It is 0

@@ -229,7 +229,9 @@ typedef enum irx_message_kind {
     IRX_MESSAGE_FRAME,    /* a part of a call to the leader; likewise */
     /* The runtime's too. `data` is the label of the one that the leader of term `beat` replaced. Without
      * data it asks for that, and `holder` is the sender's presence. */
-    IRX_MESSAGE_PREDECESSOR
+    IRX_MESSAGE_PREDECESSOR,
+    /* The runtime's too, for everybody: the process behind the presence `holder` has exited. */
+    IRX_MESSAGE_EXIT
 } irx_message_kind;
 
 typedef struct irx_message {
@@ -238,7 +240,7 @@ typedef struct irx_message {
     uint32_t presence;     /* irx_presence_digest of the sender's process; 0: none vouches for it */
     irx_id to;             /* session; none: everybody but the sender */
     irx_token token;       /* BEAT, ACK, CALL, VOTE, YIELD */
-    irx_id holder;         /* CALL, VOTE; FRAME: the sender's process, or none */
+    irx_id holder;         /* CALL, VOTE, EXIT; FRAME: the sender's process, or none */
     irx_id successor;      /* YIELD; none: whoever is next */
     uint64_t beat;         /* BEAT, ACK; SIGN: the sender's clock */
     int64_t hold_ns;       /* BEAT; SIGN: the sender's timeout */

@@ -17,13 +17,14 @@ irx_election *irx__election_beside(irx_election *owner, const char *name, size_t
     }
     e->owner = owner;
     e->part = part;
+    e->recorder.is_off = true; /* no application can ask for its history */
     e->loop = owner->loop;
     e->url = owner->url;
     e->class = owner->class;
     e->settings = owner->settings;
     irx__access_hold(&e->settings.access);
     snprintf(e->settings.name, sizeof e->settings.name, "%s", name);
-    e->settings.meta[0] = '\0';
+    memset(e->settings.meta, 0, sizeof e->settings.meta);
     e->settings.priority = 0;
     e->settings.preempt = false;
     e->settings.successor = 0;
@@ -48,7 +49,7 @@ bool irx__election_is_beside(const irx_election *e, const irx_election *other)
 {
     return e->class == other->class &&
            strcmp(e->settings.namespace_name, other->settings.namespace_name) == 0 &&
-           memcmp(e->url.target, other->url.target, IRX_TARGET_MAX) == 0;
+           memcmp(e->url->target, other->url->target, IRX_TARGET_MAX) == 0;
 }
 
 void irx__election_recast(irx_election *e, bool is_candidate, bool overtakes)

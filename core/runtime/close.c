@@ -1,4 +1,6 @@
 /* Closes a handle. It decides how long the caller waits for the backend to hear of that. */
+#include "runtime/close.h"
+
 #include "os/clock.h"
 #include "os/thread.h"
 #include "runtime/election.h"
@@ -35,6 +37,21 @@ static void wait_until_quiet(irx_election *e)
                      irx__clock_boot_ns() + IRX__RELEASE_LIMIT_MS * INT64_C(1000000));
     }
     pthread_mutex_unlock(&e->lock);
+}
+
+bool irx__election_has_work(irx_election *e)
+{
+    return e && !atomic_load(&e->forked) &&
+           (atomic_load(&e->work) > 0 || irx__features_are_busy(e, IRX__WAIT_EXIT));
+}
+
+void irx__election_note_exit(irx_election *e)
+{
+    if (e && !atomic_load(&e->forked)) {
+        pthread_mutex_lock(&e->lock);
+        e->exits_unstopped = e->exits_unstopped || e->wanted;
+        pthread_mutex_unlock(&e->lock);
+    }
 }
 
 void irx_election_close(irx_election *e)

@@ -8,11 +8,16 @@
  * `holder`, which may be none. True if that one has exited. */
 bool irx__deaths_watch(irx_election *election, irx_id holder);
 
+/* Makes a sidecar of this member: it watches all members on its host. From any thread. */
+void irx__deaths_watch_all(irx_election *election);
+
 /* After each answer of the store, on the loop thread. */
 void irx__deaths_look(irx_election *election);
 
 struct irx__hub;
 /* Makes this process's exit provable, before any record names its new presence. */
 void irx__deaths_note_presence(struct irx__hub *hub, irx_id process);
+/* Acts on another process's report of an exit. False if these bytes are another message. */
+bool irx__deaths_take(struct irx__hub *hub, const void *bytes, size_t length);
 
 #endif

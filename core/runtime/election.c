@@ -36,7 +36,11 @@ static int choose_url(irx_election *e, const char *url, bool *assumed, irx_error
     *assumed = !url && !inherited;
     url = url ? url : inherited ? inherited : IRX_URL_DEFAULT;
     e->password_oddity = irx__setting_password_oddity(url);
-    return irx__medium_read_url(url, &e->url, &e->class, error);
+    e->url = calloc(1, sizeof *e->url);
+    if (!e->url) {
+        return irx__error_set(error, IRX_ENOMEM, "out of memory for an election");
+    }
+    return irx__medium_read_url(url, e->url, &e->class, error);
 }
 
 static int configure(irx_election *e, const char *url, const irx_options *options, bool *assumed,
@@ -87,6 +91,9 @@ static void free_shared(irx_election *e)
     irx__seat_drop_members(&e->seat);
     free(e->seat.value);
     irx__access_drop(&e->settings.access);
+    if (!e->owner) {
+        free(e->url);
+    }
     free(e->engine);
     free(e);
 }
@@ -226,9 +233,9 @@ static void prepare_seat(irx_election *e)
 {
     memcpy(e->seat.name, e->settings.name, sizeof e->seat.name);
     e->seat.owner = e;
-    e->seat.meta = e->meta;
+    e->seat.meta = e->meta = e->settings.meta;
     e->standing = e->asked = irx__standing_of(&e->settings);
-    memcpy(e->meta, e->settings.meta, e->standing.meta_length);
+    e->was_given_meta = e->standing.meta_length > 0;
 }
 
 void irx__election_prepare(irx_election *e)
@@ -311,7 +318,7 @@ static void forget_parent(irx_election *e)
     irx__recorder_init(&e->recorder);
     e->hub = NULL;
     irx__saved_free(e);
-    e->wanted = e->close_asked = e->closing = e->quiet = false;
+    e->wanted = e->close_asked = e->exits_unstopped = e->closing = e->quiet = false;
     e->pending = 0;
     atomic_store(&e->work, 0);
     atomic_store(&e->marked, false);
@@ -350,6 +357,7 @@ static bool want(irx_election *e, bool wanted)
     bool changed = e->wanted != wanted;
     if (changed) {
         e->wanted = wanted;
+        e->exits_unstopped = e->exits_unstopped && !wanted;
         e->outbox.lives += wanted;
         e->pending++;
         if (e->pending > PENDING_MAX) {

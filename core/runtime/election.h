@@ -99,16 +99,18 @@ struct irx_election {
      * its signs of life, and decides when it has started. */
     _Atomic bool tracks_members;
     irx__onsets onsets;
+    _Atomic bool is_sidecar;         /* it watches for the exit of every member, to report it */
     _Atomic bool is_monitor;         /* it only observes work, and has no metrics of its own */
     _Atomic bool is_expected_feed;   /* it is judged as a feed even without a report */
     _Atomic(irx_election *) monitor; /* such an observer of this election; may be null */
 
     /* fixed since open */
-    irx__settings settings;
+    irx__settings settings; /* but for its `meta`, which becomes the loop thread's */
     irx_engine_options options;
-    irx_url url;
+    irx_url *url;                /* a child borrows its owner's */
     const char *password_oddity; /* of the password in the URL; null: none */
     bool is_steady;              /* see engine/steady.h; set before the engine is prepared */
+    bool was_given_meta;         /* as an option */
     bool label_assumed;          /* none was given */
     const irx_medium_class *class;
     irx__loop *loop;
@@ -133,7 +135,8 @@ struct irx_election {
     irx_id give_up_to;   /* transfer: the successor; none: resign */
     irx__standing asked; /* as of the last request */
     bool close_asked;
-    bool quiet; /* closing: nothing is under way any more */
+    bool exits_unstopped; /* the process's exit has stopped it, and not the application */
+    bool quiet;           /* closing: nothing is under way any more */
     irx_id session;
     irx_leader leader;
     irx__roster roster;
@@ -167,6 +170,7 @@ struct irx_election {
     bool started;                 /* between the STARTED and the STOPPED event */
     bool closing;                 /* no draining any more */
     bool notify;                  /* events began to wait in this batch */
+    uint32_t unread_kinds;        /* a bit for each kind of event that only wakes its reader */
     irx_id epoch;                 /* the store's, as last heard */
     irx_id holder;                /* session and process of the record last received */
     irx_id holder_process;
@@ -179,7 +183,7 @@ struct irx_election {
     irx_id looked_for;        /* the last sender without a row */
     size_t departures;        /* announced, and perhaps not in the member table yet */
     irx__held_back held_back; /* messages that wait for newer rows */
-    char meta[IRX_META_MAX];  /* what the seat's points to */
+    char *meta;               /* the seat's, in the buffer of `settings`; not terminated */
     irx__standing standing;
     bool stands_down; /* no candidate, while its stop waits for a feature */
     bool preempts;    /* with the highest priority, in place of the standing's preference */

@@ -29,6 +29,17 @@ int irx__events_init(irx__events *events)
     return 0;
 }
 
+/* Untouched slots are not free: as queues come and go, the heap's reuse makes them all resident. */
+void irx__events_shrink(irx__events *events)
+{
+    irx__event_slot *few = events->fresh == 0 ? malloc(IRX__EVENTS_FEW * sizeof *few) : NULL;
+    if (few) {
+        free(events->slots);
+        events->slots = few;
+        events->is_shrunk = true;
+    }
+}
+
 void irx__events_close_fd(irx__events *events)
 {
     irx__wakeup_close(&events->wakeup);
@@ -98,6 +109,7 @@ void irx__events_begin_anew(irx__events *events)
     *events = (irx__events){
         .slots = events->slots,
         .fresh = events->fresh,
+        .is_shrunk = events->is_shrunk,
         .wakeup = IRX__WAKEUP_CLOSED,
         .ready = events->ready,
         .ready_argument = events->ready_argument,
@@ -134,9 +146,14 @@ bool irx__events_push(irx__events *events, const irx_event *event)
         return false;
     }
     irx__events_make_room(events, event);
-    irx__event_slot *slot = irx__events_take_slot(events);
+    irx__event_slot *slot = irx__events_take_slot(events, event->kind);
+    slot = slot ? slot : irx__event_new(event->kind, NULL, 0);
+    if (!slot) {
+        pthread_mutex_unlock(&events->lock);
+        irx__events_miss(events);
+        return false;
+    }
     slot->event = *event;
-    slot->alone = false;
     append(events, slot);
     if (was_empty) {
         tell_waiters(events);

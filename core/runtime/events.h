@@ -12,6 +12,7 @@ enum {
     IRX__EVENTS_LIFE = 32, /* started, elected, draining, defeated, stopped */
     IRX__EVENTS_KIND = 8,  /* of leader, role, members, connected, login, warning, error: of each */
     IRX__EVENTS_SLOTS = IRX__EVENTS_LIFE + 7 * IRX__EVENTS_KIND,
+    IRX__EVENTS_FEW = 4,                        /* the slots that irx__events_shrink leaves */
     IRX__EVENTS_MESSAGES = 1024,                /* and as many packets */
     IRX__EVENTS_MESSAGE_BYTES = 8 * 1024 * 1024 /* of their data */
 };
@@ -31,6 +32,7 @@ typedef struct irx__events {
     irx__event_slot *slots; /* all of them; those from `fresh` on were never used */
     irx__event_slot *unused;
     size_t fresh;
+    bool is_shrunk;
     IRX__QUEUE(irx__event_slot);
     size_t count_of[IRX_ANSWERED + 1];
     size_t bytes_of[IRX_ANSWERED + 1]; /* of data */
@@ -47,6 +49,9 @@ typedef struct irx__events {
 } irx__events;
 
 int irx__events_init(irx__events *events);
+/* For an unused queue that the loop thread reads in its next turn. It keeps the same events, but has
+ * slots only for a few events of life. The others are allocated as they come, like messages. */
+void irx__events_shrink(irx__events *events);
 /* Ends every wait, then frees all. */
 void irx__events_free(irx__events *events);
 /* In a forked child; the locks may be held by threads that no longer exist. */
@@ -56,8 +61,8 @@ void irx__events_free_forked(irx__events *events);
 void irx__events_begin_anew(irx__events *events);
 void irx__events_close_fd(irx__events *events);
 
-/* Queues a copy of an event that carries no data; never fails, and never waits for the application.
- * True when the queue was empty before. */
+/* Queues a copy of an event that carries no data; never waits for the application, and never fails
+ * unless the queue is shrunk. True when the queue was empty before. */
 bool irx__events_push(irx__events *events, const irx_event *event);
 
 /* An event of its own with a copy of the data (null with a length: room for it); null without
@@ -82,8 +87,9 @@ void irx__events_call_ready(irx__events *events); /* on the loop thread */
 
 /* Drops what has to go so that this event may be queued. */
 void irx__events_make_room(irx__events *events, const irx_event *event);
-/* A slot of the queue's own, for an event that room was made for. */
-irx__event_slot *irx__events_take_slot(irx__events *events);
+/* A slot of the queue's own, for an event that room was made for. Null if a shrunk queue has none
+ * for it. */
+irx__event_slot *irx__events_take_slot(irx__events *events, irx_event_kind kind);
 /* Takes out the first event; its slot is unused, or, allocated alone, the caller's. */
 irx__event_slot *irx__events_take_first(irx__events *events);
 

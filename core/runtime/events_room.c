@@ -17,15 +17,19 @@ static bool is_life(irx_event_kind kind)
            kind == IRX_DEFEATED || kind == IRX_STOPPED;
 }
 
-irx__event_slot *irx__events_take_slot(irx__events *events)
+irx__event_slot *irx__events_take_slot(irx__events *events, irx_event_kind kind)
 {
     irx__event_slot *slot = events->unused;
+    if (events->is_shrunk && (!is_life(kind) || (!slot && events->fresh == IRX__EVENTS_FEW))) {
+        return NULL;
+    }
     if (slot) {
         events->unused = slot->next;
     } else {
         assert(events->fresh < IRX__EVENTS_SLOTS); /* counts are bounded before */
         slot = &events->slots[events->fresh++];
     }
+    slot->alone = false;
     return slot;
 }
 
@@ -47,6 +51,14 @@ irx__event_slot *irx__events_take_first(irx__events *events)
     return take_out(events, events->first);
 }
 
+static void discard(irx__events *events, irx__event_slot *slot)
+{
+    take_out(events, slot);
+    if (slot->alone) {
+        free(slot);
+    }
+}
+
 /* Drops the events of life from `begin` to `end`, both included; all between them go too. */
 static void drop_life(irx__events *events, irx__event_slot *begin, irx__event_slot *end)
 {
@@ -54,7 +66,7 @@ static void drop_life(irx__events *events, irx__event_slot *begin, irx__event_sl
     for (irx__event_slot *slot = begin, *next; slot != after; slot = next) {
         next = slot->next;
         if (is_life(slot->event.kind)) {
-            take_out(events, slot);
+            discard(events, slot);
             events->dropped++;
             events->unreported++;
         }
@@ -115,10 +127,7 @@ static void drop_oldest(irx__events *events, irx_event_kind kind)
             break;
         }
     }
-    take_out(events, slot);
-    if (slot->alone) {
-        free(slot);
-    }
+    discard(events, slot);
 }
 
 static void drop_and_count(irx__events *events, irx_event_kind kind)

@@ -16,6 +16,9 @@
 enum { SOCKETS_MAX = 64, NAME_SIZE = 33, HELLO = 'h', BYE = 'b' };
 
 #define CONNECT_AGAIN_NS INT64_C(250000000)
+/* A pod has few files. Where a host has many, the searches pause for longer. */
+#define SEARCH_PAUSE_S 0.1
+#define SEARCH_PAUSE_MAX_S 1.0
 
 typedef struct target {
     ev_io socket;
@@ -24,13 +27,15 @@ typedef struct target {
     int64_t changed_ns;
     bool is_greeted;
     bool has_file; /* which was locked at the last look */
-    bool has_exited;
 } target;
 
 struct irx__exit_watch {
     struct ev_loop *loop;
     void (*exited)(void *owner);
     void *owner;
+    irx__exits *exits;
+    ev_timer call_timer, search_timer;
+    bool has_met_other_user;
     irx_id offered;
     irx__exit_files files;
     irx__listener listener;
@@ -57,6 +62,14 @@ static void close_socket(struct ev_loop *loop, ev_io *socket)
     if (ev_is_active(socket)) {
         ev_io_stop(loop, socket);
         irx__socket_close(socket->fd);
+    }
+}
+
+static void start_timer(struct ev_loop *loop, ev_timer *timer, double delay_s)
+{
+    if (!ev_is_active(timer)) {
+        ev_timer_set(timer, delay_s, 0);
+        ev_timer_start(loop, timer);
     }
 }
 
@@ -133,12 +146,14 @@ static void probe_file(const irx__exit_watch *watch, target *it)
     name_of(it->process, name);
     const irx__exit_file_state state = irx__exit_file_probe(&watch->files, name);
     it->has_file = state == IRX__EXIT_FILE_HELD;
-    it->has_exited = state == IRX__EXIT_FILE_ABANDONED;
+    if (state == IRX__EXIT_FILE_ABANDONED) {
+        irx__exits_prove(watch->exits, it->process);
+    }
 }
 
 static void on_target(struct ev_loop *loop, ev_io *socket, int events)
 {
-    const irx__exit_watch *watch = socket->data;
+    irx__exit_watch *watch = socket->data;
     target *it = (target *)socket;
     char byte = 0;
     (void)events;
@@ -155,12 +170,13 @@ static void on_target(struct ev_loop *loop, ev_io *socket, int events)
     }
     close_socket(loop, socket);
     it->changed_ns = irx__clock_boot_ns();
-    it->has_exited =
-        length <= 0 && it->is_greeted && irx__rendezvous_has_exited(it->owner, length == 0);
-    if (!it->has_exited) {
+    watch->has_met_other_user = watch->has_met_other_user || byte == HELLO;
+    if (length <= 0 && it->is_greeted && irx__rendezvous_has_exited(it->owner, length == 0)) {
+        irx__exits_prove(watch->exits, it->process);
+    } else {
         probe_file(watch, it);
     }
-    if (it->has_exited) {
+    if (irx__exits_include(watch->exits, it->process)) {
         watch->exited(watch->owner);
     }
 }
@@ -184,8 +200,7 @@ void irx__exit_watch_add(irx__exit_watch *watch, irx_id process)
 {
     const bool is_other = !irx_id_none(process) && !irx_id_equal(process, watch->offered);
     target *it = is_other ? place_for(watch, process) : NULL;
-    if (!it || ev_is_active(&it->socket) ||
-        (it->has_exited && irx_id_equal(it->process, process))) {
+    if (!it || ev_is_active(&it->socket) || irx__exits_include(watch->exits, process)) {
         return;
     }
     const int64_t now_ns = irx__clock_boot_ns();
@@ -206,26 +221,63 @@ void irx__exit_watch_add(irx__exit_watch *watch, irx_id process)
     }
 }
 
-bool irx__exit_watch_has_exited(const irx__exit_watch *watch, irx_id process)
+static void note_abandoned(void *exits, const char *name)
 {
-    for (size_t i = 0; watch && i < SOCKETS_MAX; i++) {
-        if (watch->targets[i].has_exited && irx_id_equal(watch->targets[i].process, process)) {
-            return true;
-        }
+    irx_id id;
+    if (irx_id_parse(name, &id)) {
+        irx__exits_prove(exits, (irx_id){~id.hi, ~id.lo});
     }
-    return false;
+}
+
+void irx__exit_watch_search(irx__exit_watch *watch)
+{
+    irx__exit_files_list_abandoned(&watch->files, note_abandoned, watch->exits);
+}
+
+void irx__exit_watch_keep_searching(irx__exit_watch *watch)
+{
+    start_timer(watch->loop, &watch->search_timer, SEARCH_PAUSE_S);
+}
+
+static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+    irx__exit_watch *watch = timer->data;
+    (void)events;
+    if (timer == &watch->search_timer) {
+        const int64_t began_ns = irx__clock_boot_ns();
+        irx__exit_watch_search(watch);
+        const double took_s = (double)(irx__clock_boot_ns() - began_ns) / 1e9;
+        const double pause_s = SEARCH_PAUSE_S + 100 * took_s;
+        start_timer(loop, timer, pause_s < SEARCH_PAUSE_MAX_S ? pause_s : SEARCH_PAUSE_MAX_S);
+    }
+    watch->exited(watch->owner);
+}
+
+void irx__exit_watch_call_at(irx__exit_watch *watch, int64_t at_ns)
+{
+    start_timer(watch->loop, &watch->call_timer, (double)(at_ns - irx__clock_boot_ns()) / 1e9);
+}
+
+bool irx__exit_watch_has_met_other_user(const irx__exit_watch *watch)
+{
+    return watch->has_met_other_user;
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-irx__exit_watch *irx__exit_watch_new(struct ev_loop *loop, void (*exited)(void *owner), void *owner)
+irx__exit_watch *irx__exit_watch_new(struct ev_loop *loop, irx__exits *exits, uint64_t store,
+                                     void (*exited)(void *owner), void *owner)
 {
     irx__exit_watch *watch = calloc(1, sizeof *watch);
     if (watch) {
         watch->loop = loop;
         watch->exited = exited;
         watch->owner = owner;
-        irx__exit_files_init(&watch->files);
+        watch->exits = exits;
+        ev_init(&watch->call_timer, on_timer);
+        ev_init(&watch->search_timer, on_timer);
+        watch->call_timer.data = watch->search_timer.data = watch;
+        irx__exit_files_init(&watch->files, store);
     }
     return watch;
 }
@@ -239,6 +291,8 @@ void irx__exit_watch_free(irx__exit_watch *watch)
     for (size_t i = 0; i < SOCKETS_MAX; i++) {
         close_socket(watch->loop, &watch->targets[i].socket);
     }
+    ev_timer_stop(watch->loop, &watch->call_timer);
+    ev_timer_stop(watch->loop, &watch->search_timer);
     irx__exit_file_hold(&watch->files, NULL);
     free(watch);
 }

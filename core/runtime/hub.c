@@ -191,7 +191,7 @@ static void on_message(void *owner, irx_seat *seat, const void *bytes, size_t le
     end_silence(owner);
     ((irx__hub *)owner)->deafness.has_delivered = true;
     irx__hub_begin(owner);
-    if (!irx__signs_take(owner, seat, bytes, length)) {
+    if (!irx__signs_take(owner, seat, bytes, length) && !irx__deaths_take(owner, bytes, length)) {
         irx__inbox_take(owner, seat, bytes, length);
     }
     irx__hub_end(owner);

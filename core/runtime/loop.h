@@ -7,6 +7,7 @@
 #include "base/queue.h"
 #include "interrex.h"
 #include "interrex_engine.h"
+#include "liveness/exits.h"
 #include "os/timer.h"
 #include "os/wakeup.h"
 
@@ -44,7 +45,9 @@ typedef struct irx__loop {
     /* the loop thread's own */
     irx__heap deadlines;
     struct irx__hub *hubs;
-    irx_outputs outputs;                                             /* of the step under way */
+    irx__exits exits; /* for all hubs, because one store can take several, as Redis Cluster does */
+    uint64_t searched_store; /* the last one whose earlier exits were searched for (deaths.c) */
+    irx_outputs outputs;     /* of the step under way */
     unsigned char message[IRX_MESSAGE_MAX + IRX_MESSAGE_HEADER_MAX]; /* the one being sent */
     int64_t phase_ns;              /* random; elections of one process beat together */
     struct irx__loop *left_behind; /* in a forked child: the next loop that was the parent's */

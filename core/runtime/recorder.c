@@ -19,9 +19,10 @@ int irx__recorder_init(irx__recorder *recorder)
 
 void irx__recorder_free_forked(irx__recorder *recorder)
 {
-    for (size_t i = 0; i < IRX__RECORDER_LINES; i++) {
+    for (size_t i = 0; recorder->lines && i < IRX__RECORDER_LINES; i++) {
         free(recorder->lines[i]);
     }
+    free(recorder->lines);
 }
 
 void irx__recorder_free(irx__recorder *recorder)
@@ -47,16 +48,22 @@ static char *stamped(int64_t wall_ns, const char *line)
 
 void irx__recorder_add(irx__recorder *recorder, int64_t wall_ns, const char *line)
 {
-    char *copy = stamped(wall_ns, line);
+    char *copy = recorder->is_off ? NULL : stamped(wall_ns, line);
     if (!copy) {
         return;
     }
     pthread_mutex_lock(&recorder->lock);
-    char **slot = &recorder->lines[recorder->count++ % IRX__RECORDER_LINES];
-    char *oldest = *slot;
-    *slot = copy;
+    if (!recorder->lines) {
+        recorder->lines = calloc(IRX__RECORDER_LINES, sizeof *recorder->lines);
+    }
+    char *dropped = copy;
+    if (recorder->lines) {
+        char **slot = &recorder->lines[recorder->count++ % IRX__RECORDER_LINES];
+        dropped = *slot;
+        *slot = copy;
+    }
     pthread_mutex_unlock(&recorder->lock);
-    free(oldest);
+    free(dropped);
 }
 
 char *irx__recorder_text(irx__recorder *recorder)

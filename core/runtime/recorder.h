@@ -3,6 +3,7 @@
 #define IRX_RECORDER_H
 
 #include <pthread.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -10,7 +11,8 @@ enum { IRX__RECORDER_LINES = 256 };
 
 typedef struct irx__recorder {
     pthread_mutex_t lock;
-    char *lines[IRX__RECORDER_LINES];
+    bool is_off;  /* it keeps nothing; set before the first line */
+    char **lines; /* a ring of IRX__RECORDER_LINES, from the first line on */
     size_t count; /* lines ever recorded */
 } irx__recorder;
 

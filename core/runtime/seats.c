@@ -11,13 +11,13 @@
 
 static bool same_place(const irx__hub *hub, const irx_election *e)
 {
-    return hub->class == e->class && memcmp(hub->url.target, e->url.target, IRX_TARGET_MAX) == 0 &&
+    return hub->class == e->class && memcmp(hub->url.target, e->url->target, IRX_TARGET_MAX) == 0 &&
            irx__access_equal(&hub->access, &e->settings.access);
 }
 
 static unsigned part_of(const irx_election *e)
 {
-    return e->class->part ? e->class->part(&e->url, e->seat.name) : 0;
+    return e->class->part ? e->class->part(e->url, e->seat.name) : 0;
 }
 
 /* An election that is held beside another shares its connections, whatever its own lease. */
@@ -62,7 +62,7 @@ static int make_hub(const irx_election *e, irx__hub **hub, irx_error *error)
         return irx__error_set(error, IRX_ENOMEM, "out of memory for a backend");
     }
     made->loop = e->loop;
-    made->url = e->url;
+    made->url = *e->url;
     made->access = e->settings.access;
     irx__access_hold(&made->access);
     memcpy(made->namespace_name, e->settings.namespace_name, sizeof made->namespace_name);

@@ -94,7 +94,7 @@ static irx__succession explain_claim(const irx_election *e, const irx_op *op)
         change.note.is_abrupt = s->is_vacancy_abrupt;
     } else if (op->kind == IRX_OP_CLAIM_IF_GONE ||
                (irx__session_is_steady(op->expected.session) &&
-                irx__exit_watch_has_exited(e->hub->exits, e->holder_process))) {
+                irx__exits_include(&e->loop->exits, e->holder_process))) {
         change.note.reason = IRX_SUCCESSION_PRESENCE_LOST;
     } else if (s->holder.term == 0) {
         change.note.reason = IRX_SUCCESSION_UNKNOWN; /* it has seen only contested records */
@@ -129,7 +129,7 @@ static irx_id stamp_claim(irx_election *e, const irx_op *op)
 bool irx__succession_ends_abruptly(irx_election *e)
 {
     pthread_mutex_lock(&e->lock);
-    const bool is_unstopped = e->close_asked && e->wanted;
+    const bool is_unstopped = (e->close_asked && e->wanted) || e->exits_unstopped;
     pthread_mutex_unlock(&e->lock);
     return is_unstopped || atomic_load(&e->successions.has_program_failed);
 }

@@ -24,15 +24,12 @@ int64_t irx__waits_end(const irx_election *e)
     return end_of(e, &wait);
 }
 
-int64_t irx_election_grace_extension_ms(irx_election *e, int64_t grace_ms)
+int64_t irx__waits_length_ms(const irx_election *e, int64_t within_ms)
 {
-    if (!e) {
-        return 0;
-    }
     const int64_t now_ns = irx__clock_boot_ns(), foreseen_ns = atomic_load(&e->waits.until_ns);
     const int64_t until_ns = foreseen_ns < now_ns ? foreseen_ns : now_ns;
     const int64_t length_ns = until_ns - atomic_load(&e->waits.from_ns);
-    return length_ns > 0 && (now_ns - until_ns) / 1000000 <= grace_ms ? length_ns / 1000000 : 0;
+    return length_ns > 0 && (now_ns - until_ns) / 1000000 <= within_ms ? length_ns / 1000000 : 0;
 }
 
 /* A wait for a job's lock follows that for the leadership, and the two count as one. */

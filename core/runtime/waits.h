@@ -18,5 +18,7 @@ typedef struct irx__waits {
 void irx__waits_look(irx_election *election);
 /* When the wait for a silent holder or a quarantine ends. 0 if there is none, or the store is away. */
 int64_t irx__waits_end(const irx_election *election);
+/* From any thread: the length of the last such wait, or 0 if it ended more than `within_ms` ago. */
+int64_t irx__waits_length_ms(const irx_election *election, int64_t within_ms);
 
 #endif

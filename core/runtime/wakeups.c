@@ -50,7 +50,8 @@ void irx__drive_notify(irx_election *e)
 void irx__drive_tell(irx_election *e, const irx_event *event)
 {
     irx__hub_touch(e); /* it may have caught up, or fallen behind */
-    if (irx__events_push(&e->events, event)) {
+    const bool is_unread = e->unread_kinds & (1U << event->kind);
+    if (is_unread || irx__events_push(&e->events, event)) {
         irx__drive_notify(e);
     }
 }

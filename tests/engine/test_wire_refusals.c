@@ -203,7 +203,7 @@ static void what_a_later_library_says_is_newer(void **state)
         assert_decoded(IRX_DECODED_MALFORMED, length);
         bytes[AT_VERSION] = 1;
         assert_decoded(IRX_DECODED_MALFORMED, length);
-        for (unsigned kind = IRX_MESSAGE_PREDECESSOR + 1; kind < 256; kind++) {
+        for (unsigned kind = IRX_MESSAGE_EXIT + 1; kind < 256; kind++) {
             bytes[AT_KIND] = (uint8_t)kind;
             assert_decoded(IRX_DECODED_NEWER, length);
             assert_decoded(IRX_DECODED_NEWER, AT_KIND + 1);
@@ -254,9 +254,23 @@ static void a_predecessor_is_for_one_and_has_a_label_at_most(void **state)
     assert_int_equal(irx_message_encode(&message, bytes, sizeof bytes), 0);
 }
 
+static void an_exit_names_one_whole_presence(void **state)
+{
+    (void)state;
+    irx_message message = {.kind = IRX_MESSAGE_EXIT, .from = {1, 2}}, again;
+    assert_decoded(IRX_DECODED_MALFORMED, encode(&message));
+    message.holder = (irx_id){7, 8};
+    const size_t length = encode(&message);
+    assert_int_equal(decode(length, &again), IRX_DECODED);
+    assert_same(&message, &again);
+    assert_decoded(IRX_DECODED_MALFORMED, length - 1);
+    assert_decoded(IRX_DECODED_MALFORMED, length + 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_exit_names_one_whole_presence),
         cmocka_unit_test(data_beyond_the_limit_is_malformed),
         cmocka_unit_test(cut_short_anywhere_is_malformed),
         cmocka_unit_test(anything_behind_the_end_is_malformed),

@@ -36,6 +36,10 @@ static void check_values(const irx_message *message, const uint8_t *bytes, size_
         must(!irx_id_none(message->to) && message->length <= IRX_LABEL_MAX);
         return;
     }
+    if (message->kind == IRX_MESSAGE_EXIT) {
+        must(!irx_id_none(message->holder) && length <= IRX_MESSAGE_HEADER_MAX);
+        return;
+    }
     if (message->kind == IRX_MESSAGE_FRAME) {
         must((const uint8_t *)message->data + message->length == bytes + length);
         must(message->length <= IRX_MESSAGE_MAX &&

@@ -14,7 +14,7 @@ static int hold(void **state)
 {
     (void)state;
     snprintf(name, sizeof name, "test%d", (int)getpid());
-    irx__exit_files_init(&files);
+    irx__exit_files_init(&files, (uint64_t)getpid());
     irx__exit_file_hold(&files, name);
     return irx__exit_file_probe(&files, name) == IRX__EXIT_FILE_HELD ? 0 : -1;
 }
@@ -51,6 +51,39 @@ static void an_exit_is_proved_only_within_its_boot(void **state)
     assert_int_equal(unlink(elsewhere.own), 0);
 }
 
+static void count_name(void *count, const char *listed)
+{
+    assert_string_equal(listed, name);
+    ++*(int *)count;
+}
+
+static int count_abandoned(const irx__exit_files *viewer)
+{
+    int count = 0;
+    irx__exit_files_list_abandoned(viewer, count_name, &count);
+    return count;
+}
+
+static void a_listing_has_only_abandoned_files_of_its_boot_and_tag(void **state)
+{
+    (void)state;
+    irx__exit_files other_boot = files, other_tag = files;
+    other_boot.scope[0] = 'x';
+    other_tag.tag = ~files.tag;
+    assert_int_equal(count_abandoned(&files), 0);
+    irx__exit_file_hold(&files, NULL);
+    run_child(name);
+    assert_int_equal(count_abandoned(&files), 1);
+    assert_int_equal(count_abandoned(&other_boot), 0);
+    assert_int_equal(count_abandoned(&other_tag), 0);
+
+    char draft[sizeof files.own + 4];
+    snprintf(draft, sizeof draft, "%s.new", other_tag.own);
+    assert_int_equal(rename(other_tag.own, draft), 0);
+    assert_int_equal(count_abandoned(&files), 0);
+    assert_int_equal(unlink(draft), 0);
+}
+
 static void a_file_that_cannot_be_removed_stays_locked(void **state)
 {
     (void)state;
@@ -64,6 +97,7 @@ static void a_file_that_cannot_be_removed_stays_locked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_listing_has_only_abandoned_files_of_its_boot_and_tag, hold),
         cmocka_unit_test_setup(a_release_or_the_exit_of_a_child_proves_nothing, hold),
         cmocka_unit_test_setup(an_exit_is_proved_only_within_its_boot, hold),
         cmocka_unit_test_setup(a_file_that_cannot_be_removed_stays_locked, hold),

@@ -1,7 +1,8 @@
 """Every kind of work through faults, with each replica in a network namespace of its own.
 
-As between containers, no kernel proves a death here. The namespaces have no route to anything but
-each other. INTERREX_TESTS=all uses the full lease of 15 s, and adds a freeze and a crash loop.
+As between containers, only a replica's own sidecar can prove its death. The namespaces have no
+route to anything but each other. INTERREX_TESTS=all uses the full lease of 15 s, and adds a freeze
+and a crash loop.
 """
 
 import contextlib
@@ -14,6 +15,7 @@ import time
 
 import pytest
 from namespaces import HOST, SWITCH, permitted_way
+from pods import sidecar_command
 from private_servers import eventually
 from work_journal import REPLICA, WorkJournal
 
@@ -24,7 +26,8 @@ STORE = "10.0.0.254"
 
 
 class Site:
-    def __init__(self, folder, stack):
+    def __init__(self, folder, stack, has_sidecars):
+        self.has_sidecars, self.sidecars = has_sidecars, {}
         self._stack, self._numbers = stack, itertools.count(1)
         self.journal, self.replicas = WorkJournal(folder / "journal"), {}
         unshare, enter = permitted_way()
@@ -56,6 +59,11 @@ class Site:
         self.replicas[label] = self._spawn(*self._enter, *place, *program, options)
         assert self.replicas[label].stdout.readline() == b"up\n"
         self.at_switch(f"ip link set port{label} master switch up")
+        if self.has_sidecars:
+            beside = ["nsenter", "--target", str(self.replicas[label].pid), *self._enter[3:]]
+            self.sidecars[label] = self._spawn(
+                *beside, *sidecar_command("shop", f"redis://{STORE}")
+            )
         return label
 
     def await_work(self):
@@ -93,13 +101,28 @@ def crash_loop(site, label):
     site.replicas.pop(label).kill()
 
 
+def crash_with_its_sidecar(site, label):
+    site.sidecars[label].kill()
+    site.replicas.pop(label).kill()
+
+
+def crash_beside_a_frozen_sidecar(site, label):
+    site.sidecars[label].send_signal(signal.SIGSTOP)
+    site.replicas.pop(label).kill()
+    site.await_work()
+    site.sidecars[label].send_signal(signal.SIGCONT)  # its report comes a lease late
+
+
 @pytest.mark.timeout(800)
-def test_all_work_resumes_and_none_overlaps(tmp_path):
+@pytest.mark.parametrize("has_sidecars", [False, True], ids=["alone", "with sidecars"])
+def test_all_work_resumes_and_none_overlaps(has_sidecars, tmp_path):
+    faults = [crash_with_its_sidecar, crash_beside_a_frozen_sidecar] * has_sidecars
+    faults += [crash_and_reset, lost_network, *[freeze, crash_loop] * IN_FULL]
     with contextlib.ExitStack() as stack:
-        site = Site(tmp_path, stack)
+        site = Site(tmp_path, stack, has_sidecars)
         site.start()
         site.await_work()
-        for fault in [crash_and_reset, lost_network, *[freeze, crash_loop] * IN_FULL]:
+        for fault in faults:
             (oldest,) = site.replicas  # it has everything but the keys that it now hands over
             site.start()
             site.await_work()

@@ -234,9 +234,37 @@ static void one_warning_per_overflow(void **state)
     assert_int_equal(take().kind, IRX_WARNING);
 }
 
+static void a_shrunk_queue_keeps_the_same_events(void **state)
+{
+    (void)state;
+    const irx_event_kind kinds[] = {IRX_ELECTED, IRX_ERROR, IRX_LOGIN, IRX_DEFEATED};
+    irx__events whole, shrunk;
+    assert_int_equal(irx__events_init(&whole), 0);
+    assert_int_equal(irx__events_init(&shrunk), 0);
+    irx__events_shrink(&shrunk);
+    for (uint64_t count = 1; count < IRX__EVENTS_SLOTS; count++) {
+        for (uint64_t i = 0; i < count; i++) {
+            const irx_event event = {.kind = kinds[i % 4], .token.term = i};
+            assert_int_equal(irx__events_push(&shrunk, &event), irx__events_push(&whole, &event));
+        }
+        for (irx_event *expected, *found; irx__events_take(&whole, &expected, 0) == 0;) {
+            assert_int_equal(irx__events_take(&shrunk, &found, 0), 0);
+            assert_int_equal(found->kind, expected->kind);
+            assert_int_equal(found->token.term, expected->token.term);
+            irx_event_free(expected);
+            irx_event_free(found);
+        }
+        assert_false(irx__events_waiting(&shrunk));
+    }
+    assert_int_equal(shrunk.fresh, IRX__EVENTS_FEW);
+    irx__events_free(&whole);
+    irx__events_free(&shrunk);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_shrunk_queue_keeps_the_same_events),
         cmocka_unit_test_setup_teardown(each_kind_keeps_its_newest, setup, teardown),
         cmocka_unit_test_setup_teardown(the_connection_keeps_its_newest, setup, teardown),
         cmocka_unit_test_setup_teardown(a_dropped_role_leaves_no_gap, setup, teardown),

@@ -4,6 +4,8 @@
 #include "postgres_server.h"
 #include "proxy.h"
 #include "redis_server.h"
+#include "runtime/election.h"
+#include "runtime/loop.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -433,6 +435,49 @@ static void a_store_that_forbids_deleting_is_reported(void **state)
     postgres_server_stop(server);
 }
 
+typedef struct footprint {
+    const irx_election *owner;
+    bool has_own_url;
+    bool has_history;
+    bool is_shrunk;
+    size_t slots;
+} footprint;
+
+/* On the loop thread. Returns 0 until a key's election has started. */
+static int measure_key(void *argument)
+{
+    footprint *found = argument;
+    const irx_election *key = found->owner->children.first;
+    if (!key || !key->started) {
+        return 0;
+    }
+    found->has_own_url = key->url != found->owner->url;
+    found->has_history = key->recorder.lines;
+    found->is_shrunk = key->events.is_shrunk;
+    found->slots = key->events.fresh;
+    return 1;
+}
+
+/* A leader has such an election for each of its thousands of running jobs. */
+static void a_lasting_lock_keeps_nothing_that_is_never_read(void **state)
+{
+    (void)state;
+    irx_election *e = join();
+    const irx_lock lock = try_until_granted(e, "lasting");
+    footprint found = {.owner = e};
+    const int64_t until_ms = now_ms() + PATIENCE_MS;
+    while (!irx__loop_call(e->loop, measure_key, &found)) {
+        assert_true(now_ms() < until_ms);
+        sleep_ms(5);
+    }
+    assert_false(found.has_own_url);
+    assert_false(found.has_history);
+    assert_true(found.is_shrunk);
+    assert_int_equal(found.slots, 1); /* for IRX_ELECTED */
+    release(e, lock);
+    irx_election_close(e);
+}
+
 int main(int count, char **arguments)
 {
     if (count == 4) {
@@ -440,6 +485,7 @@ int main(int count, char **arguments)
     }
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_key_has_one_holder_and_each_a_higher_term),
+        cmocka_unit_test(a_lasting_lock_keeps_nothing_that_is_never_read),
         cmocka_unit_test(a_caller_that_does_not_wait_replaces_a_dead_holder),
         cmocka_unit_test(and_one_that_is_frozen_for_good),
         cmocka_unit_test(and_does_so_through_a_distant_store),

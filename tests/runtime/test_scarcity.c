@@ -4,6 +4,7 @@
  * descriptors are tested. */
 #include "cmocka_all.h"
 #include "handles.h"
+#include "runtime/events.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -137,6 +138,24 @@ static void an_event_is_not_lost_for_want_of_memory(void **state)
     expect_event(e, IRX_STARTED);
     expect_event(e, IRX_ELECTED);
     irx_election_close(e);
+}
+
+static void a_shrunk_queue_needs_no_memory_to_tell_of_a_loss(void **state)
+{
+    (void)state;
+    irx__events events;
+    assert_int_equal(irx__events_init(&events), 0);
+    irx__events_shrink(&events);
+    atomic_store(&one_in, 1);
+    irx__events_push(&events, &(irx_event){.kind = IRX_ELECTED});
+    for (int i = 0; i < IRX__EVENTS_FEW; i++) {
+        irx__events_push(&events, &(irx_event){.kind = IRX_ERROR});
+    }
+    irx__events_push(&events, &(irx_event){.kind = IRX_DEFEATED});
+    atomic_store(&one_in, 0);
+    assert_int_equal(irx__events_count(&events, IRX_DEFEATED), 1);
+    assert_int_equal(irx__events_dropped(&events), IRX__EVENTS_FEW);
+    irx__events_free(&events);
 }
 
 static int ask(irx_election *e, int what, uint64_t *ticket)
@@ -275,6 +294,7 @@ int main(void)
         cmocka_unit_test(every_allocation_of_open_may_fail),
         cmocka_unit_test(options_may_find_no_memory),
         cmocka_unit_test(an_event_is_not_lost_for_want_of_memory),
+        cmocka_unit_test(a_shrunk_queue_needs_no_memory_to_tell_of_a_loss),
         cmocka_unit_test(what_was_accepted_settles_without_memory),
         cmocka_unit_test(a_value_is_not_lost_for_want_of_memory),
         cmocka_unit_test(an_election_lives_through_a_famine),

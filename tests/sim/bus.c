@@ -153,6 +153,16 @@ void sim_bus_beat(sim_world *w, int who, const irx_op *op)
     deliver(w, who, (irx_id){0}, &letter);
 }
 
+/* The store has taken a sidecar's report. */
+void sim_bus_report(sim_world *w, irx_id process)
+{
+    const irx_message report = {.kind = IRX_MESSAGE_EXIT, .from = {1, 1}, .holder = process};
+    sim_letter letter;
+    if (encode(w, &report, &letter)) {
+        deliver(w, -1, (irx_id){0}, &letter);
+    }
+}
+
 /* A message reaches a running member: routed as the runtime does it. */
 void sim_bus_take(sim_world *w, const sim_post *post)
 {
@@ -176,7 +186,12 @@ void sim_bus_take(sim_world *w, const sim_post *post)
     if (post->number == 0) {
         w->letters[w->letter_count++ % SIM_LETTERS] = post->letter;
     }
-    sim_check_message(w, who, &input.message);
+    if (input.message.kind == IRX_MESSAGE_EXIT) {
+        irx__exits_hear(&w->known_exits[who], input.message.holder);
+        input = (irx_input){.kind = IRX_IN_WAKE};
+    } else {
+        sim_check_message(w, who, &input.message);
+    }
     sim_step(w, who, &input);
 }
 
@@ -222,7 +237,7 @@ bool sim_bus_stray(sim_world *w, int who, int64_t by)
     switch (by) {
     case STRAY_FOREIGN: letter.bytes[sim_draw(&w->random, 2)] ^= 0x20; break;
     case STRAY_LATER_VERSION: letter.bytes[2]++; break;
-    case STRAY_LATER_KIND: letter.bytes[3] = IRX_MESSAGE_PREDECESSOR + 1; break;
+    case STRAY_LATER_KIND: letter.bytes[3] = IRX_MESSAGE_EXIT + 1; break;
     case STRAY_CUT_SHORT: letter.length -= 1 + sim_draw(&w->random, letter.length); break;
     default:
         if (by >= STRAY_OTHER_PRESENCE && !forge_presence(w, &letter)) {

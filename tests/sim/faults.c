@@ -226,7 +226,7 @@ static bool member_fault(sim_world *w, int who, const sim_fault *fault, size_t i
     case SIM_CRASH:
         sim_member_die(w, who, SIM_MS + (int64_t)sim_draw(&w->random, 30) * SIM_MS);
         return true;
-    case SIM_EXIT: sim_steady_exit(w, who); return true;
+    case SIM_EXIT: sim_steady_exit(w, who, fault->by); return true;
     case SIM_VANISH: sim_member_die(w, who, fault->by * SIM_MS); return true;
     case SIM_PAUSE:
     case SIM_SUSPEND: sim_member_stop(w, who); return true;

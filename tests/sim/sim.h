@@ -55,7 +55,7 @@ enum { SIM_MEMBERS_MAX = 9, SIM_FAULTS_MAX = 96, SIM_TEXT_MAX = 320 };
     X(VOTERS,   "voters",   STORE,   "it counts with one server more, or no longer: only with several servers") \
     X(PRIORITY, "priority", ASK,     "its priority becomes `by`: only with preferences")                       \
     X(ELIGIBLE, "eligible", ASK,     "it is no candidate for a time: only with preferences")                   \
-    X(EXIT,     "exit",     MEMBERS, "a crash that the kernel proves to the others: only with steady members") \
+    X(EXIT,     "exit",     MEMBERS, "a crash that the kernel proves to the others or to a sidecar: only with steady members") \
     X(RESET,    "reset",    STORE,   "the server closes every connection: only in plans of maintenance") \
     X(STEP,     "step",     DRIFT,   "its wall clock steps by `by` ms: only in plans with clocks")
 // clang-format on
@@ -82,6 +82,9 @@ typedef uint64_t sim_kinds;
 #define SIM_CLOCKS SIM_BIT(SIM_STEP)
 
 enum { SIM_PRIORITY_LEAST = -1, SIM_PRIORITY_MOST = 2 };
+
+/* How the others learn of a SIM_EXIT, by its `by`. A crash beside a dead sidecar is a SIM_CRASH. */
+enum { SIM_EXIT_PROVED, SIM_EXIT_REPORTED, SIM_EXIT_REPORT_LOST, SIM_EXIT_WAYS };
 
 typedef struct sim_fault {
     int64_t at_ms;

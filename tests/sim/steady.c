@@ -1,15 +1,39 @@
-/* What steady members add to a run: proofs of exit, as runtime/deaths.c passes them on, and the invariant
+/* What steady members add to a run: proofs and reports of exits, as runtime/deaths.c passes them on, and the invariant
  * of a plan of maintenance. */
 #include "engine/steady.h"
 
 #include "world.h"
 
-void sim_steady_exit(sim_world *w, int who)
+static void send_reports(sim_world *w)
 {
-    w->exited[who] = w->last_process[who];
+    while (w->now_ns >= w->down_until_ns) {
+        const irx_id process = irx__exits_take_report(&w->sidecar, w->now_ns);
+        if (irx_id_none(process)) {
+            return;
+        }
+        if (!w->loses_next_report) {
+            sim_bus_report(w, process);
+        }
+        w->loses_next_report = false;
+    }
+}
+
+void sim_steady_exit(sim_world *w, int who, int64_t by)
+{
     sim_member_die(w, who, SIM_MS);
+    if (by != SIM_EXIT_PROVED) {
+        w->sidecar.is_of_sidecar = true;
+        irx__exits_prove(&w->sidecar, w->last_process[who]);
+        w->loses_next_report = by == SIM_EXIT_REPORT_LOST;
+        send_reports(w);
+    }
     for (int i = 0; i < w->plan->members; i++) {
-        sim_send(w, POST_HINT, i, w->now_ns + SIM_MS);
+        if (by == SIM_EXIT_PROVED) {
+            irx__exits_prove(&w->known_exits[i], w->last_process[who]);
+        }
+        /* The sidecar has no timer here, and repeats its report when a member steps. */
+        sim_send(w, POST_HINT, i,
+                 w->now_ns + (by == SIM_EXIT_PROVED ? SIM_MS : IRX__EXIT_REPEAT_NS));
     }
 }
 
@@ -17,10 +41,10 @@ void sim_steady_exit(sim_world *w, int who)
 void sim_steady_prove(sim_world *w, int who)
 {
     const bool has_twins = w->shadow.left > 0 && w->shadow.who == who;
-    for (int i = 0; i < w->plan->members && !has_twins; i++) {
-        if (!irx_id_none(w->exited[i])) {
-            irx__engine_note_death(w->members[who].engine, w->exited[i]);
-        }
+    const irx__exits *known = &w->known_exits[who];
+    send_reports(w);
+    for (size_t i = 0; i < known->added && i < IRX__EXITS_MAX && !has_twins; i++) {
+        irx__engine_note_death(w->members[who].engine, known->entries[i].process);
     }
 }
 

@@ -33,6 +33,15 @@ static void add_double_fault(sim_plan *plan, uint64_t *random, sim_kinds kinds)
     }
 }
 
+static void draw_sidecars(sim_plan *plan, uint64_t *random)
+{
+    for (size_t i = 0; i < plan->fault_count; i++) {
+        if (plan->faults[i].kind == SIM_EXIT) {
+            plan->faults[i].by = below(random, SIM_EXIT_WAYS);
+        }
+    }
+}
+
 void sim_plan_make_steady(sim_plan *plan, sim_kinds kinds)
 {
     uint64_t random = plan->seed ^ UINT64_C(0x6a09e667f3bcc909);
@@ -50,6 +59,7 @@ void sim_plan_make_steady(sim_plan *plan, sim_kinds kinds)
     for (int64_t left = below(&random, 4); left > 0 && has_one_timeout; left--) {
         add_double_fault(plan, &random, kinds);
     }
+    draw_sidecars(plan, &random);
 }
 
 /* Returns when it is over. */
@@ -99,4 +109,5 @@ void sim_plan_make_maintenance(sim_plan *plan)
         const int64_t at_ms = plan->length_ms + below(&random, LEASE_MS);
         plan->length_ms = add_outage(plan, &random, at_ms) + recovery_ms;
     }
+    draw_sidecars(plan, &random);
 }

@@ -7,6 +7,7 @@
 #include "engine/preference.h"
 #include "ledger/ledger.h"
 #include "ledger/table.h"
+#include "liveness/exits.h"
 #include "several.h"
 #include "several_value.h"
 
@@ -236,9 +237,11 @@ typedef struct sim_world {
     sim_letter letters[SIM_LETTERS]; /* the last ones that came through */
     size_t letter_count;
 
-    /* of each member: its newest presence, and the newest that the kernel proves to have exited */
+    /* of each member: its newest presence, and the exits that it knows of */
     irx_id last_process[SIM_MEMBERS_MAX];
-    irx_id exited[SIM_MEMBERS_MAX];
+    irx__exits known_exits[SIM_MEMBERS_MAX];
+    irx__exits sidecar; /* what all sidecars have proved */
+    bool loses_next_report;
 
     /* judgement */
     sim_acquisition acquisitions[SIM_TOKENS_MAX];
@@ -344,6 +347,7 @@ void sim_step(sim_world *w, int who, irx_input *input);
 void sim_bus_send(sim_world *w, int who, const irx_message *message);
 void sim_bus_serve(sim_world *w, const sim_post *post);
 void sim_bus_beat(sim_world *w, int who, const irx_op *op);
+void sim_bus_report(sim_world *w, irx_id process);
 void sim_bus_take(sim_world *w, const sim_post *post);
 bool sim_bus_stray(sim_world *w, int who, int64_t by);
 
@@ -423,7 +427,7 @@ int sim_first_in_line(const sim_world *w, int leader);
 bool sim_awaits_preemption(sim_world *w, int leader, int64_t timeout_ns);
 
 /* steady.c */
-void sim_steady_exit(sim_world *w, int who);
+void sim_steady_exit(sim_world *w, int who, int64_t by);
 void sim_steady_prove(sim_world *w, int who);
 void sim_steady_struck(sim_world *w, irx_id session);
 void sim_steady_watch(sim_world *w);

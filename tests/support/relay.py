@@ -2,11 +2,13 @@
 
 import asyncio
 import contextlib
+import socket
 import threading
 
 
 class Relay:
-    def __init__(self, store_port: int) -> None:
+    def __init__(self, store_port: int, listener: socket.socket | None = None) -> None:
+        self._listener = listener or socket.create_server(("127.0.0.1", 0))
         self.delay_s = 0.0  # in each direction
         self._store_port = store_port
         listening = threading.Event()
@@ -16,13 +18,15 @@ class Relay:
 
     async def _serve(self, listening: threading.Event) -> None:
         self._loop, self._ended = asyncio.get_running_loop(), asyncio.Event()
-        server = await asyncio.start_server(self._connect, "127.0.0.1", 0)
+        server = await asyncio.start_server(self._connect, sock=self._listener)
         self.port = server.sockets[0].getsockname()[1]
         listening.set()
         await self._ended.wait()
         server.close()
 
     async def _connect(self, reader, writer) -> None:
+        # asyncio sets this only for sockets that it has made.
+        writer.get_extra_info("socket").setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         with contextlib.closing(writer), contextlib.suppress(OSError, asyncio.CancelledError):
             answers, requests = await asyncio.open_connection("127.0.0.1", self._store_port)
             await asyncio.gather(self._pass(reader, requests), self._pass(answers, writer))

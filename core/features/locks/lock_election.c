@@ -12,6 +12,12 @@
 /* Keys share their owner's connection. Thousands of first claims at once would delay every answer beyond
  * the timeout, the owner's renewals too, and would all be sent again after each reconnect. */
 enum { OPENING_MAX = 32 };
+/* A key reads these facts from its election. Its few slots are thus left for IRX_ELECTED and
+ * IRX_DEFEATED, which must arrive even without memory. */
+enum {
+    UNREAD_KINDS = 1 << IRX_STARTED | 1 << IRX_DRAINING | 1 << IRX_STOPPED | 1 << IRX_LEADER |
+                   1 << IRX_ROLE | 1 << IRX_MEMBERS | 1 << IRX_CONNECTED
+};
 
 static void wake(void *argument)
 {
@@ -72,6 +78,8 @@ irx_election *irx__lock_key_open(irx__lock_key *key, irx__lease lease)
     if (state) {
         *state = key;
         key->election = e;
+        e->unread_kinds = UNREAD_KINDS;
+        irx__events_shrink(&e->events);
         /* Without its lock, under which `wake` takes the mutex that is held here. No other thread
          * knows this election yet. */
         e->events.ready = wake;

@@ -34,6 +34,7 @@ typedef struct irx__lock_route {
     uint64_t generation; /* of the connection that the flights are on; 0: it is down */
     uint64_t kept;       /* the generation that this route keeps open; 0: none */
     bool was_usable;
+    bool is_near; /* this connection has once answered as fast as a store on this host */
     irx_id epoch;
     irx_id process;
     int64_t wake_ns;

@@ -63,9 +63,25 @@ static void advance(void *state)
     irx__hub_touch(e); /* a close may be waiting for the keys */
 }
 
+static bool has_granted(irx__locks *locks)
+{
+    bool found = false;
+    pthread_mutex_lock(&locks->mutex);
+    for (const irx__lock_key *key = locks->keys.first; key && !found; key = key->next) {
+        for (const irx__lock *lock = key->requests.first; lock && !found; lock = lock->next) {
+            found = lock->term > 0 && !lock->is_unlocked;
+        }
+    }
+    pthread_mutex_unlock(&locks->mutex);
+    return found;
+}
+
 static bool is_busy(void *state, irx__wait wait)
 {
     irx__locks *locks = state;
+    if (wait == IRX__WAIT_EXIT) {
+        return has_granted(locks);
+    }
     if (wait != IRX__WAIT_CLOSE) {
         return wait == IRX__WAIT_RELEASE && atomic_load(&locks->key_count) > 0;
     }

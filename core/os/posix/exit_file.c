@@ -85,9 +85,10 @@ static void sweep(void *directory, const char *name)
     irx__file_close(fd);
 }
 
-void irx__exit_files_init(irx__exit_files *files)
+void irx__exit_files_init(irx__exit_files *files, uint64_t tag)
 {
     static _Atomic pid_t swept_by;
+    files->tag = tag;
     if (!read_scope(files->scope, sizeof files->scope)) {
         return;
     }
@@ -125,6 +126,7 @@ void irx__exit_file_hold(irx__exit_files *files, const char *name)
     if (fd < 0) {
         return;
     }
+    (void)irx__file_write(fd, &files->tag, sizeof files->tag); /* a probe needs no tag */
     if (irx__file_lock(fd, true) == 0 && rename(draft, path) == 0) {
         files->fd = fd;
         memcpy(files->own, path, strlen(path) + 1);
@@ -144,6 +146,57 @@ irx__exit_file_state irx__exit_file_probe(const irx__exit_files *files, const ch
         fd >= 0 && is_private(files->directory) ? state_of(fd, &about) : IRX__EXIT_FILE_UNKNOWN;
     irx__file_close(fd);
     return state;
+}
+
+typedef struct listed_file {
+    char name[33];
+    time_t changed; /* when it was made, or when `sweep` found it abandoned */
+} listed_file;
+
+typedef struct listing {
+    const irx__exit_files *files;
+    listed_file newest[IRX__EXIT_FILES_LISTED];
+} listing;
+
+static void list_file(void *argument, const char *entry)
+{
+    listing *list = argument;
+    const size_t length = strlen(list->files->scope);
+    if (strncmp(entry, list->files->scope, length) != 0 || entry[length] != '.') {
+        return;
+    }
+    const char *name = entry + length + 1;
+    listed_file *oldest = list->newest;
+    char path[PATH_SIZE];
+    /* A draft has a suffix, and its live owner may not have locked it yet. */
+    if (strchr(name, '.') || strlen(name) >= sizeof oldest->name ||
+        !path_of(list->files, name, "", path)) {
+        return;
+    }
+    for (listed_file *it = list->newest; it < list->newest + IRX__EXIT_FILES_LISTED; it++) {
+        oldest = it->changed < oldest->changed ? it : oldest;
+    }
+    uint64_t tag;
+    struct stat about;
+    const int fd = irx__file_open(IRX__FILE_CWD, path, IRX__FILE_READ);
+    if (fd >= 0 && irx__file_read(fd, &tag, sizeof tag) == sizeof tag && tag == list->files->tag &&
+        state_of(fd, &about) == IRX__EXIT_FILE_ABANDONED && about.st_ctime > oldest->changed) {
+        memcpy(oldest->name, name, strlen(name) + 1);
+        oldest->changed = about.st_ctime;
+    }
+    irx__file_close(fd);
+}
+
+void irx__exit_files_list_abandoned(const irx__exit_files *files,
+                                    void (*each)(void *argument, const char *name), void *argument)
+{
+    listing list = {.files = files};
+    if (is_private(files->directory)) {
+        (void)irx__file_list(IRX__FILE_CWD, files->directory, list_file, &list);
+    }
+    for (size_t i = 0; i < IRX__EXIT_FILES_LISTED && list.newest[i].name[0]; i++) {
+        each(argument, list.newest[i].name);
+    }
 }
 
 void irx__exit_files_forked(irx__exit_files *files)

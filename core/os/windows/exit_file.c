@@ -5,9 +5,10 @@
 
 #ifdef IRX_OS_WINDOWS
 
-void irx__exit_files_init(irx__exit_files *files)
+void irx__exit_files_init(irx__exit_files *files, uint64_t tag)
 {
     (void)files;
+    (void)tag;
 }
 
 void irx__exit_file_hold(irx__exit_files *files, const char *name)
@@ -21,6 +22,14 @@ irx__exit_file_state irx__exit_file_probe(const irx__exit_files *files, const ch
     (void)files;
     (void)name;
     return IRX__EXIT_FILE_UNKNOWN;
+}
+
+void irx__exit_files_list_abandoned(const irx__exit_files *files,
+                                    void (*each)(void *argument, const char *name), void *argument)
+{
+    (void)files;
+    (void)each;
+    (void)argument;
 }
 
 void irx__exit_files_forked(irx__exit_files *files)

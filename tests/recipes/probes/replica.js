@@ -1,5 +1,5 @@
 'use strict';
-// replica.js JOURNAL OPTIONS: a steady replica with a leader's task, a job, a lock, a feed and twelve keys.
+// replica.js JOURNAL OPTIONS [QUEUE-URL]: a steady replica with a leader's task, a job, a lock, a feed and twelve keys.
 // Each appends `WORK LABEL TERM SECONDS` as it goes on, with the monotonic time. It ends with its input.
 
 const { appendFileSync } = require('node:fs');
@@ -11,7 +11,7 @@ const { feedQueue } = require('interrex/bullmq');
 const options = { profile: 'steady', ...JSON.parse(process.argv[3]) };
 const election = new Election({ name: 'shop', ...options });
 const group = new Partitions({ name: 'tenants', partitions: 12, ...options });
-const queue = new Queue('events', { connection: { url: options.url } });
+const queue = new Queue('events', { connection: { url: process.argv[4] ?? options.url } });
 const report = ({ message }) => console.error(options.label, message);
 for (const each of [election, group, queue]) each.on('error', report);
 

@@ -1,0 +1,246 @@
+"""A crash that is proved in one pod frees its work for the others, and nothing else does.
+
+The lease outlasts every wait here, so only a report can move work.
+"""
+
+import contextlib
+import json
+import os
+import subprocess
+import sys
+import time
+
+import pytest
+from pods import ROOT, Pod, sidecar_command
+from private_servers import RedisServer, eventually, free_port
+from redis import Redis
+from work_journal import REPLICA, WorkJournal
+
+from interrex import Election, LockTaken
+
+LASTING = {"profile": "steady", "timeout": 600}
+# It holds the lock `label`. With a second label, a forked worker holds that one.
+HOLDER = f"""
+import os, pathlib, sys, time, interrex
+def hold(label, *workers):
+    with interrex.Election("shop", url=sys.argv[1], label=label, **{LASTING}) as election:
+        with election.lock(label):
+            if workers and os.fork() == 0:
+                hold(*workers)
+            held = pathlib.Path(sys.argv[2], label)
+            held.touch()
+            while held.exists():
+                time.sleep(0.02)
+            os._exit(1)
+hold(*sys.argv[3:])
+"""
+
+
+class Site(contextlib.ExitStack):
+    """One pod, and a member outside it."""
+
+    def __init__(self, store, folder, *ports):
+        super().__init__()
+        self.url, self.folder = store.url, folder
+        self.pod = self.enter_context(Pod(folder, *{store.port, *ports}))
+
+    def sidecar(self):
+        return self.pod.run(*sidecar_command("shop", self.url))
+
+    def holder(self, *labels):
+        program = [sys.executable, "-c", HOLDER, self.url, self.folder, *labels]
+        container = self.pod.run("sh", "-c", '"$@"; exec cat', "sh", *program)
+        eventually((self.folder / labels[-1]).exists)
+        return container
+
+    def member(self):
+        return self.enter_context(Election("shop", url=self.url, links="off", **LASTING))
+
+    def await_watchers(self, count=1):
+        eventually(lambda: self.pod.exit_watchers() >= count)
+
+
+def is_free(election, key):
+    with contextlib.suppress(LockTaken), election.lock(key, 0.2):
+        return True
+    return False
+
+
+@pytest.fixture
+def site(redis, tmp_path):
+    with Site(redis, tmp_path) as made:
+        yield made
+
+
+@pytest.fixture
+def cluster(tmp_path_factory):
+    server = RedisServer(tmp_path_factory.mktemp("cluster"), cluster=True)
+    yield server
+    server.end()
+
+
+@pytest.mark.parametrize("kind", ["redis", "postgres", "etcd", "cluster"])
+def test_all_work_moves_after_a_kill_but_not_after_a_freeze(kind, redis, tmp_path, request):
+    store, journal = request.getfixturevalue(kind), WorkJournal(tmp_path / "journal")
+
+    def replica(pod, label):
+        options = json.dumps({"url": store.url, "label": label, "timeout": 600_000})
+        return pod.run("node", REPLICA, journal.path, options, redis.url)
+
+    def await_workers(*labels):
+        since_s = time.monotonic()
+        eventually(lambda: time.sleep(0.1) or {*journal.workers(since_s).values()} == {*labels}, 60)
+
+    with Site(store, tmp_path, redis.port) as here, Site(store, tmp_path, redis.port) as there:
+        here.sidecar()
+        victim = replica(here.pod, "victim")
+        await_workers("victim")
+        replica(there.pod, "standby")
+        await_workers("victim", "standby")
+        here.await_watchers()
+        with victim.frozen():
+            time.sleep(1.5)
+        await_workers("victim", "standby")
+        for work in ("leader", "job", "lock", "feed"):
+            assert len({(step.label, step.term) for step in journal.steps()[work]}) == 1, work
+        for relay in here.pod.relays + there.pod.relays:
+            relay.delay_s = 0.025
+        victim.kill()
+        await_workers("standby")
+    assert journal.overlaps() == []
+
+
+def test_a_restarted_container_reports_a_predecessor_that_has_no_row(site):
+    leader = site.member()
+    eventually(leader.is_leader)
+    victim = site.holder("first")
+    victim.kill()
+    victim.wait()
+    with Redis.from_url(site.url) as client:
+        assert client.delete("interrex:{shop}:members")
+    assert not is_free(leader, "first")
+    site.holder("second")
+    eventually(lambda: is_free(leader, "first"))
+    assert not is_free(leader, "second")
+
+
+def test_a_sidecar_that_saw_no_row_reports_to_a_member_that_joins_later(site):
+    sidecar = site.sidecar()
+    with Redis.from_url(site.url) as client:
+        eventually(lambda: client.exists("interrex:{shop}:members"))
+        time.sleep(0.5)
+        with sidecar.frozen():
+            with Election("shop", url=site.url, links="off", **LASTING) as leader:
+                eventually(leader.is_leader)
+                victim = site.holder("key")
+                victim.kill()
+                victim.wait()
+            client.delete("interrex:{shop}:members")
+    time.sleep(4)
+    latecomer = site.member()
+    eventually(lambda: is_free(latecomer, "key"))
+
+
+def test_resets_and_a_restart_of_the_store_free_nothing(site, redis):
+    site.sidecar()
+    victim, standby = site.holder("key"), site.member()
+    for _ in range(3):
+        site.await_watchers()
+        for kind in ("pubsub", "normal"):
+            redis.call("CLIENT", "KILL", "TYPE", kind)
+        time.sleep(0.5)
+    redis.call("SHUTDOWN", "SAVE")
+    redis.kill()
+    redis.restart()
+    with Redis(port=redis.port) as client:
+        records = [b"interrex:{shop}", *client.keys("interrex:{shop.lock.*}")]
+        for _ in range(3):  # renewals that name the new presence
+            beats = {it: client.hget(it, "beat") for it in records}
+            eventually(lambda old=beats: all(client.hget(it, "beat") != old[it] for it in old))
+    assert not is_free(standby, "key")
+    assert not standby.is_leader()
+    site.await_watchers()
+    victim.kill()
+    eventually(lambda: standby.is_leader() and is_free(standby, "key"))
+
+
+def test_a_late_report_spares_the_next_process_in_the_pod(site):
+    sidecar, victim, standby = site.sidecar(), site.holder("key"), site.member()
+    site.await_watchers()
+    with sidecar.frozen():
+        victim.kill()
+        assert not is_free(standby, "key")
+        site.holder("other")
+        eventually(lambda: is_free(standby, "key"))
+        (site.folder / "key").unlink()
+        site.holder("key")
+    time.sleep(2.5)
+    assert not is_free(standby, "key")
+    assert not is_free(standby, "other")
+
+
+def test_a_killed_sidecar_frees_nothing_and_its_successor_catches_up(site):
+    sidecar, victim, standby = site.sidecar(), site.holder("key"), site.member()
+    site.await_watchers()
+    sidecar.kill()
+    sidecar = site.sidecar()
+    time.sleep(1.5)
+    assert not is_free(standby, "key")
+    sidecar.kill()
+    sidecar.wait()
+    victim.kill()
+    assert not is_free(standby, "key")
+    site.sidecar()
+    eventually(lambda: standby.is_leader() and is_free(standby, "key"))
+
+
+@pytest.mark.parametrize(("dead", "alive"), [("parent", "worker"), ("worker", "parent")])
+def test_a_report_names_only_one_side_of_a_fork(site, dead, alive):
+    leader = site.member()
+    eventually(leader.is_leader)
+    site.sidecar()
+    site.holder("parent", "worker")
+    site.await_watchers(2)
+    eventually((site.folder / dead).exists)
+    (site.folder / dead).unlink()
+    eventually(lambda: is_free(leader, dead))
+    assert not is_free(leader, alive)
+
+
+def test_the_child_of_run_ends_before_a_standby_leads_even_if_its_watchdog_is_frozen(site):
+    steps, order = site.folder / "steps", site.folder / "order"
+    child = f"""(while echo >>{steps}; do sleep 0.01; done) &
+        until [ -e {order} ]; do sleep 0.02; done
+        kill -STOP $PPID; kill -KILL $(cut -d ' ' -f 4 /proc/$PPID/stat); wait"""
+    run = [ROOT / "build/interrex", "run", "--name=shop", f"--url={site.url}", "--profile=steady"]
+    site.sidecar()
+    site.pod.run(
+        "sh", "-c", '"$@"; exec cat', "sh", *run, "--timeout=600s", "--", "sh", "-c", child
+    )
+    eventually(steps.exists)
+    standby = site.member()
+    site.await_watchers()
+    order.touch()
+    eventually(standby.is_leader)
+    size = steps.stat().st_size
+    time.sleep(0.3)
+    assert steps.stat().st_size == size
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can run a program as another user")
+def test_a_sidecar_of_another_user_says_that_it_cannot_report(redis, tmp_path):
+    *command, program = sidecar_command("shop", redis.url)[:3]
+    words = ["run", "--name=shop", "--candidate=false", f"--http={free_port()}"]
+    with (
+        Election("shop", url=redis.url, **LASTING),
+        (tmp_path / "said").open("w") as said,
+        program.open() as binary,  # the other user may not be allowed into the checkout
+    ):
+        command += [f"/proc/self/fd/{binary.fileno()}", *words]
+        with subprocess.Popen(
+            command, user="nobody", stderr=said, pass_fds=[binary.fileno()]
+        ) as it:
+            try:
+                eventually(lambda: "Run both as the same user" in (tmp_path / "said").read_text())
+            finally:
+                it.kill()

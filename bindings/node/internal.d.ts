@@ -26,10 +26,18 @@ export function isJobName(name: unknown): boolean;
 export const JOB_NAME_RULE: string;
 /** The core's, in milliseconds. */
 export const defaults: { readonly callTimeout: number };
-/** Releases every leadership and lock of this thread, as its exit does. No work may run afterwards. */
+/** Releases every leadership and lock of this thread at once. No work may run afterwards. */
 export function closeAll(): void;
 
 export function hasCode(error: unknown, ...codes: string[]): boolean;
+/** Whatever was thrown, for a log: its type, message, stack, fields and causes, without credentials. It never throws. */
+export function reportOf(error: unknown): string;
+/** An event's message, followed by the report of its cause if that says more. */
+export function logTextOf(error: Error): string;
+/** Takes the failed attempts of an election's or a group's jobs that are repeated. They are process warnings otherwise. */
+export function logAttempts(member: object, log: (story: string, error: unknown) => void): void;
+/** Whether a warning only repeats in short what `logAttempts` has got. */
+export function isLoggedAttempt(warning: Error): boolean;
 export function isEnding(leadership: api.Leadership): boolean;
 /** Whether the error only says that the leadership has ended, as an aborted wait or a fenced write does. */
 export function isInterruption(error: unknown, leadership: api.Leadership): boolean;
@@ -130,6 +138,8 @@ export interface JobOption {
   readonly accepts?: (value: never) => boolean;
   /** Another option, without which this one is refused. */
   readonly needs?: string;
+  /** If present, even as `undefined`, it replaces the job's value in a manual run. */
+  readonly manual?: unknown;
 }
 
 /** The name of the call that `runNow()` makes. */

@@ -7,7 +7,8 @@ const { DETAILS } = require('./calls/call-data.js');
 const current = require('./supervision/current.js');
 const { IS_STARTED, JITTER_OFFSET } = require('./election/election.js');
 const { changedPackage } = require('./common/borrowed.js');
-const { hasCode } = require('./common/error.js');
+const { FAILED_ATTEMPT, hasCode, isLoggedAttempt, logTextOf } = require('./common/error.js');
+const { reportOf } = require('./common/error-report.js');
 const { JOB_NAME_RULE, isJobName } = require('./jobs/every.js');
 const {
   JOB_OPTIONS,
@@ -77,6 +78,10 @@ const checkFeed = (feed) => feed[CHECKED];
 /** @param {any} member */
 const problemsOf = (member) => member[PROBLEMS]?.() ?? [];
 
+/** @param {any} member @param {(story: string, error: unknown) => void} log */
+const logAttempts = (member, log) =>
+  void member.on(FAILED_ATTEMPT, (/** @type {any} */ { story, cause }) => log(story, cause));
+
 /** @param {object} context */
 const hasListedKey = (context) => IS_LISTED in context;
 
@@ -110,12 +115,16 @@ module.exports = {
   isEnding,
   isInterruption,
   isJobName,
+  isLoggedAttempt,
   jobOptionNames,
+  logAttempts,
+  logTextOf,
   metaOf,
   needsLedger,
   ofElection,
   ofGroup,
   problemsOf,
+  reportOf,
   setDetails,
   shown,
   statusPageWith,

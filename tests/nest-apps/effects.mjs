@@ -150,12 +150,15 @@ async function feedsStream() {
 /** Without a worker the feed reports a full queue, and with one no job is left behind. */
 async function boundsQueue() {
   const [queue, redis] = [app.get(getQueueToken('invoices')), new Redis(place.url)];
-  for (let order = 3; order <= 110; order++) await redis.xadd('orders', '*', 'order', order);
+  const orders = redis.pipeline();
+  for (let order = 3; order <= 10_010; order++) orders.xadd('orders', '*', 'order', order);
+  await orders.exec();
   await until(() => app.get(LeaderFeeds).get('orders').status().isFull);
-  assert.equal(await queue.getWaitingCount(), 100);
+  assert.equal(await queue.getWaitingCount(), 10_000);
   let handled = 0;
-  const worker = new Worker('invoices', async () => handled++, { connection: { url: place.url } });
-  await until(() => handled === 110);
+  const options = { connection: { url: place.url }, concurrency: 100 };
+  const worker = new Worker('invoices', async () => handled++, options);
+  await until(() => handled === 10_010);
   await worker.close();
   assert.deepEqual(await redis.keys('bull:invoices:[0-9]*'), []);
   await redis.quit();

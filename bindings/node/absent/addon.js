@@ -76,6 +76,7 @@ function absentAddon(reason, version = '') {
     statusPage: () => 'The status page needs the native addon of interrex, which is not loaded.',
     setDefaultCa() {},
     closeAll() {},
+    closeAtExit() {},
     fence: refuse,
     schema: refuse,
     // A getter, so that an election fails before its options are checked against the few rows above.

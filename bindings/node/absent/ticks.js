@@ -141,7 +141,7 @@ class Ticks {
     if (!run) return true;
     this.#running.delete(ticket);
     const isOver = run.token !== held || (isDraining && OUTCOMES[outcome] !== 'done');
-    run.record.outcome = isOver ? 'interrupted' : OUTCOMES[outcome];
+    run.record.outcome = isOver || outcome === 0 ? 'interrupted' : OUTCOMES[outcome];
     run.record.durationMs = Date.now() - Number(run.record.startedAt);
     this.#noteEnd(run);
     return run.record.outcome === 'interrupted';

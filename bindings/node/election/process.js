@@ -2,6 +2,7 @@
 // What the end of this process means for its elections. How an election ends is its own to know.
 
 const cluster = require('node:cluster');
+const { isMainThread } = require('node:worker_threads');
 const native = require('../native/native.js');
 
 const running = new Set();
@@ -12,7 +13,11 @@ function releaseAtExit() {
   native.watched ??= new WeakSet();
   if (native.watched.has(process)) return;
   native.watched.add(process);
-  process.on('exit', () => native.closeAll());
+  process.on('exit', () => {
+    // Windows ends the core's thread before it calls an addon's exit functions, so nothing can be released later.
+    if (isMainThread && process.platform === 'win32') native.closeAll();
+    else native.closeAtExit(isMainThread);
+  });
 }
 
 // A worker of a cluster is disconnected to let it end: its elections stop, as its servers are closed for it.

@@ -6,6 +6,8 @@ export interface CurrentWork {
   readonly leadership: Leadership;
   /** The same as `leadership.signal`. */
   readonly signal: AbortSignal;
+  /** In a job, and in the locks and leader-only calls inside it: the job's name in the ledger. */
+  readonly job?: string;
   /** In a job. */
   readonly tick?: number;
   readonly attempt?: number;
@@ -24,6 +26,8 @@ export type Overlap = 'allow' | 'skip' | 'wait';
 
 /** The argument of the function passed to `runOnce()`, which `current()` also returns. */
 export interface JobRun extends CurrentWork {
+  /** The job's name in the ledger. Every run has it. It is optional only for tests that build a run by hand. */
+  readonly job?: string;
   readonly tick: number;
   /** Starts at 1, and increases each time `retry` or `attempts` runs the tick again. */
   readonly attempt: number;

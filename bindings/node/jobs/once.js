@@ -5,9 +5,10 @@
 const { isDate } = require('node:util').types;
 const { checkName, checkOptions, refusal, withTypedErrors } = require('../common/arguments.js');
 const { frameOf, heldLocks } = require('../supervision/current.js');
-const { tell } = require('../common/error.js');
+const { tell, tellOfAttempt } = require('../common/error.js');
+const { summaryOf } = require('../common/thrown.js');
 const {
-  describeThrown,
+  failure,
   isEnding,
   isInterruption,
   lateFailure,
@@ -51,7 +52,7 @@ const MODES = [
   'unschedule',
 ];
 const OVERLAPS = ['allow', 'skip', 'wait', 'prefer-skip', 'prefer-wait'];
-const [DONE, INTERRUPTED] = [2, 4];
+const [UNSTARTED, DONE, INTERRUPTED] = [0, 2, 4];
 
 // For our own schedulers, which may use another copy of this package: { mode, schedule, trustLeader, overlap, cancelled }.
 // The last is a Flag in place of a signal.
@@ -189,24 +190,29 @@ class Jobs {
       try {
         const value = await this.aborts.watch(job, ticket, leadership, (run) => {
           const own = /** @type {Leadership} */ (run.scope.leadership);
-          frame = Object.assign(frameOf(own, { tick, attempt, lastSuccess }, lock), { run });
+          frame = Object.assign(frameOf(own, { job, tick, attempt, lastSuccess }, lock), { run });
           if (frame.outer.length > 0) nestedRuns.add(frame);
           return settle(fn, frame.work, frame);
         });
         const isComplete = !frame?.mayKnowOfLoss && shutdowns === this.#shutdowns;
         if (!this.#handle.onceEnd(ticket, DONE, isComplete) || !retry) return { value };
       } catch (error) {
-        const [name, message] = describeThrown(error).map((text) => text.replaceAll('\0', '?'));
+        const [name, message] = summaryOf(error);
         // Before the run ends, because that can end the leadership.
         const isFailure = frame?.run?.reason || !isInterruption(error, leadership);
         const isRepeated = this.#handle.onceFail(ticket, name, message) && retry;
         // The application's own runOnce() gets its last error as a rejection.
         if (isFailure && (isRepeated || SCHEDULER in options)) this.#onError(error, 'job', job);
         if (!isRepeated) throw error;
-        // The ledger reports an abort, and a failure that it repeats.
-        if (frame?.run?.reason || !isEnding(leadership)) continue;
-        const warning = lateFailure(`the job ${shown(job)}`, error, leadership);
+        const isLate = !frame?.run?.reason && isEnding(leadership);
+        const warning = isLate && lateFailure(`the job ${shown(job)}`, error, leadership);
         if (warning) queueMicrotask(() => tell(this.#election, 'warning', warning));
+        else if (isFailure) {
+          // The application's own ticks need not be times.
+          const what =
+            SCHEDULER in options ? failedAt(job, tick) : `${failedAt(job)} at tick ${tick}`;
+          this.#logAttempt(`${what} (attempt ${attempt}), to be repeated`, error);
+        }
       } finally {
         if (frame) nestedRuns.delete(frame);
       }
@@ -232,6 +238,12 @@ class Jobs {
     await this.#ask({ job, mode, tick: endOfPause(options.until), grace: LEDGER_GRACE_MS });
   }
 
+  /** The core's own warning has no stack, and comes only if the failure can be recorded. @param {string} story @param {unknown} error */
+  #logAttempt(story, error) {
+    const failed = Object.assign(failure(story, error, 'HANDLER_FAILED'), { story });
+    queueMicrotask(() => tellOfAttempt(this.#election, failed));
+  }
+
   /** @param {Request} request @returns {number} */
   #begin(request) {
     const mode = MODES.indexOf(request.mode ?? 'run');
@@ -245,7 +257,7 @@ class Jobs {
   async #ask(request, signal) {
     throwIfAborted(signal ?? request.cancelled);
     const ticket = this.#begin(request);
-    const withdraw = () => this.#handle.onceEnd(ticket, INTERRUPTED);
+    const withdraw = () => this.#handle.onceEnd(ticket, UNSTARTED);
     signal?.addEventListener('abort', withdraw, { once: true });
     const forget = request.cancelled?.add(withdraw);
     const shape = (/** @type {Answer} */ event) => ({

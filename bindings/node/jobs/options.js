@@ -27,12 +27,13 @@ const JOB_OPTIONS = {
     scope: 'run',
     type: 'string',
     default: 'allow',
+    manual: 'allow', // the scheduler's preference carries it: see manualOverlap
     rule: "'allow', 'skip' or 'wait'",
     accepts: (word) => ['allow', 'skip', 'wait'].includes(word),
   },
-  retry: { scope: 'run', type: 'boolean', rule: 'true or false' },
+  retry: { scope: 'run', type: 'boolean', manual: false, rule: 'true or false' },
   catchUp: { scope: 'schedule', type: 'boolean', default: false, rule: 'true or false' },
-  grace: DURATION,
+  grace: { ...DURATION, manual: Infinity },
   jitter: {
     scope: 'schedule',
     type: 'number',
@@ -44,6 +45,7 @@ const JOB_OPTIONS = {
   attempts: {
     scope: 'run',
     type: 'number',
+    manual: undefined,
     rule: `a whole number from 1 to ${ATTEMPTS_MAX}`,
     accepts: (count) => Number.isInteger(count) && count >= 1 && count <= ATTEMPTS_MAX,
   },
@@ -103,6 +105,34 @@ function runOptionsOf(policy) {
   return options;
 }
 
+/**
+ * An option that needs another is dropped with it.
+ * @param {JobPolicy} policy
+ * @param {string} name
+ * @returns {unknown}
+ */
+function manualValue(policy, name) {
+  const option = JOB_OPTIONS[name];
+  if (option.needs && manualValue(policy, option.needs) === undefined) return undefined;
+  return 'manual' in option ? option.manual : Reflect.get(policy, name);
+}
+
+/**
+ * The options of a manual run, which is never repeated, and waits as long as its caller.
+ * @param {JobPolicy} policy
+ */
+function manualOptionsOf(policy) {
+  return Object.fromEntries(jobOptionNames('run').map((name) => [name, manualValue(policy, name)]));
+}
+
+/**
+ * A job with `retry` never overlaps, and neither does its manual run.
+ * @param {JobPolicy} policy
+ */
+function manualOverlap(policy) {
+  return policy.overlap === 'allow' && retries(policy) ? 'prefer-wait' : policy.overlap;
+}
+
 /** `attempts` implies `retry`. @param {JobPolicy} policy */
 function retries({ retry, attempts }) {
   return Boolean(retry || attempts);
@@ -128,6 +158,8 @@ module.exports = {
   effectiveOverlap,
   isAccepted,
   jobOptionNames,
+  manualOptionsOf,
+  manualOverlap,
   needsLedger,
   readJobOptions,
   retries,

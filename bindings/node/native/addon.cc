@@ -18,6 +18,12 @@ static void CloseAll(const Napi::CallbackInfo &info)
     Handle::CloseTogether(RealmOf(info.Env())->open);
 }
 
+// closeAtExit(isMainThread): the same, but what has work is released only after the environment.
+static void CloseAtExit(const Napi::CallbackInfo &info)
+{
+    Handle::Exit(*RealmOf(info.Env()), info[0].ToBoolean());
+}
+
 // schema(schema | null, namespace | null): the SQL, or null where PostgreSQL can't have such names.
 static Napi::Value Schema(const Napi::CallbackInfo &info)
 {
@@ -207,6 +213,7 @@ static Napi::Object Init(Napi::Env env, Napi::Object exports)
     exports.Set("jitterOffset", Napi::Function::New<JitterOffset>(env, "jitterOffset"));
     exports.Set("periodDue", Napi::Function::New<PeriodDue>(env, "periodDue"));
     exports.Set("closeAll", Napi::Function::New<CloseAll>(env, "closeAll"));
+    exports.Set("closeAtExit", Napi::Function::New<CloseAtExit>(env, "closeAtExit"));
     exports.Set("componentVersion", Napi::Function::New<ComponentVersion>(env, "componentVersion"));
     exports.Set("setDefaultCa", Napi::Function::New<SetDefaultCa>(env, "setDefaultCa"));
     exports.Set("fence", Napi::Function::New<Fence>(env, "fence"));

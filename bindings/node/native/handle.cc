@@ -157,7 +157,7 @@ void Handle::Close()
     DropChannel();
 }
 
-void Handle::CloseTogether(std::unordered_set<Handle *> handles)
+void CloseElections(const std::vector<irx_election *> &elections)
 {
     constexpr size_t at_once = 64;
     std::vector<std::thread> closers;
@@ -167,8 +167,7 @@ void Handle::CloseTogether(std::unordered_set<Handle *> handles)
         }
         closers.clear();
     };
-    for (Handle *handle : handles) {
-        irx_election *election = handle->Leave();
+    for (irx_election *election : elections) {
         try {
             closers.emplace_back(irx_election_close, election);
         } catch (const std::exception &) {
@@ -179,6 +178,16 @@ void Handle::CloseTogether(std::unordered_set<Handle *> handles)
         }
     }
     join();
+}
+
+void Handle::CloseTogether(std::unordered_set<Handle *> handles)
+{
+    std::vector<irx_election *> elections;
+    elections.reserve(handles.size());
+    for (Handle *handle : handles) {
+        elections.push_back(handle->Leave());
+    }
+    CloseElections(elections);
     for (Handle *handle : handles) {
         handle->DropChannel();
     }

@@ -13,6 +13,7 @@
 #include <memory>
 #include <napi.h>
 #include <unordered_set>
+#include <vector>
 
 namespace interrex
 {
@@ -22,8 +23,14 @@ class Handle;
 // What belongs to one environment (main thread or worker). Handles share it, since it may be
 // released before them.
 struct Realm {
+    ~Realm();
+
     std::unordered_set<Handle *> open;
+    std::vector<irx_election *> draining; // they had work at a worker's exit
 };
+
+// Each may wait for its medium to be told, so that they do it at the same time.
+void CloseElections(const std::vector<irx_election *> &elections);
 
 using RealmPointer = std::shared_ptr<Realm>;
 
@@ -52,8 +59,10 @@ class Handle : public Napi::ObjectWrap<Handle>
         Close();
     }
 
-    // Ends them all. Each may wait for its medium to be told, so that they do it at the same time.
     static void CloseTogether(std::unordered_set<Handle *> handles);
+
+    // Closes the realm's handles. The elections that have work are released later; see exit.cc.
+    static void Exit(Realm &realm, bool is_main_thread);
 
   private:
     static napi_value IsLeader(napi_env env, napi_callback_info info);

@@ -6,7 +6,7 @@ const { EventEmitter } = require('node:events');
 const { inspect } = require('node:util');
 const native = require('../native/native.js');
 const { Election } = require('../election/election.js');
-const { configError } = require('../common/error.js');
+const { FAILED_ATTEMPT, configError, tellOfAttempt } = require('../common/error.js');
 const { Keys } = require('../keys/keys.js');
 const { checkFunction } = require('../supervision/lead.js');
 const { stopped } = require('../election/life.js');
@@ -130,6 +130,7 @@ class Partitions extends EventEmitter {
     this.#parts = { ...parts, keys: this.#keys };
     this.#election.on('connected', (connected) => this.emit('connected', connected));
     this.#election.on('warning', (warning) => this.#reports.ofGroup('warning', warning));
+    this.#election.on(FAILED_ATTEMPT, (failed) => tellOfAttempt(this, failed));
     this.#election.on('error', (error) => {
       this.#lastError = error;
       this.#reports.ofGroup('error', error);
@@ -422,6 +423,7 @@ class Partitions extends EventEmitter {
     });
     slot.election
       .on('warning', (warning) => this.#reports.ofPartition('warning', warning, partition))
+      .on(FAILED_ATTEMPT, (failed) => tellOfAttempt(this, failed))
       .on('error', (error) => this.#reports.ofPartition('error', error, partition))
       .on('elected', (/** @type {Leadership} */ leadership) => {
         slot.leadership = leadership;

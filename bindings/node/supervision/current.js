@@ -123,6 +123,9 @@ function frameOf(leadership, details, lock) {
   /** @type {Frame} */
   const frame = { work: undefined, outer, leadership, lock, isOpen: true, mayKnowOfLoss: false };
   frame.work = isContinued ? outer[0].work : workOf(frame, details);
+  // A lock, or a call under another leadership, keeps the job's name. Supervised work outlasts the job.
+  const job = !isContinued && (details === undefined || lock) ? outer[0]?.work?.job : undefined;
+  if (job !== undefined && details?.job === undefined) Object.assign(frame.work ?? {}, { job });
   return frame;
 }
 

@@ -1,14 +1,13 @@
 'use strict';
 // Passes the errors of background work to the option onError. Nothing that the hook does may affect that work.
 
+const { warn } = require('../common/error.js');
 const { checkType } = require('../common/values.js');
 const { outsideWork } = require('./current.js');
 const { failure } = require('./interruption.js');
 
 /** @import { ElectionOptions, FailedWork } from '../index.js' */
 /** @typedef {(error: unknown, kind: FailedWork['kind'], name: string, group?: string) => void} ErrorHook */
-
-const WARNING = { type: 'InterrexError', code: 'HANDLER_FAILED' };
 
 function ignore() {}
 
@@ -20,7 +19,7 @@ function errorHookOf(onError) {
     outsideWork(() => {
       Promise.resolve()
         .then(() => onError(error, group === undefined ? { kind, name } : { kind, name, group }))
-        .catch((thrown) => process.emitWarning(failure('onError failed', thrown).message, WARNING));
+        .catch((thrown) => warn(failure('onError failed', thrown, 'HANDLER_FAILED')));
     });
 }
 

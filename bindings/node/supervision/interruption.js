@@ -3,6 +3,7 @@
 
 const { inspect } = require('node:util');
 const { InterrexError } = require('../common/error.js');
+const { describeThrown } = require('../common/thrown.js');
 
 /** @import { Leadership } from '../index.js' */
 
@@ -24,32 +25,13 @@ function isEnding(leadership) {
 function isInterruption(error, leadership, signal) {
   if (!isEnding(leadership) && !signal?.aborted) return false;
   const reasons = [signal?.reason, leadership.draining.reason, leadership.signal.reason];
-  for (let at = error, depth = 0; at && depth < CAUSES_MAX; at = at.cause, depth++)
-    if (reasons.includes(at) || at.name === 'AbortError' || CODES.includes(at.code)) return true;
-  return false;
-}
-
-/** The name and the message of whatever was thrown. @param {any} error @returns {[string, string]} */
-function describeThrown(error) {
   try {
-    if (Object(error) !== error) return ['', String(error)];
-    const name = String((error.name === 'Error' && subclassOf(error)) || (error.name ?? ''));
-    // Nested objects are left out, because those of an HTTP client hold the request's credentials.
-    if (typeof error.message !== 'string')
-      return [name, inspect(error.message ?? error, { depth: 0, breakLength: Infinity })];
-    // A failed connect or fetch has its reason only in an inner error.
-    const inner = (error.errors?.[0] ?? error.cause?.errors?.[0] ?? error.cause)?.message;
-    if (typeof inner !== 'string' || error.message.includes(inner.split('\n')[0]))
-      return [name, error.message];
-    return [name, error.message ? `${error.message}: ${inner}` : inner];
+    for (let at = error, depth = 0; at && depth < CAUSES_MAX; at = at.cause, depth++)
+      if (reasons.includes(at) || at.name === 'AbortError' || CODES.includes(at.code)) return true;
   } catch {
-    return ['', '']; // a run has to end even if a getter throws
+    // an error whose getter throws is a failure
   }
-}
-
-/** @param {object} error */
-function subclassOf(error) {
-  return Object.hasOwn(error, 'name') ? undefined : error.constructor?.name;
+  return false;
 }
 
 /** @param {string} story @param {any} cause - anything can be thrown @param {string} [code] */
@@ -72,4 +54,4 @@ function lateFailure(caller, error, leadership, signal) {
   return failure(`the function of ${caller} was interrupted and then failed`, error, 'NOT_LEADER');
 }
 
-module.exports = { describeThrown, failure, isEnding, isInterruption, lateFailure };
+module.exports = { failure, isEnding, isInterruption, lateFailure };

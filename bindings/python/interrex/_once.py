@@ -46,6 +46,7 @@ class Overlap(enum.IntEnum):
 class Outcome(enum.IntEnum):
     """As irx_job_outcome."""
 
+    UNSTARTED = 0
     DONE = 2
     FAILED = 3
     INTERRUPTED = 4

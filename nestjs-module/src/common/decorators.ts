@@ -139,7 +139,7 @@ export function LeaderOnly(options: LeaderOnlyOptions = {}): AsyncMethodDecorato
   return (target, key, descriptor) => {
     const own = { ...options }; // identifies this method, although others may share the options
     const method: Method = replaceMethod('@LeaderOnly', target, key, descriptor, (instance, args) =>
-      callAsLeader(instance, method, args, own, undefined),
+      callAsLeader('@LeaderOnly', instance, method, args, own, undefined),
     );
     setMethodMetadata(LEADER_ONLY, own, target, key, descriptor!.value!);
   };

@@ -5,7 +5,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Assignment, Election, Partitions } from 'interrex';
-import { ofGroup } from 'interrex/internal';
+import { isLoggedAttempt, logAttempts, logTextOf, ofGroup, reportOf } from 'interrex/internal';
 import type { Partition } from '../partitions/group.js';
 
 /** The end of the line that logs an election; empty for the first leader. */
@@ -58,11 +58,13 @@ function logTrouble(election: Troubled, name: string, logger: Logger, intercept?
   let away = false;
   election.on('error', (error) => {
     away ||= !election.connected;
-    logger.error(`${name}: ${error.message}`);
+    logger.error(`${name}: ${logTextOf(error)}`);
   });
   election.on('warning', (warning) => {
-    if (!intercept?.(warning)) logger.warn(`${name}: ${warning.message}`);
+    if (isLoggedAttempt(warning) || intercept?.(warning)) return;
+    logger.warn(`${name}: ${logTextOf(warning)}`);
   });
+  logAttempts(election, (story, error) => logger.error(`${name}: ${story}: ${reportOf(error)}`));
   election.on('connected', (connected) => {
     if (connected && away) logger.log(`${name}: the backend is reachable again`);
     away &&= !connected;

@@ -19,6 +19,7 @@ import {
 import { InterrexError } from 'interrex';
 import { statusPageWith } from 'interrex/internal';
 import { ElectionRegistry } from './registry.js';
+import { decorated } from './status-decorators.js';
 import { asText } from '../common/settings.js';
 import { Shared } from '../common/shared.js';
 
@@ -29,6 +30,11 @@ export interface LeaderStatusOptions {
   election?: string;
   /** Who may see it, beside the application's global guards. */
   guards?: (CanActivate | Type<CanActivate>)[];
+  /**
+   * Decorators for the page's controller, such as `[Public()]` to exempt it from a global guard. Their metadata is on both
+   * the class and the handler. Guards that they add run after `guards`.
+   */
+  decorators?: readonly (ClassDecorator | MethodDecorator)[];
 }
 
 /** Fastify's request and reply have Node's inside; Express's are Node's. */
@@ -41,7 +47,8 @@ interface Wrapped<T> {
 @Module({})
 export class LeaderStatusModule {
   /** The page at `path`, as this instance sees its elections. Whoever may open it sees every member's label and meta. */
-  static forRoot({ path, election: name, guards = [] }: LeaderStatusOptions): DynamicModule {
+  static forRoot(options: LeaderStatusOptions): DynamicModule {
+    const { path, election: name, guards = [], decorators = [] } = options;
     @Controller(asText(path))
     @UseGuards(...guards)
     class LeaderStatusController implements OnModuleInit {
@@ -72,6 +79,7 @@ export class LeaderStatusModule {
         this.page(request.raw ?? request, response.raw ?? response);
       }
     }
-    return { module: LeaderStatusModule, controllers: [LeaderStatusController] };
+    const controller = decorated(LeaderStatusController, 'show', decorators);
+    return { module: LeaderStatusModule, controllers: [controller] };
   }
 }

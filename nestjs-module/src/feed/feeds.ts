@@ -4,6 +4,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import { type Election, InterrexError, type Leadership } from 'interrex';
+import { logTextOf } from 'interrex/internal';
 import { feedQueue as feedBull } from 'interrex/bull';
 import {
   type Feed,
@@ -11,7 +12,7 @@ import {
   type FeedOptions,
   feedQueue as feedBullMq,
 } from 'interrex/bullmq';
-import { describe, type WorkFailure } from '../supervision/failures.js';
+import type { WorkFailure } from '../supervision/failures.js';
 import type { Method } from '../common/instance-state.js';
 import { areCopies, type Provider } from '../common/provider-copies.js';
 
@@ -85,7 +86,7 @@ export class Feeds {
     const entry = this.entries.get(warning.feed ?? '');
     if (entry?.election !== election || warning.code !== 'HANDLER_FAILED') return false;
     entry.failures = warning.attempt ?? entry.failures;
-    this.logger.error(`${entry.where}: ${warning.message}${stackOf(warning.cause)}`);
+    this.logger.error(`${entry.where}: ${logTextOf(warning)}`);
     return true;
   }
 
@@ -116,11 +117,6 @@ export class Feeds {
     }
     return entry.call(context);
   }
-}
-
-/** Only the application's errors need one. Ours, as in an outage, say everything in their message. */
-function stackOf(error: unknown): string {
-  return error instanceof InterrexError ? '' : `\n${describe(error)}`;
 }
 
 /** The queue that `@InjectQueue` would give the provider. Another module may have one of that name on another Redis. */

@@ -11,6 +11,7 @@ import {
   needsLedger,
   ofElection,
   Period,
+  reportOf,
   shown,
   TickPlanner,
   TickTimer,
@@ -20,7 +21,6 @@ import { applyJitter } from './cron-jitter.js';
 import { type JobFunction, Runs } from './cron-runs.js';
 import type { JobTable } from './cron-table.js';
 import { calendarOf, type CronJob, type CronTime, isRunning } from './cron-times.js';
-import { describe } from '../supervision/failures.js';
 
 /** Only later versions of `cron` have these. */
 interface CronState {
@@ -188,7 +188,7 @@ export class LedgerJob implements ScheduledJob {
   }
 
   failed(story: string, error: unknown): void {
-    new Logger(LOG_CONTEXT).error(`${story}: ${describe(error)}`);
+    new Logger(LOG_CONTEXT).error(`${story}: ${reportOf(error)}`);
   }
 
   refused(error: unknown): void {

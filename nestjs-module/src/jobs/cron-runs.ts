@@ -73,7 +73,7 @@ export class Runs {
   async unrecorded(fn: JobFunction, tick: number): Promise<Result> {
     const { election, name, skips } = this;
     const { work } = ofElection(election);
-    const details = () => ({ tick, attempt: 1, lastSuccess: work.lastSuccess(name) });
+    const details = () => ({ job: name, tick, attempt: 1, lastSuccess: work.lastSuccess(name) });
     const lead = () =>
       election.tryLead(async (it) => {
         try {

@@ -22,12 +22,12 @@ export function decorateJob(
 ): CronMethod {
   const { key, where, election } = job;
   const lead: Lead = (instance, args, call) =>
-    jobOf(instance, method).runCalled(
+    jobOf(instance, method, decorator).runCalled(
       (run) => call(args.length > 0 ? args : method.argumentsOf(run)),
-      registryOf(instance, where).isBooted,
+      registryOf(instance, where, decorator).isBooted,
     );
   const inner = replaceMethod(decorator, target, key, descriptor, (instance, args) =>
-    callAsLeader(instance, guarded, args, { election }, lead),
+    callAsLeader(decorator, instance, guarded, args, { election }, lead),
   );
   const guarded = wrap(inner);
   const passesRun = job.passRun ?? guessPassRun(target, key, where);
@@ -50,10 +50,10 @@ function guessPassRun(target: object, key: string | symbol, where: string): bool
 }
 
 /** An instance that the explorer has not scheduled, such as a request-scoped one, gets a job for its calls alone. */
-function jobOf(instance: object, method: CronMethod): LedgerJob {
+function jobOf(instance: object, method: CronMethod, decorator: string): LedgerJob {
   const known = jobOn(instance, method);
   if (known !== undefined) return known;
   const { where, election, cron } = method;
-  const table = JobTable.of(registryOf(instance, where).named(election, where));
+  const table = JobTable.of(registryOf(instance, where, decorator).named(election, where));
   return createJob(instance, method, table, cron.name || defaultNameOf(instance, method));
 }

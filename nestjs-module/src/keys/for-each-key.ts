@@ -1,10 +1,10 @@
 /** `@ForEachKey`: leaves its options for the explorer, which hands the method to the group's `runKeys`. */
 import type { Logger } from '@nestjs/common';
 import { InterrexError, type Key, type Leadership, type Partitions } from 'interrex';
-import { ofGroup, type Problem } from 'interrex/internal';
+import { logTextOf, ofGroup, type Problem, reportOf } from 'interrex/internal';
 import { FOR_EACH_KEY } from '../common/constants.js';
 import { type InstanceMethodDecorator, methodOf, refuseGenerator } from '../common/decorators.js';
-import { describe, outcomeOf } from '../supervision/failures.js';
+import { outcomeOf } from '../supervision/failures.js';
 import type { Partition } from '../partitions/group.js';
 import type { Method } from '../common/instance-state.js';
 import { setMethodMetadata } from '../common/metadata.js';
@@ -84,10 +84,9 @@ export function superviseKeys(
     name,
     call,
     report: (key: Key, problem: Problem) =>
-      logger.error(`${name(key)} failed${outcomeOf(problem)}: ${describe(problem.error)}`),
-    warn: (_: Key, warning: Error) => logger.warn(warning.message),
-    reportListing: ({ message, cause }: Error) =>
-      logger.error(`${where}: ${cause instanceof Error ? `${message}\n${cause.stack}` : message}`),
+      logger.error(`${name(key)} failed${outcomeOf(problem)}: ${reportOf(problem.error)}`),
+    warn: (_: Key, warning: Error) => logger.warn(logTextOf(warning)),
+    reportListing: (error: Error) => logger.error(`${where}: ${logTextOf(error)}`),
   };
   const options = { ...pacing, keys: () => (list as Method).call(instance) };
   try {

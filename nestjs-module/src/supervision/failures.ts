@@ -4,7 +4,7 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Leadership } from 'interrex';
-import { isEnding, type Problem } from 'interrex/internal';
+import { isEnding, type Problem, reportOf } from 'interrex/internal';
 
 /** A method that has failed during the current leadership and has not recovered. */
 export interface WorkFailure {
@@ -31,16 +31,15 @@ export class Failures {
   /** Logs and records what a supervisor reports. */
   report(source: object, where: string, problem: Problem): void {
     this.record(source, where, problem.leadership, problem.error);
-    this.logger.error(`${where} failed${outcomeOf(problem)}: ${describe(problem.error)}`);
+    this.logger.error(`${where} failed${outcomeOf(problem)}: ${reportOf(problem.error)}`);
   }
 
   record(source: object, where: string, leadership: Leadership, error: unknown): void {
     if (!leadership.check()) return; // a late failure says nothing about the next leadership
-    const message = error instanceof Error ? String(error.message) : describe(error);
     this.failing.set(source, {
       handler: where,
       count: (this.failing.get(source)?.count ?? 0) + 1,
-      error: message.split('\n', 1)[0]!.slice(0, MESSAGE_MAX),
+      error: messageOf(error).split('\n', 1)[0]!.slice(0, MESSAGE_MAX),
     });
   }
 
@@ -66,10 +65,10 @@ export function outcomeOf({ failure, leadership }: Problem): string {
   return ` (attempt ${attempt}), restarting in ${delay} ms${why}`;
 }
 
-/** Anything can be thrown, including objects that `String` rejects. */
-export function describe(error: unknown): string {
+/** The health check shows this, so it has none of the fields that the log has. Anything can be thrown, and a getter may throw. */
+function messageOf(error: unknown): string {
   try {
-    return error instanceof Error ? (error.stack ?? String(error)) : String(error);
+    return String(error instanceof Error ? error.message : error);
   } catch {
     return Object.prototype.toString.call(error);
   }

@@ -5,8 +5,8 @@
  */
 import type { Logger } from '@nestjs/common';
 import type { Election, Leadership } from 'interrex';
-import { enter, isInterruption, ofElection } from 'interrex/internal';
-import { describe, Failures } from './failures.js';
+import { enter, isInterruption, ofElection, reportOf } from 'interrex/internal';
+import { Failures } from './failures.js';
 import { policyOf, type Supervision } from './supervision.js';
 
 /** Those of an election that have one argument, but for its troubles, which are logged. */
@@ -113,7 +113,7 @@ export class Handlers {
         work.failed();
         this.failures.record(handler, where, argument as Leadership, error);
       }
-      this.logger.error(`${where}: ${describe(error)}${failed ? `\n${NOT_RESTARTED}` : ''}`);
+      this.logger.error(`${where}: ${reportOf(error)}${failed ? `\n${NOT_RESTARTED}` : ''}`);
     }
   }
 }

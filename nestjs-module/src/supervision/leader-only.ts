@@ -32,6 +32,7 @@ export type Lead = (
 ) => Promise<{ value: unknown } | null>;
 
 export async function callAsLeader(
+  decorator: string,
   instance: object,
   method: Method,
   args: unknown[],
@@ -39,8 +40,9 @@ export async function callAsLeader(
   lead: Lead | undefined,
 ): Promise<unknown> {
   const where = `${nameOf(instance)}.${method.name}`;
-  const election = electionOf(instance, where, options.election);
-  const call = (given: unknown[]) => refuseIterators(method.apply(instance, given), where);
+  const election = electionOf(instance, where, decorator, options.election);
+  const call = (given: unknown[]) =>
+    refuseIterators(method.apply(instance, given), where, decorator);
   const grant = granted.getStore();
   if (grant?.method === method) {
     grant.method = undefined;
@@ -63,22 +65,27 @@ function nameOf(instance: object | null | undefined): string {
   return instance?.constructor?.name ?? String(instance);
 }
 
-export function electionOf(instance: object, where: string, name: string | undefined): Election {
-  const registry = registryOf(instance, where);
+export function electionOf(
+  instance: object,
+  where: string,
+  decorator: string,
+  name: string | undefined,
+): Election {
+  const registry = registryOf(instance, where, decorator);
   if (!registry.explored) {
     throw new InterrexError(
-      `${where} is @LeaderOnly, and its application has not been initialized: ` +
+      `${where} is ${decorator}, and its application has not been initialized: ` +
         `await init() after compile() or create(), and then call it. ${IN_TESTS} needs no init().`,
       'STATE',
     );
   }
-  return registry.named(name, `${where} is @LeaderOnly and`);
+  return registry.named(name, `${where} is ${decorator} and`);
 }
 
 export function registryOf(
   instance: object | null | undefined,
   where: string,
-  decorator = '@LeaderOnly',
+  decorator: string,
 ): ElectionRegistry {
   const module = stateOf(instance)?.module;
   const registry = registryIn(module);
@@ -123,10 +130,10 @@ export function electionIn(module: ModuleRef | undefined, who: string, name?: st
 }
 
 /** What is iterated later is work that nobody would guard. */
-function refuseIterators(result: unknown, where: string): unknown {
+function refuseIterators(result: unknown, where: string, decorator: string): unknown {
   if (typeof result !== 'object' || result === null || 'then' in result) return result;
   if (!(Symbol.asyncIterator in result)) return result;
   throw new TypeError(
-    `${where} is @LeaderOnly and returned an async iterator, whose work begins after that: return a promise`,
+    `${where} is ${decorator} and returned an async iterator, whose work begins after that: return a promise`,
   );
 }

@@ -3,7 +3,13 @@ import assert from 'node:assert/strict';
 import { Injectable, Module, Scope } from '@nestjs/common';
 import { ModuleRef } from '@nestjs/core';
 import { Test } from '@nestjs/testing';
-import { LeaderElectionModule, LeaderElectionService, LeaderOnly } from '@interrex/nestjs';
+import {
+  LeaderElectionModule,
+  LeaderElectionService,
+  LeaderInterval,
+  LeaderOnly,
+} from '@interrex/nestjs';
+import { LeaderCron } from '@interrex/nestjs/schedule';
 import { type ErrorCode, InterrexError } from 'interrex';
 import { boot, bootWith, closeAll, RecordingLogger, until, uniqueName } from '../support.js';
 
@@ -107,6 +113,26 @@ describe('@LeaderOnly says what is missing', () => {
       refused('STATE', /Work\.method is @LeaderOnly, and this instance was created with new/),
     );
   });
+
+  for (const [name, decorator] of [
+    ['@LeaderCron', LeaderCron('0 3 * * *')],
+    ['@LeaderInterval', LeaderInterval(60_000)],
+  ] as const) {
+    it(`and so does ${name}, under its own name`, async () => {
+      @Injectable()
+      class Job {
+        @decorator
+        async run() {}
+      }
+      const named = new RegExp(`Job\\.run is ${name}, and `);
+      await assert.rejects(new Job().run(), refused('STATE', named));
+      const withoutModule = await compile({ providers: [Job] });
+      await assert.rejects(withoutModule.get(Job).run(), refused('CONFIG', named));
+      const imports = [LeaderElectionModule.forRoot({ name: uniqueName(), url: 'memory:' })];
+      const uninitialized = await compile({ imports, providers: [Job] });
+      await assert.rejects(uninitialized.get(Job).run(), refused('STATE', named));
+    });
+  }
 
   it('where the application has no module', async () => {
     const application = await compile({ providers: [Work] });

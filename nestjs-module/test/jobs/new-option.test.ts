@@ -49,6 +49,18 @@ describe('a new job option', () => {
     assert.deepEqual(weights, { cron: 1, interval: 2, added: 3, manual: 4, every: 5 });
   });
 
+  for (const needs of ['attempts', 'retryDelay'])
+    it(`does not break runNow() if it needs ${needs}, which a manual run lacks`, async () => {
+      JOB_OPTIONS.weight = { ...JOB_OPTIONS.weight!, needs };
+      const app = await bootWith({ name: uniqueName(), timeout: 60_000 }, {});
+      const { election } = app.get(LeaderElectionService);
+      let runs = 0;
+      const options = { attempts: 3, retryDelay: 10, weight: 1 };
+      election.every('manual', '0 0 29 2 *', () => void runs++, options);
+      await election.runNow('manual');
+      await until('the job has run', () => runs === 1);
+    });
+
   it('is refused by name', () => {
     const decorate = (weight: number | string) => () =>
       LeaderInterval(100, { weight })({}, 'work', { value: async () => {} });

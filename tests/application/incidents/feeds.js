@@ -45,6 +45,19 @@ module.exports = {
     await labels.delivered();
   },
 
+  async 'feed-full: no worker takes the few jobs that are due'({ begin, events }) {
+    const receipts = events('receipts');
+    const incident = await begin('receipts');
+    await receipts.append(2);
+
+    const problem = await incident.named('feed-full', 'receipts', 300);
+    assert.match(await incident.remedy(problem), /receipts\s+running/);
+    assert.match(problem.message, /no worker has taken or run any/);
+    receipts.startWorker();
+    await incident.cleared();
+    await receipts.delivered();
+  },
+
   async 'feed-behind: the source is slower than its events'({ begin, events, supplier }) {
     const prices = events('prices');
     prices.startWorker();

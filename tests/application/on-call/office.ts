@@ -18,7 +18,7 @@ import { redisStream } from 'interrex/sources';
 import { Redis } from 'ioredis';
 import { replica } from '../shop/journal.js';
 
-const FEEDS = ['reviews', 'parcels', 'labels', 'prices', 'coupons'];
+const FEEDS = ['reviews', 'parcels', 'labels', 'receipts', 'prices', 'coupons'];
 const OTHERS = ['exports', 'reports', 'statements', 'stock', 'reminders', 'rates'];
 
 async function callSupplier(work: string, key: string | number, signal: AbortSignal) {
@@ -72,6 +72,11 @@ class Feeds {
   @FeedQueue('labels', { name: 'labels', election: 'labels', maxWaiting: 3 })
   async *labels(context: FeedContext) {
     yield* this.read('labels', context);
+  }
+
+  @FeedQueue('receipts', { name: 'receipts', election: 'receipts', maxWaiting: 10_000 })
+  async *receipts(context: FeedContext) {
+    yield* this.read('receipts', context);
   }
 
   @FeedQueue('prices', { name: 'prices', election: 'prices' })

@@ -72,6 +72,14 @@ describe('a task of node-cron', { concurrency: true }, () => {
     await until(async () => (await recordOf(election)).outcome === 'failed', 'it is recorded');
   });
 
+  it('gets its name in the ledger from current()', async (t) => {
+    const election = await leading(t, place());
+    const job = await new Promise((resolve) => {
+      schedule(t, election, EVERY_SECOND, () => resolve(current().job));
+    });
+    assert.equal(job, (await recordOf(election)).job);
+  });
+
   it('with noOverlap never runs beside a former leader, and its skips are not missed ticks', async (t) => {
     const same = place({ drainLimit: 20 });
     const [leader, standby] = [await leading(t, same), await started(t, same)];

@@ -73,6 +73,21 @@ it('a gap that is not made up does not hold the job back', async (t) => {
   assert.ok(runs[0][0] > earlier.at(-1)[0] + PERIOD);
 });
 
+it('a reload that blocks the event loop while a tick is granted loses no tick', async (t) => {
+  const election = await leading(t, fresh());
+  const runs = [];
+  const add = () => election.every('job', 1000, ({ tick }) => void runs.push(tick));
+  const job = add();
+  await until(() => runs.length > 0, 'the job runs');
+  const tick = runs[0] + 1000;
+  await sleep(tick + 1 - Date.now());
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+  job.stop();
+  add();
+  await until(() => runs.at(-1) > tick, 'a later tick runs');
+  assert.equal(runs.filter((it) => it === tick).length, 1);
+});
+
 it('a job that is removed and added again keeps its attempts and waiting ticks', async (t) => {
   const election = await leading(t, fresh());
   const policy = { ...POLICY, attempts: 9, retryDelay: 1000 };

@@ -15,6 +15,8 @@ const source = (name) =>
 const bundle = `
 const modules = {
   '../common/error.js': (module, require) => { ${source('common/error.js')} },
+  './error-report.js': (module, require) => { ${source('common/error-report.js')} },
+  './thrown.js': (module, require) => { ${source('common/thrown.js')} },
   '../absent/addon.js': (module, require) => { ${source('absent/addon.js')} },
   './platform.js': (module, require) => { ${source('native/platform.js')} },
   './native.js': (module, require) => { ${source('native/native.js')} },

@@ -94,6 +94,7 @@ async function main() {
       .catch(String),
   );
   await step('the tick after it', () => election.runOnce('job', 6, (run) => run.lastSuccess));
+  await step('the name of a job', () => election.runOnce('job', 7, (run) => run.job));
   await step('history', async () => {
     const [{ lastFailure, recent }] = await election.jobs();
     return [lastFailure.tick, lastFailure.message, recent.slice(0, -1).map((it) => it.outcome)];

@@ -6,10 +6,11 @@ import sys
 from conftest import LIMIT
 
 PROGRAM = """
-import os
+import os, posix
 from interrex import Election
 
-election = Election("x", url="host:a?self=a", transport=lambda to, data: os._exit(0))
+# `make coverage` wraps os._exit in a way that two threads cannot share.
+election = Election("x", url="host:a?self=a", transport=lambda to, data: posix._exit(0))
 election.set_voters(["a", "b"])
 election.add_voter("c")
 if os.fork() == 0:

@@ -273,3 +273,17 @@ async def test_a_fixture_of_another_scope_is_refused(of_the_module):
 @pytest.mark.asyncio(loop_scope="module")
 async def test_a_fixture_of_the_same_scope_is_used(of_the_module):
     assert (await of_the_module.wait_leader(LIMIT)).check()
+
+
+async def test_tasks_that_wait_for_one_event_continue_in_their_order(name):
+    order = []
+
+    async def wait(number):
+        await standby.wait_leader(LIMIT)
+        order.append(number)
+
+    async with aio.Election(name, url="memory:", **LASTING) as leader:
+        await leader.wait_leader(LIMIT)
+        async with aio.Election(name, url="memory:", **LASTING) as standby:
+            await asyncio.gather(*map(wait, range(50)), leader.stop())
+    assert order == list(range(50))

@@ -8,6 +8,7 @@ import queue
 import sys
 import threading
 import traceback
+from concurrent.futures import ThreadPoolExecutor
 
 import django
 import psycopg
@@ -15,6 +16,7 @@ from apscheduler.schedulers.background import BackgroundScheduler
 from asgiref.sync import sync_to_async
 from django.conf import settings
 from django.db import Error, connections, transaction
+from pages import BLOCKS
 from private_servers import LIMIT, eventually
 
 from interrex import Election, Partitions, aio
@@ -146,6 +148,26 @@ async def idle_connection():
         for tick in (1, 2, 3):
             ran = await election.run_once("job", tick, lambda _: sync_to_async(backend)())
             await asyncio.to_thread(terminate, ran.value)
+
+
+async def advised_job():
+    (advice,) = (it.text for it in BLOCKS if "sync_to_async(send_invoices)" in it.text)
+    work = Flaky()
+    async with aio.Election("advised", **OPTIONS) as election:
+        names = {"election": election, "sync_to_async": sync_to_async, "send_invoices": work}
+        exec(advice.replace("60", "0.05"), names)
+        assert await asyncio.to_thread(work.recovered.wait, LIMIT)
+
+
+async def job_in_to_thread():
+    """The reason for that advice: nothing replaces the connection of this thread."""
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(1))
+    work = Flaky()
+    async with aio.Election("unadvised", **OPTIONS) as election:
+        for tick in (1, 2, 3):
+            with contextlib.suppress(Error):
+                await election.run_once("job", tick, lambda _: asyncio.to_thread(work))
+    assert (next(work.calls), work.recovered.is_set()) == (3, False)
 
 
 async def async_key_task():

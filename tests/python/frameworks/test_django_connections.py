@@ -9,7 +9,7 @@ import pytest
 
 CASES = ["handler", "key_task", "partition", "listing", "gated_job", "credentials"]
 CASES += ["callers_thread", "callers_transaction", "async_handler", "async_key_task"]
-CASES += ["idle_connection"]
+CASES += ["idle_connection", "advised_job", "job_in_to_thread"]
 
 
 @pytest.fixture(scope="module")

@@ -491,6 +491,15 @@ def test_a_job_knows_its_tick(member, kind, work):
     assert one.heard(events.EVENT_JOB_EXECUTED)[0].retval == (_aps_ticks.to_ms(START), 1, True)
 
 
+@pytest.mark.parametrize("kind", [Election, aio.Election], ids=["threads", "aio"])
+def test_a_job_knows_its_name_in_the_ledger(member, kind):
+    one = leading(member(scheduler=AsyncIOScheduler, kind=kind))
+    when = {"run_date": START, "misfire_grace_time": None}
+    one.scheduler.add_job(lambda: current().job, "date", id="report", **when)
+    eventually(one.times)
+    assert one.heard(events.EVENT_JOB_EXECUTED)[0].retval == "apscheduler:report"
+
+
 @stores
 def test_a_job_is_listed_before_its_first_run_until_it_is_paused(member, shared):
     def listed():

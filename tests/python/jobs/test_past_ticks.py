@@ -60,3 +60,4 @@ def test_a_function_that_blocks_the_loop_is_reported_once(name, caplog, monkeypa
 
     asyncio.run(main())
     assert caplog.text.count("blocked the event loop") == 1
+    assert "sync_to_async(fn) for Django's ORM" in caplog.text

@@ -89,6 +89,7 @@ step("ticks after it", lambda: [election.run_once("job", n, lambda run: "ran") f
 with contextlib.suppress(KeyError):
     election.run_once("job", 5, lambda run: {}[run.last_success])
 step("the tick after a failure", lambda: election.run_once("job", 6, lambda run: run.last_success))
+step("the name of a job", lambda: election.run_once("job", 7, lambda run: run.job))
 step("last failure", lambda: election.jobs()[0].last_failure[2:])
 step("recent runs", lambda: [run[:2] for run in election.jobs()[0].recent[:-1]])
 offer = Offer(election._life, {"job": 1}.get, lambda: [it.started() for it, _ in offer.take()])

@@ -9,7 +9,7 @@ const { outsideWork } = require('../../supervision/current.js');
 const { isInterruption } = require('../../supervision/interruption.js');
 const native = require('../../native/native.js');
 const { SCHEDULER, failedAt } = require('../once.js');
-const { retries, runOptionsOf } = require('../options.js');
+const { manualOptionsOf, manualOverlap, retries, runOptionsOf } = require('../options.js');
 
 /** @import { JobRun } from '../../index.js' */
 /** @import { Calendar, JobPolicy, ScheduledJob, Thrown, Ticks } from '../../internal.js' */
@@ -18,14 +18,6 @@ const { retries, runOptionsOf } = require('../options.js');
 
 /** Five minutes of a job that runs every second: the ledger tolerates no larger difference between clocks. */
 const EARLIER_TICKS_MAX = 300;
-/** A manual run is never repeated, and waits as long as its caller. The scheduler's preference carries its overlap. */
-const MANUAL = {
-  retry: false,
-  attempts: undefined,
-  retryDelay: undefined,
-  grace: Infinity,
-  overlap: 'allow',
-};
 
 /** Of a turn of the event loop. Ticks that are due together should fill a page of the ledger, which is written whole. */
 const TIMER_SHARE = 1 / 256;
@@ -115,13 +107,10 @@ class TickPlanner {
       const story = `job ${shown(this.#job.name)} was not started: ${tick} is none of its ticks; the one before is ${new Date(before).toISOString()}`;
       throw new InterrexError(story, 'CONFIG');
     }
-    const { overlap, retry } = this.#policy;
-    const policy = overlap === 'allow' && retry ? 'prefer-wait' : overlap;
     const options = {
-      ...runOptionsOf(this.#policy),
-      ...MANUAL,
+      ...manualOptionsOf(this.#policy),
       signal,
-      [SCHEDULER]: { mode: 'manual', overlap: policy },
+      [SCHEDULER]: { mode: 'manual', overlap: manualOverlap(this.#policy) },
     };
     return this.#run(tick, options, onStart);
   }

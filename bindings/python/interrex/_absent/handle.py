@@ -110,7 +110,14 @@ class StandIn(Calling):
     def close(self) -> None:
         """Do nothing: nobody outside this process waits for it."""
 
-    pulse = program_failed = work_failed = close
+    pulse = program_failed = work_failed = note_exit = close_after_exit = close
+
+    def has_work(self) -> bool:
+        """Deny it: nobody outside this process could take that work over."""
+        return False
+
+    def close_if_idle(self) -> bool:
+        return True
 
     # Leadership.
 

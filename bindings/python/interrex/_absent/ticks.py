@@ -134,7 +134,7 @@ class Ticks:
         if ticket not in self.running:
             return True
         record, token = self.running.pop(ticket)
-        if token != held or (is_draining and outcome != Outcome.DONE):
+        if token != held or not outcome or (is_draining and outcome != Outcome.DONE):
             outcome = Outcome.INTERRUPTED
         record.update(outcome=outcome.name.lower(), durationMs=_wall_ms() - record["startedAt"])
         if record["job"] in self.records:

@@ -10,6 +10,7 @@ import contextlib
 import threading
 import weakref
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
@@ -160,8 +161,8 @@ class Schedule:
         overlap = Overlap.PREFER_SKIP if is_single else Overlap.ALLOW
         name = self._ticks.name_of(job, shared=shared)
         tick = to_ms(time) if tick is None else tick
-        limit = self._ticks.policy.limits(job).get("time_limit")
-        once = Once(name, tick, mode=Mode.MANUAL, overlap=overlap, time_limit=limit)
+        once = Once(name, tick, mode=Mode.MANUAL, overlap=overlap, **self._ticks.policy.limits(job))
+        once = replace(once.for_manual_run(), grace=once.grace)
         return Run(job, once, time, False, 0.0)
 
     def withdraw_all(self) -> None:

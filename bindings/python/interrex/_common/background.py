@@ -7,9 +7,11 @@ import logging
 import threading
 from collections.abc import Callable, Iterator
 
+from interrex._common.error_report import mask_credentials
 from interrex._errors import InterrexError
 
 LOGGER = logging.getLogger("interrex")
+LOGGER.addFilter(mask_credentials)
 
 _EXIT_WITHIN_S = 0.5
 _START_WITHIN_S = 2.0
@@ -47,6 +49,11 @@ STARTS = Starts()
 
 def spawn(name: str, target: Callable[..., None], *arguments: object) -> None:
     STARTS.start(threading.Thread(target=target, args=arguments, name=name, daemon=True))
+
+
+def is_in_own_thread() -> bool:
+    """Whether the library has started the calling thread."""
+    return threading.current_thread().name.startswith("interrex-")
 
 
 def log_unless_closed(what: str, error: InterrexError) -> None:

@@ -99,10 +99,13 @@ class Periods:
             if self._added_at_stop.get(job) == life.stops:
                 advice = "stop it first, or use another name"
                 raise ValueError(f"every() already has a job named {job!r}: {advice}")
+            replaced = self._plans.get(job)
             self._plans[job], self._added_at_stop[job] = plan, life.stops
             if self._reminder is None and life.why_never_leads():
                 self._reminder = remind(self._warn_of_no_start)
-        self._changed()
+        if replaced is not None:
+            self._changed(replaced)
+        self._changed(plan)
         return PeriodicJob(job, lambda: self._remove(plan))
 
     def new_agenda(self) -> Agenda | None:
@@ -130,11 +133,11 @@ class Periods:
         with self._lock:
             if self._plans.get(plan.once.job) is plan:
                 del self._plans[plan.once.job], self._added_at_stop[plan.once.job]
-        self._changed()
+        self._changed(plan)
 
-    def _changed(self) -> None:
+    def _changed(self, plan: Plan) -> None:
         if self._agenda is not None:
-            self._agenda.has_changed = True
+            self._agenda.note_change(plan)
             self._wait.wake()
 
 
@@ -283,6 +286,6 @@ class TaskPeriods(TaskJobs):
         if took >= _BLOCKING_S and not inspect.isawaitable(result) and not plan.has_blocked:
             plan.has_blocked = True
             text = '%s: job "%s" blocked the event loop for %.1f s: make it an async def, or pass '
-            text += "lambda run: asyncio.to_thread(fn, run)"
+            text += "lambda run: asyncio.to_thread(fn, run), or sync_to_async(fn) for Django's ORM"
             LOGGER.warning(text, self._life.name, plan.once.job, took)
         return awaited(result)

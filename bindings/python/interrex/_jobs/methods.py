@@ -210,6 +210,7 @@ class ThreadJobs(_Jobs):
                     call.report(error)
                 if not is_repeated:
                     raise
+                call.log(error, is_repeated=True)
             else:
                 if not (once.retry and call.was_interrupted):
                     return ran
@@ -236,9 +237,8 @@ class ThreadJobs(_Jobs):
             granted = call.granted(pending)
             if granted is None:
                 return None
-            run = JobRun(
-                self._wait.leadership(granted[0]), call.once.tick, granted[1], call.last_success
-            )
+            leadership, once = self._wait.leadership(granted[0]), call.once
+            run = JobRun(leadership, once.tick, granted[1], call.last_success, once.job)
             call.leadership = run.leadership
             with db_connections.checked():
                 value = call.run(lambda: finished(fn(run), _NO_LOOP))
@@ -337,6 +337,7 @@ class TaskJobs(_Jobs):
                     call.report(error)
                 if not is_repeated:
                     raise
+                call.log(error, is_repeated=True)
             else:
                 if not (once.retry and call.was_interrupted):
                     return ran
@@ -368,9 +369,8 @@ class TaskJobs(_Jobs):
             granted = call.granted(pending)
             if granted is None:
                 return None
-            run = JobRun(
-                self._wait.leadership(granted[0]), call.once.tick, granted[1], call.last_success
-            )
+            leadership, once = self._wait.leadership(granted[0]), call.once
+            run = JobRun(leadership, once.tick, granted[1], call.last_success, once.job)
             call.leadership = run.leadership
             with db_connections.checked_async():
                 value = await self._guard(granted[0], call, lambda: call.await_run(lambda: fn(run)))

@@ -11,9 +11,11 @@ import json
 import math
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
-from datetime import datetime
+from datetime import UTC, datetime
 from typing import Any, TypeVar
 
+from interrex._common.background import LOGGER
+from interrex._common.error_report import summary_of
 from interrex._common.option_values import (
     NOT_FOR_C,
     check_text,
@@ -190,6 +192,7 @@ class Call(Work):
             tick=self.once.tick,
             attempt=self.attempt,
             last_success=self.last_success,
+            job=self.once.job,
         )
 
     def _start(self) -> None:
@@ -205,6 +208,10 @@ class Call(Work):
         self.enter()
         try:
             value = fn()
+        except SystemExit as error:
+            if error.code:
+                self._log_unseen_end(error)
+            raise
         except Exception as error:
             self.fail(error)
             self.check_abort(error)
@@ -215,9 +222,16 @@ class Call(Work):
 
     async def await_run(self, fn: Callable[[], Awaitable[R]]) -> R:
         """The same for a coroutine function. One that is cancelled is interrupted."""
+        import asyncio  # the blocking API does not load it
+
         self._start()
         try:
             value = await fn()
+        except asyncio.CancelledError as error:
+            # A job that awaits a cancelled task raises this too, though nobody cancelled the job.
+            if (task := asyncio.current_task()) and not task.cancelling():
+                self._log_unseen_end(error)
+            raise
         except Exception as error:
             self.fail(error)
             self.check_abort(error)
@@ -226,12 +240,16 @@ class Call(Work):
         self.outcome = Outcome.DONE
         return value
 
+    def _log_unseen_end(self, error: BaseException) -> None:
+        """Log what would end a scheduled run's thread or task without a trace."""
+        if self.once.schedule and not self.is_left_to_scheduler and not self._is_shut_down():
+            self.log(error)
+
     def fail(self, error: BaseException) -> None:
         """Note that the run has failed, and why."""
-        self.outcome, name = Outcome.FAILED, type(error).__name__
-        self._failure = name, ""
-        with contextlib.suppress(Exception):  # __str__ may raise, and the exception may be frozen
-            self._failure = name, NOT_FOR_C.sub("?", str(error))
+        self.outcome = Outcome.FAILED
+        self._failure = type(error).__name__, NOT_FOR_C.sub("?", summary_of(error))
+        with contextlib.suppress(Exception):  # the exception may be frozen
             if self.once.schedule is not None:  # a scheduler logs the traceback, with its notes
                 error.add_note(f"in the job {self.once.job!r}, at tick {self.once.tick}")
 
@@ -240,6 +258,25 @@ class Call(Work):
         is_cut_short = self.was_interrupted or not self.has_started
         if not self.is_left_to_scheduler and not (is_cut_short and is_interruption(error)):
             self._life.report(error, "job", self.once.job)
+
+    def log(self, error: BaseException, *, is_repeated: bool = False) -> None:
+        """Log a failed attempt that no caller sees. The ledger reports an interruption."""
+        if self.was_interrupted and is_interruption(error) and not self._has_failed_as_leader():
+            return
+        tick = self.once.tick
+        # As in the core's messages: the application's own ticks need not be times.
+        is_time = 10**12 <= tick < 10**14
+        when = datetime.fromtimestamp(tick / 1000, UTC).isoformat() if is_time else tick
+        sequel = f" (attempt {self.attempt}), to be repeated" if is_repeated else ""
+        text = '%s: job "%s" failed at tick %s%s'
+        LOGGER.error(text, self._life.name, self.once.job, when, sequel, exc_info=error)
+
+    def _has_failed_as_leader(self) -> bool:
+        """If so, an error that tells of a lost leadership is about another one."""
+        if self.outcome == Outcome.FAILED and self.leadership is not None:
+            with contextlib.suppress(InterrexError):  # closed
+                return self._life.handle.leads() == self.leadership._token
+        return False
 
     def report_abandoned(self) -> None:
         """Pass the abort to ``on_error``, since the function may never return."""

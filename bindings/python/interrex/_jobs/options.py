@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, field, fields, replace
 from datetime import timedelta
-from typing import Any
+from typing import Any, Self
 
 from interrex._common.option_values import checked_number
 from interrex._once import Overlap
@@ -28,12 +28,15 @@ def _ms(name: str, time: float | timedelta) -> int:
 
 @dataclass(frozen=True, kw_only=True)
 class JobOptions:
-    """Times are in seconds. The C module reads the attributes by name."""
+    """Times are in seconds. The C module reads the attributes by name.
+
+    A field's `manual` replaces the job's value in a manual run.
+    """
 
     overlap: Overlap = Overlap.ALLOW
-    retry: bool = False
-    grace: float = 60.0
-    attempts: int | None = None
+    retry: bool = field(default=False, metadata={"manual": False})
+    grace: float = field(default=60.0, metadata={"manual": math.inf})
+    attempts: int | None = field(default=None, metadata={"manual": None})
     retry_delay: float | timedelta = 1.0
     time_limit: float | timedelta | None = None
 
@@ -51,6 +54,13 @@ class JobOptions:
             rule = f"attempts is {self.attempts!r}: it must be an int from 1 to {_ATTEMPTS_MAX}"
             checked_number(self.attempts, lambda it: 1 <= it <= _ATTEMPTS_MAX and it % 1 == 0, rule)
             object.__setattr__(self, "retry", True)
+
+    def for_manual_run(self) -> Self:
+        """Return the options of a run that is never repeated, and waits as long as its caller."""
+        manual = {it.name: it.metadata["manual"] for it in fields(self) if "manual" in it.metadata}
+        # A job with `retry` never overlaps, and neither does its manual run.
+        overlap = self.overlap or (Overlap.PREFER_WAIT if self.retry else Overlap.ALLOW)
+        return replace(self, overlap=overlap, **manual)
 
     @property
     def attempt_limit(self) -> int:
@@ -71,7 +81,7 @@ class JobOptions:
 
 def job_options(arguments: Mapping[str, Any]) -> dict[str, Any]:
     """Return the fields of `JobOptions` from the arguments of a public method."""
-    given = {field.name: arguments[field.name] for field in fields(JobOptions)}
+    given = {it.name: arguments[it.name] for it in fields(JobOptions)}
     if given["attempts"] is None and given["retry_delay"] != JobOptions.retry_delay:
         _ms("retry_delay", given["retry_delay"])  # a bad value is refused as such
         raise ValueError(DELAY_NEEDS_ATTEMPTS)

@@ -10,7 +10,6 @@ import collections
 import contextlib
 import functools
 from collections.abc import Iterator
-from datetime import UTC, datetime
 from typing import NamedTuple
 
 from interrex._calls.run_now import Offer, RunRequest
@@ -19,12 +18,12 @@ from interrex._errors import InterrexError
 from interrex._jobs.declaration import Declaration
 from interrex._jobs.once import Call, Once
 from interrex._jobs.period_plan import Plan, now_ms
+from interrex._jobs.period_timers import Timers
 from interrex._jobs.running import Running
 from interrex._member.life import Life
 from interrex._member.process import Waiting
 from interrex._member.requests import Pending
-from interrex._once import Mode
-from interrex._supervision.supervisor import is_interruption
+from interrex._once import Mode, Outcome
 
 _SLEEP_MAX_MS = 10_000  # a wait follows neither a step of the wall clock nor a suspended machine
 
@@ -45,12 +44,12 @@ class Agenda:
     def __init__(self, life: Life, wait: Waiting, plans: dict[str, Plan]) -> None:
         self._life = life
         self._wait = wait
-        self._plans = plans  # any thread may change them, and then sets `has_changed`
-        self.has_changed = True
+        self._plans = plans  # any thread may change them, and then calls `note_change`
+        self._changed = collections.deque(plans.copy().values())
         self._started_at = now_ms()
         self._stops = life.stops
         self._is_over = False
-        self._due: dict[Plan, int] = {}  # the next tick of each
+        self._timers = Timers()
         self._declarations: dict[Plan, Declaration] = {}
         self._answered: collections.deque[Plan] = collections.deque()  # any thread adds
         self._refused: set[Plan] = set()
@@ -74,25 +73,31 @@ class Agenda:
             return not self._turns
         if self._running.has_newly_abandoned():
             return True
-        return self.has_changed or bool(self._answered or self._offer.waiting)
+        return bool(self._changed or self._answered or self._offer.waiting)
 
     def sleep_s(self) -> float:
-        now, ticks = now_ms(), [] if self.is_over() else self._due.values()
-        return max(min([_SLEEP_MAX_MS, *(tick - now for tick in ticks)]), 1) / 1000
+        tick = None if self.is_over() else self._timers.earliest()
+        left = _SLEEP_MAX_MS if tick is None else tick - now_ms()
+        return max(min(left, _SLEEP_MAX_MS), 1) / 1000
+
+    def note_change(self, plan: Plan) -> None:
+        """Note that a plan was added or removed. Any thread may."""
+        if not self._is_over:
+            self._changed.append(plan)
 
     def declare(self, plan: Plan) -> None:
         """Begin to schedule a job. Only the thread that calls `step` may."""
-        if plan not in self._due and not self.is_over():
-            tick = plan.due(max(plan.made_at, self._started_at))
-            self._due[plan] = plan.after(tick)
-            self._renew(plan, tick)
+        if plan not in self._timers and not self.is_over():
+            since = max(plan.made_at, self._started_at)
+            self._timers.add(plan, since)
+            self._renew(plan, plan.due(since))
 
     def step(self) -> Iterator[Turn]:
         """Make the requests that are due, and yield those that are to be run here."""
         if not self.is_over():
             self._follow_plans()
             for call, plan in self._running.take_abandoned():
-                if plan in self._due and call.once.repeats_failures:
+                if plan in self._timers and call.once.repeats_failures:
                     self._ask(plan, call.once)
             now = now_ms()
             self._ask_for_due(now)
@@ -129,38 +134,36 @@ class Agenda:
 
     @contextlib.contextmanager
     def reporting(self, turn: Turn) -> Iterator[None]:
-        """Log the error of a run. The ledger reports an interruption."""
+        """Log the error of a run's last attempt."""
         try:
             yield
         except Exception as error:
-            if not (turn.call.was_interrupted and is_interruption(error)):
-                once = turn.call.once
-                tick = datetime.fromtimestamp(once.tick / 1000, UTC).isoformat()
-                LOGGER.exception('%s: job "%s" failed at tick %s', self._life.name, once.job, tick)
+            turn.call.log(error)
 
     def _follow_plans(self) -> None:
-        self.has_changed = False
-        plans = self._plans.copy()
-        for plan in [it for it in self._due if plans.get(it.once.job) is not it]:
-            del self._due[plan]
-            self._refused.discard(plan)
-            for turn in [it for it in self._turns if it.plan is plan and not it.is_ready()]:
-                self._give_up(turn)
-            if declaration := self._declarations.pop(plan, None):
-                declaration.end()
-            if plan.once.job not in plans:
-                self._ask(plan, Once(plan.once.job, mode=Mode.UNSCHEDULE))
-        for plan in plans.values():
-            self.declare(plan)
+        for _ in range(len(self._changed)):
+            plan = self._changed.popleft()
+            if self._plans.get(plan.once.job) is plan:
+                self.declare(plan)
+            elif plan in self._timers:
+                self._drop(plan)
+
+    def _drop(self, plan: Plan) -> None:
+        self._timers.remove(plan)
+        self._refused.discard(plan)
+        for turn in [it for it in self._turns if it.plan is plan and not it.is_ready()]:
+            self._give_up(turn)
+        if declaration := self._declarations.pop(plan, None):
+            declaration.end()
+        if plan.once.job not in self._plans:
+            self._ask(plan, Once(plan.once.job, mode=Mode.UNSCHEDULE))
 
     def _ask_for_due(self, now: int) -> None:
-        for plan, due in self._due.items():
+        for plan in self._timers.take_due(now):
             tick = plan.due(now)
-            self._due[plan] = plan.after(tick)
-            if due <= now:
-                if plan not in self._declarations:
-                    self._renew(plan, tick)
-                self._ask(plan, plan.request(tick))
+            if plan not in self._declarations:
+                self._renew(plan, tick)
+            self._ask(plan, plan.request(tick))
 
     def _ask_for_owed(self, plan: Plan, now: int) -> None:
         declaration = self._declarations.get(plan)
@@ -195,6 +198,7 @@ class Agenda:
 
     def _give_up(self, turn: Turn) -> None:
         self._turns.remove(turn)
+        turn.call.outcome = Outcome.UNSTARTED
         turn.call.end()
         self._decline(turn.plan, turn.manual, None)
 

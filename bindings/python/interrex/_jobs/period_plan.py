@@ -18,7 +18,7 @@ from interrex._jobs.cron_calendar import CronCalendar
 from interrex._jobs.cron_expression import is_expression
 from interrex._jobs.declaration import Owed
 from interrex._jobs.once import Once, fit
-from interrex._once import Mode, Overlap
+from interrex._once import Mode
 
 _PERIOD_MIN_MS = 10
 _PERIOD_MAX_MS = 366 * 86_400_000
@@ -112,8 +112,5 @@ class Plan:
             before = datetime.fromtimestamp(max(self.due(tick), 0) / 1000, UTC).isoformat()
             why = f"{tick} is none of its ticks; the one before is {before}"
             raise error_for("CONFIG", f'job "{self.once.job}" was not started: {why}')
-        overlap = self.once.overlap or (Overlap.PREFER_WAIT if self.once.retry else Overlap.ALLOW)
-        # A manual run is never repeated, and waits as long as its caller.
         tick = now_ms() if tick is None else tick
-        once = replace(self.once, retry=False, attempts=None, grace=float("inf"), overlap=overlap)
-        return replace(once, tick=tick, mode=Mode.MANUAL, schedule=None)
+        return replace(self.once.for_manual_run(), tick=tick, mode=Mode.MANUAL, schedule=None)

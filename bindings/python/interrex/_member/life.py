@@ -46,6 +46,12 @@ _SAME_PROCESS = (
 )
 
 
+def is_logged_attempt(event: Event) -> bool:
+    """Whether this is the core's short warning of a failed attempt, whose runner logs it fully."""
+    error = event.error
+    return event.kind == "warning" and error is not None and error.code == "HANDLER_FAILED"
+
+
 class Life:
     """What is known of an election besides what the core tells at any moment."""
 
@@ -64,6 +70,7 @@ class Life:
         self.locks: set[HeldLock] = set()  # held or asked for
         self.drain_limit = DRAIN_LIMIT_S
         self.is_retired = False  # its application is shutting down, so nothing waits to lead
+        self.is_exiting = False  # the interpreter's exit has stopped it
         # Set by a group of partitions for its elections.
         self.group_name: str | None = None
         self.partition: Partition | None = None
@@ -88,6 +95,7 @@ class Life:
             self.handle.start()
             self._pid = os.getpid()
             self.phase = "starting"
+            self.is_exiting = False
             self._last_error = self._trouble = self._warned_pid = None
             self.queues.forget()
 
@@ -151,7 +159,7 @@ class Life:
         """Log what `apply` returned. Hold no lock here."""
         if isinstance(told, Foreign):
             self.conversation.complain(told)
-        elif told is None or told.kind in self.unlogged:
+        elif told is None or told.kind in self.unlogged or is_logged_attempt(told):
             return
         elif told.kind == "elected" and told.token:
             if LOGGER.isEnabledFor(logging.INFO):

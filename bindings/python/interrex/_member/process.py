@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from interrex._common.background import STARTS
 from interrex._common.weak import those_alive
+from interrex._member.closing import close_or_drain
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
 from interrex._types import Event, Token
@@ -55,7 +56,7 @@ class Waiting(Protocol):
 
 
 class Exit:
-    """Whether the interpreter is ending, after which no daemon thread runs Python code again."""
+    """Whether the interpreter is ending. Daemon threads run until its last exit handler returns."""
 
     begun = False
 
@@ -67,10 +68,16 @@ def register(waiting: Waiting) -> None:
     _known.add(waiting)
 
 
-def _close_all() -> None:
+def _end_all() -> None:
     Exit.begun = True
-    for waiting in those_alive(_known):
-        waiting.life.handle.close()
+    together: dict[Life, list[Life]] = {}
+    for life in [waiting.life for waiting in those_alive(_known)]:
+        group = life.group_election()
+        together.setdefault(life if group is None else group._life, []).append(life)
+        life.is_exiting = not life.is_unused()
+        life.handle.close_after_exit()  # first, since Ctrl-C may end this function
+    for lives in together.values():
+        close_or_drain(lives)
     STARTS.prepare_exit()
 
 
@@ -80,6 +87,6 @@ def _after_fork_in_child() -> None:
         waiting.reset()
 
 
-atexit.register(_close_all)
+atexit.register(_end_all)
 if hasattr(os, "register_at_fork"):  # Windows has no fork
     os.register_at_fork(after_in_child=_after_fork_in_child)

@@ -101,7 +101,8 @@ class Tasks:
         self._pulse_timer: asyncio.TimerHandle | None = None
         self._spawned: set[asyncio.Task[None]] = set()
         self._last_begun: asyncio.Future[None] | None = None  # of the latest of those
-        self._waiters: set[asyncio.Future[None]] = set()
+        # Ordered, so that calls whose answers arrive together continue as they were made.
+        self._waiters: dict[asyncio.Future[None], None] = {}
 
     async def until(self, look: Callable[[], T], timeout: float | None = None) -> T:
         """Return what ``look`` finds, once it is true or ``timeout`` seconds have passed."""
@@ -117,7 +118,7 @@ class Tasks:
                     try:
                         await waiter
                     finally:
-                        self._waiters.discard(waiter)
+                        self._waiters.pop(waiter, None)
                     found = look()
         except TimeoutError:
             if not scope.expired():
@@ -188,7 +189,7 @@ class Tasks:
         with self._claiming:
             self._claim(loop)
             waiter = loop.create_future()
-            self._waiters.add(waiter)
+            self._waiters[waiter] = None
         return waiter
 
     def attach(self) -> None:

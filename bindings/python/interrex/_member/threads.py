@@ -31,14 +31,14 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeVar
 
 from interrex._common import greenlets
-from interrex._common.background import log_unless_closed, spawn, until_closed
+from interrex._common.background import is_in_own_thread, log_unless_closed, spawn, until_closed
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._member import process
 from interrex._member.conversation import Foreign
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request, Settled
-from interrex._member.work import Work
+from interrex._member.work import Work, running_here
 from interrex._types import Event, RawEvent, Token
 
 if TYPE_CHECKING:
@@ -53,6 +53,12 @@ _SERVED_LOOK_UP_S = 1.0  # a group may have a sleeping thread for each of many p
 def _look_up_after(left: float | None, most: float = _LOOK_UP_S) -> float:
     """Round up to milliseconds: gevent's loop on Windows warns of shorter timers."""
     return most if left is None else math.ceil(min(left, most) * 1000) / 1000
+
+
+def _halt_if_daemon() -> None:
+    """Never return in a daemon thread, which the exit is about to end."""
+    if threading.current_thread().daemon:
+        threading.Event().wait()
 
 
 class Threads:
@@ -91,11 +97,13 @@ class Threads:
                 found = look()
                 left = None if deadline is None else deadline - now()
                 if found or (left is not None and left <= 0.0):
+                    if self.life.is_exiting and not (is_in_own_thread() or any(running_here())):
+                        _halt_if_daemon()  # no drain needs it, and it would report the stop
                     return found
                 self._drain(left, seen)
         except InterrexError:
-            if process.Exit.begun and threading.current_thread().daemon:
-                threading.Event().wait()  # closed at exit: no daemon thread goes on
+            if process.Exit.begun:
+                _halt_if_daemon()  # the election is closed
             raise
 
     def leadership(self, token: Token) -> Leadership:

@@ -6,7 +6,7 @@ import contextlib
 import weakref
 from collections.abc import Iterator
 from contextvars import ContextVar
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
 from interrex._errors import LeadershipLost, NotLeaderError
@@ -35,6 +35,8 @@ class CurrentWork:
     """The key of the lock that ``leadership`` is; or the text of a task's or a call's key."""
     last_success: int | None = None
     """In a job, the latest tick whose run was done."""
+    job: str | None = field(default=None, compare=False)  # as in JobRun
+    """In a job, its name in the ledger."""
 
 
 def current() -> CurrentWork | None:

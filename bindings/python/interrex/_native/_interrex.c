@@ -1,5 +1,5 @@
 /* The module `interrex._interrex`: multi-phase initialisation and nothing else. It keeps no state
- * of its own, static or per module, so that loading it twice in a process harms nobody.
+ * of its own but the list in exit.c, so that loading it twice in a process harms nobody.
  *
  * The slots that came after 3.11 are filled in by the version that runs, because one abi3 binary
  * serves them all. Interpreters other than the main one are refused where Python lets us say so:

@@ -34,6 +34,8 @@ typedef struct irx__py_handle {
     irx__wakeup bell;       /* of a group; see group.c */
     atomic_bool has_bell;
     struct irx__py_handle *_Atomic group; /* of a partition: a reference to the bell's handle */
+    bool is_deferred;                     /* it is closed after the interpreter; see exit.c */
+    struct irx__py_handle *next_deferred;
 } irx__py_handle;
 
 /* The heap types `Handle` and `HandleOwner`, new references. */
@@ -87,6 +89,10 @@ bool irx__py_is_handle(PyObject *object);
     _(bell_fd, irx__py_bell_fd, METH_NOARGS)                                                       \
     _(ring, irx__py_ring, METH_O)                                                                  \
     _(join_group, irx__py_join_group, METH_O)                                                      \
+    _(has_work, irx__py_has_work, METH_NOARGS)                                                     \
+    _(note_exit, irx__py_note_exit, METH_NOARGS)                                                   \
+    _(close_if_idle, irx__py_close_if_idle, METH_NOARGS)                                           \
+    _(close_after_exit, irx__py_close_after_exit, METH_NOARGS)                                     \
     _(close, irx__py_close, METH_NOARGS)
 
 #define IRX_PY_DECLARE(name, function, flags) PyObject *function(PyObject *, PyObject *);
@@ -113,6 +119,9 @@ bool irx__py_need_ms(PyObject *value, int64_t *need_ms);
 
 /* Frees the election, once, with the global lock let go; waits for the calls under way. */
 void irx__py_shut(irx__py_handle *self);
+
+/* The part of that which needs no interpreter, for an election that was taken out of `self`. */
+void irx__py_close_after_waits(irx__py_handle *self, irx_election *election);
 
 /* Sets the exception that interrex._errors has for an error, or for a code; `text` may be null.
  * Always returns null. */

@@ -8,6 +8,14 @@
 
 enum { SLICE_MS = 40 }; /* a wait looks for Ctrl-C this often; the promise is 100 ms */
 
+void irx__py_close_after_waits(irx__py_handle *self, irx_election *election)
+{
+    while (atomic_load(&self->waiters) > 0 && self->owner == irx__machine_process_id()) {
+        irx__thread_pause(1);
+    }
+    irx_election_close(election);
+}
+
 /* Frees the election, once; runs alone. Taken out of the handle first, so that nobody enters; then
  * those inside leave. */
 void irx__py_shut(irx__py_handle *self)
@@ -20,10 +28,7 @@ void irx__py_shut(irx__py_handle *self)
     irx_event_free(self->kept);
     self->kept = NULL;
     PyThreadState *state = PyEval_SaveThread();
-    while (atomic_load(&self->waiters) > 0 && self->owner == irx__machine_process_id()) {
-        irx__thread_pause(1);
-    }
-    irx_election_close(election);
+    irx__py_close_after_waits(self, election);
     PyEval_RestoreThread(state);
 }
 

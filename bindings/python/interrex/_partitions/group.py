@@ -22,7 +22,9 @@ from interrex._interrex import now
 from interrex._jobs.kept import KeptCalls
 from interrex._keys.runner import Keys
 from interrex._member.base import BaseElection
+from interrex._member.closing import close_or_drain
 from interrex._member.event_queue import EventQueue, EventQueues
+from interrex._member.life import is_logged_attempt
 from interrex._member.requests import Request
 from interrex._types import Event, Key, Partition
 
@@ -188,8 +190,8 @@ class Group(Generic[E]):
                 self.own._handle.note_working(index, not failing)
 
     def close(self) -> None:
-        for election in self.all():
-            election._handle.close()
+        """What still has work is closed with its last reference."""
+        close_or_drain(election._life for election in self.all())
         if not self.own._life.is_forked():
             self.ring()
 
@@ -214,6 +216,8 @@ class Group(Generic[E]):
                 self.is_active = False
                 self.queues.put(Event("stopped"), 0)
         for event in logged:
+            if is_logged_attempt(event):
+                continue
             log = LOGGER.warning if event.kind == "warning" else LOGGER.error
             log("%s/%s: %s", self.own.name, event.partition, event.error)
         self.own._wait.wake()

@@ -23,7 +23,7 @@ class Streams {
     private readonly feeds: LeaderFeeds,
   ) {}
 
-  @FeedQueue('events', { name: 'orders' })
+  @FeedQueue('events', { name: 'orders', maxWaiting: 10_000 })
   @Span()
   @SentryTraced()
   async *above(context: FeedContext) {
@@ -34,7 +34,7 @@ class Streams {
 
   @Span()
   @SentryTraced()
-  @FeedQueue('events', { name: 'refunds' })
+  @FeedQueue('events', { name: 'refunds', maxWaiting: 10_000 })
   async *below(context: FeedContext) {
     record('feeding', { stream: 'refunds' });
     yield* redisStream(this.redis, { key: 'refunds' }, ({ fields }) => [
@@ -42,7 +42,7 @@ class Streams {
     ])(context);
   }
 
-  @FeedQueue('events', { name: 'returns' })
+  @FeedQueue('events', { name: 'returns', maxWaiting: 10_000 })
   async *own(context: FeedContext<number>) {
     yield* this.follow('returns', context);
   }

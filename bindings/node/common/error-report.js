@@ -1,0 +1,151 @@
+'use strict';
+// Writes whatever the application's code has thrown for a log: its type, message, stack, fields and causes. It never throws.
+// Unlike util.inspect(), it does not print a client's objects whole, because they hold the request's credentials.
+
+const { inspect, types } = require('node:util');
+const { nameOf } = require('./thrown.js');
+
+const ERRORS_MAX = 100;
+const ITEMS_MAX = 100;
+const DEPTH_MAX = 4;
+/** Where clients attach a request or a connection to their errors. An instance of a class counts as one too. */
+const OF_CLIENT =
+  /^_|config|options|^re[qs]$|request|client|connection|socket|agent|command|^auth$/i;
+/** All that is printed of such an object: what a server has answered, and nothing of the request. */
+const OUTCOME =
+  /^(status(Code|Text)?|code|type|name|message|reason|details?|error\w*|response|data|body|remote(Address|Port))$/;
+const SECRET =
+  /passw|^pass$|passphrase|private.?key|secret|token|authorization|cookie|credential|api.?key|header/i;
+/** A password may hold a '/'. A path with an '@', as in a stack's `file:///app/node_modules/@nestjs`, is no login. */
+const LOGIN = /:\/\/(?:[^\s/:"]*:(?!\d+\/)[^\s"]{0,4096}|[^\s/"]*)@/g;
+const SECRET_PARAMETER =
+  /((?:[?&][\w-]{0,40}(?:password|secret|token|key|sig|signature)|(?<=\w[ ;])password)=)[^\s&"']+/gi;
+
+/** Hides the credentials of each URL. @param {string} text */
+function masked(text) {
+  return text.replace(LOGIN, '://***@').replace(SECRET_PARAMETER, '$1***');
+}
+
+/** A getter or a proxy may throw. @template T @param {() => T} read @returns {T | undefined} */
+function tried(read) {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
+
+/** A test runner's errors are of another context, and a DOMException is not native. @param {unknown} value */
+function isError(value) {
+  return types.isNativeError(value) || Boolean(tried(() => value instanceof Error));
+}
+
+/** @param {any} object @returns {[string, unknown][]} */
+function entriesOf(object) {
+  return (tried(() => Object.keys(object)) ?? []).map((key) => [key, tried(() => object[key])]);
+}
+
+/** @param {[string, unknown][]} entries @param {number} depth @param {boolean} [isOfClient] */
+function fieldsText(entries, depth, isOfClient = false) {
+  const texts = entries.slice(0, ITEMS_MAX).map(([key, value]) => {
+    const isSecret = SECRET.test(key) && typeof value !== 'number' && typeof value !== 'boolean';
+    const read = () => valueText(value, depth, isOfClient || OF_CLIENT.test(key));
+    return `${key}: ${isSecret ? '***' : (tried(read) ?? '?')}`;
+  });
+  return texts.join(', ');
+}
+
+/** @param {any} value @param {number} depth @param {boolean} isOfClient @returns {string} */
+function valueText(value, depth, isOfClient) {
+  // Masked first, because inspect() cuts a long string.
+  if (typeof value === 'string') return inspect(masked(value), { breakLength: Infinity });
+  if (Object(value) !== value) return inspect(value);
+  if (types.isDate(value)) return inspect(new Date(value.getTime()));
+  if (isError(value)) return `[${headingOf(value)}]`;
+  if (depth === DEPTH_MAX || ArrayBuffer.isView(value)) return '[Object]';
+  if (Array.isArray(value)) {
+    const items = value.slice(0, ITEMS_MAX).map((item) => valueText(item, depth + 1, isOfClient));
+    return `[ ${items.join(', ')}${value.length > ITEMS_MAX ? ', ...' : ''} ]`;
+  }
+  const all = entriesOf(value);
+  const isAnswer = 'config' in value || 'headers' in value;
+  const isData = !isOfClient && !isAnswer && (value.constructor?.name ?? 'Object') === 'Object';
+  const shown = all.filter(([key]) => isData || OUTCOME.test(key));
+  if (shown.length === 0) return '[Object]';
+  return `{ ${fieldsText(shown, depth + 1, !isData)}${shown.length < all.length ? ', ...' : ''} }`;
+}
+
+/** @param {any} error */
+function headingOf(error) {
+  const message = tried(() => String(error.message));
+  return [tried(() => nameOf(error)) || 'Error', message].filter(Boolean).join(': ');
+}
+
+/** A stack begins with the name and message as they were when the error was made. @param {any} error */
+function stackOf(error) {
+  const heading = headingOf(error);
+  const stack = tried(() => error.stack);
+  if (typeof stack !== 'string') return heading;
+  if (stack.includes(heading)) return stack;
+  const plain = tried(() => Error.prototype.toString.call(error));
+  return plain && stack.startsWith(plain)
+    ? heading + stack.slice(plain.length)
+    : `${heading}\n${stack}`;
+}
+
+/** The errors inside one, each with its label. @param {any} error @returns {[string, unknown][]} */
+function innerOf(error) {
+  // Those of a SuppressedError are not enumerable, as `cause` and `errors` are not.
+  const keys = new Set([...entriesOf(error).map(([key]) => key), 'error', 'suppressed']);
+  /** @type {[string, unknown][]} */
+  const found = [];
+  for (const key of keys) {
+    const value = tried(() => error[key]);
+    if (key !== 'cause' && isError(value)) found.push([key, value]);
+  }
+  tried(() => {
+    if (Array.isArray(error.errors))
+      for (const [index, it] of error.errors.entries()) found.push([`errors[${index}]`, it]);
+  });
+  const cause = tried(() => error.cause);
+  return cause === undefined ? found : [['cause', cause], ...found];
+}
+
+/** @param {any} error @param {Set<unknown>} seen @returns {string} */
+function textOf(error, seen) {
+  if (Object(error) !== error) return String(error);
+  if (seen.has(error)) return '(see above)';
+  seen.add(error);
+  const inner = innerOf(error);
+  const hasStack = isError(error) || typeof tried(() => error.stack) === 'string';
+  const printed = new Set(inner.map(([label]) => label.replace(/\[\d+\]$/, '')));
+  if (hasStack) for (const key of ['name', 'message', 'stack']) printed.add(key);
+  const fields = fieldsText(
+    entriesOf(error).filter(([key]) => !printed.has(key)),
+    0,
+  );
+  const lines = hasStack ? [stackOf(error)] : [`${kindOf(error)}{ ${fields} }`];
+  if (hasStack && fields) lines.push(`  { ${fields} }`);
+  for (const [index, [label, it]] of inner.entries()) {
+    if (seen.size > ERRORS_MAX || index > ERRORS_MAX) {
+      lines.push(`  ... and ${inner.length - index} more`);
+      break;
+    }
+    lines.push(`  [${label}] ${textOf(it, seen).replaceAll('\n', '\n  ')}`);
+  }
+  return lines.join('\n');
+}
+
+/** What precedes the fields of an object that is no error: its own text, or else its class. @param {any} object */
+function kindOf(object) {
+  const text = tried(() => (Array.isArray(object) ? undefined : String(object)));
+  const kind = text?.startsWith('[object ') === false ? text : tried(() => object.constructor.name);
+  return typeof kind === 'string' && kind !== 'Object' ? `${kind} ` : '';
+}
+
+/** @param {unknown} error */
+function reportOf(error) {
+  return masked(tried(() => textOf(error, new Set())) ?? 'an error that cannot be printed');
+}
+
+module.exports = { masked, reportOf };

@@ -1,0 +1,94 @@
+"""Describes the errors of the application's code, for the log and for the job ledger.
+
+Nothing here may raise: a run has to end even if an exception's ``__str__`` fails.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import re
+
+_CAUSES_MAX = 16
+_SUMMARY_BYTES = 190  # the ledger keeps 200, and its masking can lengthen a text
+_HEAD_BYTES_MIN = 60
+_CUT = "...: "
+# A password may hold a '/', but a path with an '@' is no login.
+_LOGIN = re.compile(r'://(?:[^\s/:"]*:(?!\d+/)[^\s"]{0,4096}|[^\s/"]*)@')
+_SECRET_PARAMETER = re.compile(
+    r"""((?:[?&][\w-]{0,40}(?:password|secret|token|key|sig|signature)|(?<=\w[ ;])password)=)"""
+    r"""[^\s&"']+""",
+    re.IGNORECASE,
+)
+
+
+def _masked(text: str) -> str:
+    return _SECRET_PARAMETER.sub(r"\1***", _LOGIN.sub("://***@", text))
+
+
+def mask_credentials(record: logging.LogRecord) -> bool:
+    """Hide the credentials of URLs in a record with a traceback. This is a logging filter.
+
+    ``exc_info`` stays, for error trackers. A record without credentials is left as it is, because
+    ``exc_text`` takes the place of a formatter's own traceback.
+    """
+    if record.exc_info:
+        with contextlib.suppress(Exception):
+            trace = logging.Formatter().formatException(record.exc_info)
+            if (shown := _masked(trace)) != trace:
+                record.exc_text = shown
+            message = record.getMessage()
+            if (shown := _masked(message)) != message:
+                record.msg, record.args = shown, ()
+    return True
+
+
+def _message_of(error: BaseException) -> str:
+    try:
+        return str(error)
+    except Exception:
+        return ""
+
+
+def _inner_of(error: BaseException) -> BaseException | None:
+    if isinstance(error, BaseExceptionGroup):
+        return error.exceptions[0]
+    return error.__cause__ if error.__suppress_context__ else error.__context__
+
+
+def _innermost_of(error: BaseException) -> BaseException:
+    chain = [error]
+    with contextlib.suppress(Exception):
+        # A cancellation or an exit is how a timeout or a stop is delivered, and explains nothing.
+        while isinstance(inner := _inner_of(chain[-1]), Exception) and len(chain) <= _CAUSES_MAX:
+            if any(inner is it for it in chain):
+                break
+            chain.append(inner)
+    return chain[-1]
+
+
+def _encoded(text: str) -> bytes:
+    return text.encode(errors="replace")
+
+
+def summary_of(error: BaseException) -> str:
+    """Return the message for the job ledger."""
+    return with_innermost(_message_of(error), error, _SUMMARY_BYTES)
+
+
+def with_innermost(outer: str, error: BaseException, size: int) -> str:
+    """Add the innermost cause, and make room for it: a long message is stored without its end."""
+    cause = _innermost_of(error)
+    if cause is error:
+        return outer
+    reason = _message_of(cause)
+    inner = ": ".join(filter(None, (type(cause).__name__, reason)))
+    whole = outer if reason and reason in outer else ": ".join(filter(None, (outer, inner)))
+    if len(_encoded(whole)) <= size:
+        return whole
+    room = max(_HEAD_BYTES_MIN, size - len(_CUT) - len(_encoded(inner)))
+    if len(_encoded(outer)) <= room:
+        return whole
+    head = _encoded(outer)[:room].decode(errors="ignore")
+    # The ledger masks whole words, and would not recognize a part of a login.
+    return re.sub(r"(?<!\S)\S*[:=]\S*\Z", "", head) + _CUT + inner

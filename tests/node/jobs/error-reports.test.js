@@ -1,0 +1,138 @@
+'use strict';
+// What the log and the ledger say about the errors of the application's code.
+
+const assert = require('node:assert/strict');
+const { it } = require('node:test');
+const { Election, Partitions } = require('interrex');
+const { reportOf } = require('interrex/internal');
+const { freshName, leading, until } = require('../support/elections.js');
+
+const inMemory = () => ({ name: freshName(), url: 'memory:', timeout: 10_000 });
+const TWICE = { attempts: 2, retryDelay: 1 };
+
+function connect() {
+  return Object.assign(new Error('refused'), { code: 'ECONNREFUSED' });
+}
+
+function fetchRates() {
+  throw new TypeError('fetch failed', { cause: new AggregateError([connect()]) });
+}
+
+const failsOnce = ({ attempt }) => attempt > 1 || fetchRates();
+
+/** The process warnings as Node.js would print them. */
+function processWarnings(t) {
+  const lines = [];
+  t.mock.method(process, 'emitWarning', (message, { detail }) =>
+    lines.push(`${message}\n${detail}`),
+  );
+  return lines;
+}
+
+async function withoutListeners(t, member) {
+  t.after(() => member.stop());
+  await member.start();
+  return member;
+}
+
+it('each attempt is one process warning, with its causes and stack', async (t) => {
+  const lines = processWarnings(t);
+  const election = await withoutListeners(t, new Election(inMemory()));
+  const job = election.every('rates', 50, fetchRates, TWICE);
+  await until(() => lines.length >= 2);
+  job.stop();
+  assert.match(lines[0], /^job "rates" failed at tick \S+Z \(attempt 1\), to be repeated: /);
+  assert.match(lines[1], /^job "rates" failed at tick \S+Z: /);
+  for (const line of lines.slice(0, 2))
+    assert.match(line, /TypeError: fetch failed\n +at .*fetchRates[^]*at connect[^]*ECONNREFUSED/);
+});
+
+it("a listener gets the core's warning instead, and onError the error", async (t) => {
+  const lines = processWarnings(t);
+  const errors = [];
+  const election = await leading(t, { ...inMemory(), onError: (error) => errors.push(error) });
+  await election.runOnce('rates', Number.MAX_SAFE_INTEGER, failsOnce, TWICE);
+  const events = election.log.filter(([kind]) => kind === 'warning' || kind === 'error');
+  assert.equal(events.length, 1);
+  assert.match(events[0][1].message, /failed in attempt 1, and is repeated in 1 ms: fetch failed/);
+  assert.deepEqual([lines.length, errors.length, errors[0].message], [0, 1, 'fetch failed']);
+});
+
+it("a partition's attempt is logged once", async (t) => {
+  const lines = processWarnings(t);
+  const group = new Partitions({ ...inMemory(), partitions: 1 }).on('assigned', () => {});
+  await withoutListeners(t, group);
+  await until(() => group.election(0).isLeader());
+  await group.election(0).runOnce('rates', 1, failsOnce, TWICE);
+  assert.equal(lines.length, 1);
+  assert.match(lines[0], /^job "rates" failed at tick 1 \(attempt 1\)[^]*fetchRates/);
+});
+
+it('the stored summary keeps the innermost cause, and no part of a login', async (t) => {
+  const election = await leading(t, inMemory());
+  const cause = new Error('query failed', { cause: new Error('disk full') });
+  const cases = [
+    ['sync failed', /^sync failed: query failed: disk full$/],
+    ['€ '.repeat(500), /^€ € .*\.\.\.: disk full$/],
+    [`at redis://user:${'p'.repeat(300)}@db`, /^at \.\.\.: disk full$/],
+  ];
+  for (const [tick, [message, stored]] of cases.entries()) {
+    const fail = () => Promise.reject(new Error(message, { cause }));
+    await assert.rejects(election.runOnce('job', tick, fail));
+    await until(async () => (await election.jobs())[0].lastFailure?.tick === tick);
+    assert.match((await election.jobs())[0].lastFailure.message, stored);
+  }
+});
+
+it("a report has an HTTP client's answer, but not its credentials", () => {
+  const config = { headers: { Authorization: 'hunter2' }, auth: { password: 'hunter2' } };
+  const error = Object.assign(new Error('GET https://me:hun/ter2@api/a?api_key=hunter2 failed'), {
+    config,
+    accessToken: 'hunter2',
+    response: { status: 402, config, data: { message: 'card declined', card: 'hunter2' } },
+  });
+  error.stack += '\n    at file:///app/node_modules/@nestjs/core/a.js:1:1';
+  const report = reportOf(error);
+  assert.doesNotMatch(report, /ter2/);
+  assert.match(report, /https:\/\/\*\*\*@api[^]*node_modules\/@nestjs[^]*402.*card declined/);
+});
+
+it("a report has an error's nested data, but not a client's", () => {
+  class Pool {
+    login = 'hunter2';
+  }
+  const error = Object.assign(new Error('unique constraint failed'), {
+    meta: { model: 'User', target: ['email'], password: 'hunter2' },
+    response: { field: 'name' },
+    sources: ['host=db password=hunter2', 'https://blobs/a?sig=hunter2'],
+    socket: { remotePort: 5432 },
+    pool: new Pool(),
+    command: { name: 'auth', args: ['hunter2'] },
+  });
+  assert.match(reportOf(error), /meta: { model: 'User', target: \[ 'email' \], password: \*\*\* }/);
+  assert.match(reportOf(error), /response: { field: 'name' }.*remotePort: 5432/);
+  assert.doesNotMatch(reportOf(error), /hunter2/);
+});
+
+it('anything that can be thrown has a report', () => {
+  class QuotaError extends Error {}
+  const loop = new Error('loop');
+  loop.cause = loop;
+  const hostile = new Error('hostile', { cause: 'the reason' });
+  Object.defineProperty(hostile, 'code', { get: assert.fail, enumerable: true });
+  const { proxy, revoke } = Proxy.revocable({}, {});
+  revoke();
+  const cases = [
+    [undefined, /^undefined$/],
+    [{ status: 402, message: 'declined' }, /^{ status: 402, message: 'declined' }$/],
+    [new QuotaError('full'), /^QuotaError: full\n +at /],
+    [Object.assign(new Error('old'), { message: 'new' }), /Error: new/],
+    [Object.assign(new Error('query'), { driverError: connect() }), /driverError.*refused/],
+    [new AggregateError([new Error('one'), { id: 2 }]), /Error: one[^]*id: 2/],
+    [new AggregateError(Array(1000).fill('x')), /and 899 more$/],
+    [loop, /\[cause\] \(see above\)$/],
+    [hostile, /^Error: hostile[^]*\[cause\] the reason$/],
+    [proxy, /\S/],
+  ];
+  for (const [error, report] of cases) assert.match(reportOf(error), report);
+});

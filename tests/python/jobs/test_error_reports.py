@@ -1,0 +1,132 @@
+"""What the log and the ledger say about the errors of the application's code."""
+
+import asyncio
+import logging
+import re
+
+import pytest
+from conftest import LASTING, LIMIT, eventually
+
+from interrex import Election, NotLeaderError, aio
+
+TWICE = {"attempts": 2, "retry_delay": 0.001}
+LOGIN = "me:hunter2"  # a traceback shows the source line
+
+
+def add_up():
+    try:
+        return {}["total"]
+    except KeyError as error:
+        raise ExceptionGroup("invoices", [ValueError("no sum")]) from error
+
+
+def fails_once(run):
+    return run.attempt > 1 or add_up()
+
+
+def raising(error):
+    def job(run):
+        if run.attempt == 1:
+            raise error
+
+    return job
+
+
+def assert_says_what_logging_does(caplog, error):
+    (record,) = caplog.records
+    assert record.levelno == logging.ERROR
+    assert 'job "bill" failed at tick 7 (attempt 1), to be repeated' in caplog.text
+    assert "add_up" in caplog.text
+    assert "KeyError: 'total'" in caplog.text
+    ours = caplog.text
+    caplog.clear()
+    logging.getLogger("plain").exception("failed", exc_info=error)
+    assert caplog.text.partition("\n")[2] in ours
+
+
+def test_a_repeated_attempt_is_logged_once_and_still_an_event(name, caplog):
+    errors = []
+    hook = {"on_error": lambda error, _: errors.append(error)}
+    with Election(name, url="memory:", **hook, **LASTING) as election:
+        events = election.events()
+        election.run_once("bill", 7, fails_once, **TWICE)
+        warning = next(it.error for it in events if it.kind == "warning")
+    assert "failed in attempt 1, and is repeated" in str(warning)
+    assert_says_what_logging_does(caplog, *errors)
+
+
+def test_so_it_is_with_asyncio(name, caplog):
+    errors = []
+
+    async def bill(run):
+        fails_once(run)
+
+    async def main():
+        hook = {"on_error": lambda error, _: errors.append(error)}
+        election = aio.Election(name, url="memory:", **hook, **LASTING)
+        async with asyncio.timeout(LIMIT), election:
+            await election.run_once("bill", 7, bill, **TWICE)
+
+    asyncio.run(main())
+    assert_says_what_logging_does(caplog, *errors)
+
+
+def test_a_job_that_exits_its_thread_is_logged(name, caplog, monkeypatch):
+    monkeypatch.setattr("threading.excepthook", lambda _: None)  # as Python's own does for an exit
+    with Election(name, url="memory:", **LASTING) as election:
+        election.every("bill", 0.05, raising(SystemExit("no such customer")))
+        eventually(lambda: "SystemExit: no such customer" in caplog.text)
+
+
+async def test_a_job_that_awaits_a_cancelled_task_is_logged(name, caplog):
+    async def bill(run):
+        subtask = asyncio.create_task(asyncio.sleep(LIMIT))
+        subtask.cancel()
+        await subtask
+
+    async with aio.Election(name, url="memory:", **LASTING) as election:
+        election.every("bill", 0.05, bill)
+        await asyncio.to_thread(eventually, lambda: "await subtask" in caplog.text)
+    assert 'job "bill" failed at tick' in caplog.text
+
+
+class UnprintableError(Exception):
+    def __str__(self):
+        raise RuntimeError
+
+
+@pytest.mark.parametrize(
+    ("error", "logged"),
+    [
+        (OSError(f"https://{LOGIN}@api/a is down"), "OSError: https://***@api/a is down"),
+        (OSError(f"host=db password={LOGIN} /a?sig={LOGIN}"), "password=*** /a?sig=***"),
+        (UnprintableError(), "UnprintableError"),
+        (NotLeaderError("of another election", "NOT_LEADER"), "of another election"),
+    ],
+    ids=["login", "parameters", "unprintable", "another-leadership"],
+)
+def test_any_error_is_logged_without_a_login(name, caplog, error, logged):
+    with Election(name, url="memory:", **LASTING) as election:
+        election.run_once("bill", 2**53 - 1, raising(error), **TWICE)
+    assert [record.exc_info[1] for record in caplog.records] == [error]
+    assert logged in caplog.text
+    assert "hunter2" not in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("message", "stored"),
+    [
+        ("sync failed", r"sync failed: OSError: disk full"),
+        ("€ " * 500, r"€ € .*\.\.\.: OSError: disk full"),
+        (f"at redis://user:{'p' * 300}@db", r"at \.\.\.: OSError: disk full"),
+    ],
+    ids=["short", "long", "login"],
+)
+def test_the_stored_summary_keeps_the_innermost_cause(name, message, stored):
+    error = RuntimeError(message)
+    error.__cause__ = ExceptionGroup("writes", [OSError("disk full")])
+    with Election(name, url="memory:", **LASTING) as election:
+        with pytest.raises(RuntimeError):
+            election.run_once("sync", 1, raising(error))
+        eventually(lambda: election.jobs()[0].last_failure)
+        assert re.fullmatch(stored, election.jobs()[0].last_failure.message)

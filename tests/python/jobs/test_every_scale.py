@@ -1,0 +1,91 @@
+"""The work of `every` for one tick or one change does not grow with the number of idle jobs."""
+
+import asyncio
+import gc
+import sys
+import weakref
+
+import pytest
+from conftest import LASTING, eventually
+
+from interrex import Election, aio
+from interrex._jobs.once import Once
+from interrex._jobs.period_plan import Plan
+from interrex._jobs.period_timers import Timers
+
+YEAR_S = 365 * 86_400
+
+
+def plan(name, period):
+    return Plan("billing", Once(name), id, period, 0, catch_up=False)
+
+
+async def count_lines(fn):
+    """Return how many lines of Python the loop's thread runs meanwhile."""
+    count, before = 0, sys.gettrace()
+
+    def trace(*_):
+        nonlocal count
+        count += 1
+        return trace
+
+    sys.settrace(trace)
+    try:
+        await fn()
+    finally:
+        sys.settrace(before)
+    return count
+
+
+@pytest.mark.parametrize("idle_period", [YEAR_S, "0 0 29 2 *"])
+async def test_a_new_job_and_its_ticks_visit_no_idle_job(name, idle_period):
+    async def tick_thrice():
+        runs = asyncio.Queue()
+        job = election.every("busy", 0.05, runs.put)
+        for _ in range(3):
+            await runs.get()
+        job.stop()
+
+    async with asyncio.timeout(90), aio.Election(name, url="memory:", **LASTING) as election:
+        await election.wait_leader()
+        alone = await count_lines(tick_thrice)
+        for index in range(1000):
+            election.every(f"idle-{index}", idle_period, asyncio.sleep)
+        while len(await election.jobs()) <= 1000:  # noqa: ASYNC110
+            await asyncio.sleep(0.05)
+        # The least, because the answers for the idle jobs may still be arriving.
+        assert min([await count_lines(tick_thrice) for _ in range(5)]) < 3 * alone
+
+
+def test_a_removed_job_is_freed_before_its_next_tick(name):
+    with Election(name, url="memory:", **LASTING) as election:
+        election.every("stays", YEAR_S, id)
+        functions = weakref.WeakSet()
+        for _ in range(100):
+            functions.add(fn := lambda _: None)
+            job = election.every("replaced", YEAR_S, fn)
+            election.run_now("stays")  # lets the scheduler see it
+            job.stop()
+        del fn, job
+        eventually(lambda: (gc.collect(), len(functions))[1] <= 1)
+
+
+def test_the_timers_of_removed_jobs_do_not_pile_up():
+    timers, stays = Timers(), plan("stays", 1)
+    timers.add(stays, 0)
+    for _ in range(100):
+        timers.add(removed := plan("replaced", 2), 0)
+        timers.remove(removed)
+        assert len(timers._heap) <= 2
+    assert timers.take_due(2000) == [stays]
+
+
+@pytest.mark.parametrize("period", [60, "* * * * *"])
+def test_timers_follow_steps_of_the_clock(period):
+    timers, plans = Timers(), [plan(name, period) for name in "abc"]
+    for each in plans:
+        timers.add(each, 600_000)
+    assert (timers.take_due(60_001), timers.earliest()) == ([], 120_000)
+    assert timers.take_due(120_000) == plans
+    assert (timers.take_due(6_000_001), timers.earliest()) == (plans, 6_060_000)
+    assert (timers.take_due(179_999), timers.earliest()) == ([], 180_000)

@@ -2,8 +2,8 @@
 // Builds dist: CommonJS in dist/cjs and ES modules in dist/esm, from one source, and nothing of an earlier build. It
 // publishes nothing, and needs the packages of the checkout.
 //   --from-git: only for the `npm install` that a package manager runs in this folder of a fresh clone
+//   --no-check: the same files without the type check, which `make build` does
 
-const { spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
 
@@ -11,7 +11,7 @@ const here = (...parts) => path.join(__dirname, ...parts);
 
 function compiler() {
   try {
-    return require.resolve('typescript/bin/tsc');
+    return require('typescript');
   } catch {
     console.error(
       '@interrex/nestjs is not built, and TypeScript, which builds it, is not installed: ' +
@@ -37,11 +37,27 @@ function embed() {
   if (!fs.existsSync(file) || fs.readFileSync(file, 'utf8') !== text) fs.writeFileSync(file, text);
 }
 
-function compile(tsc, project, into) {
-  const { status } = spawnSync(process.execPath, [tsc, '-p', here(project), '--outDir', into], {
-    stdio: 'inherit',
-  });
-  return status === 0;
+/** Both builds run in this process, so that the second finds the compiler's code optimized. */
+function compile(tsc, project, outDir) {
+  const noCheck = process.argv.includes('--no-check');
+  const config = tsc.readJsonConfigFile(here(project), tsc.sys.readFile);
+  const parsed = tsc.parseJsonSourceFileConfigFileContent(
+    config,
+    tsc.sys,
+    here(),
+    { outDir, noCheck },
+    here(project),
+  );
+  const host = tsc.createCompilerHost(parsed.options);
+  host.jsDocParsingMode = tsc.JSDocParsingMode.ParseForTypeErrors;
+  const program = tsc.createProgram(parsed.fileNames, parsed.options, host);
+  const problems = [
+    ...tsc.getConfigFileParsingDiagnostics(parsed),
+    ...(noCheck ? program.getSyntacticDiagnostics() : tsc.getPreEmitDiagnostics(program)),
+    ...program.emit().diagnostics,
+  ];
+  process.stdout.write(tsc.formatDiagnostics(problems, host));
+  return problems.length === 0;
 }
 
 function filesIn(folder) {

@@ -1,13 +1,14 @@
 'use strict';
-// Packs the built Nest module, and `interrex` with the binaries in PREBUILDS/<platform>: npm.js [--split] PREBUILDS DESTINATION
+// Packs the built Nest module, and `interrex` with the binaries in PREBUILDS/<platform>:
+//   npm.js [--split] [--without-nest] PREBUILDS DESTINATION
 // Without --split they go inside it, so that the one archive installs without a registry. With it, each platform becomes
 // the package @interrex/<platform>, an optional dependency that package managers install on that platform only.
 
-const { execFileSync, spawnSync } = require('node:child_process');
+const { execFile, spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
-const { parseArgs } = require('node:util');
+const { parseArgs, promisify } = require('node:util');
 
 /** @typedef {Record<string, unknown>} Manifest */
 
@@ -57,30 +58,46 @@ function readManifest(folder) {
 }
 
 /**
- * @param {string} cwd
- * @param {string[]} options
+ * A release's README is the registry's page, whose readers have no checkout.
+ * @param {string} readme
  */
-function npmPack(cwd, options) {
-  const args = ['pack', '--ignore-scripts', '--loglevel=error', ...options];
-  return execFileSync('npm', args, { cwd, encoding: 'utf8', maxBuffer: Infinity });
+function describeRegistry(readme) {
+  const text = fs.readFileSync(readme, 'utf8');
+  const passage = /<!-- from a checkout -->[^]*<!-- \/from a checkout -->/;
+  if (!passage.test(text)) throw new Error('README.md lacks the markers <!-- from a checkout -->');
+  const installation = [
+    'Install the packages. Only NestJS needs the second, and Python has `pip install interrex`.',
+    '```sh\nnpm install interrex @interrex/nestjs\n```',
+  ];
+  fs.writeFileSync(readme, text.replace(passage, installation.join('\n\n')));
 }
 
 /**
+ * The packages are packed side by side, and a rejection ends the process.
  * @param {Manifest} manifest
  * @param {[string, string][]} contents files or folders, each with its path in the package
  * @param {string} destination
  */
-function pack(manifest, contents, destination) {
+async function pack(manifest, contents, destination) {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-'));
   try {
     for (const [from, to] of contents) {
-      fs.cpSync(from, path.join(folder, to), { recursive: true, dereference: true });
+      fs.cpSync(from, path.join(folder, to), {
+        recursive: true,
+        dereference: true,
+        filter: (file) => path.basename(file) !== 'node_modules',
+      });
     }
+    if (values.split && manifest.name === 'interrex')
+      describeRegistry(path.join(folder, 'README.md'));
     // Yarn's Plug'n'Play would keep the package in a zip file, from which no program can be run.
     const preferUnplugged = manifest.name !== '@interrex/nestjs';
     const text = JSON.stringify({ ...manifest, repository, preferUnplugged }, null, 2);
     fs.writeFileSync(path.join(folder, 'package.json'), `${text}\n`);
-    npmPack(folder, ['--pack-destination', path.resolve(destination)]);
+    const into = `--pack-destination=${path.resolve(destination)}`;
+    await promisify(execFile)('npm', ['pack', '--ignore-scripts', '--loglevel=error', into], {
+      cwd: folder,
+    });
   } finally {
     fs.rmSync(folder, { recursive: true, force: true });
   }
@@ -105,19 +122,17 @@ function platformManifest(platform) {
 
 /**
  * @param {string} folder
- * @returns {[string, string][]} what package.json's `files` selects, without binaries of an earlier build
+ * @returns {[string, string][]} the folders and files from which package.json's `files` selects, without binaries of an earlier build
  */
 function sources(folder) {
-  /** @type {Record<string, { files: { path: string }[] }>} an array before npm 12 */
-  const packages = JSON.parse(npmPack(folder, ['--dry-run', '--json']));
-  return Object.values(packages)
-    .flatMap(({ files }) => files.map((file) => file.path))
-    .filter((file) => !file.startsWith('prebuilds/'))
-    .map((file) => [path.join(folder, file), file]);
+  const patterns = /** @type {string[]} */ (readManifest(folder).files);
+  return ['LICENSE', 'README.md', ...patterns.map((pattern) => pattern.replace(/\/\*.*/, ''))]
+    .filter((name) => name !== 'prebuilds' && fs.existsSync(path.join(folder, name)))
+    .map((name) => [path.join(folder, name), name]);
 }
 
 const { values, positionals } = parseArgs({
-  options: { split: { type: 'boolean' } },
+  options: { split: { type: 'boolean' }, 'without-nest': { type: 'boolean' } },
   allowPositionals: true,
 });
 const [prebuilds, destination] = positionals;
@@ -146,4 +161,4 @@ if (values.split) {
 }
 pack(manifest, contents, destination);
 const nest = path.join(root, 'nestjs-module');
-pack(readManifest(nest), sources(nest), destination);
+if (!values['without-nest']) pack(readManifest(nest), sources(nest), destination);

@@ -34,3 +34,17 @@ jobs:
       - run: tests/ports/native.sh compile
       - run: brew install libpq
       - run: PATH="$(brew --prefix postgresql@17)/bin:$PATH" tests/ports/native.sh packages
+  readme: # with Apple's Python, bash and make
+    runs-on: macos-15
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+          package-manager-cache: false
+      - run: brew install redis
+      - run: PATH="/usr/bin:/bin:$PATH" tests/ports/readme-job.sh
+      - run: PATH="/usr/bin:/bin:$PATH" make packages

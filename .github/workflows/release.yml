@@ -9,27 +9,21 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-latest
-    container:
-      image: debian:12
-      options: --privileged --init # as in ci.yml
+    container: debian:12
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0 # the tests read earlier commits
       - run: git config --global --add safe.directory "$PWD"
       - run: packaging/release --check-tag
-      - uses: mamba-org/setup-micromamba@00710c78351b6ed4c3468ea1dbd4c233ac3125ff # for the Kubernetes API server
-        with:
-          micromamba-version: 2.9.0-0
-          init-shell: none
-      - run: make test-all
+      - run: make build
       - run: make packages TARGETS=all && mv dist /tmp/first && rm -r build/packages && make packages TARGETS=all && diff -r /tmp/first dist
       - uses: actions/upload-artifact@v7
         with:
           name: dist
           path: dist
           overwrite: true # when all jobs are rerun
+  test-all:
+    uses: ./.github/workflows/test-all.yml
   macos:
     needs: build
     uses: ./.github/workflows/macos.yml
@@ -38,13 +32,11 @@ jobs:
     uses: ./.github/workflows/windows.yml
   docs:
     uses: ./.github/workflows/docs.yml
-  publish:
-    needs: [build, docs, macos, windows]
+  github: # needs no registry account
+    needs: [build, test-all, docs, macos, windows]
     runs-on: ubuntu-latest
-    environment: release # where a person has to agree
     permissions:
       contents: write # the release of the tag
-      id-token: write # the identity that npm and PyPI trust
     steps:
       - uses: actions/checkout@v5
       - uses: actions/download-artifact@v8
@@ -56,15 +48,6 @@ jobs:
           name: docs
           path: dist
       - run: cd dist && sha256sum interrex-docs-*.tar.gz >>SHA256SUMS
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 24
-      - run: packaging/release --for-real
-      - run: mkdir python && cp dist/*.whl dist/interrex-[0-9]*.tar.gz python
-      - uses: pypa/gh-action-pypi-publish@release/v1 # with attestations
-        with:
-          packages-dir: python
-          skip-existing: true # what an earlier attempt uploaded
       - name: GitHub release # a draft until it is complete, because a published one may be immutable
         run: |
           draft=$(gh release view "$GITHUB_REF_NAME" --json isDraft --jq .isDraft) ||
@@ -75,3 +58,25 @@ jobs:
           fi
         env:
           GH_TOKEN: ${{ github.token }}
+  publish:
+    needs: github
+    runs-on: ubuntu-latest
+    environment: release # where a person has to agree
+    permissions:
+      contents: read
+      id-token: write # the identity that npm and PyPI trust
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v8
+        with:
+          name: dist
+          path: dist
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: packaging/release --for-real
+      - run: mkdir python && cp dist/*.whl dist/interrex-[0-9]*.tar.gz python
+      - uses: pypa/gh-action-pypi-publish@release/v1 # with attestations
+        with:
+          packages-dir: python
+          skip-existing: true # what an earlier attempt uploaded

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# From the README to an image: deploy.sh [node] [python]. A project takes packages that were built for a Mac, by the README's
+# From the manual to an image: deploy.sh [node] [python]. A project takes packages that were built for a Mac, by the manual's
 # commands. The manual's Dockerfile then builds a clone of that project, in a bare root, and the result leads on Redis over TLS.
 # shellcheck disable=SC2016,SC2317 # claim calls the functions
 # shellcheck source=lib.sh
@@ -13,7 +13,7 @@ unshare --pid --fork --mount-proc true || { echo '1..0 # SKIP a bare root needs 
 dist=$work/interrex/dist
 mkdir -p "$dist"
 
-printed() { bash -ec "$(grep -E "^($1)" "$root/README.md" || echo false)"; }
+printed() { bash -ec "$(grep -E "^($1)" "$root/docs/start/install.md" | head -n 2 | grep . || echo false)"; }
 block() { sed -n "/^# $1\$/,/^\`\`\`/p" "$root/docs/start/deploying.md" | sed '$d'; }
 pinned() { for name; do node -p "'$name@' + require('$root/node_modules/$name/package.json').version"; done; }
 leads() { run_image INTERREX_URL="rediss://localhost:$tls_port?ssl_ca_certs=/ca.pem" timeout 120 | grep 'leading, term'; }
@@ -59,7 +59,7 @@ TS
     claim 'TypeScript' npm install --save-dev "$(pinned typescript)" "$(pinned @types/node)"
     # These packages are foreign here too, so the commands compile, and node-gyp cannot work in a path with a space.
     mkdir "$work/a space"
-    TMPDIR="$work/a space" CFLAGS=-O0 CXXFLAGS=-O0 claim "the README's npm commands" printed 'npm (install|pkg)'
+    TMPDIR="$work/a space" CFLAGS=-O0 CXXFLAGS=-O0 claim "the manual's npm commands" printed 'npm (install|pkg)'
     claim 'leave an addon that loads' node -e "assert(require('interrex').versions.addon)"
     deploy Node.js node_modules/.bin/interrex
     # The constructor loads libpq, and throws if it cannot.

@@ -58,3 +58,9 @@ project() {
     mkdir "$work/$1"
     printf '{ "name": "%s", "private": true }\n' "$1" >"$work/$1/package.json"
 }
+
+# install_uv FOLDER: puts the program uv there.
+install_uv() {
+    pip install --quiet --only-binary :all: --target "$work/uv-package" uv==0.13.8 && cp --remove-destination "$work/uv-package/bin/uv" "$1/"
+    export UV_PYTHON_DOWNLOADS=never
+}

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# The README's way in, with its commands as printed: `make packages` in a fresh clone, then a new Nest application and a new
-# virtual environment. It runs without root, in a path with a space, and without the programs that macOS lacks.
+# The README's way in, with its commands as printed: `make add` in a fresh clone, for a new Nest application and a new uv project.
+# Then the manual's separate steps. It runs without root, in a path with a space, and without the programs that macOS lacks.
 # shellcheck disable=SC2016,SC2317 # claim calls the functions, and the user's shell expands the commands
 # shellcheck source=lib.sh
 . "$(dirname "$0")/lib.sh"
 home="$work/new user"
 mkdir -p "$home/reports" "$work/bin"
 
-printed() { grep -m 1 -E "^$1" "$root/README.md" || echo false; }
+printed() { grep -m 1 -E "^$1" "$root/${2:-README.md}" || echo false; }
+manual() { printed "$1" docs/start/install.md; }
 inline() { grep -m 1 -oP "\`\K$1[^\`]*" "$root/README.md" || echo false; }
 pinned() { node -p "'$1@' + require('./tests/application/package.json').dependencies['$1']"; }
 block() { awk -v fence="\`\`\`$1" -v n="${2:-1}" '$0 == fence && ++seen == n { on = 1; next } /^```/ { on = 0 } on' "$root/README.md"; }
@@ -37,24 +38,22 @@ confined="OBSERVE_ENDPOINT=http://127.0.0.1:$(tests/support/free-port) CONNECTIO
 block ts | on_this_redis >"$home/cron.ts"
 block ts 2 | on_this_redis >"$home/producer.ts"
 block js >"$home/lead.js"
-block python >"$home/reports/lead.py"
+block python | on_this_redis >"$home/billing.py"
+awk '/^```/ && ++seen { next } seen == 1' bindings/python/README.md >"$home/reports/lead.py"
+install_uv "$work/bin"
 printf '#!/bin/sh\necho sent\n' >"$home/reports/send-invoices"
 chmod +x "$home/reports/send-invoices"
 [ "$EUID" != 0 ] || { chmod 755 "$work" && chown -R nobody:nogroup "$home"; }
 
-claim 'make packages' user interrex "$(printed 'make packages')"
+claim 'nest new, with its default answers' user . \
+    "npx --yes -p $(pinned @nestjs/cli) -p $(pinned @nestjs/schematics) nest new shop --no-interactive --skip-install"
+# npm keeps the locked versions of what the project needs, and drops the other packages.
+claim 'npm install, in the new application' user shop 'cp ../interrex/tests/application/package-lock.json .; npm install; git init --quiet'
+claim 'make add' user interrex "$(printed 'make add')"
 [ "$failed" = 0 ] || exit
 cp "$work/said" "$work/output"
 claim 'it shows its progress' grep -q 'Interrex 60%' "$work/output"
-claim 'it installs no test tools' user interrex \
-    '! ls node_modules/.bin .venv/bin .toolchain/bin | grep -E "mocha|eslint|playwright|pytest|mypy|ruff|promtool"'
-
-claim 'nest new, with its default answers' user . \
-    "npx --yes -p $(pinned @nestjs/cli) -p $(pinned @nestjs/schematics) nest new shop --no-interactive --skip-install"
-vendor="git init --quiet; $(printed 'mkdir -p vendor'); $(printed 'git add')"
-# npm keeps the locked versions of what the project needs, and drops the other packages.
-claim 'npm install, in the new application' user shop \
-    "cp ../interrex/tests/application/package-lock.json .; npm install; $vendor; $(printed 'npm install \./'); $(printed 'npm pkg')"
+claim 'its Nest module equals the one whose types were checked' diff -r nestjs-module/dist "$home/shop/node_modules/@interrex/nestjs/dist"
 claim 'the scheduler' user shop "$(inline 'npm install @nestjs/schedule')"
 claim "the job's module" user shop "$(inline 'npx nest generate module billing'); cp ../cron.ts $(inline src/billing)"
 claim 'the queue packages' user shop "$(inline 'npm install @nestjs/bullmq')"
@@ -86,9 +85,19 @@ sends_invoices() { # sends_invoices INSTANCE
     done
     return 1
 }
+is_between_runs() { # the job has retry, so a kill during a run would repeat its tick
+    for _ in $(seq 600); do
+        if [ $((EPOCHSECONDS % 5)) = 1 ]; then
+            ! redis-cli -p "$port" hget 'interrex:{billing.cron}' value | grep '"outcome":"done"' || return 0
+        fi
+        sleep 0.1
+    done
+    return 1
+}
 producer first
 claim 'the producer adds jobs' adds_jobs first
 claim 'and runs the cron job' sends_invoices first
+claim 'whose run is recorded' is_between_runs
 producer second
 second=$!
 kill -KILL "$(cat "$home/shop/first.pid")"
@@ -107,10 +116,20 @@ claim 'no tick ran twice' user shop '! grep -h "^sending invoices" ./*.log | sor
 claim 'they connect only to this machine' user shop 'test -s connections; ! grep -v ^127.0.0.1: connections'
 claim "the README's Node.js program leads" user shop 'cp ../lead.js .; node lead.js | grep "leading, term"'
 
+claim 'uv init' user . 'uv init billing; cp billing.py billing/'
+claim 'make add, for that project' user interrex "CFLAGS=-O0 $(printed 'make add' | sed s/shop/billing/)"
+claim 'its job runs once on three instances' user billing \
+    "PYTHONUNBUFFERED=1 ../interrex/tests/ports/three-instances.sh $(inline 'uv run')"
+
+claim 'make packages' user interrex 'make packages'
+cp "$work/said" "$work/output"
+claim 'it installs no test tools' user interrex \
+    '! ls node_modules/.bin .venv/bin .toolchain/bin | grep -E "mocha|eslint|playwright|pytest|mypy|ruff|promtool"'
+vendor="git init --quiet; $(manual 'mkdir -p vendor'); $(manual 'git add')"
 activate='. venv/bin/activate'
 claim 'a new virtual environment' user reports 'python3 -m venv venv'
-claim 'pip install' user reports "$activate; $vendor; echo -n '# no final newline' >requirements.txt; $(printed 'printf .*requirements'); CFLAGS=-O0 $(printed 'pip install')"
-claim "the README's Python program leads" user reports "$activate; python lead.py | grep 'leading, term'"
+claim 'pip install' user reports "$activate; $vendor; echo -n '# no final newline' >requirements.txt; $(manual 'printf .*requirements'); CFLAGS=-O0 $(manual 'pip install')"
+claim "the Python package's first program leads" user reports "$activate; python lead.py | grep 'leading, term'"
 claim "the README's command runs its program" user reports "$activate; $(printed 'interrex run' | on_this_redis) | grep sent"
 claim 'the commands that make packages ends with work too' user shop \
     ". ../reports/venv/bin/activate; export CFLAGS=-O0; $(grep -E '^  (mkdir|npm|printf|pip) ' "$work/output" || echo false)"
@@ -118,7 +137,7 @@ claim 'so does the wheel' user reports \
     "$activate; $(grep -m 1 -oP '`\Kpip install --no-index[^`]*' docs/start/install.md) --force-reinstall; python lead.py | grep 'leading, term'"
 
 claim 'a clone of the application, away from the checkout' user shop \
-    'git add package.json package-lock.json lead.js; git -c user.name=test -c user.email=test@localhost commit -m test; git clone . ../far/shop'
+    'git add package.json package-lock.json lead.js vendor; git -c user.name=test -c user.email=test@localhost commit -m test; git clone . ../far/shop'
 claim 'installs with a cold cache and no compiler, and leads' user far/shop \
     'CC=false CXX=false npm ci --omit=dev --cache ../cache; node lead.js | grep "leading, term"'
 

@@ -9,7 +9,7 @@
 . tests/package/registry/lib.sh
 
 mkdir -p "$work/checkout/dist"
-cp --parents CMakeLists.txt LICENSE THIRD_PARTY.md {.,nestjs-module}/package.json packaging/{npm.js,release} scripts/env.sh "$work/checkout"
+cp --parents CMakeLists.txt LICENSE README.md THIRD_PARTY.md {.,nestjs-module}/package.json packaging/{npm.js,release} scripts/env.sh "$work/checkout"
 commit checkout
 cd "$work/checkout" || exit 1
 for platform in linux-{x64,arm64}{,-musl} darwin-{x64,arm64} win32-x64; do
@@ -43,6 +43,21 @@ names /a/folder none
 claim "the workflow's packages" pack GITHUB_SERVER_URL=https://hub.example GITHUB_REPOSITORY=team/fork node packaging/npm.js --split
 claim 'all name its repository' test "$(repositories dist/*.tgz)" = git+https://hub.example/team/fork.git
 cp -r dist "$work/artifact"
+tar -xOf "dist/interrex-$version.tgz" package/README.md >"$work/page"
+claim "the registry's page installs from the registry" grep -x 'npm install interrex @interrex/nestjs' "$work/page"
+claim 'and does not call the package unpublished' bash -c '! grep -E "registries|make add" "$0"' "$work/page"
+
+# The registry is still empty. The Nest module's peers are left out.
+mkdir "$work/downloaded"
+echo {} >"$work/downloaded/package.json"
+cp -r dist "$work/downloaded/vendor"
+downloader=(env -C "$work/downloaded" "${maintainer[@]}" npm_config_legacy_peer_deps=true bash -ec)
+claim "the manual installs a GitHub release's files" "${downloader[@]}" \
+    "$(sed -n '/^## From a GitHub release/,/^## From git/p' "$root/docs/start/install.md" | grep '^npm ')"
+for system in linux darwin win32; do
+    claim "and its lock file serves $system" "${downloader[@]}" \
+        "npm ci --os=$system --cpu=x64 --libc=glibc; test -e node_modules/@interrex/$system-x64/interrex.node"
+done
 
 echo "## [$version] - unreleased" >CHANGELOG.md
 refused 'a misspelt option' usage "${release[@]}" --for-rael
@@ -95,6 +110,9 @@ edit) echo false >is-draft ;;
 esac
 SH
 chmod +x "$work/bin/gh"
+claim 'the GitHub release waits for no registry and no approval' python -c 'import re, sys
+job = re.search(r"(?ms)^  github:.*?(?=^  \w|\Z)", open(sys.argv[1]).read())[0]
+assert "gh release upload" in job and not re.search(r"needs:.*publish|environment:|--for-real|pypi", job)' "$root/.github/workflows/release.yml"
 step=$(sed -n '/draft=$(gh /,/^ *fi$/p' "$root/.github/workflows/release.yml")
 github=("${maintainer[@]}" PATH="$work/bin:$PATH" GITHUB_REF_NAME="v$version" bash -ec "$step")
 refused 'the GitHub release fails halfway' interrupted "${github[@]}"

@@ -23,6 +23,12 @@ cp core/engine/engine.h "$work/tree/core/engine/"
 printf 'int64_t irx__hold(const irx_engine *e)\n{\n    irx__life_end(e);\n}\n' >"$work/tree/core/engine/timing.c"
 refused 'engine without a circle: timing.c calls life.c' ': engine without a circle: ' \
     scripts/check_rules.py "$work/tree"
+for call in 'irx__run_judge(ticks)' 'irx__apply_mark' 'irx__ticks_advance(ticks)'; do
+    cp -R core/ticks "$work/tree/core/"
+    echo "    use($call);" >>"$work/tree/core/ticks/rules/grace.c"
+    refused "job ledger without a cycle: grace.c uses $call" ': job ledger without a cycle: ' \
+        scripts/check_rules.py "$work/tree"
+done
 mkdir -p "$work/tree/core"
 printf '1. `core/engine/timing.c` `irx__hold`, `irx__next`\n' >"$work/tree/core/README.md"
 refused 'paths to walk: a function that is not there' 'there is no irx__next in core/engine/timing.c' \
@@ -67,7 +73,14 @@ planted 'wings: what media share knows no medium' core/medium/seat.c '#include "
 planted 'wings: what media share knows no medium' core/medium/server/resolve.c '#include "medium/redis/reply.h"'
 planted 'features in one direction' core/features/new/new.c '#include "features/jobs/jobs.h"'
 planted 'includes start at core' core/runtime/drive.c '#include "../features/jobs/jobs.h"'
-planted 'rules without I/O' core/ticks/rules.c '#include "os/socket.h"'
+planted 'rules without I/O' core/ticks/rules/once.c '#include "os/socket.h"'
+planted 'job ledger without a cycle' core/ticks/rules/unlisted.c ''
+planted 'one layer changes records' core/ticks/rules/once.c 'job->record.attempts.is_last |= true;'
+planted 'one layer changes records' core/ticks/calls/run.c 'irx__tick_record *record = &job->record;'
+planted 'one layer changes records' core/ticks/rules/misses.c 'irx__gaps_add(&job->record, gap);'
+planted 'one file marks a page' core/ticks/changes/notes.c 'page->is_dirty = true;'
+planted 'one file knows the mode' core/ticks/state/call.h 'irx_once once;'
+planted 'one file knows old members' core/ticks/rules/plans.c 'return facts->follows_old;'
 planted 'floors: runtime' core/runtime/drive.c '#include "features/jobs/jobs.h"'
 planted 'the election knows no feature' core/runtime/drive.c '#include "ticks/ticks.h"'
 planted 'the election names no feature' core/runtime/election.h 'struct irx__locks *locks;'

@@ -1,0 +1,170 @@
+"""What `make add` makes of a project before it builds. tests/package/add.sh goes on from there."""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+VERSION = json.loads((ROOT / "package.json").read_text())["version"]
+NODE = {"package.json": "{}"}
+NEST = {"package.json": '{ "dependencies": { "@nestjs/core": "12" } }'}
+HOME = pathlib.Path(sys.executable).resolve().parent
+VENV = {".venv/pyvenv.cfg": f"home = {HOME}\ninclude-system-site-packages = false"}
+PIP = {"requirements.txt": "django\n", **VENV}
+PROJECT = {"pyproject.toml": "[project]\n"}
+NAME = "my shop's $HOME"
+
+
+def write_program(path, body):
+    path.unlink(missing_ok=True)
+    path.write_text(f"#!/bin/sh\n{body}\n")
+    path.chmod(0o755)
+
+
+@pytest.fixture
+def add(tmp_path):
+    """Runs it in a checkout whose build only names its packages, and fails."""
+    checkout, project, tools = tmp_path / "interrex", tmp_path / NAME, tmp_path / "bin"
+    for folder in (checkout / "packaging", project, tools):
+        folder.mkdir(parents=True)
+    for file in ("Makefile", "package.json", "packaging/add.py", "packaging/project.py"):
+        shutil.copy(ROOT / file, checkout / file)
+    write_program(checkout / "packaging/run", 'echo "builds [$INTERREX_PACKAGES]"; exit 1')
+    for program in ("make", "cc", "c++", "node"):
+        (tools / program).symlink_to(shutil.which(program))
+    (tools / "python3").symlink_to(sys.executable)
+    for program in ("npm", "pnpm", "uv"):
+        write_program(tools / program, "exit 1")
+
+    def contents():
+        return {it: it.is_symlink() or it.is_dir() or it.read_bytes() for it in project.rglob("*")}
+
+    def run(files, path=f"../{NAME}"):
+        for name, text in files.items():
+            (project / name).parent.mkdir(exist_ok=True)
+            (project / name).write_text(text, "utf-8")
+        if (project / ".venv").exists():
+            (project / ".venv/bin").mkdir()
+            (project / ".venv/bin/python").symlink_to(os.path.realpath(sys.executable))
+        before = contents()
+        done = subprocess.run(
+            ["make", "add", f"PROJECT={path}"],
+            cwd=checkout,
+            env={"PATH": str(tools), "HOME": str(tmp_path)},
+            capture_output=True,
+            text=True,
+        )
+        assert done.returncode != 0
+        assert contents() == before
+        assert "Traceback" not in done.stderr
+        return done.stdout + done.stderr
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("files", "tool", "packages"),
+    [
+        (NODE, "npm", "node"),
+        (NEST, "npm", "node nest"),
+        ({"package.json": "\ufeff{\r\n}\r\n", "pyproject.toml": "[tool.ruff]"}, "npm", "node"),
+        ({**NEST, "pnpm-lock.yaml": ""}, "pnpm", "node nest"),
+        ({"package.json": '{"packageManager": "pnpm@10.0.0"}', "yarn.lock": ""}, "pnpm", "node"),
+        ({**PROJECT, ".python-version": "3.11"}, "uv", "sdist"),
+        ({"pyproject.toml": '[build-system]\nbuild-backend = "uv_build"'}, "uv", "sdist"),
+        ({**PROJECT, **PIP, "uv.lock": ""}, "uv", "sdist"),
+        ({**PROJECT, **PIP}, "pip", "sdist"),
+        (VENV, "pip", "sdist"),
+        ({**NODE, **VENV, "requirements.txt": "./vendor/interrex-0.6.0.tar.gz"}, "pip", "sdist"),
+    ],
+)
+def test_it_builds_what_the_project_needs(add, files, tool, packages):
+    assert f"which uses {tool}\nbuilds [{packages}]" in add(files)
+
+
+@pytest.mark.parametrize(
+    ("files", "reason", "command"),
+    [
+        ({}, "has no package.json", "uv add ./vendor/"),
+        ({**NEST, "yarn.lock": ""}, "uses yarn", ".tgz ./vendor/interrex-nestjs-"),
+        ({**NODE, "bun.lock": ""}, "uses bun", "bun add"),
+        ({**NODE, "package-lock.json": "", "pnpm-lock.yaml": ""}, "npm or pnpm", "pnpm add"),
+        ({**NODE, "../pnpm-workspace.yaml": "packages:"}, "is a workspace", "pnpm add"),
+        ({**NODE, **PIP}, "npm or pip", "pip install"),
+        ({**PIP, "poetry.lock": ""}, "uses poetry", "poetry add"),
+        ({**PIP, "requirements.in": ""}, "uses pip-tools", "pip install"),
+        (PROJECT, "pip or uv", "uv add"),
+        ({**VENV, "requirements.txt": "six==1 --hash=sha256:0"}, "has hashes", "pip install"),
+        ({**VENV, "requirements.txt": "Interrex @ file:///a"}, "another source", "pip install"),
+    ],
+)
+def test_an_unclear_project_gets_the_commands(add, files, reason, command):
+    said = add(files)
+    assert reason in said
+    assert command in said
+    assert "builds [" not in said
+
+
+@pytest.mark.parametrize(
+    ("files", "missing"),
+    [
+        (NODE, "c++"),
+        (NODE, "node"),
+        (NODE, "python3"),
+        (PIP, "cc"),
+        ({**NODE, "pnpm-lock.yaml": ""}, "pnpm"),
+        ({"uv.lock": ""}, "uv"),
+    ],
+)
+def test_a_missing_tool_is_named_before_the_build(add, files, missing, tmp_path):
+    (tmp_path / "bin" / missing).unlink()
+    said = add(files)
+    assert f"{missing} is missing" in said or f"needs {missing}, which" in said
+    assert "builds [" not in said
+
+
+def test_an_old_node_is_refused(add, tmp_path):
+    write_program(tmp_path / "bin/node", "echo v20.9.0")
+    assert "node is v20.9.0, and Interrex needs 20.19" in add(NODE)
+
+
+@pytest.mark.parametrize(
+    ("files", "path", "words"),
+    [
+        (NODE, f"~/{NAME}/", "builds [node]"),
+        (NODE, "", "make add PROJECT=../shop"),
+        (NODE, ".", "as seen from the checkout"),
+        (NODE, "../my", "my is not a folder"),
+        ({"package.json": '{"name": "shop",}'}, f"../{NAME}", "not a valid JSON object"),
+        ({"requirements.txt": ""}, f"../{NAME}", "no virtual environment"),
+    ],
+)
+def test_input_as_people_type_it(add, files, path, words):
+    assert words in add(files, path)
+
+
+def test_a_failed_installation_restores_the_files(add, tmp_path):
+    write_program(tmp_path / "interrex/packaging/run", f': >"$DIST/interrex-{VERSION}.tgz"')
+    write_program(tmp_path / "bin/npm", "echo half >package.json; : >package-lock.json; exit 1")
+    assert ".tgz failed. The project's own files are as they were" in add(NODE)
+
+
+@pytest.mark.parametrize(
+    ("before", "line"),
+    [
+        ("six", "{}"),
+        ("# ./vendor/interrex-0.6.0.tar.gz\n", "{}"),
+        ("\ufeffvendor/interrex-0.6.0.tar.gz[cron] # jobs\r\n", "{}[cron] # jobs"),
+    ],
+)
+def test_the_installer_gets_one_requirement(add, before, line, tmp_path):
+    archive = f"interrex-{VERSION}.tar.gz"
+    write_program(tmp_path / "interrex/packaging/run", f': >"$DIST/{archive}"')
+    write_program(tmp_path / "bin/uv", f"{shutil.which('cat')} requirements.txt; exit 1")
+    said = add({**VENV, "requirements.txt": before}).splitlines()
+    assert [it for it in said if it.startswith("./")] == [line.format(f"./vendor/{archive}")]

@@ -13,8 +13,10 @@ from harness.failover import BENCH
 from harness.member import resident_mb
 from harness.results import Results, percentile, text
 from harness.server import redis
+from harness.turns import in_turns
 
 PROGRAM = ["node", str(BENCH / "node/calls.js")]
+CALLS_PER_TURN = 200
 WARM_UP_S = 5  # until the heaps have their size and the leader keeps as many replies as it may
 
 
@@ -42,7 +44,7 @@ def _lost(leader: subprocess.Popen[bytes]) -> int:
 
 def _flood(url: str, leader: subprocess.Popen[bytes], seconds: int) -> list[dict[str, float]]:
     """A sample per second."""
-    with _running("flood", url) as caller:
+    with _running(url, "flood") as caller:
         return [
             _next(caller)
             | {"leader": resident_mb(leader.pid), "caller": resident_mb(caller.pid)}
@@ -53,25 +55,25 @@ def _flood(url: str, leader: subprocess.Popen[bytes], seconds: int) -> list[dict
 
 def run(quick: bool, results: Results) -> None:
     rounds, seconds = (2000, 2) if quick else (20_000, 10)
-    with redis() as server, _running("serve", server.url) as leader:
+    with redis() as server, _running(server.url, "serve") as leader:
         _lost(leader)
-        with _running("echo", server.url) as echo:
+        with _running(server.url, "echo") as echo:
             _next(echo)
-            with _running("time", server.url, rounds) as caller:
-                micros = _next(caller)
+            turns = rounds // CALLS_PER_TURN
+            micros = in_turns([*PROGRAM, server.url], ("time", CALLS_PER_TURN), turns, warm_up=15)
         first, *_, last = samples = _flood(server.url, leader, seconds)
         lost = _lost(leader)
     results.round(section="calls", lost=lost, samples=samples, **micros)
-    bare = percentile(micros["bare"], 0.5)
-    results.compare("A call", "µs", percentile(micros["call"], 0.5), "ioredis", bare)
+    bare = percentile(micros["theirs"], 0.5)
+    results.compare("A call", "µs", percentile(micros["ours"], 0.5), "ioredis", bare)
     results.table(
         f"Microseconds per exchange, {rounds:,} rounds each",
         ["Exchange", "Median", "p99", "Ratio of medians"],
         [
             [name, median := percentile(times, 0.5), percentile(times, 0.99), text(median / bare)]
             for name, times in (
-                ("ioredis: publish and reply", micros["bare"]),
-                ("`ask`", micros["call"]),
+                ("ioredis: publish and reply", micros["theirs"]),
+                ("`ask`", micros["ours"]),
             )
         ],
     )

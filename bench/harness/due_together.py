@@ -7,11 +7,21 @@ import json
 import math
 import subprocess
 import time
-from typing import Any
+from typing import Any, NamedTuple
 
 from harness.failover import BENCH
 from harness.results import Results, text
 from harness.server import redis
+
+WORK_S = 5
+CRON, EVERY = "BullMQ with cron patterns", "BullMQ with `every`"
+MEASURES = ("until the last has ended, s", "the highest peak, MB", "the three peaks together, MB")
+
+
+class Burst(NamedTuple):
+    seconds: float
+    highest_mb: float
+    total_mb: float
 
 
 def _ask(replicas: list[subprocess.Popen[str]]) -> list[Any]:
@@ -20,35 +30,56 @@ def _ask(replicas: list[subprocess.Popen[str]]) -> list[Any]:
     return [json.loads(replica.stdout.readline()) for replica in replicas if replica.stdout]
 
 
-def _measure(kind: str, jobs: int) -> tuple[float, float]:
-    """Seconds until the last job has run, and the highest peak of memory in MB."""
-    tick = math.ceil(time.time() + 6 + jobs / 500)
+def _measure(kind: str, jobs: int, work_s: int = 0) -> Burst:
+    tick = math.ceil(time.time() + 12 + jobs / 400)
     pipes: dict[str, Any] = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
     with redis() as server, contextlib.ExitStack() as stack:
-        words = ("node", BENCH / "node/due_together.js", server.url, kind, jobs, tick * 1000)
+        words = (
+            "node",
+            BENCH / "node/due_together.js",
+            server.url,
+            kind,
+            jobs,
+            work_s * 1000,
+            tick * 1000,
+        )
         replicas = [
             stack.enter_context(subprocess.Popen([*map(str, words), str(index)], **pipes))
             for index in range(3)
         ]
         reports = _ask(replicas)
         assert time.time() < tick - 2, f"{kind} had not started in time"
+        assert not any(report["ran"] for report in reports), f"{kind} ran a job early"
         while sum(len(report["ran"]) for report in reports) < jobs:
             time.sleep(1)
             reports = _ask(replicas)
         time.sleep(1)  # a standby may still be behind
         reports = _ask(replicas)
     assert sorted(job for report in reports for job in report["ran"]) == list(range(jobs))
-    return max(it["lastMs"] for it in reports) / 1000, max(it["peakMb"] for it in reports)
+    peaks = [it["peakMb"] for it in reports]
+    return Burst(max(it["lastMs"] for it in reports) / 1000, max(peaks), sum(peaks))
 
 
 def run(quick: bool, results: Results) -> None:
+    few, many = (100, 300) if quick else (1000, 10_000)
     rows = []
-    for jobs in (1000,) if quick else (1000, 10_000):
-        ours, theirs = _measure("interrex", jobs), _measure("bullmq", jobs)
-        results.round(section="due-together", jobs=jobs, ours=ours, theirs=theirs)
-        for index, measure in enumerate(("until the last has run, s", "a replica's peak, MB")):
-            figures = (ours[index], theirs[index], ours[index] / theirs[index])
-            rows.append([f"{jobs:,} jobs: {measure}", *map(text, figures)])
-        scenario = f"{jobs:,} jobs that are due together"
-        results.compare(scenario, "s", ours[0], "BullMQ's schedulers", theirs[0], jobs > 1000)
+
+    def add(jobs: str, ours: Burst, rival: str, theirs: Burst, readme: str = "") -> None:
+        results.round(section="due-together", jobs=jobs, ours=ours, rival=rival, theirs=theirs)
+        beside = ", beside `every`" if rival == EVERY else ""
+        for measure, own, other in zip(MEASURES, ours, theirs, strict=True):
+            rows.append([f"{jobs}{beside}: {measure}", *map(text, (own, other, own / other))])
+        results.compare(f"{jobs}, due together", "s", ours.seconds, rival, theirs.seconds, readme)
+
+    add(f"{few:,} empty jobs", _measure("interrex", few), CRON, _measure("bullmq", few))
+    ours = _measure("interrex", many)
+    add(f"{many:,} empty jobs", ours, CRON, _measure("bullmq", many))
+    add(f"{many:,} empty jobs", ours, EVERY, _measure("bullmq-every", many))
+    ours, theirs = _measure("interrex", many, WORK_S), _measure("bullmq", many, WORK_S)
+    jobs = f"{many:,} jobs of {WORK_S} s"
+    readme = jobs + " that are due together end within {ours}, against {theirs} for {rival}."
+    add(jobs, ours, CRON, theirs, readme)
+    scenario = "A replica's peak memory during those jobs"
+    readme = "The busiest replica needs {ours} for those jobs, against {theirs} with {rival}."
+    results.compare(scenario, "MB", ours.highest_mb, "BullMQ", theirs.highest_mb, readme)
     results.table("Jobs that are due together", ["Measure", "Interrex", "BullMQ", "Ratio"], rows)

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import json
-import subprocess
 import sys
 import uuid
 from collections import defaultdict
+from collections.abc import Callable
 from typing import Any
 
 import psycopg
@@ -15,6 +14,7 @@ from harness.failover import BENCH
 from harness.postgres import postgres
 from harness.results import Results, percentile, text
 from harness.server import Redis, redis
+from harness.turns import contender
 from interrex.sources import outbox_schema
 
 PROGRAMS = {
@@ -59,12 +59,10 @@ class Backlogs:
         self.database.execute(f"INSERT INTO {table} (type, payload) SELECT {ROWS}", [self.events])
         return {"after": str(last), "end": f"{last + self.events}:", "select": SELECT}
 
-    def rate(self, reader: subprocess.Popen[str], kind: str) -> float:
-        assert reader.stdout
+    def rate(self, ask: Callable[..., Any], kind: str) -> float:
         self.server.say("FLUSHDB")
-        task = {"name": uuid.uuid4().hex, "table": TABLES[kind], "isBare": "bare" in kind}
-        print(json.dumps({**task, **self._prepare(TABLES[kind])}), file=reader.stdin, flush=True)
-        seconds = float(reader.stdout.readline())
+        task = {"name": uuid.uuid4().hex, "table": TABLES[kind]}
+        seconds = float(ask("catchUp", task | self._prepare(TABLES[kind])))
         if self.server.say("LLEN", "bull:events:wait") != f":{self.events}":
             raise RuntimeError(f"the {kind} gave another number of jobs")
         return self.events / seconds
@@ -81,14 +79,10 @@ def run(quick: bool, results: Results) -> None:
         backlogs = Backlogs(server, database, events, delivered)
         for language, program in PROGRAMS.items():
             rates = defaultdict(list)
-            with subprocess.Popen(
-                [*program, server.url, store.url],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                text=True,
-            ) as reader:
+            command = [*program, server.url, store.url]
+            with contender(*command, "ours") as feed, contender(*command, "theirs") as loop:
                 for kind in [*TABLES] * (rounds + 1):  # the first round warms up
-                    rates[kind].append(backlogs.rate(reader, kind))
+                    rates[kind].append(backlogs.rate(loop if "bare" in kind else feed, kind))
             results.round(section="feeds", language=language, rates=rates)
             median = {kind: percentile(samples[1:], 0.5) for kind, samples in rates.items()}
             for kind in ("stream", "outbox"):

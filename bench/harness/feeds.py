@@ -2,45 +2,48 @@
 
 from __future__ import annotations
 
-import json
-import subprocess
-from typing import Any
-
 from harness import feed_fleet, feed_sources
 from harness.failover import BENCH
-from harness.results import Results, percentile, text
+from harness.results import Results, text
 from harness.server import redis
+from harness.turns import contender, in_turns, medians
+
+PROGRAM = ["node", str(BENCH / "node/feeds.js")]
+EVENTS_PER_TURN = 20
 
 
-def _ask(*words: object) -> Any:
-    command = ["node", str(BENCH / "node/feeds.js"), *map(str, words)]
-    return json.loads(subprocess.check_output(command))
+def _peak_mb(events: int) -> float:
+    with redis() as server, contender(*PROGRAM, server.url, "ours") as ask:
+        ask("backlog", events)
+        return float(ask("peakMb"))
 
 
 def _row(measure: str, ours: float, baseline: float) -> list[str]:
     return [measure, text(ours), text(baseline), text(ours / baseline)]
 
 
-def _medians(samples: dict[str, list[float]]) -> tuple[float, float]:
-    return percentile(samples["feed"], 0.5), percentile(samples["bare"], 0.5)
-
-
 def run(quick: bool, results: Results) -> None:
     events = 10_000 if quick else 100_000
     with redis() as server:
-        rates = _ask("backlog", server.url, events // 5)
-        delays = _ask("live", server.url, events // 50)
-        small, large = (_ask("memory", server.url, n) / 1024 for n in (events, 10 * events))
+        rates = in_turns([*PROGRAM, server.url], ("backlog", events // 5))
+    with redis() as server:
+        turns = events // 50 // EVENTS_PER_TURN
+        delays = in_turns([*PROGRAM, server.url], ("live", EVENTS_PER_TURN), turns, turns // 4)
+    small, large = _peak_mb(events), _peak_mb(10 * events)
     results.round(section="feeds", rates=rates, delays=delays, small=small, large=large)
     rows = [
-        _row("Events per second, beside addBulk", *_medians(rates)),
-        _row("Live event until it is queued, ms, beside add", *_medians(delays)),
+        _row("Events per second, beside addBulk", *medians(rates)),
+        _row("Live event until it is queued, ms, beside add", *medians(delays)),
         _row(f"Peak MB at {10 * events:,} events, beside {events:,}", large, small),
     ]
-    results.table("Feeds", ["Measure", "Feed", "Baseline", "Ratio"], rows)
-    ours, theirs = _medians(rates)
-    results.compare("A feed's backlog", "µs/event", 1e6 / ours, "`addBulk`", 1e6 / theirs, True)
-    ours, theirs = _medians(delays)
+    ours, theirs = medians(rates)
+    readme = (
+        f"A feed queues a backlog at {ours:,.0f} events a second, "
+        f"against {theirs:,.0f} with BullMQ's `addBulk`."
+    )
+    results.table("Feeds", ["Measure", "Feed", "Baseline", "Ratio"], rows, readme)
+    results.compare("A feed's backlog", "µs/event", 1e6 / ours, "`addBulk`", 1e6 / theirs)
+    ours, theirs = medians(delays)
     results.compare("A feed's live event", "µs", 1e3 * ours, "`add`", 1e3 * theirs)
     feed_sources.run(quick, results)
     feed_fleet.run(quick, results)

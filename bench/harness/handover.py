@@ -22,10 +22,11 @@ from harness.etcd import ETCDCTL
 from harness.failover import BENCH, CAP_S, COMMANDS, MEMBERS, place, strike
 from harness.member import Cluster, Member
 from harness.results import Results, percentile, text
-from harness.silent import RIVAL, SEMAPHORE, lose
+from harness.silent import POLLING, RIVAL, SEMAPHORE, lose
 
 Case = tuple[signal.Signals, str]
 FLOOR = (SIGKILL, "floor: the socket closes")
+STEADY = "Redis, `steady`"
 LINKED = "Redis with same-host links"
 AFTER_LOSSES = "Redis, after five leaders froze for good"
 LANES = 5  # elections of the rival that wait for their timeout at once
@@ -92,6 +93,7 @@ def measure(rounds: int, log: pathlib.Path) -> dict[Case, list[float]]:
             (SIGKILL, AFTER_LOSSES): ours(redis, "losses"),
             (SIGKILL, LINKED): ours(redis, "linked", LINKS="host"),
             (SIGKILL, "`local:`"): ours(local, "kill"),
+            (SIGTERM, STEADY): ours(redis, "steady", PROFILE="steady"),
             (SIGTERM, "Redis"): ours(redis, "term"),
             (SIGTERM, RIVAL): lambda: Member([*SEMAPHORE, redis, "term"], log=log),
             (SIGTERM, "PostgreSQL"): ours(postgres, "term"),
@@ -131,8 +133,9 @@ def run(quick: bool, results: Results) -> None:
     columns = ["Signal, elector", "Median", "p90", "Max", "Median / floor"]
     results.table(f"Milliseconds to the next leader, {rounds} rounds each", columns, rows)
     for scenario, sig, backend, rival in (
-        ("Killed leader, Redis", SIGKILL, "Redis", RIVAL),
-        ("Handover, Redis", SIGTERM, "Redis", RIVAL),
+        ("Handover, Redis, `steady`", SIGTERM, STEADY, RIVAL),
+        ("Killed leader, Redis, default profile", SIGKILL, "Redis", RIVAL),
         ("Handover, etcd", SIGTERM, "etcd", ETCDCTL),
     ):
-        results.compare(scenario, "ms", medians[sig, backend], rival, medians[sig, rival])
+        name = POLLING if rival == RIVAL else rival
+        results.compare(scenario, "ms", medians[sig, backend], name, medians[sig, rival])

@@ -17,11 +17,13 @@ from harness.member import Cluster, Member
 from harness.postgres import postgres
 from harness.results import Results, text
 from harness.server import redis
-from harness.silent import RIVAL, SEMAPHORE
+from harness.silent import POLLING, RIVAL, SEMAPHORE
 
 MEMBERS = 20
 FEW_MEMBERS = 3
 SETTLE_S = 8
+STEADY, DEFAULT = "Redis, `steady`", "Redis, default profile"
+PATIENT = f"{RIVAL}, polling every second"
 
 # Requests so far by the server's own count, and bytes that it has sent to the members.
 Counters = Callable[[], tuple[float, float]]
@@ -119,10 +121,12 @@ def measure(
 def run(quick: bool, results: Results) -> None:
     window_s = 3 if quick else 15
     stores = {
-        "Redis": on_redis(COMMANDS["C"]),
+        STEADY: on_redis(COMMANDS["C"], PROFILE="steady"),
+        DEFAULT: on_redis(COMMANDS["C"]),
         "Redis with same-host links": on_redis(COMMANDS["C"], LINKS="host"),
         "Redis, `protocol: 'quorum'`": on_redis(COMMANDS["C"], PROTOCOL="quorum"),
-        RIVAL: on_redis(SEMAPHORE),
+        PATIENT: on_redis(SEMAPHORE, TIMING="own", RETRY_MS="1000"),
+        POLLING: on_redis(SEMAPHORE),
         "PostgreSQL": on_postgres(),
         "etcd": on_etcd(ours=True),
         ETCDCTL: on_etcd(ours=False),
@@ -130,9 +134,13 @@ def run(quick: bool, results: Results) -> None:
     found = measure(stores, MEMBERS, window_s, results)
     apart = {
         f"Redis across hosts, profile `{it}`": on_redis(COMMANDS["C"], LINKS="off", PROFILE=it)
-        for it in ("default", "steady")
+        for it in ("steady", "default")
     }
     measure(apart, FEW_MEMBERS, window_s, results)
-    for backend, unit, rival in (("Redis", "commands/s", RIVAL), ("etcd", "requests/s", ETCDCTL)):
+    for backend, unit, rival in (
+        (STEADY, "commands/s", PATIENT),
+        (DEFAULT, "commands/s", POLLING),
+        ("etcd", "requests/s", ETCDCTL),
+    ):
         scenario = f"{MEMBERS} idle members, {backend}"
         results.compare(scenario, unit, found[backend][0], rival, found[rival][0])

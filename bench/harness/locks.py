@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import subprocess
 import sys
 import time
@@ -11,20 +10,19 @@ from typing import Any
 from harness.failover import BENCH
 from harness.results import Results, percentile, text
 from harness.server import redis
+from harness.turns import Samples, contender, in_turns, medians
 
 sys.path.append(str(BENCH.parent / "tests/support"))
 
 from relay import Relay  # type: ignore[import-not-found]  # noqa: E402
 
 ROUND_TRIP_MS = 10
+CALLS_PER_TURN = 20
+RIVAL, BARE = "`redis-semaphore`", "`redis-semaphore`'s bare request"
 PYTHON = [sys.executable, str(BENCH / "python/lock_cost.py")]
 PROGRAM = ["node", "--expose-gc", str(BENCH / "peers/redis-semaphore/locks.js")]
 # V8 grows its young generation with the rate of allocation, which would look like a leak.
 WITH_FIXED_HEAP = ["node", "--max-semi-space-size=1", *PROGRAM[1:]]
-
-
-def _ask(*words: object, program: list[str] = PROGRAM) -> Any:
-    return json.loads(subprocess.check_output([*program, *map(str, words)]))
 
 
 def _line(process: subprocess.Popen[bytes]) -> bytes:
@@ -32,18 +30,18 @@ def _line(process: subprocess.Popen[bytes]) -> bytes:
     return process.stdout.readline()
 
 
-def _contender(url: str) -> subprocess.Popen[bytes]:
+def _waiter(url: str) -> subprocess.Popen[bytes]:
     pipes: dict[str, Any] = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-    process = subprocess.Popen([*PROGRAM, "hold", url, "contended"], **pipes)
+    process = subprocess.Popen([*PROGRAM, url, "hold"], **pipes)
     _line(process)
     return process
 
 
 def _kills_ms(url: str, rounds: int) -> list[float]:
-    holder, taken_ms = _contender(url), []
+    holder, taken_ms = _waiter(url), []
     _line(holder)
     for _ in range(rounds):
-        waiter = _contender(url)
+        waiter = _waiter(url)
         time.sleep(0.3)
         killed_ns = time.monotonic_ns()
         holder.kill()
@@ -54,14 +52,8 @@ def _kills_ms(url: str, rounds: int) -> list[float]:
     return taken_ms
 
 
-def _medians(samples: dict[str, list[float]]) -> tuple[float, float]:
-    return percentile(samples["ours"], 0.5), percentile(samples["theirs"], 0.5)
-
-
-def _compared(
-    measure: str, samples: dict[str, list[float]], peer: str = "redis-semaphore"
-) -> list[list[object]]:
-    ours, theirs = _medians(samples)
+def _compared(measure: str, samples: Samples, peer: str = RIVAL) -> list[list[object]]:
+    ours, theirs = medians(samples)
     return [
         [measure, text(ours)],
         [f"The same with {peer}", text(theirs)],
@@ -69,40 +61,61 @@ def _compared(
     ]
 
 
+def _times(url: str, task: str, samples: int) -> Samples:
+    turns = samples // CALLS_PER_TURN
+    return in_turns([*PROGRAM, url], (task, CALLS_PER_TURN), turns, warm_up=turns // 10)
+
+
+def _refusals(url: str, samples: int) -> Samples:
+    with contender(*PROGRAM, url, "ours") as ours, contender(*PROGRAM, url, "theirs") as theirs:
+        ours("keep")
+        theirs("keep")
+        return _times(url, "refusal", samples)
+
+
+def _rates(url: str, count: int, callers: int) -> Samples:
+    return in_turns([*PROGRAM, url], ("rate", count, callers))
+
+
+def _leftovers(count: int) -> tuple[dict[str, int], int]:
+    """Resident bytes before and after that many keys, and the Redis keys that they leave."""
+    with redis() as server, contender(*WITH_FIXED_HEAP, server.url, "ours") as ask:
+        before = ask("residentAfter", count // 5)  # grows the heaps to their working size
+        stored = int(server.say("DBSIZE").lstrip(":"))
+        after = ask("residentAfter", count)
+        return {"before": before, "after": after}, int(server.say("DBSIZE").lstrip(":")) - stored
+
+
 def _rate_rows(url: str, port: int, samples: int) -> list[list[object]]:
     measure, away = "Distinct free keys per second", f"Redis {ROUND_TRIP_MS} ms away"
-    rows = _compared(f"{measure}, one caller", _ask("rate", url, 2 * samples, 1))
+    rows = _compared(f"{measure}, one caller", _rates(url, 2 * samples, 1))
     relay = Relay(port)
     relay.delay_s = ROUND_TRIP_MS / 2000
     distant = f"redis://127.0.0.1:{relay.port}"
     try:
-        rows += _compared(f"{measure}, one caller, {away}", _ask("rate", distant, 25, 1))
-        rows += _compared(
-            f"{measure}, 200 callers, {away}", _ask("rate", distant, 2 * samples, 200)
-        )
+        rows += _compared(f"{measure}, one caller, {away}", _rates(distant, 25, 1))
+        rows += _compared(f"{measure}, 200 callers, {away}", _rates(distant, 2 * samples, 200))
     finally:
         relay.end()
-    python = json.loads(subprocess.check_output([*PYTHON, url, str(samples)]))
+    python = in_turns([*PYTHON, url], (samples,))
     return rows + _compared(f"{measure}, one Python thread", python, "redis-py's `Lock`")
 
 
 def run(quick: bool, results: Results) -> None:
     samples, rounds, count = (200, 5, 5_000) if quick else (2000, 30, 100_000)
     with redis() as server:
-        ms = _ask("cost", server.url, samples)
-        refusals = _ask("refusal", server.url, samples)
-        rates = _ask("rate", server.url, 5 * samples)
+        ms = _times(server.url, "cost", samples)
+        refusals = _refusals(server.url, samples)
+        rates = _rates(server.url, 5 * samples, 16)
         more_rates = _rate_rows(server.url, server.port, samples)
         kills = _kills_ms(server.url, rounds)
-        stored = int(server.say("DBSIZE").lstrip(":"))
-        resident = _ask("keys", server.url, count, program=WITH_FIXED_HEAP)
-        left = int(server.say("DBSIZE").lstrip(":")) - stored
+    resident, left = _leftovers(count)
     results.round(
         section="locks", kills=kills, left=left, refusals=refusals, rates=rates, **ms, **resident
     )
     rows: list[list[object]] = [
         *_compared("Take and release a free lock, median ms", ms),
-        *_compared("Try a taken lock, median ms", refusals),
+        *_compared("Try a taken lock, median ms", refusals, BARE),
         *_compared("Distinct free keys per second, 16 callers", rates),
         *more_rates,
         ["Killed holder until its waiter has the lock, median ms", text(percentile(kills, 0.5))],
@@ -113,11 +126,17 @@ def run(quick: bool, results: Results) -> None:
         ],
         ["Redis keys that they left", left],
     ]
-    results.table("Locks by key", ["Measure", "Value"], rows)
-    for scenario, times in (("A free lock", ms), ("Trying a taken lock", refusals)):
-        ours, theirs = _medians(times)
-        results.compare(scenario, "µs", 1e3 * ours, "`redis-semaphore`", 1e3 * theirs)
-    ours, theirs = _medians(rates)
-    results.compare(
-        "Free locks, 16 callers", "µs/lock", 1e6 / ours, "`redis-semaphore`", 1e6 / theirs, True
+    ours, theirs = medians(rates)
+    readme = (
+        f"Sixteen callers take and release {ours:,.0f} free locks a second, "
+        f"against {theirs:,.0f} with {RIVAL}."
     )
+    results.table("Locks by key", ["Measure", "Value"], rows, readme)
+    for scenario, times, rival in (
+        ("A free lock", ms, RIVAL),
+        ("Trying a taken lock", refusals, BARE),
+    ):
+        ours, theirs = medians(times)
+        results.compare(scenario, "µs", 1e3 * ours, rival, 1e3 * theirs)
+    ours, theirs = medians(rates)
+    results.compare("Free locks, 16 callers", "µs/lock", 1e6 / ours, RIVAL, 1e6 / theirs)

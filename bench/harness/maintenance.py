@@ -92,7 +92,7 @@ def run(quick: bool, results: Results) -> None:
         crashes = []
         for place, links in HOSTS.items():
             row = [place]
-            for profile in ("default", "steady"):
+            for profile in ("steady", "default"):
                 # At different times, so that the kills neither coincide nor share a phase.
                 kills = [
                     pool.submit(_crash_ms, profile, links, 3 + 0.43 * n) for n in range(rounds)
@@ -103,7 +103,6 @@ def run(quick: bool, results: Results) -> None:
             crashes.append(row)
     results.round(section="maintenance", counts=rows)
     kept = sum(count["jobs"]["kept"] for count in counts.values())
-    _, by_default, steady = crashes[-1]
     results.table(
         "Runs that continue undisturbed, of 20",
         ["Fault", *KINDS.values()],
@@ -113,8 +112,6 @@ def run(quick: bool, results: Results) -> None:
     )
     results.table(
         f"From a leader's kill to the next leader on Redis, median of {rounds}",
-        ["The standby", "Default", "`steady`"],
+        ["The standby", "`steady`", "Default"],
         crashes,
-        readme=f"A standby on another host replaces a killed leader after {steady}, or after "
-        f"{by_default} with the default profile's timing, which fast feeds use.",
     )

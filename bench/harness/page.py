@@ -86,8 +86,9 @@ def highlights(shown: Sequence[Table], rows: Sequence[Comparison]) -> str:
     """The README's list. Tables stand only in docs/reference/figures.md."""
     lines = [it.readme for it in shown if it.readme]
     lines += [
-        f"{it.scenario}: {amount(it.ours, it.unit)}, "
-        f"against {amount(it.theirs, it.unit)} for {it.rival}."
+        it.readme.format(
+            ours=amount(it.ours, it.unit), rival=it.rival, theirs=amount(it.theirs, it.unit)
+        )
         for it in rows
         if it.readme
     ]

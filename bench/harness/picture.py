@@ -9,9 +9,9 @@ from collections.abc import Sequence
 from harness.results import Comparison, amount
 
 # Pixels: where the axis begins and ends, the top of the first pair of bars, the next, a bar.
-LEFT, RIGHT, TOP, PAIR, BAR = 200, 600, 30, 36, 13
+LEFT, RIGHT, TOP, PAIR, BAR = 270, 590, 30, 36, 13
 
-PAGE = """<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 760 {height}" role="img">
+PAGE = """<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 850 {height}" role="img">
   <title>{title}</title>
   <style>
     text {{ font: 12px system-ui, sans-serif; fill: #59636e }}

@@ -61,7 +61,7 @@ class Comparison:
     ours: float
     rival: str
     theirs: float
-    readme: bool = False
+    readme: str = ""  # its sentence in the README, with {ours}, {rival} and {theirs}
 
 
 class Results:
@@ -96,7 +96,7 @@ class Results:
         self.say(f"## {heading}\n\n{table.markdown()}\n")
 
     def compare(
-        self, scenario: str, unit: str, ours: float, rival: str, theirs: float, readme: bool = False
+        self, scenario: str, unit: str, ours: float, rival: str, theirs: float, readme: str = ""
     ) -> None:
         """A row of the summary on the figures page. Failovers, in "ms", are also in the picture."""
         self.comparisons.append(Comparison(scenario, unit, ours, rival, theirs, readme))

@@ -31,9 +31,12 @@ class Section:
 
 
 # One step after another. The sections of a step run at once, so they must mostly wait.
+# The summary and the README have this order too, so the recommended set-up comes first.
 HEADLINE = (
+    (Section("crash", "harness.crash:run", 480, (SEMAPHORE,)),),
+    (Section("footprint", "harness.footprint:run", 360),),
     (Section("cost", "harness.cost:run", 180),),
-    (Section("handover", "harness.handover:run", 600, (SEMAPHORE,)),),
+    (Section("handover", "harness.handover:run", 900, (SEMAPHORE,)),),
     (Section("advisory", "harness.postgres_rival:run", 480),),
     (
         Section("silent", "harness.silent:run", 600, (SEMAPHORE,)),
@@ -42,7 +45,7 @@ HEADLINE = (
     ),
     (Section("maintenance", "harness.maintenance:run", 360, (SEMAPHORE,)),),
     (Section("recovery", "harness.recovery:run", 360),),
-    (Section("idle", "harness.idle:run", 240, (SEMAPHORE,)),),
+    (Section("idle", "harness.idle:run", 480, (SEMAPHORE,)),),
     (Section("elections", "harness.load:thousand", 360),),
     (Section("partitions", "harness.partitions:run", 600),),
     (Section("checkpoints", "harness.checkpoints:run", 240),),
@@ -51,7 +54,7 @@ HEADLINE = (
     (Section("locks", "harness.locks:run", 600, (SEMAPHORE,)),),
     (Section("feeds", "harness.feeds:run", 1800),),
     (Section("scheduler", "harness.scheduler:run", 360),),
-    (Section("due-together", "harness.due_together:run", 480),),
+    (Section("due-together", "harness.due_together:run", 720),),
     (Section("crowd", "harness.crowd:run", 480),),
     (Section("postgres-fleet", "harness.postgres_fleet:run", 360),),
     (Section("etcd-fleet", "harness.etcd_fleet:run", 360),),
@@ -76,6 +79,7 @@ OTHERS = (
     Section("rolling", "harness.rolling:run"),
     Section("command", "harness.command:run"),
     Section("jobs", "harness.jobs:run"),
+    Section("idle-jobs", "harness.idle_jobs:run"),
 )
 PUBLISHED = [section.name for step in HEADLINE for section in step]
 BY_NAME = {section.name: section for step in (*HEADLINE, OTHERS) for section in step}

@@ -19,6 +19,7 @@ from harness.member import Cluster, Member
 from harness.results import Results, percentile, text
 
 RIVAL = "`redis-semaphore`"
+POLLING = f"{RIVAL}, polling every 10 ms"
 SEMAPHORE = ["node", str(BENCH / "peers/redis-semaphore/member.js")]
 CASES = {
     RIVAL: "redis",
@@ -78,4 +79,5 @@ def run(quick: bool, results: Results) -> None:
         rows.append([case, *map(text, shown)])
     heading = f"Milliseconds from SIGSTOP to the next leader, {len(times[RIVAL])} rounds each"
     results.table(heading, ["Elector", "Median", "p99", "Ratio of medians"], rows)
-    results.compare("Frozen leader, Redis", "ms", medians["Redis"], RIVAL, medians[RIVAL])
+    scenario = "Frozen leader, Redis, default profile"
+    results.compare(scenario, "ms", medians["Redis"], POLLING, medians[RIVAL])

@@ -1,17 +1,21 @@
 'use strict';
-// node calls.js serve|echo|time|flood URL [AMOUNT]: the processes of bench/harness/calls.py. Each answers in a line of JSON.
+// node calls.js URL serve|echo|ours|theirs|flood: the processes of bench/harness/calls.py. Each answers in a line of JSON.
 
 const { once } = require('node:events');
 const { createInterface } = require('node:readline');
-const { Election } = require('interrex');
 const { Redis } = require('ioredis');
+const { takeTurns } = require('./turns.js');
 
-const [role, url, amount] = process.argv.slice(2);
+const [url, role] = process.argv.slice(2);
 const PAYLOAD = { region: 'eu', item: 'x'.repeat(64) };
-const WARM_UP = 3000;
 const OPEN_CALLS = 512;
 
-const election = new Election({ name: 'bench', url, links: 'off', candidate: role === 'serve' });
+function open() {
+  const { Election } = require('interrex'); // never in the rival's processes
+  const candidate = role === 'serve';
+  return new Election({ name: 'bench', url, profile: 'steady', links: 'off', candidate });
+}
+
 /** @param {unknown} value */
 const say = (value) => console.log(JSON.stringify(value));
 
@@ -25,6 +29,7 @@ async function subscribe(channel, listener) {
 
 /** Answers each line of input with the number of leaderships lost. */
 async function serve() {
+  const election = open();
   let lost = 0;
   election.on('defeated', () => lost++);
   election.handle('echo', (payload) => payload);
@@ -41,38 +46,46 @@ async function echo() {
   await once(process.stdin.resume(), 'close');
 }
 
-/** One exchange at a time, in turns, so that both kinds meet the same load. */
-async function time() {
-  /** @type {Map<number, (payload: unknown) => void>} */
-  const open = new Map();
-  const publisher = await subscribe('replies', ({ id, payload }) => {
-    open.get(id)?.(payload);
-    open.delete(id);
+/** Answers with the microseconds of each exchange, one at a time. @param {(id: number) => Promise<unknown>} exchange */
+function contend(exchange) {
+  return takeTurns({
+    async time(count) {
+      const micros = [];
+      for (let id = 0; id < count; id++) {
+        const began = performance.now();
+        await exchange(id);
+        micros.push(Math.round((performance.now() - began) * 1000));
+      }
+      return micros;
+    },
   });
+}
+
+async function ours() {
+  const election = open();
   await election.start();
-  /** @type {Record<string, (id: number) => Promise<unknown>>} */
-  const kinds = {
-    call: () => election.ask('echo', PAYLOAD),
-    bare: (id) =>
+  await contend(() => election.ask('echo', PAYLOAD));
+}
+
+async function theirs() {
+  /** @type {Map<number, (payload: unknown) => void>} */
+  const waiting = new Map();
+  const publisher = await subscribe('replies', ({ id, payload }) => {
+    waiting.get(id)?.(payload);
+    waiting.delete(id);
+  });
+  await contend(
+    (id) =>
       new Promise((resolve) => {
-        open.set(id, resolve);
+        waiting.set(id, resolve);
         void publisher.publish('requests', JSON.stringify({ id, payload: PAYLOAD }));
       }),
-  };
-  /** @type {Record<string, number[]>} */
-  const micros = { call: [], bare: [] };
-  for (let i = -WARM_UP; i < Number(amount); i++) {
-    for (const [kind, exchange] of Object.entries(kinds)) {
-      const began = performance.now();
-      await exchange(i);
-      if (i >= 0) micros[kind].push(Math.round((performance.now() - began) * 1000));
-    }
-  }
-  say(micros);
+  );
 }
 
 /** Says each second how many calls have ended so far. */
 async function flood() {
+  const election = open();
   const counts = { answered: 0, failed: 0 };
   await election.start();
   for (let i = 0; i < OPEN_CALLS; i++) {
@@ -90,5 +103,5 @@ async function flood() {
 }
 
 /** @type {Record<string, () => Promise<void>>} */
-const ROLES = { serve, echo, time, flood };
+const ROLES = { serve, echo, ours, theirs, flood };
 ROLES[role]().then(() => process.stdout.write('', () => process.exit()));

@@ -1,35 +1,38 @@
 'use strict';
-// feed_sources.js REDIS-URL POSTGRES-URL: catches up once for each line of JSON that it reads, and prints the seconds that it took.
+// feed_sources.js REDIS-URL POSTGRES-URL ours|theirs: a feed or a bare loop, as a contender of bench/harness/feed_sources.py.
 
-const { createInterface } = require('node:readline');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Queue } = require('bullmq');
-const { Election } = require('interrex');
-const { feedQueue } = require('interrex/bullmq');
-const { postgresOutbox, redisStream } = require('interrex/sources');
 const { Redis } = require('ioredis');
 // @ts-expect-error - the project does not install pg's types
 const { Pool } = require('pg');
+const { takeTurns } = require('./turns.js');
 
 /** @typedef {{ name: string, table: string | null, after: string, end: string, select: string }} Task */
 
-const [url = '', connectionString] = process.argv.slice(2);
-const election = new Election({ name: 'sources', url, links: 'off', profile: 'steady' });
+const [url = '', connectionString, side] = process.argv.slice(2);
 const queue = new Queue('events', { connection: { url, db: 1 } });
 const redis = new Redis(url);
 const pool = new Pool({ connectionString });
 
-/** @param {Task} task */
-async function feed({ name, table, after, end }) {
-  const source = table
-    ? postgresOutbox(pool, { table })
-    : redisStream(redis, { key: 'orders' }, ({ fields }) => [{ name: 'order', data: fields }]);
-  const observer = feedQueue(queue, election, { name, candidate: false }, source);
-  await observer.seek(after);
-  await observer.stop();
-  const running = feedQueue(queue, election, { name }, source);
-  while (!`${running.status().position}`.startsWith(end)) await sleep(5);
-  await running.stop();
+/** @returns {Promise<(task: Task) => Promise<void>>} */
+async function ours() {
+  const { Election } = require('interrex');
+  const { feedQueue } = require('interrex/bullmq');
+  const { postgresOutbox, redisStream } = require('interrex/sources');
+  const election = new Election({ name: 'sources', url, links: 'off', profile: 'steady' });
+  await election.start();
+  return async ({ name, table, after, end }) => {
+    const source = table
+      ? postgresOutbox(pool, { table })
+      : redisStream(redis, { key: 'orders' }, ({ fields }) => [{ name: 'order', data: fields }]);
+    const observer = feedQueue(queue, election, { name, candidate: false }, source);
+    await observer.seek(after);
+    await observer.stop();
+    const running = feedQueue(queue, election, { name }, source);
+    while (!`${running.status().position}`.startsWith(end)) await sleep(5);
+    await running.stop();
+  };
 }
 
 /** @param {Task} task */
@@ -55,17 +58,18 @@ async function bareOutbox({ after, select }) {
   }
 }
 
+/** @param {Task} task */
+const theirs = (task) => (task.table ? bareOutbox(task) : bareStream(task));
+
 async function main() {
-  await election.start();
-  for await (const line of createInterface(process.stdin)) {
-    const task = JSON.parse(line);
-    const bare = task.table ? bareOutbox : bareStream;
-    const begun = performance.now();
-    await (task.isBare ? bare : feed)(task);
-    console.log((performance.now() - begun) / 1000);
-  }
-  await election.stop();
-  await Promise.all([queue.close(), redis.quit(), pool.end()]);
+  const read = side === 'ours' ? await ours() : theirs;
+  await takeTurns({
+    async catchUp(task) {
+      const begun = performance.now();
+      await read(task);
+      return (performance.now() - begun) / 1000;
+    },
+  });
 }
 
 void main();

@@ -7,12 +7,6 @@ const { createInterface } = require('node:readline');
 const { setTimeout: sleep } = require('node:timers/promises');
 const need = require('node:module').createRequire(`${__dirname}/../../nestjs-module/package.json`);
 
-const { Module } = need('@nestjs/common');
-const { NestFactory } = need('@nestjs/core');
-const { LeaderElectionModule, LeaderElectionService } = need('@interrex/nestjs');
-const { LeaderScheduler } = need('@interrex/nestjs/schedule');
-const { CronJob } = need('cron');
-
 const [url, count, kind] = process.argv.slice(2);
 const ZONES = [
   'UTC',
@@ -38,19 +32,37 @@ async function untilIdle() {
   }
 }
 
-async function main() {
+/** @param {(cronTime: string, timeZone: string, index: number) => void} add */
+function addJobs(add) {
+  for (let i = 0; i < Number(count); i++)
+    add(`${i % 60} ${Math.floor(i / 60) % 24} * * *`, ZONES[i % ZONES.length], i);
+}
+
+/** Loads no Interrex, whose CPU time would count as the rival's. */
+async function theirs() {
+  const { CronJob } = need('cron');
+  const since = process.cpuUsage();
+  addJobs((cronTime, timeZone) => CronJob.from({ cronTime, timeZone, onTick() {}, start: true }));
+  await untilIdle();
+  createInterface({ input: process.stdin })
+    .on('line', () => console.log(JSON.stringify({ cpu: cpuMs(since) })))
+    .on('close', () => process.exit());
+}
+
+async function ours() {
+  const { Module } = need('@nestjs/common');
+  const { NestFactory } = need('@nestjs/core');
+  const { LeaderElectionModule, LeaderElectionService } = need('@interrex/nestjs');
+  const { LeaderScheduler } = need('@interrex/nestjs/schedule');
   class Application {}
   const imports = [LeaderElectionModule.forRoot({ name: 'digests', url })];
   Module({ imports, providers: [LeaderScheduler] })(Application);
   const app = await NestFactory.createApplicationContext(Application, { logger: false });
   const [service, scheduler] = [app.get(LeaderElectionService), app.get(LeaderScheduler)];
   let since = process.cpuUsage();
-  for (let i = 0; i < Number(count); i++) {
-    const cronTime = `${i % 60} ${Math.floor(i / 60) % 24} * * *`;
-    const timeZone = ZONES[i % ZONES.length];
-    if (kind === 'cron') CronJob.from({ cronTime, timeZone, onTick() {}, start: true });
-    else scheduler.add(`digest:${i}`, cronTime, () => {}, { timeZone, overlap: 'skip' });
-  }
+  addJobs((cronTime, timeZone, i) =>
+    scheduler.add(`digest:${i}`, cronTime, () => {}, { timeZone, overlap: 'skip' }),
+  );
   const delays = monitorEventLoopDelay({ resolution: 10 });
   for await (const line of createInterface({ input: process.stdin })) {
     if (line === 'resign') await service.resign();
@@ -66,4 +78,4 @@ async function main() {
   process.exit();
 }
 
-void main();
+void (kind === 'cron' ? theirs() : ours());

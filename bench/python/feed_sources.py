@@ -1,8 +1,9 @@
-"""feed_sources.py REDIS-URL POSTGRES-URL: catches up for each line of JSON; prints the seconds."""
+"""feed_sources.py REDIS-URL POSTGRES-URL ours|theirs: catches up for each line of input."""
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import json
 import sys
 import time
@@ -49,17 +50,18 @@ async def bare_outbox(task: Task, pool: Any, queue: Any) -> None:
             after = rows[-1][0]
 
 
-async def main(url: str, database: str) -> None:
+async def main(url: str, database: str, side: str) -> None:
     queue: Any = Queue("events", {"connection": f"{url}/1"})
+    election = Election("sources", url=url, profile="steady") if side == "ours" else None
     async with (
         Redis.from_url(url, decode_responses=True) as redis,
         AsyncConnectionPool(database, open=False) as pool,
-        Election("sources", url=url, profile="steady") as election,
+        election or contextlib.nullcontext(),
     ):
         while line := await asyncio.to_thread(sys.stdin.readline):
-            task = json.loads(line)
+            _, task = json.loads(line)
             begun = time.perf_counter()
-            if not task["isBare"]:
+            if election:
                 await feed(task, pool if task["table"] else redis, queue, election)
             elif task["table"]:
                 await bare_outbox(task, pool, queue)

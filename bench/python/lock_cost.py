@@ -1,29 +1,34 @@
-"""Free locks per second, in turns with redis-py's Lock, as JSON: lock_cost.py URL COUNT."""
+"""lock_cost.py URL ours|theirs: free locks per second, as a contender of bench/harness/locks.py."""
 
 import json
 import sys
 import time
+from collections.abc import Callable
+from contextlib import AbstractContextManager
 
 import redis
 
-import interrex
+
+def take_turns(lock: Callable[[str], AbstractContextManager[object]]) -> None:
+    for turn, line in enumerate(sys.stdin):
+        (count,) = json.loads(line)
+        begun = time.perf_counter()
+        for number in range(count):
+            with lock(f"key-{turn}-{number}"):
+                pass
+        print(json.dumps([count / (time.perf_counter() - begun)]), flush=True)
 
 
-def main(url: str, count: int) -> None:
-    client = redis.Redis.from_url(url)
-    rates: dict[str, list[float]] = {"ours": [], "theirs": []}
-    with interrex.Election("bench", url=url, candidate=False) as election:
-        for turn in range(6):
-            for name, samples in rates.items():
-                begun = time.perf_counter()
-                for number in range(count):
-                    key = f"key-{turn}-{number}"
-                    with election.lock(key) if name == "ours" else client.lock(key, timeout=15):
-                        pass
-                if turn > 0:
-                    samples.append(count / (time.perf_counter() - begun))
-    print(json.dumps(rates))
+def main(url: str, side: str) -> None:
+    if side == "theirs":
+        client = redis.Redis.from_url(url)
+        take_turns(lambda key: client.lock(key, timeout=15))
+        return
+    from interrex import Election  # never in the rival's process
+
+    with Election("bench", url=url, profile="steady", links="off", candidate=False) as election:
+        take_turns(election.lock)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1], int(sys.argv[2]))
+    main(*sys.argv[1:])

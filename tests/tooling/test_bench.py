@@ -14,15 +14,17 @@ from pages import ROOT
 
 sys.path.append(str(ROOT / "bench"))
 
-from harness import main, page, runner  # noqa: E402
+from harness import footprint, main, page, runner, turns  # noqa: E402
 from harness.results import Comparison, Table  # noqa: E402
 from harness.saved import Measured, Run, Saved  # noqa: E402
 from harness.sections import BY_NAME, PUBLISHED, Section  # noqa: E402
 
 RUN = Run("make bench", "2030-01-02T03:04", "`abc`", "an abacus", "Redis 1.2", False, 0.1, 1.5, 750)
 ROWS = [
-    Comparison("Killed", "ms", 5, "`slow`", 1250, readme=True),
-    Comparison("Handover", "ms", 12, "fast & co", 4, readme=True),
+    Comparison(
+        "Killed", "ms", 5, "`slow`", 1250, "A kill costs {ours}, and {theirs} with {rival}."
+    ),
+    Comparison("Handover", "ms", 12, "fast & co", 4, "It takes {ours}; {rival} takes {theirs}."),
     Comparison("Idle", "kB/s", 3, "quiet", 2),
 ]
 
@@ -64,8 +66,8 @@ def test_a_run_fills_the_pages_and_keeps_their_prose(root, found):
     assert "| Idle |" in figures
     assert "| Killed | 5.00 ms | `slow`: 1.25 s | 0.004 |" in figures
     assert "| Handover | 12.0 ms | fast & co: 4.00 ms | **3.00** |" in figures
-    listed = "- All survive.\n- Killed: 5.00 ms, against 1.25 s for `slow`.\n"
-    assert f"\n\n{listed}- Handover: 12.0 ms, against 4.00 ms for fast & co.\n\n" in readme
+    listed = "- All survive.\n- A kill costs 5.00 ms, and 1.25 s with `slow`.\n"
+    assert f"\n\n{listed}- It takes 12.0 ms; fast & co takes 4.00 ms.\n\n" in readme
     assert "|" not in page.BLOCK.search(readme)[0]
     drawn = ElementTree.fromstring(picture)
     assert f"![{drawn.findtext('{*}title')}](failover.svg)" in figures
@@ -100,6 +102,27 @@ def test_a_rerun_and_a_quick_run_are_named(root, found):
     assert "in 2 runs" in readme
     assert "quick run" in figures
     assert "quick run" in readme
+
+
+def test_the_cost_is_that_of_the_production_page():
+    programs = footprint.programs()
+    shown = programs[footprint.OURS].replace(" links: 'off',", "")
+    assert f"```js\n{shown}```" in (ROOT / footprint.PAGE).read_text()
+    assert all(("takeover" in name) == ("takeover" in it) for name, it in programs.items())
+
+
+CONTENDER = """import json, os, sys
+for turn, line in enumerate(sys.stdin):
+    print(json.dumps([[os.getpid(), sys.argv[1], turn, *json.loads(line)]]), flush=True)
+"""
+
+
+def test_each_contender_has_one_process_and_its_warm_up_does_not_count():
+    samples = turns.in_turns([sys.executable, "-c", CONTENDER], ["task"], turns=2, warm_up=1)
+    pids = {side: samples[side][0][0] for side in turns.SIDES}
+    assert pids["ours"] != pids["theirs"]
+    for side, pid in pids.items():
+        assert samples[side] == [[pid, side, 1, "task"], [pid, side, 2, "task"]]
 
 
 def test_a_leader_that_never_came_counts_as_a_loss(root, found):

@@ -1,5 +1,6 @@
 'use strict';
 // redis-semaphore's mutex at Interrex's default timeout and heartbeat. Waiters retry every 10 ms, which is its default.
+// With TIMING=own it has its own default lease of 10 s, refreshed after 8 s. RETRY_MS sets another interval for waiters.
 // It reports each acquisition at once, in the lines of bench/harness/member.py, and releases at SIGTERM.
 //
 //     node member.js URL KEY
@@ -11,12 +12,13 @@ const { Mutex } = load('redis-semaphore');
 
 const [url, key] = process.argv.slice(2);
 const redis = new Redis(url);
+const timing = process.env.TIMING === 'own' ? {} : { lockTimeout: 1500, refreshInterval: 300 };
 let release = async () => {};
 
 async function compete() {
   const mutex = new Mutex(redis, key, {
-    lockTimeout: 1500,
-    refreshInterval: 300,
+    ...timing,
+    retryInterval: Number(process.env.RETRY_MS ?? 10),
     acquireTimeout: Infinity,
     onLockLost() {
       console.log(`@defeated ${process.hrtime.bigint()} 0 lost`);

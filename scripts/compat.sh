@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Checks a built checkout against the releases; tests/compat/README.md describes the checks.
-#   compat.sh [PYTEST OPTION]...       old examples, API listings and stored fixtures
+#   compat.sh [PYTEST OPTION]...       old examples, API listings, stored fixtures, and the effects of options on 0.7
 #   compat.sh all [PYTEST OPTION]...   also builds the releases and runs them beside this checkout
 #   compat.sh renew CHECKOUT           writes the listings and fixtures of a release from its built checkout
-#   compat.sh own SUITE [-k REGEX]     runs the latest release's own node, nest or python tests on this checkout
+#   compat.sh own SUITE [-k REGEX]     runs the latest release's own node, nest, python or cli tests on this checkout
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck source=/dev/null
@@ -28,6 +28,7 @@ all)
     shift
     "$root/scripts/kube-apiserver.sh"
     python -m compat.releases
+    python -m compat.previous
     check "$@"
     ;;
 *) check --ignore-glob 'tests/compat/test_mixed*.py' -m 'not long' "$@" ;;

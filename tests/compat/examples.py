@@ -29,16 +29,16 @@ def versions(examples):
     return list(found.values())
 
 
-def compile_demos(directory):
+def compile_demos(directory, releases=RELEASES):
     """Type-checks all in one run, since most of tsc's time goes into reading Nest's types."""
     for program in PROGRAMS.glob("*.ts"):
         shutil.copy(program, directory)
     project = {
         "extends": f"./{RELEASES[-1]}/examples/bull-producer/tsconfig.json",
         "compilerOptions": {"rootDir": ".", "outDir": "."},
-        "include": ["*.ts", *(f"*/examples/{name}/src" for name in NEST)],
+        "include": ["*.ts", *(f"{one}/examples/{name}/src" for one in releases for name in NEST)],
         "exclude": [],
     }
     (directory / "tsconfig.json").write_text(json.dumps(project))
     run("tsc", "-p", directory)
-    return {release: directory / release / "examples/bull-producer" for release in RELEASES}
+    return {release: directory / release / "examples/bull-producer" for release in releases}

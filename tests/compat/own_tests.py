@@ -1,14 +1,18 @@
 """Runs the latest release's own tests on a copy of this build: own_tests.py SUITE [-k REGEX].
 
 The tests, their runner, the manual and the examples are the release's. Private modules that
-have moved get aliases, so that the files which import them still run.
+have moved get aliases, so that the files which import them still run. It succeeds if exactly the
+tests that own_failures.toml names have failed.
 """
 
 import os
 import shutil
+import signal
+import subprocess
 import sys
 from pathlib import PurePath
 
+from .own_failures import expected_failures, judge
 from .releases import COMMITS, RELEASES, ROOT, extract, run
 
 RELEASE = RELEASES[-1]
@@ -19,6 +23,24 @@ PRODUCT = [
     *(f"build/{name}" for name in ("Release", "interrex", "libinterrex.a")),
 ]
 ALIAS = "import importlib, sys\nsys.modules[__name__] = importlib.import_module({!r})\n"
+# Without these, tests would fail before their assertions, and so could hide a break.
+ADAPTATIONS = {
+    # The cases share one time limit, so one that waits in vain would cancel all later ones.
+    "tests/node/feed/redis-stream.test.js": {
+        "'at a start'}`,": "'at a start'}`, { timeout: 20_000 },"
+    },
+    # It lists the loader's private modules, which are two more now.
+    "tests/node/package/27-bundled.test.js": {
+        "const modules = {": """const modules = {
+  './error-report.js': (module, require) => { ${source('common/error-report.js')} },
+  './thrown.js': (module, require) => { ${source('common/thrown.js')} },"""
+    },
+    # It patches a private function that has moved, and mocks a private state that has grown.
+    "tests/python/feed/test_redis_stream.py": {
+        "import redis_stream as module": "import stream_follower as module",
+        'Mock(origin="")': 'Mock(origin="", counted="")',
+    },
+}
 
 
 def moved_modules(pattern):
@@ -47,6 +69,15 @@ def add_aliases(tree):
             (tree / old).write_text(f"module.exports = require('{tree / new}');\n")
 
 
+def adapt(tree):
+    for name, replacements in ADAPTATIONS.items():
+        text = (tree / name).read_text()
+        for old, new in replacements.items():
+            assert old in text, f"{name} of {RELEASE} lacks {old!r}: renew ADAPTATIONS"
+            text = text.replace(old, new)
+        (tree / name).write_text(text)
+
+
 def lay_out(tree):
     shutil.rmtree(tree, ignore_errors=True)
     extract(RELEASE, tree)
@@ -65,16 +96,37 @@ def lay_out(tree):
         f'#!/bin/sh\nexec "{ROOT}/scripts/bootstrap.sh" "$@"\n'
     )
     add_aliases(tree)
+    adapt(tree)
+
+
+def add_portable_command(tree):
+    """The release's build files do not fit this checkout's sources."""
+    run(ROOT / "scripts/build.sh", "interrex-portable")
+    (tree / "build/tests").mkdir()
+    shutil.copy(ROOT / "build/tests/interrex-portable", tree / "build/tests")
+    (tree / "scripts/build.sh").write_text("#!/bin/sh\n")
 
 
 def main(suite="", *options):
-    if suite not in ("node", "nest", "python"):
-        sys.exit("usage: compat.sh own node|nest|python [-k REGEX]")
+    if suite not in ("node", "nest", "python", "cli"):
+        sys.exit("usage: compat.sh own node|nest|python|cli [-k REGEX]")
     tree = ROOT / "build/own-tests" / suite
     lay_out(tree)
+    if suite == "cli":
+        add_portable_command(tree)
     print(f"compat: the {suite} tests of {RELEASE}, in {tree}", flush=True)
     os.environ["PYTHONPATH"] = str(tree / "bindings/python")
-    os.execv(tree / "scripts/test.sh", ["test.sh", suite, *options])
+    command, output = [tree / "scripts/test.sh", suite, *options], ""
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as runner:
+        # Only the runner can end its jobs, which are in process groups of their own.
+        signal.signal(signal.SIGTERM, lambda *_: runner.terminate())
+        for line in runner.stdout:
+            print(line, end="", flush=True)
+            output += line
+    explained, problems = judge(output, tree / "build/test-logs", expected_failures())
+    print(*explained, *problems, sep="\n")
+    print(f"compat: {len(explained)} expected failures, {len(problems)} problems")
+    sys.exit(1 if problems else 0)
 
 
 if __name__ == "__main__":

@@ -1,11 +1,14 @@
 """Outbox tables and the positions of Redis Streams, which exist since 706680d."""
 
+import pytest
+
 from .processes import until
-from .releases import RELEASES, WITH_SOURCES
+from .releases import RELEASES, WITH_GUARDS, WITH_SOURCES
 from .stores import Postgres, Redis
 from .workers import Worker
 
 SINCE_SOURCES = RELEASES[RELEASES.index(WITH_SOURCES) :]
+SINCE_GUARDS = RELEASES[RELEASES.index(WITH_GUARDS) :]
 
 
 class Service(Worker):
@@ -48,6 +51,12 @@ class Sources:
         jobs = [[feed, n] for feed in ("outbox", "stream") for n in range(self.count)]
         until(lambda: len(reader.call("queued")) >= len(jobs), lambda: reader.call("feeds"))
         assert sorted(reader.call("queued")) == jobs
+
+    def expect_guards(self):
+        """A migration tool cannot drop the feed's columns."""
+        for column in ("feed_number", "feed_batch", "feed_previous"):
+            with pytest.raises(AssertionError, match="interrex_needs_this_column"):
+                self.postgres.server.say(f"ALTER TABLE outbox DROP {column}")
 
     def dump(self):
         """The stream holds nothing of ours, so `load` adds its entries again."""

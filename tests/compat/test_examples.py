@@ -10,7 +10,7 @@ from private_servers import free_port
 from . import listings
 from .examples import NEST, compile_demos, lay_out, versions
 from .processes import LIMIT, Program, until
-from .releases import ROOT, compile_c, environment, run
+from .releases import RELEASES, ROOT, WITH_SOURCES, compile_c, environment, run
 from .stores import Redis
 
 # Each example, and something that it prints when it works.
@@ -49,6 +49,14 @@ def command(old, release, example):
     return [sys.executable, "-W", "error", file] if file.suffix == ".py" else ["node", file]
 
 
+def only_latest_in_ci(cases):
+    latest = {example: release for release, example in cases}
+    return [
+        pytest.param(release, example, marks=() if release == latest[example] else pytest.mark.long)
+        for release, example in cases
+    ]
+
+
 def test_every_example_is_covered(old):
     files = old.glob("???????/examples/*/*")
     programs = (f for f in files if f.parent.name not in NEST and f.suffix != ".md")
@@ -80,7 +88,7 @@ def test_an_example_with_its_own_network(old, release, example, stack, tmp_path)
     assert [voter.stop() for voter in voters] == [0, 0]
 
 
-@pytest.mark.parametrize(("release", "example"), versions(TENANTS))
+@pytest.mark.parametrize(("release", "example"), only_latest_in_ci(versions(TENANTS)))
 def test_a_group_turns_an_event_into_a_job(old, release, example, stack, tmp_path):
     store = Redis(stack, tmp_path)
     store.client.sadd("tenants", "acme")
@@ -106,7 +114,8 @@ def test_a_manifest_uses_only_listed_flags_and_routes(old, release, example):
 
 def test_the_nest_demos_turn_an_event_into_a_job(stack, tmp_path):
     """All are compiled. test_mixed.py runs every one to its end."""
-    first, *_, latest = compile_demos(lay_out(tmp_path)).values()
+    distinct = [one for one in RELEASES if one != WITH_SOURCES]  # the next has the same sources
+    first, *_, latest = compile_demos(lay_out(tmp_path), distinct).values()
     for demo in (first, latest):
         store, report = Redis(stack, demo / "redis"), demo / "report"
         report.touch()

@@ -4,7 +4,7 @@ import pytest
 
 from .processes import until
 from .releases import BUILDS, ROOT
-from .sources import SINCE_SOURCES, Sources
+from .sources import SINCE_GUARDS, SINCE_SOURCES, Sources
 from .stores import Redis
 
 pytestmark = pytest.mark.parametrize("release", SINCE_SOURCES)
@@ -23,6 +23,8 @@ def test_each_event_gives_one_job(sources, release, migrating, ending):
     sources.expect_each_once(owner)
     for tree, label in ((ROOT, "upgraded"), (BUILDS / release, "rolled back")):
         standby = sources.reader(tree, label, migrates=label in migrating)
+        if release in SINCE_GUARDS:
+            sources.expect_guards()
         sources.add()
         sources.expect_each_once(owner)
         if ending == "stop":

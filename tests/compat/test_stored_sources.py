@@ -15,5 +15,6 @@ def test_feeds_continue_before_and_after_the_migration_is_run_again(release, sta
     new = sources.reader(ROOT, "new", migrates=False)
     sources.expect_each_once(new)
     sources.postgres.server.say(new.call("schema"))
+    sources.expect_guards()
     sources.add()
     sources.expect_each_once(new)

@@ -21,6 +21,8 @@ function crash(value) {
 }
 
 let queue, feeds, contending;
+const periodic = new Map();
+const ticks = [];
 const actions = {
   schema: () => outboxSchema('outbox'),
   feed(port, connectionString) {
@@ -55,7 +57,15 @@ const actions = {
     return seen;
   },
   tick: (tick, next) => election.runOnce('export', tick, () => true, { next }),
-  lock: async (key, wait) => (await election.withLock(key, ({ term }) => term, { wait })).value,
+  fail: (job, tick) => assert.rejects(election.runOnce(job, tick, () => assert.fail('no disk'))),
+  add(job, period, options) {
+    const run = ({ tick }) => ticks.push(tick);
+    periodic.set(job, election.every(job, period, run, options));
+  },
+  remove: (job) => periodic.get(job).stop(),
+  ticks: () => ticks,
+  lock: async (key, wait, options) =>
+    (await election.withLock(key, ({ term }) => term, { wait, ...options })).value,
   /** The process dies before the lock's first renewal, which would start its election. */
   crashWithLock: (key) => election.withLock(key, ({ term }) => crash(term), { wait: 60_000 }),
   /** Starts to take a lock repeatedly. Each holder writes its term to the file as it enters and as it leaves. */

@@ -1,0 +1,152 @@
+"""A stream's position and checkpoints between versions and languages, for `compat.sh all`."""
+
+import contextlib
+import json
+import sys
+
+import pytest
+
+from .processes import LIMIT, PROGRAMS, Member, start, until
+from .releases import BUILDS, ROOT, WITH_GUARDS, WITH_SOURCES, environment
+from .stores import Redis
+
+BASE = 1700000000000
+COMMANDS = {"node": ["node", PROGRAMS / "stream.js"]}
+COMMANDS["python"] = [sys.executable, PROGRAMS / "stream.py"]
+TREES = {"0.6": BUILDS / WITH_SOURCES, "0.7": BUILDS / WITH_GUARDS, "new": ROOT}
+EARLIER = [("0.6", "node"), ("0.7", "node"), ("0.7", "python")]
+
+
+class Reader(Member):
+    def __init__(self, store, tree, language):
+        command = [*COMMANDS[language], tree, store.url]
+        self.label, self.process = language, start(store.stack, command, env=environment(tree))
+
+
+class Stream:
+    """The entry "b4" has the id 4, and was written to the primary b. Its job has that name."""
+
+    def __init__(self, store):
+        self.store, self.client, self.expected = store, store.client, []
+        self.base = BASE
+
+    def add(self, *names):
+        for name in names:
+            self.client.xadd("events", {"name": name}, id=f"{self.base + int(name[1:])}-0")
+        self.expected += names
+
+    def save(self, copy):
+        assert self.client.copy("events", copy)
+
+    def fail_over(self, copy):
+        assert self.client.copy(copy, "events", replace=True)
+
+    def origin(self):
+        report = self.client.hget("interrex:{shop.feed.stream}", "value")
+        return json.loads(report or "{}").get("origin")
+
+    def jobs(self):
+        ids = self.client.lrange("bull:mail:wait", 0, -1)
+        return [self.client.hget(f"bull:mail:{it}", "name") for it in reversed(ids)]
+
+    @contextlib.contextmanager
+    def reader(self, version, language):
+        reader = Reader(self.store, TREES[version], language)
+        yield reader
+        reader.process.stdin.close()
+        assert reader.process.wait(LIMIT) == 0
+
+    def deliver(self, version, language, *names):
+        """Each entry so far gets one job, in order. Returns the position."""
+        self.add(*names)
+        with self.reader(version, language) as reader:
+            until(
+                lambda: self.expected[-1] in self.jobs() or reader.state()["isStopped"],
+                reader.state,
+            )
+            state = reader.state()
+        assert self.jobs() == self.expected, state
+        return state["position"]
+
+
+@pytest.fixture
+def stream(stack, tmp_path):
+    return Stream(Redis(stack, tmp_path))
+
+
+@pytest.mark.parametrize(("old", "language"), EARLIER)
+def test_an_old_position_gets_checkpoints_at_each_upgrade(stream, old, language):
+    stream.add("a1", "a2")
+    stream.save("first")
+    stream.deliver(old, language, "a3")
+    stream.deliver("new", language, "a4")
+    stream.fail_over("first")
+    stream.deliver("new", language, "b3")
+    stream.deliver(old, language, "b4")
+    stream.save("second")
+    stream.deliver(old, language, "b5")
+    stream.deliver("new", language, "b6")
+    # The checkpoints from before the rollback lack b4, and would repeat it.
+    stream.fail_over("second")
+    assert stream.deliver("new", language, "c5", "c7") == f"{BASE + 7}-0/6"
+
+
+@pytest.mark.parametrize(("old", "language"), EARLIER)
+def test_a_rollback_continues_from_a_count_with_a_leading_zero(stream, old, language):
+    stream.add("a1")
+    stream.save("copy")
+    assert stream.deliver("new", language, "a2") == f"{BASE + 2}-0/2"
+    stream.fail_over("copy")
+    assert stream.deliver("new", language, "b2") == f"{BASE + 2}-0/02"
+    assert stream.deliver(old, language, "b3") == f"{BASE + 3}-0/3"
+
+
+@pytest.mark.parametrize("step", [1, -1], ids=["upgrade", "rollback"])
+@pytest.mark.parametrize("language", COMMANDS)
+def test_a_failover_that_has_had_no_new_entry_outlasts_a_deploy(stream, language, step):
+    first, second = ["0.7", "new"][::step]
+    stream.add("a1", "a2")
+    stream.save("copy")
+    stream.deliver(first, language, "a3")
+    stream.fail_over("copy")
+    with stream.reader(first, language) as reader:
+        reader.until(lambda state: "has gone back" in (state.get("error") or ""))
+    assert stream.deliver(second, language, "b4") == f"{BASE + 4}-0/3"
+
+
+@pytest.mark.parametrize("step", [1, -1], ids=["upgrade", "rollback"])
+@pytest.mark.parametrize("language", COMMANDS)
+def test_the_origin_tells_a_stream_that_was_replaced_during_a_deploy(stream, language, step):
+    first, second = ["0.7", "new"][::step]
+    stream.base = 0  # only ids that are not times get reused
+    stream.add("a1", "a2")
+    stream.save("original")
+    with stream.reader(first, language):
+        until(lambda: stream.jobs() == stream.expected and stream.origin())
+    # The counts and the entry at the position agree, so nothing else shows the replacement.
+    stream.client.delete("events")
+    for number, name in enumerate(["b1", "a2", "b3"], 1):
+        stream.client.xadd("events", {"name": name}, id=f"{number}-0")
+    with stream.reader(second, language) as reader:
+        state = reader.until(lambda state: state["isStopped"] or "b3" in stream.jobs())
+        assert stream.jobs() == ["a1", "a2"]
+        assert "replaced" in state["error"]
+        stream.fail_over("original")
+        stream.add("a3")
+        until(lambda: stream.jobs() == stream.expected, reader.state)
+
+
+@pytest.mark.parametrize("step", [1, -1], ids=["node first", "python first"])
+def test_checkpoints_pass_between_the_languages(stream, step):
+    one, other = [*COMMANDS][::step]
+    stream.add("a1")
+    stream.save("b")
+    stream.deliver("new", one, "a2", "a4")
+    stream.save("a")
+    stream.fail_over("b")
+    stream.deliver("new", other, "b3", "b4")
+    stream.save("later b")
+    stream.fail_over("a")
+    stream.deliver("new", one, "a5")
+    stream.fail_over("later b")
+    assert stream.deliver("new", other, "b5") == f"{BASE + 5}-0/04"

@@ -1,7 +1,7 @@
 # `make build` and `make test` on a bare Debian 12 (root, with git and make) bring in all they need.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: build demo demo-mqtt docs test test-more test-all test-suite test-kubernetes test-portable test-windows bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
+.PHONY: add build demo demo-mqtt docs test test-more test-all test-suite test-kubernetes test-portable test-windows coverage bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
 
 # What is asked for by name runs in full.
 test-all test-portable sanitize servers fuzz model mutants: export INTERREX_TESTS = all
@@ -33,10 +33,10 @@ test: build ## linters and the quick tests of every language; FEATURE=locks runs
 
 TOOLS = valgrind spin clang-14 libclang-rt-14-dev clang-tidy-14 shellcheck abigail-tools libfaketime
 
-test-more: build ## the rest of CI: long tests, the manual, compatibility, and a share of packaging
+test-more: build ## the rest of CI: long tests, the manual, compatibility, and a share of the sanitizers, packaging and a realistic application
 	@scripts/bootstrap.sh $(TOOLS)
-	@scripts/test.sh long
-	@scripts/test.sh compat package new
+	@scripts/test.sh long asan_build
+	@scripts/test.sh compat package new sanitize packed application
 
 test-all: bootstrap ## every suite in full, except those that have passed on this code; ROWS names some
 	@scripts/with-env.sh scripts/test_all.py $(ROWS)
@@ -59,8 +59,16 @@ test-windows: build ## the Windows packages under Wine, on real servers; needs m
 	@scripts/test.sh windows
 	@scripts/with-env.sh tests/windows/run
 
+coverage: build ## which lines of the bindings and the Nest module the tests reach, in build/coverage
+	@scripts/coverage/run.sh
+
 bench: build ## failover times and costs beside the rivals, written into docs/reference/figures.md and the README
 	@bench/run
+
+add: export INTERREX_PROJECT = $(value PROJECT)
+add: ## build, vendor and install the packages that a project needs: make add PROJECT=../shop
+	@command -v python3 >/dev/null || { echo 'add: python3 is missing. Install Python 3.9 or newer.' >&2; exit 1; }
+	@python3 packaging/add.py "$$INTERREX_PROJECT"
 
 packages: ## the npm, Nest and Python packages for this machine, in dist/; TARGETS=all makes a release
 	@packaging/run $(TARGETS)
@@ -97,7 +105,7 @@ model: ## the models of the protocols, every state within their bounds
 mutants: bootstrap ## leave each rule of the protocol out, and show what notices
 	@scripts/mutants.sh
 
-lock: bootstrap ## renew package-lock.json, requirements-dev.txt and the site's locks
+lock: bootstrap ## renew package-lock.json, requirements-dev.txt and the locks of the site and of coverage
 	@scripts/lock.sh
 
 clean: ## remove what was built; fetched tools and packages stay

@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
 # Brings in whatever building and testing need and the machine lacks; a second run finds nothing to
 # do and costs well under a second. Arguments: --demo or --packages, for no more than `make demo` or
-# `make packages` uses, and further Debian packages for this run. Only --packages runs on macOS, in its bash 3.2.
+# `make packages` uses, and further Debian packages for this run. After --packages, --nest adds what compiles
+# the Nest module. Only these two run on macOS, in its bash 3.2.
 # Everything but the Debian packages stays in ignored folders of this checkout.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/env.sh"
 cd "$root"
 
 purpose=tests
-case ${1:-} in --demo | --packages) purpose=${1#--} && shift ;; esac
-if [ "$purpose" != packages ] && [ "$(uname -s)" != Linux ]; then
+case ${1:-} in --demo | --packages | --nest) purpose=${1#--} && shift ;; esac
+if [ "$purpose" != packages ] && [ "$purpose" != nest ] && [ "$(uname -s)" != Linux ]; then
     echo "bootstrap: the demo, the tests and 'make build' need Linux. On $(uname -s), run 'make packages' and install what it builds" >&2
     exit 1
 fi
@@ -24,9 +25,12 @@ if command -v flock >/dev/null; then flock 9; fi
 debian=(gcc g++ make cmake ninja-build ccache python3-dev redis-server)
 tools=(gcc g++ cmake ninja python3 redis-server)
 if [ "$purpose" = packages ]; then # any compiler and Python will do, wherever they come from
-    debian=(make "$@") tools=(cc c++ python3)
+    debian=(make "$@") tools=(cc python3)
     command -v cc >/dev/null || debian+=(gcc libc6-dev)
-    command -v c++ >/dev/null || debian+=(g++)
+    if packs node; then
+        tools+=(c++)
+        command -v c++ >/dev/null || debian+=(g++)
+    fi
     command -v python3 >/dev/null || debian+=(python3)
 elif [ "$purpose" = tests ]; then
     debian+=(pkg-config libcmocka-dev postgresql libpq-dev libssl-dev openssl pgbouncer mariadb-server-core
@@ -73,7 +77,7 @@ install_debian() ( # install_debian PACKAGE...
     done
 )
 
-if ! command -v dpkg-query >/dev/null; then
+if [ "$purpose" != nest ] && ! command -v dpkg-query >/dev/null; then
     for tool in "${tools[@]}"; do
         command -v "$tool" >/dev/null || { echo "bootstrap: please install $tool" >&2; exit 1; }
     done
@@ -98,9 +102,14 @@ locked_tool() {
     cp "packaging/$1.lock" .venv/
 }
 
+cmake_will_do() {
+    command -v ninja >/dev/null && cmake --version 2>/dev/null | grep -E 'version (3\.(2[2-9]|[3-9][0-9])|[4-9])' >/dev/null
+}
+
 # Debian and Ubuntu keep pip and Python's headers in packages of their own, which only root could install.
 packaging_tools() {
     local include wheel
+    if ! packs sdist && cmake_will_do && node_will_do && python3 -c 'import pip' 2>/dev/null; then return; fi
     if [ ! -x .venv/bin/pip ] && ! python3 -m venv .venv >/dev/null 2>&1; then
         echo 'bootstrap: pip into .venv'
         python3 -m venv --without-pip .venv
@@ -110,13 +119,12 @@ packaging_tools() {
         .venv/bin/python "$wheel/pip" install --quiet --no-index "$wheel"
     fi
     include=$(.venv/bin/python -c 'import sysconfig; print(sysconfig.get_path("include"))')
-    if [ ! -e "$include/Python.h" ] && [ ! -e ".toolchain/python-headers$include/Python.h" ] && command -v apt-get >/dev/null; then
+    if packs wheel && [ ! -e "$include/Python.h" ] && [ ! -e ".toolchain/python-headers$include/Python.h" ] && command -v apt-get >/dev/null; then
         echo "bootstrap: Python's headers into .toolchain"
         scripts/unpack-debian.sh .toolchain/python-headers "lib${include##*/}-dev" || true # only the wheel needs them
     fi
-    locked_tool setuptools
-    command -v ninja >/dev/null && cmake --version 2>/dev/null | grep -E 'version (3\.(2[2-9]|[3-9][0-9])|[4-9])' >/dev/null ||
-        locked_tool cmake
+    ! packs sdist || locked_tool setuptools
+    ! packs node || cmake_will_do || locked_tool cmake
 }
 
 # ---- Node: the machine's if it will do, else one of our own ----------------------------------------
@@ -168,12 +176,12 @@ npm_packages() {
     local stamp=node_modules/.stamp want
     want=$(cat package-lock.json package.json nestjs-module/package.json | cksum)
     [ "$(cat "$stamp" 2>/dev/null)" = "$want" ] && return
-    if [ "$purpose" = packages ]; then
+    if [ "$purpose" = nest ]; then
         want="$want packages"
         [ "$(cat "$stamp" 2>/dev/null)" = "$want" ] && return
     fi
     echo "bootstrap: npm packages into node_modules"
-    if [ "$purpose" = packages ]; then
+    if [ "$purpose" = nest ]; then
         npm ci --ignore-scripts --prefer-offline --loglevel=error --include=dev --workspace packaging/nest-build
         ln -sfn .. node_modules/interrex # as a dependency, this link would bring the root's test tools along
     else
@@ -184,15 +192,15 @@ npm_packages() {
 
 # ---- all of it, side by side: each installer keeps one core busy at most -----------------------------
 
-if [ "$purpose" = packages ]; then
+if [ "$purpose" = nest ]; then
+    npm_packages
+    exit
+elif [ "$purpose" = packages ]; then
     install_debian "${debian[@]}"
     packaging_tools
+    packs node || exec scripts/third-party.sh --without-node
     node_will_do || own_node
-    npm_packages &
-    trap wait EXIT
-    scripts/third-party.sh
-    wait $!
-    exit
+    exec scripts/third-party.sh
 fi
 
 # The other installers need Python. Who is not root gets one command for all that is missing.

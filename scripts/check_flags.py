@@ -88,7 +88,6 @@ def of_python() -> Commands:
         recorder.write_text(RECORDER)
         recorder.chmod(0o755)
         command = [sys.executable, "setup.py", "--quiet"]
-        command += ["build_clib", "--force", f"--build-clib={work}/lib", f"--build-temp={work}/1"]
         command += ["build_ext", "--force", f"--build-lib={work}/ext", f"--build-temp={work}/2"]
         subprocess.run(command, cwd=ROOT, env={**os.environ, "CC": str(recorder)}, check=True)
         lines = pathlib.Path(f"{recorder}.log").read_text().splitlines()

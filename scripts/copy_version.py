@@ -21,10 +21,8 @@ COPIES = {
     "package.json": [NPM_PACKAGE],
     "nestjs-module/package.json": [NPM_PACKAGE, NEST_PEER],
     "package-lock.json": [NPM_PACKAGE, NEST_PEER],
-    "README.md": [ARCHIVE],
     "docs/languages/celery.md": [ARCHIVE],
     "docs/start/install.md": [ARCHIVE],
-    "docs/start/quick-start.md": [ARCHIVE],
 }
 
 

@@ -16,3 +16,6 @@ share() { if [ "${INTERREX_TESTS:-}" = all ]; then echo "$2"; else echo "$1"; fi
 
 # cores: how many jobs to run at once. macOS has no nproc.
 cores() { nproc 2>/dev/null || getconf _NPROCESSORS_ONLN; }
+
+# packs KIND: whether packaging/run builds this kind of package. packaging/add.py asks only for those that a project needs.
+packs() { [[ " ${INTERREX_PACKAGES:-node nest wheel sdist} " = *" $1 "* ]]; }

@@ -39,11 +39,18 @@ moves=(-z --name-status --find-renames --diff-filter=R)
 while read -r -d '' _ && IFS= read -r -d '' from && IFS= read -r -d '' file; do
     old[$file]=${old[$from]:-}
 done < <(git log --reverse --format= "${moves[@]}" "$base..HEAD" && git diff "${moves[@]}" HEAD --)
+# C takes minutes. The latest release has passed, so a run that is not full leaves out the C files that still equal it.
+released=$(share a417aafe46dbd91c3cdb58608cf556690d4c55a6 '')
+declare -A passed=()
+if git cat-file -e "$released^{commit}" 2>/dev/null && git diff --quiet "$released" -- .clang-tidy; then
+    while IFS= read -r -d '' file; do passed[$file]=1; done < <(git ls-tree -rz --name-only "$released")
+    while IFS= read -r -d '' file; do passed[$file]=; done < <(git diff -z --name-only --no-renames "$released" --)
+fi
 compiled=() shell=() javascript=() python=()
 while IFS= read -r -d '' file; do
     [[ -f $file && ! -L $file && -z ${old[$file]:-} ]] || continue
     case $(language "$file") in
-    c | c++) compiled+=("$file") ;;
+    c | c++) [ -n "${passed[$file]:-}" ] || compiled+=("$file") ;;
     shell) shell+=("$file") ;;
     javascript) is_test "$file" || javascript+=("$file") ;;
     python) is_test "$file" || python+=("$file") ;;

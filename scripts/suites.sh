@@ -37,7 +37,7 @@ selection_long() {
 declare -A other_tests_of=(
     [backends]='medium/|chaos/|sim/(several|changes|heritage)|cli/test_(doctor|etcd|hosted|busy)'
     [calls]='(runtime|sim|fuzz)/calls|runtime/owners$|cli/test_ask'
-    [election]='engine/|runtime/(?!calls|job|locks|once|owners$|partitions)|sim/(drains|preferences|scenarios|seeds)|cli/test_(look|run|transfer)'
+    [election]='engine/|runtime/(?!calls|job|locks|once|owners$|partitions)|sim/(drains|preferences|scenarios|seeds)|cli/test_(look|run|sidecar|transfer)'
     [feed]='cli/test_feeds'
     [jobs]='runtime/(job|once)|sim/ticks|fuzz/tick|medium/host_jobs|cli/test_(cron|job|steering|tick)|docs/test_production'
     [locks]='runtime/locks|sim/ticks|cli/test_lock'
@@ -153,7 +153,7 @@ suite_cli() {
 
 # Loading Nest takes longer than most test files, so a folder shares one process. These files are slow, or
 # depend on what their process has loaded.
-nest_apart='^(compat/|package/|testing/|.*instrumented|election/contexts|jobs/(beside-plain|job-owners|new-option|schedule$))'
+nest_apart='^(compat/|package/|testing/|.*instrumented|election/contexts|jobs/(beside-plain|effects|job-owners|new-option|schedule$))'
 
 suite_nest() {
     local file name files
@@ -218,7 +218,7 @@ suite_packed() {
 
 suite_package() {
     local file left_out
-    left_out=$(share '|bundler|clean_clone|cmake_alone|deploy|flags|links|lint_new|nest_git|next|npm_git|npm_git_manual|pip_git|python_wheel|readme|recipe|registry|release|workspace' '')
+    left_out=$(share '|add|bundler|clean_clone|cmake_alone|deploy|flags|links|lint_new|nest_git|next|npm_git|npm_git_manual|pip_git|python_wheel|readme|recipe|registry|release|stock_mac|workspace' '')
     for file in tests/package/*.sh; do
         [[ $file =~ /(lib|published$left_out).sh ]] || computes "${file#tests/}" "$file"
     done
@@ -236,11 +236,13 @@ suite_application() {
         [[ $file =~ /(healthy|problems).test.js ]] || busy "${file#tests/}"
         needs "${file#tests/}" application/{install,pack}
     done
+    early application/{install,pack}
+    alone application/deploy.test.js # starved of CPU, its jobs fall behind by more than their grace
+    [ "${INTERREX_TESTS:-}" = all ] || return 0
+
     computes application/install-migrations tests/migrations/install.sh
     computes application/migrations "${offline[@]}" node --test --test-reporter=spec tests/migrations/tools.test.js
     needs application/migrations application/install-migrations
-    early application/{install,pack}
-    alone application/deploy.test.js # starved of CPU, its jobs fall behind by more than their grace
 }
 
 # test_programs BUILD-DIRECTORY LEFT-OUT-REGEX: the targets that c_tests runs.
@@ -250,13 +252,24 @@ test_programs() {
     ninja -C "$1" -t targets all | sed -nE 's,^(example_[a-z0-9_]+): phony$,\1,p'
 }
 
-suite_sanitize() {
-    local fixed=() programs not_asan
-    not_asan=$(share '^(sim/(several|preferences|partitions|changes|ticks)|medium/contract|chaos/)' '^$')
-    echo 'build: C tests with sanitizers'
+not_asan=$(share '^(sim/(several|preferences|partitions|changes|ticks)|medium/contract|chaos/)' '^$')
+
+configure_asan() {
     configure build/asan -DINTERREX_SANITIZE=address,undefined "$(quickly -O1)"
-    mapfile -t programs < <(test_programs build/asan "$not_asan")
-    compile build/asan "${programs[@]}"
+    mapfile -t asan_programs < <(test_programs build/asan "$not_asan")
+}
+
+# Compiling takes longer than the sanitized tests. As a job of an earlier run, it uses the cores that waiting tests leave idle.
+selection_asan_build() {
+    configure_asan
+    computes asan/build nice bash -c '. scripts/cmake.sh && compile build/asan "$@"' compile "${asan_programs[@]}"
+}
+
+suite_sanitize() {
+    local fixed=() programs
+    echo 'build: C tests with sanitizers'
+    configure_asan
+    compile build/asan "${asan_programs[@]}"
     # Newer kernels randomise addresses more widely than the sanitizers' memory maps allow for.
     if setarch -R true 2>/dev/null; then fixed=(setarch -R); fi
     c_tests asan/ build/asan "$not_asan" "$(share INTERREX_SEEDS=10 env)" \
@@ -288,6 +301,7 @@ suite_recipes() {
     install_queues
     computes recipes/feed-trial "${offline[@]}" node --test --test-reporter=spec tests/feed-trial/{stalls,trial}.test.js
     needs recipes/feed-trial node/install-queues
+    node_file tests/planned-failover/recipe.test.js
     computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py
     # In full, each of these can fill two cores, and starved members lose their leases.
     if [ "${INTERREX_TESTS:-}" = all ]; then

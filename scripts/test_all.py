@@ -99,7 +99,11 @@ def main(rows: dict[str, list[str]], words: list[str]) -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("rows", nargs="*", metavar="ROW", help=f"of: {' '.join(rows)}")
     parser.add_argument("--table", action="store_true", help="run nothing")
+    parser.add_argument("--list", action="store_true", help="print the rows' names as JSON")
     given = parser.parse_args(words)
+    if given.list:
+        print(json.dumps(list(rows)))
+        return 0
     if unknown := [row for row in given.rows if row not in rows]:
         parser.error(f"there is no row {unknown[0]}; there are: {' '.join(rows)}")
     KEPT.mkdir(parents=True, exist_ok=True)

@@ -32,8 +32,8 @@ def published(client: Redis, election: str) -> str:
     return client.hget(f"interrex:{{{election}}}", "value") or ""
 
 
-def has_job(job: str) -> Callable[[Redis, re.Match[str]], bool]:
-    return lambda client, _: f'"{job}"' in published(client, "billing.cron")
+def has_job(job: str, election: str = "billing") -> Callable[[Redis, re.Match[str]], bool]:
+    return lambda client, _: f'"{job}"' in published(client, f"{election}.cron")
 
 
 def has_checkpoint(client: Redis, found: re.Match[str]) -> bool:
@@ -75,7 +75,7 @@ IMPORTED = Effect(r"^partition (\w+) imports batch 0(?:$|partition )", has_check
 # By page and language, in the order of the page; or by file.
 EFFECTS: dict[str, list[Effect]] = {
     "README.md js": [LEADS],
-    "README.md python": [LEADS],
+    "README.md python": [Effect(r"^sending invoices for \d+000$", has_job("send", "invoices"))],
     "bindings/python/README.md python": [LEADS, LEADS],
     "docs/guides/sources.md js": [ORDER_HAS_JOB],
     "docs/guides/sources.md python": [ORDER_HAS_JOB],
@@ -104,11 +104,13 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/stores/host.md js": [ONE_LEADS],
     "docs/guides/jobs.md js": [
         CLEANED,
+        Effect(r'"job":"report","msg":"sending"}\n(?!.*"job").*"msg":"finished"}$'),
         Effect(r"^sending invoices$", has_job("invoices")),
         Effect(r"^report for .* attempt 1\nran here$", has_job("report")),
     ],
     "docs/guides/jobs.md python": [
         CLEANED,
+        Effect(r"^\[report\] sending$(?s:.*)^\[-\] finished$"),
         Effect(r"^invoices for \d+\nran here$", has_job("invoices")),
     ],
     "docs/guides/locks.md js": [EXPORTED, MIGRATED],

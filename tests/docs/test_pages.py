@@ -63,7 +63,7 @@ class Program:
             path.write_text(text, "utf-8")
             (directory / "node_modules").mkdir()
             (directory / "node_modules/interrex").symlink_to(ROOT)
-            for other in ("ioredis", "bullmq", "prom-client", "node-cron", "express"):
+            for other in ("ioredis", "bullmq", "prom-client", "node-cron", "express", "pino"):
                 (directory / "node_modules" / other).symlink_to(ROOT / "node_modules" / other)
         else:
             path, text = program, program.read_text("utf-8")

@@ -9,11 +9,13 @@ import os
 import pathlib
 import re
 import subprocess
+import sys
 from collections.abc import Iterator
 
 import pytest
 from conftest import LIMIT, eventually, without_slow_steps
-from pages import ROOT, Block
+from deploy import assert_survives_deploy, with_work
+from pages import ROOT, Block, programs
 from redis import Redis
 from test_pages import PROGRAMS, Program, label, lasts
 
@@ -112,3 +114,13 @@ def test_a_partition_continues_at_its_checkpoint_after_each_move(source, shared_
         eventually(lambda: (partition, last + 1) in batches(staying))
     done = batches(staying) + batches(leaving)
     assert len(done) == len(set(done))
+
+
+def test_the_python_job_of_the_readme_survives_a_deploy(shared_redis, tmp_path):
+    """Unlike the programs above, it keeps its drain limit."""
+    shared_redis.call("FLUSHALL")
+    (block,) = (block for block in programs("python") if block.page == "README.md")
+    work = "import os; time.sleep(int(os.environ['WORK_SECONDS'])); print('sent')"
+    text = with_work(block.text.replace("redis://localhost", shared_redis.url), work)
+    command = [sys.executable, "-u", "-c", text]
+    assert_survives_deploy(command, "invoices", shared_redis.url, tmp_path)

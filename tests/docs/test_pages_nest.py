@@ -15,6 +15,7 @@ import subprocess
 
 import pytest
 from conftest import RedisServer
+from deploy import assert_survives_deploy, with_work
 from pages import ROOT, applications, run_to_its_end
 
 NESTS = ["10", "11", "12"] if os.environ.get("INTERREX_TESTS") == "all" else ["12"]
@@ -189,3 +190,22 @@ def test_an_application_without_its_url_says_so(nest: Nest) -> None:
     )
     assert done.returncode != 0
     assert "url" in done.stdout + done.stderr
+
+
+def test_the_job_of_the_readme_survives_a_deploy(
+    nest: Nest, shared_redis: RedisServer, tmp_path: pathlib.Path
+) -> None:
+    shared_redis.call("FLUSHALL")
+    module = nest.compiled("README.md: A cron job in NestJS") / "billing.module.js"
+    text = module.read_text("utf-8").replace("'redis://localhost'", "process.env.REDIS_URL")
+    sleep = "await new Promise((done) => setTimeout(done, process.env.WORK_SECONDS * 1000));"
+    main = """
+        import('@nestjs/core').then(async ({ NestFactory }) => {
+          const app = await NestFactory.create(BillingModule);
+          app.enableShutdownHooks();
+          await app.listen(0, '127.0.0.1');
+        });"""
+    program = nest.folder / ".test/deployed.js"  # there it finds this Nest
+    program.write_text(with_work(text, f"{sleep} console.log('sent');") + main, "utf-8")
+    command = ["node", "--no-opt", str(program)]
+    assert_survives_deploy(command, "billing", shared_redis.url, tmp_path)

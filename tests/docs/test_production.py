@@ -21,10 +21,13 @@ import pytest
 from bull_worker import process_jobs
 from conftest import LIMIT, eventually
 from pages import PRODUCTION, ROOT, blocks_of
+from pods import sidecar_command
+from private_servers import free_port
 from redis import Redis
 
 from interrex import Election
 
+IS_FULL = os.environ.get("INTERREX_TESTS") == "all"
 BLOCKS = blocks_of(PRODUCTION)
 PROGRAMS = {block.section: block for block in BLOCKS if block.is_program}
 COMMANDS = {
@@ -42,6 +45,7 @@ import { BillingModule } from './billing.module.js';
 NODE_FAULTS = {
     "setTimeout(100,": "setTimeout(attempt < 4 ? 600_000 : 0,",
     "retryDelay: 60_000": "retryDelay: 100",
+    "maxWaiting: 10_000": "maxWaiting: 100",
     "removeOnFail: 10_000": "removeOnFail: 2",
     "timeLimit: 3_600_000": "timeLimit: 12_000",
     "profile:": "links: 'off', profile:",
@@ -52,6 +56,7 @@ FAULTS = {
     "FastAPI": {
         "sleep(0.1)": "sleep(600 if run.attempt < 4 else 0)",
         "retry_delay=60": "retry_delay=0.1",
+        "max_waiting=10_000": "max_waiting=100",
         '"removeOnFail": 10_000': '"removeOnFail": 2',
         "time_limit=3600": "time_limit=12",
         "profile=": 'links="off", profile=',
@@ -362,7 +367,7 @@ def test_waiting_ticks_survive_a_rolling_deploy(section, own_redis, tmp_path):
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("grace", [20, 60])  # only the shorter one gets a note in the ledger
-@pytest.mark.parametrize("end", [stop, kill])
+@pytest.mark.parametrize("end", [stop, kill] if IS_FULL else [kill])
 @pytest.mark.parametrize("section", BACKLOGS)
 def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, own_redis, tmp_path):
     edits = {
@@ -432,3 +437,75 @@ def test_a_task_survives_a_crash_and_a_hang(own_redis, tmp_path):
         site.run_job("billing-beat")
         site.printed(r"\] billed")
         assert site.output().count("] billing\n") == 3
+
+
+@pytest.mark.timeout(300)
+@pytest.mark.parametrize("section", ["NestJS", "FastAPI", "Celery"] if IS_FULL else ["NestJS"])
+def test_the_newest_instance_succeeds_a_leader_that_stops(section, own_redis, tmp_path):
+    name = "billing-beat" if section == "Celery" else "billing"
+    with Deployment(section, own_redis, tmp_path) as site:
+        operator = Election(name, url=site.url, candidate=False, profile="steady")
+        known = {site.enter_context(operator).id}
+
+        def join():
+            instance = site.start()
+            eventually(lambda: {member.id for member in operator.members()} - known, 30 + LIMIT)
+            (joined,) = {member.id for member in operator.members()} - known
+            known.add(joined)
+            return instance, joined
+
+        leader, oldest = join()
+        eventually(lambda: operator.leader)
+        join()
+        _, newest = join()
+        time.sleep(5)  # the other standby sees the newcomer at its next poll, which nothing shows
+        stop(leader)
+        eventually(lambda: (current := operator.leader) and current.id != oldest)
+        assert operator.leader.id == newest
+
+
+def test_beside_the_sidecar_a_killed_run_is_repeated_without_a_lease(own_redis, tmp_path):
+    edits = {
+        "setTimeout(100,": "setTimeout(attempt < 2 ? 600_000 : 0,",
+        "retryDelay: 60_000": "retryDelay: 100",
+        "profile:": "links: process.env.LINKS, timeout: 600_000, profile:",
+        "0 3 * * *": "*/2 * * * * *",
+    }
+    *sidecar, _ = sidecar_command("billing", own_redis.url)  # with another address for its page
+    with Deployment("Node.js", own_redis, tmp_path, edits) as site:
+        site.callback(kill, subprocess.Popen([*sidecar, f"--http={free_port()}"], process_group=0))
+        leader = site.start(LINKS="host")
+        site.order()
+        site.assert_one_job_per_order()
+        tick = site.printed(r"billing (\d+) attempt 1")[1]
+        site.start(LINKS="off")
+        site.await_members(3)
+        kill(leader)
+        site.order()
+        site.printed(f"billed {tick}")
+        site.assert_one_job_per_order()
+
+
+@pytest.mark.timeout(300)
+def test_a_rolling_deploy_removes_the_fast_takeover_of_the_feed(own_redis, tmp_path):
+    edits = {
+        "maxWaiting:": "takeover: process.env.TAKEOVER, maxWaiting:",
+        "profile:": "links: 'off', profile:",
+    }
+    with Deployment("Node.js", own_redis, tmp_path, edits) as site:
+        running = [site.start(TAKEOVER="fast") for _ in range(2)]
+        # The deploy is rolled back halfway, and then completed.
+        for variables, replaced in (({}, 0), ({"TAKEOVER": "fast"}, 1), ({}, 0), ({}, 0)):
+            running.append(site.start(**variables))
+            site.await_members(3)
+            site.order()
+            stop(running.pop(replaced))
+            site.order()
+            site.assert_one_job_per_order()
+        check = 'interrex check --name billing --url "$REDIS_URL" --expect orders'
+        assert site.shell(check).stdout == "no problems\n"
+        assert "MISMATCH" not in site.output()
+        term = site.client.hget("interrex:{billing.feed.orders}", "term")
+        site.client.client_kill_filter(_type="pubsub")  # this would end a fast lease
+        time.sleep(2)
+        assert site.client.hget("interrex:{billing.feed.orders}", "term") == term

@@ -1,5 +1,6 @@
 """`make test-all` repeats only what has not passed on this code."""
 
+import json
 import pathlib
 import re
 import runpy
@@ -85,6 +86,11 @@ def test_nothing_runs_beside_a_job_that_is_marked_alone(test_all):
 def test_rows_can_be_chosen(test_all, capsys):
     assert test_all("two", one="true", two="true") == (0, ["two"])
     assert "| one | not run |" in capsys.readouterr().out
+
+
+def test_the_list_for_the_workflow_names_every_row_and_runs_none(test_all, capsys):
+    assert test_all("--list", one="false", two="false") == (0, [])
+    assert json.loads(capsys.readouterr().out) == ["one", "two"]
 
 
 def test_every_suite_is_a_row():

@@ -7,19 +7,22 @@ const { nameOf } = require('./thrown.js');
 
 const ERRORS_MAX = 100;
 const ITEMS_MAX = 100;
-const DEPTH_MAX = 4;
-/** Where clients attach a request or a connection to their errors. An instance of a class counts as one too. */
+/** As deep as Nest's logger prints. */
+const DEPTH_MAX = 5;
+/** Where clients attach a request or a connection to their errors. */
 const OF_CLIENT =
-  /^_|config|options|^re[qs]$|request|client|connection|socket|agent|command|^auth$/i;
-/** All that is printed of such an object: what a server has answered, and nothing of the request. */
+  /^_|config|options|^re[qs]$|request|client|connection|pool|socket|agent|command|^auth$/i;
+/** All that is printed of such an object, besides the body of a server's answer. */
 const OUTCOME =
-  /^(status(Code|Text)?|code|type|name|message|reason|details?|error\w*|response|data|body|remote(Address|Port))$/;
+  /^(status(Code|Text)?|code|type|name|message|reason|details?|error\w*|response|remote(Address|Port))$/;
+const BODY = /^(data|body)$/;
 const SECRET =
-  /passw|^pass$|passphrase|private.?key|secret|token|authorization|cookie|credential|api.?key|header/i;
-/** A password may hold a '/'. A path with an '@', as in a stack's `file:///app/node_modules/@nestjs`, is no login. */
-const LOGIN = /:\/\/(?:[^\s/:"]*:(?!\d+\/)[^\s"]{0,4096}|[^\s/"]*)@/g;
+  /passw|^pass$|pwd|passphrase|(private|api|access).?key|secret|token|authorization|cookie|credential|header/i;
+/** A password may hold a '/'. A path or query with an '@', as in a stack's `file:///app/node_modules/@nestjs`, is no login. */
+const LOGIN = /:\/\/(?:[^\s/:"?#]*:(?!\d+[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@/g;
+/** In a query or a connection string. A keyword argument in a line of source is left alone. */
 const SECRET_PARAMETER =
-  /((?:[?&][\w-]{0,40}(?:password|secret|token|key|sig|signature)|(?<=\w[ ;])password)=)[^\s&"']+/gi;
+  /((?:[?&][\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)|(?<!\(|, )(?:password|pwd|secret))=)[^\s&"']+/gi;
 
 /** Hides the credentials of each URL. @param {string} text */
 function masked(text) {
@@ -45,34 +48,52 @@ function entriesOf(object) {
   return (tried(() => Object.keys(object)) ?? []).map((key) => [key, tried(() => object[key])]);
 }
 
-/** @param {[string, unknown][]} entries @param {number} depth @param {boolean} [isOfClient] */
-function fieldsText(entries, depth, isOfClient = false) {
-  const texts = entries.slice(0, ITEMS_MAX).map(([key, value]) => {
-    const isSecret = SECRET.test(key) && typeof value !== 'number' && typeof value !== 'boolean';
-    const read = () => valueText(value, depth, isOfClient || OF_CLIENT.test(key));
-    return `${key}: ${isSecret ? '***' : (tried(read) ?? '?')}`;
-  });
-  return texts.join(', ');
+/** @typedef {{ depth: number, isOfClient: boolean, seen: Set<unknown> }} Place */
+
+/** @param {string} key @param {unknown} value @param {Place} place */
+function fieldText(key, value, place) {
+  const isSecret = SECRET.test(key) && typeof value !== 'number' && typeof value !== 'boolean';
+  const isOfClient = place.isOfClient ? !BODY.test(key) : OF_CLIENT.test(key);
+  const read = () => valueText(value, { ...place, isOfClient });
+  return `${key}: ${isSecret ? '***' : (tried(read) ?? '?')}`;
 }
 
-/** @param {any} value @param {number} depth @param {boolean} isOfClient @returns {string} */
-function valueText(value, depth, isOfClient) {
+/** @template T @param {T[]} all @param {(item: T) => string} print */
+function listText(all, print) {
+  return all.slice(0, ITEMS_MAX).map(print).join(', ') + (all.length > ITEMS_MAX ? ', ...' : '');
+}
+
+/** @param {[string, unknown][]} entries @param {Place} place */
+function fieldsText(entries, place) {
+  return listText(entries, ([key, value]) => fieldText(key, value, place));
+}
+
+/** @param {any} value @param {Place} place @returns {string} */
+function valueText(value, { depth, isOfClient, seen }) {
   // Masked first, because inspect() cuts a long string.
   if (typeof value === 'string') return inspect(masked(value), { breakLength: Infinity });
   if (Object(value) !== value) return inspect(value);
   if (types.isDate(value)) return inspect(new Date(value.getTime()));
   if (isError(value)) return `[${headingOf(value)}]`;
+  if (typeof value === 'function') return '[Function]';
   if (depth === DEPTH_MAX || ArrayBuffer.isView(value)) return '[Object]';
-  if (Array.isArray(value)) {
-    const items = value.slice(0, ITEMS_MAX).map((item) => valueText(item, depth + 1, isOfClient));
-    return `[ ${items.join(', ')}${value.length > ITEMS_MAX ? ', ...' : ''} ]`;
-  }
-  const all = entriesOf(value);
-  const isAnswer = 'config' in value || 'headers' in value;
-  const isData = !isOfClient && !isAnswer && (value.constructor?.name ?? 'Object') === 'Object';
-  const shown = all.filter(([key]) => isData || OUTCOME.test(key));
+  if (seen.has(value)) return '(see above)';
+  seen.add(value);
+  const inner = { depth: depth + 1, isOfClient, seen };
+  if (Array.isArray(value) || types.isSet(value))
+    return `[ ${listText([...value], (item) => valueText(item, inner))} ]`;
+  /** @type {[string, unknown][]} */
+  const all = types.isMap(value)
+    ? [...value].map(([key, item]) => [String(key), item])
+    : entriesOf(value);
+  // Clients, pools and sockets emit events.
+  inner.isOfClient ||= 'config' in value || 'headers' in value || typeof value.emit === 'function';
+  if (!inner.isOfClient) return `${kindOf(value)}{ ${fieldsText(all, inner)} }`;
+  // A request has a body too, but no status.
+  const isAnswer = typeof (value.status ?? value.statusCode) === 'number';
+  const shown = all.filter(([key]) => OUTCOME.test(key) || (isAnswer && BODY.test(key)));
   if (shown.length === 0) return '[Object]';
-  return `{ ${fieldsText(shown, depth + 1, !isData)}${shown.length < all.length ? ', ...' : ''} }`;
+  return `{ ${fieldsText(shown, inner)}${shown.length < all.length ? ', ...' : ''} }`;
 }
 
 /** @param {any} error */
@@ -122,7 +143,7 @@ function textOf(error, seen) {
   if (hasStack) for (const key of ['name', 'message', 'stack']) printed.add(key);
   const fields = fieldsText(
     entriesOf(error).filter(([key]) => !printed.has(key)),
-    0,
+    { depth: 0, isOfClient: false, seen: new Set() },
   );
   const lines = hasStack ? [stackOf(error)] : [`${kindOf(error)}{ ${fields} }`];
   if (hasStack && fields) lines.push(`  { ${fields} }`);

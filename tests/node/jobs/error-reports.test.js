@@ -2,6 +2,7 @@
 // What the log and the ledger say about the errors of the application's code.
 
 const assert = require('node:assert/strict');
+const { EventEmitter } = require('node:events');
 const { it } = require('node:test');
 const { Election, Partitions } = require('interrex');
 const { reportOf } = require('interrex/internal');
@@ -85,16 +86,23 @@ it('the stored summary keeps the innermost cause, and no part of a login', async
 });
 
 it("a report has an HTTP client's answer, but not its credentials", () => {
-  const config = { headers: { Authorization: 'hunter2' }, auth: { password: 'hunter2' } };
+  const config = {
+    headers: { Authorization: 'hunter2' },
+    auth: { password: 'hunter2' },
+    data: '{"pin":"hunter2"}',
+  };
+  const data = { message: 'card declined', invalid_params: [{ at: 'cvc' }], token: 'hunter2' };
   const error = Object.assign(new Error('GET https://me:hun/ter2@api/a?api_key=hunter2 failed'), {
     config,
     accessToken: 'hunter2',
-    response: { status: 402, config, data: { message: 'card declined', card: 'hunter2' } },
+    response: { status: 402, config, data },
+    request: { body: { pin: 'hunter2' }, statusCode: null },
   });
   error.stack += '\n    at file:///app/node_modules/@nestjs/core/a.js:1:1';
   const report = reportOf(error);
   assert.doesNotMatch(report, /ter2/);
   assert.match(report, /https:\/\/\*\*\*@api[^]*node_modules\/@nestjs[^]*402.*card declined/);
+  assert.match(report, /invalid_params: \[ { at: 'cvc' } \]/);
 });
 
 it("a report has an error's nested data, but not a client's", () => {
@@ -107,11 +115,47 @@ it("a report has an error's nested data, but not a client's", () => {
     sources: ['host=db password=hunter2', 'https://blobs/a?sig=hunter2'],
     socket: { remotePort: 5432 },
     pool: new Pool(),
+    source: Object.assign(new EventEmitter(), { login: 'hunter2' }),
     command: { name: 'auth', args: ['hunter2'] },
   });
   assert.match(reportOf(error), /meta: { model: 'User', target: \[ 'email' \], password: \*\*\* }/);
   assert.match(reportOf(error), /response: { field: 'name' }.*remotePort: 5432/);
   assert.doesNotMatch(reportOf(error), /hunter2/);
+});
+
+it("a report has the application's own objects, without their secrets", () => {
+  class User {
+    name = 'ada';
+    pwd = 'hunter2';
+    self = this;
+  }
+  class ValidationError {
+    target = new User();
+    constraints = { isEmail: 'email must be an email' };
+  }
+  const fields = {
+    ids: new Set([7]),
+    totals: new Map([
+      ['eur', 3],
+      ['accessKey', 'hunter2'],
+    ]),
+    url: new URL('https://me:hunter2@api/rates'),
+    form: new URLSearchParams({ client_secret: 'hunter2' }),
+  };
+  const report = reportOf(
+    Object.assign(new Error('invalid', { cause: [new ValidationError()] }), fields),
+  );
+  assert.match(report, /ids: \[ 7 \], totals: Map { eur: 3, .*https:\/\/\*\*\*@api\/rates/);
+  assert.match(
+    report,
+    /target: User { name: 'ada', pwd: \*\*\*, self: \(see above\) }.*must be an email/,
+  );
+  assert.doesNotMatch(report, /hunter2/);
+});
+
+it('masking hides credentials, and keeps the host', () => {
+  for (const [text, shown] of require('../../support/masked.json'))
+    assert.equal(reportOf(text), shown);
 });
 
 it('anything that can be thrown has a report', () => {

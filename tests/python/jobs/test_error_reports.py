@@ -1,7 +1,9 @@
 """What the log and the ledger say about the errors of the application's code."""
 
 import asyncio
+import json
 import logging
+import pathlib
 import re
 
 import pytest
@@ -11,6 +13,7 @@ from interrex import Election, NotLeaderError, aio
 
 TWICE = {"attempts": 2, "retry_delay": 0.001}
 LOGIN = "me:hunter2"  # a traceback shows the source line
+MASKED = json.loads((pathlib.Path(__file__).parents[2] / "support/masked.json").read_text())
 
 
 def add_up():
@@ -111,6 +114,13 @@ def test_any_error_is_logged_without_a_login(name, caplog, error, logged):
     assert [record.exc_info[1] for record in caplog.records] == [error]
     assert logged in caplog.text
     assert "hunter2" not in caplog.text
+
+
+@pytest.mark.parametrize(("text", "shown"), MASKED)
+def test_masking_hides_credentials_and_keeps_the_host(name, caplog, text, shown):
+    with Election(name, url="memory:", **LASTING) as election:
+        election.run_once("bill", 1, raising(OSError(text)), **TWICE)
+    assert f"OSError: {shown}\n" in caplog.text
 
 
 @pytest.mark.parametrize(

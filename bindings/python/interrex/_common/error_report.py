@@ -13,11 +13,12 @@ _CAUSES_MAX = 16
 _SUMMARY_BYTES = 190  # the ledger keeps 200, and its masking can lengthen a text
 _HEAD_BYTES_MIN = 60
 _CUT = "...: "
-# A password may hold a '/', but a path with an '@' is no login.
-_LOGIN = re.compile(r'://(?:[^\s/:"]*:(?!\d+/)[^\s"]{0,4096}|[^\s/"]*)@')
+# A password may hold a '/', but a path or query with an '@' is no login.
+_LOGIN = re.compile(r'://(?:[^\s/:"?#]*:(?!\d+[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@')
+# In a query or a connection string. A keyword argument in a line of source is left alone.
 _SECRET_PARAMETER = re.compile(
-    r"""((?:[?&][\w-]{0,40}(?:password|secret|token|key|sig|signature)|(?<=\w[ ;])password)=)"""
-    r"""[^\s&"']+""",
+    r"((?:[?&][\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)"
+    r"""|(?<!\()(?<!, )(?:password|pwd|secret))=)[^\s&"']+""",
     re.IGNORECASE,
 )
 

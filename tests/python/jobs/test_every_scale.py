@@ -3,13 +3,15 @@
 import asyncio
 import gc
 import sys
+import threading
 import weakref
 
 import pytest
-from conftest import LASTING, eventually
+from conftest import LASTING, LIMIT, eventually
 
 from interrex import Election, aio
 from interrex._jobs.once import Once
+from interrex._jobs.period_agenda import Agenda
 from interrex._jobs.period_plan import Plan
 from interrex._jobs.period_timers import Timers
 
@@ -68,6 +70,26 @@ def test_a_removed_job_is_freed_before_its_next_tick(name):
             job.stop()
         del fn, job
         eventually(lambda: (gc.collect(), len(functions))[1] <= 1)
+
+
+def test_a_removal_is_recorded_if_its_replacement_is_removed_unseen(name, monkeypatch):
+    """The scheduler drops the first job while the second exists, and never declares the second."""
+    drop, is_replaced, replacement = Agenda._drop, threading.Event(), []
+
+    def drop_between(agenda, dropped):
+        assert is_replaced.wait(LIMIT)
+        drop(agenda, dropped)
+        replacement.pop().stop()
+
+    monkeypatch.setattr(Agenda, "_drop", drop_between)
+    with Election(name, url="memory:", **LASTING) as election:
+        election.every("stays", YEAR_S, id)
+        job = election.every("digest", YEAR_S, id)
+        eventually(lambda: len(election.jobs()) == 2)
+        job.stop()
+        replacement.append(election.every("digest", YEAR_S, id))
+        is_replaced.set()
+        eventually(lambda: [it.job for it in election.jobs() if it.unscheduled] == ["digest"])
 
 
 def test_the_timers_of_removed_jobs_do_not_pile_up():

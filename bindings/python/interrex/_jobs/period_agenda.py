@@ -50,6 +50,7 @@ class Agenda:
         self._stops = life.stops
         self._is_over = False
         self._timers = Timers()
+        self._scheduled: dict[str, Plan] = {}  # each job's last plan, until its removal is sent
         self._declarations: dict[Plan, Declaration] = {}
         self._answered: collections.deque[Plan] = collections.deque()  # any thread adds
         self._refused: set[Plan] = set()
@@ -90,6 +91,7 @@ class Agenda:
         if plan not in self._timers and not self.is_over():
             since = max(plan.made_at, self._started_at)
             self._timers.add(plan, since)
+            self._scheduled[plan.once.job] = plan
             self._renew(plan, plan.due(since))
 
     def step(self) -> Iterator[Turn]:
@@ -143,10 +145,15 @@ class Agenda:
     def _follow_plans(self) -> None:
         for _ in range(len(self._changed)):
             plan = self._changed.popleft()
-            if self._plans.get(plan.once.job) is plan:
+            job = plan.once.job
+            if self._plans.get(job) is plan:
                 self.declare(plan)
             elif plan in self._timers:
                 self._drop(plan)
+            last = self._scheduled.get(job)
+            if last and last not in self._timers and job not in self._plans:
+                del self._scheduled[job]
+                self._ask(plan, Once(job, mode=Mode.UNSCHEDULE))
 
     def _drop(self, plan: Plan) -> None:
         self._timers.remove(plan)
@@ -155,8 +162,6 @@ class Agenda:
             self._give_up(turn)
         if declaration := self._declarations.pop(plan, None):
             declaration.end()
-        if plan.once.job not in self._plans:
-            self._ask(plan, Once(plan.once.job, mode=Mode.UNSCHEDULE))
 
     def _ask_for_due(self, now: int) -> None:
         for plan in self._timers.take_due(now):

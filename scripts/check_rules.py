@@ -165,7 +165,8 @@ def ledger_rules() -> Iterator[Rule]:
         "Return a verdict, and apply it in core/ticks/changes.",
         where=tuple(f"core/ticks/{it}.c" for it in ("reports/*", "rules/*", "calls/*", "ticks")),
         forbidden=rf"(?<!const )\birx__tick_record \*|->record\b[\w.\[\]]*{assigns}"
-        r"|\birx__(page_stage|record_stage|steps_add|history_\w+|gaps_(?!before)\w+)\(",
+        r"|(\+\+|--|\b(free|memset|memcpy)\(&?)[\w>.-]*->record\b"
+        r"|\birx__(page_stage|record_stage|job_place|steps_add|history_\w+|gaps_(?!before)\w+)\(",
     )
     yield Rule(
         "one file marks a page",
@@ -186,7 +187,7 @@ def ledger_rules() -> Iterator[Rule]:
         "Put the allowance in core/ticks/rules/earlier_releases.c.",
         where=ledger,
         besides=("core/ticks/rules/earlier_releases.c",),
-        forbidden=r"\b(leader_is_old|follows_old|has_old_member)\b",
+        forbidden=r"\b(leader_is_old|follows_old|has_old_member)\b|facts(\.|->)leader_declares\b",
     )
 
 

@@ -96,10 +96,7 @@ void irx__jobs_written(irx__ticks *ticks, const irx__job_list *jobs, bool confir
                 irx__call_finish(ticks, call, NULL);
             }
         }
-        if (job->is_reset) {
-            job->is_reset = false;
-            irx__job_place(ticks, job, NULL);
-        }
+        irx__apply_reset_end(ticks, job);
     }
 }
 

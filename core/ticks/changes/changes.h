@@ -58,6 +58,8 @@ void irx__apply_rewind(const irx__ticks *ticks, irx__run *run);
 
 /* For any but a read. */
 irx__change irx__apply_command(irx__ticks *ticks, const irx__command *command, irx_error *error);
+/* The write of the job's page has ended, so a job that was reset leaves it. */
+void irx__apply_reset_end(irx__ticks *ticks, irx__job *job);
 
 /* ---- notes.c: what members tell each other --------------------------------------------------- */
 

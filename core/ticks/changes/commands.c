@@ -16,6 +16,14 @@ static irx__change reset(const irx__ticks *ticks, irx__job *job)
     return IRX__CHANGE_STAGED;
 }
 
+void irx__apply_reset_end(irx__ticks *ticks, irx__job *job)
+{
+    if (job->is_reset) {
+        job->is_reset = false;
+        irx__job_place(ticks, job, NULL);
+    }
+}
+
 static void begin_pause(irx__tick_record *record, int64_t until_ms, int64_t wall_ms)
 {
     const bool is_on = irx__pause_is_on(record, wall_ms);

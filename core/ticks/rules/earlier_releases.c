@@ -25,6 +25,11 @@ bool irx__old_leader_hides_jobs(const irx__tick_facts *facts)
     return facts->leader_is_old;
 }
 
+bool irx__leader_declares(const irx__tick_facts *facts)
+{
+    return facts->leader_declares;
+}
+
 int64_t irx__old_members_ran_until(const irx__ticks *ticks, const irx__job_options *options,
                                    int64_t latest)
 {

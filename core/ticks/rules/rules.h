@@ -36,6 +36,8 @@ bool irx__old_leader_runs(const irx__run *run, const irx__tick_facts *facts);
 bool irx__old_leader_ran(const irx__job_options *options, const irx__tick_facts *facts);
 /* Is the present leader unable to mark its jobs? */
 bool irx__old_leader_hides_jobs(const irx__tick_facts *facts);
+/* Does another member lead that is new enough to say when its marks are complete? */
+bool irx__leader_declares(const irx__tick_facts *facts);
 /* The time up to which ticks may have run unrecorded; 0: none. */
 int64_t irx__old_members_ran_until(const irx__ticks *ticks, const irx__job_options *options,
                                    int64_t latest);

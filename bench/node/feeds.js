@@ -33,17 +33,23 @@ async function ours() {
       const observer = feedQueue(queue, election, { name, candidate: false }, () => []);
       await observer.seek(0);
       await observer.stop();
-      const feed = feedQueue(queue, election, { name }, async function* ({ after = 0 }) {
+      const options = { name, maxWaiting: total }; // no worker makes room
+      const feed = feedQueue(queue, election, options, async function* ({ after = 0 }) {
         for (let n = Number(after) + 1; n <= total; n++) yield { position: n, jobs: [jobOf(n)] };
       });
       while (feed.status().position !== total) await sleep(5);
       await feed.stop();
     },
     follow: () =>
-      feedQueue(queue, election, { name: 'live' }, async function* ({ signal }) {
-        for await (const [n] of on(events, 'order', { signal }))
-          yield { position: n, jobs: [jobOf(n)] };
-      }),
+      feedQueue(
+        queue,
+        election,
+        { name: 'live', maxWaiting: 10_000 },
+        async function* ({ signal }) {
+          for await (const [n] of on(events, 'order', { signal }))
+            yield { position: n, jobs: [jobOf(n)] };
+        },
+      ),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Runs tests/effects/jobs.json through `@LeaderCron`, `@LeaderInterval` and `LeaderScheduler`. */
+import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import type { ModuleMetadata } from '@nestjs/common';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
@@ -78,7 +79,10 @@ const scheduler = {
     const jobTable = instance.app.get(LeaderScheduler);
     const add = (job: Job) =>
       jobTable.add(job.name, job.expression, job.fn, optionsOf(job, settings));
-    const remove = (job: Job) => jobTable.remove(job.name, optionsOf(job, settings));
+    const remove = (job: Job) => {
+      assert.ok(jobTable.names(optionsOf(job, settings)).includes(job.name));
+      jobTable.remove(job.name, optionsOf(job, settings));
+    };
     jobs.forEach(add);
     return { ...instance, add, remove };
   },

@@ -58,7 +58,9 @@ def node_packages() -> list[str]:
 def install_script() -> str:
     # Without a script, npm builds a project that has a binding.gyp.
     default = "node-gyp rebuild" if Path("binding.gyp").exists() else ""
-    script: str = manifest().get("scripts", {}).get("install", default)
+    scripts = manifest().get("scripts")
+    own = scripts.get("install") if isinstance(scripts, dict) else None
+    script = own if isinstance(own, str) else default
     if "interrex-compile" in script:
         return script
     return f"{COMPILE} && {script}" if script.strip() else COMPILE
@@ -141,12 +143,19 @@ def manual_steps(tools: list[str]) -> str:
     ]
     text = "To install by hand:\n\n  " + "\n  ".join(steps)
     for tool in tools:
-        if tool in ("npm", "pnpm", "yarn", "bun"):
-            archives = " ".join(ARCHIVES[package] for package in node_packages())
-            script = shlex.quote(install_script())
-            steps = [f"{tool} add {archives}", f"npm pkg set scripts.install={script}"]
+        if tool in ("npm", "pnpm", "yarn", "bun", "deno", "rush"):
+            tool = "npm" if tool == "deno" else tool  # `deno add` takes no archive
+            archives = [ARCHIVES[package] for package in node_packages()]
+            script = f"npm pkg set scripts.install={shlex.quote(install_script())}"
+            steps = [f"{tool} add {' '.join(archives)}", script]
+            if tool == "rush":  # `rush add` takes none either
+                names = {"node": "interrex", "nest": "@interrex/nestjs"}
+                fields = [f"dependencies.{names[it]}=file:{ARCHIVES[it]}" for it in node_packages()]
+                steps = [" ".join([script, *fields]), "rush update"]
         elif tool in ("uv", "poetry", "pdm"):
             steps = [f"{tool} add {source}"]
+        elif tool == "rye":
+            steps = [f"rye add interrex --path {source}"]
         elif tool == "pipenv":
             steps = [f"pipenv install {source}"]
         else:
@@ -158,7 +167,8 @@ def manual_steps(tools: list[str]) -> str:
 
 def main(name: str) -> None:
     # zsh does not expand the tilde in PROJECT=~/shop.
-    project = Path(os.path.expanduser(name)).resolve()
+    # Path.resolve would raise an error for a loop of links.
+    project = Path(os.path.realpath(os.path.expanduser(name)))
     if project == ROOT:
         sys.exit("add: name your project, as seen from the checkout: make add PROJECT=../shop")
     if not project.is_dir():

@@ -26,6 +26,14 @@ NODE_FILES = {
     ".yarnrc.yml": "yarn",
     "bun.lock": "bun",
     "bun.lockb": "bun",
+    "rush.json": "rush",
+}
+# These count only without one of NODE_FILES: Netlify leaves a deno.lock in npm projects.
+NODE_TRACES = {
+    "deno.lock": "deno",
+    "node_modules/.modules.yaml": "pnpm",
+    "node_modules/.yarn-integrity": "yarn",
+    "node_modules/.yarn-state.yml": "yarn",
 }
 PYTHON_FILES = {
     "uv.lock": "uv",
@@ -34,6 +42,7 @@ PYTHON_FILES = {
     "Pipfile": "pipenv",
     "requirements.in": "pip-tools",
     "environment.yml": "conda",
+    "environment.yaml": "conda",
     "pixi.lock": "pixi",
 }
 
@@ -55,7 +64,10 @@ def read(name: str | Path) -> str:
     data = path.read_bytes() if path.is_file() else b""
     # PowerShell writes `pip freeze > requirements.txt` in UTF-16, which pip accepts.
     is_wide = data.startswith((b"\xff\xfe", b"\xfe\xff"))
-    return data.decode("utf-16" if is_wide else "utf-8-sig", errors="surrogateescape")
+    try:
+        return data.decode("utf-16" if is_wide else "utf-8-sig", errors="surrogateescape")
+    except UnicodeDecodeError as error:
+        raise RefusedError(f"{path} is not valid UTF-16. Save it as UTF-8") from error
 
 
 def output(*command: str) -> str:
@@ -66,25 +78,54 @@ def output(*command: str) -> str:
     return done.stdout.strip() if done.returncode == 0 else ""
 
 
-def manifest() -> dict[str, Any]:
+def manifest(path: Path = Path("package.json")) -> dict[str, Any]:
     try:
-        return {**json.loads(read("package.json"))} if Path("package.json").exists() else {}
+        return {**json.loads(read(path))} if path.exists() else {}
     except (TypeError, ValueError) as error:
-        raise RefusedError(f"package.json is not a valid JSON object: {error}") from error
+        raise RefusedError(f"{path} is not a valid JSON object: {error}") from error
 
 
-def requirements() -> str:
-    return re.sub(r"(?m)(^|\s)#.*", "", read("requirements.txt"))
+def requirements(name: str = "requirements.txt") -> str:
+    return re.sub(r"(?m)(^|\s)#.*", "", read(name))
+
+
+def included_requirements() -> str:
+    """The text of the files that requirements.txt names with -r or -c, at any depth."""
+    option = r"""(?m)^\s*(?:-[rc]|--requirement|--constraint)[\s=]*["']?([^"'\r\n]+)"""
+    files = [os.path.abspath("requirements.txt")]
+    for file in files:  # the list grows meanwhile
+        for name in re.findall(option, requirements(file)):
+            path = os.path.realpath(Path(file).parent / name.strip())
+            if path not in files:
+                files.append(path)
+    return "\n".join(map(requirements, files[1:]))
 
 
 def uses_nest() -> bool:
     return bool(re.search(r'"@(nestjs/(core|common)|interrex/nestjs)"', read("package.json")))
 
 
+def tools_in(folder: Path, files: dict[str, str]) -> set[str]:
+    return {tool for file, tool in files.items() if (folder / file).exists()}
+
+
+def stands_apart(top: Path) -> bool:
+    """Whether the project has its own lock file, and no pattern of `workspaces` can mean it."""
+    if top == Path.cwd() or not tools_in(Path(), NODE_FILES):
+        return False
+    # Each tool has its own globs, so only the plain start of a pattern is compared.
+    patterns = json.dumps(manifest(top / "package.json").get("workspaces"))
+    starts = re.findall(r'"(?:\./)?([\w ./-]*)[^"]*"', re.sub(r'"\w+":', "", patterns))
+    return not f"{Path.cwd().relative_to(top)}/".startswith(tuple(starts))
+
+
 def node_workspace() -> Path | None:
     for folder in (Path.cwd(), *Path.cwd().parents):
-        has_packages = re.search(r"(?m)^packages:", read(folder / "pnpm-workspace.yaml"))
-        if has_packages or re.search(r'"workspaces"\s*:', read(folder / "package.json")):
+        has_packages = re.search(r"""(?m)^["']?packages\b""", read(folder / "pnpm-workspace.yaml"))
+        if has_packages or (folder / "rush.json").exists():
+            return folder
+        has_members = re.search(r'"workspaces"\s*:', read(folder / "package.json"))
+        if has_members and not stands_apart(folder):
             return folder
     return None
 
@@ -97,13 +138,14 @@ def node_tools() -> set[str]:
     # The field stands at the top level, or in devEngines as an object.
     field = r'"packageManager"\s*:\s*(?:\{[^}]*"name"\s*:\s*)?"(\w+)'
     named = set(re.findall(field, read(top / "package.json")))
-    return named or {tool for file, tool in NODE_FILES.items() if (top / file).exists()} or {"npm"}
+    return named or tools_in(top, NODE_FILES) or tools_in(top, NODE_TRACES) or {"npm"}
 
 
 def python_tools() -> set[str]:
     settings = read("pyproject.toml")
-    locked = {tool for file, tool in PYTHON_FILES.items() if Path(file).exists()}
-    named = set(re.findall(r'(?m)^(?:\[tool\.|build-backend = ")(uv|poetry|pdm)[]._]', settings))
+    locked = tools_in(Path(), PYTHON_FILES)
+    sign = r"""(?m)^(?:\[tool\.|build-backend = ["'])(uv|poetry|pdm|rye)[]._]"""
+    named = set(re.findall(sign, settings))
     if locked or named:
         return locked or named
     if Path("requirements.txt").exists():
@@ -148,10 +190,19 @@ def find_tool() -> str:
             "vendor/ has binaries for other platforms, which this build would lack. Upgrade them "
             "as you installed them, with `make packages TARGETS=...` or from a release"
         )
-    others = VENDORED.sub("", requirements())
-    if tool == "pip" and re.search(r"(?i)--hash|\binterrex(?!-?[a-z_])", others):
-        raise UnclearError("requirements.txt has hashes, or Interrex from another source", tools)
+    if tool == "pip":
+        check_requirements()
     return tool
+
+
+def check_requirements() -> None:
+    # The next pip-compile or `uv pip compile` would drop the line that add.py writes.
+    if re.search(r"(?m)^# This file (is|was) autogenerated", read("requirements.txt")):
+        raise UnclearError("requirements.txt is generated from another file", ["pip"])
+    others = VENDORED.sub("", requirements()) + "\n" + included_requirements()
+    if re.search(r"(?i)--hash|\binterrex(?!-?[a-z_])", others):
+        reason = "requirements.txt or a file that it includes has hashes"
+        raise UnclearError(f"{reason}, or Interrex from another source", ["pip"])
 
 
 def own_environments() -> list[Path]:
@@ -161,7 +212,7 @@ def own_environments() -> list[Path]:
 def virtual_environment() -> Path:
     own = [path.resolve() for path in own_environments()]
     active = os.environ.get("VIRTUAL_ENV")
-    if active and (not own or Path(active).resolve() in own):
+    if active and (not own or Path(os.path.realpath(active)) in own):
         return Path(active)
     if own:
         return own[0]

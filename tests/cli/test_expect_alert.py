@@ -1,4 +1,4 @@
-"""The monitoring page's alerts for expected work fire on what real instances export."""
+"""The monitoring page's alerts for expected work fire on what real members export."""
 
 import json
 import re
@@ -9,8 +9,9 @@ from prometheus_client import CollectorRegistry, generate_latest
 
 from interrex.metrics import Collector
 
-from .command import ROOT
+from .command import ROOT, Place
 from .test_expect import Site
+from .test_http import sidecar
 
 PAGE = (ROOT / "docs/operating/monitoring.md").read_text()
 ALERTS = ["NightlyJobMissing", "OrdersFeedMissing"]
@@ -19,8 +20,11 @@ ALERTS = ["NightlyJobMissing", "OrdersFeedMissing"]
 def scrape():
     registry = CollectorRegistry()
     registry.register(Collector())
-    lines = generate_latest(registry).decode().splitlines()
-    return dict(line.rsplit(" ", 1) for line in lines if not line.startswith("#"))
+    return samples(generate_latest(registry).decode())
+
+
+def samples(text):
+    return dict(line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#"))
 
 
 def history(*scrapes):
@@ -32,9 +36,9 @@ def history(*scrapes):
 
 
 def case(scrapes, fires):
-    """The alerts fire at the end, or else at no time."""
+    """The alerts in `fires` fire at the end. Without any, none fires at any time."""
     query = 'count by (alertname) (ALERTS{alertstate="firing"})'
-    firing = [{"labels": f'{{alertname="{it}"}}', "value": 1} for it in ALERTS if fires]
+    firing = [{"labels": f'{{alertname="{it}"}}', "value": 1} for it in fires]
     minutes = [len(scrapes) - 1] if fires else range(len(scrapes))
     checks = [{"expr": query, "eval_time": f"{it}m", "exp_samples": firing} for it in minutes]
     return {"interval": "1m", "input_series": history(*scrapes), "promql_expr_test": checks}
@@ -53,8 +57,33 @@ def test_they_fire_for_dropped_work_and_not_for_a_deploy(redis, tmp_path):
     assert any('job_name="nightly"' in series for series in dropped)
 
     absences = (dropped, without_jobs, down)
-    tests = [case([healthy] * 2 + [it] * 5, fires=True) for it in absences]
-    tests += [case([healthy] * 4 + [it] + [healthy] * 4, fires=False) for it in absences]
+    tests = [case([healthy] * 2 + [it] * 5, fires=ALERTS) for it in absences]
+    tests += [case([healthy] * 4 + [it] + [healthy] * 4, fires=[]) for it in absences]
+    check_rules(tests, tmp_path)
+
+
+def test_an_observer_serves_only_the_rule_for_jobs(redis, tmp_path):
+    place = Place(redis.url, "billing")
+    with Site(redis.url, "billing") as site, sidecar(place, "--candidate=false") as observer:
+
+        def scrape_with(*metrics):
+            eventually(lambda: all(it in observer.ask("/metrics")[1] for it in metrics), LIMIT + 10)
+            return samples(observer.ask("/metrics")[1])
+
+        with site.lead("nightly", "kept", feeds=["orders"]):
+            healthy = scrape_with('job_name="nightly"', "interrex_feed_failing")
+        with site.lead("kept"):
+            dropped = scrape_with("interrex_job_unscheduled")
+
+    def of_feed(scraped):
+        return {series: value for series, value in scraped.items() if ".feed.orders" in series}
+
+    assert of_feed(dropped) == of_feed(healthy)  # so no rule could tell them apart
+    tests = [case([healthy] * 5, fires=["OrdersFeedMissing"]), case([dropped] * 5, fires=ALERTS)]
+    check_rules(tests, tmp_path)
+
+
+def check_rules(tests, tmp_path):
     (rules,) = re.findall(r"(?s)```yaml\n(.*?)```", PAGE)
     (tmp_path / "rules.yml").write_text(rules)
     suite = {"rule_files": ["rules.yml"], "evaluation_interval": "15s", "tests": tests}

@@ -75,7 +75,7 @@ describe('the script for a planned failover', { concurrency: 2 }, () => {
 
     replicas[0].process.kill('SIGSTOP');
     await primary.command('SET', 'probe', 'one replica lacks this');
-    await assertRefused(/not caught_up/);
+    await assertRefused(/a replica has not caught up.*try again/s);
     replicas[0].process.kill('SIGCONT');
 
     for (const replica of replicas) await replica.command('CONFIG', 'SET', 'replica-priority', '0');

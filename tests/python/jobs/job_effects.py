@@ -159,7 +159,8 @@ class Situation:
 
     def play(self):
         """Return the effect, and the one that the row expects."""
-        given = self._row | self._row.get(os.environ.get("INTERREX_RELEASE"), {})
+        release = os.environ.get("INTERREX_RELEASE")
+        given = self._row | self._row.get(release, {}) | self._row.get(f"{release} in Python", {})
         keys = ("runs", "recorded", "problems", "warnings", "notBefore")
         expected = {key: given.get(key, []) for key in keys}
         expected["warnings"] = sorted(expected["warnings"])

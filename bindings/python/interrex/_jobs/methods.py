@@ -193,6 +193,7 @@ class ThreadJobs(_Jobs):
         fn: Callable[[JobRun[Leadership]], R],
         asked: Kept | Turn | None = None,
         watch: _Watch = contextlib.nullcontext,
+        repeat: Callable[[], None] | None = None,
     ) -> Ran[R] | None:
         has_caller = asked is None
         while True:
@@ -215,6 +216,9 @@ class ThreadJobs(_Jobs):
                 if not (once.retry and call.was_interrupted):
                     return ran
             if call.is_left_to_scheduler:
+                return None
+            if repeat:
+                repeat()
                 return None
 
     def _run_kept(self, asked: Kept) -> None:
@@ -320,6 +324,7 @@ class TaskJobs(_Jobs):
         fn: Callable[[JobRun[lead_aio.Leadership]], Awaitable[R]],
         asked: Kept | Turn | None = None,
         watch: _Watch = contextlib.nullcontext,
+        repeat: Callable[[], None] | None = None,
     ) -> Ran[R] | None:
         has_caller = asked is None
         while True:
@@ -342,6 +347,9 @@ class TaskJobs(_Jobs):
                 if not (once.retry and call.was_interrupted):
                     return ran
             if call.is_left_to_scheduler:
+                return None
+            if repeat:
+                repeat()
                 return None
 
     def _run_kept(self, asked: Kept) -> None:

@@ -53,6 +53,7 @@ class Agenda:
         self._scheduled: dict[str, Plan] = {}  # each job's last plan, until its removal is sent
         self._declarations: dict[Plan, Declaration] = {}
         self._answered: collections.deque[Plan] = collections.deque()  # any thread adds
+        self._repeats: collections.deque[tuple[Plan, Once]] = collections.deque()  # likewise
         self._refused: set[Plan] = set()
         self._turns: list[Turn] = []
         self._running: Running[Plan] = Running()
@@ -74,7 +75,7 @@ class Agenda:
             return not self._turns
         if self._running.has_newly_abandoned():
             return True
-        return bool(self._changed or self._answered or self._offer.waiting)
+        return bool(self._changed or self._answered or self._repeats or self._offer.waiting)
 
     def sleep_s(self) -> float:
         tick = None if self.is_over() else self._timers.earliest()
@@ -94,13 +95,22 @@ class Agenda:
             self._scheduled[plan.once.job] = plan
             self._renew(plan, plan.due(since))
 
+    def repeat(self, turn: Turn) -> None:
+        """Have `step` ask for the next attempt, which a removal then withdraws. Any thread may."""
+        self._repeats.append((turn.plan, turn.call.once))
+        self._wait.wake()
+
     def step(self) -> Iterator[Turn]:
         """Make the requests that are due, and yield those that are to be run here."""
         if not self.is_over():
             self._follow_plans()
             for call, plan in self._running.take_abandoned():
-                if plan in self._timers and call.once.repeats_failures:
-                    self._ask(plan, call.once)
+                if call.once.repeats_failures:
+                    self._repeats.append((plan, call.once))
+            for _ in range(len(self._repeats)):
+                plan, once = self._repeats.popleft()
+                if plan in self._timers:
+                    self._ask(plan, once)
             now = now_ms()
             self._ask_for_due(now)
             for _ in range(len(self._answered)):

@@ -330,6 +330,7 @@ RULES = [
             "bindings/node/jobs/options.js",
             "bindings/node/jobs/schedule/planner.js",
             "bindings/python/interrex/_jobs/every.py",
+            "bindings/python/interrex/_jobs/awaited_thread.py",  # polls a thread of the application
             "bindings/python/interrex/_jobs/period_*.py",
             "bindings/python/interrex/_jobs/once.py",
             "bindings/python/interrex/_jobs/options.py",

@@ -153,6 +153,38 @@ def test_every_way_to_exit_holds_it(exiting, heir, end, status):
     check_held_until_the_end(program, heir, status)
 
 
+@pytest.mark.parametrize("end", ["", "sys.exit()"], ids=["stopped", "not stopped"])
+@pytest.mark.parametrize("fn", ["lambda _: asyncio.to_thread(work)", "sync_to_async(work)"])
+def test_a_cancelled_job_holds_it_until_its_thread_has_returned(exiting, heir, fn, end):
+    code = f"""
+        import logging
+        from asgiref.sync import sync_to_async
+        logging.disable(logging.WARNING)  # of the interrupted run
+        async def main():
+            election = aio.Election(name, **options | {{"drain_limit": 0.05}})
+            await election.start()
+            election.every("key", 365 * 86_400, {fn}, overlap="wait")
+            await election.run_now("key")
+            await asyncio.to_thread(working.wait)
+            {end or "await election.stop()"}
+        def pause_and_finish():
+            working.wait()
+            time.sleep(0.5)
+            pause()
+            finish.set()
+        atexit.unregister(pause)
+        background(pause_and_finish)
+        asyncio.run(main())
+    """
+    program = exiting(code)
+    heir.start()
+    with pytest.raises(LockTaken, match="child"), heir.lock("key", 0.5):
+        pass
+    leave(program)
+    with heir.lock("key", LIMIT) as lock:
+        assert lock.check()
+
+
 def test_an_exit_counts_as_an_attempt_since_the_job_may_have_caused_it(exiting, heir):
     code = "background(started(Election(name, **options)).run_once, 'key', 1, work, attempts=1)"
     program = exiting(code)

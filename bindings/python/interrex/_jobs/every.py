@@ -16,6 +16,7 @@ from interrex._common.background import LOGGER, spawn, until_closed
 from interrex._common.wrappers import awaited
 from interrex._errors import error_for
 from interrex._interrex import now
+from interrex._jobs.awaited_thread import outlasting_its_thread
 from interrex._jobs.methods import TaskJobs, ThreadJobs, check_function
 from interrex._jobs.once import Once
 from interrex._jobs.options import job_options
@@ -216,7 +217,8 @@ class ThreadPeriods(ThreadJobs):
     def _take_turn(self, agenda: Agenda, turn: Turn) -> None:
         with agenda.reporting(turn), db_connections.released():
             watch = functools.partial(agenda.watching, turn.plan)
-            self._run_once(turn.call.once, _failing_on_exit(turn.plan.fn), turn, watch)
+            fn = _failing_on_exit(turn.plan.fn)
+            self._run_once(turn.call.once, fn, turn, watch, lambda: agenda.repeat(turn))
 
 
 class TaskPeriods(TaskJobs):
@@ -274,9 +276,8 @@ class TaskPeriods(TaskJobs):
     async def _take_turn(self, agenda: Agenda, turn: Turn) -> None:
         with agenda.reporting(turn):
             watch = functools.partial(agenda.watching, turn.plan)
-            await self._run_once(
-                turn.call.once, lambda run: self._call_job(turn.plan, run), turn, watch
-            )
+            fn = functools.partial(self._call_job, turn.plan)
+            await self._run_once(turn.call.once, fn, turn, watch, lambda: agenda.repeat(turn))
 
     def _call_job(self, plan: Plan, run: object) -> Awaitable[object]:
         """Only a call tells a function that blocks from one that returns a coroutine."""
@@ -288,4 +289,4 @@ class TaskPeriods(TaskJobs):
             text = '%s: job "%s" blocked the event loop for %.1f s: make it an async def, or pass '
             text += "lambda run: asyncio.to_thread(fn, run), or sync_to_async(fn) for Django's ORM"
             LOGGER.warning(text, self._life.name, plan.once.job, took)
-        return awaited(result)
+        return outlasting_its_thread(awaited(result))

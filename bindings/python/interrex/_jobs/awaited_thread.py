@@ -1,0 +1,47 @@
+"""Keeps a cancelled task of `every` running while the thread that it awaited still does its work.
+
+A cancellation cannot stop the thread of ``asyncio.to_thread`` or ``sync_to_async``, and neither
+offers a way to wait for it afterwards. But both run it in a copy of the task's context, which the
+traceback leads to, and a context cannot be entered twice.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import contextvars
+import traceback
+from collections.abc import Awaitable
+
+_POLL_S = 0.02
+
+
+def _is_entered(context: contextvars.Context) -> bool:
+    try:
+        context.run(bool)
+    except RuntimeError:
+        return True
+    return False
+
+
+def _contexts_of(error: BaseException) -> list[contextvars.Context]:
+    """Only those of the two helpers: any other may be this task's own, or unrelated work's."""
+    return [
+        value
+        for frame, _ in traceback.walk_tb(error.__traceback__)
+        if frame.f_globals.get("__name__") in ("asyncio.threads", "asgiref.sync")
+        for value in frame.f_locals.values()
+        if isinstance(value, contextvars.Context)
+    ]
+
+
+async def outlasting_its_thread(work: Awaitable[object]) -> object:
+    import asyncio  # the blocking API does not load it
+
+    try:
+        return await work
+    except asyncio.CancelledError as error:
+        contexts = _contexts_of(error)
+        while any(map(_is_entered, contexts)):
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(_POLL_S)
+        raise

@@ -362,6 +362,8 @@
     X(TICK_DRAIN_NOTED, "a leader notes a long drain in the ledger")                               \
     X(TICK_DRAIN_WORK, "also if it waits for other work than a job")                               \
     X(TICK_DRAIN_OWED, "a member that starts later owes the ticks of that drain")                  \
+    X(TICK_DRAIN_QUEUED, "and those that were queued when it began")                               \
+    X(TICK_DRAIN_CHAINED, "and those of a drain just before it")                                   \
     X(TICK_DRAIN_LATEST, "beyond their grace only the latest, if runs can overlap")                \
     X(TICK_GAP_EARLY, "a tick that times out before its job has a record is recorded as missed")   \
     X(TICK_GAP_RENAMED, "unless it may run under the job's former name")                           \

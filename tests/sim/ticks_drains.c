@@ -169,6 +169,39 @@ static void so_does_one_that_starts_within_the_grace_after_it(void **state)
     assert_int_equal(owed_after(DRAINED, 90001 + GRACE_MS, IRX_OVERLAP_WAIT), 90001);
 }
 
+static void it_also_owes_the_ticks_that_were_queued_when_the_drain_began(void **state)
+{
+    (void)state;
+    static const char page[] =
+        "{'a':{'rule':'r','dueMs':1799999900000,'outcome':'none','by':9,'queued':1799999900000,"
+        "'queuedUntil':1800000020000},"
+        "'':{'drain':{'term':9,'from':1800000000000,'until':1800000000000}}}";
+    assert_int_equal(owed_after(page, 90000, IRX_OVERLAP_WAIT), -100000);
+}
+
+static void drain_after_another(int64_t pause_ms)
+{
+    f.facts.wall_ms = NOW + 90000 + pause_ms;
+    set_page("{'':{'drain':{'term':4,'from':1800000000000,'until':1800000090000}}}");
+    ASK(.job = "b", .tick = NOW + 90000);
+    begin_drain();
+    pass_time(5000);
+}
+
+static void a_drain_includes_the_length_of_one_just_before_it(void **state)
+{
+    (void)state;
+    drain_after_another(1000);
+    assert_true(page_has("'drain':{'term':5,'from':1800000001000,"));
+}
+
+static void but_not_that_of_an_earlier_one(void **state)
+{
+    (void)state;
+    drain_after_another(IRX_GRACE_DEFAULT_MS + 1000);
+    assert_true(page_has("'drain':{'term':5,'from':1800000151000,"));
+}
+
 static void the_report_of_the_earlier_ticks_names_the_drain(void **state)
 {
     (void)state;
@@ -204,6 +237,9 @@ int run_drain_cases(void)
         CASE(otherwise_a_full_backlog_waits),
         CASE(a_member_that_starts_during_the_drain_owes_its_ticks),
         CASE(so_does_one_that_starts_within_the_grace_after_it),
+        CASE(it_also_owes_the_ticks_that_were_queued_when_the_drain_began),
+        CASE(a_drain_includes_the_length_of_one_just_before_it),
+        CASE(but_not_that_of_an_earlier_one),
         CASE(the_report_of_the_earlier_ticks_names_the_drain),
         CASE(a_rare_job_without_options_owes_its_tick_too),
     };

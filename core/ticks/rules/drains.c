@@ -6,6 +6,20 @@
 
 enum { NOTED_AFTER_MS = 250, RENEW_MS = 1000 };
 
+/* In a rolling deploy, a leader can begin to drain before it has run the ticks of its predecessor's drain. A
+ * page has one note, so the new one begins earlier by the length of that drain. */
+static int64_t noted_from(const irx__ticks *ticks)
+{
+    const irx__drain_note *last = &ticks->pages[0].drain;
+    const int64_t began_ms = irx__wall_time(&ticks->facts, ticks->drain.began_ms);
+    if (last->term == ticks->facts.token.term) {
+        return last->from_ms;
+    }
+    return IRX__RULE(TICK_DRAIN_CHAINED)
+               ? began_ms - irx__ticks_drained_ms(ticks, began_ms, IRX_GRACE_DEFAULT_MS)
+               : began_ms;
+}
+
 irx__drain_verdict irx__drain_judge(irx__ticks *ticks)
 {
     const irx__tick_facts *facts = &ticks->facts;
@@ -25,8 +39,7 @@ irx__drain_verdict irx__drain_judge(irx__ticks *ticks)
     /* The page cannot time the renewals, because a full one drops the note. */
     if (facts->now_ms >= ticks->drain.notes_at_ms && irx__page_is_writable(ticks, ticks->pages)) {
         ticks->drain.notes_at_ms = facts->now_ms + RENEW_MS;
-        verdict.note = (irx__drain_note){
-            facts->token.term, irx__wall_time(facts, ticks->drain.began_ms), facts->wall_ms};
+        verdict.note = (irx__drain_note){facts->token.term, noted_from(ticks), facts->wall_ms};
     }
     irx__ticks_await(ticks, ticks->drain.notes_at_ms);
     verdict.needs_page = facts->now_ms >= ticks->drain.began_ms + NOTED_AFTER_MS;

@@ -65,7 +65,9 @@ static int64_t oldest_owed(const irx__tick_record *record, const irx__owed_terms
                               : later(before_drain, earlier(now - terms->grace_ms, terms->latest));
     const int64_t in_grace = later(since, terms->answered + 1);
     if (terms->waits && IRX__RULE(TICK_OWED_WAITING)) {
-        const int64_t queued = has_schedule(record, terms) ? irx__queued_tick(record, now) : 0;
+        /* A leader that is stopping no longer renews that note. */
+        const int64_t noted_at = IRX__RULE(TICK_DRAIN_QUEUED) ? now - terms->drained_ms : now;
+        const int64_t queued = has_schedule(record, terms) ? irx__queued_tick(record, noted_at) : 0;
         return queued > 0 ? earlier(queued, in_grace) : in_grace;
     }
     /* A job that blocks its leader for longer than its period would build up a backlog. */

@@ -29,10 +29,11 @@ ADAPTATIONS = {
     "tests/node/feed/redis-stream.test.js": {
         "'at a start'}`,": "'at a start'}`, { timeout: 20_000 },"
     },
-    # It lists the loader's private modules, which are two more now.
+    # It lists the loader's private modules, which are three more now.
     "tests/node/package/27-bundled.test.js": {
         "const modules = {": """const modules = {
   './error-report.js': (module, require) => { ${source('common/error-report.js')} },
+  './masking.js': (module, require) => { ${source('common/masking.js')} },
   './thrown.js': (module, require) => { ${source('common/thrown.js')} },"""
     },
     # It patches a private function that has moved, and mocks a private state that has grown.

@@ -3,6 +3,7 @@
 // Unlike util.inspect(), it does not print a client's objects whole, because they hold the request's credentials.
 
 const { inspect, types } = require('node:util');
+const { masked } = require('./masking.js');
 const { nameOf } = require('./thrown.js');
 
 const ERRORS_MAX = 100;
@@ -12,22 +13,12 @@ const DEPTH_MAX = 5;
 /** Where clients attach a request or a connection to their errors. */
 const OF_CLIENT =
   /^_|config|options|^re[qs]$|request|client|connection|pool|socket|agent|command|^auth$/i;
-/** All that is printed of such an object, besides the body of a server's answer. */
+/** All that is printed of such an object, besides the body and URL of a server's answer. */
 const OUTCOME =
   /^(status(Code|Text)?|code|type|name|message|reason|details?|error\w*|response|remote(Address|Port))$/;
-const BODY = /^(data|body)$/;
+const OF_ANSWER = /^(data|body|url)$/;
 const SECRET =
   /passw|^pass$|pwd|passphrase|(private|api|access).?key|secret|token|authorization|cookie|credential|header/i;
-/** A password may hold a '/'. A path or query with an '@', as in a stack's `file:///app/node_modules/@nestjs`, is no login. */
-const LOGIN = /:\/\/(?:[^\s/:"?#]*:(?!\d+[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@/g;
-/** In a query or a connection string. A keyword argument in a line of source is left alone. */
-const SECRET_PARAMETER =
-  /((?:[?&][\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)|(?<!\(|, )(?:password|pwd|secret))=)[^\s&"']+/gi;
-
-/** Hides the credentials of each URL. @param {string} text */
-function masked(text) {
-  return text.replace(LOGIN, '://***@').replace(SECRET_PARAMETER, '$1***');
-}
 
 /** A getter or a proxy may throw. @template T @param {() => T} read @returns {T | undefined} */
 function tried(read) {
@@ -43,9 +34,18 @@ function isError(value) {
   return types.isNativeError(value) || Boolean(tried(() => value instanceof Error));
 }
 
+/** The web's classes, such as a Response, have their fields as getters of the prototype. @param {any} object */
+function keysOf(object) {
+  const keys = Object.keys(object);
+  if (keys.length > 0 || String(object) !== `[object ${object[Symbol.toStringTag]}]`) return keys;
+  return Object.keys(Object.getPrototypeOf(object)).filter(
+    (key) => typeof object[key] !== 'function',
+  );
+}
+
 /** @param {any} object @returns {[string, unknown][]} */
 function entriesOf(object) {
-  return (tried(() => Object.keys(object)) ?? []).map((key) => [key, tried(() => object[key])]);
+  return (tried(() => keysOf(object)) ?? []).map((key) => [key, tried(() => object[key])]);
 }
 
 /** @typedef {{ depth: number, isOfClient: boolean, seen: Set<unknown> }} Place */
@@ -53,7 +53,7 @@ function entriesOf(object) {
 /** @param {string} key @param {unknown} value @param {Place} place */
 function fieldText(key, value, place) {
   const isSecret = SECRET.test(key) && typeof value !== 'number' && typeof value !== 'boolean';
-  const isOfClient = place.isOfClient ? !BODY.test(key) : OF_CLIENT.test(key);
+  const isOfClient = place.isOfClient ? !OF_ANSWER.test(key) : OF_CLIENT.test(key);
   const read = () => valueText(value, { ...place, isOfClient });
   return `${key}: ${isSecret ? '***' : (tried(read) ?? '?')}`;
 }
@@ -91,7 +91,7 @@ function valueText(value, { depth, isOfClient, seen }) {
   if (!inner.isOfClient) return `${kindOf(value)}{ ${fieldsText(all, inner)} }`;
   // A request has a body too, but no status.
   const isAnswer = typeof (value.status ?? value.statusCode) === 'number';
-  const shown = all.filter(([key]) => OUTCOME.test(key) || (isAnswer && BODY.test(key)));
+  const shown = all.filter(([key]) => OUTCOME.test(key) || (isAnswer && OF_ANSWER.test(key)));
   if (shown.length === 0) return '[Object]';
   return `{ ${fieldsText(shown, inner)}${shown.length < all.length ? ', ...' : ''} }`;
 }
@@ -169,4 +169,4 @@ function reportOf(error) {
   return masked(tried(() => textOf(error, new Set())) ?? 'an error that cannot be printed');
 }
 
-module.exports = { masked, reportOf };
+module.exports = { reportOf };

@@ -2,7 +2,8 @@
 // The one error class. The native side makes its errors of it too, so `instanceof` and `code` always hold, between copies of
 // this file as well: test runners load it anew, and in contexts of their own.
 
-const { masked, reportOf } = require('./error-report.js');
+const { reportOf } = require('./error-report.js');
+const { masked } = require('./masking.js');
 
 /** @typedef {Error & { code?: string, feed?: string }} Problem */
 

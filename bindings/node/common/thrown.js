@@ -3,6 +3,7 @@
 // even if a getter does.
 
 const { inspect } = require('node:util');
+const { maskedParameters } = require('./masking.js');
 
 const CAUSES_MAX = 16;
 /** The ledger keeps 200 bytes, and its masking can lengthen a text. */
@@ -63,8 +64,9 @@ function headOf(text, bytes) {
 
 /** A long message is stored without its end, so this makes room for the innermost cause. @param {string} outer @param {unknown} error @param {number} bytes */
 function withInnermost(outer, error, bytes) {
-  const inner = innermostOf(error);
-  const message = joined(outer, inner);
+  // The core masks only whole URLs, and clients also name a bare path with its query.
+  const inner = maskedParameters(innermostOf(error));
+  const message = joined(maskedParameters(outer), inner);
   if (!inner || Buffer.byteLength(message) <= bytes) return message;
   const room = Math.max(HEAD_BYTES_MIN, bytes - CUT.length - Buffer.byteLength(inner));
   const before = message.endsWith(inner) ? message.slice(0, -inner.length) : message;

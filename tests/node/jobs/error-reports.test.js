@@ -74,6 +74,7 @@ it('the stored summary keeps the innermost cause, and no part of a login', async
   const cause = new Error('query failed', { cause: new Error('disk full') });
   const cases = [
     ['sync failed', /^sync failed: query failed: disk full$/],
+    ['no /a?token=hunter2', /^no \/a\?token=\*\*\* query failed: disk full$/],
     ['€ '.repeat(500), /^€ € .*\.\.\.: disk full$/],
     [`at redis://user:${'p'.repeat(300)}@db`, /^at \.\.\.: disk full$/],
   ];
@@ -151,6 +152,14 @@ it("a report has the application's own objects, without their secrets", () => {
     /target: User { name: 'ada', pwd: \*\*\*, self: \(see above\) }.*must be an email/,
   );
   assert.doesNotMatch(report, /hunter2/);
+});
+
+it('a report has the status of a fetch Response', () => {
+  const response = new Response('', { status: 404, headers: { 'set-cookie': 'hunter2' } });
+  for (const error of [new Error('sync', { cause: response }), { response }]) {
+    assert.match(reportOf(error), /status: 404/);
+    assert.doesNotMatch(reportOf(error), /hunter2/);
+  }
 });
 
 it('masking hides credentials, and keeps the host', () => {

@@ -16,6 +16,7 @@ const bundle = `
 const modules = {
   '../common/error.js': (module, require) => { ${source('common/error.js')} },
   './error-report.js': (module, require) => { ${source('common/error-report.js')} },
+  './masking.js': (module, require) => { ${source('common/masking.js')} },
   './thrown.js': (module, require) => { ${source('common/thrown.js')} },
   '../absent/addon.js': (module, require) => { ${source('absent/addon.js')} },
   './platform.js': (module, require) => { ${source('native/platform.js')} },

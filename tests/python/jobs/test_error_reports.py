@@ -127,10 +127,11 @@ def test_masking_hides_credentials_and_keeps_the_host(name, caplog, text, shown)
     ("message", "stored"),
     [
         ("sync failed", r"sync failed: OSError: disk full"),
+        ("no /a?token=hunter2", r"no /a\?token=\*\*\*: OSError: disk full"),
         ("€ " * 500, r"€ € .*\.\.\.: OSError: disk full"),
         (f"at redis://user:{'p' * 300}@db", r"at \.\.\.: OSError: disk full"),
     ],
-    ids=["short", "long", "login"],
+    ids=["short", "query", "long", "login"],
 )
 def test_the_stored_summary_keeps_the_innermost_cause(name, message, stored):
     error = RuntimeError(message)

@@ -14,17 +14,21 @@ _SUMMARY_BYTES = 190  # the ledger keeps 200, and its masking can lengthen a tex
 _HEAD_BYTES_MIN = 60
 _CUT = "...: "
 # A password may hold a '/', but a path or query with an '@' is no login.
-_LOGIN = re.compile(r'://(?:[^\s/:"?#]*:(?!\d+[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@')
+_LOGIN = re.compile(r'://(?:[^\s/:"?#]*:(?!\d{1,5}[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@')
 # In a query or a connection string. A keyword argument in a line of source is left alone.
 _SECRET_PARAMETER = re.compile(
     r"((?:[?&][\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)"
-    r"""|(?<!\()(?<!, )(?:password|pwd|secret))=)[^\s&"']+""",
+    r"""|(?<!\()(?<!, )(?:password|pwd|secret))=)(?:'[^'\n]*'|"[^"\n]*"|[^\s&"']+)""",
     re.IGNORECASE,
 )
 
 
+def _masked_parameters(text: str) -> str:
+    return _SECRET_PARAMETER.sub(r"\1***", text)
+
+
 def _masked(text: str) -> str:
-    return _SECRET_PARAMETER.sub(r"\1***", _LOGIN.sub("://***@", text))
+    return _masked_parameters(_LOGIN.sub("://***@", text))
 
 
 def mask_credentials(record: logging.LogRecord) -> bool:
@@ -79,10 +83,11 @@ def summary_of(error: BaseException) -> str:
 
 def with_innermost(outer: str, error: BaseException, size: int) -> str:
     """Add the innermost cause, and make room for it: a long message is stored without its end."""
-    cause = _innermost_of(error)
+    # The core masks only whole URLs, and clients also name a bare path with its query.
+    outer, cause = _masked_parameters(outer), _innermost_of(error)
     if cause is error:
         return outer
-    reason = _message_of(cause)
+    reason = _masked_parameters(_message_of(cause))
     inner = ": ".join(filter(None, (type(cause).__name__, reason)))
     whole = outer if reason and reason in outer else ": ".join(filter(None, (outer, inner)))
     if len(_encoded(whole)) <= size:

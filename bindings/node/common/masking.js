@@ -1,0 +1,20 @@
+'use strict';
+// Hides credentials in the text of an error. error_report.py has the same patterns.
+
+/** A password may hold a '/'. A path or query with an '@', as in a stack's `file:///app/node_modules/@nestjs`, is no login. */
+const LOGIN = /:\/\/(?:[^\s/:"?#]*:(?!\d{1,5}[/?#])[^\s"]{0,4096}|[^\s/"?#]*)@/g;
+/** In a query or a connection string. A keyword argument in a line of source is left alone. */
+const SECRET_PARAMETER =
+  /((?:[?&][\w-]{0,40}(?:pass|pwd|password|auth|secret|token|key|sig|signature)|(?<!\(|, )(?:password|pwd|secret))=)(?:'[^'\n]*'|"[^"\n]*"|[^\s&"']+)/gi;
+
+/** @param {string} text */
+function maskedParameters(text) {
+  return text.replace(SECRET_PARAMETER, '$1***');
+}
+
+/** Hides the credentials of each URL. @param {string} text */
+function masked(text) {
+  return maskedParameters(text.replace(LOGIN, '://***@'));
+}
+
+module.exports = { masked, maskedParameters };

@@ -12,6 +12,7 @@ import time
 
 import pytest
 from private_servers import LIMIT, RedisServer, eventually, free_port
+from redis import Redis
 
 from interrex import Election
 
@@ -183,6 +184,17 @@ def misspelt(site):
     return site.check("nigthly", words=["--name", "tenants", "--json"])
 
 
+def reset(site):
+    site.lead("nightly", "kept").close()
+    site.lead("kept")
+    check = site.check("nightly")
+    time.sleep(2)
+    with Redis.from_url(site.url) as client:
+        for kind in ("pubsub", "normal"):
+            client.client_kill_filter(_type=kind)
+    return check
+
+
 def standby(site):
     old = site.lead("nightly", "kept")
     site.start("nightly", "kept")
@@ -220,10 +232,12 @@ def checks(tmp_path_factory):
         stack.callback(single.end)
         cluster = RedisServer(tmp_path_factory.mktemp("cluster"), cluster=True)
         stack.callback(cluster.end)
+        disturbed = RedisServer(tmp_path_factory.mktemp("disturbed"))
+        stack.callback(disturbed.end)
         started = {}
-        absences = (dropped, last_job, withdrawn, crashed, down, misspelt, unlisted)
+        absences = (dropped, last_job, withdrawn, crashed, down, misspelt, unlisted, reset)
         for cause in (*absences, first_tick_in_vacancy, standby, newcomer, canary):
-            url = cluster.url if cause is unlisted else single.url
+            url = {unlisted: cluster, reset: disturbed}.get(cause, single).url
             started[cause] = cause(stack.enter_context(Site(url, cause.__name__)))
         yield started
 
@@ -282,6 +296,10 @@ def test_a_job_that_the_program_has_removed_is_missing(checks):
 
 def test_neither_a_dead_leader_nor_its_successor_vouches_for_its_job(checks):
     assert "no instance schedules it" in missing(checks[crashed])["nightly"]
+
+
+def test_a_reset_connection_does_not_hide_a_missing_job(checks):
+    assert "no instance schedules it" in missing(checks[reset])["nightly"]
 
 
 def test_all_instances_are_down(checks):

@@ -219,6 +219,11 @@ static void take(irx_election *owner, irx__pages *pages, irx__ticks *ticks, size
         break;
     case IRX_ERROR: pages->trouble = event->error; break;
     case IRX_VALUE: pages->trouble.code = 0; break;
+    case IRX_CONNECTED: /* a page that has not changed meanwhile gives no value */
+        if (event->connected) {
+            pages->trouble.code = 0;
+        }
+        break;
     case IRX_LOGIN: irx__drive_tell(owner, event); break;
     case IRX_PACKET: irx__packets_carry_part(pages->elections[index], event); break;
     case IRX_PERSIST: irx__saved_put(owner, index + 1, event->data, event->length); break;

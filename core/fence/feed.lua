@@ -187,9 +187,9 @@ end
 
 -- Workers renew a key while they check for stalled jobs, which is optional. Once it was seen, its absence shows that they have
 -- gone, although a limiter's key outlives them and the application may remove jobs. The second result is whether it was seen.
-local function have_workers_gone(were_checking, is_busy)
+local function have_workers_gone(were_checking, are_working)
     local are_checking = redis.call('EXISTS', queue_key('stalled-check')) == 1
-    were_checking = are_checking or (were_checking and not is_busy)
+    were_checking = are_checking or (were_checking and not are_working)
     return were_checking and not are_checking, were_checking
 end
 
@@ -209,12 +209,15 @@ local function untaken_since()
     local before = redis.call('HMGET', key, 'untakenAt', 'nextJob', 'nextJobState', 'workersChecked')
     local active = redis.call('LRANGE', queue_key('active'), 0, 99)
     local is_busy = is_running(active)
-    local have_gone, were_checking = have_workers_gone(before[4] == '1', is_busy)
-    local is_limited = not have_gone and redis.call('EXISTS', queue_key('limiter')) == 1
+    local has_limiter = redis.call('EXISTS', queue_key('limiter')) == 1
+    local has_moved = tonumber(before[1]) and before[2] and job_state(before[2], active) ~= before[3]
+    -- Under a rate limit, short jobs are seldom seen running.
+    local have_gone, were_checking = have_workers_gone(before[4] == '1', is_busy or (has_limiter and has_moved))
+    local is_limited = has_limiter and not have_gone
     local id = not is_limited and not is_busy and (next_due_job() or active[1])
     local after = {'', '', '', were_checking and '1' or ''}
     if id and not is_paused() then
-        local continues = tonumber(before[1]) and before[2] and (have_gone or job_state(before[2], active) == before[3])
+        local continues = tonumber(before[1]) and before[2] and (have_gone or not has_moved)
         after[1], after[2], after[3] = continues and before[1] or now, id, job_state(id, active)
     end
     for index, value in ipairs(after) do

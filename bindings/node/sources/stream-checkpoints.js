@@ -64,19 +64,26 @@ class StreamCheckpoints {
 
   /** The digest of the last entry up to the stored position, if there are checkpoints. */
   async latest() {
-    const words = await this.#read('latest');
-    return (words.length > 0 ? words : await this.#read('all')).at(-1);
+    const words = this.#ofStream(await this.#read('latest'));
+    return (words.length > 0 ? words : this.#ofStream(await this.#read('all'))).at(-1);
+  }
+
+  /** Whether the feed has last delivered this entry, under whichever name of its stream. @param {Entry} entry */
+  async endWith(entry) {
+    return (await this.#read('latest')).at(-1)?.slice(this.#tag.length) === digestOf(entry);
   }
 
   async all() {
-    this.#cached ??= include({ oldest: undefined, digests: new Set() }, await this.#read('all'));
+    this.#cached ??= include(
+      { oldest: undefined, digests: new Set() },
+      this.#ofStream(await this.#read('all')),
+    );
     return this.#cached;
   }
 
   /** @param {'latest' | 'all'} extent */
-  async #read(extent) {
-    const words = this.#checkpoints.read(extent);
-    return this.#ofStream(await bounded(words, "the queue's Redis", this.#signal));
+  #read(extent) {
+    return bounded(this.#checkpoints.read(extent), "the queue's Redis", this.#signal);
   }
 
   /** @param {string[]} words */

@@ -53,6 +53,7 @@ class StreamFollower {
       await this.#wait(start.id);
     this.#cursor = 'count' in start ? start : await this.#locate(start, page);
     this.#position = 'count' in start ? `${after}` : rules.format(this.#cursor);
+    if (await this.#wasRenamed(page)) this.#digest = undefined;
     const isSeeded = !this.#digest && (await this.#seed(start, page));
     if ('count' in start) page = await this.check(page);
     else this.#accept(page);
@@ -83,6 +84,11 @@ class StreamFollower {
   }
 
   // ---- the start -------------------------------------------------------------------------------
+
+  /** A key that has its former name again finds the checkpoints from before it was renamed. @param {Page} page */
+  async #wasRenamed({ own }) {
+    return own && this.#digest && digestOf(own) !== this.#digest && this.#checkpoints.endWith(own);
+  }
 
   /** Gives a position its count. @param {Start} start @param {Page} page @returns {Promise<Cursor>} */
   async #locate(start, page) {
@@ -208,8 +214,8 @@ class StreamFollower {
     const lost = count > found.count ? `${count - found.count} entries` : 'the entries';
     this.#report?.noteWarning(
       `${this.#reader.who} has gone back to ${found.id}, as in a failover. It has lost ${lost} up to ${id}, ` +
-        'which have their jobs, and any later ones that the feed had not read. Jobs can be repeated ' +
-        'only if they are from before a seek, or if deleted entries have returned',
+        'which have their jobs, and any later ones that the feed had not read. The feed continues by itself. ' +
+        'It repeats only jobs from before a seek or from version 0.7, or those of deleted entries that have returned',
     );
   }
 

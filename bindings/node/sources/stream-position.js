@@ -14,9 +14,9 @@ const { FeedStop } = require('../feed/stop.js');
 /** @typedef {{ id: string, isForced: boolean }} Start A position without a count. */
 
 const ZERO = '0-0';
-/** A seek voids the checkpoints, and an entry that returns without one ends the search for the newest. */
+/** A seek or a write of version 0.7 voids the checkpoints, and an entry that returns without one ends the search for the newest. */
 const NO_REPEAT =
-  'which repeats no job (except those from before a seek, or if deleted entries have returned)';
+  'which repeats no job (except those from before a seek or from version 0.7, or if deleted entries have returned)';
 const PART_MAX = 2n ** 64n - 1n;
 const FORM = /^(\d{1,20})(?:-(\d{1,20})(?:\/(force)|\/(\d{1,15})(?:\/(\d+-\d+))?)?)?$/;
 
@@ -112,6 +112,11 @@ function unconfirmed(who, from, page, origin, kept) {
   if (!timeOf(id) && count > 0 && !(hasOlder(page, id) && hasOrigin(origin, page)))
     return new FeedStop(cause, null, undefined, mayBeHidden);
   const end = mayRegrow ? page.last : id;
+  return ofOtherCopy(cause, end, mayBeHidden);
+}
+
+/** @param {string} cause @param {string} end @param {boolean} [mayBeHidden] */
+function ofOtherCopy(cause, end, mayBeHidden) {
   const advice = `If it is the wrong database, correct that. To skip its entries up to ${end}, even those without a job, ${NO_REPEAT}`;
   return new FeedStop(cause, `${end}/force`, advice, mayBeHidden);
 }
@@ -137,7 +142,11 @@ function checkGap(who, from, page) {
     );
   if ('count' in from) {
     const missing = page.added - from.count - (remaining(page, id) ?? Infinity);
-    if (missing > 0) throw lost(`has lost ${missing} of its unread entries to a trim or XDEL`);
+    const loss = `has lost ${missing} of its unread entries to a trim or XDEL`;
+    // Neither has left a trace, so the entries may just as well stand before the position.
+    if (missing > 0 && (page.own || hasOlder(page, id)) && !isAfter(page.deleted, id))
+      throw ofOtherCopy(`${who} ${loss}, or is another copy that has them before ${id}`, id);
+    if (missing > 0) throw lost(loss);
   } else if ((page.length === 0 || isAfter(page.first, id)) && page.last !== id) {
     throw lost(`no longer has the entry ${id}, so entries after it may have been trimmed too`);
   }

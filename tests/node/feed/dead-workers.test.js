@@ -152,6 +152,20 @@ describe('due jobs', { concurrency: true }, () => {
     assert.equal(await queue.getWaitingCount(), 1);
   });
 
+  it('wait for a rate limit after a deploy has switched that check off', async (t) => {
+    const { add, backdate, cleared, queue, stored, work } = await site(t, 'bullmq-6', [{}, {}]);
+    const former = work(async () => {});
+    await until(() => stored('workersChecked'), 'the worker is seen');
+    await former.close(true);
+    await shared.del(queue.toKey('stalled-check'));
+    await add(2);
+    await backdate();
+    work(async () => {}, { limiter: { max: 1, duration: HOUR }, skipStalledCheck: true });
+    await until(async () => (await queue.getCompletedCount()) === 1, 'one job has run');
+    await cleared();
+    assert.equal(await stored('workersChecked'), '');
+  });
+
   it('stay untaken after the workers have gone, although the application removes them', async (t) => {
     const { add, backdate, queue, since, stored, work } = await site(t, 'bullmq-6', [{}, {}]);
     const worker = work(async () => {});

@@ -274,6 +274,32 @@ describe('clients and faults', { concurrency: true, timeout: 120_000 }, () => {
     assert.deepEqual(numbers(await follow(t, redis, position, toJobs, memory).read()), [6]);
   });
 
+  it('a key that gets its former name back repeats nothing', async (t) => {
+    const { redis, add } = await setUp(t, startRedis, BASE);
+    const memory = feedMemory();
+    let position;
+    for (const [n, key] of ['s', 'renamed', 's'].entries()) {
+      if (n > 0) await redis.rename(key === 's' ? 'renamed' : 's', key);
+      await add(2 * n + 1, 2 * n + 2, key);
+      const run = drive(t, redisStream(redis, { key }, toJobs), position, memory.report, memory);
+      const items = await run.read();
+      assert.deepEqual(numbers(items), [2 * n + 1, 2 * n + 2]);
+      ({ position } = items.at(-1));
+      await run.end();
+    }
+    assert.deepEqual(memory.warnings, []);
+  });
+
+  it('a count that no trim explains is blamed on another copy', async (t) => {
+    const { redis, add } = await setUp(t, startRedis, BASE);
+    await add(1, 6);
+    const error = await follow(t, redis, `${BASE + 5}-0/3`)
+      .read(1)
+      .catch((thrown) => thrown);
+    assert.match(error.message, /or is another copy/);
+    assert.match(error.advice, /its entries up to \d+5-0, even those without a job/);
+  });
+
   it('its checkpoints are those of Python', async (t) => {
     const { redis } = await setUp(t);
     const memory = feedMemory();

@@ -48,10 +48,10 @@ class Memory:
     async def checkpoints(self, extent):
         return self.words
 
-    async def follow(self, client, after=None):
+    async def follow(self, client, after=None, key="s"):
         own = Checkpoints(self)
         tokens = REPORT.set(self), CHECKPOINTS.set(own)
-        async with contextlib.aclosing(follow(client, after)) as items:
+        async with contextlib.aclosing(follow(client, after, key=key)) as items:
             try:
                 item = await anext(items)
             finally:
@@ -67,8 +67,8 @@ def to_jobs(entry):
     return [{"name": "event", "data": int(entry.fields["n"])}]
 
 
-def follow(client, after=None, mapper=to_jobs):
-    return redis_stream(client, mapper, key="s")(after)
+def follow(client, after=None, mapper=to_jobs, key="s"):
+    return redis_stream(client, mapper, key=key)(after)
 
 
 def numbers(items):
@@ -274,6 +274,25 @@ async def test_a_return_to_a_former_primary_that_was_trimmed_repeats_nothing(own
     add(own_redis, 6, 6, BASE)
     own_redis.call("XTRIM", "s", "MAXLEN", "2")
     assert numbers(await read(memory.follow(client, last["position"]))) == [6]
+
+
+async def test_a_key_that_gets_its_former_name_back_repeats_nothing(own_redis, client):
+    memory, position = Memory(), None
+    for n, key in enumerate(["s", "renamed", "s"]):
+        add(own_redis, 2 * n + 1, 2 * n + 2, BASE)
+        await client.rename("s", key)
+        items = await read(memory.follow(client, position, key))
+        assert numbers(items) == [2 * n + 1, 2 * n + 2]
+        position = items[-1]["position"]
+        await client.rename(key, "s")
+    assert memory.warnings == []
+
+
+async def test_a_count_that_no_trim_explains_is_blamed_on_another_copy(own_redis, client):
+    add(own_redis, 1, 6, BASE)
+    with pytest.raises(FeedStop, match="or is another copy") as stop:
+        await read(follow(client, f"{BASE + 5}-0/3"))
+    assert f"its entries up to {BASE + 5}-0, even those without a job" in stop.value.advice
 
 
 async def test_its_checkpoints_are_those_of_node(client):

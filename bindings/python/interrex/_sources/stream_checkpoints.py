@@ -74,13 +74,21 @@ class StreamCheckpoints:
         words = await self._read("latest") or await self._read("all")
         return words[-1] if words else None
 
+    async def end_with(self, entry: Entry) -> bool:
+        """Whether the feed has last delivered this entry, under whichever name of its stream."""
+        words = await self._read_any("latest")
+        return bool(words) and words[-1][len(self._tag) :] == digest_of(entry)
+
     async def all(self) -> Delivered:
         self._cached = self._cached or Delivered().include(await self._read("all"))
         return self._cached
 
     async def _read(self, extent: Extent) -> list[str]:
+        return self._of_stream(await self._read_any(extent))
+
+    async def _read_any(self, extent: Extent) -> list[str]:
         async with bounded("the queue's Redis"):
-            return self._of_stream(await self._checkpoints.read(extent))
+            return await self._checkpoints.read(extent)
 
     def _of_stream(self, words: list[str]) -> list[str]:
         return [word.removeprefix(self._tag) for word in words if word.startswith(self._tag)]

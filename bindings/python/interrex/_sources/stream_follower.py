@@ -52,6 +52,8 @@ class StreamFollower:
         self.cursor = start if isinstance(start, Cursor) else await self._locate(start, page)
         has_count = self.cursor is start
         self._position = str(self._after if has_count else self.cursor)
+        if await self._was_renamed(page):
+            self._digest = None
         is_seeded = not self._digest and await self._seed(start, page)
         if has_count:
             page = await self.check(page)
@@ -85,6 +87,12 @@ class StreamFollower:
     async def wait(self, after: str) -> None:
         report_caught_up()
         await self._reader.wait(after)
+
+    async def _was_renamed(self, page: Page) -> bool:
+        """A key that has its former name again finds the checkpoints from before it was renamed."""
+        if not page.own or self._digest in (None, digest_of(page.own)):
+            return False
+        return await self._checkpoints.end_with(page.own)
 
     async def _locate(self, start: Start, page: Page) -> Cursor:
         """Give a position its count."""
@@ -199,8 +207,9 @@ class StreamFollower:
             self._report.note_warning(
                 f"{self._reader.who} has gone back to {found.id}, as in a failover. It has lost "
                 f"{count if count > 0 else 'the'} entries up to {self.cursor.id}, which have their "
-                "jobs, and any later ones that the feed had not read. Jobs can be repeated "
-                "only if they are from before a seek, or if deleted entries have returned"
+                "jobs, and any later ones that the feed had not read. The feed continues by "
+                "itself. It repeats only jobs from before a seek or from version 0.7, or those of "
+                "deleted entries that have returned"
             )
 
     def _report_loss(self, page: Page) -> None:

@@ -21,7 +21,8 @@ _FORM = re.compile(r"(\d{1,20})(?:-(\d{1,20})(?:/(force)|/(\d{1,15})(?:/(\d+-\d+
 _TIME_DIGITS = 13
 # A seek voids the checkpoints, and an entry that returns without one ends the search.
 _NO_REPEAT = (
-    "which repeats no job (except those from before a seek, or if deleted entries have returned)"
+    "which repeats no job (except those from before a seek or from version 0.7, or if deleted "
+    "entries have returned)"
 )
 
 Entry = tuple[bytes, list[bytes]]
@@ -163,7 +164,10 @@ def unconfirmed(who: str, start: Cursor | Start, page: Page, origin: str, kept: 
     may_be_hidden = kept > 0 and (may_regrow or (not page.has_older(own) and kept < count))
     if not time_of(own) and count and not (page.has_older(own) and page.has_origin(origin)):
         return FeedStop(cause, None, may_be_hidden=may_be_hidden)
-    end = page.last if may_regrow else own
+    return _of_other_copy(cause, page.last if may_regrow else own, may_be_hidden=may_be_hidden)
+
+
+def _of_other_copy(cause: str, end: str, *, may_be_hidden: bool = False) -> FeedStop:
     advice = "If it is the wrong database, correct that. "
     advice += f"To skip its entries up to {end}, even those without a job, {_NO_REPEAT}"
     return FeedStop(cause, f"{end}/force", advice, may_be_hidden=may_be_hidden)
@@ -185,7 +189,12 @@ def check_gap(who: str, start: Cursor | Start, page: Page) -> None:
     if isinstance(start, Cursor):
         due, found = page.added - start.count, page.remaining(own)
         if found is not None and found < due:
-            raise lost(f"has lost {due - found} of its unread entries to a trim or XDEL")
+            loss = f"has lost {due - found} of its unread entries to a trim or XDEL"
+            # Neither has left a trace, so the entries may just as well stand before the position.
+            if (page.own or page.has_older(own)) and not is_after(page.deleted, own):
+                cause = f"{who} {loss}, or is another copy that has them before {own}"
+                raise _of_other_copy(cause, own)
+            raise lost(loss)
     elif not page.own and not page.has_older(own) and page.last != own:
         raise lost(f"no longer has the entry {own}, so entries after it may have been trimmed too")
     accepted = start.deleted if isinstance(start, Cursor) else ZERO

@@ -37,7 +37,9 @@ function embed() {
   if (!fs.existsSync(file) || fs.readFileSync(file, 'utf8') !== text) fs.writeFileSync(file, text);
 }
 
-/** Both builds run in this process, so that the second finds the compiler's code optimized. */
+const parsedFiles = new Map();
+
+/** Both builds run in this process, so that the second need not parse the dependencies again. */
 function compile(tsc, project, outDir) {
   const noCheck = process.argv.includes('--no-check');
   const config = tsc.readJsonConfigFile(here(project), tsc.sys.readFile);
@@ -50,6 +52,13 @@ function compile(tsc, project, outDir) {
   );
   const host = tsc.createCompilerHost(parsed.options);
   host.jsDocParsingMode = tsc.JSDocParsingMode.ParseForTypeErrors;
+  const parse = host.getSourceFile;
+  host.getSourceFile = (file, options, ...rest) => {
+    if (!file.endsWith('.d.ts')) return parse(file, options, ...rest);
+    const key = `${options.impliedNodeFormat} ${file}`;
+    if (!parsedFiles.has(key)) parsedFiles.set(key, parse(file, options, ...rest));
+    return parsedFiles.get(key);
+  };
   const program = tsc.createProgram(parsed.fileNames, parsed.options, host);
   const problems = [
     ...tsc.getConfigFileParsingDiagnostics(parsed),

@@ -2,6 +2,11 @@
 set(extension_suffix .abi3.so)
 set(command_link_options -pie -s LINKER:--gc-sections)
 
+# Most of the core's files are small, and these headers are much of what the compiler reads for each.
+if(NOT CMAKE_CROSSCOMPILING)
+  target_precompile_headers(interrex_core PRIVATE <errno.h> <inttypes.h> <stdio.h> <stdlib.h> <string.h>)
+endif()
+
 # published_exports(MODULE SYMBOL...)
 function(published_exports name)
   set(map "${CMAKE_CURRENT_BINARY_DIR}/${name}.map")

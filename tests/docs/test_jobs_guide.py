@@ -42,7 +42,7 @@ CLAIMS = {
             },
         },
     ),
-    "All instances are down when the job is due.": (
+    "All instances are shut down when the job is due.": (
         {
             "The latest tick runs if it is at most {grace:g} s late.": {
                 "a tick runs after a short downtime": "0 on b",
@@ -127,6 +127,14 @@ def node() -> dict:
 def test_the_recommended_options_are_those_of_the_production_page_and_the_effects() -> None:
     row = effect("recommended options, a run that a deploy")
     assert printed_options(GUIDE) == printed_options(PRODUCTION) == options_of(row)
+
+
+def test_python_gets_the_same_recommended_options() -> None:
+    (text,) = re.findall(r"`recommended = (dict\(.*\))`", (ROOT / GUIDE).read_text())
+    assert eval(text) == {
+        re.sub("([A-Z])", r"_\1", name).lower(): value / 1000 if name in SHORTENED else value
+        for name, value in printed_options(GUIDE).items()
+    }
 
 
 def test_the_table_of_events_makes_these_claims(node: dict) -> None:

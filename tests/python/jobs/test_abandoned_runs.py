@@ -82,6 +82,38 @@ async def test_every_repeats_the_tick_of_an_abandoned_task(name):
             await asyncio.to_thread(job.await_repetition)
 
 
+@pytest.mark.parametrize("late_error", [None, OSError("502")], ids=["returns", "raises"])
+@pytest.mark.parametrize("options", [{"time_limit": 0.05}, ATTEMPTS], ids=["once", "attempts"])
+def test_an_abandoned_attempt_is_logged_at_once_and_only_once(name, caplog, options, late_error):
+    threads, released = [], threading.Event()
+
+    def hang(_):
+        if not threads:
+            threads.append(threading.current_thread())
+            released.wait()
+            if late_error:
+                raise late_error
+
+    def logged(level):
+        failures = [it for it in caplog.records if 'job "job" failed' in it.getMessage()]
+        return [it.exc_info[1] for it in failures if it.levelname == level]
+
+    with Election(name, **BRIEF) as election:
+        job = election.every("job", 0.05, hang, overlap="skip", **options)
+        try:
+            eventually(lambda: threads and logged("ERROR"))
+            job.stop()
+            time.sleep(0.2)  # under load, a later run can reach its limit too
+            errors = logged("ERROR")
+        finally:
+            released.set()
+        eventually(lambda: logged("WARNING") or not late_error)
+        time.sleep(0.2)
+    assert errors[0].code == "CANCELLED"
+    assert logged("ERROR") == errors
+    assert logged("WARNING") == ([late_error] if late_error else [])
+
+
 def test_max_instances_does_not_count_abandoned_runs(name, member):  # noqa: F811
     one = leading(member(election=Election(name, **ELECTION), gated={"time_limit": 0.05}))
     with Job() as job:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import json
+import logging
 import math
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
@@ -263,13 +264,19 @@ class Call(Work):
         """Log a failed attempt that no caller sees. The ledger reports an interruption."""
         if self.was_interrupted and is_interruption(error) and not self._has_failed_as_leader():
             return
+        if not self.is_left_to_scheduler:
+            sequel = f" (attempt {self.attempt}), to be repeated" if is_repeated else ""
+            self._log_failure(logging.ERROR, sequel, error)
+        elif cause := error.__cause__:  # the abort is logged, but not where the function hung
+            self._log_failure(logging.WARNING, ", and its abandoned run has now raised", cause)
+
+    def _log_failure(self, level: int, sequel: str, error: BaseException) -> None:
         tick = self.once.tick
         # As in the core's messages: the application's own ticks need not be times.
         is_time = 10**12 <= tick < 10**14
         when = datetime.fromtimestamp(tick / 1000, UTC).isoformat() if is_time else tick
-        sequel = f" (attempt {self.attempt}), to be repeated" if is_repeated else ""
         text = '%s: job "%s" failed at tick %s%s'
-        LOGGER.error(text, self._life.name, self.once.job, when, sequel, exc_info=error)
+        LOGGER.log(level, text, self._life.name, self.once.job, when, sequel, exc_info=error)
 
     def _has_failed_as_leader(self) -> bool:
         """If so, an error that tells of a lost leadership is about another one."""
@@ -279,10 +286,11 @@ class Call(Work):
         return False
 
     def report_abandoned(self) -> None:
-        """Pass the abort to ``on_error``, since the function may never return."""
+        """Log the abort and pass it to ``on_error``, since the function may never return."""
         try:
             self.check_abort()
         except InterrexError as error:
+            self._log_failure(logging.ERROR, f" (attempt {self.attempt})", error)
             self._life.report(error, "job", self.once.job)
 
     def _is_shut_down(self) -> bool:

@@ -13,7 +13,7 @@ const ITEMS_MAX = 10_000;
 /** More than Redis keeps, so cutting them leaves no hole there. */
 const BYTES_MAX = 1_100_000;
 
-/** Joins the older half, as the application leaves their items out. @param {Map<string, string>} pending */
+/** Joins the older half, as the application leaves their items out. @param {Map<string | undefined, string>} pending */
 function compact(pending) {
   const all = [...pending];
   const older = all.splice(0, ITEMS_MAX / 2);
@@ -22,44 +22,96 @@ function compact(pending) {
   return new Map([[older[older.length - 1][0], words.slice(cut)], ...all]);
 }
 
+/** The checkpoints of one call of a stream's source whose items the feed has not taken yet. */
+class Pending {
+  /** @type {Map<string | undefined, string>} By position. */
+  #words = new Map();
+  /** The call's part of the feed's position. */
+  #reached;
+
+  /** @param {string} stream @param {FeedPosition | undefined} after */
+  constructor(stream, after) {
+    this.stream = stream;
+    this.#reached = `${after}`.match(ID_AND_COUNT)?.[0];
+  }
+
+  /** @param {string} position @param {string} words - each followed by a space */
+  note(position, words) {
+    this.#words.set(position.match(ID_AND_COUNT)?.[0], words);
+    if (this.#words.size >= ITEMS_MAX) this.#words = compact(this.#words);
+  }
+
+  /** @param {string} position */
+  mayBeAt(position) {
+    return this.#reached === position || this.#words.has(position);
+  }
+
+  /** Includes those of earlier items that the application has left out. @param {string} position */
+  take(position) {
+    let words = '';
+    this.#reached = position;
+    for (const [noted, more] of this.#words.has(position) ? this.#words : []) {
+      this.#words.delete(noted);
+      words += more;
+      if (noted === position) break;
+    }
+    return words;
+  }
+
+  toString() {
+    return [...this.#words.values()].join('');
+  }
+}
+
 class Checkpoints {
-  /** @type {Map<string, Map<string, string>>} By stream and position, those whose item the feed has not taken yet. */
-  #pending = new Map();
-  /** @type {string[]} The latest that it has taken, which Redis may still lack. */
+  /** @type {Pending[]} */
+  #calls = [];
+  /** @type {string[]} The latest that the feed has taken, which Redis may still lack. */
   #taken = [];
   #store;
 
-  /** @param {Pick<Store, 'checkpoints'>} [store] - without one, they last for one call of the source */
-  constructor(store) {
+  /**
+   * @param {Pick<Store, 'checkpoints'>} [store] - without one, they last for one call of the source
+   * @param {() => void} [onSeeded] - there are some for the present position, which no item will bring
+   */
+  constructor(store, onSeeded = () => {}) {
     this.#store = store;
-    this.areStored = store !== undefined;
+    this.onSeeded = onSeeded;
   }
 
-  /** @param {string} stream @param {string} position @param {string} words - each followed by a space */
-  note(stream, position, words) {
-    const pending = this.#pending.get(stream) ?? new Map();
-    pending.set(position.match(ID_AND_COUNT)?.[0], words);
-    this.#pending.set(stream, pending.size < ITEMS_MAX ? pending : compact(pending));
+  /** @param {string} stream @param {FeedPosition} [after] */
+  open(stream, after) {
+    const call = new Pending(stream, after);
+    this.#calls.push(call);
+    return call;
   }
 
-  /** Includes those of earlier items that the application has left out. @param {FeedPosition} position */
+  /** An entry that this call has read may never get its jobs. @param {Pending} call */
+  close(call) {
+    this.#calls = this.#calls.filter((it) => it !== call);
+  }
+
+  /** Whether another call reads a stream of the same name, as on another server. @param {Pending} call */
+  isShared(call) {
+    return this.#calls.some((it) => it !== call && it.stream === call.stream);
+  }
+
+  /** Merged streams can have equal positions. If this one leaves open whose it has, a later one brings their words. @param {FeedPosition} position */
   take(position) {
     let words = '';
-    for (const pending of this.#pending.values())
-      for (const last of `${position}`.match(ID_AND_COUNT) ?? [])
-        for (const [noted, more] of pending.has(last) ? pending : []) {
-          pending.delete(noted);
-          words += more;
-          if (noted === last) break;
-        }
+    const parts = this.#calls.length > 0 ? (`${position}`.match(ID_AND_COUNT) ?? []) : [];
+    for (const part of parts) {
+      const calls = this.#calls.filter((it) => it.mayBeAt(part));
+      if (calls.length === 1 || calls.length <= parts.filter((it) => it === part).length)
+        for (const call of calls) words += call.take(part);
+    }
     if (words && this.#taken.push(words) === ITEMS_MAX) this.#taken.splice(0, ITEMS_MAX / 2);
     return words;
   }
 
-  /** Oldest first. @param {'latest' | 'all'} extent */
-  async read(extent) {
-    const pending = [...this.#pending.values()].flatMap((it) => [...it.values()]);
-    const own = [...this.#taken, ...pending].join('');
+  /** Oldest first, with the pending ones of that call. @param {'latest' | 'all'} extent @param {Pending} call */
+  async read(extent, call) {
+    const own = `${this.#taken.join('')}${call}`;
     const stored = (await this.#store?.checkpoints(extent)) ?? '';
     return (stored + own).split(' ').slice(0, -1);
   }

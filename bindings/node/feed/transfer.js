@@ -65,7 +65,7 @@ class Transfer {
     this.#stored = stored;
     this.#order = new Order(decode(stored.position), stored.digest);
     this.#leadership = leadership;
-    this.#checkpoints = new Checkpoints(parts.store);
+    this.#checkpoints = new Checkpoints(parts.store, () => this.#appendCheckpoints());
     checkpointsOf.set(leadership, this.#checkpoints);
   }
 
@@ -189,6 +189,15 @@ class Transfer {
         'at',
         "gives no lag: an item's `at` must be a Date, Unix milliseconds or an ISO 8601 string",
       );
+  }
+
+  /** An item would pass through the application's code, which does not expect the stored position again. */
+  #appendCheckpoints() {
+    const { position } = this.#order;
+    const checkpoints = position === undefined ? '' : this.#checkpoints.take(position);
+    if (!checkpoints || this.#controller.signal.aborted) return;
+    this.#batch.entries.push({ position: encode(position), jobs: [], bytes: 0, checkpoints });
+    this.#wakeWriter();
   }
 
   /** @param {FeedPosition} position */

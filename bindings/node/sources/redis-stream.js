@@ -24,8 +24,8 @@ const redisStream = (redis, options, toJobs) => {
     const { after, signal, leadership } = context;
     const start = parse(after);
     const reader = new StreamReader(redis, key, signal);
+    const follower = new StreamFollower(reader, context);
     try {
-      const follower = new StreamFollower(reader, context);
       let { page, position } = await follower.open(start);
       if (position) yield { position, jobs: [] };
       for (;;) {
@@ -48,6 +48,7 @@ const redisStream = (redis, options, toJobs) => {
         page = await follower.check(early?.entries.length ? early : await reader.page(follower.id));
       }
     } finally {
+      follower.close();
       reader.close();
     }
   };

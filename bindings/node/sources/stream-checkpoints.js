@@ -33,17 +33,34 @@ function include(delivered, words) {
 class StreamCheckpoints {
   #signal;
   #checkpoints;
+  #pending;
   #tag;
   #noted = 0;
   /** @type {Delivered | undefined} A feed whose workers delete their entries needs them for each page. */
   #cached;
 
   /** @param {string} who - names the stream @param {FeedContext<any>} context */
-  constructor(who, { leadership, signal }) {
+  constructor(who, { after, leadership, signal }) {
     this.#tag = hash('sha256', who, 'base64').slice(0, 3);
     this.#signal = signal;
     this.#checkpoints = checkpointsOf.get(leadership) ?? new Checkpoints();
-    this.areStored = this.#checkpoints.areStored;
+    this.#pending = this.#checkpoints.open(this.#tag, after);
+  }
+
+  /** They include those of another stream, which has the same name. */
+  get areShared() {
+    return this.#checkpoints.isShared(this.#pending);
+  }
+
+  close() {
+    this.#checkpoints.close(this.#pending);
+  }
+
+  /** As `note`, for the position at which the call has started. @param {string} position @param {Entry[]} entries */
+  seed(position, entries) {
+    const digest = this.note(position, entries);
+    this.#checkpoints.onSeeded();
+    return digest;
   }
 
   /** For the entries that the item at this position completes. Returns the last one's digest. @param {string} position @param {Entry[]} entries */
@@ -56,7 +73,7 @@ class StreamCheckpoints {
       if (this.#noted++ % ID_EVERY === 0) words += `${tag}${entry[0]} `;
       words += `${tag}${digest} `;
     }
-    this.#checkpoints.note(tag, position, words);
+    this.#pending.note(position, words);
     if (this.#cached) include(this.#cached, this.#ofStream(words.split(' ')));
     if (this.#cached && this.#cached.digests.size > CACHED_MAX) this.#cached = undefined;
     return digest;
@@ -83,7 +100,11 @@ class StreamCheckpoints {
 
   /** @param {'latest' | 'all'} extent */
   #read(extent) {
-    return bounded(this.#checkpoints.read(extent), "the queue's Redis", this.#signal);
+    return bounded(
+      this.#checkpoints.read(extent, this.#pending),
+      "the queue's Redis",
+      this.#signal,
+    );
   }
 
   /** @param {string[]} words */

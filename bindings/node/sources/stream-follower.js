@@ -53,13 +53,17 @@ class StreamFollower {
       await this.#wait(start.id);
     this.#cursor = 'count' in start ? start : await this.#locate(start, page);
     this.#position = 'count' in start ? `${after}` : rules.format(this.#cursor);
-    if (await this.#wasRenamed(page)) this.#digest = undefined;
-    const isSeeded = !this.#digest && (await this.#seed(start, page));
+    if (await this.#endsElsewhere(page)) this.#digest = undefined;
+    if (!this.#digest) await this.#seed(start, page);
     if ('count' in start) page = await this.check(page);
     else this.#accept(page);
     // Without a stored count, a trim before the next start could not be judged.
-    const isNews = !('count' in start) || (isSeeded && this.#checkpoints.areStored);
-    return { page, position: isNews && page.entries.length === 0 ? this.#position : undefined };
+    const isNews = !('count' in start) && page.entries.length === 0;
+    return { page, position: isNews ? this.#position : undefined };
+  }
+
+  close() {
+    this.#checkpoints.close();
   }
 
   /** Moves on to the next entry of a checked page, and returns its position. @param {Entry} entry */
@@ -85,9 +89,24 @@ class StreamFollower {
 
   // ---- the start -------------------------------------------------------------------------------
 
-  /** A key that has its former name again finds the checkpoints from before it was renamed. @param {Page} page */
-  async #wasRenamed({ own }) {
-    return own && this.#digest && digestOf(own) !== this.#digest && this.#checkpoints.endWith(own);
+  /**
+   * Whether the latest checkpoint is not that of the position, although the stream has not gone back. Those of merged streams
+   * can lag or be another stream's, and a key that has its former name again finds those from before it was renamed.
+   *
+   * @param {Page} page
+   */
+  async #endsElsewhere(page) {
+    if (!this.#digest || (await this.#isConfirmed(page))) return false;
+    if (this.#checkpoints.areShared) return true;
+    if (
+      page.own &&
+      digestOf(page.own) !== this.#digest &&
+      (await this.#checkpoints.endWith(page.own))
+    )
+      return true;
+    const delivered = await this.#checkpoints.all();
+    const found = await this.#search(delivered.oldest, delivered);
+    return found?.digest === this.#digest && found.cursor.id !== this.id;
   }
 
   /** Gives a position its count. @param {Start} start @param {Page} page @returns {Promise<Cursor>} */
@@ -105,13 +124,12 @@ class StreamFollower {
    * @param {Cursor | Start} start @param {Page} page
    */
   async #seed(start, page) {
-    if (!page.own && !rules.hasOlder(page, this.id)) return false;
+    if (!page.own && !rules.hasOlder(page, this.id)) return;
     if ('count' in start && !(await this.#isConfirmed(page))) {
       const kept = rules.keptCount(this.#origin, this.id);
-      if (kept === undefined || kept !== (await this.#countUpTo(this.id, page))) return false;
+      if (kept === undefined || kept !== (await this.#countUpTo(this.id, page))) return;
     }
-    this.#digest = this.#checkpoints.note(this.#position, await this.#reader.before(this.id));
-    return this.#digest !== undefined;
+    this.#digest = this.#checkpoints.seed(this.#position, await this.#reader.before(this.id));
   }
 
   // ---- a stream that has gone back -------------------------------------------------------------
@@ -215,7 +233,7 @@ class StreamFollower {
     this.#report?.noteWarning(
       `${this.#reader.who} has gone back to ${found.id}, as in a failover. It has lost ${lost} up to ${id}, ` +
         'which have their jobs, and any later ones that the feed had not read. The feed continues by itself. ' +
-        'It repeats only jobs from before a seek or from version 0.7, or those of deleted entries that have returned',
+        'It repeats no job, except those from before a seek or from version 0.7, or if deleted entries have returned',
     );
   }
 
@@ -241,7 +259,8 @@ class StreamFollower {
     const digest = ahead ? digestOf(ahead) : '';
     [reader.watched, this.#counted] = [ahead?.[0], { count: page.added, digest }];
     this.#origin = rules.originOf(page);
-    const counted = ahead ? `${ahead[0]}/${page.added} ${digest} ${reader.who}` : '';
+    const isOwn = ahead && !this.#checkpoints.areShared;
+    const counted = isOwn ? `${ahead[0]}/${page.added} ${digest} ${reader.who}` : '';
     this.#report?.note({ origin: this.#origin, counted, rewoundAt: null });
   }
 }

@@ -2,6 +2,7 @@
 // A stream's checkpoints as the queue's Redis stores them: their bound, and what voids them.
 
 const assert = require('node:assert/strict');
+const { once } = require('node:events');
 const { it } = require('node:test');
 const { feedQueue } = require('interrex/bullmq');
 const { redisStream } = require('interrex/sources');
@@ -24,13 +25,17 @@ async function setUp(t) {
   t.after(() => Promise.all([queue.close(), redis.quit()]).then(() => server.stop()));
   const toJobs = ({ fields }) => (fields.job ? [{ name: fields.job, data: {} }] : []);
   const source = redisStream(redis, { key: 'orders' }, toJobs);
+  const warnings = [];
+  election.on('warning', ({ feed, message }) => feed && warnings.push(message));
   return {
     redis,
+    warnings,
     add: (first, last, job = '') => redis.eval(ADD, 0, first, last, job),
     jobs: async () => (await queue.getWaiting()).map(({ name }) => name),
     source,
     toJobs,
     start: (from = source) => feedQueue(queue, election, { name: 'orders' }, from),
+    url: server.url,
     reached: (feed, n) =>
       until(() => feed.status().position?.startsWith(`${BASE + n}-0/`), `entry ${n}`),
   };
@@ -144,4 +149,83 @@ it('those of two streams in one feed are kept apart', async (t) => {
   await refund(2, 'e');
   await have(5);
   assert.deepEqual(await jobs(), ['a', 'b', 'c', 'd', 'e']);
+});
+
+it('an entry that was read and not yielded gets its job when a wrapper calls the source again', async (t) => {
+  const { redis, add, jobs, start, toJobs, reached, warnings } = await setUp(t);
+  let failures = 0;
+  const source = redisStream(redis, { key: 'orders' }, (entry) => {
+    if (entry.fields.job === 'b' && failures++ === 0) throw new Error('ECONNRESET');
+    return toJobs(entry);
+  });
+  async function* retried(context) {
+    let { after } = context;
+    try {
+      for await (const item of source(context)) {
+        yield item;
+        after = item.position;
+      }
+    } catch {
+      yield* source({ ...context, after });
+    }
+  }
+  for (const [n, job] of ['a', 'b', 'c'].entries()) await add(n + 1, n + 1, job);
+  await reached(start(retried), 3);
+  assert.deepEqual([await jobs(), warnings], [['a', 'b', 'c'], []]);
+});
+
+for (const [what, db, key] of [
+  ['two streams', 0, 'refunds'],
+  ['streams of one name in two databases', 1, 'orders'],
+])
+  it(`${what} with equal positions are merged exactly through restarts`, async (t) => {
+    const { redis, jobs, source, start, toJobs, url, warnings } = await setUp(t);
+    const other = new Redis(url, { db });
+    t.after(() => other.disconnect());
+    const sources = [source, redisStream(other, { key }, toJobs)];
+    const expected = [];
+    for (let n = 1; n <= 4; n++) {
+      await redis.xadd('orders', `${BASE + n}-0`, 'job', `a${n}`);
+      await other.xadd(key, `${BASE + n}-0`, 'job', `b${n}`);
+      expected.push(`a${n}`, `b${n}`);
+    }
+    // This one is counted, and is not in the first stream.
+    await other.xadd(key, `${BASE + 5}-0`, 'job', 'b5');
+    // It reads an entry of each stream, and yields only one.
+    const merged = (turn) =>
+      async function* (context) {
+        const positions = JSON.parse(context.after ?? '[]');
+        const streams = sources.map((it, n) =>
+          it({ ...context, after: positions[n] ?? undefined }),
+        );
+        const heads = await Promise.all(streams.map((it) => it.next()));
+        positions[turn] = heads[turn].value.position;
+        yield { ...heads[turn].value, position: JSON.stringify(positions) };
+        await once(context.signal, 'abort');
+        await Promise.all(streams.map((it) => it.return()));
+      };
+    for (let count = 1; count < expected.length; count++) {
+      const feed = start(merged((count - 1) % 2));
+      await until(async () => (await jobs()).length >= count, `${count} jobs`);
+      await feed.stop();
+    }
+    assert.deepEqual([await jobs(), warnings], [expected.slice(0, -1), []]);
+  });
+
+it('those of a position without any are stored without an item', async (t) => {
+  const { redis, add, jobs, source, start, reached } = await setUp(t);
+  async function* audited(context) {
+    for await (const item of source(context))
+      yield { ...item, jobs: [...item.jobs, { name: 'audit', data: {} }] };
+  }
+  await add(1, 1, 'a');
+  const first = start(audited);
+  await reached(first, 1);
+  await first.stop();
+  await redis.hdel(HASH, 'checkpoints');
+  const feed = start(audited);
+  await until(() => redis.hexists(HASH, 'checkpoints'), 'they are stored');
+  await add(2, 2, 'b');
+  await reached(feed, 2);
+  assert.deepEqual(await jobs(), ['a', 'audit', 'b', 'audit']);
 });

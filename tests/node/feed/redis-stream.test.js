@@ -208,7 +208,8 @@ describe('clients and faults', { concurrency: true, timeout: 120_000 }, () => {
       await redis.save();
       await add(4, 5);
       const first = follow(t, redis, after, toJobs, memory);
-      assert.deepEqual(await first.read(), [{ position: `${BASE + 5}-0/5`, jobs: [] }]);
+      const start = { position: `${BASE + 5}-0/5`, jobs: [] };
+      assert.deepEqual(await first.read(), after === '$' ? [start] : []);
       await first.end();
       await restore();
       await add(6, 7);

@@ -56,7 +56,9 @@ function drive(t, source, after, report, memory) {
   let caughtUp, pending;
   const leadership = { progress: () => caughtUp?.() };
   if (report) require('../../../bindings/node/feed/stop.js').reports.set(leadership, report);
-  const checkpoints = memory && new Checkpoints({ checkpoints: async () => memory.words });
+  const store = (position) => (memory.words += checkpoints.take(position));
+  const checkpoints =
+    memory && new Checkpoints({ checkpoints: async () => memory.words }, () => store(after));
   if (memory) checkpointsOf.set(leadership, checkpoints);
   const items = source({ after, signal: controller.signal, leadership });
   const end = () => {
@@ -75,7 +77,7 @@ function drive(t, source, after, report, memory) {
       if (!step) break;
       pending = null;
       found.push(step.value);
-      if (memory) memory.words += checkpoints.take(step.value.position);
+      if (memory) store(step.value.position);
     }
     return found;
   }

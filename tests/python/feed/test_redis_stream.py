@@ -49,7 +49,10 @@ class Memory:
         return self.words
 
     async def follow(self, client, after=None, key="s"):
-        own = Checkpoints(self)
+        def store(position):
+            self.words += own.take(position)
+
+        own = Checkpoints(self, lambda: store(after))
         tokens = REPORT.set(self), CHECKPOINTS.set(own)
         async with contextlib.aclosing(follow(client, after, key=key)) as items:
             try:
@@ -58,7 +61,7 @@ class Memory:
                 for token in tokens:
                     token.var.reset(token)
             while True:
-                self.words += own.take(item["position"])
+                store(item["position"])
                 yield item
                 item = await anext(items)
 
@@ -214,7 +217,8 @@ async def test_the_entries_before_a_start_become_its_checkpoints(after, own_redi
     add(own_redis, 1, 3, BASE)
     own_redis.call("SAVE")
     add(own_redis, 4, 5, BASE)
-    assert await read(memory.follow(client, after)) == [{"position": POSITION, "jobs": []}]
+    start = {"position": POSITION, "jobs": []}
+    assert await read(memory.follow(client, after)) == ([start] if after == "$" else [])
     await restore(own_redis)
     add(own_redis, 6, 7, BASE)
     assert numbers(await read(memory.follow(client, POSITION))) == [6, 7]
@@ -422,8 +426,9 @@ async def test_bad_input_is_refused_with_the_fix(own_redis, client):
 
 async def test_checkpoints_follow_a_wrapped_position_past_items_that_are_left_out():
     own = Checkpoints()
-    own.note("other", "7-0/7", "other ")
+    other, stream = own.open("other"), own.open("s")
+    other.note("7-0/7", "other ")
     for n in range(1, 25_001):
-        own.note("s", f"{n}-0/{n}" + ("" if n % 2 else "/1-0"), f"{n} ")
+        stream.note(f"{n}-0/{n}" + ("" if n % 2 else "/1-0"), f"{n} ")
     assert own.take("v1:24999-0/24999").split() == [str(n) for n in range(1, 25_000)]
-    assert own.take(json.dumps(["25000-0/25000/1-0", "7-0/7"])) == "other 25000 "
+    assert own.take(json.dumps(["25000-0/25000/1-0", "7-0/7"])) == "25000 other "

@@ -58,7 +58,9 @@ class Judge {
     const seen = [...(this.#round.backlog?.history ?? []), ...this.#round.history];
     for (const it of seen)
       if (this.#isOwed(it) && compare(it, this.#skipsTo) <= 0) this.#excused.add(it);
-    if (seen.some((it) => compare(it, this.#skipsTo) >= 0)) this.#skipsTo = undefined;
+    // This round's backlog was gone before its remedy.
+    const later = this.#remedy ? this.#round.history : seen;
+    if (later.some((it) => compare(it, this.#skipsTo) >= 0)) this.#skipsTo = undefined;
   }
 
   stopped(message) {

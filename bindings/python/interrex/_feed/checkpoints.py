@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import collections
 import re
+from collections.abc import Callable
 from contextvars import ContextVar
 
 from interrex._feed.position import Position
@@ -18,51 +19,91 @@ _ID_AND_COUNT = re.compile(r"\d+-\d+/\d+")
 _ITEMS_MAX = 10_000  # more than can be on their way to Redis
 _BYTES_MAX = 1_100_000  # more than Redis keeps, so cutting them leaves no hole there
 
-_Pending = collections.OrderedDict[Position, str]
 
+class Pending:
+    """The checkpoints of one call of a stream's source whose items the feed has not taken yet."""
 
-def _compact(pending: _Pending) -> None:
-    """Join the older half, as the application leaves their items out."""
-    older = [pending.popitem(last=False) for _ in range(_ITEMS_MAX // 2)]
-    last, words = older[-1][0], "".join(more for _, more in older)
-    pending[last] = words[-_BYTES_MAX:].partition(" ")[2] if len(words) > _BYTES_MAX else words
-    pending.move_to_end(last, last=False)
+    def __init__(self, stream: str, after: Position | None) -> None:
+        self.stream = stream
+        self._words: collections.OrderedDict[str, str] = collections.OrderedDict()  # by position
+        found = _ID_AND_COUNT.search(str(after))
+        self._reached = found and found[0]  # the call's part of the feed's position
+
+    def note(self, position: str, words: str) -> None:
+        """Keep these words, each of which is followed by a space."""
+        self._words[position if position.count("/") == 1 else position.rpartition("/")[0]] = words
+        if len(self._words) == _ITEMS_MAX:
+            self._compact()
+
+    def may_be_at(self, position: str) -> bool:
+        return position in self._words or position == self._reached
+
+    def take(self, position: str) -> str:
+        """Return an item's words, with those of earlier items that the application has left out."""
+        self._reached, words = position, ""
+        while position in self._words:
+            words += self._words.popitem(last=False)[1]
+        return words
+
+    def __str__(self) -> str:
+        return "".join(self._words.values())
+
+    def _compact(self) -> None:
+        """Join the older half, as the application leaves their items out."""
+        older = [self._words.popitem(last=False) for _ in range(_ITEMS_MAX // 2)]
+        last, words = older[-1][0], "".join(more for _, more in older)
+        is_long = len(words) > _BYTES_MAX
+        self._words[last] = words[-_BYTES_MAX:].partition(" ")[2] if is_long else words
+        self._words.move_to_end(last, last=False)
 
 
 class Checkpoints:
-    """Without a store, they last for one call of the source."""
+    """Without a store, they last for one call of the source.
 
-    def __init__(self, store: Store | None = None) -> None:
-        self.are_stored = store is not None
+    `on_seeded` is called when there are some for the present position, which no item will bring.
+    """
+
+    def __init__(
+        self, store: Store | None = None, on_seeded: Callable[[], None] = lambda: None
+    ) -> None:
+        self.on_seeded = on_seeded
         self._store = store
-        # By stream and position, those whose item the feed has not taken yet.
-        self._pending: dict[str, _Pending] = collections.defaultdict(collections.OrderedDict)
-        # The latest that it has taken, which Redis may still lack.
+        self._calls: list[Pending] = []
+        # The latest that the feed has taken, which Redis may still lack.
         self._taken: collections.deque[str] = collections.deque(maxlen=_ITEMS_MAX)
 
-    def note(self, stream: str, position: str, words: str) -> None:
-        """Keep these words, each of which is followed by a space."""
-        pending = self._pending[stream]
-        pending[position if position.count("/") == 1 else position.rpartition("/")[0]] = words
-        if len(pending) == _ITEMS_MAX:
-            _compact(pending)
+    def open(self, stream: str, after: Position | None = None) -> Pending:
+        self._calls.append(Pending(stream, after))
+        return self._calls[-1]
 
-    def take(self, position: Position) -> str:
-        """Return an item's words, with those of earlier items that the application has left out."""
+    def close(self, call: Pending) -> None:
+        """Forget the entries that this call has read, which may never get their jobs."""
+        self._calls.remove(call)
+
+    def is_shared(self, call: Pending) -> bool:
+        """Whether another call reads a stream of the same name, as on another server."""
+        return any(it is not call and it.stream == call.stream for it in self._calls)
+
+    def take(self, position: Position | None) -> str:
+        """Return the words up to an item's position.
+
+        Merged streams can have equal positions. If this one leaves open whose it has, a later one
+        brings their words.
+        """
         words = ""
-        for pending in self._pending.values():
-            for last in (
-                (position,) if position in pending else _ID_AND_COUNT.findall(str(position))
-            ):
-                while last in pending:
-                    words += pending.popitem(last=False)[1]
+        parts = _ID_AND_COUNT.findall(str(position)) if self._calls else []
+        for part in parts:
+            calls = [it for it in self._calls if it.may_be_at(part)]
+            if len(calls) <= parts.count(part):
+                for call in calls:
+                    words += call.take(part)
         if words:
             self._taken.append(words)
         return words
 
-    async def read(self, extent: Extent) -> list[str]:
-        """Return the words, oldest first."""
-        own = "".join([*self._taken, *("".join(it.values()) for it in self._pending.values())])
+    async def read(self, extent: Extent, call: Pending) -> list[str]:
+        """Return the words, oldest first, with the pending ones of that call."""
+        own = "".join(self._taken) + str(call)
         stored = await self._store.checkpoints(extent) if self._store else ""
         return (stored + own).split()
 

@@ -92,7 +92,7 @@ class Transfer:
         self._stored = stored
         self._leadership = leadership
         self._order = Order(decode(stored.position), stored.digest)
-        self._checkpoints = Checkpoints(parts.store)
+        self._checkpoints = Checkpoints(parts.store, self._append_checkpoints)
         self._batch = _Batch()
         self._jobs_in_flight = 0
         self._is_aborted = False
@@ -195,6 +195,14 @@ class Transfer:
             if batch.at_ms is None:
                 rule = "a datetime, Unix seconds or an ISO 8601 string"
                 self._parts.warn_once("at", f"gives no lag: an item's `at` must be {rule}")
+
+    def _append_checkpoints(self) -> None:
+        """An item would pass through the application, which does not expect this position again."""
+        position = self._order.position
+        if position is not None and (words := self._checkpoints.take(position)):
+            stored = encode(position, like=self._stored.position)
+            self._batch.entries.append(Entry(stored, [], 0, checkpoints=words))
+            self._wake_writer.set()
 
     def _stop_at(self, position: str) -> FeedStop:
         cause = (

@@ -54,8 +54,8 @@ def redis_stream(
     async def source(after: Position | None) -> AsyncGenerator[FeedItem, None]:
         start = parse(after)
         reader = StreamReader(redis, key)
+        follower = StreamFollower(reader, after)
         try:
-            follower = StreamFollower(reader, after)
             page, position = await follower.open(start)
             if position:
                 yield {"position": position, "jobs": []}
@@ -68,6 +68,7 @@ def redis_stream(
                     await follower.wait(follower.cursor.id)
                 page = await follower.check(await reader.page(follower.cursor.id))
         finally:
+            follower.close()
             await reader.close()
 
     return source

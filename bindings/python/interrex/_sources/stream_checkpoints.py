@@ -13,6 +13,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from interrex._feed.checkpoints import CHECKPOINTS, Checkpoints
+from interrex._feed.position import Position
 from interrex._feed.store import Extent
 from interrex._sources.common import bounded
 from interrex._sources.stream_position import Entry, is_after
@@ -46,13 +47,26 @@ def digest_of(entry: Entry) -> str:
 
 
 class StreamCheckpoints:
-    def __init__(self, who: str) -> None:
+    def __init__(self, who: str, after: Position | None) -> None:
         self._tag = binascii.b2a_base64(hashlib.sha256(who.encode()).digest())[:3].decode()
         self._checkpoints = CHECKPOINTS.get(Checkpoints())
-        self.are_stored = self._checkpoints.are_stored
+        self._pending = self._checkpoints.open(self._tag, after)
         self._noted = 0
         # A feed whose workers delete their entries needs them for each page.
         self._cached: Delivered | None = None
+
+    def are_shared(self) -> bool:
+        """Whether they include those of another stream, which has the same name."""
+        return self._checkpoints.is_shared(self._pending)
+
+    def close(self) -> None:
+        self._checkpoints.close(self._pending)
+
+    def seed(self, position: str, entries: Iterable[Entry]) -> str | None:
+        """As `note`, for the position at which the call has started."""
+        digest = self.note(position, entries)
+        self._checkpoints.on_seeded()
+        return digest
 
     def note(self, position: str, entries: Iterable[Entry]) -> str | None:
         """Note the entries that the item at this position completes. Return the last digest."""
@@ -63,7 +77,7 @@ class StreamCheckpoints:
                 words += f"{tag}{entry[0].decode()} "
             words += f"{tag}{digest} "
             self._noted += 1
-        self._checkpoints.note(tag, position, words)
+        self._pending.note(position, words)
         cached = self._cached
         if cached and len(cached.include(self._of_stream(words.split())).digests) > _CACHED_MAX:
             self._cached = None
@@ -88,7 +102,7 @@ class StreamCheckpoints:
 
     async def _read_any(self, extent: Extent) -> list[str]:
         async with bounded("the queue's Redis"):
-            return await self._checkpoints.read(extent)
+            return await self._checkpoints.read(extent, self._pending)
 
     def _of_stream(self, words: list[str]) -> list[str]:
         return [word.removeprefix(self._tag) for word in words if word.startswith(self._tag)]

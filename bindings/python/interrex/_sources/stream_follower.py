@@ -31,7 +31,7 @@ class StreamFollower:
         self.cursor = Cursor(ZERO, 0, ZERO)
         self._reader = reader
         self._after = after
-        self._checkpoints = StreamCheckpoints(reader.who)
+        self._checkpoints = StreamCheckpoints(reader.who, after)
         self._report = REPORT.get(None)
         self._origin = self._report.state.origin if self._report else ""
         self._digest: str | None = None  # of the entry at the cursor, if that is known
@@ -52,16 +52,19 @@ class StreamFollower:
         self.cursor = start if isinstance(start, Cursor) else await self._locate(start, page)
         has_count = self.cursor is start
         self._position = str(self._after if has_count else self.cursor)
-        if await self._was_renamed(page):
+        if await self._ends_elsewhere(page):
             self._digest = None
-        is_seeded = not self._digest and await self._seed(start, page)
+        if not self._digest:
+            await self._seed(start, page)
         if has_count:
             page = await self.check(page)
         else:
             self._accept(page)
         # Without a stored count, a trim before the next start could not be judged.
-        is_news = not has_count or (is_seeded and self._checkpoints.are_stored)
-        return page, self._position if is_news and not page.entries else None
+        return page, None if has_count or page.entries else self._position
+
+    def close(self) -> None:
+        self._checkpoints.close()
 
     def pass_over(self, entry: Entry) -> str:
         """Move on to the next entry of a checked page, and return its position."""
@@ -88,11 +91,23 @@ class StreamFollower:
         report_caught_up()
         await self._reader.wait(after)
 
-    async def _was_renamed(self, page: Page) -> bool:
-        """A key that has its former name again finds the checkpoints from before it was renamed."""
-        if not page.own or self._digest in (None, digest_of(page.own)):
+    async def _ends_elsewhere(self, page: Page) -> bool:
+        """Whether the latest checkpoint is not the position's, though nothing has gone back.
+
+        Those of merged streams can lag or be another stream's, and a key that has its former name
+        again finds those from before it was renamed.
+        """
+        if not self._digest or await self._is_confirmed(page):
             return False
-        return await self._checkpoints.end_with(page.own)
+        if self._checkpoints.are_shared():
+            return True
+        own = page.own
+        if own and digest_of(own) != self._digest and await self._checkpoints.end_with(own):
+            return True
+        delivered = await self._checkpoints.all()
+        since = delivered.oldest
+        found = await self._search(since, delivered.digests) if since else None
+        return bool(found and found.digest == self._digest and found.cursor.id != self.cursor.id)
 
     async def _locate(self, start: Start, page: Page) -> Cursor:
         """Give a position its count."""
@@ -102,7 +117,7 @@ class StreamFollower:
         count = await self._count_up_to(start.id, page)
         return Cursor(start.id if page.entries else page.last, count, page.deleted)
 
-    async def _seed(self, start: Cursor | Start, page: Page) -> bool:
+    async def _seed(self, start: Cursor | Start, page: Page) -> None:
         """After a seek or an upgrade, make the entries before the position its checkpoints.
 
         The stream must confirm the position, or be as it was when version 0.7 found it to have
@@ -110,13 +125,12 @@ class StreamFollower:
         """
         own = self.cursor.id
         if not page.own and not page.has_older(own):
-            return False
+            return
         if isinstance(start, Cursor) and not await self._is_confirmed(page):
             kept = rules.kept_count(self._origin, own)
             if kept is None or kept != await self._count_up_to(own, page):
-                return False
-        self._digest = self._checkpoints.note(self._position, await self._reader.before(own))
-        return self._digest is not None
+                return
+        self._digest = self._checkpoints.seed(self._position, await self._reader.before(own))
 
     async def _is_confirmed(self, page: Page) -> bool:
         rules.recount(self.cursor, page, self._origin)
@@ -208,8 +222,8 @@ class StreamFollower:
                 f"{self._reader.who} has gone back to {found.id}, as in a failover. It has lost "
                 f"{count if count > 0 else 'the'} entries up to {self.cursor.id}, which have their "
                 "jobs, and any later ones that the feed had not read. The feed continues by "
-                "itself. It repeats only jobs from before a seek or from version 0.7, or those of "
-                "deleted entries that have returned"
+                "itself. It repeats no job, except those from before a seek or from version 0.7, "
+                "or if deleted entries have returned"
             )
 
     def _report_loss(self, page: Page) -> None:
@@ -231,5 +245,6 @@ class StreamFollower:
         self._reader.watched, self._counted = watched, (page.added, digest)
         self._origin = page.origin()
         if self._report:
-            counted = f"{watched}/{page.added} {digest} {self._reader.who}" if ahead else ""
+            is_own = ahead and not self._checkpoints.are_shared()
+            counted = f"{watched}/{page.added} {digest} {self._reader.who}" if is_own else ""
             self._report.note(origin=self._origin, counted=counted, rewound_ms=None)

@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import signal
+import sys
 import time
 
 import pytest
@@ -31,6 +32,19 @@ MEMBER = """
     print("started")
     sys.stdin.read()
 """
+
+
+@contextlib.contextmanager
+def between_writes(url, name):
+    """On a directory, a process that is frozen during a write blocks all other writes."""
+    if not url.startswith("local:") or sys.platform == "win32":
+        yield
+        return
+    import fcntl
+
+    with open(f"{url.removeprefix('local://')}/interrex/{name}/lock") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
 
 
 def minimal_acl(server):
@@ -97,8 +111,10 @@ def test_silent_standbys_leave_the_list_and_return(request, programs, name, urls
         leader = leader_among(own, labels(own))
         # On a directory a frozen leader stays.
         silent = [label for label in "abc" if label != leader][:2]
-        for label in silent:
-            others[label].signal(signal.SIGSTOP)
+        with between_writes(urls[0], name):
+            for label in silent:
+                others[label].signal(signal.SIGSTOP)
+                eventually(others[label].is_paused)
         eventually(lambda: labels(own) == sorted({*"abcd", "own"} - {*silent}), SLOW)
         for label in silent:
             others[label].signal(signal.SIGCONT)

@@ -2,8 +2,9 @@
 set(extension_suffix .abi3.so)
 set(command_link_options -pie -s LINKER:--gc-sections)
 
-# Most of the core's files are small, and these headers are much of what the compiler reads for each.
-if(NOT CMAKE_CROSSCOMPILING)
+# Most of the core's files are small, and these headers are much of what the compiler reads for each. ccache would not
+# cache a file that uses a precompiled header.
+if(NOT CMAKE_CROSSCOMPILING AND NOT CMAKE_C_COMPILER MATCHES ccache)
   target_precompile_headers(interrex_core PRIVATE <errno.h> <inttypes.h> <stdio.h> <stdlib.h> <string.h>)
 endif()
 

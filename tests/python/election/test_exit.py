@@ -185,6 +185,36 @@ def test_a_cancelled_job_holds_it_until_its_thread_has_returned(exiting, heir, f
         assert lock.check()
 
 
+@pytest.mark.parametrize("first", ["await election.stop()", "pass"], ids=["stopped", "not stopped"])
+def test_a_job_that_the_program_cancels_ends_its_task_and_holds_it(exiting, heir, first):
+    code = f"""
+        import logging
+        logging.disable(logging.WARNING)  # of the interrupted run
+        async def main():
+            election = aio.Election(name, **options | {{"drain_limit": 0.05}})
+            await election.start()
+            election.every("key", 365 * 86_400, lambda _: asyncio.to_thread(work), overlap="wait")
+            await election.run_now("key")
+            await asyncio.to_thread(working.wait)
+            {first}
+            rest = asyncio.all_tasks() - {{asyncio.current_task()}}
+            for task in rest:
+                task.cancel()
+            await asyncio.gather(*rest, return_exceptions=True)
+            await asyncio.to_thread(pause)
+        atexit.unregister(pause)
+        asyncio.run(main())
+    """
+    program = exiting(code)
+    heir.start()
+    with pytest.raises(LockTaken, match="child"), heir.lock("key", 0.2):
+        pass
+    program.tell("finish")
+    with heir.lock("key", LIMIT) as lock:
+        assert lock.check()
+    leave(program)
+
+
 def test_an_exit_counts_as_an_attempt_since_the_job_may_have_caused_it(exiting, heir):
     code = "background(started(Election(name, **options)).run_once, 'key', 1, work, attempts=1)"
     program = exiting(code)
@@ -301,6 +331,82 @@ def test_a_handler_can_join_work_that_only_checks_its_leadership(programs, name)
         working.wait()
     """
     assert programs(code, name).finish() == "True"
+
+
+JOINED = {
+    "leaves a lock": "with election.lock('key'): work()",
+    "checks a lock": "with election.lock('key') as lock: check(lock)",
+    "leaves a leadership": "with election.lead(): work()",
+    "asks for a lock": "work(); election.lock('other').__enter__()",
+    "asks for a tick": "work(); election.run_once('job', 1, print)",
+}
+
+
+@pytest.mark.parametrize("case", JOINED)
+def test_a_handler_can_join_a_daemon_thread(programs, name, case):
+    code = f"""
+        import atexit, contextlib, sys, threading, time
+        working, finish = threading.Event(), threading.Event()
+        atexit.register(lambda: (finish.set(), thread.join(), print("joined")))
+        from interrex import Election, InterrexError
+        def work():
+            working.set()
+            finish.wait()
+        def check(lock):
+            working.set()
+            while lock.check():
+                time.sleep(0.01)
+        def main():
+            with contextlib.suppress(InterrexError):
+                {JOINED[case]}
+        election = Election(sys.argv[1], url="memory:", drain_limit=3600)
+        election.start()
+        busy = election.lock("busy")  # other work, which keeps the election open
+        busy.__enter__()
+        thread = threading.Thread(target=main, daemon=True)
+        thread.start()
+        working.wait()
+    """
+    assert programs(code, name).finish() == "joined"
+
+
+@pytest.mark.parametrize("end", ["", "election.stop()"], ids=["not stopped", "stopped"])
+def test_a_lock_tells_its_block_to_end_and_is_held_until_it_has(exiting, heir, end):
+    code = """
+        election = started(Election(name, **options | {"drain_limit": 0.05}))
+        told = threading.Event()
+        def hold():
+            with election.lock("key") as lock:
+                working.set()
+                while lock.check():
+                    time.sleep(0.01)
+                told.set()
+                finish.wait()
+        background(hold)
+    """
+    head = "import atexit\natexit.register(lambda: (told.wait(), pause()))\n"
+    check_held_until_the_end(exiting(code, f"atexit.unregister(pause)\n{end}", head), heir)
+
+
+def test_a_handler_can_resume_a_task_that_only_checks_its_lock(programs, name):
+    code = """
+        import asyncio, atexit, contextlib, sys
+        atexit.register(lambda: (print(loop.run_until_complete(task)), loop.close()))
+        from interrex import LeadershipLost, aio
+        async def main():
+            election = aio.Election(sys.argv[1], url="memory:", drain_limit=0.05)
+            await election.start()
+            with contextlib.suppress(LeadershipLost):
+                async with election.lock("key") as lock:
+                    loop.stop()
+                    while lock.check():
+                        await asyncio.sleep(0.01)
+            return "ended"
+        loop = asyncio.new_event_loop()
+        task = loop.create_task(main())
+        loop.run_forever()
+    """
+    assert programs(code, name).finish() == "ended"
 
 
 def test_a_feed_ends_its_source_before_it_is_released(programs, shared_redis, name):

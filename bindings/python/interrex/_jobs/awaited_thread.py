@@ -1,4 +1,4 @@
-"""Keeps a cancelled task of `every` running while the thread that it awaited still does its work.
+"""Keeps a cancelled run of `every` open while the thread that it awaited still does its work.
 
 A cancellation cannot stop the thread of ``asyncio.to_thread`` or ``sync_to_async``, and neither
 offers a way to wait for it afterwards. But both run it in a copy of the task's context, which the
@@ -9,8 +9,11 @@ from __future__ import annotations
 
 import contextlib
 import contextvars
+import time
 import traceback
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable
+
+from interrex._jobs.once import Call
 
 _POLL_S = 0.02
 
@@ -34,7 +37,14 @@ def _contexts_of(error: BaseException) -> list[contextvars.Context]:
     ]
 
 
-async def outlasting_its_thread(work: Awaitable[object]) -> object:
+def _until_left(contexts: list[contextvars.Context]) -> None:
+    while any(map(_is_entered, contexts)):
+        time.sleep(_POLL_S)
+
+
+async def outlasting_its_thread(
+    work: Awaitable[object], call: Call, is_cancelled_by_others: Callable[[], bool]
+) -> object:
     import asyncio  # the blocking API does not load it
 
     try:
@@ -42,6 +52,9 @@ async def outlasting_its_thread(work: Awaitable[object]) -> object:
     except asyncio.CancelledError as error:
         contexts = _contexts_of(error)
         while any(map(_is_entered, contexts)):
+            # Whoever cancelled the task may tell the thread to return only once the task has ended.
+            if is_cancelled_by_others() and call.end_after(lambda: _until_left(contexts)):
+                break
             with contextlib.suppress(asyncio.CancelledError):
                 await asyncio.sleep(_POLL_S)
         raise

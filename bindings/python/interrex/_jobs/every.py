@@ -18,7 +18,7 @@ from interrex._errors import error_for
 from interrex._interrex import now
 from interrex._jobs.awaited_thread import outlasting_its_thread
 from interrex._jobs.methods import TaskJobs, ThreadJobs, check_function
-from interrex._jobs.once import Once
+from interrex._jobs.once import Call, Once
 from interrex._jobs.options import job_options
 from interrex._jobs.period_agenda import Agenda, Turn
 from interrex._jobs.period_plan import Plan
@@ -276,10 +276,10 @@ class TaskPeriods(TaskJobs):
     async def _take_turn(self, agenda: Agenda, turn: Turn) -> None:
         with agenda.reporting(turn):
             watch = functools.partial(agenda.watching, turn.plan)
-            fn = functools.partial(self._call_job, turn.plan)
+            fn = functools.partial(self._call_job, turn.plan, turn.call)
             await self._run_once(turn.call.once, fn, turn, watch, lambda: agenda.repeat(turn))
 
-    def _call_job(self, plan: Plan, run: object) -> Awaitable[object]:
+    def _call_job(self, plan: Plan, call: Call, run: object) -> Awaitable[object]:
         """Only a call tells a function that blocks from one that returns a coroutine."""
         began = now()
         result = plan.fn(run)
@@ -289,4 +289,7 @@ class TaskPeriods(TaskJobs):
             text = '%s: job "%s" blocked the event loop for %.1f s: make it an async def, or pass '
             text += "lambda run: asyncio.to_thread(fn, run), or sync_to_async(fn) for Django's ORM"
             LOGGER.warning(text, self._life.name, plan.once.job, took)
-        return outlasting_its_thread(awaited(result))
+        return outlasting_its_thread(awaited(result), call, lambda: self._is_cancelled(call))
+
+    def _is_cancelled(self, call: Call) -> bool:
+        return any(body.is_cancelled_by_others(call) for body in self._wait.bodies)

@@ -10,12 +10,13 @@ import hashlib
 import json
 import logging
 import math
+import threading
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any, TypeVar
 
-from interrex._common.background import LOGGER
+from interrex._common.background import LOGGER, STARTS, until_closed
 from interrex._common.error_report import summary_of
 from interrex._common.option_values import (
     NOT_FOR_C,
@@ -141,6 +142,7 @@ class Call(Work):
         self.has_started = False
         self.was_interrupted = False  # or it has failed with attempts left
         self.is_left_to_scheduler = False  # abandoned, so its runner asks for no further attempt
+        self._ends_later = False
         self._wake = wake
         self._stops = life.stops
         self.note_job()
@@ -298,8 +300,27 @@ class Call(Work):
         life = self._life
         return (life.is_ending() or life.stops != self._stops) and not life.may_restart()
 
+    def end_after(self, wait: Callable[[], None]) -> bool:
+        """Leave the end to a thread that calls ``wait`` first; False if none can be started."""
+
+        def end() -> None:
+            wait()
+            with until_closed(f"{self._life.name}: ending the job {self.once.job!r}"):
+                self._end()
+
+        # No daemon, or the exit might find the run still open and count it as a crash.
+        thread = threading.Thread(target=end, name=f"interrex-job-{self._life.name}", daemon=False)
+        with contextlib.suppress(RuntimeError):
+            STARTS.start(thread)
+            self._ends_later = True
+        return self._ends_later
+
     def end(self) -> None:
         """Record ``outcome``, or withdraw the request; once."""
+        if not self._ends_later:
+            self._end()
+
+    def _end(self) -> None:
         for ticket in self._begun[:]:
             if self.abort is not None:
                 self.abort.end()

@@ -6,12 +6,14 @@ The core decides who holds a lock. How one waits is in `threads`.
 from __future__ import annotations
 
 import re
+import threading
 import weakref
 from collections.abc import Callable
 from typing import TypeVar
 
 from interrex._common.option_values import check_text
 from interrex._errors import ConfigError, InterrexError, LeadershipLost, LockTaken
+from interrex._interrex import now
 from interrex._locks.options import Arguments
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request
@@ -47,8 +49,17 @@ class Lock:
         self.on_ended: Callable[[], None] | None = None
         self._life: Life = weakref.proxy(life)  # which keeps this: a cycle would delay its close
         self._stops = life.stops
+        self._exit_drain_end: float | None = None
+
+    def note_exit(self) -> None:
+        """Tell the block to end, since an exit handler may wait for it. The key stays held."""
+        self._exit_drain_end = now() + self._life.drain_limit
 
     def remaining(self) -> float:
+        end = self._exit_drain_end
+        # The exit may end a daemon thread at any moment, so it has no time to count on.
+        if end is not None and (threading.current_thread().daemon or now() >= end):
+            return 0.0
         return sum((self._life.handle.lock_remaining(*each) for each in self.tickets[:]), 0.0)
 
     def is_draining(self) -> bool:

@@ -78,8 +78,7 @@ def begin(wait: Threads, timeout: float | None) -> Piece | None:
     work = Work(life)
     try:
         with awaiting_leadership(life, timeout):
-            found = wait.until(lambda: life.unless_ending(work.begin), timeout)
-            token = life.elected(found, timeout)
+            token = wait.until_elected(work.begin, timeout)
         return None if token is None else Piece(wait, token, work)
     except BaseException:
         work.end()

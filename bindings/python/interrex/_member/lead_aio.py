@@ -91,6 +91,10 @@ class Body:
             self._work.note_end_seen()  # it may catch the cancellation
             self._task.cancel(cause)
 
+    def is_cancelled_by_others(self, work: Work) -> bool:
+        ours = self._cancels_before + len(self._causes)
+        return work is self._work and self._task.cancelling() > ours
+
     def detach(self) -> bool:
         """Withdraw its cancellations for good; return whether they were the task's only ones."""
         self._left = True

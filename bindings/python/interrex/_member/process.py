@@ -76,6 +76,8 @@ def _end_all() -> None:
         together.setdefault(life if group is None else group._life, []).append(life)
         life.is_exiting = not life.is_unused()
         life.handle.close_after_exit()  # first, since Ctrl-C may end this function
+        for lock in life.locks.copy():
+            lock.note_exit()
     for lives in together.values():
         close_or_drain(lives)
     STARTS.prepare_exit()

@@ -44,6 +44,9 @@ class Body(Protocol):
 
     def leadership_over(self, token: Token) -> None: ...
 
+    def is_cancelled_by_others(self, work: Work) -> bool:
+        """Whether it runs ``work``, and the application has cancelled its task."""
+
     def cancel_if_aborted(self) -> None: ...
     def end_if_abandoned(self) -> None: ...
 

@@ -39,7 +39,7 @@ from interrex._member.conversation import Foreign
 from interrex._member.life import Life
 from interrex._member.requests import Pending, Request, Settled
 from interrex._member.work import Work, running_here
-from interrex._types import Event, RawEvent, Token
+from interrex._types import Event, RawEvent, RawToken, Token
 
 if TYPE_CHECKING:
     from interrex._member.lead import Leadership
@@ -91,20 +91,33 @@ class Threads:
     def until(self, look: Callable[[], T], timeout: float | None = None) -> T:
         """Return what ``look`` finds, once it is true or ``timeout`` seconds have passed."""
         deadline = None if timeout is None else now() + timeout
+        is_late = self.life.is_exiting  # so an exit handler may have woken the thread, to join it
         try:
             while True:
                 seen = self._sequence
                 found = look()
                 left = None if deadline is None else deadline - now()
                 if found or (left is not None and left <= 0.0):
-                    if self.life.is_exiting and not (is_in_own_thread() or any(running_here())):
-                        _halt_if_daemon()  # no drain needs it, and it would report the stop
+                    if not is_late:
+                        self._halt_if_exiting()
                     return found
                 self._drain(left, seen)
         except InterrexError:
             if process.Exit.begun:
                 _halt_if_daemon()  # the election is closed
             raise
+
+    def until_elected(
+        self, ask: Callable[[], RawToken | None], timeout: float | None = None
+    ) -> Token | None:
+        """Return the leadership that ``ask`` finds; None: the election has stopped."""
+        found = self.until(lambda: self.life.unless_ending(ask), timeout)
+        self._halt_if_exiting()  # also if it came late: its caller may ask in an endless loop
+        return self.life.elected(found, timeout)
+
+    def _halt_if_exiting(self) -> None:
+        if self.life.is_exiting and not (is_in_own_thread() or any(running_here())):
+            _halt_if_daemon()  # no drain needs it, and it would report the stop
 
     def leadership(self, token: Token) -> Leadership:
         return self._lend(self, token)

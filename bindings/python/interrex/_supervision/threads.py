@@ -106,7 +106,7 @@ def run_with_timeout(wait: Threads, fn: Callable[[Leadership], R], timeout: floa
     """`Election.run` with a ``progress_timeout``."""
     life, host = wait.life, ThreadHost(wait, Scope(wait, "the function of run()", name_of(fn)), fn)
     supervisor = Supervisor(election_policy(life, Policy(restarts_errors=False), timeout), host)
-    while token := life.elected(wait.until(lambda: life.unless_ending(life.handle.leads)), None):
+    while token := wait.until_elected(life.handle.leads):
         host.token = token
         try:
             done = supervise(supervisor, host)

@@ -350,10 +350,14 @@
     X(TICK_OWED_CLOCK, "a tick is owed even if its timer does not fire")                           \
     X(TICK_KEEPS_PLACE, "a job that is removed keeps its schedule and its next tick")              \
     X(TICK_REMOVAL_ENDS, "until a leader has run for its grace without any member having it")      \
+    X(TICK_REMOVAL_FROZEN, "the time for which that leader was frozen does not count")             \
+    X(TICK_REMOVAL_LISTING, "the standbys have time to list it, however short its grace")          \
+    X(TICK_REMOVAL_READS, "and the leader reads their rows anew before it gives the job up")       \
     X(TICK_REMOVAL_MISSED, "the ticks from before the removal are then recorded as missed")        \
     X(TICK_REMOVAL_ATTEMPTS, "and an unfinished one gets no further attempt")                      \
     X(TICK_REMOVAL_PASSED, "a tick that a leader has passed without the job is not missed")        \
     X(TICK_REMOVAL_DOWNTIME, "but one of a downtime is")                                           \
+    X(TICK_REMOVAL_HAD, "and so is one for which the next leader had the job")                     \
     X(TICK_REMOVAL_STANDBY, "a standby records its removal of a job when it is elected")           \
     X(TICK_REMOVAL_LOCAL, "unless other members have gone on running that job")                    \
     X(TICK_UNSTARTED, "a tick that is withdrawn while its start is written stays owed")            \

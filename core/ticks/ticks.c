@@ -126,7 +126,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
     bool wakes_all = !is_alike(facts, &ticks->facts) || facts->now_ms >= ticks->deadline_ms;
     const bool is_elected = facts->leads && facts->token.term != ticks->facts.token.term;
     ticks->facts = *facts;
-    ticks->reads_leader = false;
+    ticks->reads_leader = ticks->reads_rows = false;
     for (size_t i = 0; i < ticks->page_count; i++) {
         look_at(ticks, i);
         if (is_elected && IRX__RULE(TICK_NO_OLD_BACKOFF)) { /* the store has just taken a claim */
@@ -160,6 +160,7 @@ irx__tick_needs irx__ticks_advance(irx__ticks *ticks, const irx__tick_facts *fac
         .pages = ticks->page_count,
         .is_busy = ticks->busy > 0 || notes_drain,
         .reads_leader = ticks->reads_leader,
+        .reads_rows = ticks->reads_rows,
         .claims_pages = irx__contention_claims(ticks, ticks->claims > 0 || restores || marks),
         .delays_stop = ticks->has_standby_marks,
         .has_abandoned = facts->leads && ticks->abandoned_term == facts->token.term,

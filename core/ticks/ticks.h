@@ -201,6 +201,7 @@ typedef struct irx__tick_facts {
     bool may_take_over;  /* this member could lead instead, and that leader records what it runs */
     bool has_elder;      /* a candidate that does not lead joined before this member */
     bool is_alone;       /* the election has no other member */
+    int64_t rows_age_ms; /* since the reading on which that and the standbys' lists rest */
     bool has_other_work; /* leader work besides the ledger's, for which a drain waits */
     bool asks_once;      /* this member leaves after one tick, as the command does */
     int64_t pulse_ms;    /* the application's last sign of life; 0: it gives none */
@@ -297,6 +298,7 @@ typedef struct irx__tick_needs {
     bool has_lost_lock;    /* of a run of this leadership, whose end alone can tell that run */
     bool has_abandoned;    /* a run of this leadership, which is to end once no other runs */
     bool reads_leader;     /* the election's record is to be read now */
+    bool reads_rows;       /* so are its member table and the standbys' lists */
     bool delays_stop;      /* a standby has something to write when it stops */
     bool seeks_leadership; /* the leader lacks a job that is due here */
     irx_error conflict;    /* it does, and has one that this member lacks; code 0: no */

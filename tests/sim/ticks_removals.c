@@ -192,6 +192,77 @@ static void a_lone_leader_needs_no_list(void **state)
     assert_false(page_has("'rule'"));
 }
 
+static void remove_with_old_rows(void)
+{
+    f.facts.rows_age_ms = HOUR_MS;
+    remove_at(NOW);
+    pass_time(GRACE_MS - 1);
+    assert_false(f.needs.reads_rows);
+    pass_time(1);
+    assert_true(page_has("'rule'") && f.needs.reads_rows);
+    f.facts.rows_age_ms = 0;
+}
+
+static void the_rows_are_read_before_it_is_given_up(void **state)
+{
+    (void)state;
+    remove_with_old_rows();
+    pass_time(100);
+    assert_false(page_has("'rule'") || f.needs.reads_rows);
+}
+
+static void they_may_show_that_the_leader_is_not_alone(void **state)
+{
+    (void)state;
+    f.facts.is_alone = true;
+    list_on_standby(false, true);
+    remove_with_old_rows();
+    f.facts.is_alone = false;
+    pass_time(GRACE_MS);
+    assert_true(page_has("'rule'") && !f.needs.reads_rows);
+}
+
+static void a_short_grace_leaves_the_standbys_time_to_list_it(void **state)
+{
+    (void)state;
+    ASK(.mode = IRX_ONCE_SCHEDULE, .tick = NOW, .next = DUE, .schedule = "r", .grace_ms = 500);
+    ASK(.mode = IRX_ONCE_UNSCHEDULE);
+    pass_time(4999);
+    assert_true(page_has("'rule'"));
+    pass_time(1);
+    assert_false(page_has("'rule'"));
+}
+
+static void freeze_for(int64_t ms)
+{
+    f.facts.now_ms += ms;
+    f.facts.wall_ms += ms;
+    advance();
+}
+
+static void a_frozen_leader_does_not_run(void **state)
+{
+    (void)state;
+    remove_at(NOW);
+    pass_time(MINUTE_MS);
+    freeze_for(MINUTE_MS);
+    freeze_for(2 * GRACE_MS);
+    pass_time(GRACE_MS - MINUTE_MS - 1000);
+    assert_true(page_has("'rule'"));
+    pass_time(2000);
+    assert_false(page_has("'rule'"));
+}
+
+static void nor_does_it_pass_a_tick(void **state)
+{
+    (void)state;
+    remove_at(DUE - MINUTE_MS);
+    freeze_for(30 * MINUTE_MS);
+    f.limits.catch_up = 0;
+    assert_int_equal(add(), 0);
+    assert_true(page_has("'misses':1"));
+}
+
 static void the_ticks_from_before_the_removal_are_missed(void **state)
 {
     (void)state;
@@ -228,6 +299,21 @@ static void a_tick_that_a_leader_has_passed_is_not_missed(void **state)
     f.limits.catch_up = 0;
     assert_int_equal(add(), 0);
     assert_true(page_has("'dueMs':1800007200000") && !page_has("'removed'") && is_without_misses());
+}
+
+static void unless_a_standby_had_the_job_and_was_not_yet_listed(void **state)
+{
+    (void)state;
+    follow(9);
+    set_page("{'a':{'rule':'r','dueMs':1800003600000,'outcome':'none','by':0,"
+             "'removed':{'at':1800003599900,'grace':300000,'passed':1800003600001}}}");
+    assert_int_equal(add(), 0);
+    pass_time_until(DUE);
+    ask(IRX_ONCE_RUN, DUE);
+    pass_time(2 * GRACE_MS);
+    lead(10);
+    assert_int_equal(add(), 0);
+    assert_true(page_has("'misses':1"));
 }
 
 static void the_later_ticks_of_a_downtime_are_missed(void **state)
@@ -321,9 +407,15 @@ int run_removal_cases(void)
         CASE(its_grace_begins_when_the_last_standby_has_removed_it),
         CASE(it_stays_while_a_standby_may_have_it),
         CASE(a_lone_leader_needs_no_list),
+        CASE(the_rows_are_read_before_it_is_given_up),
+        CASE(they_may_show_that_the_leader_is_not_alone),
+        CASE(a_short_grace_leaves_the_standbys_time_to_list_it),
+        CASE(a_frozen_leader_does_not_run),
+        CASE(nor_does_it_pass_a_tick),
         CASE(the_ticks_from_before_the_removal_are_missed),
         CASE(a_failed_tick_gets_no_further_attempt),
         CASE(a_tick_that_a_leader_has_passed_is_not_missed),
+        CASE(unless_a_standby_had_the_job_and_was_not_yet_listed),
         CASE(the_later_ticks_of_a_downtime_are_missed),
         CASE(so_are_those_before_a_tick_that_is_made_up),
         CASE(a_downtime_stays_one_if_the_next_leader_adds_the_job_late),

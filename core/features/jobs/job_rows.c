@@ -142,6 +142,11 @@ void irx__job_rows_advance(irx__jobs *jobs, const irx__tick_facts *facts, irx__t
         listed.is_partial = false;
         read_lists(&pages->elections[0]->seat, rows->term, &listed);
     }
+    if (is_led) {
+        const int64_t members_ns = jobs->owner->roster.read_ns;
+        const int64_t lists_ns = pages->elections[0]->roster.read_ns;
+        rows->read_ms = (members_ns < lists_ns ? members_ns : lists_ns) / 1000000;
+    }
     if (irx__ticks_note_listed(jobs->ticks, &listed)) {
         needs->wake_ms = facts->now_ms;
     }

@@ -9,6 +9,7 @@ typedef struct irx__job_rows {
     uint64_t term;      /* of the leader */
     int64_t since_ms;   /* when that leadership began */
     int64_t list_at_ms; /* `own` stays as it is until then */
+    int64_t read_ms;    /* when the store last showed the rows that the ledger was told of */
     irx__job_set own;
     bool has_recorded; /* some of them have a record */
 } irx__job_rows;

@@ -213,6 +213,7 @@ static irx__tick_facts facts_of(irx__jobs *jobs)
         facts.has_old_member = !irx__session_is_marked(e->roster.members[i].session);
     }
     facts.is_alone = e->roster.count == 1 && e->roster.omitted == 0;
+    facts.rows_age_ms = facts.now_ms - jobs->rows.read_ms;
     facts.has_other_work = atomic_load(&e->work) > (uint32_t)jobs->works;
     facts.waited_ms = irx__waits_length_ms(e, INT64_MAX);
     facts.waited_until_ms = atomic_load(&e->waits.until_ns) / 1000000;
@@ -349,8 +350,11 @@ static void advance(void *state)
     if (has_lost_data) {
         irx__features_notify(e, IRX__ON_LOSS, NULL);
     }
-    if (needs.reads_leader && e->active) {
+    if ((needs.reads_leader || needs.reads_rows) && e->active) {
         irx__state_look_again(e);
+    }
+    if (needs.reads_rows) {
+        irx__state_look_again(jobs->pages.elections[0]);
     }
     if (needs.has_lost_lock) {
         end_leadership(e, &facts);

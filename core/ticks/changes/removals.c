@@ -97,7 +97,7 @@ void irx__apply_return(irx__ticks *ticks, irx__job *job, const irx__occurrence *
 {
     irx__tick_record *record = &job->record;
     const bool is_same = irx__tick_same_schedule(due, record);
-    const int64_t next = is_same && gives_up ? irx__removal_resumes_at(record, due) : 0;
+    const int64_t next = is_same && gives_up ? irx__removal_resumes_at(ticks, job, due) : 0;
     if (next > 0) {
         miss_earlier_ticks(ticks, job);
         record->next = next;

@@ -241,7 +241,8 @@ bool irx__removal_is_unrecorded(const irx__ticks *ticks, irx__job *job);
 irx__removal_verdict irx__removal_judge(irx__ticks *ticks, irx__job *job);
 /* For a job that is back, and gives up this tick: the first that no leader has passed without the job.
  * 0: none was passed. */
-int64_t irx__removal_resumes_at(const irx__tick_record *record, const irx__occurrence *due);
+int64_t irx__removal_resumes_at(const irx__ticks *ticks, const irx__job *job,
+                                const irx__occurrence *due);
 
 /* ---- plans.c: which owed ticks a scheduler has yet to ask for -------------------------------- */
 

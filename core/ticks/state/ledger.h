@@ -77,7 +77,9 @@ struct irx__job {
     int64_t grace_ms;     /* of its last schedule or tick here */
     int64_t removed_ms;   /* when the program removed it here; 0: it has not */
     uint64_t absent_term; /* the leadership in which no member has the removed job; 0: none */
-    int64_t absent_since_ms;
+    int64_t absent_since_ms; /* later by the time for which that leader was frozen */
+    int64_t absent_seen_ms;  /* when it last looked */
+    int64_t resumed_ms;      /* when it was elected, or has last thawed */
     struct {
         uint64_t lacking_term;
         int64_t patient_until_ms;
@@ -174,6 +176,7 @@ struct irx__ticks {
     bool has_standby_marks;
     int64_t unmarks_until_ms;
     bool reads_leader;       /* in this step */
+    bool reads_rows;         /* likewise */
     irx__job_set listed;     /* by the standbys */
     uint64_t lost_lock_term; /* of the last leadership in which a run lost its lock; 0: none */
     uint64_t missed;

@@ -88,7 +88,7 @@ def test_a_job_that_is_removed_before_each_deploy_loses_no_tick(store: Redis, re
 def test_a_job_that_was_given_up_begins_anew_after_a_rollback(store: Redis, release: str) -> None:
     new = Service(store, ROOT, "new").leading()
     run_and_remove(new, 3 * PERIOD)
-    until(lambda: not record(new, "sync")["schedule"], lambda: page(store))
+    until(lambda: '"rule":' not in page(store), lambda: page(store))
     given_up = time.time() * 1000
     new.call("close")
     old = Service(store, BUILDS / release, "old").leading()

@@ -186,22 +186,22 @@ suite_nest() {
 
 # The Nest module as a registry would get it, seen by module systems, TypeScript and test runners.
 suite_packed() {
-    local folder=$PWD/nestjs-module/.test/pack smoke=$PWD/nestjs-module/smoke tarball nest home check nests
+    local folder=$PWD/nestjs-module/.test/pack smoke=$PWD/nestjs-module/smoke tarball nest home check checks nests
     tarball=$folder/interrex-nestjs-$(node -p 'require("./nestjs-module/package.json").version').tgz
-    nests=$(share 10 '10 11 12')
+    nests=$(share 10 '10 11 12') checks=$(share linked 'page linked types')
     mkdir -p "$folder"
     waits packed/pack -C nestjs-module npm pack --silent --ignore-scripts --pack-destination "$folder"
     computes packed/attw -C nestjs-module attw --no-color "$tarball"
     computes packed/publint -C nestjs-module publint --strict "$tarball"
     needs packed/attw packed/pack
     needs packed/publint packed/pack
-    computes packed/unbuilt "$smoke/unbuilt.sh" "$folder"
+    [ "${INTERREX_TESTS:-}" != all ] || computes packed/unbuilt "$smoke/unbuilt.sh" "$folder"
     computes packed/install-runners "$smoke/locked.sh" runners
     for nest in $nests; do
         home=$smoke/nest-$nest/node_modules
         computes "packed/install-$nest" "$smoke/install.sh" "nest-$nest" "$tarball"
         needs "packed/install-$nest" packed/pack
-        for check in page linked types; do
+        for check in $checks; do
             computes "packed/$check-$nest" "${offline[@]}" node "$smoke/$check.js" "$home" "$nest"
         done
         for check in internals optional unfinished; do
@@ -209,7 +209,7 @@ suite_packed() {
         done
         computes "packed/runners-$nest" "${offline[@]}" node "$smoke/runners/run.js" --nest "$nest"
         needs "packed/runners-$nest" packed/install-runners
-        for check in page linked types internals optional unfinished runners; do
+        for check in $checks internals optional unfinished runners; do
             needs "packed/$check-$nest" "packed/install-$nest"
         done
     done
@@ -218,7 +218,7 @@ suite_packed() {
 
 suite_package() {
     local file left_out
-    left_out=$(share '|add|bundler|clean_clone|cmake_alone|deploy|flags|links|lint_new|nest_git|next|npm_git|npm_git_manual|pip_git|python_wheel|readme|recipe|registry|release|stock_mac|workspace' '')
+    left_out=$(share '|add|bundler|clean_clone|cmake_alone|deploy|flags|links|lint_new|nest_git|next|npm_git|npm_git_manual|pip_git|python_wheel|readme|recipe|registry|release|rules|stock_mac|workspace' '')
     for file in tests/package/*.sh; do
         [[ $file =~ /(lib|published$left_out).sh ]] || computes "${file#tests/}" "$file"
     done
@@ -252,7 +252,7 @@ test_programs() {
     ninja -C "$1" -t targets all | sed -nE 's,^(example_[a-z0-9_]+): phony$,\1,p'
 }
 
-not_asan=$(share '^(sim/(several|preferences|partitions|changes|ticks)|medium/contract|chaos/)' '^$')
+not_asan=$(share '^(sim/(several|preferences|partitions|changes|seeds|ticks)|medium/contract|chaos/)' '^$')
 
 configure_asan() {
     configure build/asan -DINTERREX_SANITIZE=address,undefined "$(quickly -O1)"

@@ -201,9 +201,9 @@ typedef struct irx__tick_facts {
     bool may_take_over;  /* this member could lead instead, and that leader records what it runs */
     bool has_elder;      /* a candidate that does not lead joined before this member */
     bool is_alone;       /* the election has no other member */
-    int64_t rows_age_ms; /* since the reading on which that and the standbys' lists rest */
     bool has_other_work; /* leader work besides the ledger's, for which a drain waits */
     bool asks_once;      /* this member leaves after one tick, as the command does */
+    int64_t rows_age_ms; /* since the members and the standbys' lists were read */
     int64_t pulse_ms;    /* the application's last sign of life; 0: it gives none */
     int64_t drain_limit_ms;
     bool is_idle; /* it no longer follows the ledger */

@@ -5,6 +5,7 @@
 
 enum {
     WATCH_MS = 1000,    /* how often a leader shows that it is running without the job */
+    FROZEN_MS = 2000,   /* a longer gap between two of those looks is a freeze */
     LISTING_MS = 5000,  /* for a standby to see that the mark is gone, and to list the job */
     READ_AGAIN_MS = 100 /* while the rows are being read */
 };
@@ -47,7 +48,7 @@ static void count_absence(irx__ticks *ticks, irx__job *job, bool was_absent)
     if (!was_absent) {
         job->absent_since_ms = now_ms;
         job->resumed_ms = ticks->elected_ms;
-    } else if (unseen_ms > 2 * WATCH_MS && IRX__RULE(TICK_REMOVAL_FROZEN)) {
+    } else if (unseen_ms > FROZEN_MS && IRX__RULE(TICK_REMOVAL_FROZEN)) {
         job->absent_since_ms += unseen_ms;
         job->resumed_ms = now_ms;
     }

@@ -29,7 +29,7 @@ selection_quick() {
 }
 
 selection_long() {
-    languages
+    unchecked=--noCheck languages # `make test` has checked the types of Nest's tests
     only "^(?!$(listed_in tests-outside-ci.txt))$long_tests"
 }
 
@@ -159,7 +159,7 @@ suite_nest() {
     local file name files
     local -A files_of=()
     install_queues
-    computes nest/compile tsc -p nestjs-module/test
+    computes nest/compile tsc ${unchecked:+"$unchecked"} -p nestjs-module/test
     computes nest/compile-example tsc -p examples/bull-producer
     early nest/compile nest/compile-example
     for file in $(tests_in nestjs-module/test '*.test.ts'); do
@@ -290,6 +290,7 @@ suite_sanitize() {
 
 suite_compat() {
     if [ "${INTERREX_TESTS:-}" = all ]; then computes compat scripts/compat.sh all; else computes compat scripts/compat.sh; fi
+    early compat
 }
 
 # In full it takes minutes and has limits of its own.

@@ -366,7 +366,8 @@ def test_waiting_ticks_survive_a_rolling_deploy(section, own_redis, tmp_path):
 
 
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize("grace", [20, 60])  # only the shorter one gets a note in the ledger
+# Only the shorter grace gets a note in the ledger.
+@pytest.mark.parametrize("grace", [20, 60] if IS_FULL else [20])
 @pytest.mark.parametrize("end", [stop, kill] if IS_FULL else [kill])
 @pytest.mark.parametrize("section", BACKLOGS)
 def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, own_redis, tmp_path):
@@ -384,7 +385,7 @@ def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, own_redis, 
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", BACKLOGS)
-@pytest.mark.parametrize("blocks", [False, True])
+@pytest.mark.parametrize("blocks", [False, True] if IS_FULL else [True])
 def test_waiting_ticks_survive_a_start_while_the_store_is_down(
     blocks, section, own_redis, tmp_path
 ):

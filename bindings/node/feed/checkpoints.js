@@ -102,7 +102,7 @@ class Checkpoints {
     const parts = this.#calls.length > 0 ? (`${position}`.match(ID_AND_COUNT) ?? []) : [];
     for (const part of parts) {
       const calls = this.#calls.filter((it) => it.mayBeAt(part));
-      if (calls.length === 1 || calls.length <= parts.filter((it) => it === part).length)
+      if (calls.length <= parts.filter((it) => it === part).length)
         for (const call of calls) words += call.take(part);
     }
     if (words && this.#taken.push(words) === ITEMS_MAX) this.#taken.splice(0, ITEMS_MAX / 2);

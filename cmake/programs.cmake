@@ -18,6 +18,10 @@ function(interrex_program name source directory)
   target_compile_definitions(${name} PRIVATE INTERREX_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   add_dependencies(${name} interrex_core)
   target_link_libraries(${name} PRIVATE ${ARGN} interrex_inner interrex_flags)
+  # Copying debugging data takes most of a link's time. Debug builds and the sanitizers keep it.
+  if(NOT INTERREX_SANITIZE)
+    target_link_options(${name} PRIVATE "$<$<CONFIG:RelWithDebInfo>:LINKER:-S>")
+  endif()
 endfunction()
 
 # ---- tests: tests/<area>/test_<topic>.c is the CTest test <area>/<topic> --------------------------

@@ -41,9 +41,11 @@ class Job:
 
 
 def of_ctest(prefix: str, directory: str, left_out: str, *launcher: str) -> list[Job]:
-    command = ["ctest", "--test-dir", directory, "--show-only=json-v1", "-E", left_out]
+    command = ["ctest", "--test-dir", directory, "--show-only=json-v1"]
     jobs = []
     for test in json.loads(subprocess.check_output(command))["tests"]:
+        if re.search(left_out, test["name"]):
+            continue
         has = {each["name"]: each["value"] for each in test["properties"]}
         program = test.get("command", ["false"])  # which CTest omits if it was not built
         words = [*has.get("ENVIRONMENT", []), *launcher, *program]

@@ -124,7 +124,10 @@ suite_docs() {
     local file nest
     for file in "${docs_tests[@]}"; do
         case $file in
-        */test_production.py) waits "${file#tests/}" "${offline[@]}" pytest -q -n 5 --maxschedchunk 1 -pno:{cacheprovider,anyio} "$file" ;;
+        */test_production.py)
+            waits "${file#tests/}" "${offline[@]}" pytest -q -n "$(share 2 5)" --maxschedchunk 1 -pno:{cacheprovider,anyio} \
+                -k "$(share 'every_block or job_runs or commands' test_)" "$file"
+            ;;
         *.py) pytest_files "$file" ;;
         *) node_file "$file" ;;
         esac
@@ -195,8 +198,10 @@ suite_packed() {
     computes packed/publint -C nestjs-module publint --strict "$tarball"
     needs packed/attw packed/pack
     needs packed/publint packed/pack
-    [ "${INTERREX_TESTS:-}" != all ] || computes packed/unbuilt "$smoke/unbuilt.sh" "$folder"
-    computes packed/install-runners "$smoke/locked.sh" runners
+    if [ "${INTERREX_TESTS:-}" = all ]; then
+        computes packed/unbuilt "$smoke/unbuilt.sh" "$folder"
+        computes packed/install-runners "$smoke/locked.sh" runners
+    fi
     for nest in $nests; do
         home=$smoke/nest-$nest/node_modules
         computes "packed/install-$nest" "$smoke/install.sh" "nest-$nest" "$tarball"
@@ -207,11 +212,12 @@ suite_packed() {
         for check in internals optional unfinished; do
             waits "packed/$check-$nest" "${offline[@]}" node "$home/$check.js" "$nest"
         done
-        computes "packed/runners-$nest" "${offline[@]}" node "$smoke/runners/run.js" --nest "$nest"
-        needs "packed/runners-$nest" packed/install-runners
-        for check in $checks internals optional unfinished runners; do
+        for check in $checks internals optional unfinished; do
             needs "packed/$check-$nest" "packed/install-$nest"
         done
+        [ "${INTERREX_TESTS:-}" = all ] || continue
+        computes "packed/runners-$nest" "${offline[@]}" node "$smoke/runners/run.js" --nest "$nest"
+        needs "packed/runners-$nest" packed/install-runners "packed/install-$nest"
     done
     early packed/pack
 }
@@ -252,7 +258,9 @@ test_programs() {
     ninja -C "$1" -t targets all | sed -nE 's,^(example_[a-z0-9_]+): phony$,\1,p'
 }
 
-not_asan=$(share '^(sim/(several|preferences|partitions|changes|seeds|ticks)|medium/contract|chaos/)' '^$')
+# The runtime's tests and the short simulations run the engine too. Of each backend, CI takes its operations and its faults.
+asan_media='etcd|kubernetes_lease|local_(death|messages)|peers$|(postgres|redis)_(operations|faults)|redis_(cluster|sentinel)|tls$'
+not_asan=$(share "^(engine/|chaos/|sim/(several|preferences|partitions|changes|seeds|ticks)|medium/(?!$asan_media))" '^$')
 
 configure_asan() {
     configure build/asan -DINTERREX_SANITIZE=address,undefined "$(quickly -O1)"

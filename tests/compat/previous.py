@@ -23,8 +23,8 @@ def link(path, target):
 
 
 def compile_bindings():
-    """With this checkout's options, ccache has the objects whose sources have not changed."""
     options = (ROOT / "build/.options").read_text().split()
+    options += [f"-DCMAKE_{language}_FLAGS_RELWITHDEBINFO=-O0" for language in ("C", "CXX")]
     shutil.copytree(ROOT / "third_party", TREE / "third_party", dirs_exist_ok=True)
     run(TREE / "scripts/third-party.sh")
     targets = "interrex_node interrex_python interrex_command"

@@ -16,7 +16,6 @@ from apscheduler.schedulers.background import BackgroundScheduler
 from asgiref.sync import sync_to_async
 from django.conf import settings
 from django.db import Error, connections, transaction
-from pages import BLOCKS
 from private_servers import LIMIT, eventually
 
 from interrex import Election, Partitions, aio
@@ -151,6 +150,8 @@ async def idle_connection():
 
 
 async def advised_job():
+    from pages import BLOCKS  # needs a checkout, unlike the other cases
+
     (advice,) = (it.text for it in BLOCKS if "sync_to_async(send_invoices)" in it.text)
     work = Flaky()
     async with aio.Election("advised", **OPTIONS) as election:

@@ -93,12 +93,9 @@ async def answer(election, number, action, name, *given):
 
 async def main():
     logging.getLogger("interrex").addHandler(Warnings(logging.WARNING))
-    lines = asyncio.StreamReader()
-    protocol = asyncio.StreamReaderProtocol(lines)
-    await asyncio.get_running_loop().connect_read_pipe(lambda: protocol, sys.stdin)
     election = Election("shop", url=URL, links="off", profile="steady")
     async with election, asyncio.TaskGroup() as tasks:
-        async for line in lines:
+        while line := await asyncio.to_thread(sys.stdin.readline):
             tasks.create_task(answer(election, *json.loads(line)))
 
 

@@ -16,18 +16,18 @@ const PROGRAMS = { node: [process.execPath, 'instance.js'], python: ['python', '
 /** A process that runs the feeds of many seeds. */
 function startInstance(language, url) {
   const [command, program] = PROGRAMS[language];
-  const stdio = ['pipe', 'pipe', 'inherit'];
-  const child = spawn(command, [`${__dirname}/${program}`, url], { stdio });
+  const child = spawn(command, [`${__dirname}/${program}`, url]);
+  child.stderr.pipe(process.stderr); // under Wine, Python cannot inherit a file
   const exited = once(child, 'exit');
   const waiting = [];
   createInterface(child.stdout).on('line', (line) => {
     const [number, answer] = JSON.parse(line);
-    waiting[number].resolve(answer);
+    waiting[number](answer);
   });
-  void exited.then(() => waiting.forEach(({ reject }) => reject(new Error(`${program} ended`))));
   const ask = (...request) =>
     new Promise((resolve, reject) => {
-      const number = waiting.push({ resolve, reject }) - 1;
+      const number = waiting.push(resolve) - 1;
+      void exited.then(() => reject(new Error(`${program} ended`)));
       child.stdin.write(`${JSON.stringify([number, ...request])}\n`);
     });
   return { ask, stop: () => (child.kill('SIGKILL'), exited) };

@@ -52,7 +52,7 @@ selection_feature() {
     grep -qxF -- "${FEATURE:-}" <<<"$features" ||
         { echo "test: no feature is called ${FEATURE:-}; there are: $(xargs <<<"$features")" >&2; exit 2; }
     wanted="(node|python|nest|cli)/$FEATURE/|${other_tests_of[$FEATURE]:-$}"
-    c_left_out="^(?!$wanted)" languages
+    c_left_out="^(?!$wanted)" production_tests=test_ languages
     only "^($wanted)"
 }
 
@@ -126,7 +126,7 @@ suite_docs() {
         case $file in
         */test_production.py)
             waits "${file#tests/}" "${offline[@]}" pytest -q -n "$(share 2 5)" --maxschedchunk 1 -pno:{cacheprovider,anyio} \
-                -k "$(share 'every_block or job_runs or commands' test_)" "$file"
+                -k "${production_tests:-$(share 'every_block or job_runs or commands or beat_sends' test_)}" "$file"
             ;;
         *.py) pytest_files "$file" ;;
         *) node_file "$file" ;;

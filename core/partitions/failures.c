@@ -25,8 +25,9 @@ void irx__group_note_failures(irx__group *g, const irx__group_facts *facts)
     const int64_t waited_ns = facts->now_ns - f->suspected_ns;
     const bool is_round_over =
         waited_ns >= PATIENCE * irx__group_pace(facts) || waited_ns >= PATIENCE_MAX_NS;
+    const bool is_clean = had_none && irx__set_equals(&f->suspects, &NONE); /* the usual case */
     bool has_suspects = false;
-    for (size_t i = 0; i < sizeof declines.bytes; i++) {
+    for (size_t i = 0; !is_clean && i < sizeof declines.bytes; i++) {
         const unsigned failing = facts->failing->bytes[i];
         const unsigned works = g->share.bytes[i] & facts->leads->bytes[i] & ~failing;
         const bool forgets = is_retry || IRX__LEFT_OUT(SHARE_REMEMBERED);

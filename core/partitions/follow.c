@@ -19,8 +19,11 @@ bool irx__following_advance(irx__following *f, const irx__set *share, int64_t no
         f->paused = (irx__set){0};
         f->resume_ns = 0;
     }
-    for (size_t i = 0; i < sizeof share->bytes; i++) {
-        f->runs.bytes[i] = share->bytes[i] & (uint8_t)~f->paused.bytes[i];
+    f->runs = *share;
+    if (f->resume_ns != 0) {
+        for (size_t i = 0; i < sizeof share->bytes; i++) {
+            f->runs.bytes[i] &= (uint8_t)~f->paused.bytes[i];
+        }
     }
     return !irx__set_equals(&before, &f->runs);
 }

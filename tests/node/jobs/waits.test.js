@@ -59,10 +59,11 @@ describe('the waits of jobs', { concurrency: true }, () => {
 
   itOnRedis('a leader that has just booted runs the ticks that wait', async (t, _, options) => {
     const [old, standby] = [await leading(t, options), await started(t, options)];
+    // Under Wine a start can block the event loop for a period, which would cost a tick.
+    const fresh = await started(t, options);
     const ticks = [];
     const schedule = (election) => election.every('job', 200, ({ tick }) => void ticks.push(tick));
     [old, standby].forEach(schedule);
-    const fresh = await started(t, options);
     await until(() => ticks.length > 1, 'the job runs');
     await old.transfer(fresh.id);
     const { term } = await fresh.whenLeader();

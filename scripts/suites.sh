@@ -85,7 +85,8 @@ install_queues() {
     computes node/install-queues nestjs-module/smoke/locked.sh ../../tests/node/queues
 }
 
-node_file() { waits "${1#tests/}" "${offline[@]}" node --test --test-reporter=spec "$1"; }
+job_prefix='' # over_build sets it
+node_file() { waits "$job_prefix${1#tests/}" "${offline[@]}" node --test --test-reporter=spec "$1"; }
 
 suite_node() {
     local file
@@ -107,31 +108,31 @@ suite_types() {
 
 # Loading the plugins that these tests do not use would take a quarter of pytest's start-up time.
 pytest_files() {
-    local file report
+    local file job options
     for file in "$@"; do
-        [[ $file == tests/recipes/* ]] && report=-rfEP || report= # trials print their figures
-        waits "${file#tests/}" "${offline[@]}" pytest -q ${report:+"$report"} --durations=3 -pno:{cacheprovider,anyio,xdist,xdist.looponfail} "$file"
+        job=$job_prefix${file#tests/} options=(-pno:{xdist,xdist.looponfail})
+        case $file in
+        tests/recipes/*) options+=(-rfEP) ;; # trials print their figures
+        */test_production.py)
+            options=(-n "$(share 2 5)" --maxschedchunk 1)
+            options+=(-k "${production_tests:-$(share 'every_block or job_runs or commands or beat_sends' test_)}")
+            ;;
+        esac
+        waits "$job" "${offline[@]}" pytest -q --durations=3 -pno:{cacheprovider,anyio} "${options[@]}" "$file"
+        [[ $file != */frameworks/test_servers.py ]] || alone "$job" # three servers boot at once
     done
 }
+
+test_file() { if [[ $1 == *.py ]]; then pytest_files "$1"; else node_file "$1"; fi; }
 
 suite_python() {
     pytest_files "${python_tests[@]}"
     busy python/package/test_typing.py
-    alone python/frameworks/test_servers.py # three servers boot at once
 }
 
 suite_docs() {
     local file nest
-    for file in "${docs_tests[@]}"; do
-        case $file in
-        */test_production.py)
-            waits "${file#tests/}" "${offline[@]}" pytest -q -n "$(share 2 5)" --maxschedchunk 1 -pno:{cacheprovider,anyio} \
-                -k "${production_tests:-$(share 'every_block or job_runs or commands or beat_sends' test_)}" "$file"
-            ;;
-        *.py) pytest_files "$file" ;;
-        *) node_file "$file" ;;
-        esac
-    done
+    for file in "${docs_tests[@]}"; do test_file "$file"; done
     for nest in $(share 12 '10 11 12'); do
         computes "docs/install-nest-$nest" nestjs-module/smoke/locked.sh "../../tests/nest-apps/$nest"
         early "docs/install-nest-$nest"
@@ -344,8 +345,8 @@ suite_servers() {
 
 # over_build NAME FOLDER FILE...: Node and Python test files over FOLDER/Release/interrex.node and the extension in FOLDER/python.
 over_build() {
-    local name=$1 build=$2 file installs=()
-    local over=(-u NODE_EXTRA_CA_CERTS "INTERREX_ADDON=$build/Release/interrex.node" "PYTHONPATH=$build/python" "${limited[@]}")
+    local name=$1 job_prefix=$1/ build=$2 file installs=()
+    local offline=(-u NODE_EXTRA_CA_CERTS "INTERREX_ADDON=$build/Release/interrex.node" "PYTHONPATH=$build/python" "${limited[@]}")
     if [ "${INTERREX_TESTS:-}" = all ]; then
         computes "$name/install-browser" scripts/bootstrap.sh chromium-headless-shell
         installs=("$name/install-browser")
@@ -356,10 +357,7 @@ over_build() {
         early "${installs[@]}"
     fi
     for file in "${@:3}"; do
-        case $file in
-        *.py) waits "$name/${file#tests/}" "${over[@]}" pytest -q -p no:cacheprovider "$file" ;;
-        *) waits "$name/${file#tests/}" "${over[@]}" node --test --test-reporter=spec "$file" ;;
-        esac
+        test_file "$file"
         needs "$name/${file#tests/}" "${installs[@]}"
     done
 }

@@ -131,7 +131,6 @@ def test_an_observer_reports_a_loss_that_no_candidate_saw(redis):
             eventually(lambda: named(check(redis.url)) == [("store-lost-data", "x")])
 
 
-@pytest.mark.skipif(os.environ.get("INTERREX_TESTS") != "all", reason="it takes 30 s")
 def test_all_agree_that_a_full_store_refuses_writes(redis):
     with Election("x", url=redis.url, links="off") as leader:
         eventually(leader.is_leader)
@@ -192,9 +191,8 @@ def test_a_named_feed_that_the_store_lacks_is_a_problem(redis):
         command = stack.enter_context(subprocess.Popen(words, env=clean_environment(), **pipes))
         stack.callback(command.kill)
         assert any("has no feed x.feed.orders" in line for line in command.stderr)
-        if os.environ.get("INTERREX_TESTS") == "all":  # the vacancy has to last for 30 s
-            assert command.stdout.read().startswith("feed-unowned: orders")
-            assert command.wait(LIMIT) == 1
+        assert command.stdout.read().startswith("feed-unowned: orders")  # after a vacancy of 30 s
+        assert command.wait(LIMIT) == 1
 
 
 def test_a_member_without_jobs_stops_reading_the_ledger(redis, monkeypatch):

@@ -1,7 +1,6 @@
 """PostgreSQL as hosted services offer it, imitated on a private server. No service is contacted."""
 
 import json
-import os
 import pathlib
 import socket
 import subprocess
@@ -275,7 +274,6 @@ def test_a_lock_behind_a_transaction_pooler_is_not_released(pooler: str) -> None
         assert (asked.returncode, "receives no messages" in asked.stderr) == (69, True)
 
 
-@pytest.mark.skipif(os.environ.get("INTERREX_TESTS") != "all", reason="it waits out a lease")
 @pytest.mark.parametrize(("mode", "lifetime"), [("transaction", 3600)])
 def test_stopping_the_named_process_frees_a_lock_behind_a_pooler(pooler: str) -> None:
     with holding_process(pooler, timeout=8) as holder:

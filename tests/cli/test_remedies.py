@@ -195,7 +195,6 @@ def test_a_job_that_only_a_standby_had_is_removed_by_its_clean_stop_alone(redis,
         assert named(check(redis.url)) == ([] if end == "stop" else [("job-failed", "legacy")])
 
 
-@pytest.mark.skipif(os.environ.get("INTERREX_TESTS") != "all", reason="it takes a minute")
 def test_a_standby_older_than_its_leader_marks_its_job_only_after_a_deploy_would_have_ended(redis):
     with release(redis.url, "legacy") as old, Redis.from_url(redis.url) as client:
         eventually(lambda: "legacy" in jobs(redis.url))

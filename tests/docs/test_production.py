@@ -27,7 +27,6 @@ from redis import Redis
 
 from interrex import Election
 
-IS_FULL = os.environ.get("INTERREX_TESTS") == "all"
 BLOCKS = blocks_of(PRODUCTION)
 PROGRAMS = {block.section: block for block in BLOCKS if block.is_program}
 COMMANDS = {
@@ -367,8 +366,8 @@ def test_waiting_ticks_survive_a_rolling_deploy(section, own_redis, tmp_path):
 
 @pytest.mark.timeout(300)
 # Only the shorter grace gets a note in the ledger.
-@pytest.mark.parametrize("grace", [20, 60] if IS_FULL else [20])
-@pytest.mark.parametrize("end", [stop, kill] if IS_FULL else [kill])
+@pytest.mark.parametrize("grace", [20, 60])
+@pytest.mark.parametrize("end", [stop, kill])
 @pytest.mark.parametrize("section", BACKLOGS)
 def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, own_redis, tmp_path):
     edits = {
@@ -385,7 +384,7 @@ def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, own_redis, 
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", BACKLOGS)
-@pytest.mark.parametrize("blocks", [False, True] if IS_FULL else [True])
+@pytest.mark.parametrize("blocks", [False, True])
 def test_waiting_ticks_survive_a_start_while_the_store_is_down(
     blocks, section, own_redis, tmp_path
 ):
@@ -441,7 +440,7 @@ def test_a_task_survives_a_crash_and_a_hang(own_redis, tmp_path):
 
 
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize("section", ["NestJS", "FastAPI", "Celery"] if IS_FULL else ["NestJS"])
+@pytest.mark.parametrize("section", ["NestJS", "FastAPI", "Celery"])
 def test_the_newest_instance_succeeds_a_leader_that_stops(section, own_redis, tmp_path):
     name = "billing-beat" if section == "Celery" else "billing"
     with Deployment(section, own_redis, tmp_path) as site:

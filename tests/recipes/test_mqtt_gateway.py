@@ -152,40 +152,36 @@ def test_the_audit_notices_each_way_of_going_wrong(story, violations):
     assert judged(**story) == violations
 
 
-if IN_FULL:
+def test_the_demo_does_what_it_prints_and_ctrl_c_leaves_nothing(tmp_path):
+    output = tmp_path / "output"
+    with output.open("wb") as file:
+        demo = subprocess.Popen(
+            # A shell cannot trap a signal that the test runner was started ignoring.
+            ["setpriv", "--pdeathsig=KILL", "env", "--default-signal=INT", EXAMPLE / "demo"],
+            stdout=file,
+            start_new_session=True,
+        )
+    try:
+        eventually(lambda: "Ctrl-C" in output.read_text() or demo.poll() is not None, 90)
+        said = output.read_text()
+        add, owners, publish, event, jobs, history, remove = re.findall(r"(?m)^  (.*)", said)
 
-    def test_the_demo_does_what_it_prints_and_ctrl_c_leaves_nothing(tmp_path):
-        output = tmp_path / "output"
-        with output.open("wb") as file:
-            demo = subprocess.Popen(
-                # A shell cannot trap a signal that the test runner was started ignoring.
-                ["setpriv", "--pdeathsig=KILL", "env", "--default-signal=INT", EXAMPLE / "demo"],
-                stdout=file,
-                start_new_session=True,
-            )
-        try:
-            eventually(lambda: "Ctrl-C" in output.read_text() or demo.poll() is not None, 90)
-            said = output.read_text()
-            add, owners, publish, event, jobs, history, remove = re.findall(r"(?m)^  (.*)", said)
+        def run(command):
+            return subprocess.check_output(command, shell=True, text=True, stderr=subprocess.PIPE)
 
-            def run(command):
-                return subprocess.check_output(
-                    command, shell=True, text=True, stderr=subprocess.PIPE
-                )
-
-            assert run(add) + run(publish) + run(event) == ""
-            eventually(lambda: run(jobs) == "1\n")
-            eventually(lambda: "null" not in run(owners))
-            owner = re.fullmatch(r'\{"acme":".*:(\d+)"\}', run(owners))[1]
-            assert f"has pid {owner} " in said
-            eventually(lambda: f"gateway-{owner}" in run(history))
-            run(remove)
-            eventually(lambda: run(history).endswith("Client acme disconnected.\n"))
-            assert "already connected" not in run(history)
-            os.kill(int(owner), signal.SIGSTOP)
-        finally:
-            os.killpg(demo.pid, signal.SIGINT)
-            demo.wait(60)
-        ports = set(map(int, re.findall(r"(?:127\.0\.0\.1:|-p )(\d+)", said)))
-        assert [is_listening(port) for port in ports] == [False] * 5
-        assert not pathlib.Path(history.split()[-1]).parent.exists()
+        assert run(add) + run(publish) + run(event) == ""
+        eventually(lambda: run(jobs) == "1\n")
+        eventually(lambda: "null" not in run(owners))
+        owner = re.fullmatch(r'\{"acme":".*:(\d+)"\}', run(owners))[1]
+        assert f"has pid {owner} " in said
+        eventually(lambda: f"gateway-{owner}" in run(history))
+        run(remove)
+        eventually(lambda: run(history).endswith("Client acme disconnected.\n"))
+        assert "already connected" not in run(history)
+        os.kill(int(owner), signal.SIGSTOP)
+    finally:
+        os.killpg(demo.pid, signal.SIGINT)
+        demo.wait(60)
+    ports = set(map(int, re.findall(r"(?:127\.0\.0\.1:|-p )(\d+)", said)))
+    assert [is_listening(port) for port in ports] == [False] * 5
+    assert not pathlib.Path(history.split()[-1]).parent.exists()

@@ -117,19 +117,17 @@ def test_the_audit_notices_each_way_of_going_wrong():
     assert counts(("10-0", 1), ("9-0", 1)) == CLEAN | {"reordered": 1}
 
 
-if IN_FULL:
-
-    @pytest.mark.parametrize("language", LANGUAGES)
-    def test_an_aimed_kill_doubles_events_without_job_ids(language, tmp_path):
-        example = shutil.copytree(EXAMPLE, tmp_path / "example")
-        (example / "node_modules").mkdir()
-        (example / "node_modules/interrex").symlink_to(ROOT)
-        (tmp_path / "node_modules").symlink_to(ROOT / "node_modules")
-        for file in example.glob("worker.*"):
-            file.write_text(file.read_text().replace("jobId", "unused"))
-        with contextlib.closing(Site(tmp_path, example)) as site:
-            for each in LANGUAGES:
-                site.start(each)
-            site.heal()
-            kill(site, language, True)
-            assert site.finish()["doubled"] > 0
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_an_aimed_kill_doubles_events_without_job_ids(language, tmp_path):
+    example = shutil.copytree(EXAMPLE, tmp_path / "example")
+    (example / "node_modules").mkdir()
+    (example / "node_modules/interrex").symlink_to(ROOT)
+    (tmp_path / "node_modules").symlink_to(ROOT / "node_modules")
+    for file in example.glob("worker.*"):
+        file.write_text(file.read_text().replace("jobId", "unused"))
+    with contextlib.closing(Site(tmp_path, example)) as site:
+        for each in LANGUAGES:
+            site.start(each)
+        site.heal()
+        kill(site, language, True)
+        assert site.finish()["doubled"] > 0

@@ -1,5 +1,5 @@
 /* Priorities, preemption and eligibility through the C API. The argument selects one backend; without
- * it, four of them run, or all with INTERREX_TESTS=all. */
+ * it, all of them run. */
 #include "cmocka_all.h"
 #include "etcd_server.h"
 #include "handles.h"
@@ -402,11 +402,8 @@ int main(int count, char **words)
     if (count > 1) {
         return count == 4 ? lead_until_killed(words) : run_on(words[1]);
     }
-    const char *tests = getenv("INTERREX_TESTS");
-    const size_t wanted =
-        tests && strcmp(tests, "all") == 0 ? sizeof BACKENDS / sizeof BACKENDS[0] : 4;
     int failed = 0;
-    for (size_t i = 0; i < wanted; i++) {
+    for (size_t i = 0; i < sizeof BACKENDS / sizeof BACKENDS[0]; i++) {
         failed += run_on(BACKENDS[i]);
     }
     return failed;

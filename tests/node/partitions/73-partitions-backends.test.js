@@ -14,9 +14,7 @@ const { TIMING, drained, joined, spread } = require('../support/groups.js');
 const { onMedia, onMedium } = require('../support/media.js');
 const { startRedis } = require('../support/redis.js');
 
-const ALL = process.env.INTERREX_TESTS === 'all';
-
-onMedia(['memory', 'local', 'redis', ...(ALL ? ['postgres', 'etcd'] : [])], (place) => {
+onMedia(['memory', 'local', 'redis', 'postgres', 'etcd'], (place) => {
   it('each assignment resumes from the last checkpoint, and a join moves only its share', async (t) => {
     const at = { name: freshName(), url: place.url, partitions: 6 };
     const resumed = Array.from({ length: 6 }, () => []);
@@ -86,7 +84,7 @@ onMedium('redis', (place) => {
       const worker = new Worker(program, { eval: true, workerData: settings });
       worker.on('message', () => worker.terminate());`,
   };
-  for (const [ending, program] of Object.entries(endings).slice(ALL ? 0 : 2)) {
+  for (const [ending, program] of Object.entries(endings)) {
     it(`releases its partitions at ${ending}`, async (t) => {
       // Under `safe`, only a released record is claimed as vacant.
       const options = at({ takeover: 'safe' });

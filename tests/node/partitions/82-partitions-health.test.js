@@ -114,8 +114,4 @@ function tests(place) {
   });
 }
 
-onMedia(
-  ['redis', ...(process.env.INTERREX_TESTS === 'all' ? ['memory', 'postgres'] : [])],
-  tests,
-  8,
-);
+onMedia(['redis', 'memory', 'postgres'], tests, 8);

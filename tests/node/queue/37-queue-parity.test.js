@@ -8,7 +8,7 @@ const { fencedQueue } = require('interrex/bullmq');
 const { freshName, leading, until } = require('../support/elections.js');
 const { startRedis, startSentinel } = require('../support/redis.js');
 const { Redis, createClient, load } = require('../queues/libraries.js');
-const { ALL, SHARE, countOf, leadAgain, pausedAt } = require('../queues/members.js');
+const { SHARE, countOf, leadAgain, pausedAt } = require('../queues/members.js');
 
 const FENCED = { code: 'FENCED' };
 
@@ -176,24 +176,22 @@ it('failover: a bulk leaves the old primary as reconnectOnError says', async (t)
   await resending.stillFenced();
 });
 
-if (ALL) {
-  it('failover by Sentinel: both follow the new primary', async (t) => {
-    const { primary, replica, inSync } = await replicated(t);
-    await inSync();
-    const sentinel = await startSentinel(primary, {});
-    t.after(() => sentinel.stop());
-    const sentinels = [{ host: '127.0.0.1', port: sentinel.port }];
-    const { compare, stillFenced } = await sideBySide(t, { sentinels, name: 'main' });
-    await inSync();
-    const ask = (word) => sentinel.command('SENTINEL', word, 'main');
-    await until(async () => (await ask('FAILOVER')).startsWith('+OK'), 'it begins');
-    const moved = async () => (await ask('GET-MASTER-ADDR-BY-NAME')).includes(`${replica.port}`);
-    await until(moved, 'the replica is the primary');
-    await primary.kill();
-    await compare(ADDED);
-    await stillFenced();
-  });
-}
+it('failover by Sentinel: both follow the new primary', async (t) => {
+  const { primary, replica, inSync } = await replicated(t);
+  await inSync();
+  const sentinel = await startSentinel(primary, {});
+  t.after(() => sentinel.stop());
+  const sentinels = [{ host: '127.0.0.1', port: sentinel.port }];
+  const { compare, stillFenced } = await sideBySide(t, { sentinels, name: 'main' });
+  await inSync();
+  const ask = (word) => sentinel.command('SENTINEL', word, 'main');
+  await until(async () => (await ask('FAILOVER')).startsWith('+OK'), 'it begins');
+  const moved = async () => (await ask('GET-MASTER-ADDR-BY-NAME')).includes(`${replica.port}`);
+  await until(moved, 'the replica is the primary');
+  await primary.kill();
+  await compare(ADDED);
+  await stillFenced();
+});
 
 it('script flush: flows are added whole, by ioredis and by node-redis', async (t) => {
   const server = await serverOf(t);

@@ -7,7 +7,7 @@ const { FencedError, redis: fence } = require('interrex/fence');
 const { freshName, leading, namesOf } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
 const { Redis, load } = require('../queues/libraries.js');
-const { ALL, SHARE, countOf, pausedAt } = require('../queues/members.js');
+const { SHARE, countOf, pausedAt } = require('../queues/members.js');
 
 let server;
 let redis;
@@ -121,21 +121,19 @@ for (const copy of SHARE) {
       assert.throws(() => fencedQueue(queue, leader, { chunk: 6 }), refused(/already fenced/));
     });
 
-    if (ALL || copy === 'bull') {
-      it('a large bulk warns once and names the option, unless it is chunked', async (t) => {
-        const leader = await leaderOf(t);
-        const warnings = () => leader.log.filter(([event]) => event === 'warning');
-        await queueOf(t, leader, { chunk: 1000 }).addBulk(jobsOf(5001));
-        assert.deepEqual(warnings(), []);
-        const queue = queueOf(t, leader);
-        for (let n = 0; n < 2; n++) await queue.addBulk(jobsOf(5001));
-        assert.equal(warnings().length, 1);
-        assert.match(warnings()[0][1].message, /5001 jobs .* \{ chunk: 1000 \}/);
-        assert.equal(await countOf(queue), 10_002);
-      });
-    }
+    it('a large bulk warns once and names the option, unless it is chunked', async (t) => {
+      const leader = await leaderOf(t);
+      const warnings = () => leader.log.filter(([event]) => event === 'warning');
+      await queueOf(t, leader, { chunk: 1000 }).addBulk(jobsOf(5001));
+      assert.deepEqual(warnings(), []);
+      const queue = queueOf(t, leader);
+      for (let n = 0; n < 2; n++) await queue.addBulk(jobsOf(5001));
+      assert.equal(warnings().length, 1);
+      assert.match(warnings()[0][1].message, /5001 jobs .* \{ chunk: 1000 \}/);
+      assert.equal(await countOf(queue), 10_002);
+    });
 
-    if (ALL && !copy.endsWith('-first')) {
+    if (!copy.endsWith('-first')) {
       it('100,000 jobs in chunks leave the leader on the same Redis in office', async (t) => {
         const leader = await leading(t, { name: freshName(), url: server.url });
         const queue = queueOf(t, leader, { chunk: 1000 });

@@ -24,4 +24,4 @@ async function countOf(queue) {
   return Object.values(await queue.getJobCounts()).reduce((sum, count) => sum + count, 0);
 }
 
-module.exports = { ALL, SHARE, countOf, leadAgain, pausedAt };
+module.exports = { SHARE, countOf, leadAgain, pausedAt };

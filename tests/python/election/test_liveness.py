@@ -1,7 +1,6 @@
 """Members that fall silent and stay so leave the member list, on real processes and servers."""
 
 import contextlib
-import os
 import pathlib
 import re
 import signal
@@ -13,7 +12,6 @@ from conftest import RedisServer, eventually, free_port
 
 from interrex import Election
 
-ALL = os.environ.get("INTERREX_TESTS") == "all"
 PACE = {"heartbeat": 0.2, "timeout": 1}
 SLOW = 60  # seconds: only a hang takes this long
 
@@ -96,8 +94,7 @@ def leader_among(election, labels):
     return seen[-1]
 
 
-PLACES = ["redis", "postgres", "local"]
-PLACES += ["redis quorum", "etcd", "peers", "redis+quorum"] if ALL else []
+PLACES = ["redis", "postgres", "local", "redis quorum", "etcd", "peers", "redis+quorum"]
 
 
 @pytest.mark.parametrize("urls", PLACES, indirect=True)

@@ -1,7 +1,6 @@
 """Groups of real processes under faults that stay and stack, judged by the work that gets done."""
 
 import contextlib
-import os
 import pathlib
 import signal
 import socket
@@ -12,8 +11,6 @@ import pytest
 from importers import PACE, Importers
 from private_servers import eventually, free_port
 from relay import Relay
-
-ALL = os.environ.get("INTERREX_TESTS") == "all"
 
 
 @pytest.fixture
@@ -55,14 +52,13 @@ def direct(_stack, server):
     return server.url
 
 
-PLACES = {"far Redis": ("redis", far_away)}
-if ALL:
-    PLACES |= {
-        "Redis": ("redis", direct),
-        "far PostgreSQL": ("postgres", far_away),
-        "pooler": ("postgres", pooled),
-        "etcd": ("etcd", direct),
-    }
+PLACES = {
+    "far Redis": ("redis", far_away),
+    "Redis": ("redis", direct),
+    "far PostgreSQL": ("postgres", far_away),
+    "pooler": ("postgres", pooled),
+    "etcd": ("etcd", direct),
+}
 
 
 @pytest.fixture(params=PLACES)
@@ -171,26 +167,22 @@ def test_frozen_members_with_another_list_block_nobody_and_stop_on_return(
     group.expect(after=2)
 
 
-if ALL:
-
-    def test_with_newest_a_deploy_moves_each_partition_once(stack, tmp_path, own_redis):
-        group = Importers(stack, tmp_path, own_redis.url, 12)
-        members = list("abc")
-        for label in members:
-            group.add(label, successor="newest")
+def test_with_newest_a_deploy_moves_each_partition_once(stack, tmp_path, own_redis):
+    group = Importers(stack, tmp_path, own_redis.url, 12)
+    members = list("abc")
+    for label in members:
+        group.add(label, successor="newest")
+    group.expect(**dict.fromkeys(members, 4))
+    time.sleep(21 * PACE["timeout"])  # until then, joiners are taken for the group's start
+    since = time.monotonic()
+    for label in "abc":
+        group.add(f"{label}2", successor="newest")
+        group.said(f"{label}2", "started")
+        time.sleep(PACE["timeout"])
+        group.signal(signal.SIGTERM, label)
+        members[members.index(label)] = f"{label}2"
         group.expect(**dict.fromkeys(members, 4))
-        time.sleep(21 * PACE["timeout"])  # until then, joiners are taken for the group's start
-        since = time.monotonic()
-        for label in "abc":
-            group.add(f"{label}2", successor="newest")
-            group.said(f"{label}2", "started")
-            time.sleep(PACE["timeout"])
-            group.signal(signal.SIGTERM, label)
-            members[members.index(label)] = f"{label}2"
-            group.expect(**dict.fromkeys(members, 4))
-        assert sorted(line["partition"] for line in group.lines("begin", since=since)) == [
-            *range(12)
-        ]
+    assert sorted(line["partition"] for line in group.lines("begin", since=since)) == [*range(12)]
 
 
 def test_a_paused_member_with_another_list_is_waited_for_by_its_own_timeout(

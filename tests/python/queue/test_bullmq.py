@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import os
 import signal
 import subprocess
 import time
@@ -16,7 +15,6 @@ from interrex import ConfigError, Election, NotLeaderError, aio, fence
 from interrex.bullmq import Origin, claim, during, fenced_queue, origin, resource_of
 from interrex.fence import FencedError
 
-ALL = os.environ.get("INTERREX_TESTS") == "all"
 YEARLY = {"pattern": "0 6 1 1 *"}
 
 
@@ -200,8 +198,7 @@ async def test_it_goes_through_faults_as_the_plain_queue_does(leader, queue_of, 
         own_redis.restart()
 
     faults = [lambda: None, lambda: own_redis.call("SCRIPT", "FLUSH")]
-    if ALL:  # BullMQ's client waits seconds before it reconnects
-        faults += [restart, lambda: own_redis.call("CLIENT", "KILL", "TYPE", "normal")]
+    faults += [restart, lambda: own_redis.call("CLIENT", "KILL", "TYPE", "normal")]
     for fault in faults:
         fault()
         assert await outcomes(fenced) == await outcomes(plain) == [(None, 3), (None, 1)]

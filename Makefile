@@ -33,10 +33,10 @@ test: build ## linters and the quick tests of every language; FEATURE=locks runs
 
 TOOLS = valgrind spin clang-14 libclang-rt-14-dev clang-tidy-14 shellcheck abigail-tools libfaketime
 
-test-more: build ## the rest of CI: long tests, the manual, compatibility, and a share of the sanitizers, packaging and a realistic application
+test-more: build ## the rest of CI: long tests, the manual, recipes under faults, compatibility, ASan, packaging and a realistic application
 	@scripts/bootstrap.sh $(TOOLS)
-	@scripts/test.sh long asan_build
-	@scripts/test.sh compat package new sanitize packed application
+	@scripts/test.sh long api recipes
+	@scripts/test.sh compat package new asan packed application
 
 test-all: bootstrap ## every suite in full, except those that have passed on this code; ROWS names some
 	@scripts/with-env.sh scripts/test_all.py $(ROWS)
@@ -88,7 +88,7 @@ format: bootstrap ## rewrite sources as the formatters want them
 sanitize: ## the C tests under the sanitizers, the addon under valgrind
 	@scripts/bootstrap.sh valgrind
 	@scripts/build.sh
-	@scripts/test.sh sanitize
+	@scripts/test.sh asan sanitize
 
 servers: build ## the tests that talk to Redis or etcd on Valkey 8, Redis 8 and etcd 3.5; TESTS names others
 	@scripts/build.sh all

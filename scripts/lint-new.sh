@@ -39,8 +39,8 @@ moves=(-z --name-status --find-renames --diff-filter=R)
 while read -r -d '' _ && IFS= read -r -d '' from && IFS= read -r -d '' file; do
     old[$file]=${old[$from]:-}
 done < <(git log --reverse --format= "${moves[@]}" "$base..HEAD" && git diff "${moves[@]}" HEAD --)
-# C takes minutes. The latest release has passed, so a run that is not full leaves out the C files that still equal it.
-released=$(share a417aafe46dbd91c3cdb58608cf556690d4c55a6 '')
+# C takes minutes. The latest release has passed, so the C files that still equal it are left out, unless LINT_RELEASE is empty.
+released=${LINT_RELEASE-e27f5edeb77f0f6901d9cb11defcd228b03f4451}
 declare -A passed=()
 if git cat-file -e "$released^{commit}" 2>/dev/null && git diff --quiet "$released" -- .clang-tidy; then
     while IFS= read -r -d '' file; do passed[$file]=1; done < <(git ls-tree -rz --name-only "$released")
@@ -73,8 +73,6 @@ check_clang_tidy() {
         [ "$(language "$file")" = c ] || dialect=(-xc++ -std=c++17 -DNAPI_VERSION=8)
         # cmocka does not declare that a failed assertion ends the test, so the analyser walks on past assert_non_null.
         ! is_test "$file" || options=('--checks=-clang-analyzer-core.NullDereference,-clang-analyzer-core.NonNullParamChecker')
-        # Following calls into other functions takes most of the whole check's time.
-        [ "${INTERREX_TESTS:-}" = all ] || dialect+=(-Xclang -analyzer-config -Xclang mode=shallow)
         printf '%q ' clang-tidy-14 --quiet "${options[@]}" "$file" -- "${dialect[@]}" "${flags[@]}"
         printf '\0'
     done | huge_pages xargs -0 -n 1 -P "$(nproc)" bash -c

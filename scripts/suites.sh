@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The suites of scripts/test.sh, which defines waits, computes, busy, alone, needs, early, only and c_tests. Version matrices and long runs have
-# a fixed share that is always run; INTERREX_TESTS=all runs the rest too.
+# The suites of scripts/test.sh, which defines prepare, waits, computes, busy, alone, needs, early, only and c_tests. CI runs every file of
+# its suites, and INTERREX_TESTS=all adds only seeds, versions and faults. tests/tooling/test_what_runs_where.py checks that.
 
 # The limit only ends a hang. In full, the simulation of groups under ASan takes half an hour of a core.
 limited=(timeout --verbose --kill-after 10 "$(share 900 7200)")
@@ -10,8 +10,7 @@ tests_in() { find "$1" -name node_modules -prune -o -name "$2" -print | sort; } 
 mapfile -t node_tests < <(tests_in tests/node '*.test.*js')
 mapfile -t python_tests < <(tests_in tests/python 'test_*.py')
 mapfile -t docs_tests < <(tests_in tests/docs 'test_*.py' && tests_in tests/docs '*.test.*js')
-listed_in() { echo "^($(grep '^[^#]' "scripts/$1" | paste -sd '|'))"; }
-long_tests=$(listed_in long-tests.txt)
+long_tests="^($(grep '^[^#]' scripts/long-tests.txt | paste -sd '|'))"
 
 # ---- make test ---------------------------------------------------------------------------------------
 
@@ -29,8 +28,8 @@ selection_quick() {
 }
 
 selection_long() {
-    unchecked=--noCheck languages # `make test` has checked the types of Nest's tests
-    only "^(?!$(listed_in tests-outside-ci.txt))$long_tests"
+    languages
+    only "$long_tests"
 }
 
 # The tests of C and of the command are filed by layer and by verb, so their names are listed here.
@@ -52,7 +51,7 @@ selection_feature() {
     grep -qxF -- "${FEATURE:-}" <<<"$features" ||
         { echo "test: no feature is called ${FEATURE:-}; there are: $(xargs <<<"$features")" >&2; exit 2; }
     wanted="(node|python|nest|cli)/$FEATURE/|${other_tests_of[$FEATURE]:-$}"
-    c_left_out="^(?!$wanted)" production_tests=test_ languages
+    c_left_out="^(?!$wanted)" languages
     only "^($wanted)"
 }
 
@@ -71,10 +70,21 @@ suite_lint() {
     computes lint/names scripts/check_names.py
 }
 
-suite_c() {
+# test_programs BUILD-DIRECTORY LEFT-OUT-REGEX: the targets that c_tests runs.
+test_programs() {
+    compile "$1" build.ninja >&2 # listing targets does not pick up new test files
+    ninja -C "$1" -t targets all | sed -nE 's,^test_([a-z]+)_([a-z0-9_]+): phony$,\1/\2,p; s,^example_([a-z0-9_]+): phony$,example/\1,p' |
+        grep -Pv "$2" | sed '/^example/! s,^,test_,; s,/,_,'
+}
+
+build_c_tests() {
     local programs=(all)
     [ -z "${c_left_out:-}" ] || mapfile -t programs < <(test_programs build "$c_left_out")
     scripts/build.sh "${programs[@]}"
+}
+
+suite_c() {
+    prepare build_c_tests
     c_tests '' build '^$' "$(share "INTERREX_SEEDS=${INTERREX_SEEDS:-60}" env)" "${limited[@]}"
 }
 
@@ -113,10 +123,7 @@ pytest_files() {
         job=$job_prefix${file#tests/} options=(-pno:{xdist,xdist.looponfail})
         case $file in
         tests/recipes/*) options+=(-rfEP) ;; # trials print their figures
-        */test_production.py)
-            options=(-n "$(share 2 5)" --maxschedchunk 1)
-            options+=(-k "${production_tests:-$(share 'every_block or job_runs or commands or beat_sends' test_)}")
-            ;;
+        */test_production.py) options=(-n 5 --maxschedchunk 1) ;;
         esac
         waits "$job" "${offline[@]}" pytest -q --durations=3 -pno:{cacheprovider,anyio} "${options[@]}" "$file"
         [[ $file != */frameworks/test_servers.py ]] || alone "$job" # three servers boot at once
@@ -151,7 +158,7 @@ pytest_folder() {
 suite_tooling() { pytest_folder tests/tooling; }
 
 suite_cli() {
-    scripts/build.sh interrex-portable
+    prepare scripts/build.sh interrex-portable
     pytest_folder tests/cli
 }
 
@@ -163,12 +170,11 @@ suite_nest() {
     local file name files
     local -A files_of=()
     install_queues
-    computes nest/compile tsc ${unchecked:+"$unchecked"} -p nestjs-module/test
+    computes nest/compile tsc -p nestjs-module/test
     computes nest/compile-example tsc -p examples/bull-producer
     early nest/compile nest/compile-example
     for file in $(tests_in nestjs-module/test '*.test.ts'); do
         name=${file#nestjs-module/test/} name=${name%.test.ts}
-        [[ $name != jobs/beside-plain || ${INTERREX_TESTS:-} = all ]] || continue
         file=.test/$name.test.js
         [[ $name =~ $nest_apart ]] || name=${name%/*}/shared
         files_of[$name]+=" $file"
@@ -181,155 +187,159 @@ suite_nest() {
     done
     waits nest/locks/unfinished "${offline[@]}" node --test-reporter=spec nestjs-module/smoke/unfinished.js
     needs nest/feed/shared node/install-queues
-    early nest/jobs/{schedule,shared} nest/election/shared # they mostly wait, and would be the last to end
+    early nest/jobs/{beside-plain,schedule,shared} nest/election/shared # they mostly wait, and would be the last to end
     waits nest/example "${offline[@]}" sh -c 'node --test --test-reporter=spec examples/bull-producer/dist/*.test.js'
     needs nest/example nest/compile-example
 }
 
 # ---- make test-more ----------------------------------------------------------------------------------
 
-# The Nest module as a registry would get it, seen by module systems, TypeScript and test runners.
-suite_packed() {
-    local folder=$PWD/nestjs-module/.test/pack smoke=$PWD/nestjs-module/smoke tarball nest home check checks nests
-    tarball=$folder/interrex-nestjs-$(node -p 'require("./nestjs-module/package.json").version').tgz
-    nests=$(share 10 '10 11 12') checks=$(share linked 'page linked types')
-    mkdir -p "$folder"
-    waits packed/pack -C nestjs-module npm pack --silent --ignore-scripts --pack-destination "$folder"
-    computes packed/attw -C nestjs-module attw --no-color "$tarball"
-    computes packed/publint -C nestjs-module publint --strict "$tarball"
-    needs packed/attw packed/pack
-    needs packed/publint packed/pack
-    if [ "${INTERREX_TESTS:-}" = all ]; then
-        computes packed/unbuilt "$smoke/unbuilt.sh" "$folder"
-        computes packed/install-runners "$smoke/locked.sh" runners
-    fi
-    for nest in $nests; do
-        home=$smoke/nest-$nest/node_modules
-        computes "packed/install-$nest" "$smoke/install.sh" "nest-$nest" "$tarball"
-        needs "packed/install-$nest" packed/pack
-        for check in $checks; do
-            computes "packed/$check-$nest" "${offline[@]}" node "$smoke/$check.js" "$home" "$nest"
-        done
-        for check in internals optional unfinished; do
-            waits "packed/$check-$nest" "${offline[@]}" node "$home/$check.js" "$nest"
-        done
-        for check in $checks internals optional unfinished; do
-            needs "packed/$check-$nest" "packed/install-$nest"
-        done
-        [ "${INTERREX_TESTS:-}" = all ] || continue
-        computes "packed/runners-$nest" "${offline[@]}" node "$smoke/runners/run.js" --nest "$nest"
-        needs "packed/runners-$nest" packed/install-runners "packed/install-$nest"
-    done
-    early packed/pack
-}
+suite_api() { pytest_folder tests/api-trial; }
 
-suite_package() {
-    local file left_out
-    left_out=$(share '|add|bundler|clean_clone|cmake_alone|deploy|flags|links|lint_new|nest_git|next|npm_git|npm_git_manual|pip_git|python_wheel|readme|recipe|registry|release|rules|stock_mac|workspace' '')
-    for file in tests/package/*.sh; do
-        [[ $file =~ /(lib|published$left_out).sh ]] || computes "${file#tests/}" "$file"
-    done
-    if [ "${INTERREX_TESTS:-}" = all ]; then early package/readme.sh; fi
-}
-
-# Projects that the Nest CLI generates, with the packages that real applications have.
-suite_application() {
-    local file
-    computes application/install nestjs-module/smoke/locked.sh ../../tests/application
-    computes application/pack tests/application/pack.sh
-    for file in tests/application/*.test.js; do
-        [[ $file = */deploy.test.js || ${INTERREX_TESTS:-} = all ]] || continue
-        waits "${file#tests/}" "${offline[@]}" node --test --test-reporter=spec "$file"
-        [[ $file =~ /(healthy|problems).test.js ]] || busy "${file#tests/}"
-        needs "${file#tests/}" application/{install,pack}
-    done
-    early application/{install,pack}
-    alone application/deploy.test.js # starved of CPU, its jobs fall behind by more than their grace
-    [ "${INTERREX_TESTS:-}" = all ] || return 0
-
-    computes application/install-migrations tests/migrations/install.sh
-    computes application/migrations "${offline[@]}" node --test --test-reporter=spec tests/migrations/tools.test.js
-    needs application/migrations application/install-migrations
-}
-
-# test_programs BUILD-DIRECTORY LEFT-OUT-REGEX: the targets that c_tests runs.
-test_programs() {
-    compile "$1" build.ninja >&2 # listing targets does not pick up new test files
-    ninja -C "$1" -t targets all | sed -nE 's,^test_([a-z]+)_([a-z0-9_]+): phony$,\1/\2,p' | grep -Pv "$2" | sed 's,^,test_,; s,/,_,'
-    ninja -C "$1" -t targets all | sed -nE 's,^(example_[a-z0-9_]+): phony$,\1,p'
-}
-
-# The runtime's tests and the short simulations run the engine too. Of each backend, CI takes its operations and its faults.
-asan_media='etcd|kubernetes_lease|local_(death|messages)|peers$|(postgres|redis)_(operations|faults)|redis_(cluster|sentinel)|tls$'
-not_asan=$(share "^(engine/|chaos/|sim/(several|preferences|partitions|changes|seeds|ticks)|medium/(?!$asan_media))" '^$')
-
-configure_asan() {
-    configure build/asan -DINTERREX_SANITIZE=address,undefined "$(quickly -O1)"
-    mapfile -t asan_programs < <(test_programs build/asan "$not_asan")
-}
-
-# Compiling takes longer than the sanitized tests. As a job of an earlier run, it uses the cores that waiting tests leave idle.
-selection_asan_build() {
-    configure_asan
-    computes asan/build nice bash -c '. scripts/cmake.sh && compile build/asan "$@"' compile "${asan_programs[@]}"
-}
-
-suite_sanitize() {
-    local fixed=() programs
-    echo 'build: C tests with sanitizers'
-    configure_asan
-    compile build/asan "${asan_programs[@]}"
-    # Newer kernels randomise addresses more widely than the sanitizers' memory maps allow for.
-    if setarch -R true 2>/dev/null; then fixed=(setarch -R); fi
-    c_tests asan/ build/asan "$not_asan" "$(share INTERREX_SEEDS=10 env)" \
-        ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1 \
-        UBSAN_OPTIONS=print_stacktrace=1 "${limited[@]}" "${fixed[@]}"
-    computes valgrind "${offline[@]}" scripts/valgrind.sh
-    [ "${INTERREX_TESTS:-}" = all ] || return 0
-
-    # The simulator has one thread: there is nothing in it for TSan to see.
-    configure build/tsan -DINTERREX_SANITIZE=thread "$(quickly -O1)"
-    mapfile -t programs < <(test_programs build/tsan '^sim/')
-    compile build/tsan "${programs[@]}"
-    c_tests tsan/ build/tsan '^sim/' \
-        TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1 "${limited[@]}" "${fixed[@]}"
-    alone tsan/runtime/many # its renewals take over a third of a core
-    alone tsan/medium/postgres_operations
-}
-
-suite_compat() {
-    if [ "${INTERREX_TESTS:-}" = all ]; then computes compat scripts/compat.sh all; else computes compat scripts/compat.sh; fi
-    early compat
-}
-
-# In full it takes minutes and has limits of its own.
 suite_recipes() {
     pytest_folder tests/recipes
-    if [ "${INTERREX_TESTS:-}" = all ]; then pytest_files tests/recipes/beside_plain.py; fi
     computes recipes/install-mosquitto scripts/bootstrap.sh mosquitto
     needs recipes/test_mqtt_gateway.py recipes/install-mosquitto
     install_queues
     computes recipes/feed-trial "${offline[@]}" node --test --test-reporter=spec tests/feed-trial/{stalls,trial}.test.js
     needs recipes/feed-trial node/install-queues
     node_file tests/planned-failover/recipe.test.js
-    computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py
-    # In full, each of these can fill two cores, and starved members lose their leases.
-    if [ "${INTERREX_TESTS:-}" = all ]; then
-        needs recipes/test_tenant_events.py recipes/test_mqtt_gateway.py
-        needs recipes/test_call_faults.py recipes/test_mqtt_gateway.py
-        needs recipes/faults recipes/test_{tenant_events,call_faults}.py
-        needs recipes/feed-trial recipes/faults
-    fi
+    computes recipes/faults -u NODE_EXTRA_CA_CERTS tests/recipes/run.py # it has limits of its own
+    early recipes/test_beside_plain.py
+    # Each of these can fill two cores, and starved members lose their leases.
+    needs recipes/test_tenant_events.py recipes/test_mqtt_gateway.py
+    needs recipes/test_call_faults.py recipes/test_mqtt_gateway.py
+    needs recipes/faults recipes/test_{tenant_events,call_faults}.py
+    needs recipes/feed-trial recipes/faults
 }
+
+# The Nest module as a registry would get it, seen by module systems, TypeScript and test runners.
+suite_packed() {
+    local folder=$PWD/nestjs-module/.test/pack smoke=$PWD/nestjs-module/smoke tarball nest home check
+    tarball=$folder/interrex-nestjs-$(node -p 'require("./nestjs-module/package.json").version').tgz
+    mkdir -p "$folder"
+    waits packed/pack -C nestjs-module npm pack --silent --ignore-scripts --pack-destination "$folder"
+    early packed/pack
+    computes packed/attw -C nestjs-module attw --no-color "$tarball"
+    computes packed/publint -C nestjs-module publint --strict "$tarball"
+    needs packed/attw packed/pack
+    needs packed/publint packed/pack
+    computes packed/unbuilt "$smoke/unbuilt.sh" "$folder"
+    computes packed/install-runners "$smoke/locked.sh" runners
+    for nest in $(share 10 '10 11 12'); do
+        home=$smoke/nest-$nest/node_modules
+        computes "packed/install-$nest" "$smoke/install.sh" "nest-$nest" "$tarball"
+        needs "packed/install-$nest" packed/pack
+        for check in page linked types; do
+            computes "packed/$check-$nest" "${offline[@]}" node "$smoke/$check.js" "$home" "$nest"
+        done
+        for check in internals optional unfinished; do
+            waits "packed/$check-$nest" "${offline[@]}" node "$home/$check.js" "$nest"
+        done
+        computes "packed/runners-$nest" "${offline[@]}" node "$smoke/runners/run.js" --nest "$nest"
+        needs "packed/runners-$nest" packed/install-runners
+        for check in page linked types internals optional unfinished runners; do
+            needs "packed/$check-$nest" "packed/install-$nest"
+        done
+    done
+}
+
+# These scripts of tests/package each compile the core again, or download a tool. They are the suite `install`.
+installations=(add bundler clean_clone cmake_alone deploy nest_git next npm_git npm_git_manual pip_git python_wheel recipe registry release
+    stock_mac workspace)
+
+suite_package() {
+    local file
+    for file in tests/package/*.sh; do
+        [[ " lib published ${installations[*]} " = *" $(basename "$file" .sh) "* ]] || computes "${file#tests/}" "$file"
+    done
+    early package/readme.sh
+}
+
+# application_tests NAME...: they run in projects that the Nest CLI generates, with the packages that real applications have.
+application_tests() {
+    local name
+    computes application/install nestjs-module/smoke/locked.sh ../../tests/application
+    computes application/pack tests/application/pack.sh
+    early application/{install,pack}
+    for name; do
+        node_file "tests/application/$name.test.js"
+        needs "application/$name.test.js" application/{install,pack}
+    done
+}
+
+suite_application() {
+    application_tests deploy tutorial watch
+    busy application/{tutorial,watch}.test.js
+    alone application/deploy.test.js # starved of CPU, its jobs fall behind by more than their grace
+}
+
+# Newer kernels randomise addresses more widely than the sanitizers' memory maps allow for.
+fixed_addresses=()
+if setarch -R true 2>/dev/null; then fixed_addresses=(setarch -R); fi
+
+# build_sanitized BUILD-DIRECTORY SANITIZERS LEFT-OUT-REGEX
+build_sanitized() {
+    local programs
+    echo "build: C tests with -fsanitize=$2"
+    configure "$1" "-DINTERREX_SANITIZE=$2" "$(quickly -O1)"
+    mapfile -t programs < <(test_programs "$1" "$3")
+    compile "$1" "${programs[@]}"
+}
+
+under_asan() { # LEFT-OUT-REGEX
+    prepare build_sanitized build/asan address,undefined "$1"
+    c_tests asan/ build/asan "$1" "$(share INTERREX_SEEDS=10 env)" \
+        ASAN_OPTIONS=detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1 \
+        UBSAN_OPTIONS=print_stacktrace=1 "${limited[@]}" "${fixed_addresses[@]}"
+}
+
+# The suite `sanitize` has these.
+slow_under_asan='chaos/|sim/(several|preferences|partitions|changes|seeds|ticks)'
+
+suite_asan() {
+    under_asan "^($slow_under_asan)"
+    computes valgrind "${offline[@]}" scripts/valgrind.sh
+}
+
+suite_compat() { computes compat scripts/compat.sh && early compat; }
+
+suite_new() { computes lint/new scripts/lint-new.sh && early lint/new; }
+
+# ---- make test-all -----------------------------------------------------------------------------------
+
+suite_install() {
+    local name
+    for name in "${installations[@]}"; do computes "package/$name.sh" "tests/package/$name.sh"; done
+}
+
+suite_incidents() { application_tests healthy problems; }
+
+suite_migrations() {
+    computes migrations/install tests/migrations/install.sh
+    node_file tests/migrations/tools.test.js
+    busy migrations/tools.test.js
+    needs migrations/tools.test.js migrations/install
+}
+
+suite_releases() { computes releases scripts/compat.sh all; }
+
+suite_sanitize() {
+    under_asan "^(?!$slow_under_asan)"
+    # The simulator has one thread: there is nothing in it for TSan to see.
+    prepare build_sanitized build/tsan thread '^sim/'
+    c_tests tsan/ build/tsan '^sim/' \
+        TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1 "${limited[@]}" "${fixed_addresses[@]}"
+    alone tsan/runtime/many # its renewals take over a third of a core
+    alone tsan/medium/postgres_operations
+}
+
+suite_tidy() { computes lint/tidy LINT_RELEASE= scripts/lint-new.sh clang-tidy; }
 
 # The macOS and Windows workflows' steps. They run several test files at a time, which fills the cores.
 suite_workflows() { computes workflows "${limited[@]}" tests/ports/rehearse.sh && alone workflows; }
 
 suite_cross() { computes cross-check scripts/cross-check.sh && early cross-check; }
-
-suite_new() { computes lint/new scripts/lint-new.sh && early lint/new; }
-
-# ---- make test-all -----------------------------------------------------------------------------------
 
 suite_site() {
     computes site/build "${limited[@]}" scripts/site/build.sh
@@ -338,60 +348,48 @@ suite_site() {
 }
 
 suite_servers() {
-    scripts/build.sh all
+    prepare scripts/build.sh all
     waits servers scripts/servers.sh
     early servers
 }
 
-# over_build NAME FOLDER FILE...: Node and Python test files over FOLDER/Release/interrex.node and the extension in FOLDER/python.
+# over_build NAME FOLDER: the Node and Python tests over FOLDER/Release/interrex.node and the extension in FOLDER/python.
 over_build() {
-    local name=$1 job_prefix=$1/ build=$2 file installs=()
+    local name=$1 job_prefix=$1/ build=$2 file installs=("$1/install-browser")
     local offline=(-u NODE_EXTRA_CA_CERTS "INTERREX_ADDON=$build/Release/interrex.node" "PYTHONPATH=$build/python" "${limited[@]}")
-    if [ "${INTERREX_TESTS:-}" = all ]; then
-        computes "$name/install-browser" scripts/bootstrap.sh chromium-headless-shell
-        installs=("$name/install-browser")
-        for file in node/queues nest-apps/{10,11,12}; do
-            computes "$name/install-${file#*/}" nestjs-module/smoke/locked.sh "../../tests/$file"
-            installs+=("$name/install-${file#*/}")
-        done
-        early "${installs[@]}"
-    fi
-    for file in "${@:3}"; do
+    computes "$name/install-browser" scripts/bootstrap.sh chromium-headless-shell
+    for file in node/queues nest-apps/{10,11,12}; do
+        computes "$name/install-${file#*/}" nestjs-module/smoke/locked.sh "../../tests/$file"
+        installs+=("$name/install-${file#*/}")
+    done
+    early "${installs[@]}"
+    for file in "${node_tests[@]}" "${python_tests[@]}" "${docs_tests[@]}"; do
         test_file "$file"
         needs "$name/${file#tests/}" "${installs[@]}"
     done
 }
 
-# The C, Node and Python tests over the portable POSIX code, which macOS runs. The engine and the simulator use no OS layer.
-suite_portable() {
-    local build=$PWD/build/portable file programs=() files=()
-    if [ "${INTERREX_TESTS:-}" = all ]; then
-        programs=(all) files=("${node_tests[@]}" "${python_tests[@]}" "${docs_tests[@]}")
-    else
-        programs=(interrex_{node,python} test_os_{child,endpoint,file,exit_file} test_medium_local_{death,messages} test_runtime_fork)
-        files=(tests/node/election/04-hand-over.test.js tests/python/election/test_loops.py)
-    fi
+build_portable() {
     echo 'build: the portable POSIX implementation'
     configure build/portable -DINTERREX_PORTABLE=ON "$(quickly -O0)" -DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0 \
         "$(grep '^INTERREX_NODE_HEADERS' build/CMakeCache.txt | sed 's/^/-D/')" \
         "$(grep '^INTERREX_PYTHON_HEADERS' build/CMakeCache.txt | sed 's/^/-D/')"
-    compile build/portable "${programs[@]}"
-    find "$build/python" \( -name '*.py' -o -name '*.pyi' \) -delete
-    tar -C bindings/python --exclude='*.so' --exclude=__pycache__ -c interrex | tar -C "$build/python" -x
+    compile build/portable all
+    find build/portable/python \( -name '*.py' -o -name '*.pyi' \) -delete
+    tar -C bindings/python --exclude='*.so' --exclude=__pycache__ -c interrex | tar -C build/portable/python -x
+}
 
-    if [ "${programs[0]}" = all ]; then
-        c_tests portable/ build/portable '^(engine|sim)/' "${limited[@]}"
-    else
-        for file in "${programs[@]:2}"; do waits "portable/$file" "${limited[@]}" "build/portable/tests/$file"; done
-    fi
-    over_build portable "$build" "${files[@]}"
+# The C, Node and Python tests over the portable POSIX code, which macOS runs. The engine and the simulator use no OS layer.
+suite_portable() {
+    prepare build_portable
+    c_tests portable/ build/portable '^(engine|sim)/' "${limited[@]}"
+    over_build portable "$PWD/build/portable"
 }
 
 suite_fuzz() { computes fuzz scripts/fuzz.sh; }
 suite_mutants() { computes mutants scripts/mutants.sh; }
 
-# Another compiler builds what is published, with OpenSSL and libpq inside. So the Node and Python suites run over that too.
-suite_published() {
+build_published() {
     local build=$PWD/build/published target
     target=$(node -p process.arch)
     rm -rf "$build"
@@ -399,8 +397,13 @@ suite_published() {
     mkdir "$build/Release"
     tar -C "$build/Release" --strip-components=1 -xf "$build/dist/interrex-linux-$target"-*.tgz
     python -m zipfile -e "$build"/dist/*-abi3-*.whl "$build/python"
-    computes package/published.sh DIST="$build/dist" tests/package/published.sh
-    INTERREX_TESTS=all over_build published "$build" "${node_tests[@]}" "${python_tests[@]}" "${docs_tests[@]}"
+}
+
+# Another compiler builds what is published, with OpenSSL and libpq inside. So the Node and Python suites run over that too.
+suite_published() {
+    prepare build_published
+    computes package/published.sh DIST="$PWD/build/published/dist" tests/package/published.sh
+    over_build published "$PWD/build/published"
 }
 
 suite_binaries() {
@@ -420,7 +423,7 @@ suite_kubernetes() { waits kubernetes pytest -q tests/kubernetes; }
 
 suite_linearizability() {
     local file
-    scripts/go.sh tests/linearizability/check-history
+    prepare scripts/go.sh tests/linearizability/check-history
     for file in tests/linearizability/*.test.js; do
         waits "${file#tests/}" "${offline[@]}" node --test --test-reporter=spec "$file"
     done

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs suites of tests side by side, and ends with one line of totals: N passed, N failed.
 #   test.sh [SUITE...] [-k REGEX]      such as: test.sh node python -k exit
+#   test.sh --plan [SUITE...]          prints the plan, and neither builds nor runs anything
 # scripts/suites.sh has the suites; without one, those of `make test` run. Each job's output is kept in build/test-logs.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/env.sh"
@@ -12,6 +13,7 @@ trap 'rm -rf "$run" "$clusters"' EXIT
 
 plan() { (IFS=$'\t' && echo "$*" >>"$run/plan"); }
 
+prepare() { [ -n "$is_dry" ] || "$@"; }          # COMMAND...: a build, which ends before any job begins
 waits() { plan job "$@"; }                       # NAME COMMAND...: a job that mostly waits; env runs the command
 busy() { plan busy "$@"; }                       # NAME...: these keep a core busy
 computes() { waits "$@" && busy "$1"; }          # NAME COMMAND...
@@ -25,7 +27,8 @@ c_tests() { plan ctest "$@"; }                   # PREFIX BUILD-DIRECTORY LEFT-O
 
 . scripts/cmake.sh
 . scripts/suites.sh
-suites=()
+suites=() is_dry=
+if [ "${1:-}" = --plan ]; then is_dry=1 && shift; fi
 while [ $# -gt 0 ] && [[ $1 != -* ]]; do
     suites+=("$1")
     shift
@@ -36,6 +39,7 @@ for suite in "${suites[@]}"; do
         { echo "test: no suite is called $suite; there are: $(compgen -A function suite_ | cut -c 7- | xargs)" >&2; exit 2; }
     "$function"
 done
+if [ -n "$is_dry" ]; then cat "$run/plan" && exit; fi
 
 # On a disk, one fsync of a database can wait seconds for what another job has written.
 if [ "$(df --output=avail /dev/shm | tail -n 1)" -gt 2000000 ]; then export INTERREX_TEST_DATA=/dev/shm; fi

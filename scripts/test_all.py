@@ -22,9 +22,9 @@ from job_results import VARIABLE, failed_jobs
 
 KEPT = pathlib.Path("build/test-all")
 DOCS = re.compile(r"\.md$|^docs/.*\.(png|svg)$")
-SUITES = "lint types c node python cli nest docs tooling new mutants fuzz model compat"
-SUITES += " package packed application sanitize servers recipes workflows cross site"
-SUITES += " portable binaries linearizability published"
+SUITES = "lint types c node python cli nest docs tooling api new tidy mutants fuzz model compat"
+SUITES += " releases package install packed application incidents migrations asan sanitize servers"
+SUITES += " recipes workflows cross site portable binaries linearizability published"
 ROWS = {suite: ["make", "test-suite", f"SUITE={suite}"] for suite in SUITES.split()} | {
     "kubernetes": ["make", "test-kubernetes"],
     "windows": ["make", "test-windows"],

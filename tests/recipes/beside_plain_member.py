@@ -1,4 +1,4 @@
-"""One instance of beside_plain.py, on its framework's default settings."""
+"""One instance of test_beside_plain.py, on its framework's default settings."""
 
 import faulthandler
 import json

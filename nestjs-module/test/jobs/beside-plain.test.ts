@@ -1,6 +1,6 @@
 /**
  * One application with `@Cron` beside three with `@LeaderCron`, all on default settings, through rolling deploys and a restart
- * of the store. It takes minutes, and runs only with INTERREX_TESTS=all.
+ * of the store.
  */
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';

@@ -1,7 +1,6 @@
 """One plain scheduler beside three of ours, through rolling deploys and restarts of the stores.
 
-After each step both sides must run the same tasks, and ours must never run one early. It takes
-minutes, so only INTERREX_TESTS=all runs it.
+After each step both sides must run the same tasks, and ours must never run one early.
 """
 
 import collections

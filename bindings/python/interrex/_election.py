@@ -269,6 +269,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, BaseElection):
         return None
 
     def events(self, timeout: float | None = None) -> Events:
+        option_values.check_timeout(timeout)
         self._life.refuse_fork()
         with self._wait.lock:
             queue = self._life.queues.open()
@@ -306,6 +307,7 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, BaseElection):
         self._wait.until_over(None if eligible else token)
 
     def wait_caught_up(self, timeout: float | None = None) -> None:
+        option_values.check_timeout(timeout)
         if not self.is_caught_up():
             pending = self._wait.ask(self._catch_up_request())
             self._wait.until(lambda: pending.settled, timeout)

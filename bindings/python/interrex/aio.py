@@ -14,6 +14,7 @@ from typing import Any, ClassVar, Self, TypeVar
 from interrex._calls.dispatch_aio import Aborted, Call, start_arrived
 from interrex._calls.methods import TaskCalls
 from interrex._common import db_connections
+from interrex._common.option_values import check_timeout
 from interrex._common.wrappers import name_of
 from interrex._errors import InterrexError, LeadershipLost, NotLeaderError
 from interrex._jobs.every import Periods, TaskPeriods
@@ -225,6 +226,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, BaseElection):
         return Leadership(self._wait, token)
 
     def events(self, timeout: float | None = None) -> Events:
+        check_timeout(timeout)
         self._life.refuse_fork()
         return Events(self._wait, self._life.queues.open(), timeout)
 
@@ -253,12 +255,14 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, BaseElection):
         return await publish(self._wait, Author(self._life), value, timeout)
 
     async def set_priority(self, priority: int, timeout: float | None = None) -> None:
+        check_timeout(timeout)
         request = self._life.conversation.set_priority(priority)
         self._wait.bind()
         self._dependents.set_priority(priority)
         await self._wait.request(request, timeout)
 
     async def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
+        check_timeout(timeout)
         token = self._life.token_in_force()
         request = self._life.conversation.set_eligible(eligible)
         self._wait.bind()
@@ -268,6 +272,7 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, BaseElection):
         await self._wait.until_over(None if eligible else token)
 
     async def wait_caught_up(self, timeout: float | None = None) -> None:
+        check_timeout(timeout)
         self._wait.bind()
         if not self.is_caught_up():
             pending = self._wait.ask(self._catch_up_request())
@@ -327,5 +332,6 @@ class Partitions(TaskPartitions[Election]):
 
     def events(self, timeout: float | None = None) -> Events:
         """Iterate over events; see `interrex.Partitions.events`."""
+        check_timeout(timeout)
         self._wait.life.refuse_fork()
         return Events(self._wait, self._group.open_queue(), timeout)

@@ -76,6 +76,12 @@ def checked_number(value: object, is_allowed: Callable[[float], bool], rule: str
     return value
 
 
+def check_timeout(timeout: float | None) -> None:
+    """Refuse NaN, which never passes, and which disorders the timers of an event loop."""
+    if timeout != timeout:
+        raise ValueError(f"timeout is {timeout!r}: it must be a number of seconds, or None")
+
+
 def with_value_errors(call: Callable[..., T], *arguments: object) -> T:
     """Call the core, and raise its refusal of an argument as a ValueError."""
     try:

@@ -10,6 +10,7 @@ from typing import Any
 
 from interrex._common import db_connections
 from interrex._common.background import log_unless_closed, until_closed
+from interrex._common.option_values import check_timeout
 from interrex._common.wrappers import awaited
 from interrex._errors import InterrexError
 from interrex._keys.calls import OwnerWork
@@ -41,6 +42,7 @@ class _Bell:
                     waiter.get_loop().call_soon_threadsafe(_release, waiter)
 
     async def until(self, look: Callable[[], bool], timeout: float | None = None) -> bool:
+        check_timeout(timeout)
         try:
             async with asyncio.timeout(timeout):
                 await self._until(look)

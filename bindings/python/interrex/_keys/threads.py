@@ -11,6 +11,7 @@ from typing import Any
 
 from interrex._common import db_connections
 from interrex._common.background import spawn, until_closed
+from interrex._common.option_values import check_timeout
 from interrex._common.wrappers import refuse_unstarted
 from interrex._keys.calls import OwnerWork
 from interrex._keys.listing import Done, iterate
@@ -33,6 +34,7 @@ class _Bell:
             self._changed.notify_all()
 
     def until(self, look: Callable[[], bool], timeout: float | None = None) -> bool:
+        check_timeout(timeout)
         limit = None if timeout is None else min(timeout, threading.TIMEOUT_MAX)
         with self._changed:
             return self._changed.wait_for(look, limit)

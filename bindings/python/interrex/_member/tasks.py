@@ -23,6 +23,7 @@ from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from interrex._common.background import LOGGER, log_unless_closed
+from interrex._common.option_values import check_timeout
 from interrex._common.watching import watch
 from interrex._errors import InterrexError
 from interrex._interrex import now
@@ -109,6 +110,7 @@ class Tasks:
 
     async def until(self, look: Callable[[], T], timeout: float | None = None) -> T:
         """Return what ``look`` finds, once it is true or ``timeout`` seconds have passed."""
+        check_timeout(timeout)
         self.bind()
         found = look()
         if found:
@@ -162,6 +164,7 @@ class Tasks:
 
     async def request(self, request: Request, timeout: float | None) -> Settled:
         """Begin a request, and return once the core has settled it."""
+        check_timeout(timeout)
         self.bind()
         pending = self.ask(request)
         if self.life.phase == "stopped":

@@ -32,6 +32,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from interrex._common import greenlets
 from interrex._common.background import is_in_own_thread, log_unless_closed, spawn, until_closed
+from interrex._common.option_values import check_timeout
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._member import process
@@ -90,6 +91,7 @@ class Threads:
 
     def until(self, look: Callable[[], T], timeout: float | None = None) -> T:
         """Return what ``look`` finds, once it is true or ``timeout`` seconds have passed."""
+        check_timeout(timeout)
         deadline = None if timeout is None else now() + timeout
         is_late = self.life.is_exiting  # so an exit handler may have woken the thread, to join it
         try:
@@ -171,6 +173,7 @@ class Threads:
 
     def request(self, request: Request, timeout: float | None) -> Settled:
         """Begin a request, and return once the core has settled it."""
+        check_timeout(timeout)
         pending = self.ask(request)
         self.until(lambda: pending.settled, timeout)
         return pending.answer(timeout)

@@ -140,6 +140,7 @@ class Partitions(BasePartitions[Election]):
 
     def set_eligible(self, eligible: bool, timeout: float | None = None) -> None:
         """With False, give up all partitions but remain a member; return once they have drained."""
+        option_values.check_timeout(timeout)
         pending = self._wait.ask(self._wait.life.conversation.set_eligible(eligible))
         self._wait.amidst(self._group.follow_now)
         self._wait.until(lambda: pending.settled, timeout)
@@ -154,6 +155,7 @@ class Partitions(BasePartitions[Election]):
         token, reason), ``"members"``, ``"connected"``, ``"warning"``, ``"error"`` and
         ``"stopped"``.
         """
+        option_values.check_timeout(timeout)
         self._wait.life.refuse_fork()
         return Events(self._wait, self._wait.amidst(self._group.open_queue), timeout)
 

@@ -53,6 +53,8 @@ class Situation {
   /** Those that have neither stopped nor crashed, oldest first. */
   instances = new Map();
   cleanups = [];
+  /** The jobs that a step has given to runNow(). */
+  requested = new Set();
 
   constructor(entry, row, id, server, log) {
     Object.assign(this, { entry, row, id, server, log });
@@ -66,6 +68,9 @@ class Situation {
     Object.entries(this.row.jobs).some(
       ([key, { ticks }]) => key.split('/')[0] === name && ticks.includes(Math.floor(second)),
     );
+  /** A manual run's tick is the time of its request. */
+  isManual = (key, second) =>
+    this.requested.has(key.split('/')[0]) && !this.row.jobs[key].ticks.includes(second);
 
   job(key, who) {
     const given = this.row.jobs[key];
@@ -85,9 +90,10 @@ class Situation {
   async work(key, who, run) {
     const [name] = key.split('/');
     const second = run && this.secondOf(run.tick);
-    if (run && !this.isListed(name, second)) return;
+    const isManual = this.isManual(key, second);
+    if (run && !isManual && !this.isListed(name, second)) return;
     const earlier = this.runs.filter((it) => it.name === name);
-    const words = [`${key} ${run ? second : 'without its run'} on ${who}`];
+    const words = [`${key} ${isManual ? 'manual' : (second ?? 'without its run')} on ${who}`];
     if (run?.attempt > 1) words.push(`attempt ${run.attempt}`);
     if (earlier.some(({ end }) => end === 'running')) words.push('overlapping');
     const noted = { name, who, words, at: this.secondOf(Date.now() + EARLY_MS) };
@@ -154,6 +160,16 @@ class Situation {
     },
     add: (who, key) => this.instances.get(who).add(this.job(key, who)),
     remove: (who, key) => this.instances.get(who).remove(this.job(key, who)),
+    run: (who, ...names) => {
+      const { election } = this.instances.get(who);
+      for (const name of names) {
+        const job = `${name}-${this.id}`;
+        this.requested.add(name);
+        election
+          .runNow(job)
+          .catch(({ code, message }) => this.log.push(`job "${job}" failed: ${code} ${message}`));
+      }
+    },
     at: (second) => sleepUntil(this.zeroMs + 1000 * second),
     wait: (seconds) => sleep(1000 * seconds),
     begun: (count) => this.until(`${count} runs`, () => this.runs.length >= count),
@@ -170,7 +186,7 @@ class Situation {
     return this.steps[verb](...words);
   }
 
-  linesOf({ job, recent, skips, lastFailure, unscheduled }) {
+  linesOf({ job, recent, manual, skips, lastFailure, unscheduled }) {
     const name = job.replace(`-${this.id}`, '');
     const period = periodOf(this.row.jobs[name] ?? { ticks: [] });
     const lines = recent.flatMap(({ tick, outcome, ticks = 1, cause }) =>
@@ -178,6 +194,7 @@ class Situation {
         .filter((second) => this.isListed(name, second))
         .map((second) => `${second} ${outcome}${cause ? `, ${cause}` : ''}`),
     );
+    if (manual) lines.push(`manual ${manual.outcome}`);
     if (skips) lines.push(`skips ${skips}`);
     if (lastFailure) {
       const { tick, message } = lastFailure;

@@ -134,6 +134,15 @@ class Instance:
                 self._timers.append(threading.Timer(tick - time.time(), call, [tick]))
                 self._timers[-1].start()
 
+    def run_now(self, name):
+        def call():
+            try:
+                self._call(self.election.run_now, name)
+            except Exception as error:
+                self._log.append(f'job "{name}" failed: {getattr(error, "code", "")} {error}')
+
+        threading.Thread(target=call, daemon=True).start()
+
     def remove(self, name):
         if name in self._added:
             self._call(self._added.pop(name).stop)
@@ -155,6 +164,7 @@ class Situation:
         self._runs = []
         self._instances = {}  # those that have neither stopped nor crashed, oldest first
         self._relays = {}
+        self._requested = set()  # the jobs that a step has given to `run_now`
         self._cleanups = contextlib.ExitStack()
 
     def play(self):
@@ -222,6 +232,11 @@ class Situation:
     def remove(self, who, key):
         self._instances[who].remove(f"{key}-{self._id}")
 
+    def run(self, who, *names):
+        self._requested.update(names)
+        for name in names:
+            self._instances[who].run_now(f"{name}-{self._id}")
+
     def at(self, second):
         sleep_until(self._zero + float(second))
 
@@ -257,11 +272,13 @@ class Situation:
     def _running(self, key, who, run):
         """Note a run, and yield for how many seconds it is to work."""
         name, second = key.split("/")[0], self._second(run.tick)
-        if not self._is_listed(name, second):
+        # A manual run's tick is the time of its request.
+        is_manual = name in self._requested and second not in self._row["jobs"][key]["ticks"]
+        if not is_manual and not self._is_listed(name, second):
             yield 0
             return
         earlier = [it for it in self._runs if it["name"] == name]
-        words = [f"{key} {second:g} on {who}"]
+        words = [f"{key} manual on {who}" if is_manual else f"{key} {second:g} on {who}"]
         if run.attempt > 1:
             words.append(f"attempt {run.attempt}")
         if any(it["end"] == "running" for it in earlier):
@@ -289,6 +306,8 @@ class Situation:
             for index in range(getattr(run, "ticks", 1))
             if self._is_listed(name, second := self._second(run.tick) + index * period)
         ]
+        if record.manual:
+            lines.append(f"manual {record.manual.outcome}")
         if record.skips:
             lines.append(f"skips {record.skips}")
         if failure := record.last_failure:

@@ -9,6 +9,7 @@ import os
 import queue
 import signal
 import threading
+import weakref
 import zlib
 
 import pytest
@@ -301,6 +302,26 @@ def test_a_group_has_one_thread_and_ends_with_its_last_reference(name):
     thread.join(LIMIT)
     assert not thread.is_alive()
     assert not election.is_leader()
+
+
+def is_collected(reference):
+    gc.collect()
+    return reference() is None
+
+
+def test_a_group_that_failed_to_start_is_freed(name):
+    with Partitions(name, url="memory:", partitions=2, **LASTING):
+        group = Partitions(name, url="memory:", partitions=3, **LASTING)
+        refused("MISMATCH", group.start)
+    inner, group = weakref.ref(group._group), None
+    eventually(lambda: is_collected(inner))
+
+
+def test_a_stopped_group_is_freed_although_its_handler_refers_to_it(name):
+    with Partitions(name, url="memory:", partitions=2, **LASTING) as group:
+        group.handle("owned", lambda _payload, _call, group=group: group.owned())
+    inner, group = weakref.ref(group._group), None
+    eventually(lambda: is_collected(inner))
 
 
 def test_credentials_and_one_outage_report(own_redis, name, caplog):

@@ -7,6 +7,7 @@ time.
 
 from __future__ import annotations
 
+import copy
 import logging
 import os
 from collections import OrderedDict
@@ -281,7 +282,9 @@ class Life:
 
     def why_stopped(self) -> InterrexError:
         """Return the exception for a call that needs an election that runs."""
-        return self._trouble or InterrexError(f"{self.name}: the election is stopped", "STOPPED")
+        if self._trouble is not None:
+            return copy.copy(self._trouble)  # once raised, it would keep the callers' frames alive
+        return InterrexError(f"{self.name}: the election is stopped", "STOPPED")
 
     def loss(self, token: Token) -> LeadershipLost:
         """Return the exception for a leadership that is over."""

@@ -6,7 +6,6 @@ import copy
 import functools
 import re
 import threading
-import weakref
 import zlib
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, ClassVar, Generic, TypeVar
@@ -16,6 +15,7 @@ from interrex._errors import ConfigError, InterrexError
 from interrex._keys.calls import OwnerWork, beginner
 from interrex._member.base import BaseElection
 from interrex._member.login import Login
+from interrex._member.process import Exit
 from interrex._member.work import Work
 from interrex._partitions.group import Group
 from interrex._partitions.scope import PartitionScope
@@ -141,7 +141,12 @@ class BasePartitions(Generic[E]):
         self._group: Group[E] = Group(own, names or tuple(range(count)), make)
         self._indexes = {partition: i for i, partition in enumerate(self._group.partitions)}
         self._handle = own._handle
-        weakref.finalize(self, self._group.close).atexit = False
+
+    def __del__(self) -> None:
+        # Not by `weakref.finalize`, which would keep the group for good where that refers to this
+        # object, as through a handler.
+        if hasattr(self, "_group") and not Exit.begun:
+            self._group.close()
 
     def __repr__(self) -> str:
         kind = f"{type(self).__module__}.{type(self).__name__}"

@@ -45,6 +45,9 @@ class Waiting(Protocol):
     def take_ready(self) -> None:
         """Take the events that have come."""
 
+    def take_over(self) -> None:
+        """Take the events from now on, because its group has stopped or is closed."""
+
     def wake(self) -> None:
         """Make everyone who waits look again."""
 

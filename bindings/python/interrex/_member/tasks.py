@@ -194,6 +194,8 @@ class Tasks:
         loop = self._running_loop()
         with self._claiming:
             self._claim(loop)
+            if self._watched is None:
+                self.life.status()  # raises if it is closed, when no event would end the wait
             waiter = loop.create_future()
             self._waiters[waiter] = None
         return waiter
@@ -204,6 +206,14 @@ class Tasks:
         with self._claiming:
             self._claim(loop)
             self._watch(loop)
+
+    def take_over(self) -> None:
+        if self.is_here():
+            self._detach()
+            if not self._is_idle():
+                with contextlib.suppress(InterrexError):  # closed, as those who wait will find
+                    self.attach()
+            self.wake()
 
     def _claim(self, loop: asyncio.AbstractEventLoop) -> None:
         """Let the election be this loop's, if it is no other's. The lock is held."""

@@ -140,6 +140,9 @@ class Threads:
         if self.life.phase == "starting":
             spawn(f"interrex-start-{self.life.name}", take)
 
+    def take_over(self) -> None:
+        self.wake()  # whoever waits, drains
+
     def wake(self) -> None:
         with self.lock:
             self._sequence += 1

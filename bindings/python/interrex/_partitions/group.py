@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterable
 from typing import Generic, Literal, TypeVar
 
 from interrex._common.background import LOGGER
+from interrex._common.weak import those_alive
 from interrex._errors import InterrexError
 from interrex._interrex import now
 from interrex._jobs.kept import KeptCalls
@@ -25,6 +26,7 @@ from interrex._member.base import BaseElection
 from interrex._member.closing import close_or_drain
 from interrex._member.event_queue import EventQueue, EventQueues
 from interrex._member.life import is_logged_attempt
+from interrex._member.process import Waiting
 from interrex._member.requests import Request
 from interrex._types import Event, Key, Partition
 
@@ -59,6 +61,7 @@ class Group(Generic[E]):
         self._owned: set[int] = set()  # as the core was told
         self._not_working: dict[int, set[object]] = {}  # by index, the work that says so
         self._lent: dict[int, weakref.ref[E]] = {}
+        self._waits: weakref.WeakSet[Waiting] = weakref.WeakSet()
         self._news: deque[tuple[int, Event]] = deque()
         self._muted_until: dict[tuple[str, str], float] = {}
         self._adopt(_OWN, own)
@@ -66,6 +69,10 @@ class Group(Generic[E]):
     def all(self) -> list[E]:
         lent = (it for reference in self._lent.copy().values() if (it := reference()) is not None)
         return list(dict.fromkeys([self.own, *self.elections.copy().values(), *lent]))
+
+    def waits(self) -> list[Waiting]:
+        """Return the waits of all elections. A block keeps its wait, but not its election."""
+        return those_alive(self._waits)
 
     def lend(self, index: int) -> E:
         """Return a partition's election, which stays the same while the application holds it."""
@@ -86,7 +93,7 @@ class Group(Generic[E]):
             return self.queues.open()
 
     def is_running(self) -> bool:
-        return not self.own._life.is_ending()
+        return self.is_active and not self.own._life.is_ending()
 
     def ring(self) -> None:
         self.own._handle.ring(True)
@@ -196,11 +203,22 @@ class Group(Generic[E]):
             self.ring()
 
     def step(self) -> None:
-        """Take all events, and act on them."""
+        """Take all events, and act on them. After the last step, each election takes its own."""
+        try:
+            self._step()
+        except InterrexError:  # as when it is closed
+            self.is_active = False
+            raise
+        finally:
+            if not self.is_active:
+                for wait in self.waits():
+                    wait.take_over()
+
+    def _step(self) -> None:
         self.own._handle.ring(False)
-        for election in self.all():
-            if election._handle.has_events():
-                election._wait.take_ready()
+        for wait in self.waits():
+            if wait.life.handle.has_events():
+                wait.take_ready()
         self.own._life.status()  # raises once the group is closed
         logged: list[Event] = []
         with self.lock:
@@ -222,8 +240,8 @@ class Group(Generic[E]):
             log("%s/%s: %s", self.own.name, event.partition, event.error)
         self.own._wait.wake()
         if was_active and not self.is_running():
-            for election in self.all():
-                election._wait.wake()
+            for wait in self.waits():
+                wait.wake()
 
     def _warn_if_unhandled(self) -> None:
         if not self._is_handled and self.is_running() and now() >= self._warn_unhandled_at:
@@ -259,6 +277,7 @@ class Group(Generic[E]):
                 news.append((index, event))
                 handle.ring(True)
 
+        self._waits.add(election._wait)
         life.follow = follow
         life.group_name = self.own.name
         life.is_served = lambda: (group := known()) is not None and group.is_active

@@ -47,7 +47,6 @@ class _Server:
             group.step()
         except InterrexError as error:
             log_unless_closed(f"{group.own.name}: the group", error)
-            group.is_active = False
         if login := wanted_login(group):
             task = asyncio.ensure_future(login.answer())
             self._logins.add(task)

@@ -48,7 +48,7 @@ def _serve(group: Group[Election], life: int) -> None:
                 return
             if login := wanted_login(group):
                 spawn(f"interrex-credentials-{group.own.name}", login.answer_now)
-            is_behind = any(election._handle.has_events() for election in group.all())
+            is_behind = any(wait.life.handle.has_events() for wait in group.waits())
             selector.select(_AGAIN_S if is_behind else TICK_S)
 
 

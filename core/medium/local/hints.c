@@ -120,6 +120,9 @@ void irx__local_hints_close(irx_medium *medium)
     ev_io_stop(medium->turn.config.loop, &medium->heard);
     irx__notify_close(medium->notify_fd);
     medium->notify_fd = -1;
+    for (irx_seat *seat = medium->seats.first; seat; seat = seat->next) {
+        irx__local_seat_of(seat)->wd = -1;
+    }
 }
 
 void irx__local_hints_listen(irx__local_seat *seat)
@@ -154,8 +157,5 @@ void irx__local_hints_ignore(irx__local_seat *seat)
 void irx__local_hints_renew(irx_medium *medium)
 {
     irx__local_hints_close(medium);
-    for (irx_seat *seat = medium->seats.first; seat; seat = seat->next) {
-        irx__local_seat_of(seat)->wd = -1;
-    }
     open_hints(medium);
 }

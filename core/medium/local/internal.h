@@ -80,6 +80,7 @@ struct irx_medium {
     int lock_fd;     /* of the lock file, while an operation writes; here so that a forked child can
                         close it */
     bool is_checked; /* the root, in this turn: enough for what acquires nothing */
+    bool is_resting; /* no election is started, and the root is closed */
     int notify_fd;
     bool is_deaf;      /* said so: no hints */
     bool spreads_news; /* the platform has no notifications (news.c) */
@@ -137,6 +138,8 @@ void irx__local_link_leave(irx__local_seat *seat);
  * IRX_ENOMEM, IRX_EUNAVAILABLE. */
 int irx__local_link_say(irx_medium *medium, irx_id line, uint64_t round, const void *frame,
                         size_t size);
+/* Ends each connection as soon as it has nothing left to write. */
+void irx__local_links_rest(irx_medium *medium);
 void irx__local_links_close(irx_medium *medium);
 
 /* messages.c: 0, IRX_ENOMEMBER, or what else kept it from leaving. */

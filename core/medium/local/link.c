@@ -1,8 +1,8 @@
 /* Decides how long a connection to another process's line lives, and what is written to it. It is
  * made for whoever wants to hear of that process's end or to say something to it, and then serves
  * both; what does not fit at once waits here, bounded, so a process that does not read stops
- * nobody. Once something was said, it stays until the other end closes: two connections could swap
- * what is said. It must never wait. */
+ * nobody. Once something was said, it stays until the other end closes or every election here has
+ * stopped: two connections could swap what is said. It must never wait. */
 #include "medium/local/internal.h"
 #include "os/socket.h"
 
@@ -45,9 +45,13 @@ static void flush(irx__local_link *link);
 
 static void on_writable(struct ev_loop *loop, struct ev_io *watcher, int events)
 {
+    irx__local_link *link = watcher->data;
     (void)loop;
     (void)events;
-    flush(watcher->data);
+    flush(link);
+    if (link->medium->is_resting && !link->written) {
+        end_link(link);
+    }
 }
 
 static irx__local_link *find(const irx_medium *medium, irx_id line)
@@ -101,6 +105,18 @@ void irx__local_link_leave(irx__local_seat *seat)
     seat->link = NULL;
     if (link && --link->users == 0 && !link->is_spoken) {
         end_link(link);
+    }
+}
+
+void irx__local_links_rest(irx_medium *medium)
+{
+    irx__local_link *link = medium->links.first;
+    while (link) {
+        irx__local_link *next = link->next;
+        if (!link->written) {
+            end_link(link);
+        }
+        link = next;
     }
 }
 

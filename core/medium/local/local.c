@@ -19,6 +19,7 @@
 int irx__local_check(irx_medium *medium, irx_error *error)
 {
     bool changed;
+    medium->is_resting = false;
     int code = irx__local_root_check(&medium->root, &changed, error);
     medium->is_checked = code == 0;
     if (code != 0 || !changed) {
@@ -115,7 +116,7 @@ static int local_open(const irx_medium_config *config, irx_medium **medium, irx_
 
 /* The presence of sessions is theirs, not the channel's: a lock that is given up while its session
  * leads would be a second leader. It ends with LEAVE, RELEASE, another session on the
- * seat, detach. */
+ * seat, rest, detach. */
 static void local_disconnect(irx_medium *medium, irx_channel which)
 {
     irx__turn_disconnect(medium, which);
@@ -145,20 +146,42 @@ static int local_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
     return 0;
 }
 
+static void leave_directory(irx_medium *medium, irx__local_seat *mine)
+{
+    irx__local_unwatch(mine);
+    irx__local_sweep_drop(mine);
+    if (mine->presence.fd >= 0) {
+        irx__local_news_note(mine);
+    }
+    irx__local_presence_drop(&medium->root, mine->path, &mine->presence);
+    irx__local_news_spread(medium);
+    irx__local_hints_ignore(mine);
+    irx__local_remove_if_empty(mine); /* a reader makes it, to listen to it */
+}
+
+/* A stopped election may stay open until a garbage collector closes it, and a user has only 128
+ * inotify instances by default. The next connection opens everything again. */
+static void local_rest(irx_medium *medium)
+{
+    if (medium->is_resting || medium->turn.is_fork) {
+        return;
+    }
+    medium->is_resting = true;
+    medium->is_checked = false;
+    irx__local_hints_close(medium);
+    for (const irx_seat *seat = medium->seats.first; seat; seat = seat->next) {
+        leave_directory(medium, irx__local_seat_of(seat));
+    }
+    irx__local_links_rest(medium);
+    irx__local_root_forget(&medium->root);
+}
+
 static void local_detach(irx_medium *medium, irx_seat *seat)
 {
     irx__local_seat *mine = irx__local_seat_of(seat);
     irx__turn_detach(medium, seat);
     if (!medium->turn.is_fork) {
-        irx__local_unwatch(mine);
-        irx__local_sweep_drop(mine);
-        if (mine->presence.fd >= 0) {
-            irx__local_news_note(mine);
-        }
-        irx__local_presence_drop(&medium->root, mine->path, &mine->presence);
-        irx__local_news_spread(medium);
-        irx__local_hints_ignore(mine);
-        irx__local_remove_if_empty(mine); /* a reader makes it, to listen to it */
+        leave_directory(medium, mine);
     }
     IRX__QUEUE_REMOVE(&medium->seats, seat);
     seat->data = NULL;
@@ -246,6 +269,7 @@ const irx_medium_class irx__medium_local = {
     .place = local_place,
     .connect = irx__turn_connect,
     .disconnect = local_disconnect,
+    .rest = local_rest,
     .attach = local_attach,
     .detach = local_detach,
     .submit = irx__turn_submit,

@@ -106,6 +106,12 @@ void irx__local_root_close(irx__local_root *root)
     root->fd = -1;
 }
 
+void irx__local_root_forget(irx__local_root *root)
+{
+    irx__local_root_close(root);
+    root->device = root->inode = 0;
+}
+
 static int check_owner(int fd, const char *path, irx_error *error)
 {
     irx__account_rights rights;

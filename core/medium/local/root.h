@@ -37,5 +37,7 @@ int irx__local_root_judge(int fd, const char *path, irx_error *error);
 int irx__local_root_check(irx__local_root *root, bool *changed, irx_error *error);
 
 void irx__local_root_close(irx__local_root *root);
+/* Closes it, and makes the next check report a change. */
+void irx__local_root_forget(irx__local_root *root);
 
 #endif

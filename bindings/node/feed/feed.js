@@ -1,7 +1,7 @@
 'use strict';
 // A feed as the application and the command see it, and the election that it has to itself. runner.js runs its source.
 
-const { setTimeout: sleep } = require('node:timers/promises');
+const { setTimeout } = require('node:timers'); // taken now, before a test fakes it
 const { argumentError, refusal } = require('../common/arguments.js');
 const { outsideWork } = require('../supervision/current.js');
 const { DEPENDENTS } = require('../election/dependents.js');
@@ -31,6 +31,12 @@ const OUTAGES = ['OK', 'UNREACHABLE', 'UNAVAILABLE', 'TIMEOUT', 'TLS'];
 const UNOWNED_MS = 10_000;
 /** A promise that rejects if the queue's library has changed. @interrex/nestjs fails the boot with it. */
 const CHECKED = Symbol.for('interrex.feedChecked');
+
+/** @param {WeakRef<Feed>} reference @param {(this: Feed) => void} method */
+function callUnlessCollected(reference, method) {
+  const feed = reference.deref();
+  if (feed) method.call(feed);
+}
 
 class Feed {
   #parent;
@@ -191,12 +197,15 @@ class Feed {
   #restartAfterErrors({ restartDelay, maxRestartDelay }) {
     let delay = 0;
     this.#election.on('elected', () => (delay = 0));
-    Reflect.get(this.#election, DEPENDENTS).onFailure = async (/** @type {unknown} */ error) => {
+    Reflect.get(this.#election, DEPENDENTS).onFailure = (/** @type {unknown} */ error) => {
       this.#report.noteEndOfElection(failure('its election has ended', error).message);
       delay = Math.min(Math.max(2 * delay, restartDelay), maxRestartDelay);
-      await sleep(delay, null, { ref: false });
-      this.#dependents.restart(this.#electionName, this.#election);
+      this.#callAfter(delay, this.#restart);
     };
+  }
+
+  #restart() {
+    this.#dependents.restart(this.#electionName, this.#election);
   }
 
   #forwardTrouble() {
@@ -205,18 +214,25 @@ class Feed {
     this.#election.on('error', (error) => OUTAGES.includes(error.code) || forward(error));
     // Its warnings are about the settings or the store, which are the parent's.
     this.#election.on('warning', () => {});
-    this.#election.once('connected', () =>
-      outsideWork(async () => {
-        await sleep(UNOWNED_MS, null, { ref: false });
-        if (!this.#election.connected || this.#election.members().some((it) => it.candidate))
-          return;
-        this.#warn(
-          configError(
-            `${this.#title} does not run: no instance that has it is a candidate. To run it here, give it candidate: true`,
-          ),
-        );
-      }),
+    this.#election.once('connected', () => this.#callAfter(UNOWNED_MS, this.#warnIfUnowned));
+  }
+
+  #warnIfUnowned() {
+    if (!this.#election.connected || this.#election.members().some((it) => it.candidate)) return;
+    this.#warn(
+      configError(
+        `${this.#title} does not run: no instance that has it is a candidate. To run it here, give it candidate: true`,
+      ),
     );
+  }
+
+  /**
+   * The timer must not keep stopped elections, and their descriptors, from being collected. A started one keeps its feeds.
+   *
+   * @param {number} ms @param {(this: Feed) => void} method
+   */
+  #callAfter(ms, method) {
+    outsideWork(() => setTimeout(callUnlessCollected, ms, new WeakRef(this), method).unref());
   }
 
   /** @param {Error} warning */

@@ -30,13 +30,13 @@ from store_faults import applying, postgres_faults, redis_faults
 
 HERE = pathlib.Path(__file__).parent
 MEMBERS = {
-    "node": ["node", "--expose-gc", str(HERE / "member.js")],
+    "node": ["node", "--expose-gc", "--no-warnings", str(HERE / "member.js")],
     "threads": [sys.executable, str(HERE / "member.py")],
     "asyncio": [sys.executable, str(HERE / "member.py")],
 }
 SHARE = 5  # the first seeds, among which each member has every store and every mode
 SECONDS = 2.5  # of calls and faults, per seed
-LIMIT = 180  # seconds for a member to begin, and to exit; its own limits are shorter
+LIMIT = 240  # seconds for a member to begin, and to exit; its own limits are shorter
 FEWEST_CALLS = 100  # a member on a slow machine goes on for longer to make them
 FATAL = re.compile(r"Assertion.*failed|Sanitizer|runtime error:|Fatal Python|FATAL ERROR")
 

@@ -294,3 +294,36 @@ async def test_asyncio_in_a_child_of_a_fork(name):
 
         assert in_child(look) == 0
         assert election.is_leader()
+
+
+def test_asyncio_in_a_child_of_a_fork_does_not_run_the_cleanup_of_a_job(programs):
+    code = """
+    import asyncio, gc, os, warnings
+    from interrex import aio
+    warnings.simplefilter("ignore", DeprecationWarning)  # of a fork with threads
+
+    async def main():
+        running, parent = asyncio.Event(), os.getpid()
+
+        async def job(run):
+            try:
+                running.set()
+                await run.leadership.draining.wait()
+            finally:
+                print("in the parent" if os.getpid() == parent else "in the child")
+
+        group = aio.Partitions("forks", url="memory:", partitions=1, profile="steady")
+        await group.set_eligible(False)
+        async with group:
+            await group.election(0).run_once("job", 1, job)  # only the library holds its task
+            await group.set_eligible(True)
+            await running.wait()
+            if (child := os.fork()) == 0:
+                gc.collect()
+                os._exit(0)
+            assert os.waitpid(child, 0)[1] == 0
+
+    import logging; logging.getLogger("interrex").disabled = True  # the stop interrupts the job
+    asyncio.run(main())
+    """
+    assert programs(code).finish() == "in the parent"

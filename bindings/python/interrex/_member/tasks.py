@@ -96,6 +96,8 @@ class Tasks:
 
     def reset(self) -> None:
         """Make what waiting needs; after a fork anew, for another thread may have held it."""
+        # Collecting the parent's tasks would run their `finally` clauses in the child.
+        self._before_fork = vars(self).copy()
         self.bodies: set[Body] = set()
         self._claiming = threading.Lock()
         self._asking = threading.RLock()  # no answer is applied before its request is known

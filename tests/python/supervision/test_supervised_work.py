@@ -167,7 +167,9 @@ def test_run_goes_on_once_a_member_that_preempted_it_has_gone(name, progress_tim
 # progress_timeout
 
 
-@pytest.mark.parametrize("bad", [0, -1, math.inf, math.nan, True, "5"])
+@pytest.mark.parametrize(
+    "bad", [0, -1, math.inf, math.nan, True, "5", pytest.param(2**1024, id="huge")]
+)
 async def test_a_bad_progress_timeout_is_named(name, bad):
     with pytest.raises(ConfigError, match=r"progress_timeout is .* seconds above 0") as caught:
         Election(name, url="memory:").run(print, progress_timeout=bad)

@@ -7,7 +7,7 @@ makes the calls. tests/supervisor/cases.json specifies it for all languages.
 
 from __future__ import annotations
 
-import math
+import sys
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -55,7 +55,7 @@ class Policy:
 
 
 def is_duration(value: object) -> bool:
-    return option_values.is_number(value) and 0 < value < math.inf
+    return option_values.is_number(value) and 0 < value <= sys.float_info.max
 
 
 class Host(Reporter, Protocol):

@@ -4,12 +4,14 @@ import asyncio
 import contextlib
 import inspect
 import itertools
+import logging
 import math
+import sys
 import threading
 import time
 
 import operations
-from violations import PlannedError, fail
+from violations import LIMIT, PlannedError, exit_with_open_calls, fail
 
 import interrex
 import interrex.aio
@@ -24,7 +26,6 @@ class Threads:
 
     def __init__(self, trial) -> None:
         self._trial = trial
-        self.tasks = ()
 
     def run(self, steps) -> None:
         for pause in steps:
@@ -80,6 +81,14 @@ class _CheckedLoop(asyncio.SelectorEventLoop):
             when = self.time()  # or the trial's own limits might never pass
         return super().call_at(when, *rest, **keywords)
 
+    def close(self) -> None:
+        # An election that was not stopped may start work after the runner has cancelled the tasks.
+        # The interpreter then destroys that task, and complains.
+        if asyncio.all_tasks(self):
+            logging.disable()
+            sys.unraisablehook = sys.__unraisablehook__
+        super().close()
+
 
 class Tasks:
     api = interrex.aio
@@ -87,12 +96,18 @@ class Tasks:
 
     def __init__(self, trial) -> None:
         self._trial = trial
-        self.tasks = set()
+        self._tasks = set()  # a loop keeps its tasks only weakly
 
     def run(self, steps) -> None:
         async def follow() -> None:
-            for pause in steps:
-                await asyncio.sleep(pause)
+            try:
+                for pause in steps:
+                    await asyncio.sleep(pause)
+            finally:  # the runner now cancels the other tasks, and waits for them
+                asyncio.get_running_loop().call_later(LIMIT, give_up)
+
+        def give_up() -> None:
+            exit_with_open_calls([task.get_name() for task in asyncio.all_tasks()])
 
         with asyncio.Runner(loop_factory=_CheckedLoop) as runner:
             runner.run(follow())
@@ -106,8 +121,8 @@ class Tasks:
                     await result
 
         task = asyncio.create_task(make(), name=call.name)
-        self.tasks.add(task)
-        task.add_done_callback(self.tasks.discard)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
         task.add_done_callback(lambda _: call.end())  # it may be cancelled before its first step
         a = call.arguments
         if not self._trial.over.is_set() and a.chance(0.12):
@@ -150,6 +165,9 @@ class Tasks:
                     await asyncio.sleep(0.1)
             if call is not None:
                 await call
+            # A cancellation that was swallowed above must not keep the loop from closing.
+            if trial.stopped.is_set() and asyncio.current_task().cancelling():
+                raise asyncio.CancelledError
             return a.value()
 
         return work

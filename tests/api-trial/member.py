@@ -15,9 +15,9 @@ from violations import (
     LIMIT,
     check_error,
     describe,
+    exit_with_open_calls,
     fail,
     report_background_errors,
-    report_open_calls,
     resources,
     say,
     until_released,
@@ -96,8 +96,7 @@ def until_ended(trial: Trial, ending: str, each_time=lambda: None):
     deadline = time.monotonic() + LIMIT
     while names := [call.name for call in trial.open_calls.copy() if call.name.endswith(ending)]:
         if time.monotonic() > deadline:
-            report_open_calls(names, trial.binding.tasks)
-            os._exit(0)  # an ordinary exit may wait for them
+            exit_with_open_calls(names)
         each_time()
         yield 0.05
 

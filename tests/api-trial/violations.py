@@ -69,12 +69,15 @@ def _awaited_frames(coroutine):
         coroutine = coroutine.cr_await
 
 
-def report_open_calls(names: list[str], tasks) -> None:
+def exit_with_open_calls(names: list[str]) -> None:
+    """Reports where everything waits. An ordinary exit might wait for it too."""
+    tasks = asyncio.all_tasks() if asyncio._get_running_loop() else ()
     fail(f"these calls never ended: {sorted(set(names))}")
     stacks = [traceback.extract_stack(frame) for frame in sys._current_frames().values()]
     stacks += [traceback.StackSummary.extract(_awaited_frames(it.get_coro())) for it in tasks]
     for stack in sorted({places(stack) for stack in stacks}):
         fail(f"something waits at {stack}")
+    os._exit(0)
 
 
 def resources() -> tuple[int, int]:

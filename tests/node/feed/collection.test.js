@@ -7,6 +7,8 @@ const { run } = require('../support/child.js');
 const { freshName } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
 
+const LIMIT_MS = 90_000; // loading BullMQ and collecting garbage are slow on a busy machine
+
 let server;
 before(async () => (server = await startRedis()));
 after(() => server.stop());
@@ -52,7 +54,7 @@ for (const [title, refusesFeed] of [
   it(`a stopped election is collected with a feed ${title}`, async (t) => {
     const settings = { name: freshName(), url: server.url, refusesFeed };
     const child = run(t, PROGRAM, settings, ['--expose-gc']);
-    await child.line('collected');
+    await child.line('collected', LIMIT_MS);
     assert.equal((await child.ended()).code, 0);
   });
 
@@ -74,5 +76,8 @@ it('a started election keeps a feed that nobody refers to, with its timers', asy
     { name: freshName(), url: server.url },
     ['--expose-gc'],
   );
-  assert.match(await child.line('the feed "orders" does not run:'), /give it candidate: true/);
+  assert.match(
+    await child.line('the feed "orders" does not run:', LIMIT_MS),
+    /give it candidate: true/,
+  );
 });

@@ -41,7 +41,8 @@ function memberId(election, { random }) {
 const COMMON = {
   ...plain(9, 'start'),
   ...plain(1.5, 'stop'),
-  ...plain(0.5, 'ref', 'unref', 'members', 'problems', 'toJSON'),
+  ...plain(0.5, 'unref', 'members', 'problems', 'toJSON'),
+  ref: [0.5, (it, trial) => trial.remember(it.ref())],
   dispose: [0.3, (it) => it[Symbol.asyncDispose]()],
   restart: [1, (it) => Promise.all([it.stop(), it.start()])],
   getters: [2, readGetters],

@@ -51,7 +51,7 @@ class Trial {
   #nesting = 0;
   #stepsLeft = 0;
   /** @type {WeakRef<Election | Partitions>[]} */
-  #dropped = [];
+  #remembered = [];
 
   /** @param {{ random, calls, urls: string[], queue?: object }} parts - without a queue there are no feeds */
   constructor({ random, calls, urls, queue }) {
@@ -98,6 +98,11 @@ class Trial {
     if (this.kept[kind].push(object) > MOST.other) this.kept[kind].shift();
   }
 
+  /** For the end, which must also reach dropped objects, and undo ref() on a partition's election. */
+  remember(object) {
+    this.#remembered.push(new WeakRef(object));
+  }
+
   /** Keeps a lock until a step or the trial's end releases it. */
   hold(lock) {
     this.keep('lock', lock);
@@ -120,7 +125,7 @@ class Trial {
   drop(kind) {
     const [object] = this.kept[kind].splice(this.random.below(this.kept[kind].length), 1);
     if (!object) return;
-    this.#dropped.push(new WeakRef(object));
+    this.remember(object);
     if (this.random.chance(0.7)) this.perform(kind, object, 'stop');
     setTimeout(globalThis.gc, this.random.below(50));
   }
@@ -168,8 +173,8 @@ class Trial {
     this.isOver = true;
     this.#end();
     if (this.random.chance(0.5)) await sleep(100);
-    const dropped = this.#dropped.flatMap((reference) => reference.deref() ?? []);
-    for (const object of [...this.kept.election, ...this.kept.group, ...dropped])
+    const others = this.#remembered.flatMap((reference) => reference.deref() ?? []);
+    for (const object of [...this.kept.election, ...this.kept.group, ...others])
       this.calls.make(`the last ${method}`, () => object[method]());
   }
 }

@@ -121,9 +121,10 @@ pytest_files() {
     local file job options
     for file in "$@"; do
         job=$job_prefix${file#tests/} options=(-pno:{xdist,xdist.looponfail})
-        case $file in
-        tests/recipes/*) options+=(-rfEP) ;; # trials print their figures
+        [[ $file != tests/recipes/* ]] || options+=(-rfEP) # trials print their figures
+        case $file in # their cases wait for leases and schedules
         */test_production.py) options=(-n 5 --maxschedchunk 1) ;;
+        */test_beside_plain.py) options=(-n 3 --maxschedchunk 1 -rfEP) ;;
         esac
         waits "$job" "${offline[@]}" pytest -q --durations=3 -pno:{cacheprovider,anyio} "${options[@]}" "$file"
         [[ $file != */frameworks/test_servers.py ]] || alone "$job" # three servers boot at once
@@ -213,34 +214,39 @@ suite_recipes() {
     needs recipes/feed-trial recipes/faults
 }
 
-# The Nest module as a registry would get it, seen by module systems, TypeScript and test runners.
-suite_packed() {
-    local folder=$PWD/nestjs-module/.test/pack smoke=$PWD/nestjs-module/smoke tarball nest home check
-    tarball=$folder/interrex-nestjs-$(node -p 'require("./nestjs-module/package.json").version').tgz
-    mkdir -p "$folder"
-    waits packed/pack -C nestjs-module npm pack --silent --ignore-scripts --pack-destination "$folder"
+smoke=$PWD/nestjs-module/smoke pack=$PWD/nestjs-module/.test/pack
+
+# install_packed NEST...: packs the Nest module into $tarball, and installs it beside each of these versions.
+install_packed() {
+    local nest
+    tarball=$pack/interrex-nestjs-$(node -p 'require("./nestjs-module/package.json").version').tgz
+    mkdir -p "$pack"
+    waits packed/pack -C nestjs-module npm pack --silent --ignore-scripts --pack-destination "$pack"
     early packed/pack
+    for nest; do
+        computes "packed/install-$nest" "$smoke/install.sh" "nest-$nest" "$tarball"
+        needs "packed/install-$nest" packed/pack
+    done
+}
+
+on_packed() { # CHECK NEST SCRIPT ARGUMENT...
+    computes "packed/$1-$2" "${offline[@]}" node "${@:3}"
+    needs "packed/$1-$2" "packed/install-$2"
+}
+
+# The Nest module as a registry would get it, seen by module systems.
+suite_packed() {
+    local nest nests home check
+    read -ra nests <<<"$(share 10 '10 11 12')"
+    install_packed "${nests[@]}"
     computes packed/attw -C nestjs-module attw --no-color "$tarball"
     computes packed/publint -C nestjs-module publint --strict "$tarball"
     needs packed/attw packed/pack
     needs packed/publint packed/pack
-    computes packed/unbuilt "$smoke/unbuilt.sh" "$folder"
-    computes packed/install-runners "$smoke/locked.sh" runners
-    for nest in $(share 10 '10 11 12'); do
+    for nest in "${nests[@]}"; do
         home=$smoke/nest-$nest/node_modules
-        computes "packed/install-$nest" "$smoke/install.sh" "nest-$nest" "$tarball"
-        needs "packed/install-$nest" packed/pack
-        for check in page linked types; do
-            computes "packed/$check-$nest" "${offline[@]}" node "$smoke/$check.js" "$home" "$nest"
-        done
-        for check in internals optional unfinished; do
-            waits "packed/$check-$nest" "${offline[@]}" node "$home/$check.js" "$nest"
-        done
-        computes "packed/runners-$nest" "${offline[@]}" node "$smoke/runners/run.js" --nest "$nest"
-        needs "packed/runners-$nest" packed/install-runners
-        for check in page linked types internals optional unfinished runners; do
-            needs "packed/$check-$nest" "packed/install-$nest"
-        done
+        on_packed linked "$nest" "$smoke/linked.js" "$home" "$nest"
+        for check in internals optional unfinished; do on_packed "$check" "$nest" "$home/$check.js" "$nest"; done
     done
 }
 
@@ -269,8 +275,7 @@ application_tests() {
 }
 
 suite_application() {
-    application_tests deploy tutorial watch
-    busy application/{tutorial,watch}.test.js
+    application_tests deploy
     alone application/deploy.test.js # starved of CPU, its jobs fall behind by more than their grace
 }
 
@@ -294,11 +299,13 @@ under_asan() { # LEFT-OUT-REGEX
         UBSAN_OPTIONS=print_stacktrace=1 "${limited[@]}" "${fixed_addresses[@]}"
 }
 
-# The suite `sanitize` has these.
-slow_under_asan='chaos/|sim/(several|preferences|partitions|changes|seeds|ticks)'
+# The runtime's tests and the short simulations run the engine too, and each backend has its operations and faults here. The suite
+# `sanitize` has the other C tests.
+asan_media='etcd|kubernetes_lease|local_(death|messages)|peers$|(postgres|redis)_(operations|faults)|redis_(cluster|sentinel)|tls$'
+not_in_asan="engine/|chaos/|sim/(several|preferences|partitions|changes|seeds|ticks)|medium/(?!$asan_media)"
 
 suite_asan() {
-    under_asan "^($slow_under_asan)"
+    under_asan "^($not_in_asan)"
     computes valgrind "${offline[@]}" scripts/valgrind.sh
 }
 
@@ -313,6 +320,20 @@ suite_install() {
     for name in "${installations[@]}"; do computes "package/$name.sh" "tests/package/$name.sh"; done
 }
 
+# The packed Nest module, seen by TypeScript and test runners.
+suite_runners() {
+    local nest check
+    install_packed 10 11 12
+    computes packed/unbuilt "$smoke/unbuilt.sh" "$pack"
+    computes packed/install-runners "$smoke/locked.sh" runners
+    for nest in 10 11 12; do
+        for check in page types; do on_packed "$check" "$nest" "$smoke/$check.js" "$smoke/nest-$nest/node_modules" "$nest"; done
+        on_packed runners "$nest" "$smoke/runners/run.js" --nest "$nest"
+        needs "packed/runners-$nest" packed/install-runners
+    done
+}
+
+suite_tutorial() { application_tests tutorial watch && busy application/{tutorial,watch}.test.js; }
 suite_incidents() { application_tests healthy problems; }
 
 suite_migrations() {
@@ -325,7 +346,7 @@ suite_migrations() {
 suite_releases() { computes releases scripts/compat.sh all; }
 
 suite_sanitize() {
-    under_asan "^(?!$slow_under_asan)"
+    under_asan "^(?!$not_in_asan)"
     # The simulator has one thread: there is nothing in it for TSan to see.
     prepare build_sanitized build/tsan thread '^sim/'
     c_tests tsan/ build/tsan '^sim/' \

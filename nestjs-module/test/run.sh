@@ -3,4 +3,4 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 scripts/build.sh
-exec scripts/test.sh nest packed
+exec scripts/test.sh nest packed runners

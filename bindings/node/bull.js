@@ -1,57 +1,10 @@
 'use strict';
-// Fenced queues of Bull 4. Its producing methods are called on a stand-in for the queue whose Redis client is fenced; what
-// processes jobs goes on with the queue itself, so that a worker's next repetition is not the leader's matter.
+// interrex/bull: fenced queues and feeds for Bull 4.
 
 const { versionAdvice } = require('./common/borrowed.js');
-const { configError } = require('./common/error.js');
 const { Feed } = require('./feed/feed.js');
-const { fence } = require('./queue/client.js');
-const { CLAIMING, Gate, gateOf, claim, during, origin, resourceOf } = require('./queue/gate.js');
-
-/** The queue's Redis client, fenced. ioredis keeps the text of each script that was defined on it. */
-function clientOf(queue, gate) {
-  const client = queue.client;
-  const { lua, numberOfKeys } = client?.scriptsSet?.addJob ?? {};
-  if (typeof lua !== 'string' || !(numberOfKeys > 0))
-    throw configError(
-      `the queue can't be fenced: it has no addJob script. Fencing needs Bull 4.12.6 or newer, on ioredis. ${versionAdvice('bull')}`,
-    );
-  const scripts = new Map([CLAIMING, ['addJob', { lua, numberOfKeys }]]);
-  const fenced = fence(client, scripts, (key) => gate.stands(key));
-  // Bull lists a repeatable job by a plain command, before it adds the job of its next time. Who comes too late for the one
-  // is refused here already; who does between the two leaves a line in the list, and no job.
-  const zadd = async (key, ...args) => {
-    await fenced[CLAIMING[0]](key);
-    return fenced.zadd(key, ...args);
-  };
-  return Object.create(fenced, { zadd: { value: zadd } });
-}
-
-/** How the jobs of each producing method are signed; a name may be left out. */
-const METHODS = {
-  add: (sign, args) => {
-    const [name, data, opts] = typeof args[0] === 'string' ? args : ['__default__', ...args];
-    return [name, data, sign(name, data, opts)];
-  },
-  addBulk: (sign, [jobs]) => [
-    jobs.map((job) => ({ ...job, opts: sign(job.name, job.data, job.opts) })),
-  ],
-};
-
-function fencedQueue(queue, election, options = {}) {
-  if (typeof queue?.add !== 'function' || typeof queue.nextRepeatableJob !== 'function')
-    throw configError("the queue can't be fenced: it is not a Bull 4 Queue");
-  gateOf(queue, election, options, () => {
-    const gate = new Gate(election, queue.keyPrefix, options, () => client);
-    const client = clientOf(queue, gate);
-    const producer = new Proxy(queue, {
-      get: (_, key, self) => (key === 'client' ? client : Reflect.get(queue, key, self)),
-    });
-    gate.guard(queue, METHODS, { self: producer });
-    return gate;
-  });
-  return queue;
-}
+const { fencedQueue } = require('./queue/bull.js');
+const { claim, during, origin, resourceOf } = require('./queue/gate.js');
 
 /** What a feed needs of the queue, or why it cannot have it. */
 function libraryOf(queue) {

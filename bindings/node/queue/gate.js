@@ -29,6 +29,7 @@ const GATE = Symbol('interrex:gate');
 
 /** A script that does nothing, which is what stands behind the fence when a leader claims a queue. */
 const CLAIM = 'interrex:claim';
+/** @type {[string, { lua: string, numberOfKeys: number }]} */
 const CLAIMING = [CLAIM, { lua: 'return 1', numberOfKeys: 1 }];
 
 function nameOf(election) {

@@ -3,17 +3,14 @@
     queue = fenced_queue(Queue("invoices", {"connection": url}), election)
 
 The register and the origin of a job are those of `interrex/bullmq` in Node, so producers in both
-languages fence each other. This module knows how BullMQ reaches Redis. If a version does it
-differently, it raises: no job is ever added past the fence.
+languages fence each other.
 """
 
 from __future__ import annotations
 
 import contextlib
-import functools
 import math
-import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any, Literal, NamedTuple, TypeVar
 
@@ -35,14 +32,12 @@ from interrex._feed.redis_store import RedisStore
 from interrex._feed.store import Store
 from interrex._member.base import BaseElection
 from interrex._member.leadership import BaseLeadership
-from interrex._queue.bulk import Bulks
-from interrex._queue.gate import LEADERSHIP, Gate
-from interrex._queue.prefixes import watch_prefix
-from interrex._queue.schedule import kept_scheduler
+from interrex._queue.fencing import commands_of, fence_in_place, gate_of, key_of
+from interrex._queue.gate import LEADERSHIP
 from interrex._types import Token
 
 try:
-    from bullmq import FlowProducer, Queue
+    from bullmq import Queue
 except ImportError as error:
     raise ImportError("interrex.bullmq needs BullMQ: pip install 'interrex[bullmq]'") from error
 
@@ -60,11 +55,6 @@ __all__ = [
 ]
 
 Producer = TypeVar("Producer")
-
-_GATE = "_interrex_gate"
-_REQUIRED = ("addStandardJob", "addDelayedJob", "addPrioritizedJob", "addParentJob")
-# Scripts of later versions whose names begin like this add too; a log is no job.
-_ADDS = re.compile(r"add(?!Log$)|updateJobScheduler")
 
 
 class Origin(NamedTuple):
@@ -111,34 +101,7 @@ def fenced_queue(
     ConfigError
         The queue cannot be fenced or is already fenced otherwise, or an option is invalid.
     """
-    if not isinstance(election, BaseElection):
-        raise ConfigError(f"the election is {election!r:.60}: it must be an Election", "CONFIG")
-    if slot is not None and not callable(slot):
-        raise ConfigError(f"slot is {slot!r:.60}: it must be a function of name and data", "CONFIG")
-    bulks = Bulks(election.name, chunk)
-    it: Any = queue
-    commands = _commands_of(it)
-
-    known: Gate | None = getattr(it, _GATE, None)
-    if known is not None:
-        if known.election._life is not election._life:  # either may be a proxy
-            raise ConfigError(
-                "this queue is fenced by another election: use a separate queue for each", "CONFIG"
-            )
-        if chunk not in (None, known.bulks.chunk) or slot not in (None, known.slot):
-            raise ConfigError(
-                "this queue is already fenced: set chunk and slot where it is first fenced",
-                "CONFIG",
-            )
-        return queue
-
-    gate = Gate(election, it.backend.connection.conn, it.prefix, bulks, slot)
-    gate.before_add = watch_prefix(election, it)
-    # Each producer has its own table of scripts, even on a shared client.
-    for name in filter(_ADDS.match, list(commands)):
-        commands[name] = gate.fenced(commands[name].script)
-    (_guard_queue if isinstance(it, Queue) else _guard_flows)(it, gate)
-    setattr(it, _GATE, gate)
+    fence_in_place(queue, election, chunk, slot)
     return queue
 
 
@@ -220,7 +183,7 @@ def feed_queue(
     store: Store
     if issubclass(type(queue), Queue):  # a mock with a spec passes isinstance()
         has_limit = plan.max_waiting < math.inf
-        store = RedisStore(queue, _commands_of(queue), name, own_name, checks_workers=has_limit)
+        store = RedisStore(queue, commands_of(queue), name, own_name, checks_workers=has_limit)
     elif election._dependents.is_for_tests:
         store = MockStore(queue, own_name)
     else:
@@ -228,102 +191,18 @@ def feed_queue(
     return Feed(plan, store, election, own_name, own)
 
 
-def _commands_of(queue: Any) -> dict[str, Any]:
-    """Return the table in which a producer looks up its scripts."""
-    backend = getattr(queue, "backend", None)
-    commands: object = getattr(getattr(backend, "connection", None), "commands", None)
-    is_shared = getattr(getattr(backend, "scripts", None), "commands", None) is commands
-    if not isinstance(queue, Queue | FlowProducer):
-        why = f"{queue!r:.60} is not a Queue or FlowProducer"
-    elif not isinstance(commands, dict):
-        why = "it has no BullMQ 3 connection to Redis"
-    elif not is_shared:
-        why = "its scripts cannot be found"
-    elif missing := [name for name in _REQUIRED if name not in commands]:
-        why = f"it has no script {missing[0]}"
-    else:
-        return commands
-    raise ConfigError(
-        f"the queue can't be fenced: {why}. Fencing supports PyPI's bullmq 3 on Redis", "CONFIG"
-    )
-
-
-def _guard_queue(queue: Any, gate: Gate) -> None:
-    plain_add, plain_bulk, plain_upsert = queue.add, queue.addBulk, queue.upsertJobScheduler
-
-    @functools.wraps(plain_add)
-    async def add(name: str, data: Any, opts: Mapping[str, Any] | None = None) -> Any:
-        token = gate.token()
-        return await gate.run(token, plain_add, name, data, gate.signed(token, name, data, opts))
-
-    @functools.wraps(plain_bulk)
-    async def add_bulk(jobs: Any) -> Any:
-        return await gate.bulk(plain_bulk, jobs)
-
-    @functools.wraps(plain_upsert)
-    async def upsert(
-        job_scheduler_id: str,
-        repeat_opts: Mapping[str, Any] | None,
-        job_name: str | None = None,
-        job_data: Any = None,
-        opts: Mapping[str, Any] | None = None,
-        override: bool = True,
-        producer_id: str | None = None,
-    ) -> Any:
-        token = gate.token()
-        signed = gate.stamped(token, opts)
-        schedule = (job_scheduler_id, repeat_opts, job_name, job_data, signed)
-        async with gate.turn(job_scheduler_id):
-            if override:
-                # A deposed leader is refused even if it would change nothing, and cannot change
-                # what is read next.
-                await gate.claim(token, _key_of(queue))
-                if (job := await kept_scheduler(queue, *schedule)) is not None:
-                    return job
-            return await gate.run(token, plain_upsert, *schedule, override, producer_id)
-
-    queue.add, queue.addBulk, queue.upsertJobScheduler = add, add_bulk, upsert
-
-
-def _guard_flows(producer: Any, gate: Gate) -> None:
-    plain_add, plain_bulk = producer.add, producer.addBulk
-
-    @functools.wraps(plain_add)
-    async def add(flow: Mapping[str, Any], opts: Mapping[str, Any] | None = None) -> Any:
-        token = gate.token()
-        return await gate.run(token, plain_add, gate.signed_entry(token, flow), opts or {})
-
-    @functools.wraps(plain_bulk)
-    async def add_bulk(flows: Any) -> Any:
-        return await gate.bulk(plain_bulk, flows)
-
-    producer.add, producer.addBulk = add, add_bulk
-
-
-def _gate_of(queue: object) -> Gate:
-    gate: Gate | None = getattr(queue, _GATE, None)
-    if gate is None:
-        raise ConfigError("this queue is not fenced: pass it to fenced_queue() first", "CONFIG")
-    return gate
-
-
-def _key_of(queue: Any) -> str:
-    """Return a key with the hash tag of the queue, if it has one."""
-    return str(queue.toKey("meta") if isinstance(queue, Queue) else queue.prefix)
-
-
 async def claim(queue: object) -> None:
     """Make Redis refuse earlier leaders from now on, including their adds that are in flight.
 
     For a new leader that reads the queue before it adds. Raises as an add does.
     """
-    gate = _gate_of(queue)
-    await gate.claim(gate.token(), _key_of(queue))
+    gate = gate_of(queue)
+    await gate.claim(gate.token(), key_of(queue))
 
 
 def resource_of(queue: object) -> str:
     """Return the ``resource`` that puts a script of `interrex.fence` behind the queue's fence."""
-    return _gate_of(queue).resource(_key_of(queue))
+    return gate_of(queue).resource(key_of(queue))
 
 
 @contextlib.contextmanager

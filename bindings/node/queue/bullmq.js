@@ -1,0 +1,128 @@
+'use strict';
+// Fenced queues of BullMQ 5 and 6: how its classes reach Redis, and which of its scripts add. BullMQ defines its scripts on
+// the client that a RedisConnection gives out, and calls them by their names there; so that client is what is exchanged.
+// Where a version does otherwise, fencedQueue() throws: nothing is ever added past the fence.
+
+const { versionAdvice } = require('../common/borrowed.js');
+const { configError } = require('../common/error.js');
+const { fence } = require('./client.js');
+const { CLAIMING, Gate, gateOf } = require('./gate.js');
+const { keptRepeatable, keptScheduler } = require('./schedule.js');
+
+/** @import { Methods, Sign } from './gate-types.js' */
+
+const MAJORS = [5, 6];
+// Those that any version has to have.
+const ADDING = [
+  'addStandardJob',
+  'addDelayedJob',
+  'addPrioritizedJob',
+  'addParentJob',
+  'addJobScheduler',
+];
+// Whatever begins so adds, in versions to come too; a log is no job.
+const ADDS = /^(add(?!Log\b)|updateJobScheduler|updateRepeatableJob)/;
+
+/** @param {string} why @param {any} [connection] */
+function unknown(why, connection) {
+  const advice = connection ? `. ${versionAdvice('bullmq', connection.packageVersion)}` : '';
+  return configError(
+    `the queue can't be fenced: ${why}. Fencing supports BullMQ ${MAJORS.join(' and ')} on Redis${advice}`,
+  );
+}
+
+/** The adding scripts of the very copy of BullMQ that the connection is of: name -> { lua, numberOfKeys }. @param {any} connection */
+function scriptsOf(connection) {
+  const major = Number.parseInt(connection.packageVersion, 10);
+  if (!MAJORS.includes(major)) throw unknown(`its version is ${connection.packageVersion}`);
+  const scripts = new Map([CLAIMING]);
+  /** @param {string} name @param {any} definition */
+  const defineCommand = (name, definition) => ADDS.test(name) && scripts.set(name, definition);
+  connection.loadCommands.call({ _client: { defineCommand } }, connection.packageVersion);
+  for (const name of ADDING) {
+    const { lua, numberOfKeys = 0 } = scripts.get(`${name}:${connection.packageVersion}`) ?? {};
+    if (typeof lua !== 'string' || !(numberOfKeys > 0))
+      throw unknown(`it has no script ${name}`, connection);
+  }
+  return scripts;
+}
+
+/** From now on whoever asks this part of a queue for its client gets the fenced one. @param {any} part @param {Gate} gate */
+function exchange(part, gate) {
+  const { connection } = part;
+  if (
+    typeof connection?.loadCommands !== 'function' ||
+    typeof connection.client?.then !== 'function'
+  )
+    throw unknown('it has no BullMQ connection to Redis', connection);
+  const scripts = scriptsOf(connection);
+  const stands = (/** @type {string} */ key) => gate.stands(key);
+  const client = connection.client.then((/** @type {any} */ it) => fence(it, scripts, stands));
+  client.catch(() => {}); // told by the queue, and to whoever adds
+  Object.defineProperty(connection, 'client', { get: () => client, configurable: true });
+  // The scripts of BullMQ 5 keep the client that was there when they were made.
+  if (!part.scripts) return;
+  const makeScripts = part.createScripts ?? part.setScripts;
+  if (typeof makeScripts !== 'function')
+    throw unknown('its scripts cannot be redefined', connection);
+  makeScripts.call(part);
+}
+
+/** @type {Methods} */
+const QUEUE = {
+  add: (sign, [name, data, opts]) => [name, data, sign(name, data, opts)],
+  addBulk: (sign, [jobs]) => [
+    jobs.map((/** @type {any} */ job) => ({ ...job, opts: sign(job.name, job.data, job.opts) })),
+  ],
+  upsertJobScheduler: (sign, [id, repeat, template]) => [
+    id,
+    repeat,
+    { ...template, opts: sign(template?.name ?? id, template?.data, template?.opts, true) },
+  ],
+};
+
+/**
+ * For a call that writes a schedule: how to find its job if it is unchanged. BullMQ 6 has no repeatable jobs.
+ *
+ * @type {(queue: any) => (method: string, args: any[]) => (() => Promise<unknown>) | undefined}
+ */
+const schedulesOf = (queue) => (method, args) => {
+  if (method === 'upsertJobScheduler') return () => keptScheduler(queue, args);
+  if (args[2]?.repeat && 'repeat' in queue) return () => keptRepeatable(queue, args);
+  return undefined;
+};
+
+/** @param {Sign} sign @param {{ name: string, data: unknown, opts: object, children?: any[] }} flow @returns {object} */
+const signedFlow = (sign, flow) => ({
+  ...flow,
+  opts: sign(flow.name, flow.data, flow.opts),
+  ...(flow.children && { children: flow.children.map((child) => signedFlow(sign, child)) }),
+});
+/** @type {Methods} */
+const FLOW_PRODUCER = {
+  add: (sign, [flow, ...rest]) => [signedFlow(sign, flow), ...rest],
+  addBulk: (sign, [flows, ...rest]) => [
+    flows.map((/** @type {any} */ flow) => signedFlow(sign, flow)),
+    ...rest,
+  ],
+};
+
+/** @param {any} queue @param {any} election @param {object} [options] */
+function fencedQueue(queue, election, options = {}) {
+  const isQueue = typeof queue?.upsertJobScheduler === 'function';
+  if (!isQueue && typeof queue?.getFlow !== 'function')
+    throw unknown('it is not a Queue or FlowProducer with job schedulers');
+  gateOf(queue, election, options, () => {
+    const main = queue.backend ?? queue;
+    const prefix = queue.opts?.prefix ?? 'bull';
+    const gate = new Gate(election, prefix, options, () => main.connection.client);
+    // Those of BullMQ 5 have connections of their own, from their first use on.
+    for (const part of [main, queue._jobScheduler, queue._repeat])
+      if (part?.connection || part === main) exchange(part, gate);
+    gate.guard(queue, isQueue ? QUEUE : FLOW_PRODUCER, { schedules: schedulesOf(queue) });
+    return gate;
+  });
+  return queue;
+}
+
+module.exports = { fencedQueue, scriptsOf };

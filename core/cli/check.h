@@ -23,7 +23,7 @@ typedef enum cli_presence {
     CLI_WORK_UNREAD,      /* the store does not answer */
     CLI_WORK_LEADERLESS,  /* a job of an election without a leader */
     CLI_WORK_UNOWNED,     /* a feed without an owner */
-    CLI_WORK_UNSCHEDULED, /* a job that no member has */
+    CLI_WORK_UNSCHEDULED, /* a job that no candidate has */
     CLI_WORK_UNMARKED,    /* the same, but the leader may mark it only at its next tick */
     CLI_WORK_UNTOLD,      /* a job, and the members have not yet said whether they have it */
     CLI_WORK_UNCONFIRMED, /* it has a leader, which has not been seen to renew */

@@ -127,7 +127,8 @@ static void report(cli_checked *all, size_t count, const cli_expected *it, cli_p
         cause = "no instance owns it. Start or deploy one that has it, " DEPLOY_OR_DROP;
         break;
     case CLI_WORK_UNSCHEDULED:
-        cause = "no instance schedules it. Start or deploy one that has it, " DEPLOY_OR_DROP;
+        cause = "no instance schedules it as a candidate. Start or deploy one that has "
+                "it, " DEPLOY_OR_DROP;
         break;
     case CLI_WORK_UNDECLARED:
         cli_say("cannot tell whether an instance has the job \"%s\": it is recorded without a "

@@ -88,10 +88,11 @@ static cli_presence presence_of_job(const search *s, const irx__tick_record *rec
     if (!record->schedule && !was_withdrawn && !record->is_unscheduled) {
         return CLI_WORK_UNDECLARED;
     }
-    if (s->leader < CLI_WORK_UNCONFIRMED || record->is_live) {
+    if (s->leader < CLI_WORK_UNCONFIRMED || record->is_led) {
         return s->leader;
     }
-    if (!record->is_unscheduled) {
+    /* A listed job counts only if a candidate has it, which look() asks. */
+    if (!record->is_unscheduled && !record->is_listed) {
         return CLI_WORK_UNTOLD;
     }
     return may_await_mark(s, record) ? CLI_WORK_UNMARKED : CLI_WORK_UNSCHEDULED;

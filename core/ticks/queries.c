@@ -24,8 +24,8 @@ void irx__ticks_each(const irx__ticks *ticks, irx__tick_visit *visit, void *argu
             irx__tick_record record = job->record;
             record.is_unscheduled = irx__job_is_unscheduled(ticks, job);
             const uint64_t term = ticks->facts.leader_term;
-            record.is_live =
-                (term > 0 && irx__scheduled_by(&record, term)) || irx__job_is_listed(ticks, job);
+            record.is_led = term > 0 && irx__scheduled_by(&record, term);
+            record.is_listed = !ticks->listed.is_partial && irx__job_is_listed(ticks, job);
             record.is_retired = irx__job_is_retired(ticks, job, latest_owner);
             record.awaits_drain = irx__drain_is_on(ticks);
             if (record.by == 0) { /* it keeps its place, but nothing is due */

@@ -118,7 +118,8 @@ typedef struct irx__tick_record {
     int64_t skips;       /* how many were, because the job was running */
     bool is_blocked;     /* that leader has a tick that waits for the job's lock */
     bool is_unscheduled; /* no live member has the job; not stored, but set for a visit */
-    bool is_live;        /* the leader or a standby is known to have it; likewise */
+    bool is_led;         /* the leader has it; likewise */
+    bool is_listed;      /* all others have listed their jobs, and one has it; likewise */
     bool is_retired;     /* the application has dropped the job; likewise */
     bool awaits_drain;   /* the leader is draining; likewise */
     uint64_t crashed;    /* the term of a leader that crashed, and whose successor lacked the job;
@@ -321,11 +322,11 @@ typedef struct irx__job_set {
 } irx__job_set;
 
 void irx__job_set_add(irx__job_set *set, uint32_t digest);
+bool irx__job_set_has(const irx__job_set *set, const char *job);
 /* Adds the recorded jobs that this member schedules and the leader has not marked. */
 void irx__ticks_list_unmarked(const irx__ticks *ticks, irx__job_set *own);
 /* Adds those that no leader has had yet. */
 void irx__ticks_list_unrecorded(const irx__ticks *ticks, irx__job_set *own);
-bool irx__ticks_is_listed(const irx__ticks *ticks, const char *job);
 /* Takes the union of all standbys' lists. True: that needs another advance. */
 bool irx__ticks_note_listed(irx__ticks *ticks, const irx__job_set *listed);
 /* The length of the last drain of a leader, or 0 if it ended more than `within_ms` ago. */

@@ -38,10 +38,10 @@ class Site(contextlib.ExitStack):
         super().__init__()
         self.url, self.name = url, name
 
-    def start(self, *jobs, feeds=(), period=YEAR):
+    def start(self, *jobs, feeds=(), period=YEAR, **options):
         """Returns what stops the instance, which has its election as an attribute."""
         instance = self.enter_context(contextlib.ExitStack())
-        instance.election = Election(self.name, url=self.url, **STEADY)
+        instance.election = Election(self.name, url=self.url, **STEADY, **options)
         instance.jobs = [instance.election.every(it, period, lambda _: None) for it in jobs]
         instance.enter_context(instance.election)
         instance.feeds = [
@@ -217,6 +217,16 @@ def canary(site):
     return site.check("nightly", "typo")
 
 
+def only_a_worker(site):
+    old = site.lead("nightly", "kept", label="old")
+    site.start("nightly", "new", label="worker", candidate=False)
+    new = site.start("kept", label="new")
+    eventually(lambda: len(old.election.members()) == 3)
+    old.close()
+    eventually(new.election.is_leader)
+    return site.check("nightly", "new", "kept")
+
+
 def unlisted(site):
     site.lead("nightly", feeds=["orders"])
     with Election("unlisted.feed.refunds", url=site.url, **STEADY) as feed:
@@ -236,7 +246,7 @@ def checks(tmp_path_factory):
         stack.callback(disturbed.end)
         started = {}
         absences = (dropped, last_job, withdrawn, crashed, down, misspelt, unlisted, reset)
-        for cause in (*absences, first_tick_in_vacancy, standby, newcomer, canary):
+        for cause in (*absences, first_tick_in_vacancy, standby, newcomer, canary, only_a_worker):
             url = {unlisted: cluster, reset: disturbed}.get(cause, single).url
             started[cause] = cause(stack.enter_context(Site(url, cause.__name__)))
         yield started
@@ -325,6 +335,10 @@ def test_a_standby_that_has_the_job_is_enough(checks):
 @pytest.mark.parametrize("cause", [newcomer, canary])
 def test_so_is_one_whose_job_no_leader_has_had(checks, cause):
     assert list(missing(checks[cause])) == ["typo"]
+
+
+def test_a_job_that_only_a_non_candidate_has_is_missing(checks):
+    assert sorted(missing(checks[only_a_worker])) == ["new", "nightly"]
 
 
 def test_feeds_are_found_in_a_store_that_cannot_list_them(checks):

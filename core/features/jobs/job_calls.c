@@ -307,7 +307,7 @@ bool irx__jobs_standby_has(irx_election *e, const char *job)
         return false;
     }
     pthread_mutex_lock(&jobs->lock);
-    const bool is_listed = !jobs->is_outdated && irx__ticks_is_listed(jobs->ticks, job);
+    const bool is_listed = !jobs->is_outdated && irx__job_set_has(&jobs->rows.of_candidates, job);
     pthread_mutex_unlock(&jobs->lock);
     return is_listed;
 }

@@ -73,8 +73,29 @@ static bool all_can_list(const irx__roster *roster)
     return roster->count > 0 && roster->omitted == 0;
 }
 
-static void read_lists(const irx_seat *seat, uint64_t term, irx__job_set *listed)
+/* A page's row has the label of its member. In doubt, as when labels are shared, it is a candidate's. */
+static bool is_of_candidate(const irx__roster *roster, const irx_member *row)
 {
+    for (size_t i = 0; i < roster->count; i++) {
+        if (roster->members[i].candidate && strcmp(roster->members[i].label, row->label) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_list(yyjson_val *row, irx__job_set *set)
+{
+    yyjson_arr_iter each = yyjson_arr_iter_with(yyjson_obj_get(row, "jobs"));
+    for (yyjson_val *digest; (digest = yyjson_arr_iter_next(&each));) {
+        irx__job_set_add(set, (uint32_t)yyjson_get_uint(digest));
+    }
+    set->is_partial = set->is_partial || yyjson_obj_get(row, "partial");
+}
+
+static void read_lists(irx__jobs *jobs, irx__job_set *listed)
+{
+    const irx_seat *seat = &jobs->pages.elections[0]->seat;
     for (size_t i = 0; i < seat->member_count; i++) {
         const irx_member *row = &seat->members[i];
         if (row->candidate || row->meta_length == 0) {
@@ -82,12 +103,11 @@ static void read_lists(const irx_seat *seat, uint64_t term, irx__job_set *listed
         }
         yyjson_doc *document = yyjson_read(seat->metas + row->meta_at, row->meta_length, 0);
         yyjson_val *root = yyjson_doc_get_root(document);
-        if (yyjson_get_uint(yyjson_obj_get(root, "term")) == term) {
-            yyjson_arr_iter each = yyjson_arr_iter_with(yyjson_obj_get(root, "jobs"));
-            for (yyjson_val *digest; (digest = yyjson_arr_iter_next(&each));) {
-                irx__job_set_add(listed, (uint32_t)yyjson_get_uint(digest));
+        if (yyjson_get_uint(yyjson_obj_get(root, "term")) == jobs->rows.term) {
+            add_list(root, listed);
+            if (is_of_candidate(&jobs->owner->roster, row)) {
+                add_list(root, &jobs->rows.of_candidates);
             }
-            listed->is_partial = listed->is_partial || yyjson_obj_get(root, "partial");
         }
         yyjson_doc_free(document);
     }
@@ -137,10 +157,11 @@ void irx__job_rows_advance(irx__jobs *jobs, const irx__tick_facts *facts, irx__t
     pages->report = print_row(rows, needs->conflict.code ? &jobs->takeover.conflict : NULL);
 
     irx__job_set listed = {.is_partial = true};
+    rows->of_candidates = (irx__job_set){0};
     if (is_led && is_due(rows->since_ms + COMPLETE_AFTER_MS, facts, needs) && !facts->trouble &&
         pages->elections[0]->started && all_can_list(&jobs->owner->roster)) {
         listed.is_partial = false;
-        read_lists(&pages->elections[0]->seat, rows->term, &listed);
+        read_lists(jobs, &listed);
     }
     if (is_led) {
         const int64_t members_ns = jobs->owner->roster.read_ns;

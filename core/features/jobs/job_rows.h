@@ -11,7 +11,8 @@ typedef struct irx__job_rows {
     int64_t list_at_ms; /* `own` stays as it is until then */
     int64_t read_ms;    /* when the store last showed the rows that the ledger was told of */
     irx__job_set own;
-    bool has_recorded; /* some of them have a record */
+    irx__job_set of_candidates; /* what the standbys list that could also run it */
+    bool has_recorded;          /* some of them have a record */
 } irx__job_rows;
 
 /* Sets this member's row, and tells the ledger what the others list. May lower needs->wake_ms. */

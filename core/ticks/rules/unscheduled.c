@@ -76,14 +76,14 @@ bool irx__ticks_note_listed(irx__ticks *ticks, const irx__job_set *listed)
     return has_changed && ticks->facts.leads;
 }
 
-bool irx__ticks_is_listed(const irx__ticks *ticks, const char *job)
+bool irx__job_set_has(const irx__job_set *set, const char *job)
 {
-    return has(&ticks->listed, irx__work_digest(job));
+    return has(set, irx__work_digest(job));
 }
 
 bool irx__job_is_listed(const irx__ticks *ticks, const irx__job *job)
 {
-    return irx__ticks_is_listed(ticks, job->name);
+    return irx__job_set_has(&ticks->listed, job->name);
 }
 
 bool irx__job_is_unscheduled(const irx__ticks *ticks, const irx__job *job)

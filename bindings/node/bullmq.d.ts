@@ -1,5 +1,5 @@
 import type { Feed, FeedOptions, FeedPosition, FeedSource } from './feed/types.js';
-import type { AnyElection, FencedQueueOptions } from './queue/gate.js';
+import type { AnyElection, FencedQueueOptions } from './queue/queue-types.js';
 
 export type {
   Feed,
@@ -11,8 +11,8 @@ export type {
   FeedSource,
   FeedStatus,
 } from './feed/types.js';
-export { claim, during, origin, resourceOf } from './queue/gate.js';
-export type { BulkError, FencedQueueOptions, Origin } from './queue/gate.js';
+export { claim, during, origin, resourceOf } from './queue/queue-types.js';
+export type { BulkError, FencedQueueOptions, Origin } from './queue/queue-types.js';
 
 /** A `Queue` or `FlowProducer` from any copy of BullMQ 5 or 6. */
 export type Producer = {

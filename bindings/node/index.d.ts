@@ -16,7 +16,9 @@ import type {
 import type { Lock, LockHolder, WithLockOptions } from './locks/lock-types.js';
 import type { Problem } from './monitoring/problem-types.js';
 import type { Succession } from './election/succession-types.js';
+import type { FencedQueueOptions } from './queue/queue-types.js';
 
+export type { FencedQueueOptions } from './queue/queue-types.js';
 export type { AskOptions, CallContext, CallHandler } from './calls/call-types.js';
 export type { Problem } from './monitoring/problem-types.js';
 export type { Succession, SuccessionReason } from './election/succession-types.js';
@@ -407,6 +409,20 @@ export class Election<Meta = Json, Value = Json, Message = Json>
    * if it may have run; or with `NO_HANDLER`, `UNSUPPORTED`, `TOO_LARGE`, `FULL` or `STOPPED`.
    */
   ask<Answer = unknown>(name: string, payload?: unknown, options?: AskOptions): Promise<Answer>;
+
+  /**
+   * Returns a view of a queue or flow producer through which only the leader can add jobs. Its `add`, `addBulk` and
+   * `upsertJobScheduler` reject with `NOT_LEADER` on a standby, and with `FENCED` if the queue's store refuses a former
+   * leader. The queue itself stays as it is. The view uses its connection, and closing either closes both.
+   *
+   * It takes Bull 4 and BullMQ 5 and 6 on Redis, and BullMQ 6 on PostgreSQL. A `TestElection` also takes a mock.
+   *
+   * @throws `InterrexError` with the code `CONFIG` if the queue cannot be fenced
+   */
+  fence<Queue extends { add(...args: any[]): unknown }>(
+    queue: Queue,
+    options?: FencedQueueOptions,
+  ): Queue;
 
   /** Answers `ask()` while this member leads. Call it on every candidate, before `start()`. Returns a function that removes it. */
   handle<Payload = any>(name: string, handler: CallHandler<Payload>): () => void;

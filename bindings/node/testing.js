@@ -24,6 +24,9 @@ class TestHandle extends LosingHandle {
     return super.setEligible(isEligible, waits);
   }
 
+  /** The rival stands for another instance of the same program, so it lacks no work. */
+  workDeclare() {}
+
   async #join() {
     this.rival.ref(); // this member does not hold the event loop yet
     await this.rival.start();

@@ -376,7 +376,7 @@
     X(TICK_WORK_GRACE, "a leader has time to declare its work before a standby reports it")        \
     X(TICK_WORK_TERM, "each leader has that time anew")                                            \
     X(TICK_WORK_ALIVE, "a leader that could not write its list of work is not reported")           \
-    X(TICK_WORK_OLD, "nor is one of a release that writes none")                                   \
+    X(TICK_WORK_OLD, "nor is one of a release that cannot list that work")                         \
     X(TICK_WORK_ROOM, "or one whose meta leaves no room for it")                                   \
     X(TICK_WORK_READS, "a standby that misses work in the list does not wait for its poll")        \
     X(TICK_KEPT, "a tick of a partition that is elsewhere waits for it")                           \

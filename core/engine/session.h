@@ -21,7 +21,8 @@ enum {
     IRX__REVISION_DATES,     /* has the store date its renewals; notes and revokes its locks */
     IRX__REVISION_DELETIONS, /* knows that a lock's record can be deleted while it waits */
     IRX__REVISION_DECLARES,  /* says in the job ledger when it has marked all its jobs */
-    IRX__REVISION = IRX__REVISION_DECLARES
+    IRX__REVISION_QUEUES,    /* lists its fenced queues as work */
+    IRX__REVISION = IRX__REVISION_QUEUES
 };
 
 /* Set in the revision's byte, where 0.4 takes it for a later revision. The stores' scripts test it too. */

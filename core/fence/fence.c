@@ -15,6 +15,9 @@ static const struct {
     {"outbox_schema", irx__sql_outbox_schema},
     {"outbox_advance", irx__sql_outbox_advance},
     {"outbox_read", irx__sql_outbox_read},
+    {"queue_add", irx__sql_queue_add},
+    {"queue_claim", irx__sql_queue_claim},
+    {"queue_locate", irx__sql_queue_locate},
 };
 
 const char *irx_fence(const char *store)

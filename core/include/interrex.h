@@ -105,8 +105,8 @@ IRX_API size_t irx_schema(const char *schema, const char *namespace_name, char *
 /* The script with which a resource rejects writes from a deposed leader. For "redis" it is Lua to
  * prepend to a script that writes; for "postgres" and "mysql", idempotent SQL for a table and its
  * functions. docs/guides/fencing.md explains each. "feed" is the bindings' Lua for
- * docs/guides/feeds.md, and the "outbox_" names are their SQL for docs/guides/outbox.md. Static;
- * null for any other name. Any thread. */
+ * docs/guides/feeds.md, and the "outbox_" and "queue_" names are their SQL for docs/guides/outbox.md
+ * and docs/guides/bull.md. Static; null for any other name. Any thread. */
 IRX_API const char *irx_fence(const char *store);
 
 /* The status page: self-contained HTML in UTF-8. core/features/status/README.md describes what its

@@ -68,8 +68,10 @@ size_t irx__work_list_strip(const char *meta, size_t stored)
 
 irx__work_list irx__work_list_of(const irx_member *row, const char *metas)
 {
-    irx__work_list list = {0};
-    if (irx__session_revision(row->session) < IRX__REVISION_WORK && IRX__RULE(TICK_WORK_OLD)) {
+    const unsigned revision = irx__session_revision(row->session);
+    irx__work_list list = {.omits_queues =
+                               revision < IRX__REVISION_QUEUES && IRX__RULE(TICK_WORK_OLD)};
+    if (revision < IRX__REVISION_WORK && IRX__RULE(TICK_WORK_OLD)) {
         list.count = UNLISTED;
     } else if (row->meta_length > 0) {
         read_list(metas + row->meta_at, row->meta_length, &list);
@@ -79,7 +81,7 @@ irx__work_list irx__work_list_of(const irx_member *row, const char *metas)
 
 bool irx__work_list_lacks(const irx__work_list *list, uint32_t digest)
 {
-    if (list->count > IRX__WORK_LISTED_MAX) {
+    if (list->count > IRX__WORK_LISTED_MAX || (digest == IRX__WORK_QUEUE && list->omits_queues)) {
         return false;
     }
     for (size_t i = 0; i < list->count; i++) {

@@ -9,6 +9,12 @@ enum { IRX__WORK_LISTED_MAX = 64, IRX__WORK_UNNAMED = 0 /* its digest */ };
 /* A word with this low byte is part of a note on its member's trouble. No digest has it. */
 enum { IRX__WORK_NOTE_MARK = 2 };
 
+/* The bindings declare every fenced queue under this name. Its word has the mark of a note, so that no
+ * release takes it for the unnamed work of a waiting lead(). It is listed last, where it is too short to
+ * be read as a note. */
+#define IRX__WORK_QUEUE_NAME "fenced queue"
+#define IRX__WORK_QUEUE (UINT32_C(0xffffff00) | IRX__WORK_NOTE_MARK)
+
 static inline bool irx__work_is_note(uint32_t word)
 {
     return (word & 0xff) == IRX__WORK_NOTE_MARK;
@@ -17,6 +23,7 @@ static inline bool irx__work_is_note(uint32_t word)
 typedef struct irx__work_list {
     size_t count; /* above IRX__WORK_LISTED_MAX: it may have any work */
     uint32_t digests[IRX__WORK_LISTED_MAX];
+    bool omits_queues; /* its member's release cannot list them, so it may have some */
 } irx__work_list;
 
 /* `name` is empty for unnamed work. */

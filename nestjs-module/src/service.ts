@@ -11,6 +11,7 @@ import type {
   Election,
   EveryCronOptions,
   EveryOptions,
+  FencedQueueOptions,
   JobRecord,
   JobRun,
   Json,
@@ -38,6 +39,14 @@ export class LeaderElectionService<Meta = Json, Value = Json, Message = Json> {
   /** True only inside the deadline of this instance's leadership, with at least `needMs` left of it. */
   isLeader(needMs = 0): boolean {
     return this.election.isLeader(needMs);
+  }
+
+  /** Returns a view of the queue through which only the leader can add jobs. Other code that injects the queue is unaffected. */
+  fence<Queue extends { add(...args: never[]): unknown }>(
+    queue: Queue,
+    options?: FencedQueueOptions,
+  ): Queue {
+    return this.election.fence(queue, options);
   }
 
   get role(): Election['role'] {

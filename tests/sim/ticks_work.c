@@ -50,6 +50,8 @@ static void no_list_means_no_work_except_in_an_earlier_release(void **state)
         const irx__work_list read = irx__work_list_of(&row, NULL);
         assert_int_equal(irx__work_list_lacks(&read, IRX__WORK_UNNAMED),
                          revision >= IRX__REVISION_WORK);
+        assert_int_equal(irx__work_list_lacks(&read, IRX__WORK_QUEUE),
+                         revision >= IRX__REVISION_QUEUES);
     }
 }
 

@@ -9,8 +9,8 @@ import asyncio
 from bullmq import Worker
 
 
-async def process_jobs(queue_name, url, handler, count):
-    worker = Worker(queue_name, handler, {"connection": url, "autorun": False})
+async def process_jobs(queue_name, connection, handler, count, **options):
+    worker = Worker(queue_name, handler, {"connection": connection, "autorun": False, **options})
     try:
         for _ in range(count):
             while not (job := await worker.moveToActive(worker.id)):

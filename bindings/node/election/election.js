@@ -27,6 +27,7 @@ const { JOBS, Jobs } = require('../jobs/once.js');
 const { Requests } = require('./requests.js');
 const { OFFER_JOBS, offerJobs, runNow } = require('../jobs/run-now.js');
 const { GRACE_EXTENSION } = require('../jobs/schedule/lateness.js');
+const { fencedView } = require('../queue/view.js');
 const { Pulse } = require('./pulse.js');
 const { releaseAtExit, begins, over } = require('./process.js');
 const { show } = require('../common/show.js');
@@ -197,6 +198,10 @@ class Election extends EventEmitter {
 
   tryLead(fn) {
     return tryLead(this[WORK], fn);
+  }
+
+  fence(queue, options = {}) {
+    return fencedView(queue, this, options, this.#handle.isForTests === true);
   }
 
   runOnce(job, tick, fn, options = {}) {

@@ -10,10 +10,13 @@ const { sameToken } = require('../election/leadership.js');
 
 class Ahead {
   #election;
+  #register;
   #seen = null; // the token that was looked at last
 
-  constructor(election) {
+  /** `register` is what a person has to delete. */
+  constructor(election, register) {
     this.#election = election;
+    this.#register = register;
   }
 
   #leadsBy(token) {
@@ -39,8 +42,8 @@ class Ahead {
   #tell(refusal) {
     const warning = new FencedError(
       `${refusal.message}. The election has since confirmed this leader, so it must have lost the later terms: its ` +
-        'store was restored from a backup or replaced. Jobs are refused until that key is deleted: delete it once no ' +
-        'earlier leader is running',
+        `store was restored from a backup or replaced. Jobs are refused until ${this.#register} is deleted: delete it ` +
+        'once no earlier leader is running',
       { cause: refusal },
     );
     tell(this.#election, 'warning', warning);

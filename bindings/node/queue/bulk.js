@@ -112,7 +112,7 @@ class Bulks {
     const advice =
       part.length === 1
         ? 'A flow is never split, regardless of the chunk option: use smaller flows'
-        : 'To add them in parts, pass { chunk: 1000 } to fencedQueue';
+        : 'To add them in parts, fence the queue with { chunk: 1000 }';
     this.#warn(
       configError(
         `addBulk sends ${jobs} jobs in one transaction, which blocks Redis and can cost the leadership. ${advice}`,

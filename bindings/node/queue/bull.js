@@ -5,7 +5,8 @@
 const { versionAdvice } = require('../common/borrowed.js');
 const { configError } = require('../common/error.js');
 const { fence } = require('./client.js');
-const { CLAIMING, Gate, gateOf } = require('./gate.js');
+const { CLAIMING, Gate, gateOf, onRedis } = require('./gate.js');
+const { methodsOf, overlay } = require('./overlay.js');
 
 /** @import { Methods } from './gate-types.js' */
 
@@ -45,15 +46,26 @@ function fencedQueue(queue, election, options = {}) {
   if (typeof queue?.add !== 'function' || typeof queue.nextRepeatableJob !== 'function')
     throw configError("the queue can't be fenced: it is not a Bull 4 Queue");
   gateOf(queue, election, options, () => {
-    const gate = new Gate(election, queue.keyPrefix, options, () => client);
+    /** @type {Gate} */
+    const gate = new Gate(
+      election,
+      options,
+      onRedis(queue.keyPrefix, () => client),
+    );
     const client = clientOf(queue, gate);
-    const producer = new Proxy(queue, {
-      get: (_, key, self) => (key === 'client' ? client : Reflect.get(queue, key, self)),
-    });
-    gate.guard(queue, METHODS, { self: producer });
+    gate.guard(queue, METHODS, { self: overlay(queue, { client }) });
     return gate;
   });
   return queue;
 }
 
-module.exports = { fencedQueue };
+/** A mock, even an automatic one, lacks this data. @param {any} queue */
+const recognizes = (queue) =>
+  typeof queue.keyPrefix === 'string' &&
+  Array.isArray(queue.clients) &&
+  'nextRepeatableJob' in queue;
+
+/** What fencedQueue() may change in place of the queue. @param {any} queue */
+const overlayOf = (queue) => overlay(queue, methodsOf(queue, Object.keys(METHODS)));
+
+module.exports = { fencedQueue, overlayOf, recognizes };

@@ -1,12 +1,14 @@
 'use strict';
 // Fenced queues of BullMQ 5 and 6: how its classes reach Redis, and which of its scripts add. BullMQ defines its scripts on
 // the client that a RedisConnection gives out, and calls them by their names there; so that client is what is exchanged.
-// Where a version does otherwise, fencedQueue() throws: nothing is ever added past the fence.
+// postgres.js does the like for PostgreSQL. Where a version does otherwise, fencedQueue() throws: nothing is ever added past the fence.
 
 const { versionAdvice } = require('../common/borrowed.js');
 const { configError } = require('../common/error.js');
 const { fence } = require('./client.js');
-const { CLAIMING, Gate, gateOf } = require('./gate.js');
+const { CLAIMING, Gate, gateOf, onRedis } = require('./gate.js');
+const { methodsOf, overlay } = require('./overlay.js');
+const { PostgresFence, isPostgres } = require('./postgres.js');
 const { keptRepeatable, keptScheduler } = require('./schedule.js');
 
 /** @import { Methods, Sign } from './gate-types.js' */
@@ -27,7 +29,7 @@ const ADDS = /^(add(?!Log\b)|updateJobScheduler|updateRepeatableJob)/;
 function unknown(why, connection) {
   const advice = connection ? `. ${versionAdvice('bullmq', connection.packageVersion)}` : '';
   return configError(
-    `the queue can't be fenced: ${why}. Fencing supports BullMQ ${MAJORS.join(' and ')} on Redis${advice}`,
+    `the queue can't be fenced: ${why}. Fencing supports BullMQ ${MAJORS.join(' and ')} on Redis, and 6 on PostgreSQL${advice}`,
   );
 }
 
@@ -107,22 +109,64 @@ const FLOW_PRODUCER = {
   ],
 };
 
+/** @param {any} queue @param {any} election @param {object} options */
+function gateOnRedis(queue, election, options) {
+  const main = queue.backend ?? queue;
+  const store = onRedis(queue.opts?.prefix ?? 'bull', () => main.connection.client);
+  const gate = new Gate(election, options, store);
+  // Those of BullMQ 5 have connections of their own, from their first use on.
+  for (const part of [main, queue._jobScheduler, queue._repeat])
+    if (part?.connection || part === main) exchange(part, gate);
+  return gate;
+}
+
+/** @param {any} queue @param {any} election @param {object} options */
+function gateOnPostgres({ backend }, election, options) {
+  const store = new PostgresFence(backend, () => gate);
+  /** @type {Gate} */
+  const gate = new Gate(election, options, store);
+  Object.defineProperties(backend, Object.getOwnPropertyDescriptors(store.methods()));
+  return gate;
+}
+
+/** @param {any} queue */
+const isQueue = (queue) => typeof queue?.upsertJobScheduler === 'function';
+/** @param {any} queue */
+const addingMethodsOf = (queue) => (isQueue(queue) ? QUEUE : FLOW_PRODUCER);
+
 /** @param {any} queue @param {any} election @param {object} [options] */
 function fencedQueue(queue, election, options = {}) {
-  const isQueue = typeof queue?.upsertJobScheduler === 'function';
-  if (!isQueue && typeof queue?.getFlow !== 'function')
+  if (!isQueue(queue) && typeof queue?.getFlow !== 'function')
     throw unknown('it is not a Queue or FlowProducer with job schedulers');
   gateOf(queue, election, options, () => {
-    const main = queue.backend ?? queue;
-    const prefix = queue.opts?.prefix ?? 'bull';
-    const gate = new Gate(election, prefix, options, () => main.connection.client);
-    // Those of BullMQ 5 have connections of their own, from their first use on.
-    for (const part of [main, queue._jobScheduler, queue._repeat])
-      if (part?.connection || part === main) exchange(part, gate);
-    gate.guard(queue, isQueue ? QUEUE : FLOW_PRODUCER, { schedules: schedulesOf(queue) });
+    const open = isPostgres(queue.backend) ? gateOnPostgres : gateOnRedis;
+    const gate = open(queue, election, options);
+    gate.guard(queue, addingMethodsOf(queue), { schedules: schedulesOf(queue) });
     return gate;
   });
   return queue;
 }
 
-module.exports = { fencedQueue, scriptsOf };
+/** A mock, even an automatic one, lacks this data. @param {any} queue */
+const recognizes = (queue) =>
+  isPostgres(queue.backend) ||
+  typeof (queue.backend ?? queue).connection?.packageVersion === 'string';
+
+/** An overlay of each part that fencedQueue() changes, and of each that keeps a client. @param {any} queue */
+function overlayOf(queue) {
+  /** @type {Record<string, unknown>} */
+  const own = methodsOf(queue, Object.keys(addingMethodsOf(queue)));
+  own._jobScheduler = own._repeat = undefined;
+  const { backend } = queue;
+  if (isPostgres(backend)) return overlay(queue, { ...own, backend: overlay(backend) });
+  const connection = overlay((backend ?? queue).connection);
+  if (backend) {
+    const inner = overlay(backend.queue);
+    Object.defineProperty(inner, 'client', { get: () => connection.client });
+    return overlay(queue, { ...own, backend: overlay(backend, { connection, queue: inner }) });
+  }
+  if (queue.queues instanceof Map) own.queues = new Map();
+  return overlay(queue, { ...own, connection, scripts: queue.scripts });
+}
+
+module.exports = { fencedQueue, overlayOf, recognizes, scriptsOf };

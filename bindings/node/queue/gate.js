@@ -1,6 +1,6 @@
 'use strict';
 // Who may add to a queue: the leader of an election, under the token it had when the call began. What is decided here
-// holds for every kind of queue; how a queue reaches Redis, its own file knows.
+// holds for every kind of queue; how a queue reaches its store, its own file knows.
 
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { argumentError } = require('../common/arguments.js');
@@ -19,52 +19,69 @@ const { asNumber } = require('../common/settings.js');
 const { refuseUnknown, shown } = require('../common/values.js');
 const { Ahead } = require('./ahead.js');
 const { Bulks } = require('./bulk.js');
-const { watchPrefix } = require('./prefixes.js');
+const { declareWhileOpen } = require('./declared.js');
+const { ORIGINAL, methodOf } = require('./overlay.js');
+const { GROUP, watchPrefix } = require('./prefixes.js');
+
+/** @import { Methods, Store } from './gate-types.js' */
 
 const leaderships = new AsyncLocalStorage(); // the one that during() was given
 const calls = new AsyncLocalStorage(); // the adding call under way: { gate, token, sent, over }
 // Where a queue has its gate. Nest hands out proxies of what it provides, so neither a queue nor an election is known by its
 // identity.
 const GATE = Symbol('interrex:gate');
+const watched = new WeakMap(); // by queue: the elections that know of it, whatever the number of its views
 
 /** A script that does nothing, which is what stands behind the fence when a leader claims a queue. */
 const CLAIM = 'interrex:claim';
 /** @type {[string, { lua: string, numberOfKeys: number }]} */
 const CLAIMING = [CLAIM, { lua: 'return 1', numberOfKeys: 1 }];
 
+/** @param {string} prefix @param {() => any} client @returns {Store} */
+function onRedis(prefix, client) {
+  const raise = async (key) => {
+    const it = await client();
+    await (it.runCommand ? it.runCommand(CLAIM, [key]) : it[CLAIM](key));
+  };
+  return { prefix, client, raise };
+}
+
 function nameOf(election) {
   if (typeof election?.isLeader !== 'function' || typeof election.toJSON !== 'function')
     throw configError(
-      `the election is ${shown(election)}: it must be an Election, such as the \`election\` property of a LeaderElectionService`,
+      `the election is ${shown(election)}: it must be an Election. With a LeaderElectionService, call its method fence(queue)`,
     );
   return election.toJSON().name;
 }
 
+function noteProgress(writer) {
+  progressOfCaller()(WRITE);
+  writer?.progress?.(WRITE);
+}
+
 class Gate {
   #election;
-  #prefix;
+  #store;
   #slot;
-  #client;
   #ahead;
   #bulks;
   #writing = new Map(); // by the id or name of a schedule, the last call that writes it
 
-  /** `prefix` is what the keys of the queue begin with, before its name; `client()` gives its fenced client. */
-  constructor(election, prefix, options, client) {
+  /** @param {any} election @param {any} options @param {Store} store */
+  constructor(election, options, store) {
     refuseUnknown(options ?? {}, ['slot', 'chunk'], '');
     const slot = options?.slot ?? undefined;
     if (slot !== undefined && typeof slot !== 'function')
       throw configError(`slot is ${shown(slot)}: it must be a function of name and data`);
     this.#election = election;
-    this.#prefix = prefix;
+    this.#store = store;
     this.#slot = slot;
-    this.#client = client;
-    this.#ahead = new Ahead(election);
-    this.#bulks = new Bulks(asNumber(options?.chunk), (warning) =>
-      tell(election, 'warning', warning),
-    );
+    this.#ahead = new Ahead(election, store.client ? 'that key' : 'its row in interrex_fences');
+    // A transaction stops no other client of PostgreSQL.
+    const warn = (warning) => store.client && tell(election, 'warning', warning);
+    this.#bulks = new Bulks(asNumber(options?.chunk), warn);
     this.name = nameOf(election);
-    fences.key(this.resource()); // throws where there can be no register
+    if (store.client) fences.key(this.resource()); // throws where there can be no register
   }
 
   isOf(election) {
@@ -75,15 +92,23 @@ class Gate {
     return this.#bulks.chunk;
   }
 
-  /** Has this member warned if the leader's queues are elsewhere. */
-  watch(queue) {
+  /** Has this member warned if the leader has no fenced queue, or has them elsewhere. */
+  watch(fenced) {
+    const [queue, election] = [fenced[ORIGINAL] ?? fenced, this.#election];
+    const elections = watched.get(queue) ?? new WeakSet();
+    if (elections.has(election)) return;
+    watched.set(queue, elections.add(election));
+    const { prefix, client } = this.#store;
     const isClosed = () => Boolean(queue.closing);
-    watchPrefix(this.#election, { prefix: this.#prefix, client: this.#client, isClosed });
+    if (client) watchPrefix(election, { prefix, client, isClosed });
+    // A partition's owner fences its queue only once it owns the partition.
+    if (!election[GROUP]) declareWhileOpen(election, isClosed);
   }
 
   /** What the register is called by: one for all queues of a prefix, or of a hash tag, as Redis Cluster needs it. */
-  resource(key = this.#prefix) {
-    const [home] = /^[^{}]*\{[^{}]+\}/.exec(key) ?? [this.#prefix];
+  resource(key = this.#store.prefix) {
+    const { prefix, client } = this.#store;
+    const [home] = (client && /^[^{}]*\{[^{}]+\}/.exec(key)) ?? [prefix];
     return `${home}:${encodeURIComponent(this.name)}`;
   }
 
@@ -115,19 +140,35 @@ class Gate {
     return { resource: this.resource(key), token: print(isOurs ? call.token : this.#token()) };
   }
 
+  /** True within an adding call that has sent nothing past the fence yet. */
+  get awaitsWrite() {
+    const call = calls.getStore();
+    return call?.gate === this && !call.over && !call.sent;
+  }
+
+  /** For a mock: checks and counts the call as an add, and changes nothing about it. */
+  async pass(add) {
+    const writer = this.#writer();
+    this.#token(writer);
+    const added = await add();
+    noteProgress(writer);
+    return added;
+  }
+
   /**
    * Fences the methods that add: `methods` has, by name, how their arguments are signed. `self` is what they are called
    * on. `schedules(name, args)` gives, for a call that writes a schedule, a function that finds its job if it is unchanged.
+   *
+   * @param {any} queue @param {Methods} methods @param {{ self?: any, schedules?: Function }} [how]
    */
   guard(queue, methods, { self = queue, schedules } = {}) {
     for (const [name, signed] of Object.entries(methods)) {
-      const add = queue[name];
+      const add = methodOf(queue, name);
       const value = async (...args) => {
         const writer = this.#writer();
         const send = async (token, given) => {
           const added = await this.#run(token, (sign) => add.apply(self, signed(sign, given)));
-          progressOfCaller()(WRITE);
-          writer?.progress?.(WRITE);
+          noteProgress(writer);
           return added;
         };
         if (name === 'addBulk') {
@@ -200,18 +241,16 @@ class Gate {
 
   /** Raises the register to this leadership's token. */
   async claim(queue) {
-    await this.#client();
+    await this.#store.client?.();
     await this.#run(this.#token(), () => this.#raise(queue));
   }
 
   async #raise(queue) {
-    const client = await this.#client();
-    const key = queue.toKey?.('meta') ?? this.#prefix;
-    await (client.runCommand ? client.runCommand(CLAIM, [key]) : client[CLAIM](key));
+    await this.#store.raise((this.#store.client && queue.toKey?.('meta')) ?? this.#store.prefix);
   }
 }
 
-/** The gate of a queue, made by `open` if it has none. A queue has one election. */
+/** The gate of a queue, made by `open` if it has none. A queue has one election. @param {() => Gate} [open] */
 function gateOf(queue, election, options, open) {
   const gate = queue[GATE] ?? open();
   if (!gate.isOf(election))
@@ -221,15 +260,16 @@ function gateOf(queue, election, options, open) {
       `chunk is ${shown(options.chunk)}, but this queue is already fenced with ${gate.chunk ?? 'none'}: set it where the queue is first fenced`,
       'chunk',
     );
-  if (queue[GATE] === undefined) gate.watch(queue);
+  if (queue[GATE] !== undefined) return gate;
+  gate.watch(queue);
   Object.defineProperty(queue, GATE, { value: gate, configurable: true });
   return gate;
 }
 
 function known(queue) {
   const gate = queue?.[GATE];
-  if (gate === undefined)
-    throw configError('this queue is not fenced: pass it to fencedQueue() first');
+  if (!(gate instanceof Gate))
+    throw configError('this queue is not fenced: use the view that election.fence(queue) returns');
   return gate;
 }
 
@@ -258,4 +298,4 @@ function origin(job) {
   return job.opts?.interrex ?? null;
 }
 
-module.exports = { CLAIMING, Gate, gateOf, claim, during, origin, resourceOf };
+module.exports = { CLAIMING, GATE, Gate, gateOf, claim, during, onRedis, origin, resourceOf };

@@ -176,4 +176,4 @@ function watchPrefix(fencing, producer) {
   watcher.add(producer, fencing);
 }
 
-module.exports = { watchPrefix };
+module.exports = { GROUP, watchPrefix };

@@ -27,6 +27,7 @@ function checkLoss(election, reason, caller, advice) {
 }
 
 class LosingHandle extends Handle {
+  isForTests = true; // so that a queue may be a mock
   /** @type {string | null} The reason that the test gave, until the end has been reported. */
   #loss = null;
   #ticks = new Set(); // tickets of the ticks that run

@@ -1,6 +1,6 @@
-"""Fenced queues and feeds for PyPI's `bullmq`: only a leader adds jobs, and Redis checks its term.
+"""Fenced queues and feeds for PyPI's `bullmq`: only a leader adds jobs, and the store checks it.
 
-    queue = fenced_queue(Queue("invoices", {"connection": url}), election)
+    queue = election.fence(Queue("invoices", {"connection": url}))
 
 The register and the origin of a job are those of `interrex/bullmq` in Node, so producers in both
 languages fence each other.
@@ -34,6 +34,7 @@ from interrex._member.base import BaseElection
 from interrex._member.leadership import BaseLeadership
 from interrex._queue.fencing import commands_of, fence_in_place, gate_of, key_of
 from interrex._queue.gate import LEADERSHIP
+from interrex._queue.postgres import is_postgres
 from interrex._types import Token
 
 try:
@@ -79,14 +80,16 @@ def fenced_queue(
 ) -> Producer:
     """Let only the leader add jobs to a queue; return the same queue.
 
+    To leave the queue as it is for other code, use `interrex.aio.Election.fence` instead.
+
     ``add``, ``addBulk`` and ``upsertJobScheduler`` raise NotLeaderError if this member is not the
-    leader, and FencedError if Redis refused a leader that was deposed meanwhile. A schedule that is
-    unchanged is not written again.
+    leader, and FencedError if the queue's store refused a leader that was deposed meanwhile. A
+    schedule that is unchanged is not written again.
 
     Parameters
     ----------
     queue : bullmq.Queue or bullmq.FlowProducer
-        On Redis.
+        On Redis or PostgreSQL.
     election : interrex.Election or interrex.aio.Election
         It may use any backend.
     chunk : int, optional
@@ -181,6 +184,12 @@ def feed_queue(
     own = election_options(candidate, takeover, election._dependents.options)
     own_name = f"{election.name}.feed.{name}"
     store: Store
+    if is_postgres(queue):
+        raise ConfigError(
+            f"{plan.title} cannot use its queue: it is on PostgreSQL, and feeds need a queue on "
+            "Redis. On PostgreSQL, add jobs through election.fence(queue)",
+            "CONFIG",
+        )
     if issubclass(type(queue), Queue):  # a mock with a spec passes isinstance()
         has_limit = plan.max_waiting < math.inf
         store = RedisStore(queue, commands_of(queue), name, own_name, checks_workers=has_limit)
@@ -192,7 +201,7 @@ def feed_queue(
 
 
 async def claim(queue: object) -> None:
-    """Make Redis refuse earlier leaders from now on, including their adds that are in flight.
+    """Have earlier leaders refused from now on, including their adds that are in flight.
 
     For a new leader that reads the queue before it adds. Raises as an add does.
     """

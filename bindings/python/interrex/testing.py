@@ -87,6 +87,9 @@ class _Handle:
     def __getattr__(self, name: str) -> Any:
         return getattr(self._handle, name)
 
+    def work_declare(self, name: str, has_work: bool) -> None:
+        """Declare nothing: the rival stands for the same program, so it lacks no work."""
+
     def work_begin(self, begun: list[object], joins_drain: bool = False) -> RawToken | None:
         self._begun.append(begun)
         return self._handle.work_begin(begun, joins_drain)
@@ -138,6 +141,8 @@ class _Life(Life):
 
 class _Anywhere(BaseElection):
     """An election that needs no compiled part."""
+
+    _takes_mocks: ClassVar[bool] = True
 
     def _handle_class(self) -> type[Handle]:
         if _load.IS_LOADED:

@@ -35,7 +35,8 @@ typedef struct irx__declared_work {
 
     /* the loop thread's own */
     irx__work_list declared;       /* as of its last leadership */
-    irx__work_list listed;         /* that, and the notes */
+    bool has_queue;                /* likewise; it is not in that list */
+    irx__work_list listed;         /* both, and the notes */
     const irx__row_notes *relayed; /* may be null */
     char noted_lacking[NAME_SHOWN_MAX + 1];
     uint64_t led_term;
@@ -81,7 +82,8 @@ static int add(irx_election *e, const char *name)
             return IRX_ENOMEM;
         }
         memcpy(added->name, name, size);
-        added->digest = irx__work_digest(name);
+        added->digest =
+            strcmp(name, IRX__WORK_QUEUE_NAME) == 0 ? IRX__WORK_QUEUE : irx__work_digest(name);
         *link = added;
     }
     (*link)->count++;
@@ -219,13 +221,23 @@ static void forget_withdrawn(declared_work *work, uint64_t term)
     }
 }
 
+static void add_word(irx__work_list *list, uint32_t digest)
+{
+    if (list->count < IRX__WORK_LISTED_MAX) {
+        list->digests[list->count] = digest;
+    }
+    list->count++;
+}
+
 static void list_declarations(declared_work *work)
 {
-    irx__work_list *list = &work->declared;
-    *list = (irx__work_list){0};
-    for (const declaration *at = work->first; at; at = at->next, list->count++) {
-        if (list->count < IRX__WORK_LISTED_MAX) {
-            list->digests[list->count] = at->digest;
+    work->declared = (irx__work_list){0};
+    work->has_queue = false;
+    for (const declaration *at = work->first; at; at = at->next) {
+        if (at->digest == IRX__WORK_QUEUE) {
+            work->has_queue = true;
+        } else {
+            add_word(&work->declared, at->digest);
         }
     }
 }
@@ -234,8 +246,11 @@ static void list_declarations(declared_work *work)
 static bool update_list(declared_work *work)
 {
     irx__work_list list = work->declared;
-    irx__row_notes_append(&work->due_notes, &list,
-                          irx__work_list_room(work->election->standing.meta_length));
+    const size_t room = irx__work_list_room(work->election->standing.meta_length);
+    irx__row_notes_append(&work->due_notes, &list, work->has_queue && room > 0 ? room - 1 : room);
+    if (work->has_queue) {
+        add_word(&list, IRX__WORK_QUEUE);
+    }
     const bool has_changed = list.count != work->listed.count ||
                              memcmp(list.digests, work->listed.digests, sizeof list.digests) != 0;
     work->listed = list;

@@ -28,6 +28,7 @@ export class PartitionQueues<Data = unknown> {
     const { template } = this;
     const { backend } = template as unknown as { backend?: Connected }; // since BullMQ 6
     const connection = await (backend ?? (template as unknown as Connected)).connection.client;
+    if (!connection) return election.fence(template as Queue<Data>, this.options); // on PostgreSQL
     const known = this.queues.get(partition);
     if (known !== undefined) return known;
     const Made = template.constructor as new (name: string, options: QueueOptions) => Queue<Data>;

@@ -1,6 +1,7 @@
 'use strict';
 // What the tests of fenced queues share: which libraries a run covers, and leaders that were deposed without knowing it.
 
+const { Election } = require('interrex');
 const { COPIES } = require('./libraries.js');
 
 const ALL = process.env.INTERREX_TESTS === 'all';
@@ -14,6 +15,12 @@ function pausedAt(leader) {
   return { token, isLeader: () => true, toJSON: () => leader.toJSON() };
 }
 
+/** The same, as an Election. */
+function frozenAt(leader) {
+  const election = new Election({ name: leader.toJSON().name, url: 'memory:' });
+  return Object.defineProperty(election, 'token', { value: leader.token });
+}
+
 /** Leads anew, so that an earlier token is an old one. */
 async function leadAgain(leader) {
   await leader.resign();
@@ -24,4 +31,4 @@ async function countOf(queue) {
   return Object.values(await queue.getJobCounts()).reduce((sum, count) => sum + count, 0);
 }
 
-module.exports = { SHARE, countOf, leadAgain, pausedAt };
+module.exports = { SHARE, countOf, frozenAt, leadAgain, pausedAt };

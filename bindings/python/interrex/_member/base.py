@@ -46,6 +46,7 @@ class BaseElection(HostCalls):
 
     _default_stall_limit: ClassVar[float | None] = None
     _pulses_itself: ClassVar[bool] = False  # else every call is a sign of life
+    _takes_mocks: ClassVar[bool] = False  # in place of queues
     _wait: Waiting
 
     def __init__(

@@ -35,7 +35,7 @@ def _chunks(entries: Entries, limit: int) -> Iterator[Entries]:
 
 
 class Bulks:
-    def __init__(self, election: str, chunk: int | None) -> None:
+    def __init__(self, election: str, chunk: int | None, *, warns: bool) -> None:
         if chunk is not None and (type(chunk) is not int or chunk < 1):
             error = ConfigError(
                 f"chunk is {chunk!r:.60}: it must be a whole number of jobs, 1 or more", "CONFIG"
@@ -44,7 +44,7 @@ class Bulks:
             raise error
         self.chunk = chunk
         self._election = election
-        self._has_warned = False
+        self._warns = warns
 
     async def add(self, entries: Entries, send: Callable[[Entries], Awaitable[Any]]) -> Any:
         """Add the entries by `send`, which makes one transaction of what it is given."""
@@ -66,9 +66,9 @@ class Bulks:
         return added
 
     def _weigh(self, part: Entries) -> None:
-        if self._has_warned or (jobs := _jobs_in(part)) <= _LARGE:
+        if not self._warns or (jobs := _jobs_in(part)) <= _LARGE:
             return
-        self._has_warned = True
+        self._warns = False
         LOGGER.warning(
             "%s: addBulk sends %d jobs in one transaction, which blocks Redis and can cost the "
             "leadership. %s",
@@ -76,5 +76,5 @@ class Bulks:
             jobs,
             "A flow is never split, regardless of the chunk option: use smaller flows"
             if len(part) == 1
-            else "To add them in parts, pass chunk=1000 to fenced_queue",
+            else "To add them in parts, fence the queue with chunk=1000",
         )

@@ -9,39 +9,69 @@ from __future__ import annotations
 import functools
 import re
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from interrex import fence
 from interrex._errors import ConfigError
 from interrex._member.base import BaseElection
-from interrex._queue.bulk import Bulks
-from interrex._queue.gate import Gate
-from interrex._queue.prefixes import watch_prefix
+from interrex._queue.gate import Add, Gate, Slot, _refusing
+from interrex._queue.postgres import PostgresFence, is_postgres
 from interrex._queue.schedule import kept_scheduler
+from interrex._queue.watch import watch_of
+from interrex._types import Token
 
-_GATE = "_interrex_gate"
+GATE = "_interrex_gate"
 _REQUIRED = ("addStandardJob", "addDelayedJob", "addPrioritizedJob", "addParentJob")
 # Scripts of later versions whose names begin like this add too; a log is no job.
 _ADDS = re.compile(r"add(?!Log$)|updateJobScheduler")
 
 
-def _classes(*names: str) -> tuple[type, ...]:
+def classes(*names: str) -> tuple[type, ...]:
     """Return BullMQ's classes without importing it. A program that has a queue has done that."""
     library = sys.modules.get("bullmq")
     return tuple(getattr(library, name) for name in names) if library else ()
 
 
+class _RedisFence:
+    is_redis = True
+
+    def __init__(self, queue: Any) -> None:
+        self._commands = commands_of(queue)
+        self._client = queue.backend.connection.conn
+        self.prefix: str = queue.prefix
+
+    def install(self, gate: Gate) -> None:
+        # Each producer has its own table of scripts, even on a shared client.
+        for name in filter(_ADDS.match, list(self._commands)):
+            self._commands[name] = self._fenced(gate, self._commands[name].script)
+
+    def _fenced(self, gate: Gate, lua: str) -> Add:
+        """Return what BullMQ calls in place of one of its scripts that add."""
+        script = self._client.register_script(fence.redis.before(lua))
+
+        async def run(keys: Sequence[str], args: Iterable[Any] = (), client: Any = None) -> Any:
+            resource, token = gate.proof(keys[0])
+            register = fence.redis.key(resource)
+            return await _refusing(script([*keys, register], [*args, token], client))
+
+        run.script = lua  # type: ignore[attr-defined]  # as on the original, for feeds
+        return run
+
+    async def claim(self, resource: str, token: Token) -> None:
+        await fence.redis.run(self._client, resource, token)
+
+
 def fence_in_place(
-    queue: Any, election: BaseElection, chunk: int | None, slot: Callable[[str, Any], object] | None
+    queue: Any, election: BaseElection, chunk: int | None, slot: Slot | None, original: Any = None
 ) -> None:
+    """`original` is the queue of which this one is a copy."""
     if not isinstance(election, BaseElection):
         raise ConfigError(f"the election is {election!r:.60}: it must be an Election", "CONFIG")
-    if slot is not None and not callable(slot):
-        raise ConfigError(f"slot is {slot!r:.60}: it must be a function of name and data", "CONFIG")
-    bulks = Bulks(election.name, chunk)
-    commands = commands_of(queue)
+    store = PostgresFence(queue.backend) if is_postgres(queue) else _RedisFence(queue)
+    gate = Gate(election, store, chunk, slot)
 
-    known: Gate | None = getattr(queue, _GATE, None)
+    known: Gate | None = getattr(queue, GATE, None)
     if known is not None:
         if known.election._life is not election._life:  # either may be a proxy
             raise ConfigError(
@@ -54,13 +84,10 @@ def fence_in_place(
             )
         return
 
-    gate = Gate(election, queue.backend.connection.conn, queue.prefix, bulks, slot)
-    gate.before_add = watch_prefix(election, queue)
-    # Each producer has its own table of scripts, even on a shared client.
-    for name in filter(_ADDS.match, list(commands)):
-        commands[name] = gate.fenced(commands[name].script)
-    (_guard_queue if isinstance(queue, _classes("Queue")) else _guard_flows)(queue, gate)
-    setattr(queue, _GATE, gate)
+    gate.before_add = watch_of(original or queue).add(election)
+    store.install(gate)
+    (_guard_queue if isinstance(queue, classes("Queue")) else _guard_flows)(queue, gate)
+    setattr(queue, GATE, gate)
 
 
 def commands_of(queue: Any) -> dict[str, Any]:
@@ -68,7 +95,7 @@ def commands_of(queue: Any) -> dict[str, Any]:
     backend = getattr(queue, "backend", None)
     commands: object = getattr(getattr(backend, "connection", None), "commands", None)
     is_shared = getattr(getattr(backend, "scripts", None), "commands", None) is commands
-    if not isinstance(queue, _classes("Queue", "FlowProducer")):
+    if not isinstance(queue, classes("Queue", "FlowProducer")):
         why = f"{queue!r:.60} is not a Queue or FlowProducer"
     elif not isinstance(commands, dict):
         why = "it has no BullMQ 3 connection to Redis"
@@ -79,7 +106,7 @@ def commands_of(queue: Any) -> dict[str, Any]:
     else:
         return commands
     raise ConfigError(
-        f"the queue can't be fenced: {why}. Fencing supports PyPI's bullmq 3 on Redis", "CONFIG"
+        f"the queue can't be fenced: {why}. Fencing supports PyPI's bullmq 3", "CONFIG"
     )
 
 
@@ -136,12 +163,15 @@ def _guard_flows(producer: Any, gate: Gate) -> None:
 
 
 def gate_of(queue: object) -> Gate:
-    gate: Gate | None = getattr(queue, _GATE, None)
-    if gate is None:
-        raise ConfigError("this queue is not fenced: pass it to fenced_queue() first", "CONFIG")
+    gate = getattr(queue, GATE, None)
+    if not isinstance(gate, Gate):
+        raise ConfigError(
+            "this queue is not fenced: use the view that election.fence(queue) returns", "CONFIG"
+        )
     return gate
 
 
 def key_of(queue: Any) -> str:
     """Return a key with the hash tag of the queue, if it has one."""
-    return str(queue.toKey("meta") if isinstance(queue, _classes("Queue")) else queue.prefix)
+    is_queue = isinstance(queue, classes("Queue"))
+    return str(queue.toKey("meta") if is_queue else getattr(queue, "prefix", ""))  # or a mock

@@ -12,7 +12,7 @@ import weakref
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Protocol
 from urllib.parse import quote
 
 from interrex import fence
@@ -24,6 +24,16 @@ from interrex._queue.bulk import Bulks
 from interrex._types import Token
 
 Add = Callable[..., Awaitable[Any]]
+Slot = Callable[[str, Any], object]
+
+
+class Store(Protocol):
+    """Where a queue keeps its jobs and its register."""
+
+    is_redis: bool
+    prefix: str  # what the queue's keys begin with on Redis, or its schema on PostgreSQL
+
+    async def claim(self, resource: str, token: Token) -> None: ...
 
 
 @dataclass
@@ -32,7 +42,7 @@ class _Call:
 
     gate: Gate
     token: Token
-    register: str | None = None  # one for all its jobs, so that a flow is refused as a whole
+    resource: str | None = None  # one for all its jobs, so that a flow is refused as a whole
 
 
 LEADERSHIP: ContextVar[BaseLeadership[Any] | None] = ContextVar(
@@ -52,26 +62,25 @@ def _encoded(text: str) -> str:
 
 class Gate:
     def __init__(
-        self,
-        election: BaseElection,
-        client: Any,
-        prefix: str,
-        bulks: Bulks,
-        slot: Callable[[str, Any], object] | None,
+        self, election: BaseElection, store: Store, chunk: int | None, slot: Slot | None
     ) -> None:
+        if slot is not None and not callable(slot):
+            text = f"slot is {slot!r:.60}: it must be a function of name and data"
+            raise ConfigError(text, "CONFIG")
         self.election = election
-        self.bulks = bulks
+        # A transaction stops no other client of PostgreSQL.
+        self.bulks = Bulks(election.name, chunk, warns=store.is_redis)
         self.slot = slot
         self.before_add: Callable[[], None] = lambda: None
-        self._client = client
-        self._prefix = prefix
+        self._store = store
         self._turns: weakref.WeakValueDictionary[str, asyncio.Lock] = weakref.WeakValueDictionary()
-        fence.redis.key(self.resource(prefix))  # raises where there can be no register
+        if store.is_redis:
+            fence.redis.key(self.resource(store.prefix))  # raises where there can be no register
 
     def resource(self, key: str) -> str:
         """Return the name of the register: one per prefix, or per hash tag for Redis Cluster."""
-        tagged = _HASH_TAG.match(key)
-        return f"{tagged[0] if tagged else self._prefix}:{_encoded(self.election.name)}"
+        tagged = self._store.is_redis and _HASH_TAG.match(key)
+        return f"{tagged[0] if tagged else self._store.prefix}:{_encoded(self.election.name)}"
 
     def token(self, expected: Token | None = None) -> Token:
         """Return this member's token, which has to be the expected one, or the author's."""
@@ -128,20 +137,21 @@ class Gate:
             signed["children"] = [self.signed_entry(token, child) for child in entry["children"]]
         return signed
 
-    def fenced(self, lua: str) -> Add:
-        """Return what BullMQ calls in place of one of its scripts that add."""
-        script = self._client.register_script(fence.redis.before(lua))
+    def proof(self, key: str) -> tuple[str, str]:
+        """Return the resource and the token under which something with this first key is added."""
+        call = _CALL.get()
+        if call is None or call.gate is not self:  # past the methods of the queue
+            call = _Call(self, self.token())
+        call.resource = call.resource or self.resource(key)
+        return call.resource, fence.print(call.token)
 
-        async def run(keys: Sequence[str], args: Iterable[Any] = (), client: Any = None) -> Any:
-            call = _CALL.get()
-            if call is None or call.gate is not self:  # past the methods of the queue
-                call = _Call(self, self.token())
-            call.register = call.register or fence.redis.key(self.resource(keys[0]))
-            proof = fence.print(call.token)
-            return await _refusing(script([*keys, call.register], [*args, proof], client))
+    def awaits_write(self) -> bool:
+        """Whether this is within an adding call that has sent nothing past the fence yet."""
+        call = _CALL.get()
+        return call is not None and call.gate is self and call.resource is None
 
-        run.script = lua  # type: ignore[attr-defined]  # as on the original, for feeds
-        return run
+    def note_progress(self) -> None:
+        self._author().note_progress()
 
     async def run(self, token: Token, add: Add, *args: Any) -> Any:
         """Await an adding method of BullMQ under this token."""
@@ -151,12 +161,12 @@ class Gate:
             added = await _refusing(add(*args))
         finally:
             _CALL.reset(before)
-        if added and call.register is None:
+        if added and call.resource is None:
             raise ConfigError(
                 "this queue adds jobs in an unsupported way: a job was added unfenced", "CONFIG"
             )
         if added:
-            self._author().note_progress()
+            self.note_progress()
         return added
 
     async def bulk(self, add: Add, entries: Iterable[Mapping[str, Any]]) -> Any:
@@ -170,7 +180,7 @@ class Gate:
         return await self.bulks.add(list(entries), send)
 
     async def claim(self, token: Token, key: str) -> None:
-        await fence.redis.run(self._client, self.resource(key), token)
+        await self._store.claim(self.resource(key), token)
 
 
 async def _refusing(answer: Awaitable[Any]) -> Any:

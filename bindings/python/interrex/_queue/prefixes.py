@@ -13,11 +13,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import functools
 import hashlib
 import weakref
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, Literal, NamedTuple
 
@@ -254,21 +253,14 @@ async def _announce(member: str, clients: Iterable[Any], places: Collection[obje
         await _set_flag(client, member)
 
 
-def watch_prefix(fencing: BaseElection, queue: Any) -> Callable[[], None]:
-    """Have the member warned if the leader's queues are elsewhere; return a hook for each add."""
+def watch_prefix(fencing: BaseElection, queue: Any) -> tuple[Prefixes, _Use]:
+    """Have the member warned if the leader's queues are elsewhere."""
     group = fencing._life.group_election()
     election = group if isinstance(group, BaseElection) else fencing
     watcher: Prefixes = getattr(election, _WATCHER, None) or Prefixes(
         election, is_group=election is not fencing
     )
     setattr(election, _WATCHER, watcher)
-    plain_close = queue.backend.close
-
-    async def close(*args: Any, **options: Any) -> Any:
-        await watcher.discard(queue)
-        return await plain_close(*args, **options)
-
-    queue.backend.close = close
     use = _Use(fencing.name, _running_loop())
     watcher.add(queue, use)
-    return functools.partial(watcher.before_add, use)
+    return watcher, use

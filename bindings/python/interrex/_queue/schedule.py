@@ -89,6 +89,8 @@ async def kept_scheduler(
     from bullmq import Job  # interrex.bullmq says what to install where it is missing
 
     async def next_time() -> int:
+        if queue.client is None:  # on PostgreSQL
+            return int((await queue.getJobScheduler(key) or {}).get("next") or 0)
         # Not by getJobScheduler, which raises ValueError for a scheduler that is not there.
         return int(await queue.client.zscore(queue.keys["repeat"], key) or 0)
 

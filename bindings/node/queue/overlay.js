@@ -1,0 +1,51 @@
+'use strict';
+// An object that differs from another in a few properties, and shares all its other state. Methods and getters run on the
+// overlay, so they see those properties.
+
+/** On an overlay: the object below it. */
+const ORIGINAL = Symbol('interrex:original');
+
+/**
+ * It reads descriptors and the prototype, because Nest may inject a proxy that binds each method to the original.
+ *
+ * @param {any} original
+ * @param {Record<string, unknown>} [own]
+ * @returns {any}
+ */
+function overlay(original, own = {}) {
+  const shared = new Proxy(Object.create(Object.getPrototypeOf(original)), {
+    get(inherited, key, receiver) {
+      if (key === ORIGINAL) return original;
+      const found = Object.getOwnPropertyDescriptor(original, key);
+      if (!found) return Reflect.get(inherited, key, receiver);
+      return found.get ? found.get.call(receiver) : found.value;
+    },
+    set: (_, key, value) => Reflect.set(original, key, value),
+    has: (_, key) => key in original,
+  });
+  return Object.create(shared, Object.getOwnPropertyDescriptors(own));
+}
+
+/**
+ * A method, unbound. That of a class is looked up for each call, because tracing may patch the class later.
+ *
+ * @param {any} object
+ * @param {string} name
+ * @returns {(this: unknown, ...args: unknown[]) => any}
+ */
+function methodOf(object, name) {
+  const prototype = Object.getPrototypeOf(object);
+  return (
+    Object.getOwnPropertyDescriptor(object, name)?.value ??
+    /** @this {unknown} @param {unknown[]} args */
+    function (...args) {
+      return prototype[name].apply(this, args);
+    }
+  );
+}
+
+/** @param {any} object @param {string[]} names */
+const methodsOf = (object, names) =>
+  Object.fromEntries(names.map((name) => [name, methodOf(object, name)]));
+
+module.exports = { ORIGINAL, methodOf, methodsOf, overlay };

@@ -1,0 +1,254 @@
+'use strict';
+// Fenced queues on BullMQ's PostgreSQL backend: the database refuses a former leader, in the statement that adds.
+
+const assert = require('node:assert/strict');
+const { after, before, it } = require('node:test');
+const { Election } = require('interrex');
+const { claim, feedQueue, fencedQueue, origin, resourceOf } = require('interrex/bullmq');
+const { print, sql } = require('interrex/fence');
+const { Client } = require('pg');
+const { freshName, leading, namesOf, until } = require('../support/elections.js');
+const { startPostgres } = require('../support/postgres.js');
+const { load } = require('../queues/libraries.js');
+const { countOf, frozenAt, leadAgain } = require('../queues/members.js');
+
+const { FlowProducer, Queue, Worker, createPostgresBackend } = load('bullmq-6').library;
+const NOT_LEADER = { code: 'NOT_LEADER' };
+const FENCED = { code: 'FENCED', name: 'FencedError', message: /term \d+ may write no more$/ };
+const refused = (message) => ({ code: 'CONFIG', message });
+const YEARLY = { pattern: '0 0 1 1 *' };
+
+let server;
+let admin;
+async function connect(url) {
+  const client = new Client(url);
+  await client.connect();
+  return client;
+}
+before(async () => {
+  server = await startPostgres({ fsync: false });
+  admin = await connect(server.url);
+  await admin.query(sql.postgres);
+});
+after(async () => {
+  await admin.end();
+  await server.stop();
+});
+
+const optionsOf = (url = server.url) => ({ connection: { connectionString: url, migrate: true } });
+const closed = (t, queue) => (t.after(() => queue.close()), queue.on('error', () => {}));
+const queueOf = (t, url) =>
+  closed(t, new Queue(freshName('queue'), optionsOf(url), createPostgresBackend));
+const leaderOf = (t) => leading(t, { name: freshName(), url: 'memory:' });
+const standbyOf = (leader) => new Election({ name: leader.toJSON().name, url: 'memory:' });
+
+const flowIn = ({ name: queueName }) => ({
+  name: 'parent',
+  queueName,
+  children: [{ name: 'child', queueName }],
+});
+const WAYS = {
+  add: (queue) => queue.add('job', { text: "'; $1 {token} $&" }),
+  delayed: (queue) => queue.add('job', {}, { delay: 60_000, priority: 3 }),
+  bulk: (queue) => queue.addBulk([1, 2].map((data) => ({ name: 'job', data }))),
+  'deduplicated bulk': (queue) =>
+    queue.addBulk([{ name: 'job', opts: { deduplication: { id: freshName() } } }]),
+  scheduler: (queue) => queue.upsertJobScheduler(freshName(), YEARLY),
+  flow: (flows, queue) => flows.add(flowIn(queue)),
+  'flows in bulk': (flows, queue) => flows.addBulk([flowIn(queue), flowIn(queue)]),
+};
+
+for (const [way, add] of Object.entries(WAYS))
+  it(`${way}: the view is fenced, and the queue is not`, async (t) => {
+    const [leader, queue] = [await leaderOf(t), queueOf(t)];
+    const producer = way.startsWith('flow')
+      ? closed(t, new FlowProducer(optionsOf(), createPostgresBackend))
+      : queue;
+    const former = frozenAt(leader).fence(producer);
+    assert.ok(await add(former, queue));
+    await leadAgain(leader);
+    const [added] = [await add(leader.fence(producer), queue)].flat();
+    const stored = await queue.getJob((added.job ?? added).id);
+    assert.deepEqual(origin(stored), { election: leader.toJSON().name, ...leader.token });
+    const count = await countOf(queue);
+    await assert.rejects(add(former, queue), FENCED);
+    await assert.rejects(add(standbyOf(leader).fence(producer), queue), NOT_LEADER);
+    assert.equal(await countOf(queue), count);
+    await leader.stop();
+    await add(producer, queue);
+    assert.ok((await countOf(queue)) > count);
+  });
+
+it('a worker gets the jobs in order, once for each slot', async (t) => {
+  const [leader, queue] = [await leaderOf(t), queueOf(t)];
+  const view = leader.fence(queue, { slot: (_, { n }) => n, chunk: 2 });
+  const jobs = [1, 2, 3].map((n) => ({ name: 'job', data: { n } }));
+  const name = leader.toJSON().name;
+  assert.deepEqual(
+    (await view.addBulk(jobs)).map(({ id }) => id),
+    [1, 2, 3].map((n) => `${name}-${n}`),
+  );
+  await view.add('job', { n: 1 });
+  assert.equal(await countOf(queue), 3);
+  const seen = [];
+  closed(
+    t,
+    new Worker(
+      queue.name,
+      async ({ data }) => void seen.push(data.n),
+      optionsOf(),
+      createPostgresBackend,
+    ),
+  );
+  await until(() => seen.length === 3, 'all have run');
+  assert.deepEqual(seen, [1, 2, 3]);
+});
+
+it('fencedQueue fences the queue itself, with the register that resourceOf names', async (t) => {
+  const leader = await leaderOf(t);
+  const queue = fencedQueue(queueOf(t), frozenAt(leader));
+  await claim(queue);
+  await leadAgain(leader);
+  assert.equal(resourceOf(queue), `bullmq:${leader.toJSON().name}`);
+  await admin.query('SELECT interrex_fence($1, $2)', [resourceOf(queue), print(leader.token)]);
+  await assert.rejects(queue.add('job', {}), FENCED);
+  await assert.rejects(claim(queue), FENCED);
+  await assert.rejects(queue.Job.create(queue, 'job', {}), FENCED);
+  assert.equal(await countOf(queue), 0);
+});
+
+it('an add that meets a claim in progress waits for it before it takes an id', async (t) => {
+  const [leader, queue] = [await leaderOf(t), queueOf(t)];
+  const former = frozenAt(leader).fence(queue);
+  const first = await former.add('job', {});
+  await leadAgain(leader);
+  const successor = await connect(server.url);
+  t.after(() => successor.end());
+  await successor.query('BEGIN');
+  await successor.query('SELECT interrex_fence($1, $2)', [resourceOf(former), print(leader.token)]);
+  const late = assert.rejects(former.add('job', {}), FENCED);
+  await until(
+    async () => (await admin.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount > 0,
+    'it waits',
+  );
+  await successor.query('COMMIT');
+  await late;
+  assert.equal(Number((await queue.add('job', {})).id), Number(first.id) + 1);
+});
+
+it('an add is one statement, so a leader that freezes leaves no transaction open', async (t) => {
+  const [leader, queue] = [await leaderOf(t), queueOf(t)];
+  const view = leader.fence(queue);
+  await view.add('job', {});
+  await view.getVersion(); // the queue has written its metadata
+  const query = t.mock.method(Client.prototype, 'query');
+  await view.add('job', {});
+  assert.equal(query.mock.callCount(), 1);
+});
+
+it('an unchanged schedule keeps its due job, and a changed one is written', async (t) => {
+  const [leader, queue] = [await leaderOf(t), queueOf(t)];
+  const view = leader.fence(queue);
+  const template = {
+    name: 'report',
+    data: { pages: [] },
+    opts: { attempts: 2, removeOnComplete: true },
+  };
+  for (const repeat of [{ ...YEARLY, immediately: true }, { every: 3_600_000 }]) {
+    const id = freshName();
+    const first = await view.upsertJobScheduler(id, repeat, template);
+    const written = origin(await queue.getJob(first.id));
+    await leadAgain(leader);
+    assert.equal((await view.upsertJobScheduler(id, repeat, template)).id, first.id);
+    assert.deepEqual(origin(await queue.getJob(first.id)), written);
+    const changed = await view.upsertJobScheduler(id, repeat, {
+      ...template,
+      data: { pages: [1] },
+    });
+    assert.deepEqual((await queue.getJob(changed.id)).data, { pages: [1] });
+  }
+});
+
+it("BullMQ's own errors and other commands are as on the queue", async (t) => {
+  const [leader, queue] = [await leaderOf(t), queueOf(t)];
+  const view = leader.fence(queue);
+  const orphan = ['job', {}, { parent: { id: 'gone', queue: queue.qualifiedName } }];
+  const { message } = await queue.add(...orphan).catch((error) => error);
+  await assert.rejects(view.add(...orphan), { message });
+  const job = await view.add('job', {});
+  await leader.stop();
+  await job.log('a log is no job');
+  await job.remove();
+  assert.equal(await countOf(view), 0);
+});
+
+it('a large bulk causes no warning about Redis', async (t) => {
+  const leader = await leaderOf(t);
+  await leader.fence(queueOf(t)).addBulk(Array.from({ length: 5001 }, () => ({ name: 'job' })));
+  assert.deepEqual(namesOf(leader, 'warning'), []);
+});
+
+it('without the fence it says what to run, and works as soon as that was done', async (t) => {
+  await admin.query('CREATE DATABASE bare');
+  const url = Object.assign(new URL(server.url), { pathname: '/bare' }).href;
+  const [leader, queue, client] = [await leaderOf(t), queueOf(t, url), await connect(url)];
+  t.after(() => client.end());
+  const view = leader.fence(queue);
+  const advice = refused(
+    /no fence in the schema public or bullmq.*interrex fence postgres \| psql/,
+  );
+  await assert.rejects(view.add('job', {}), advice);
+  await assert.rejects(claim(view), advice);
+
+  await client.query(`SET search_path = bullmq; ${sql.postgres}`);
+  await view.add('job', {});
+  await client.query(`SET search_path = public; ${sql.postgres}`);
+  const former = frozenAt(leader).fence(queue);
+  await leadAgain(leader);
+  await view.add('job', {});
+  await assert.rejects(former.add('job', {}), FENCED, 'a second installation changes nothing');
+
+  await client.query('DROP FUNCTION bullmq.interrex_fence, public.interrex_fence');
+  await assert.rejects(view.add('job', {}), advice);
+  assert.equal(await countOf(queue), 2);
+});
+
+it('a way of adding that is unknown is refused before it is sent', async (t) => {
+  const leader = await leaderOf(t);
+  for (const addJob of [
+    (backend) => backend.run('add_job_v2', []),
+    (backend) => backend.run('insert_job', []),
+    (backend) => backend.query('SELECT add_job()'),
+  ]) {
+    const queue = queueOf(t);
+    queue.backend.addJob = function () {
+      return addJob(this);
+    };
+    await assert.rejects(
+      leader.fence(queue).add('job', {}),
+      refused(/unsupported way, so none was added/),
+    );
+  }
+});
+
+it('it goes on after its connections were reset, and so does the refusal', async (t) => {
+  const [leader, queue] = [await leaderOf(t), queueOf(t)];
+  const [view, former] = [leader.fence(queue), frozenAt(leader).fence(queue)];
+  await leadAgain(leader);
+  await view.add('job', {});
+  await admin.query(
+    'SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND datname = current_database()',
+  );
+  await until(() => queue.backend.connection.pool.totalCount === 0, 'the pool has noticed');
+  await view.add('job', {});
+  await assert.rejects(former.add('job', {}), FENCED);
+});
+
+it('a feed says that it needs Redis', async (t) => {
+  const [leader, queue] = [await leaderOf(t), queueOf(t)];
+  await queue.getVersion();
+  assert.throws(
+    () => feedQueue(queue, leader, { name: 'orders' }, async function* () {}),
+    refused(/feed needs a queue on Redis, and this one is on PostgreSQL/),
+  );
+});

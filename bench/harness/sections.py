@@ -79,6 +79,7 @@ OTHERS = (
     Section("rolling", "harness.rolling:run"),
     Section("command", "harness.command:run"),
     Section("jobs", "harness.jobs:run"),
+    Section("fenced-add", "harness.fenced_add:run"),
     Section("idle-jobs", "harness.idle_jobs:run"),
 )
 PUBLISHED = [section.name for step in HEADLINE for section in step]

@@ -314,7 +314,9 @@ class Election extends EventEmitter {
   }
 
   get token() {
-    return this.#handle.status().token;
+    // Each fenced add asks, and the whole status is costly to build.
+    const { current } = this.#leaderships;
+    return current?.check() ? { ...current.token } : this.#handle.status().token;
   }
 
   get leader() {

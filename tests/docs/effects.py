@@ -32,7 +32,7 @@ def published(client: Redis, election: str) -> str:
     return client.hget(f"interrex:{{{election}}}", "value") or ""
 
 
-def has_job(job: str, election: str = "billing") -> Callable[[Redis, re.Match[str]], bool]:
+def has_job(job: str, election: str) -> Callable[[Redis, re.Match[str]], bool]:
     return lambda client, _: f'"{job}"' in published(client, f"{election}.cron")
 
 
@@ -68,7 +68,7 @@ MIGRATED = Effect(r"\Awhat your migration tool does\nnow the application begins\
 COUNTED = Effect(r"^counted to 1$", lambda client, _: client.get("{stock}:count") == "1")
 EXPORTED = Effect(r"^exported in term \d+$", lambda client, _: not client.keys("*.lock.*"))
 MEASURED = Effect(r'^interrex_(is_)?leader\{.*"billing".*\} 1(\.0)?$')
-CLEANED = Effect(r"^cleaning up to \d+000$", has_job("cleanup"))
+CLEANED = Effect(r"^cleaning up to \d+000$", has_job("cleanup", "cleanup"))
 # print() writes its line break separately, so two threads can share a line.
 IMPORTED = Effect(r"^partition (\w+) imports batch 0(?:$|partition )", has_checkpoint)
 
@@ -105,13 +105,13 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/guides/jobs.md js": [
         CLEANED,
         Effect(r'"job":"report","msg":"sending"}\n(?!.*"job").*"msg":"finished"}$'),
-        Effect(r"^sending invoices$", has_job("invoices")),
-        Effect(r"^report for .* attempt 1\nran here$", has_job("report")),
+        Effect(r"^sending invoices$", has_job("invoices", "cron-tasks")),
+        Effect(r"^report for .* attempt 1\nran here$", has_job("report", "reports")),
     ],
     "docs/guides/jobs.md python": [
         CLEANED,
         Effect(r"^\[report\] sending$(?s:.*)^\[-\] finished$"),
-        Effect(r"^invoices for \d+\nran here$", has_job("invoices")),
+        Effect(r"^invoices for \d+\nran here$", has_job("invoices", "hourly")),
     ],
     "docs/guides/locks.md js": [EXPORTED, MIGRATED],
     "docs/guides/locks.md python": [EXPORTED, MIGRATED],

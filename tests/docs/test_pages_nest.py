@@ -137,9 +137,11 @@ def test_an_application_ends_at_a_signal_and_gives_its_leadership_up(
 ) -> None:
     shared_redis.call("FLUSHALL")
     environment = {"REDIS_URL": shared_redis.url, "PORT": "0"}
+    source = "".join(APPLICATIONS[name].values())
+    (election,) = re.findall(r"LeaderElectionModule.forRoot\(\{\s*name: '([\w-]+)'", source)
 
     def session() -> str:
-        return shared_redis.call("HGET", "interrex:{billing}", "session") or ""
+        return shared_redis.call("HGET", f"interrex:{{{election}}}", "session") or ""
 
     def leads() -> bool:
         """A member that stops before its claim is confirmed never leads."""
@@ -151,7 +153,8 @@ def test_an_application_ends_at_a_signal_and_gives_its_leadership_up(
     # Nest ends its hooks with the signal that it got.
     assert code in (0, -sent), output
     assert session() == "$0", output
-    assert "no longer the leader: stopped" in output
+    assert re.search(r"no longer the leader \(term \d+, stopped\)", output)
+    assert ("no longer the leader: stopped" in output) == ("@OnDefeated" in source)
 
 
 @pytest.mark.parametrize("name", [name for name in APPLICATIONS if name not in dict(TESTS)])
@@ -185,9 +188,9 @@ def test_a_unit_test_passes(nest: Nest, name: str, file: str) -> None:
 
 def test_an_application_without_its_url_says_so(nest: Nest) -> None:
     environment = {key: value for key, value in os.environ.items() if key != "REDIS_URL"}
-    done = subprocess.run(
-        nest.program(RUNNABLE[0]), env=environment, capture_output=True, text=True, timeout=60
-    )
+    # This page promises it. An application with a queue would also try BullMQ's default address.
+    command = nest.program("docs/languages/nestjs.md: NestJS")
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60)
     assert done.returncode != 0
     assert "url" in done.stdout + done.stderr
 
@@ -196,16 +199,21 @@ def test_the_job_of_the_readme_survives_a_deploy(
     nest: Nest, shared_redis: RedisServer, tmp_path: pathlib.Path
 ) -> None:
     shared_redis.call("FLUSHALL")
-    module = nest.compiled("README.md: A cron job in NestJS") / "billing.module.js"
-    text = module.read_text("utf-8").replace("'redis://localhost'", "process.env.REDIS_URL")
+    compiled = nest.compiled("README.md: A cron job in NestJS")
+    folder = shutil.copytree(compiled, nest.folder / ".test/deployed")  # there it finds this Nest
+    producer, job = folder / "reminders.module.js", folder / "billing.module.js"
+    text = producer.read_text("utf-8")
+    producer.write_text(text.replace("'redis://localhost'", "process.env.REDIS_URL"), "utf-8")
     sleep = "await new Promise((done) => setTimeout(done, process.env.WORK_SECONDS * 1000));"
+    job.write_text(with_work(job.read_text("utf-8"), f"{sleep} console.log('sent');"), "utf-8")
     main = """
-        import('@nestjs/core').then(async ({ NestFactory }) => {
-          const app = await NestFactory.create(BillingModule);
-          app.enableShutdownHooks();
-          await app.listen(0, '127.0.0.1');
-        });"""
-    program = nest.folder / ".test/deployed.js"  # there it finds this Nest
-    program.write_text(with_work(text, f"{sleep} console.log('sent');") + main, "utf-8")
-    command = ["node", "--no-opt", str(program)]
-    assert_survives_deploy(command, "billing", shared_redis.url, tmp_path)
+        import { NestFactory } from '@nestjs/core';
+        import { BillingModule } from './billing.module.js';
+        import { RemindersModule } from './reminders.module.js';
+        const imports = [RemindersModule, BillingModule];
+        const app = await NestFactory.create({ module: class AppModule {}, imports });
+        app.enableShutdownHooks();
+        await app.listen(0, '127.0.0.1');"""
+    (folder / "main.mjs").write_text(main, "utf-8")
+    command = ["node", "--no-opt", str(folder / "main.mjs")]
+    assert_survives_deploy(command, "shop-api", shared_redis.url, tmp_path)

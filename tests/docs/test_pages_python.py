@@ -20,11 +20,12 @@ from typing import NamedTuple
 
 import pytest
 from conftest import LIMIT, RedisServer, eventually, free_port
-from pages import PRODUCTION, ROOT, projects
+from pages import PRODUCER_GUIDE, PRODUCTION, ROOT, projects
 from redis import Redis
 
-# test_production.py runs those of its page.
-PROJECTS = {name: it for name, it in projects().items() if not name.startswith(PRODUCTION)}
+# test_production.py and test_producer_guide.py run those of their pages.
+ELSEWHERE = (PRODUCTION, PRODUCER_GUIDE)
+PROJECTS = {name: it for name, it in projects().items() if not name.startswith(ELSEWHERE)}
 COMMANDS = [(name, line) for name, (_, lines) in PROJECTS.items() for line in lines]
 # No test waits for a minute.
 SOONER = {'"schedule": 60.0': '"schedule": 0.5', '"* * * * *"': '"* * * * * *"'}

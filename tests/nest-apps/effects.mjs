@@ -11,13 +11,7 @@ import { getQueueToken } from '@nestjs/bullmq';
 import { Controller, Get, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { ScheduleModule, SchedulerRegistry } from '@nestjs/schedule';
-import {
-  LeaderFeeds,
-  getPartitionsToken,
-  LeaderElectionModule,
-  LeaderElectionService,
-} from '@interrex/nestjs';
-import { Worker } from 'bullmq';
+import { getPartitionsToken, LeaderElectionModule, LeaderElectionService } from '@interrex/nestjs';
 import { Election } from 'interrex';
 import { Redis } from 'ioredis';
 
@@ -86,14 +80,22 @@ async function handOver(member) {
   await member.setEligible(true);
 }
 
-async function addsJobs(file, module) {
+/** The producer adds fenced jobs, also after a handover. On a standby it adds none, and the plain queue still works. */
+async function addsReminders(file, module) {
   await boot((await load(file))[module]);
-  const queue = app.get(getQueueToken('invoices'));
+  const queue = app.get(getQueueToken('emails'));
   await until(async () => (await queue.getWaitingCount()) >= 2);
-  assert.equal((await queue.getWaiting())[0].name, 'invoice');
-  await handOver(service);
+  const [{ name, data, opts }] = await queue.getWaiting();
+  assert.deepEqual([name, data, opts.interrex.term], ['remind', { customer: 7 }, service.term]);
+
+  await service.setEligible(false);
   const added = await queue.getWaitingCount();
-  await until(async () => (await queue.getWaitingCount()) >= added + 2);
+  const { Reminders } = await load(file === 'app.module.js' ? 'reminders.js' : file);
+  await app.get(Reminders).poll();
+  await queue.add('welcome', {});
+  assert.equal(await queue.getWaitingCount(), added + 1);
+  await service.setEligible(true);
+  await until(async () => (await queue.getWaitingCount()) >= added + 3);
 }
 
 /** Three instances of the tutorial's application. The last is `app`. */
@@ -147,31 +149,18 @@ async function feedsStream() {
   await redis.quit();
 }
 
-/** Without a worker the feed reports a full queue, and with one no job is left behind. */
-async function boundsQueue() {
-  const [queue, redis] = [app.get(getQueueToken('invoices')), new Redis(place.url)];
-  const orders = redis.pipeline();
-  for (let order = 3; order <= 10_010; order++) orders.xadd('orders', '*', 'order', order);
-  await orders.exec();
-  await until(() => app.get(LeaderFeeds).get('orders').status().isFull);
-  assert.equal(await queue.getWaitingCount(), 10_000);
-  let handled = 0;
-  const options = { connection: { url: place.url }, concurrency: 100 };
-  const worker = new Worker('invoices', async () => handled++, options);
-  await until(() => handled === 10_010);
-  await worker.close();
-  assert.deepEqual(await redis.keys('bull:invoices:[0-9]*'), []);
-  await redis.quit();
-  queue.emit('error', new Error('an outage'));
-  assert.deepEqual(errors.splice(0), ['an outage']);
-}
-
 const EFFECTS = {
+  'README.md: A queue producer in NestJS': () =>
+    addsReminders('reminders.module.js', 'RemindersModule'),
+
   async 'README.md: A cron job in NestJS'() {
-    const { BillingModule } = await load();
+    const { RemindersModule } = await load('reminders.module.js');
+    const { BillingModule } = await load('billing.module.js');
+    class Root {}
+    Module({ imports: [RemindersModule, BillingModule] })(Root);
     const all = [];
     while (all.length < 3) {
-      all.push(await NestFactory.create(BillingModule, { logger, abortOnError: false }));
+      all.push(await NestFactory.create(Root, { logger, abortOnError: false }));
       await all.at(-1).listen(0, '127.0.0.1');
     }
     await until(() => printed.length >= 1);
@@ -190,16 +179,6 @@ const EFFECTS = {
     for (const tick of ticks) assert.equal(tick % 5000, 0);
   },
 
-  async 'README.md: A feed and a lock in NestJS'() {
-    await bootWith({ imports: [(await load()).OrdersModule] }, { profile: 'steady' });
-    await feedsStream();
-    await boundsQueue();
-    const exported = async (customer) => (await post(`/exports/${customer}`)).text();
-    const lock = await service.lock('export:1');
-    assert.deepEqual([await exported(1), await exported(2)], ['already running', 'exported']);
-    await lock.release();
-  },
-
   async 'docs/start/production.md: NestJS'() {
     await boot((await load()).BillingModule);
     await until(async () => (await service.jobs()).length > 0);
@@ -208,7 +187,9 @@ const EFFECTS = {
     await feedsStream();
   },
 
-  'docs/guides/bull.md: In NestJS': () => addsJobs('app.module.js', 'AppModule'),
+  'docs/guides/bull.md: In NestJS': () => addsReminders('app.module.js', 'AppModule'),
+
+  'docs/guides/bull.md: With @nestjs/bull': () => addsReminders('app.module.js', 'AppModule'),
 
   async 'docs/guides/sources.md: In NestJS'() {
     await boot((await load()).OrdersModule);
@@ -276,7 +257,7 @@ const EFFECTS = {
 
   async 'docs/languages/nestjs.md: Configuring the module'() {
     await boot((await load()).AppModule);
-    const observer = new Election({ ...place, candidate: false });
+    const observer = new Election({ ...place, name: 'accounts', candidate: false });
     await observer.start();
     await until(() => observer.leader?.id === service.id);
     await observer.stop();

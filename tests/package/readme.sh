@@ -35,8 +35,8 @@ on_this_redis() { sed "s|redis://localhost|redis://127.0.0.1:$port|"; }
 cp tests/application/support/loopback.cjs "$home/"
 confined="OBSERVE_ENDPOINT=http://127.0.0.1:$(tests/support/free-port) CONNECTIONS=connections NODE_OPTIONS='-r ../loopback.cjs'"
 
-block ts | on_this_redis >"$home/cron.ts"
-block ts 2 | on_this_redis >"$home/producer.ts"
+block ts | on_this_redis >"$home/producer.ts"
+block ts 2 >"$home/cron.ts"
 block js >"$home/lead.js"
 block python | on_this_redis >"$home/billing.py"
 awk '/^```/ && ++seen { next } seen == 1' bindings/python/README.md >"$home/reports/lead.py"
@@ -55,28 +55,36 @@ cp "$work/said" "$work/output"
 claim 'it shows its progress' grep -q 'Interrex 60%' "$work/output"
 claim 'its Nest module equals the one whose types were checked' diff -r nestjs-module/dist "$home/shop/node_modules/@interrex/nestjs/dist"
 claim 'the scheduler' user shop "$(inline 'npm install @nestjs/schedule')"
-claim "the job's module" user shop "$(inline 'npx nest generate module billing'); cp ../cron.ts $(inline src/billing)"
 claim 'the queue packages' user shop "$(inline 'npm install @nestjs/bullmq')"
-claim "the producer's module" user shop "$(inline 'npx nest generate module orders'); cp ../producer.ts $(inline src/orders)"
+claim "the producer's module" user shop "$(inline 'npx nest generate module reminders'); cp ../producer.ts $(inline src/reminders)"
 claim 'the shutdown hooks' user shop "sed -i '/app.listen/i $(inline app.enable)' src/main.ts"
+claim "the job's module" user shop "$(inline 'npx nest generate module billing'); cp ../cron.ts $(inline src/billing)"
 claim 'the application compiles' user shop "$(inline 'npm run build')"
 
 producer() { user shop "echo \$\$ >$1.pid; exec env $confined $(inline PORT= | sed 's/=[0-9]*/=0/') >$1.log 2>&1" & }
-adds_jobs() { # adds_jobs INSTANCE: two more orders get their jobs
-    local order wanted=$(($(redis-cli -p "$port" xlen orders) + 2))
-    for order in $((wanted - 1)) "$wanted"; do redis-cli -p "$port" xadd orders '*' order "$order"; done
+waiting() { # the README's command, on this Redis
+    local command
+    read -ra command <<<"$(inline 'redis-cli ')"
+    "${command[0]}" -p "$port" "${command[@]:1}"
+}
+adds_jobs() { # adds_jobs INSTANCE: it leads, and two more jobs arrive
+    local wanted=
     for _ in $(seq 600); do
-        [ "$(redis-cli -p "$port" llen bull:invoices:wait)" -lt "$wanted" ] || return 0
+        if grep -q 'is now the leader' "$home/shop/$1.log"; then
+            wanted=${wanted:-$(($(waiting) + 2))}
+            [ "$(waiting)" -lt "$wanted" ] || return 0
+        fi
         sleep 0.1
     done
     cat "$home/shop/$1.log"
     return 1
 }
-one_job_per_order() {
+terms_ascend() { # each of the three leaders has added jobs, and none after its successor
     local id
-    for id in $(redis-cli -p "$port" lrange bull:invoices:wait 0 -1); do
-        [ "$(redis-cli -p "$port" hget "bull:invoices:$id" data)" = "{\"order\":\"$id\"}" ] || return 1
-    done
+    for id in $(seq "$(waiting)"); do
+        redis-cli -p "$port" hget "bull:emails:$id" opts | grep -oP '"term":\K\d+' || return 1
+    done >"$work/terms"
+    sort -nc "$work/terms" && [ "$(uniq "$work/terms" | wc -l)" -ge 3 ]
 }
 sends_invoices() { # sends_invoices INSTANCE
     for _ in $(seq 600); do
@@ -88,7 +96,7 @@ sends_invoices() { # sends_invoices INSTANCE
 is_between_runs() { # the job has retry, so a kill during a run would repeat its tick
     for _ in $(seq 600); do
         if [ $((EPOCHSECONDS % 5)) = 1 ]; then
-            ! redis-cli -p "$port" hget 'interrex:{billing.cron}' value | grep '"outcome":"done"' || return 0
+            ! redis-cli -p "$port" hget 'interrex:{shop-api.cron}' value | grep '"outcome":"done"' || return 0
         fi
         sleep 0.1
     done
@@ -111,7 +119,7 @@ claim 'and a third instance adds jobs' adds_jobs third
 claim 'and runs the cron job in its turn' sends_invoices third
 started+=("$(cat "$home/shop/third.pid")")
 kill "${started[2]}"
-claim 'each order has one job, in order' one_job_per_order
+claim "no leader's job follows one of its successor" terms_ascend
 claim 'no tick ran twice' user shop '! grep -h "^sending invoices" ./*.log | sort | uniq -d | grep .'
 claim 'they connect only to this machine' user shop 'test -s connections; ! grep -v ^127.0.0.1: connections'
 claim "the README's Node.js program leads" user shop 'cp ../lead.js .; node lead.js | grep "leading, term"'

@@ -20,9 +20,12 @@ npm install
 make -C "$root" add PROJECT="$PWD"
 
 npm install @nestjs/schedule
-npx nest generate module billing
-awk 'on && /^```/ { exit } on; /^```ts$/ { on = 1 }' "$root/README.md" |
-    sed "s|redis://localhost|redis://127.0.0.1:$port|" >src/billing/billing.module.ts
+npm install "@nestjs/bullmq@$(npx nest -v | cut -d. -f1)" bullmq ioredis
+for module in reminders billing; do
+    npx nest generate module $module
+    awk -v first="// $module.module.ts" '$0 == first { on = 1 } on && /^```/ { exit } on' "$root/README.md" |
+        sed "s|redis://localhost|redis://127.0.0.1:$port|" >src/$module/$module.module.ts
+done
 sed 's/await app.listen/app.enableShutdownHooks(); &/' src/main.ts >main.ts
 mv main.ts src/
 npm run build

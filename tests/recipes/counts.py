@@ -100,7 +100,7 @@ def producer(trial) -> Verdict:
     confirmed = trial.journal.ticks("end")
     url = trial.site.url if trial.site.url.startswith("redis:") else trial.site.broker
     with Redis.from_url(url) as client:
-        ids = client.lrange("bull:invoices:wait", 0, -1)
+        ids = client.lrange("bull:emails:wait", 0, -1)
     verdict, newest, queued = Verdict(len(ids)), 0, set()
     for each in reversed(ids):
         term, number = map(int, each.split(b"-"))

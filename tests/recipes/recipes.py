@@ -28,7 +28,7 @@ NODE_PROBE = "import * as probe from './probe.mjs';"
 # The recipes drop the pages' profile, because a short freeze must cause a failover.
 STEADY = "profile: 'steady'"
 PYTHON_STEADY = ', profile="steady"'
-NODE_DRAIN = "name: 'billing', drainLimit: 300"
+NODE_DRAIN = ("url: ", "drainLimit: 300, url: ")
 WITHOUT_LINKS = {
     r"(new Election|LeaderElectionModule\.forRoot)\(\{": r"\g<0> links: 'off',",
     r'\bElection\("\w+"': r'\g<0>, links="off"',
@@ -67,8 +67,13 @@ class Recipe:
     lossless: Sequence[Callable[..., None]] = ()  # further faults, which may cost it no tick
 
 
+def _election_in(text: str) -> str:
+    (name,) = re.findall(r"(?:Election|ElectionModule\.forRoot)\(\{\s*name: '([\w-]+)'", text)
+    return name
+
+
 def _node(text: str) -> Program:
-    return Program({"main.mjs": text}, ["node", "main.mjs"], "billing")
+    return Program({"main.mjs": text}, ["node", "main.mjs"], _election_in(text))
 
 
 def _python(file: str, page: Printed, election: str) -> Program:
@@ -82,7 +87,7 @@ def once_node(site: Site, retry: bool = False, naive: bool = False, overlap: str
     page.swap("'report'", "job").swap("hour + 3_600_000", "hour + 1000" + ", retry: true" * retry)
     if overlap:
         page.swap("probe.work", "probe.long").swap("+ 1000", f"+ 1000, overlap: '{overlap}'")
-        page.swap("name: 'billing'", NODE_DRAIN)
+        page.swap(*NODE_DRAIN)
     call = page.part("const ran = ", "elsewhere');\n")
     if naive:
         page.swap(call, "if (election.isLeader()) await probe.work(job, hour);\n")
@@ -102,10 +107,10 @@ def once_python(site: Site, retry: bool = False, overlap: str = "") -> Program:
     if overlap:
         page.swap("job, run.tick", "job, run.tick, probe.steps")
         page.swap("+ 1000", f'+ 1000, overlap="{overlap}"').swap(
-            '"billing"', '"billing", drain_limit=0.3'
+            '"hourly"', '"hourly", drain_limit=0.3'
         )
         page.swap("@probe.every_second", "@lambda call: probe.every_second(call, in_threads=True)")
-    return _python("main.py", page, "billing")
+    return _python("main.py", page, "hourly")
 
 
 def every_node(site: Site, retry: bool = False) -> Program:
@@ -122,13 +127,15 @@ def every_python(site: Site, retry: bool = False) -> Program:
     page.swap(', profile="steady") as election:', ") as election:\n    probe.prepare()")
     page.swap(page.part("print(", ")"), f'probe.work("cleanup", run.tick), retry={retry}')
     page.repeat(page.part("    election.every(", "\n"), "cleanup", site.jobs)
-    return _python("main.py", page, "billing")
+    return _python("main.py", page, "cleanup")
 
 
 def _nest(files: dict[str, str]) -> Program:
-    main = Printed("guides/bull.md", "In NestJS", "ts", "main.ts").text
-    files = {**files, "main.ts": main, "package.json": '{ "type": "module" }'}
-    return Program(files, ["node", "main.js"], "billing", ["node", "transpile.mjs"])
+    main = Printed("guides/bull.md", "In NestJS", "ts", "main.ts")
+    main.swap(".create(", ".createApplicationContext(").swap(main.part("await app.listen", ";"), "")
+    files = {**files, "main.ts": main.text, "package.json": '{ "type": "module" }'}
+    election = _election_in(files["app.module.ts"])
+    return Program(files, ["node", "main.js"], election, ["node", "transpile.mjs"])
 
 
 def leader_cron(site: Site, option: str | None = None, is_long: bool = False) -> Program:
@@ -163,7 +170,7 @@ def _nest_jobs(site: Site, page: Printed, is_long: bool = False) -> Program:
     module.swap("Billing", "Reports", 2).swap("./billing.js", "./reports.js")
     module.swap("process.env.REDIS_URL ?? ''", repr(site.url)).swap(f"{STEADY},", "")
     if is_long:
-        module.swap("name: 'billing'", NODE_DRAIN)
+        module.swap(*NODE_DRAIN)
     return _nest({"reports.ts": page.probed(NODE_PROBE), "app.module.ts": module.text})
 
 
@@ -172,11 +179,11 @@ def producer(site: Site) -> Program:
     is_redis = site.url.startswith("redis:")
     module.swap("process.env.REDIS_URL ?? ''", repr(site.url if is_redis else site.broker))
     if not is_redis:
-        module.swap("redis: connection", f"url: {site.url!r}")
-    page = Printed("guides/bull.md", "In NestJS", "ts", "invoices.ts").swap("1000", "50")
-    add = "probe.add(leadership.term, (jobId) => this.queue.add('invoice', { n }, { jobId }))"
-    page.swap("this.queue.add('invoice', { n })", add)
-    return _nest({"invoices.ts": page.probed(NODE_PROBE), "app.module.ts": module.text})
+        module.swap("'mailer', url", f"'mailer', url: {site.url!r}")
+    page = Printed("guides/bull.md", "In NestJS", "ts", "reminders.ts").swap("1000", "50")
+    add = "this.emails.add('remind', { customer: 7 }"
+    page.swap(f"{add})", f"probe.add(this.election.term, (jobId) => {add}, {{ jobId }}))")
+    return _nest({"reminders.ts": page.probed(NODE_PROBE), "app.module.ts": module.text})
 
 
 def node_cron(site: Site, is_long: bool = False) -> Program:
@@ -185,7 +192,7 @@ def node_cron(site: Site, is_long: bool = False) -> Program:
     page.swap("() => console.log('sending invoices')", body)
     page.swap("await election.start();", "await election.start();\nawait probe.prepare();")
     if is_long:
-        page.swap("probe.work", "probe.long").swap("name: 'billing'", NODE_DRAIN)
+        page.swap("probe.work", "probe.long").swap(*NODE_DRAIN)
         page.swap("distributed: true,", "noOverlap: true, distributed: true,")
     page.repeat(page.part("cron.schedule('* * * * * *'", "\n});\n"), "invoices", site.jobs)
     return _node(page.probed(NODE_PROBE))
@@ -317,7 +324,7 @@ RECIPES = [
     Recipe("Dramatiq", dramatiq, counts.dramatiq, skips=True),
     Recipe("run --tick", crontab, **_CRONTAB),
     Recipe("run --tick --retry", _with(crontab, option="--retry"), retry=True, **_CRONTAB),
-    Recipe("@WhileLeader, fenced queue", producer, counts.producer, jobs=1),
+    Recipe("@Interval, fenced queue", producer, counts.producer, jobs=1),
 ]
 # Only in the full run.
 PERIOD_RECIPES = [

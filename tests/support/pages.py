@@ -18,6 +18,7 @@ from private_servers import LIMIT, eventually
 
 ROOT = pathlib.Path(__file__).parents[2]
 PRODUCTION = "docs/start/production.md"
+PRODUCER_GUIDE = "docs/guides/bull.md"
 FENCE = re.compile(r"^```([^\n]*)\n(.*?)^```[ ]*$", re.MULTILINE | re.DOTALL)
 HEADING = re.compile(r"^#{1,6} +(.+)$", re.MULTILINE)
 
@@ -101,18 +102,47 @@ def applications() -> dict[str, dict[str, str]]:
         name = block.file or f"line-{block.line}.ts"
         assert name not in files, f"{block}: the section has {name} already"
         files[name] = block.text
+    # These sections continue an earlier one.
+    found["README.md: A cron job in NestJS"] |= found["README.md: A queue producer in NestJS"]
+    producer = found[f"{PRODUCER_GUIDE}: In NestJS"]["reminders.ts"]
+    found[f"{PRODUCER_GUIDE}: Testing the producer"]["reminders.ts"] = producer
+    bull = producer_files("With @nestjs/bull")
+    found[f"{PRODUCER_GUIDE}: With @nestjs/bull"] = {
+        name: bull[name] for name in ("reminders.ts", "app.module.ts")
+    }
     return {**found, **tutorial_steps()}
 
 
+def hunks(diff: Block) -> list[tuple[str, str]]:
+    """The old and the new text of each hunk. Hunks are separated by `@@`."""
+    each = [hunk.splitlines(keepends=True) for hunk in diff.text.split("@@\n")]
+
+    def without(lines: list[str], sign: str) -> str:
+        return "".join(line[1:] for line in lines if line[0] != sign)
+
+    return [(without(lines, "+"), without(lines, "-")) for lines in each]
+
+
+def producer_files(variant: str | None = None) -> dict[str, str]:
+    """The files of the guide to producers, after the diff in the section `variant`."""
+    blocks = blocks_of(PRODUCER_GUIDE)
+    files = {block.file: block.text for block in blocks if block.file}
+    if variant:
+        (diff,) = (it for it in blocks if (it.section, it.language) == (variant, "diff"))
+        del files["reminders.test.ts"]  # the diffs do not cover it
+        for old, new in hunks(diff):
+            assert any(old in text for text in files.values()), f"{diff}: no file has\n{old}"
+            files = {name: text.replace(old, new) for name, text in files.items()}
+    return files
+
+
 def tutorial_steps() -> dict[str, dict[str, str]]:
-    """The tutorial's module after each of its diffs, whose hunks are separated by `@@`."""
+    """The tutorial's module after each of its diffs."""
     first, *later = blocks_of("docs/start/tutorial.md")
     text, steps = first.text, {}
     for block in (block for block in later if block.language == "diff"):
-        for hunk in block.text.split("@@\n"):
-            lines = hunk.splitlines(keepends=True)
-            old, new = ("".join(it[1:] for it in lines if it[0] != other) for other in "+-")
-            assert text.count(old) == 1, f"{block}: this hunk does not apply:\n{hunk}"
+        for old, new in hunks(block):
+            assert text.count(old) == 1, f"{block}: this hunk does not apply:\n{old}"
             text = text.replace(old, new)
         steps[f"{block.page}: {block.section}"] = {"app.module.ts": text}
     return steps

@@ -50,7 +50,7 @@ asyncio.run(main())
 """
 MANUAL = next(
     block.removeprefix("python\n").replace(
-        '"billing", url="redis://localhost", profile="steady"', "**options"
+        '"worker", url="redis://localhost", profile="steady"', "**options"
     )
     for block in (ROOT / "docs/languages/python.md").read_text("utf-8").split("```")
     if "await election.run(work)" in block

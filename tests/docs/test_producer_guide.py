@@ -96,7 +96,10 @@ def build(files, folder, checks_types):
             text = text.replace(*EDITS[name])
         (folder / name).write_text(text, "utf-8")
     (folder / "package.json").write_text('{ "type": "module" }')
-    settings = {"compilerOptions": {**TYPESCRIPT, "noCheck": not checks_types}, "files": ["main.ts"]}
+    settings = {
+        "compilerOptions": {**TYPESCRIPT, "noCheck": not checks_types},
+        "files": ["main.ts"],
+    }
     (folder / "tsconfig.json").write_text(json.dumps(settings))
     subprocess.run(["node", modules / "typescript/bin/tsc"], cwd=folder, check=True)
 

@@ -416,7 +416,7 @@ static void notes_stay_within_their_room(void **state)
 {
     (void)state;
     irx__row_notes notes = {0};
-    irx__work_list words = {1, {irx__work_digest("w")}};
+    irx__work_list words = {.count = 1, .digests = {irx__work_digest("w")}};
     char name[200] = "";
     for (int i = 0; i < 2 * IRX__NOTES_MAX; i++) {
         memset(name, 'a' + i, sizeof name - 1);

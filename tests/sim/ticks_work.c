@@ -23,7 +23,8 @@ static void a_run_counts_from_its_write_to_its_end_or_that_of_its_leadership(voi
 static void a_list_keeps_the_meta_and_never_hides_work(void **state)
 {
     (void)state;
-    const irx__work_list own = {2, {irx__work_digest("a"), irx__work_digest("b")}};
+    const irx__work_list own = {.count = 2,
+                                .digests = {irx__work_digest("a"), irx__work_digest("b")}};
     for (size_t length = 0; length <= IRX_META_MAX; length++) {
         char meta[IRX_META_MAX];
         memset(meta, '1', length);

@@ -78,6 +78,16 @@ describe('a standby', { concurrency: true }, () => {
     await until(() => /supervised work, so nobody/.test(standby.jobConflict), 'it is reported');
   });
 
+  it('reads the note of failing work beside the queue of its leader', async (t) => {
+    const fence = (it) => it.fence(queueOf(t));
+    const { leader, standby } = await pair(t, fence, fence);
+    await control(t);
+    leader[Symbol.for('interrex.work')].noteWorking('import', false);
+    const named = async () => (await standby.problems()).map(({ kind, name }) => `${kind} ${name}`);
+    await until(async () => (await named()).length > 0, 'the note arrives');
+    assert.deepEqual(await named(), ['work-failing import']);
+  });
+
   it('stops reporting once its last queue is closed, even on a shared connection', async (t) => {
     const client = new Redis(server.port);
     t.after(() => client.disconnect());

@@ -218,9 +218,9 @@ def canary(site):
 
 
 def only_a_worker(site):
-    old = site.lead("nightly", "kept", label="old")
-    site.start("nightly", "new", label="worker", candidate=False)
-    new = site.start("kept", label="new")
+    old = site.lead("nightly", "kept")
+    site.start("nightly", "new", candidate=False)
+    new = site.start("kept")
     eventually(lambda: len(old.election.members()) == 3)
     old.close()
     eventually(new.election.is_leader)

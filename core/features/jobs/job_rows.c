@@ -1,5 +1,5 @@
-/* A row is {"term":…,"conflict":"…","jobs":[digests],"partial":true}, and counts only under the leader of
- * its term. Release 0.4 reads the first two fields. ticks/rules/unscheduled.c interprets the lists. */
+/* A row is {"term":…,"conflict":"…","candidate":false,"jobs":[digests],"partial":true}, and counts only
+ * under the leader of its term. Release 0.4 reads the first two fields. ticks/rules/unscheduled.c interprets the lists. */
 #include "features/jobs/job_rows.h"
 
 #include "base/json.h"
@@ -38,7 +38,7 @@ static bool is_due(int64_t at_ms, const irx__tick_facts *facts, irx__tick_needs 
 }
 
 /* Null with nothing to say, or without memory. */
-static char *print_row(const irx__job_rows *rows, const irx_error *conflict)
+static char *print_row(const irx__job_rows *rows, bool is_candidate, const irx_error *conflict)
 {
     irx__written written = {0};
     FILE *to = conflict || rows->own.count > 0 ? irx__written_begin(&written) : NULL;
@@ -49,6 +49,9 @@ static char *print_row(const irx__job_rows *rows, const irx_error *conflict)
     if (conflict) {
         fputs(",\"conflict\":", to);
         irx__json_text(to, conflict->text, strlen(conflict->text));
+    }
+    if (!is_candidate) {
+        fputs(",\"candidate\":false", to);
     }
     fputs(",\"jobs\":[", to);
     for (size_t i = 0; i < rows->own.count; i++) {
@@ -73,17 +76,6 @@ static bool all_can_list(const irx__roster *roster)
     return roster->count > 0 && roster->omitted == 0;
 }
 
-/* A page's row has the label of its member. In doubt, as when labels are shared, it is a candidate's. */
-static bool is_of_candidate(const irx__roster *roster, const irx_member *row)
-{
-    for (size_t i = 0; i < roster->count; i++) {
-        if (roster->members[i].candidate && strcmp(roster->members[i].label, row->label) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void add_list(yyjson_val *row, irx__job_set *set)
 {
     yyjson_arr_iter each = yyjson_arr_iter_with(yyjson_obj_get(row, "jobs"));
@@ -105,7 +97,7 @@ static void read_lists(irx__jobs *jobs, irx__job_set *listed)
         yyjson_val *root = yyjson_doc_get_root(document);
         if (yyjson_get_uint(yyjson_obj_get(root, "term")) == jobs->rows.term) {
             add_list(root, listed);
-            if (is_of_candidate(&jobs->owner->roster, row)) {
+            if (!yyjson_is_false(yyjson_obj_get(root, "candidate"))) {
                 add_list(root, &jobs->rows.of_candidates);
             }
         }
@@ -154,7 +146,8 @@ void irx__job_rows_advance(irx__jobs *jobs, const irx__tick_facts *facts, irx__t
         needs->wake_ms = facts->now_ms;
     }
     free(pages->report);
-    pages->report = print_row(rows, needs->conflict.code ? &jobs->takeover.conflict : NULL);
+    pages->report = print_row(rows, jobs->owner->options.candidate,
+                              needs->conflict.code ? &jobs->takeover.conflict : NULL);
 
     irx__job_set listed = {.is_partial = true};
     rows->of_candidates = (irx__job_set){0};

@@ -8,6 +8,7 @@ const bull = require('./bull.js');
 const bullmq = require('./bullmq.js');
 const { GATE, Gate, gateOf } = require('./gate.js');
 
+/** @type {(string | symbol)[]} */
 const MOCKED = ['add', 'addBulk', 'upsertJobScheduler'];
 
 /** @type {WeakMap<object, WeakMap<object, { view: object, options: object }>>} By election and queue: the latest view. */
@@ -16,12 +17,18 @@ const latest = new WeakMap();
 /** Its adds are checked as any are, and reach the mock as they were made. @param {any} mock @param {object} election @param {object} options */
 function mockView(mock, election, options) {
   const gate = new Gate(election, options, { prefix: 'bull', raise: async () => {} });
-  const view = Object.create(mock, { [GATE]: { value: gate } });
-  for (const name of MOCKED) {
-    const value = (/** @type {unknown[]} */ ...args) => gate.pass(() => mock[name](...args));
-    Object.defineProperty(view, name, { value, writable: true, configurable: true });
-  }
-  return view;
+  // The mock is not the target, because a frozen one would forbid other values. A method keeps what it has recorded.
+  return new Proxy(Object.create(mock), {
+    get(_, key) {
+      const value = key === GATE ? gate : mock[key];
+      if (typeof value !== 'function' || key === 'constructor') return value;
+      const call = (/** @type {unknown[]} */ args) => Reflect.apply(value, mock, args);
+      return new Proxy(value, {
+        apply: (_, __, args) => (MOCKED.includes(key) ? gate.pass(() => call(args)) : call(args)),
+      });
+    },
+    set: (_, key, value) => Reflect.set(mock, key, value),
+  });
 }
 
 /** @param {any} queue @param {object} election @param {object} options @param {boolean} isForTests */

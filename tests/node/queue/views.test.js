@@ -244,8 +244,26 @@ describe('a mock', () => {
         queue.add.mock.calls.map((call) => call.arguments),
         [['remind', { customer: 7 }]],
       );
-      assert.equal(view.getJobCounts, queue.getJobCounts);
+      assert.equal(view.add.mock.callCount(), 1);
     });
+
+  it('a fake keeps its own state', async (t) => {
+    class Fake {
+      #jobs = [];
+      add(name) {
+        this.#jobs.push(name);
+      }
+      close() {
+        this.left = this.#jobs;
+      }
+    }
+    const [election, queue] = [doubleOf(t), new Fake()];
+    await election.elect();
+    const view = election.fence(queue);
+    await view.add('remind');
+    view.close();
+    assert.deepEqual(queue.left, ['remind']);
+  });
 
   it('a method that the test replaces later is the one that is called', async (t) => {
     const [election, queue] = [doubleOf(t), handmade()];

@@ -17,6 +17,8 @@ static const struct {
     {"outbox_read", irx__sql_outbox_read},
     {"queue_add", irx__sql_queue_add},
     {"queue_claim", irx__sql_queue_claim},
+    {"queue_fetch", irx__sql_queue_fetch},
+    {"queue_hold", irx__sql_queue_hold},
     {"queue_locate", irx__sql_queue_locate},
 };
 

@@ -10,7 +10,16 @@ const { overlay } = require('./overlay.js');
 /** @import { Gate } from './gate.js' */
 /** @import { Store } from './gate-types.js' */
 
-const texts = withTexts({}, { locate: 'queue_locate', add: 'queue_add', claim: 'queue_claim' });
+const texts = withTexts(
+  {},
+  {
+    locate: 'queue_locate',
+    add: 'queue_add',
+    claim: 'queue_claim',
+    hold: 'queue_hold',
+    fetch: 'queue_fetch',
+  },
+);
 const ADDING = [
   'add_job',
   'add_jobs_bulk',
@@ -20,6 +29,9 @@ const ADDING = [
 ];
 const MAY_ADD = /^add_(?!log$)/;
 const READS = /^(get|has|is)_/;
+/** A result is smaller than its request, and a socket's buffer takes this much without a reader. */
+const LARGE_BYTES = 64 * 1024;
+const CURSOR = 'interrex_added';
 /** The SQLSTATEs of an undefined function and table. */
 const UNDEFINED = ['42883', '42P01'];
 
@@ -30,6 +42,25 @@ const isPostgres = (backend) =>
 /** @param {string} why */
 const unsupported = (why) =>
   configError(`this queue adds jobs in an unsupported way, so none was added: ${why}`);
+
+/** @param {string} template @param {Record<string, string>} parts */
+const fill = (template, parts) => template.replace(/\{(\w+)\}/g, (_, name) => parts[name]);
+
+/** Commits a query before its rows are sent. @param {any} pool @param {string} query @param {unknown[]} params */
+async function queryHeld(pool, query, params) {
+  const client = await pool.connect();
+  const ignore = () => {}; // the query rejects too
+  client.on('error', ignore);
+  try {
+    await client.query(fill(texts.hold, { cursor: CURSOR, query }), params);
+    const [fetched] = await client.query(fill(texts.fetch, { cursor: CURSOR }));
+    client.off('error', ignore).release();
+    return fetched;
+  } catch (error) {
+    client.release(true);
+    throw error;
+  }
+}
 
 /** @implements {Store} */
 class PostgresFence {
@@ -98,16 +129,13 @@ class PostgresFence {
   async #send(template, params, query = '') {
     const { resource, token } = this.#gate().stands();
     const schema = (this.#schema ??= await this.#locate());
-    /** @type {Record<string, string>} */
-    const parts = {
-      query,
-      schema,
-      resource: `$${params.length + 1}`,
-      token: `$${params.length + 2}`,
-    };
-    const sql = template.replace(/\{(\w+)\}/g, (_, name) => parts[name]);
+    const [at, all] = [params.length, [...params, resource, token]];
+    const sql = fill(template, { query, schema, resource: `$${at + 1}`, token: `$${at + 2}` });
+    const isLarge = params.some((it) => typeof it === 'string' && it.length > LARGE_BYTES);
     try {
-      return await this.#plain.query(sql, [...params, resource, token]);
+      return await (isLarge
+        ? queryHeld(this.#plain.connection.pool, sql, all)
+        : this.#plain.query(sql, all));
     } catch (/** @type {any} */ error) {
       if (!UNDEFINED.includes(error?.code) || !error.message.includes('interrex_fence'))
         throw refusal(error);

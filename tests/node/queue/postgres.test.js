@@ -146,6 +146,35 @@ it('an add is one statement, so a leader that freezes leaves no transaction open
   assert.equal(query.mock.callCount(), 1);
 });
 
+it('a leader that freezes before it reads the ids of a large bulk does not block its successor', async (t) => {
+  const [leader, queue, frozen] = [await leaderOf(t), queueOf(t), queueOf(t)];
+  const former = frozenAt(leader).fence(frozen);
+  await former.add('job', {});
+  await frozen.getVersion();
+  await leadAgain(leader);
+  // Together they exceed what the sockets buffer on loopback.
+  const ids = Array.from({ length: 6000 }, (_, n) => `${n}`.padStart(2000, 'x'));
+  const sockets = [];
+  frozen.backend.connection.pool.once('acquire', ({ connection }) =>
+    sockets.push(connection.stream.pause()),
+  );
+  const adding = former.addBulk(ids.map((jobId) => ({ name: 'job', opts: { jobId } })));
+  try {
+    await until(async () => (await countOf(frozen)) > ids.length, 'the bulk is committed');
+    await leader.fence(queue).add('job', {});
+  } finally {
+    for (const socket of sockets) socket.resume();
+  }
+  assert.deepEqual(
+    (await adding).map(({ id }) => id),
+    ids,
+  );
+  const large = [{ name: 'job', data: 'x'.repeat(100_000) }];
+  await assert.rejects(former.addBulk(large), FENCED);
+  for (const _ of [1, 2]) assert.equal((await leader.fence(frozen).addBulk(large)).length, 1);
+  assert.equal(await countOf(frozen), ids.length + 3);
+});
+
 it('an unchanged schedule keeps its due job, and a changed one is written', async (t) => {
   const [leader, queue] = [await leaderOf(t), queueOf(t)];
   const view = leader.fence(queue);

@@ -185,6 +185,29 @@ async def test_it_uses_the_connection_of_the_queue(closes_view, own_redis, leade
     await until(lambda: connections() == before)
 
 
+async def test_a_large_bulk_is_committed_before_its_ids_are_sent(on_postgres, leader, name, closed):
+    """Otherwise a leader that froze without reading them would block its successor."""
+    queue, other = closed(Queue(name, on_postgres)), closed(Queue(name, on_postgres))
+    former, plain_run, committed = Frozen(leader).fence(queue), queue.backend.connection.run, []
+    jobs = [{"name": "job", "data": {}, "opts": {"jobId": f"{n:x>500}"}} for n in range(200)]
+
+    async def run(sql, params):
+        before = await count_of(other)
+        result = await plain_run(sql, params)
+        committed.extend([before] * (len(result.rows) == len(jobs)))
+        return result
+
+    with mock.patch.object(queue.backend.connection, "run", run):
+        added = await former.addBulk(jobs)
+    assert [job.id for job in added] == [job["opts"]["jobId"] for job in jobs]
+    assert committed == [len(jobs)]
+    assert (await plain_run("SELECT FROM pg_cursors WHERE is_holdable", [])).rowcount == 0
+    await lead_again(leader)
+    await claim(leader.fence(queue))
+    with pytest.raises(FencedError):
+        await former.addBulk(jobs)
+
+
 async def test_without_the_sql_fence_it_says_what_to_run(own_postgres, leader, name, closed):
     queue = closed(Queue(name, {"backend": "postgres", "connection": own_postgres.url}))
     view, advice = leader.fence(queue), "public or bullmq.*interrex fence postgres"

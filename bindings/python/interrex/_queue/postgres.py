@@ -5,8 +5,10 @@ Each of them is one named query. A command that may add in another way is refuse
 
 from __future__ import annotations
 
+import asyncio
 import copy
 import re
+import uuid
 from collections.abc import Sequence
 from types import SimpleNamespace
 from typing import Any
@@ -19,6 +21,8 @@ from interrex._types import Token
 _ADDING = {"add_job", "add_jobs_bulk", "add_flow", "add_job_scheduler", "update_job_scheduler"}
 _MAY_ADD = re.compile(r"add_(?!log$)")
 _READS = re.compile(r"(get|has|is)_")
+# A result is smaller than its request, and a socket's buffer takes this much without a reader.
+_LARGE_BYTES = 64 * 1024
 _UNDEFINED = ("42883", "42P01")  # the SQLSTATEs of an undefined function and table
 
 
@@ -77,13 +81,24 @@ class PostgresFence:
             resource=f"${len(params) + 1}",
             token=f"${len(params) + 2}",
         )
+        is_large = any(isinstance(it, str) and len(it) > _LARGE_BYTES for it in params)
+        run = self._run_held if is_large else self._backend.connection.run
         try:
-            return await _refusing(self._backend.connection.run(sql, [*params, resource, token]))
+            return await _refusing(run(sql, [*params, resource, token]))
         except Exception as error:
             if getattr(error, "sqlstate", None) in _UNDEFINED and "interrex_fence" in str(error):
                 self._schema = None
                 raise self._not_installed() from error
             raise
+
+    async def _run_held(self, query: str, params: Sequence[object]) -> Any:
+        """Commit a query before its rows are sent."""
+        run, cursor = self._backend.connection.run, f"interrex_{uuid.uuid4().hex}"
+        await run(str(_interrex.fence("queue_hold")).format(cursor=cursor, query=query), params)
+        # A cancellation must not leave the cursor open on the queue's connection.
+        return await asyncio.shield(
+            run(str(_interrex.fence("queue_fetch")).format(cursor=cursor), [])
+        )
 
     async def _locate(self) -> str:
         found = await self._backend.connection.run(_interrex.fence("queue_locate"), [])

@@ -1,0 +1,2 @@
+FETCH ALL FROM {cursor};
+CLOSE {cursor}

@@ -42,6 +42,7 @@ declare -A other_tests_of=(
     [locks]='runtime/locks|sim/ticks|cli/test_lock'
     [monitoring]='runtime/(problem|samples|state)|cli/test_(check|http|remedies)'
     [partitions]='(runtime|sim)/partitions|engine/(assignment|group)|fuzz/card'
+    [queue]='docs/test_producer_guide'
     [supervision]='cli/test_unrelated'
 )
 
@@ -147,7 +148,8 @@ suite_docs() {
         needs docs/test_pages_nest.py "docs/install-nest-$nest"
     done
     busy docs/test_pages_nest.py
-    early docs/test_{pages,pages_nest,production}.py
+    needs docs/test_producer_guide.py docs/install-nest-12
+    early docs/test_{pages,pages_nest,producer_guide,production}.py
 }
 
 pytest_folder() {

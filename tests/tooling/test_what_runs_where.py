@@ -14,8 +14,9 @@ sys.path.insert(0, str(ROOT / "scripts"))
 from run_jobs import read_plan  # noqa: E402
 
 SUITES = set(re.findall(r"(?m)^suite_(\w+)\(", (ROOT / "scripts/suites.sh").read_text()))
+# Wider than what the suites look for, so that a file with another convention's name is noticed.
 TEST_FILE = re.compile(
-    r"(?!scripts/).*(\btest_\w+\.(py|c)|\.(test|spec)\.[cm]?[jt]s)"
+    r"(?!scripts/test(_all\.py|\.sh)$)(.*[/_.-])?(test|spec)[_.-][^/]*(?<!\.yml)"
     r"|tests/fuzz/fuzz_\w+\.c|tests/package/(?!lib\.)\w+\.sh"
 )
 MAIN_FOLDERS = re.compile(

@@ -124,7 +124,7 @@ onMedium('redis', (place) => {
     }, lines.join(''));
   });
 
-  for (const copy of ALL ? ['bullmq-6', 'bullmq-5', 'bull'] : ['bullmq-6']) {
+  for (const copy of ['bullmq-6', 'bullmq-5', 'bull']) {
     it(`fences each partition of one ${copy} queue separately`, async (t) => {
       const { open, subpath } = require('../queues/libraries.js').load(copy);
       const { countOf, pausedAt } = require('../queues/members.js');

@@ -154,7 +154,7 @@ class PostgresFence {
   #notInstalled(cause) {
     const error = configError(
       `the queue's database has no fence in the schema public or ${this.prefix}, so no job was added. Install it once: ` +
-        'npx interrex fence postgres | psql DATABASE_URL',
+        'npx interrex fence postgres | psql "$DATABASE_URL"',
     );
     return cause ? Object.assign(error, { cause }) : error;
   }

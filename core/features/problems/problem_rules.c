@@ -80,7 +80,8 @@ void irx__judge_note(irx__problems *list, const irx__problem_facts *facts, const
         irx__problems_add(list, IRX__PROBLEM_JOB_CONFLICT, name, note->since_ms,
                           IRX__REMEDY(place, "members"),
                           "The leader lacks the supervised work \"%s\" of %s, so nobody runs it. "
-                          "Give all candidates the same work. The command lists them.",
+                          "Give all candidates the same work, or different programs different "
+                          "election names. The command lists the members.",
                           name, label);
         break;
     case IRX__NOTE_CONFLICT:

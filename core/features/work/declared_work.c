@@ -281,9 +281,10 @@ static void describe(const irx_election *e, const declaration *lacking, irx_erro
         snprintf(name, sizeof name, " (%.*s)", (int)NAME_SHOWN_MAX, lacking->name);
     }
     irx__error_set(conflict, IRX_ECONFLICT,
-                   "the leader %.64s lacks this standby's supervised work%s, so nobody runs it. If "
-                   "the leader only locks, calls or watches, set its option candidate to false; "
-                   "otherwise give it that work too, or give the work its own election",
+                   "the leader %.64s lacks this standby's supervised work%s, so nobody runs it. "
+                   "Give different programs different election names. If the leader only locks, "
+                   "calls or watches, set its option candidate to false; otherwise give it that "
+                   "work too",
                    e->leader.label, name);
     irx__make_printable(conflict->text);
 }

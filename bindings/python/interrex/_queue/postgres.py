@@ -109,6 +109,6 @@ class PostgresFence:
     def _not_installed(self) -> ConfigError:
         return ConfigError(
             f"the queue's database has no fence in the schema public or {self.prefix}, so no job "
-            "was added. Install it once: interrex fence postgres | psql DATABASE_URL",
+            'was added. Install it once: interrex fence postgres | psql "$DATABASE_URL"',
             "CONFIG",
         )

@@ -12,6 +12,8 @@ const { freshName, started, until } = require('../support/elections.js');
 const url = `local://${fs.mkdtempSync(path.join(os.tmpdir(), 'irx-'))}`;
 after(() => fs.rmSync(new URL(url).pathname, { recursive: true, force: true }));
 const LINUX = { skip: process.platform !== 'linux' };
+const isPortable = /\bportable\b/.test(process.env.INTERREX_ADDON ?? ''); // that build has no inotify
+const HELD = ['/irx-', 'socket:', ...(isPortable ? [] : ['inotify'])];
 
 /** The open directories and files of elections, inotify instances, and sockets. */
 function descriptors() {
@@ -43,7 +45,7 @@ it('a stopped election holds no directory, watch or socket, and starts again', L
     await until(() => election.leader, 'it knows the leader');
     await election.send('leader', round);
     await until(() => election.value === round, 'it sees the answer');
-    for (const kind of ['/irx-', 'inotify', 'socket:'])
+    for (const kind of HELD)
       assert.ok(descriptors().join().includes(kind), `${kind} in the ${round} round`);
     await election.stop();
     await until(

@@ -4,18 +4,18 @@
 CREATE OR REPLACE FUNCTION interrex_fence(fenced text, token text) RETURNS boolean
 LANGUAGE plpgsql SET search_path FROM CURRENT AS $interrex$
 DECLARE
-    given text[] := regexp_match(token, '^([1-9][0-9]{0,15})-([0-9a-f]{32})$');
+    given text[];
     held record;
 BEGIN
+    -- Writes of one leader go side by side: they share the row. They also skip the regular expression, which is slow.
+    PERFORM FROM interrex_fences f WHERE f.resource = fenced AND f.term::text || '-' || f.incarnation = token FOR SHARE;
+    IF FOUND THEN
+        RETURN true;
+    END IF;
+    given := regexp_match(token, '^([1-9][0-9]{0,15})-([0-9a-f]{32})$');
     IF fenced IS NULL OR given IS NULL THEN
         RAISE EXCEPTION 'interrex: % is no fencing token, "term-incarnation"', coalesce(quote_literal(token), 'NULL')
             USING ERRCODE = 'invalid_parameter_value';
-    END IF;
-    -- Writes of one leader go side by side: they share the row.
-    PERFORM FROM interrex_fences f
-        WHERE f.resource = fenced AND f.term = given[1]::bigint AND f.incarnation = given[2] FOR SHARE;
-    IF FOUND THEN
-        RETURN true;
     END IF;
     INSERT INTO interrex_fences AS f VALUES (fenced, given[1]::bigint, given[2])
         ON CONFLICT (resource) DO UPDATE SET term = excluded.term, incarnation = excluded.incarnation

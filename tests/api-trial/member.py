@@ -136,7 +136,13 @@ def main() -> None:
     seed = settings["seed"]
     urls = [settings["redis"], settings["postgres"], settings["local"], "memory:"]
     stores = [urls, *([url] for url in urls)][seed % 5]
-    trial = Trial(settings["binding"], seed, stores, MISTAKE_RATES[seed % len(MISTAKE_RATES)])
+    trial = Trial(
+        settings["binding"],
+        seed,
+        stores,
+        MISTAKE_RATES[seed % len(MISTAKE_RATES)],
+        settings["redis"],
+    )
 
     faulthandler.enable()
     gc.freeze()  # the trial collects often, and need not search the modules each time

@@ -185,6 +185,10 @@ const OPERATIONS = {
     ...{ ...COMMON, ...LEADING, ...JOBS, ...LOCKS, ...MESSAGES, ...TRANSPORT },
     burst: [0.3, burst],
     feedQueue: [2, addFeed],
+    fence: [
+      1,
+      (it, { queue, values }) => it.fence(queue ?? values.json(), { chunk: values.number(1, 2) }),
+    ],
   },
   group: {
     ...COMMON,

@@ -129,6 +129,16 @@ def _on_partition(trial, group, a):
     return call(trial, group.election(a.number(0, 1)), a)
 
 
+async def _fence(trial, election, a):
+    from bullmq import Queue  # threads have no use for it
+
+    queue = Queue("trial", {"connection": trial.redis})
+    try:
+        election.fence(queue if a.chance(0.8) else a.value(), chunk=a.number(1, 2))
+    finally:
+        await queue.close()
+
+
 def _transfer(_trial, election, a):
     return election.transfer(a.text("nobody", *(member.id for member in election.members())))
 
@@ -188,6 +198,7 @@ ELECTION = {
 
 ASYNCIO_ELECTION = {
     **ELECTION,
+    "fence": Operation(1, _fence),
     "wait_leader": Operation(2, lambda t, e, a: e.wait_leader(a.timeout())),
 }
 

@@ -47,9 +47,12 @@ class Call:
 
 
 class Trial:
-    def __init__(self, binding: str, seed: int, urls: list[str], mistake_rate: float) -> None:
+    def __init__(
+        self, binding: str, seed: int, urls: list[str], mistake_rate: float, redis: str
+    ) -> None:
         self.seed = seed
         self.urls = urls
+        self.redis = redis  # for queues, wherever the elections are
         self.binding = {"threads": Threads, "asyncio": Tasks}[binding](self)
         self.election_operations = self.binding.election_operations
         self.elections = []

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { getElectionToken, LeaderElectionModule, LeaderElectionService } from '@interrex/nestjs';
+import { Queue } from 'bullmq';
 import { Election } from 'interrex';
 import { boot, bootWith, closeAll, uniqueName, until } from '../support.js';
 
@@ -70,6 +71,16 @@ describe('LeaderElectionService', () => {
     const NOT_LEADER = 'NOT_LEADER';
     const CALLS: Record<string, [Call, unknown]> = {
       isLeader: [(it) => it.isLeader(), false],
+      fence: [
+        (it) => {
+          const queue = new Queue('emails', { connection: { url: server.url } });
+          return it
+            .fence(queue)
+            .add('remind', {})
+            .finally(() => queue.waitUntilReady().then(() => queue.close()));
+        },
+        NOT_LEADER,
+      ],
       isCaughtUp: [(it) => it.isCaughtUp(), false],
       whenCaughtUp: [(it) => it.whenCaughtUp().then(() => it.isCaughtUp()), true],
       whenLeader: [async (it) => (await it.whenLeader()).check(), true],

@@ -68,6 +68,7 @@ it('an election has the promised surface, and nothing that comes later', () => {
     'ask',
     'connected',
     'every',
+    'fence',
     'guarantee',
     'handle',
     'history',

@@ -115,7 +115,9 @@ def test_what_is_promised_is_there():
             *("is_caught_up", "wait_caught_up", "problems"),
             *("lock", "lock_holder", "job_conflict", "successions", "ask", "handle", "run_now"),
         }
-        assert public - {"wait_leader"} == expected
+        assert public == expected | (
+            {"fence", "wait_leader"} if kind is interrex.aio.Election else set()
+        )
 
 
 @pytest.mark.parametrize("kind", [interrex.Election, interrex.aio.Election])

@@ -221,7 +221,7 @@ static int64_t advance(cli_runner *r, bool *stopping)
         next_ns = earlier(next_ns, r->leave_ns);
     }
     if (r->leaving) {
-        return next_ns;
+        return earlier(next_ns, cli_sidecar_deadline(&r->sidecar));
     }
     next_ns = earlier(next_ns, r->look_ns);
     return r->leads ? next_ns : earlier(next_ns, earlier(r->give_up_ns, r->unreachable_ns));
@@ -230,7 +230,8 @@ static int64_t advance(cli_runner *r, bool *stopping)
 static void go(cli_runner *r)
 {
     bool stopping = false;
-    while (!r->stopped || r->running) {
+    while ((!r->stopped || r->running) &&
+           irx__clock_boot_ns() < cli_sidecar_deadline(&r->sidecar)) {
         irx__signals_fd ready[] = {{.fd = irx_election_event_fd(r->election)},
                                    {.fd = r->keeper.fd}};
         irx__signals_wait(ready, advance(r, &stopping));

@@ -12,6 +12,8 @@
 #define EXPLAIN_AFTER_NS INT64_C(20000000000)
 /* At the end of a grace period, Kubernetes kills the application and gives a sidecar 2 s more. */
 #define STAY_NS INT64_C(1500000000)
+/* It holds nothing, so it does not wait long for a store that may be silent. */
+#define LEAVE_NS INT64_C(300000000)
 
 cli_sidecar cli_sidecar_begin(irx_election *election, const char *name, bool quiet)
 {
@@ -52,7 +54,13 @@ int64_t cli_sidecar_look(cli_sidecar *sidecar, int64_t now_ns)
 void cli_sidecar_note_signal(cli_sidecar *sidecar, int number)
 {
     const bool stays = number == SIGTERM && sidecar->stay_until_ns == 0;
-    sidecar->stay_until_ns = irx__clock_boot_ns() + (stays ? STAY_NS : -STAY_NS);
+    sidecar->stay_until_ns = irx__clock_boot_ns() + (stays ? STAY_NS : 0);
+}
+
+int64_t cli_sidecar_deadline(const cli_sidecar *sidecar)
+{
+    const bool is_leaving = sidecar->election && sidecar->stay_until_ns != 0;
+    return is_leaving ? sidecar->stay_until_ns + LEAVE_NS : IRX_NEVER;
 }
 
 bool cli_sidecar_stays(const cli_sidecar *sidecar, int64_t now_ns)

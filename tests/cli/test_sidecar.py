@@ -353,6 +353,21 @@ def test_it_leaves_although_its_application_stays(redis, tmp_path):
         assert it.wait(20) == 128 + signal.SIGTERM
 
 
+def test_it_does_not_wait_for_a_silent_store(tmp_path):
+    store = RedisServer(tmp_path)
+    with contextlib.ExitStack() as stack:
+        stack.callback(store.end)
+        stack.enter_context(Election("shop", url=store.url, **LASTING))
+        it = stack.enter_context(Observed("shop", store.url, tmp_path))
+        eventually(lambda: it.said("watching 1"))
+        store.freeze()
+        stack.callback(store.thaw)
+        it.terminate()
+        assert (
+            it.wait(5) == 128 + signal.SIGTERM
+        )  # an ordinary stop would begin to wait after 1.5 s
+
+
 @pytest.mark.parametrize("is_tied", [True, False])
 def test_a_child_that_is_started_as_the_guide_says_ends_with_its_worker(site, is_tied):
     call = re.search(r"`await (promisify.*?)`", (ROOT / "docs/guides/jobs.md").read_text())[1]

@@ -19,6 +19,7 @@ from typing import Any, TypeVar
 
 from interrex._common.background import LOGGER, STARTS, until_closed
 from interrex._common.option_values import check_text, checked_number, with_value_errors
+from interrex._common.task_groups import without_stale_cancellation
 from interrex._errors import InterrexError
 from interrex._jobs.ending import Ending, ending_of, watch_cancellation
 from interrex._jobs.options import JobOptions
@@ -225,7 +226,7 @@ class Call(Work):
         is_cancelled = watch_cancellation()
         self._start()
         try:
-            value = await fn()
+            value = await without_stale_cancellation(fn())
         except BaseException as error:
             self._finish(error, is_cancelled=is_cancelled())
             raise

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks a built checkout against the releases; tests/compat/README.md describes the checks.
-#   compat.sh [PYTEST OPTION]...       old examples, API listings, stored fixtures, and the effects of options on 0.7
+#   compat.sh [PYTEST OPTION]...       old examples, API listings, stored fixtures, and the effects of options on 0.8
 #   compat.sh all [PYTEST OPTION]...   also builds the releases and runs them beside this checkout
 #   compat.sh renew CHECKOUT           writes the listings and fixtures of a release from its built checkout
 #   compat.sh own SUITE [-k REGEX]     runs the latest release's own node, nest, python or cli tests on this checkout

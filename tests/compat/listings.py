@@ -17,7 +17,7 @@ import griffe
 from private_servers import free_port
 
 from .processes import LIMIT, PROGRAMS, Program, ask, until
-from .releases import FIRST, HERE, RELEASES, WITH_GUARDS, environment, run
+from .releases import FIRST, HERE, RELEASES, WITH_EXITS, WITH_GUARDS, environment, run
 
 # Only the library allocates these, one at a time, so they may grow at the end.
 GROWING = {"irx_event", "irx_option", "irx_metric"}
@@ -244,6 +244,6 @@ def before(release, area):
 
 
 def areas(release):
-    if release == WITH_GUARDS:  # it added no option, metric or scheme
+    if release in (WITH_GUARDS, WITH_EXITS):  # they added no option, metric or scheme
         return [area for area in AREAS if area != "tables"]
     return ["c", "python", "node"] if release == FIRST else list(AREAS)

@@ -24,24 +24,7 @@ PRODUCT = [
 ]
 ALIAS = "import importlib, sys\nsys.modules[__name__] = importlib.import_module({!r})\n"
 # Without these, tests would fail before their assertions, and so could hide a break.
-ADAPTATIONS = {
-    # The cases share one time limit, so one that waits in vain would cancel all later ones.
-    "tests/node/feed/redis-stream.test.js": {
-        "'at a start'}`,": "'at a start'}`, { timeout: 20_000 },"
-    },
-    # It lists the loader's private modules, which are three more now.
-    "tests/node/package/27-bundled.test.js": {
-        "const modules = {": """const modules = {
-  './error-report.js': (module, require) => { ${source('common/error-report.js')} },
-  './masking.js': (module, require) => { ${source('common/masking.js')} },
-  './thrown.js': (module, require) => { ${source('common/thrown.js')} },"""
-    },
-    # It patches a private function that has moved, and mocks a private state that has grown.
-    "tests/python/feed/test_redis_stream.py": {
-        "import redis_stream as module": "import stream_follower as module",
-        'Mock(origin="")': 'Mock(origin="", counted="")',
-    },
-}
+ADAPTATIONS = {}
 
 
 def moved_modules(pattern):

@@ -17,6 +17,7 @@ WITH_LOCKS = "70fa42d"  # and with calls, pauses, manual runs and succession not
 WITH_FEEDS = "8bb99ec"  # and with steady leases, job histories and lists of supervised work
 WITH_SOURCES = "706680d"  # and with attempts, gaps and direct locks
 WITH_GUARDS = "a417aaf"  # of outboxes, and with origins of streams, marks of jobs and least terms
+WITH_EXITS = "e27f5ed"  # reports of them, and with checkpoints of streams and removals of jobs
 COMMITS = {
     FIRST: "f63d5f5131d36bc549a2784df580741f8988f54f",
     "504ac8a": "504ac8aedca565cb498a302584015b1696fd4588",
@@ -25,10 +26,11 @@ COMMITS = {
     WITH_FEEDS: "8bb99ec4bcd56249c9a2e7049d7f3a7e0ee2c631",
     WITH_SOURCES: "706680d18a0ccac7e918c2e0b23aeb14a3df37b3",
     WITH_GUARDS: "a417aafe46dbd91c3cdb58608cf556690d4c55a6",
+    WITH_EXITS: "e27f5edeb77f0f6901d9cb11defcd228b03f4451",
 }
 RELEASES = list(COMMITS)
 # The tables of effects run on it, so previous.py builds it, in a way that CI can afford.
-PREVIOUS_VERSION, PREVIOUS = "0.7", RELEASES[-1]
+PREVIOUS_VERSION, PREVIOUS = "0.8", RELEASES[-1]
 
 
 def run(*command, **options):

@@ -8,7 +8,7 @@ import pytest
 
 from .processes import until
 from .recovery import HOUR, record
-from .releases import BUILDS, ROOT
+from .releases import BUILDS, ROOT, WITH_GUARDS
 from .sources import SINCE_GUARDS, Service
 from .stores import Redis
 
@@ -77,7 +77,7 @@ def test_a_job_that_is_removed_before_each_deploy_loses_no_tick(store: Redis, re
     for tree in (BUILDS / release, ROOT, BUILDS / release):
         leader = Service(store, tree, "leader").leading()
         run_and_remove(leader, HOUR)
-        mark = '"removed":' if tree == ROOT else '"by":0'
+        mark = '"by":0' if tree == BUILDS / WITH_GUARDS else '"removed":'
         until(lambda mark=mark: mark in page(store), lambda: page(store))
         leader.call("close")
         ticks += leader.call("ticks")

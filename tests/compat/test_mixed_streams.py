@@ -7,14 +7,20 @@ import sys
 import pytest
 
 from .processes import LIMIT, PROGRAMS, Member, start, until
-from .releases import BUILDS, ROOT, WITH_GUARDS, WITH_SOURCES, environment
+from .releases import BUILDS, ROOT, WITH_EXITS, WITH_GUARDS, WITH_SOURCES, environment
 from .stores import Redis
 
 BASE = 1700000000000
 COMMANDS = {"node": ["node", PROGRAMS / "stream.js"]}
 COMMANDS["python"] = [sys.executable, PROGRAMS / "stream.py"]
-TREES = {"0.6": BUILDS / WITH_SOURCES, "0.7": BUILDS / WITH_GUARDS, "new": ROOT}
-EARLIER = [("0.6", "node"), ("0.7", "node"), ("0.7", "python")]
+TREES = {
+    "0.6": BUILDS / WITH_SOURCES,
+    "0.7": BUILDS / WITH_GUARDS,
+    "0.8": BUILDS / WITH_EXITS,
+    "new": ROOT,
+}
+EARLIER = [("0.6", "node"), ("0.7", "node"), ("0.7", "python")]  # without checkpoints
+DEPLOYS = [(old, "new")[::step] for old in ("0.7", "0.8") for step in (1, -1)]
 
 
 class Reader(Member):
@@ -101,10 +107,10 @@ def test_a_rollback_continues_from_a_count_with_a_leading_zero(stream, old, lang
     assert stream.deliver(old, language, "b3") == f"{BASE + 3}-0/3"
 
 
-@pytest.mark.parametrize("step", [1, -1], ids=["upgrade", "rollback"])
+@pytest.mark.parametrize("deploy", DEPLOYS, ids="-".join)
 @pytest.mark.parametrize("language", COMMANDS)
-def test_a_failover_that_has_had_no_new_entry_outlasts_a_deploy(stream, language, step):
-    first, second = ["0.7", "new"][::step]
+def test_a_failover_that_has_had_no_new_entry_outlasts_a_deploy(stream, language, deploy):
+    first, second = deploy
     stream.add("a1", "a2")
     stream.save("copy")
     stream.deliver(first, language, "a3")
@@ -114,10 +120,10 @@ def test_a_failover_that_has_had_no_new_entry_outlasts_a_deploy(stream, language
     assert stream.deliver(second, language, "b4") == f"{BASE + 4}-0/3"
 
 
-@pytest.mark.parametrize("step", [1, -1], ids=["upgrade", "rollback"])
+@pytest.mark.parametrize("deploy", DEPLOYS, ids="-".join)
 @pytest.mark.parametrize("language", COMMANDS)
-def test_the_origin_tells_a_stream_that_was_replaced_during_a_deploy(stream, language, step):
-    first, second = ["0.7", "new"][::step]
+def test_the_origin_tells_a_stream_that_was_replaced_during_a_deploy(stream, language, deploy):
+    first, second = deploy
     stream.base = 0  # only ids that are not times get reused
     stream.add("a1", "a2")
     stream.save("original")
@@ -136,17 +142,18 @@ def test_the_origin_tells_a_stream_that_was_replaced_during_a_deploy(stream, lan
         until(lambda: stream.jobs() == stream.expected, reader.state)
 
 
+@pytest.mark.parametrize("versions", [("new", "new"), ("0.8", "new"), ("new", "0.8")], ids="-".join)
 @pytest.mark.parametrize("step", [1, -1], ids=["node first", "python first"])
-def test_checkpoints_pass_between_the_languages(stream, step):
-    one, other = [*COMMANDS][::step]
+def test_checkpoints_pass_between_versions_and_languages(stream, step, versions):
+    one, other = zip(versions, [*COMMANDS][::step], strict=True)
     stream.add("a1")
     stream.save("b")
-    stream.deliver("new", one, "a2", "a4")
+    stream.deliver(*one, "a2", "a4")
     stream.save("a")
     stream.fail_over("b")
-    stream.deliver("new", other, "b3", "b4")
+    stream.deliver(*other, "b3", "b4")
     stream.save("later b")
     stream.fail_over("a")
-    stream.deliver("new", one, "a5")
+    stream.deliver(*one, "a5")
     stream.fail_over("later b")
-    assert stream.deliver("new", other, "b5") == f"{BASE + 5}-0/04"
+    assert stream.deliver(*other, "b5") == f"{BASE + 5}-0/04"

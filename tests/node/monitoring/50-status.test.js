@@ -102,6 +102,9 @@ describe('the status page', () => {
       await shows(page, 'hold', /^term \d+ · last seen \d\.\d s ago$/);
       await shows(page, 'count', /^Members: 3$/);
       await shows(page, 'members', /version 4\.2 · note <img src="x"/);
+      await shows(page, 'members', /web-2\s+standby\s/);
+      await shows(page, 'teller', /^Reported by \S+ Two leaders can overlap, /);
+      assert.doesNotMatch(await page.locator('main').innerText(), /follower/);
       await page.evaluate('window.sameDocument = true');
     }
 
@@ -188,6 +191,20 @@ describe('the status page', () => {
     assert.deepEqual(page.troubles, []);
   });
 
+  it("shows a running job's schedule", async (t) => {
+    const election = await leading(t, { name: 'nightly', url: 'memory:' });
+    election.every('sweep', 300_000, () => {});
+    election.every('bill', '0 3 * * *', () => {}, { timeZone: 'UTC' });
+    const server = createServer(statusPage(election));
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    t.after(() => server.close().closeAllConnections());
+
+    const page = await open(t, `http://127.0.0.1:${server.address().port}/`);
+    await shows(page, 'jobs', /bill\s+0 3 \* \* \* UTC\s/);
+    await shows(page, 'jobs', /sweep\s+every 5 min\s/);
+    assert.deepEqual(page.troubles, []);
+  });
+
   it('shows who owns which partitions, with their names as text', async (t) => {
     const place = { name: 'imports', url: `redis://127.0.0.1:${store.port}` };
     const partitions = ['eu', 'us', '<img src="x">'];
@@ -264,6 +281,19 @@ describe('the status page', () => {
       assert.deepEqual(await texts('#locks td:last-child'), ['5 h ago', '3 min ago', 'unknown']);
       assert.equal(await page.locator('img').count(), 0);
       assert.ok(await page.evaluate('document.body.scrollWidth <= innerWidth'));
+    });
+
+    await t.test("and gives each job's schedule", async () => {
+      const shownAs = {
+        '0 3 * * * Europe/Berlin': '0 3 * * * Europe/Berlin',
+        'every 7200000 ms +90000 ms': 'every 2 h +90 s',
+        'every 1500 ms': 'every 1500 ms',
+        [states.MARKUP]: states.MARKUP,
+      };
+      const [job] = states.healthy.jobs;
+      const jobs = [...Object.keys(shownAs), null].map((schedule) => ({ ...job, schedule }));
+      await send({ ...states.healthy, jobs, jobCount: jobs.length });
+      assert.deepEqual(await texts('#jobs td:first-child .quiet'), Object.values(shownAs));
     });
 
     await t.test("and covers an application's other elections", async () => {

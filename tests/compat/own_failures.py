@@ -17,7 +17,7 @@ def expected_failures() -> Expected:
     listing = tomllib.loads(Path(__file__).with_suffix(".toml").read_text("utf-8"))
     return {
         (job, name): group["cause"]
-        for group in listing["failures"]
+        for group in listing.get("failures", [])
         for job, names in group["tests"].items()
         for name in names
     }

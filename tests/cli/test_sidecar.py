@@ -363,9 +363,8 @@ def test_it_does_not_wait_for_a_silent_store(tmp_path):
         store.freeze()
         stack.callback(store.thaw)
         it.terminate()
-        assert (
-            it.wait(5) == 128 + signal.SIGTERM
-        )  # an ordinary stop would begin to wait after 1.5 s
+        # An ordinary stop would wait for 5 s, after the 1.5 s.
+        assert it.wait(5) == 128 + signal.SIGTERM
 
 
 @pytest.mark.parametrize("is_tied", [True, False])

@@ -124,7 +124,8 @@ pytest_files() {
         job=$job_prefix${file#tests/} options=(-pno:{xdist,xdist.looponfail})
         [[ $file != tests/recipes/* ]] || options+=(-rfEP) # trials print their figures
         case $file in # their cases wait for leases and schedules
-        */test_production.py) options=(-n 5 --maxschedchunk 1) ;;
+        */test_production.py) options=(-n 7 --maxschedchunk 1) ;;
+        */test_blue_green.py) options=(-n 2) ;;
         */test_managed_failover.py) options=(-n 8 --maxschedchunk 1 -rfEP) ;;
         */test_beside_plain.py) options=(-n 3 --maxschedchunk 1 -rfEP) ;;
         esac
@@ -151,7 +152,7 @@ suite_docs() {
     busy docs/test_pages_nest.py
     needs docs/test_producer_guide.py docs/install-nest-12
     needs docs/test_managed_failover.py docs/install-nest-12
-    early docs/test_{managed_failover,pages,pages_nest,producer_guide,production}.py
+    early docs/test_{blue_green,managed_failover,pages,pages_nest,producer_guide,production}.py
 }
 
 pytest_folder() {

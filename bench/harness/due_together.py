@@ -64,22 +64,19 @@ def run(quick: bool, results: Results) -> None:
     few, many = (100, 300) if quick else (1000, 10_000)
     rows = []
 
-    def add(jobs: str, ours: Burst, rival: str, theirs: Burst, readme: str = "") -> None:
+    def add(jobs: str, ours: Burst, rival: str, theirs: Burst) -> None:
         results.round(section="due-together", jobs=jobs, ours=ours, rival=rival, theirs=theirs)
         beside = ", beside `every`" if rival == EVERY else ""
         for measure, own, other in zip(MEASURES, ours, theirs, strict=True):
             rows.append([f"{jobs}{beside}: {measure}", *map(text, (own, other, own / other))])
-        results.compare(f"{jobs}, due together", "s", ours.seconds, rival, theirs.seconds, readme)
+        results.compare(f"{jobs}, due together", "s", ours.seconds, rival, theirs.seconds)
 
     add(f"{few:,} empty jobs", _measure("interrex", few), CRON, _measure("bullmq", few))
     ours = _measure("interrex", many)
     add(f"{many:,} empty jobs", ours, CRON, _measure("bullmq", many))
     add(f"{many:,} empty jobs", ours, EVERY, _measure("bullmq-every", many))
     ours, theirs = _measure("interrex", many, WORK_S), _measure("bullmq", many, WORK_S)
-    jobs = f"{many:,} jobs of {WORK_S} s"
-    readme = jobs + " that are due together end within {ours}, against {theirs} for {rival}."
-    add(jobs, ours, CRON, theirs, readme)
+    add(f"{many:,} jobs of {WORK_S} s", ours, CRON, theirs)
     scenario = "A replica's peak memory during those jobs"
-    readme = "The busiest replica needs {ours} for those jobs, against {theirs} with {rival}."
-    results.compare(scenario, "MB", ours.highest_mb, "BullMQ", theirs.highest_mb, readme)
+    results.compare(scenario, "MB", ours.highest_mb, "BullMQ", theirs.highest_mb)
     results.table("Jobs that are due together", ["Measure", "Interrex", "BullMQ", "Ratio"], rows)

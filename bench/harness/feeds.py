@@ -37,11 +37,7 @@ def run(quick: bool, results: Results) -> None:
         _row(f"Peak MB at {10 * events:,} events, beside {events:,}", large, small),
     ]
     ours, theirs = medians(rates)
-    readme = (
-        f"A feed queues a backlog at {ours:,.0f} events a second, "
-        f"against {theirs:,.0f} with BullMQ's `addBulk`."
-    )
-    results.table("Feeds", ["Measure", "Feed", "Baseline", "Ratio"], rows, readme)
+    results.table("Feeds", ["Measure", "Feed", "Baseline", "Ratio"], rows)
     results.compare("A feed's backlog", "µs/event", 1e6 / ours, "`addBulk`", 1e6 / theirs)
     ours, theirs = medians(delays)
     results.compare("A feed's live event", "µs", 1e3 * ours, "`add`", 1e3 * theirs)

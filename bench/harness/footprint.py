@@ -42,11 +42,20 @@ def _with_option(program: str, after: str, option: str) -> str:
     return program.replace(after, f"{after} {option},")
 
 
-def programs() -> dict[str, str]:
-    found = re.search(r"## Node\.js\n.*?```js\n(.*?)```", (ROOT / PAGE).read_text(), re.DOTALL)
+def _program_with_feed() -> str:
+    pattern = r"## Node\.js\n.*?```js\n(.*?)```.*?### A feed in Node\.js\n.*?```diff\n(.*?)```"
+    found = re.search(pattern, (ROOT / PAGE).read_text(), re.DOTALL)
     if not found:
-        raise ValueError(f"{PAGE} has no Node.js program")
-    apart = _with_option(found[1], "new Election({", "links: 'off'")
+        raise ValueError(f"{PAGE} has no Node.js program with a feed")
+    program = found[1]
+    for hunk in found[2].split("@@\n"):
+        old, new = (re.sub(rf"(?m)^[{sign}].*\n|^.", "", hunk) for sign in "+-")
+        program = program.replace(old, new)
+    return program
+
+
+def programs() -> dict[str, str]:
+    apart = _with_option(_program_with_feed(), "new Election({", "links: 'off'")
     fast = _with_option(apart, "feedQueue(queue, election, {", "takeover: 'fast'")
     return {
         OURS: apart,
@@ -60,7 +69,8 @@ def _idle(program: str, has_sidecars: bool, window_s: int) -> Cost:
     with redis() as server, contextlib.ExitStack() as stack:
         replicas, sidecars = [], []
         for _ in range(REPLICAS):
-            replicas.append(pods.start(stack, *MODULE, program, REDIS_URL=server.url))
+            urls = {"INTERREX_URL": server.url, "REDIS_URL": server.url}
+            replicas.append(pods.start(stack, *MODULE, program, **urls))
             if has_sidecars:
                 sidecars.append(pods.start_sidecar(stack, "billing", server.url))
         processes = replicas + sidecars
@@ -98,9 +108,8 @@ def _report_idle(window_s: int, results: Results) -> None:
     columns = ["Set-up", "Requests/s", "Requests a day", "Connections", "MB per pod"]
     ours, theirs = costs[OURS], costs[RIVAL]
     readme = (
-        f"Three idle replicas with a job and a feed send Redis {ours.requests:.1f} requests a "
-        f"second, or {costs[SIDECARS].requests:.1f} with sidecars. "
-        f"{RIVAL} sends {theirs.requests:.1f}."
+        f"Three idle replicas with a job and a feed send Redis {ours.requests:.1f} requests "
+        "a second."
     )
     results.table(f"Three idle replicas, over {window_s} s", columns, rows, readme)
     scenario = "Three idle replicas of the production page"

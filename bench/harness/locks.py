@@ -126,12 +126,7 @@ def run(quick: bool, results: Results) -> None:
         ],
         ["Redis keys that they left", left],
     ]
-    ours, theirs = medians(rates)
-    readme = (
-        f"Sixteen callers take and release {ours:,.0f} free locks a second, "
-        f"against {theirs:,.0f} with {RIVAL}."
-    )
-    results.table("Locks by key", ["Measure", "Value"], rows, readme)
+    results.table("Locks by key", ["Measure", "Value"], rows)
     for scenario, times, rival in (
         ("A free lock", ms, RIVAL),
         ("Trying a taken lock", refusals, BARE),

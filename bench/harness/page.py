@@ -82,17 +82,9 @@ def summary(rows: Sequence[Comparison]) -> str:
     return Table("", ["Scenario", "Interrex", "Rival", "Ratio"], cells).markdown()
 
 
-def highlights(shown: Sequence[Table], rows: Sequence[Comparison]) -> str:
+def highlights(shown: Sequence[Table]) -> str:
     """The README's list. Tables stand only in docs/reference/figures.md."""
-    lines = [it.readme for it in shown if it.readme]
-    lines += [
-        it.readme.format(
-            ours=amount(it.ours, it.unit), rival=it.rival, theirs=amount(it.theirs, it.unit)
-        )
-        for it in rows
-        if it.readme
-    ]
-    return "\n".join(f"- {line}" for line in lines)
+    return "\n".join(f"- {it.readme}" for it in shown if it.readme)
 
 
 def tables(name: str, saved: Saved | None) -> str:
@@ -122,7 +114,7 @@ def write(root: pathlib.Path, names: Sequence[str], found: Mapping[str, Saved]) 
     origin = f"{len(later) + 1} runs" if later else "one run"
     failovers = [row for row in rows if row.unit == "ms"]
     headline = [
-        highlights([table for it in measured.values() for table in it.tables], rows),
+        highlights([table for it in measured.values() for table in it.tables]),
         f"Measured in {origin} on {first.machine}. {behind} [comparisons]({FIGURES}).",
         *caveats,
     ]

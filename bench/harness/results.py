@@ -61,7 +61,6 @@ class Comparison:
     ours: float
     rival: str
     theirs: float
-    readme: str = ""  # its sentence in the README, with {ours}, {rival} and {theirs}
 
 
 class Results:
@@ -95,11 +94,9 @@ class Results:
         self.tables.append(table)
         self.say(f"## {heading}\n\n{table.markdown()}\n")
 
-    def compare(
-        self, scenario: str, unit: str, ours: float, rival: str, theirs: float, readme: str = ""
-    ) -> None:
+    def compare(self, scenario: str, unit: str, ours: float, rival: str, theirs: float) -> None:
         """A row of the summary on the figures page. Failovers, in "ms", are also in the picture."""
-        self.comparisons.append(Comparison(scenario, unit, ours, rival, theirs, readme))
+        self.comparisons.append(Comparison(scenario, unit, ours, rival, theirs))
 
     def close(self) -> None:
         self._rounds.close()

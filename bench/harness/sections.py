@@ -37,6 +37,7 @@ HEADLINE = (
     (Section("crash", "harness.crash:run", 480, (SEMAPHORE,)),),
     (Section("footprint", "harness.footprint:run", 360),),
     (Section("application", "harness.application:run", 360, (NODE_24,)),),
+    (Section("fenced-add", "harness.fenced_add:run", 360),),
     (Section("cost", "harness.cost:run", 180),),
     (Section("handover", "harness.handover:run", 900, (SEMAPHORE,)),),
     (Section("advisory", "harness.postgres_rival:run", 480),),
@@ -82,7 +83,6 @@ OTHERS = (
     Section("rolling", "harness.rolling:run"),
     Section("command", "harness.command:run"),
     Section("jobs", "harness.jobs:run"),
-    Section("fenced-add", "harness.fenced_add:run"),
     Section("idle-jobs", "harness.idle_jobs:run"),
 )
 PUBLISHED = [section.name for step in HEADLINE for section in step]

@@ -6,6 +6,7 @@ const assert = require('node:assert/strict');
 const fs = require('node:fs');
 const path = require('node:path');
 const { test } = require('node:test');
+const { hunks } = require('./support/diff.js');
 const { startRedis } = require('../node/support/redis.js');
 const { startCollector } = require('./support/collectors.js');
 const { destinations, Instance, logFolder, until } = require('./support/instance.js');
@@ -19,10 +20,7 @@ const inline = (step, start) => step.match(new RegExp(`\`(${start}[^\`]*)\``))[1
 const invoices = (instances) => instances.flatMap((instance) => instance.lines(SENDING));
 
 function applyDiff(project, file, diff) {
-  for (const hunk of diff.split('@@\n')) {
-    const without = (lines) => hunk.replace(lines, '').replace(/^./gm, '');
-    project.replace(file, without(/^\+.*\n/gm), without(/^-.*\n/gm));
-  }
+  for (const [old, replacement] of hunks(diff)) project.replace(file, old, replacement);
 }
 
 /** Waits for more invoices, and returns the instance that has sent them. */

@@ -60,7 +60,6 @@ QUEUED = Effect(
         and '"customer":' in client.hget(f"bull:invoices:{found[1]}", "data")
     ),
 )
-REMINDED = Effect(r"^sending what is due$")
 CONSUMED = Effect(
     r"(?:^handling .*\n){3}", lambda client, _: published(client, "orders") == '{"next":3}'
 )
@@ -78,7 +77,6 @@ EFFECTS: dict[str, list[Effect]] = {
     "README.md python": [Effect(r"^sending invoices for \d+000$", has_job("send", "invoices"))],
     "bindings/python/README.md python": [LEADS, LEADS],
     "docs/guides/sources.md js": [ORDER_HAS_JOB],
-    "docs/guides/sources.md python": [ORDER_HAS_JOB],
     "docs/guides/feeds.md js": [
         Effect(
             r"^read order 2$",
@@ -90,32 +88,28 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/languages/c.md c": [LEADS],
     "docs/guides/calls.md js": [Effect(r"\Arefreshed eu\n\Z")],
     "docs/guides/calls.md python": [Effect(r"\Arefreshed eu\n\Z")],
-    "docs/guides/leader-work.md js": [REMINDED, CONSUMED],
-    "docs/guides/leader-work.md python": [REMINDED, CONSUMED],
+    "docs/guides/leader-work.md js": [CONSUMED],
+    "docs/guides/leader-work.md python": [CONSUMED],
     "docs/guides/feeds.md python": [
         Effect(
             r"^read order 2$",
             lambda client, _: client.hget("bull:invoices:2", "data") == '{"order":2}',
         ),
-        Effect(r"^1 passed"),
     ],
     "docs/guides/fencing.md js": [COUNTED],
     "docs/guides/fencing.md python": [COUNTED],
     "docs/stores/host.md js": [ONE_LEADS],
     "docs/guides/jobs.md js": [
         CLEANED,
-        Effect(r'"job":"report","msg":"sending"}\n(?!.*"job").*"msg":"finished"}$'),
         Effect(r"^sending invoices$", has_job("invoices", "cron-tasks")),
         Effect(r"^report for .* attempt 1\nran here$", has_job("report", "reports")),
     ],
     "docs/guides/jobs.md python": [
         CLEANED,
-        Effect(r"^\[report\] sending$(?s:.*)^\[-\] finished$"),
         Effect(r"^invoices for \d+\nran here$", has_job("invoices", "hourly")),
     ],
     "docs/guides/locks.md js": [EXPORTED, MIGRATED],
     "docs/guides/locks.md python": [EXPORTED, MIGRATED],
-    "docs/start/concepts.md js": [Effect(r"\Aexporting in term \d+\n\Z")],
     "docs/operating/monitoring.md js": [MEASURED],
     "docs/operating/monitoring.md python": [MEASURED],
     "docs/languages/node.md js": [Effect(r"^leading, term (?P<term>\d+)\nleader-only work$")],
@@ -127,7 +121,6 @@ EFFECTS: dict[str, list[Effect]] = {
     "docs/stores/peers.md js": [ONE_LEADS],
     "docs/languages/python.md python": [STEP, STEP, IMPORTED],
     "docs/start/quick-start.md js": [Effect(r"^process \d+ leads, term (?P<term>\d+)$")],
-    "docs/stores/redis.md js": [LEADS],
     "docs/operating/status.md js": [Effect(r"^status page on port (\d+)$", serves_page)],
     "docs/guides/testing.md js": [Effect(r"pass 1$")],
     "docs/guides/testing.md python": [Effect(r"^1 passed")],

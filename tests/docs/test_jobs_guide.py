@@ -199,3 +199,15 @@ def test_the_other_options_are_those_of_the_nest_decorators() -> None:
     shared = {row[0] for row in OPTIONS}.union(*both)
     assert shared - {"timeZone"} == set(EFFECTS["options"]["LeaderInterval"])
     assert shared.union(cron_only) == set(EFFECTS["options"]["LeaderCron"])
+
+
+def test_the_mixin_for_pino_names_the_job() -> None:
+    mixin = re.search(r"`(mixin: .*?)`", (ROOT / GUIDE).read_text())[1]
+    program = f"""const {{ current, Election }} = require('interrex');
+        const log = require('pino')({{ {mixin} }});
+        const election = new Election({{ name: 'reports', url: 'memory:' }});
+        election.start()
+          .then(() => election.runOnce('report', Date.now(), () => log.info('sending')))
+          .then(() => (log.info('finished'), election.stop()));"""
+    lines = subprocess.check_output(["node", "-e", program], cwd=ROOT, timeout=60).splitlines()
+    assert [json.loads(line).get("job") for line in lines] == ["report", None]

@@ -63,7 +63,7 @@ class Program:
             path.write_text(text, "utf-8")
             (directory / "node_modules").mkdir()
             (directory / "node_modules/interrex").symlink_to(ROOT)
-            for other in ("ioredis", "bullmq", "prom-client", "node-cron", "express", "pino"):
+            for other in ("ioredis", "bullmq", "prom-client", "node-cron", "express"):
                 (directory / "node_modules" / other).symlink_to(ROOT / "node_modules" / other)
         else:
             path, text = program, program.read_text("utf-8")
@@ -203,12 +203,13 @@ def test_every_block_is_in_a_language_that_is_looked_at() -> None:
         f"{block}: {block.language!r}" for block in BLOCKS if block.language not in LANGUAGES
     ]
     assert unknown == []
-    # test_postgres_page.py runs the SQL of the first two, and tests/node that of the others.
+    # test_postgres_page.py runs the SQL of the first two, and tests/node that of the guides.
     run = (
         "docs/stores/postgres.md",
         "core/INTERNALS.md",
         "docs/guides/fencing.md",
         "docs/guides/outbox.md",
+        PRODUCTION,
     )
     assert [str(b) for b in BLOCKS if b.language == "sql" and b.page not in run] == []
 

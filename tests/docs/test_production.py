@@ -1,5 +1,6 @@
 """The blocks of docs/start/production.md do their work as printed, and survive what it promises.
 
+On Redis they run with their feed, and on PostgreSQL as the job alone, in the page's role.
 The faults wait for leases and time limits, so several run at a time.
 test_pages_nest.py checks the types of the Nest block, and runs it as printed.
 """
@@ -20,19 +21,20 @@ import time
 import pytest
 from bull_worker import process_jobs
 from conftest import LIMIT, eventually
-from pages import PRODUCTION, ROOT, blocks_of
+from pages import PRODUCTION, ROOT, blocks_of, with_feed
 from pods import sidecar_command
-from private_servers import free_port
+from private_servers import PostgresServer, free_port
 from redis import Redis
 
 from interrex import Election
 
 BLOCKS = blocks_of(PRODUCTION)
-PROGRAMS = {block.section: block for block in BLOCKS if block.is_program}
+JOBS = {block.section: block for block in BLOCKS if block.is_program}
+PROGRAMS = JOBS | {section: with_feed(section) for section in ("NestJS", "Node.js", "FastAPI")}
+SHELL = {block.section: block.text for block in BLOCKS if block.language == "sh"}
 COMMANDS = {
-    block.section: [[sys.executable, "-m", *line.split()] for line in block.text.splitlines()]
-    for block in BLOCKS
-    if block.language == "sh"
+    section: [[sys.executable, "-m", *line.split()] for line in SHELL[section].splitlines()]
+    for section in ("FastAPI", "Celery")
 } | {"NestJS": [["node", "main.js"]], "Node.js": [["node", "main.js"]]}
 NEST_MAIN = """
 import { NestFactory } from '@nestjs/core';
@@ -44,8 +46,6 @@ import { BillingModule } from './billing.module.js';
 NODE_FAULTS = {
     "setTimeout(100,": "setTimeout(attempt < 4 ? 600_000 : 0,",
     "retryDelay: 60_000": "retryDelay: 100",
-    "maxWaiting: 10_000": "maxWaiting: 100",
-    "removeOnFail: 10_000": "removeOnFail: 2",
     "timeLimit: 3_600_000": "timeLimit: 12_000",
     "profile:": "links: 'off', profile:",
 }
@@ -55,11 +55,19 @@ FAULTS = {
     "FastAPI": {
         "sleep(0.1)": "sleep(600 if run.attempt < 4 else 0)",
         "retry_delay=60": "retry_delay=0.1",
-        "max_waiting=10_000": "max_waiting=100",
-        '"removeOnFail": 10_000': '"removeOnFail": 2',
         "time_limit=3600": "time_limit=12",
         "profile=": 'links="off", profile=',
         "0 3 * * *": "*/5 * * * * *",
+    },
+}
+SMALL_QUEUE = {
+    **dict.fromkeys(
+        ("NestJS", "Node.js"),
+        {"maxWaiting: 10_000": "maxWaiting: 100", "removeOnFail: 10_000": "removeOnFail: 2"},
+    ),
+    "FastAPI": {
+        "max_waiting=10_000": "max_waiting=100",
+        '"removeOnFail": 10_000': '"removeOnFail": 2',
     },
 }
 # Ticks wait behind the first run for longer than their grace period.
@@ -121,8 +129,11 @@ class Deployment(contextlib.ExitStack):
     def __init__(self, section, server, folder, edits=None):
         super().__init__()
         self.section, self.url, self.folder = section, server.url, folder
-        self.client = self.enter_context(Redis(port=server.port, decode_responses=True))
-        text = PROGRAMS[section].text
+        if isinstance(server, PostgresServer):
+            self.url, text = self._set_up(server), JOBS[section].text
+        else:
+            self.client = self.enter_context(Redis(port=server.port, decode_responses=True))
+            text = PROGRAMS[section].text
         for old, new in (edits or {}).items():
             assert text.count(old) == 1, old
             text = text.replace(old, new)
@@ -136,8 +147,17 @@ class Deployment(contextlib.ExitStack):
         self.log = self.enter_context((folder / "output").open("a"))
         self.callback(lambda: print(self.output()))  # pytest shows it after a failure
 
+    def _set_up(self, postgres):
+        """Follows the page, and returns its URL."""
+        (grants,) = (block.text for block in BLOCKS if block.language == "sql")
+        script = SHELL["The store"].replace("db.example/app", f"127.0.0.1:{postgres.port}/postgres")
+        done = self.shell(f'DATABASE_URL={postgres.url}\n{script}echo "$INTERREX_URL"')
+        postgres.say(grants)
+        return done.stdout.splitlines()[-1]
+
     def start(self, command=0, **variables):
-        variables |= {"REDIS_URL": self.url, "PYTHONUNBUFFERED": "1", "UVICORN_PORT": "0"}
+        variables |= dict.fromkeys(("INTERREX_URL", "REDIS_URL"), self.url)
+        variables |= {"PYTHONUNBUFFERED": "1", "UVICORN_PORT": "0"}
         process = subprocess.Popen(
             COMMANDS[self.section][command],
             cwd=self.folder,
@@ -178,7 +198,7 @@ class Deployment(contextlib.ExitStack):
 
     def shell(self, command):
         path = f"{ROOT / 'build'}{os.pathsep}{os.environ['PATH']}"
-        environment = {**os.environ, "REDIS_URL": self.url, "PATH": path}
+        environment = {**os.environ, "INTERREX_URL": self.url, "REDIS_URL": self.url, "PATH": path}
         done = subprocess.run(
             command, shell=True, env=environment, capture_output=True, text=True, timeout=LIMIT
         )
@@ -244,6 +264,19 @@ def stop(process):
     assert process.wait(LIMIT) in (0, -signal.SIGTERM)  # Nest and uvicorn raise the signal again
 
 
+@pytest.fixture(params=["redis", "postgres"])
+def store(request):
+    return request.getfixturevalue(f"own_{request.param}")
+
+
+def shut_down(store):
+    if isinstance(store, PostgresServer):
+        store.shutdown()
+    else:
+        store.call("SAVE")
+        store.kill()
+
+
 def test_every_block_is_run():
     assert [block.section for block in BLOCKS if block.is_program] == [*FAULTS, "Celery"]
 
@@ -265,10 +298,11 @@ def test_the_job_runs_and_an_order_is_queued(section, own_redis, tmp_path):
         assert "Traceback" not in site.output()
 
 
-def test_the_commands_for_trying_it(own_redis, tmp_path):
+def test_the_commands_for_trying_it(store, tmp_path):
     table = (ROOT / PRODUCTION).read_text().partition("## Trying it")[2].partition("\n## ")[0]
-    run, show, add, count, check = re.findall(r"(?m)^\| [^|]+ \| `([^`]+)`", table)
-    with Deployment("Node.js", own_redis, tmp_path) as site:
+    run, show, check = re.findall(r"(?m)^\| [^|]+ \| `([^`]+)`", table)
+    with Deployment("Node.js", store, tmp_path) as site:
+        assert site.shell("interrex doctor").returncode == 0
         instance = site.start()
         eventually(lambda: "nightly" in site.shell(show).stdout)
         assert site.shell(run).returncode == 0
@@ -276,6 +310,15 @@ def test_the_commands_for_trying_it(own_redis, tmp_path):
         at_a_terminal = shlex.join(["script", "-qec", show, "/dev/null"])
         eventually(lambda: re.search(r"done .*manual run", site.shell(at_a_terminal).stdout))
         assert json.loads(site.shell(f"{show} --json").stdout)["manual"]["outcome"] == "done"
+        assert site.shell(check).stdout == "no problems\n"
+        stop(instance)
+
+
+def test_the_commands_for_trying_the_feed(own_redis, tmp_path):
+    add, count = SHELL["Adding a producer or a feed"].splitlines()
+    check = "interrex check --name billing --expect nightly --expect orders"
+    with Deployment("Node.js", own_redis, tmp_path) as site:
+        instance = site.start()
         site.client.config_set("stream-node-max-entries", 1)  # "~" trims only whole nodes
         for age in (8, 6):
             site.client.xadd("orders", {"age": age}, id=f"{int(time.time()) - age * 86400}000-0")
@@ -319,7 +362,7 @@ def test_node_exits_while_redis_does_not_answer(own_redis, tmp_path):
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", FAULTS)
 def test_a_tick_survives_a_deploy_a_crash_and_a_hang(section, own_redis, tmp_path):
-    with Deployment(section, own_redis, tmp_path, FAULTS[section]) as site:
+    with Deployment(section, own_redis, tmp_path, FAULTS[section] | SMALL_QUEUE[section]) as site:
         leader = site.start()
         site.order()
         tick = site.printed(r"billing (\d+) attempt 1")[1]
@@ -336,11 +379,51 @@ def test_a_tick_survives_a_deploy_a_crash_and_a_hang(section, own_redis, tmp_pat
         site.assert_queue_is_bounded()
 
 
+@pytest.fixture
+def pooled_postgres():
+    server = PostgresServer("--pgbouncer")
+    yield server
+    server.end()
+
+
+@pytest.mark.timeout(300)
+@pytest.mark.parametrize(
+    ("section", "is_pooled"), [*((section, False) for section in FAULTS), ("Node.js", True)]
+)
+def test_a_tick_survives_those_faults_on_postgres(section, is_pooled, pooled_postgres, tmp_path):
+    with Deployment(section, pooled_postgres, tmp_path, FAULTS[section]) as site:
+        if is_pooled:
+            site.url = f"{pooled_postgres.pooler_url}?schema=interrex"
+        leader = site.start()
+        tick = site.printed(r"billing (\d+) attempt 1")[1]
+        for attempt, end in enumerate((stop, kill), 2):
+            successor = site.start()
+            end(leader)
+            site.printed(f"billing {tick} attempt {attempt}")
+            leader = successor
+        site.printed(f"billed {tick}")
+        assert re.findall(rf"billing {tick} attempt (\d)", site.output()) == list("1234")
+
+
+@pytest.mark.timeout(300)
+def test_a_run_continues_through_a_crash_of_postgres(own_postgres, tmp_path):
+    edits = BACKLOGS["Node.js"] | {"setTimeout(100,": "setTimeout(8000,"}
+    with Deployment("Node.js", own_postgres, tmp_path, edits) as site:
+        site.start()
+        site.start()
+        site.await_members(2)
+        tick = site.printed(r"billing (\d+) attempt 1")[1]
+        own_postgres.kill()
+        own_postgres.restart()
+        site.printed(rf"(?s)billed {tick}.*billing {int(tick) + 1000} attempt 1")
+        assert (site.output().count(f"billing {tick}"), site.output().count("leading:")) == (1, 1)
+
+
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", FAULTS)
-def test_a_tick_survives_a_restart_that_outlasts_the_next_tick(section, own_redis, tmp_path):
+def test_a_tick_survives_a_restart_that_outlasts_the_next_tick(section, store, tmp_path):
     edits = {old: new.replace("< 4", "< 2") for old, new in FAULTS[section].items()}
-    with Deployment(section, own_redis, tmp_path, edits) as site:
+    with Deployment(section, store, tmp_path, edits) as site:
         only = site.start()
         tick = site.printed(r"billing (\d+) attempt 1")[1]
         stop(only)
@@ -351,8 +434,8 @@ def test_a_tick_survives_a_restart_that_outlasts_the_next_tick(section, own_redi
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", BACKLOGS)
-def test_waiting_ticks_survive_a_rolling_deploy(section, own_redis, tmp_path):
-    with Deployment(section, own_redis, tmp_path, BACKLOGS[section]) as site:
+def test_waiting_ticks_survive_a_rolling_deploy(section, store, tmp_path):
+    with Deployment(section, store, tmp_path, BACKLOGS[section]) as site:
         old = site.start(HANGS="1")
         first = int(site.printed(r"billing (\d+) attempt 1")[1])
         eventually(lambda: time.time() * 1000 > first + 8000)
@@ -369,11 +452,11 @@ def test_waiting_ticks_survive_a_rolling_deploy(section, own_redis, tmp_path):
 @pytest.mark.parametrize("grace", [20, 60])
 @pytest.mark.parametrize("end", [stop, kill])
 @pytest.mark.parametrize("section", BACKLOGS)
-def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, own_redis, tmp_path):
+def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, store, tmp_path):
     edits = {
         old: re.sub("(grace.*)2", rf"\g<1>{grace}", new) for old, new in BACKLOGS[section].items()
     }
-    with Deployment(section, own_redis, tmp_path, edits) as site:
+    with Deployment(section, store, tmp_path, edits) as site:
         only = site.start(HANGS="1")
         first = int(site.printed(r"billing (\d+) attempt 1")[1])
         time.sleep(25 if grace == 20 else 3)
@@ -385,20 +468,17 @@ def test_waiting_ticks_survive_a_restart_of_all(section, end, grace, own_redis, 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("section", BACKLOGS)
 @pytest.mark.parametrize("blocks", [False, True])
-def test_waiting_ticks_survive_a_start_while_the_store_is_down(
-    blocks, section, own_redis, tmp_path
-):
+def test_waiting_ticks_survive_a_start_while_the_store_is_down(blocks, section, store, tmp_path):
     edits = {old: new for old, new in BACKLOGS[section].items() if "grace" not in new}
     edits |= BLOCKS_WHEN_ELECTED[section] if blocks else {}
-    with Deployment(section, own_redis, tmp_path, edits) as site:
+    with Deployment(section, store, tmp_path, edits) as site:
         only = site.start(HANGS="1")
         first = int(site.printed(r"billing (\d+) attempt 1")[1])
         stop(only)
-        own_redis.call("SAVE")
-        own_redis.kill()
+        shut_down(store)
         site.start()
         time.sleep(5)  # ticks fall due before the instance can read the ledger
-        own_redis.restart()
+        store.restart()
         site.assert_billed_each_second(first)
         assert len(re.findall("(?m)^blocked", site.output())) == 2 * blocks
 

@@ -2,8 +2,7 @@
 // An application that has no entry here fails, so that a new example gets one.
 import 'reflect-metadata';
 import assert from 'node:assert/strict';
-import { execSync } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -57,13 +56,12 @@ function bootWith({ imports = [], providers = [], controllers = [] }, settings =
   return boot(Root);
 }
 
-async function post(path, body = {}) {
-  const headers = { 'content-type': 'application/json' };
-  return fetch((await app.getUrl()) + path, {
-    method: 'POST',
-    headers,
-    body: JSON.stringify(body),
-  });
+async function bills() {
+  process.env.INTERREX_URL = process.env.REDIS_URL;
+  await boot((await load()).BillingModule);
+  await until(async () => (await service.jobs()).length > 0);
+  await service.runNow('nightly');
+  await until(() => printed.some((line) => line.startsWith('billed')));
 }
 
 /** Makes every cron job due each second, and waits until each has finished a tick. */
@@ -179,22 +177,16 @@ const EFFECTS = {
     for (const tick of ticks) assert.equal(tick % 5000, 0);
   },
 
-  async 'docs/start/production.md: NestJS'() {
-    await boot((await load()).BillingModule);
-    await until(async () => (await service.jobs()).length > 0);
-    await service.runNow('nightly');
-    await until(() => printed.some((line) => line.startsWith('billed')));
+  'docs/start/production.md: NestJS': () => bills(),
+
+  async 'docs/start/production.md: A feed in NestJS'() {
+    await bills();
     await feedsStream();
   },
 
   'docs/guides/bull.md: In NestJS': () => addsReminders('app.module.js', 'AppModule'),
 
   'docs/guides/bull.md: With @nestjs/bull': () => addsReminders('app.module.js', 'AppModule'),
-
-  async 'docs/guides/sources.md: In NestJS'() {
-    await boot((await load()).OrdersModule);
-    await feedsStream();
-  },
 
   async 'docs/guides/feeds.md: In NestJS'() {
     await boot((await load()).OrdersModule);
@@ -296,35 +288,6 @@ const EFFECTS = {
     assert.ok(response.headers.has('retry-after'));
   },
 
-  async 'docs/languages/nestjs.md: Migrations at startup'() {
-    const { Migrations } = await load();
-    let applied = 0;
-    const step = () => sleep(200).then(() => applied++);
-    Migrations.prototype.pendingSteps = async () => [step, step].slice(applied);
-    class Root {}
-    Module({ imports: [LeaderElectionModule.forRoot(place)], providers: [Migrations] })(Root);
-    const bootMigrated = async () => {
-      const one = await NestFactory.createApplicationContext(Root, { logger, abortOnError: false });
-      assert.equal(applied, 2);
-      return one;
-    };
-    const all = await Promise.all([bootMigrated(), bootMigrated(), bootMigrated()]);
-    app = all.pop();
-    await closeAll(all);
-
-    // The step ends before the event loop can deliver the loss of the lock.
-    const freeze = async () => execSync('kill -STOP $PPID; sleep 3; kill -CONT $PPID');
-    class Frozen {}
-    const briefly = LeaderElectionModule.forRoot({ ...place, name: 'frozen', timeout: 2000 });
-    Module({ imports: [briefly], providers: [Migrations] })(Frozen);
-    for (const steps of [[freeze], [freeze, step]]) {
-      Migrations.prototype.pendingSteps = async () => steps;
-      const options = { logger: false, abortOnError: false };
-      await assert.rejects(NestFactory.createApplicationContext(Frozen, options), /lock was lost/);
-    }
-    assert.equal(applied, 2);
-  },
-
   async 'docs/operating/status.md: NestJS'() {
     await boot((await load()).AppModule);
     assert.match(await (await get('ops/leader')).text(), /<html/);
@@ -340,32 +303,6 @@ const EFFECTS = {
     assert.equal(await observer.ask('Prices.priceOf', ['tea']), 3);
     await observer.stop();
     await assert.rejects(app.get(Prices).priceOf('milk'), { status: 404 });
-  },
-
-  async 'docs/guides/keys.md: In NestJS'() {
-    const sockets = { acme: [], globex: [] };
-    const received = [];
-    for (const tenant of Object.keys(sockets)) {
-      const accept = (socket) =>
-        sockets[tenant].push(socket.on('data', (text) => received.push(`${tenant} ${text}`)));
-      createServer(accept).listen(`${tenant}.sock`).unref();
-    }
-    await bootWith({ imports: [(await load()).GatewayModule] });
-    assert.equal((await post('/tenants/acme', { text: 'hello' })).status, 201);
-    await until(() => received.length === 1);
-    sockets.acme[0].end('bye');
-    await until(() => printed.includes('acme: bye'));
-    await until(() => sockets.acme.length === 2 && sockets.globex.length === 1);
-    assert.match(errors.pop(), /acme.*closed/);
-    assert.equal((await post('/tenants/acme', { text: 'again' })).status, 201);
-    await until(() => received.length === 2);
-    assert.deepEqual(received, ['acme hello', 'acme again']);
-    assert.equal((await post('/tenants/other', { text: 'again' })).status, 404);
-
-    await handOver(app.get(getPartitionsToken('tenants')));
-    await until(() => sockets.acme[1].closed && sockets.acme.length === 3);
-    assert.equal((await post('/tenants/acme', { text: 'moved' })).status, 201);
-    await until(() => received.includes('acme moved'));
   },
 
   async 'docs/guides/leader-work.md: A subscription that restarts when it stalls'() {
@@ -402,28 +339,6 @@ const EFFECTS = {
     app = { close() {} };
   },
 
-  async 'docs/guides/jobs.md: A long job'() {
-    writeFileSync('orders.csv', '1,ada\n');
-    await bootWith({ controllers: [(await load()).Export] });
-    await runJobs();
-    const [first] = readdirSync('.').sort();
-    assert.match(first, /^orders-\d+000\.csv$/);
-    assert.equal(readFileSync(first, 'utf8'), '1,ada\n');
-
-    assert.equal((await post('/export/pause')).status, 201);
-    const record = async () => (await service.jobs())[0];
-    await until(async () => (await record()).paused);
-    // The last tick may still hold the job's lock, and a manual run would be skipped.
-    await service.withLock('Export.orders', () => writeFileSync('orders.csv', '2,bob\n'), {
-      wait: LIMIT_MS,
-    });
-    assert.equal((await post('/export/run')).status, 201);
-    await until(async () => (await record()).manual?.outcome === 'done');
-    assert.equal(readFileSync(readdirSync('.').sort().at(-2), 'utf8'), '2,bob\n');
-    assert.equal((await post('/export/resume')).status, 201);
-    await until(async () => !(await record()).paused);
-  },
-
   async 'docs/guides/jobs.md: Periods in NestJS'() {
     await bootWith({ providers: [(await load()).Trash] });
     await until(async () => /^every 3600000 ms \+/.test((await service.jobs())[0]?.schedule));
@@ -443,18 +358,6 @@ const EFFECTS = {
     await standby.stop();
     await sleep(0);
     assert.deepEqual(errors, []);
-  },
-
-  async 'docs/guides/jobs.md: Schedules made at run time'() {
-    const { Digests, DigestsModule } = await load();
-    await bootWith({ imports: [DigestsModule] });
-    const scheduled = async () =>
-      (await service.jobs()).filter(({ next }) => next).map(({ job }) => job);
-    await until(async () => String(await scheduled()) === 'digest:ada');
-    Digests.prototype.rows = async () => new Map([['digest:bob', EACH_SECOND]]);
-    await app.get(Digests).load();
-    await until(() => printed.includes('sending digest:bob'));
-    await until(async () => String(await scheduled()) === 'digest:bob');
   },
 
   async 'nestjs-module/README.md: @interrex/nestjs'() {

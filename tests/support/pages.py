@@ -110,6 +110,7 @@ def applications() -> dict[str, dict[str, str]]:
     found[f"{PRODUCER_GUIDE}: With @nestjs/bull"] = {
         name: bull[name] for name in ("reminders.ts", "app.module.ts")
     }
+    found[f"{PRODUCTION}: A feed in NestJS"] = {"billing.module.ts": with_feed("NestJS").text}
     return {**found, **tutorial_steps()}
 
 
@@ -121,6 +122,21 @@ def hunks(diff: Block) -> list[tuple[str, str]]:
         return "".join(line[1:] for line in lines if line[0] != sign)
 
     return [(without(lines, "+"), without(lines, "-")) for lines in each]
+
+
+def patched(text: str, diff: Block) -> str:
+    for old, new in hunks(diff):
+        assert text.count(old) == 1, f"{diff}: this hunk does not apply:\n{old}"
+        text = text.replace(old, new)
+    return text
+
+
+def with_feed(section: str) -> Block:
+    """A program of the production page, after the diff that adds its feed."""
+    blocks = blocks_of(PRODUCTION)
+    (program,) = (it for it in blocks if it.section == section and it.is_program)
+    (diff,) = (it for it in blocks if it.section == f"A feed in {section}")
+    return dataclasses.replace(program, text=patched(program.text, diff))
 
 
 def producer_files(variant: str | None = None) -> dict[str, str]:
@@ -141,9 +157,7 @@ def tutorial_steps() -> dict[str, dict[str, str]]:
     first, *later = blocks_of("docs/start/tutorial.md")
     text, steps = first.text, {}
     for block in (block for block in later if block.language == "diff"):
-        for old, new in hunks(block):
-            assert text.count(old) == 1, f"{block}: this hunk does not apply:\n{old}"
-            text = text.replace(old, new)
+        text = patched(text, block)
         steps[f"{block.page}: {block.section}"] = {"app.module.ts": text}
     return steps
 

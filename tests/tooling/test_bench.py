@@ -21,10 +21,8 @@ from harness.sections import BY_NAME, PUBLISHED, Section  # noqa: E402
 
 RUN = Run("make bench", "2030-01-02T03:04", "`abc`", "an abacus", "Redis 1.2", False, 0.1, 1.5, 750)
 ROWS = [
-    Comparison(
-        "Killed", "ms", 5, "`slow`", 1250, "A kill costs {ours}, and {theirs} with {rival}."
-    ),
-    Comparison("Handover", "ms", 12, "fast & co", 4, "It takes {ours}; {rival} takes {theirs}."),
+    Comparison("Killed", "ms", 5, "`slow`", 1250),
+    Comparison("Handover", "ms", 12, "fast & co", 4),
     Comparison("Idle", "kB/s", 3, "quiet", 2),
 ]
 
@@ -66,8 +64,7 @@ def test_a_run_fills_the_pages_and_keeps_their_prose(root, found):
     assert "| Idle |" in figures
     assert "| Killed | 5.00 ms | `slow`: 1.25 s | 0.004 |" in figures
     assert "| Handover | 12.0 ms | fast & co: 4.00 ms | **3.00** |" in figures
-    listed = "- All survive.\n- A kill costs 5.00 ms, and 1.25 s with `slow`.\n"
-    assert f"\n\n{listed}- It takes 12.0 ms; fast & co takes 4.00 ms.\n\n" in readme
+    assert "\n\n- All survive.\n\nMeasured in one run" in readme
     assert "|" not in page.BLOCK.search(readme)[0]
     drawn = ElementTree.fromstring(picture)
     assert f"![{drawn.findtext('{*}title')}](failover.svg)" in figures

@@ -1,17 +1,20 @@
 'use strict';
-// The service that runs the NestJS block of docs/start/production.md as printed.
+// The service that runs the NestJS block of docs/start/production.md, with its feed, as printed.
 
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
 const path = require('node:path');
 const { freePort } = require('../../node/support/redis.js');
+const { hunks } = require('./diff.js');
 const { Events } = require('./events.js');
 const { BOOT, Instance, until } = require('./instance.js');
 const { Operator } = require('./operator.js');
 const { ROOT } = require('./project.js');
 
 const page = fs.readFileSync(path.join(ROOT, 'docs/start/production.md'), 'utf8');
-const [, printedModule] = page.match(/^## NestJS$.*?^```ts\n(.*?)^```/ms);
+const [, job] = page.match(/^## NestJS$.*?^```ts\n(.*?)^```/ms);
+const [, feed] = page.match(/^### A feed in NestJS$.*?^```diff\n(.*?)^```/ms);
+const printedModule = hunks(feed).reduce((text, [old, added]) => text.replace(old, added), job);
 const [, printedRun] = page.match(/Start the job now.*?`(.*?)`/);
 
 class Billing {
@@ -38,7 +41,12 @@ class Billing {
       ...{ project, logs, observe },
       name: `${this.#label}-${this.#instances.length + 1}`,
       command: 'node dist/on-call/billing.js',
-      environment: { PORT: port, REDIS_URL: this.redis.url, CAMPAIGN: this.campaign },
+      environment: {
+        PORT: port,
+        INTERREX_URL: this.redis.url,
+        REDIS_URL: this.redis.url,
+        CAMPAIGN: this.campaign,
+      },
     });
     this.#instances.push(Object.assign(instance, { port, connecting: new Set() }));
     const answers = async () => (await this.#site.request('GET /metrics', instance)).status === 200;
@@ -57,7 +65,9 @@ class Billing {
     await this.orders.delivered();
     const billed = () => this.#instances.flatMap((instance) => instance.lines(/^billed /)).length;
     const before = billed();
-    const { status, output } = await this.operator.run(printedRun);
+    const { status, output } = await this.operator.run(printedRun, {
+      INTERREX_URL: this.redis.url,
+    });
     assert.equal(status, 0, output);
     await until(() => billed() > before, 'the nightly job finishes');
   }

@@ -81,3 +81,31 @@ async def test_a_cancellation_from_outside_that_the_group_swallows_still_counts(
 
     running = asyncio.create_task(losing.run(work, progress_timeout=LIMIT))
     assert await running == 1
+
+
+@pytest.mark.parametrize("is_in_generator", [False, True])
+async def test_the_code_after_the_group_sees_no_cancellation(losing, is_in_generator):
+    @contextlib.asynccontextmanager
+    async def failing_group():
+        async with asyncio.TaskGroup() as tasks:
+            yield tasks.create_task(fail())
+
+    async def work(_):
+        if is_in_generator:
+            with contextlib.suppress(ExceptionGroup):
+                async with failing_group():
+                    pass
+        else:
+            await handle_a_failed_group()
+        return asyncio.current_task().cancelling()
+
+    assert await asyncio.create_task(losing.run(work)) == 0
+
+
+async def test_a_traceback_has_no_frame_of_ours_inside_the_work(losing):
+    async def work(_):
+        await asyncio.create_task(fail())
+
+    with pytest.raises(OSError, match="no route") as caught:
+        await losing.run(work)
+    assert [entry.name for entry in caught.traceback[-2:]] == ["work", "fail"]

@@ -6,6 +6,7 @@ waiting in `__aexit__` (CPython issue 95289). The task then looks cancelled from
 
 from __future__ import annotations
 
+import gc
 import sys
 import types
 from collections.abc import Awaitable, Coroutine, Generator
@@ -34,22 +35,37 @@ def _drive(work: Coroutine[Any, Any, R]) -> Generator[Any, Any, R]:
             result: R = end.value
             return result
         finally:
-            if thrown is not None:
-                _withdraw(thrown)
-                thrown = None
+            thrown = None
         try:
             sent = yield waited
         except BaseException as error:
-            thrown = error  # thrown outside this block, or it would be every later error's context
+            _withdraw(work)
+            # Thrown outside this block, or it would be every later error's context.
+            thrown = error.with_traceback(error.__traceback__ and error.__traceback__.tb_next)
 
 
-def _withdraw(thrown: BaseException) -> None:
-    """A traceback begins at the frame that has caught its exception."""
-    trace = thrown.__traceback__
-    if trace is None or trace.tb_frame.f_globals.get("__name__") != "asyncio.taskgroups":
+def _withdraw(work: object) -> None:
+    """Call it before the work's next step, in which an `asyncio.timeout` may note the count."""
+    frame = _innermost_frame(work)
+    if frame is None or frame.f_globals.get("__name__") != "asyncio.taskgroups":
         return
-    names = trace.tb_frame.f_locals
-    group: Any = names.get("self")
-    if names.get("et", True) is None and getattr(group, "_parent_cancel_requested", False):
+    group: Any = frame.f_locals.get("self")
+    has_withdrawn = frame.f_locals.get("et", True) is not None  # its body was still running
+    if not has_withdrawn and getattr(group, "_parent_cancel_requested", False):
         group._parent_cancel_requested = False
         group._parent_task.uncancel()
+
+
+def _innermost_frame(work: object) -> types.FrameType | None:
+    frame = None
+    while work is not None:
+        if isinstance(work, types.CoroutineType):
+            frame, work = work.cr_frame, work.cr_await
+        elif isinstance(work, types.AsyncGeneratorType):
+            frame, work = work.ag_frame, work.ag_await
+        elif isinstance(work, types.GeneratorType):
+            frame, work = work.gi_frame, work.gi_yieldfrom
+        else:  # a step of an asynchronous generator has no attribute for that generator
+            running = (types.AsyncGeneratorType, types.CoroutineType)
+            work = next((it for it in gc.get_referents(work) if isinstance(it, running)), None)
+    return frame

@@ -8,6 +8,7 @@ import time
 import pytest
 from conftest import LIMIT, eventually
 from pages import PRODUCTION, blocks_of
+from private_servers import PostgresServer
 from test_production import Deployment, stop
 
 PREEMPTS_AFTER = 45  # seconds, as the page says
@@ -77,3 +78,19 @@ def test_the_work_follows_the_priority_and_nothing_is_lost(section, own_redis, t
 
         site.assert_one_job_per_order()
         site.assert_billed_each_second(int(site.printed(r"billed (\d+)")[1]))
+
+
+@pytest.mark.timeout(200)
+def test_behind_a_pooler_a_warning_names_the_limit_and_set_eligible_moves_the_job(tmp_path):
+    server = PostgresServer("--pgbouncer")
+    with Deployment("Node.js", server, tmp_path, EDITS["Node.js"]) as site:
+        site.callback(server.end)
+        site.url = f"{server.pooler_url}?schema=interrex"
+        blue = site.start(COLOUR="blue", PRIORITY="1")
+        first = int(site.printed(r"billed (\d+) blue")[1])
+        site.start(COLOUR="green", PRIORITY="2")
+        site.await_members(2)
+        site.printed("priority is ignored")
+        blue.send_signal(signal.SIGUSR2)
+        site.printed(r"billed \d+ green")
+        site.assert_billed_each_second(first)

@@ -38,8 +38,8 @@ void irx__pg_pooler_error(const irx_medium *medium, irx_error *error)
 {
     irx__error_set(error, IRX_EUNSUPPORTED,
                    "%.120s: this is a pooler: elections work, but a dead leader is noticed only "
-                   "when its lease expires, and messages are not delivered; connect to the server "
-                   "directly, or add pooler=session if it pools by session",
+                   "when its lease expires, messages are not delivered, and priority is ignored; "
+                   "connect to the server directly, or add pooler=session if it pools by session",
                    medium->server.config.url->shown);
 }
 

@@ -37,9 +37,11 @@ def write():
         attempt(job, TICK)
     with contextlib.suppress(ZeroDivisionError):
         election.run_once("failed", TICK, lambda _: 1 / 0, next=TICK + HOUR)
+    started = threading.Semaphore(0)  # jobs() lists a run before its record has been stored
     for job, retry in RUNNING.items():
-        arguments = (job, TICK, lambda _: threading.Event().wait(), retry)
+        arguments = (job, TICK, lambda _: started.release() or threading.Event().wait(), retry)
         threading.Thread(target=election.run_once, args=arguments).start()
+        started.acquire()
     outcomes = dict.fromkeys(FINISHED, "done") | dict.fromkeys(RUNNING, "running")
     while {job: row["outcome"] for job, row in jobs().items()} != outcomes | {"failed": "failed"}:
         time.sleep(0.05)

@@ -10,7 +10,7 @@ import sys
 from xml.etree import ElementTree
 
 import pytest
-from pages import ROOT
+from pages import ROOT, with_feed
 
 sys.path.append(str(ROOT / "bench"))
 
@@ -104,7 +104,7 @@ def test_a_rerun_and_a_quick_run_are_named(root, found):
 def test_the_cost_is_that_of_the_production_page():
     programs = footprint.programs()
     shown = programs[footprint.OURS].replace(" links: 'off',", "")
-    assert f"```js\n{shown}```" in (ROOT / footprint.PAGE).read_text()
+    assert shown == with_feed("Node.js").text
     assert all(("takeover" in name) == ("takeover" in it) for name, it in programs.items())
 
 

@@ -24,7 +24,7 @@ const election = new Election({ name: 'shop', url, links: 'off', profile: 'stead
 const connection = new Redis(url);
 const toJobs = ({ id, fields }) => [{ name: 'event', data: { entry: `${id} ${fields.value}` } }];
 
-/** Counts the source's calls and blocking reads, by which the trial knows that it has come to rest. */
+/** Counts the source's calls, and the waits that follow a page, by which the trial knows that it has come to rest. */
 class Site {
   #seen = { waits: 0, calls: 0, failedCall: 0 };
   #warnings = [];
@@ -41,8 +41,12 @@ class Site {
     const redis = new Redis(url, { lazyConnect: true });
     redis.duplicate = (settings) => {
       const own = new Redis(url, settings);
+      let hasRead = false;
+      own.multi = () => ((hasRead = true), Redis.prototype.multi.call(own));
       own.xread = (...words) => {
-        this.#seen.waits++;
+        // An idle source waits several times between two pages, and only a page shows a replaced stream.
+        if (hasRead) this.#seen.waits++;
+        hasRead = false;
         return own.call('XREAD', ...words.with(words.indexOf('BLOCK') + 1, BLOCK_MS));
       };
       return own;

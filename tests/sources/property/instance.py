@@ -31,9 +31,13 @@ def to_jobs(entry):
 
 
 class Counting(Connection):
+    has_read = False
+
     def pack_commands(self, commands):
+        self.has_read |= commands[0][0] == "MULTI"
         if "BLOCK" in (words := list(commands[0])):
-            SITES[words[-2]].seen["waits"] += 1
+            SITES[words[-2]].seen["waits"] += self.has_read
+            self.has_read = False
             words[words.index("BLOCK") + 1] = BLOCK_MS
             commands = [words]
         return super().pack_commands(commands)

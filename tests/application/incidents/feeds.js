@@ -37,9 +37,11 @@ module.exports = {
     const incident = await begin('labels');
     await labels.append(10);
 
-    const problem = await incident.named('feed-full', 'labels', 300);
+    // The first job was due a moment before the queue was full, so its message can come first.
+    const problem = await incident.named('feed-full', 'labels', 300, {
+      says: /Start or add workers/,
+    });
     assert.match(await incident.remedy(problem), /labels\s+full/);
-    assert.match(problem.message, /Start or add workers/);
     labels.startWorker();
     await incident.cleared();
     await labels.delivered();

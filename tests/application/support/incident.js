@@ -31,11 +31,17 @@ class Incident {
 
   /**
    * Waits for the problem in `interrex check`, and then on the `members`. `seconds` is the time that core/features/problems/README.md
-   * states. The list may have other problems only of the kinds in `beside`.
+   * states. The list may have other problems only of the kinds in `beside`. Its message must come to match `says`.
    */
-  async named(kind, name, seconds, { beside = [], members } = {}) {
+  async named(kind, name, seconds, { beside = [], members, says = /./ } = {}) {
     const find = (list) => list.find((problem) => problem.kind === kind && problem.name === name);
-    const list = await this.#until(() => this.#operator.check(), find, seconds, `${kind} appears`);
+    const isSaid = (list) => says.test(find(list)?.message ?? '');
+    const list = await this.#until(
+      () => this.#operator.check(),
+      isSaid,
+      seconds,
+      `${kind} appears`,
+    );
     this.#report(`${kind}, stated as ${seconds} s, was named`, this.#causedAt, 'its cause');
     assert.deepEqual(
       list.filter((problem) => problem !== find(list) && !beside.includes(problem.kind)),

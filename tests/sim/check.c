@@ -132,6 +132,9 @@ void sim_check_result(sim_world *w, int who, const sim_post *post, bool before)
     if (!current || r->status == IRX_RESULT_FAILED || r->status == IRX_RESULT_UNKNOWN) {
         return;
     }
+    if (r->has_record) {
+        m->read_ns = sim_local(w, m);
+    }
     if (!before) {
         notice(w, who, r);
         return;

@@ -185,20 +185,23 @@ static bool may_know_expiry(const sim_world *w, int leader)
            w->members[leader].is_steady;
 }
 
-/* Some standby has seen a renewal within the last heartbeat, give or take the lag. */
+/* Some standby has seen a renewal within the last heartbeat, give or take the lag. One that glances
+ * rarely is judged by its last read, since a poll may have shown it the same renewal before. */
 static void check_glances(sim_world *w, int leader)
 {
+    const bool is_rare = may_know_expiry(w, leader);
     int64_t age_ns = IRX_NEVER;
     for (int i = 0; i < w->plan->members; i++) {
         const sim_member *m = &w->members[i];
         irx_id holder;
         if (i != leader && stands(w, i)) {
-            int64_t its_ns = sim_local(w, m) - irx_engine_news(m->engine, &holder);
+            const int64_t seen_ns = is_rare ? m->read_ns : irx_engine_news(m->engine, &holder);
+            const int64_t its_ns = sim_local(w, m) - seen_ns;
             age_ns = its_ns < age_ns ? its_ns : age_ns;
         }
     }
-    const int64_t heartbeats = may_know_expiry(w, leader) ? 3 : 1;
-    if (has_glances(w) && age_ns > heartbeats * w->plan->heartbeat_ms * SIM_MS + lag_ns(w)) {
+    const int64_t heartbeat_ns = w->plan->heartbeat_ms * SIM_MS;
+    if (has_glances(w) && age_ns > (is_rare ? 3 * heartbeat_ns : heartbeat_ns + lag_ns(w))) {
         sim_fail(w, SIM_INV_BOUNDS, "no standby has seen a renewal of member %d for %lld ms",
                  leader + 1, (long long)(age_ns / SIM_MS));
     }

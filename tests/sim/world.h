@@ -94,6 +94,7 @@ typedef struct sim_member {
     bool is_steady;
     bool is_preempted;  /* its last drain was its own idea */
     int64_t elected_ns; /* on its clock */
+    int64_t read_ns;    /* when it last received the record, on its clock */
     uint32_t life;      /* grows at every death */
     bool running;       /* the process lives */
     bool handle;        /* its election is started */

@@ -9,6 +9,7 @@ import contextlib
 import json
 import os
 import re
+import subprocess
 import sys
 import threading
 import time
@@ -16,7 +17,7 @@ import uuid
 
 import pytest
 from managed_redis import READONLY, SILENT, ManagedRedis
-from pages import producer_files
+from pages import ROOT, producer_files
 from redis import RedisError
 from test_producer_guide import BULL, Process, Site, build, jobs_in_redis, until
 from test_production import PROGRAMS, Deployment
@@ -106,7 +107,8 @@ new (require('bullmq').Worker)('%(queue)s', %(handler)s, { connection })
   .on('error', (error) => console.log(error.message));
 """
 BULL_WORKER = """
-new (require('bull'))('%(queue)s', process.env.REDIS_URL, { redis: { %(settings)s } })
+const recovery = { %(settings)s };
+new (require('bull'))('%(queue)s', process.env.REDIS_URL, { redis: %(bull_settings)s })
   .on('error', (error) => console.log(error.message))
   .process('*', %(handler)s);
 """
@@ -114,7 +116,9 @@ new (require('bull'))('%(queue)s', process.env.REDIS_URL, { redis: { %(settings)
 
 def node_worker(queue, program=NODE_WORKER):
     settings = NODE_SETTINGS.search(PROGRAMS["Node.js"].text)[0]
-    return ["node", "-e", program % {"queue": queue, "settings": settings, "handler": PRINT_JOB}]
+    bull_settings = re.search(r"redis: (.*) }\),", producer_files(BULL)["app.module.ts"])[1]
+    parts = {"settings": settings, "bull_settings": bull_settings, "handler": PRINT_JOB}
+    return ["node", "-e", program % {"queue": queue, **parts}]
 
 
 def python_worker(queue):
@@ -304,3 +308,59 @@ def test_the_producer_and_its_workers_resume(library, kinds, managed, tmp_path):
         welcomed = {job.id for job in site.jobs() if job.name == "welcome"}
         assert welcomed == {f"welcome-{user}" for user in answers}
         assert [process for process in site.started if process.poll() is not None] == []
+
+
+# With these, a job lasts until the file "released" exists.
+NODE_HOLDS = (
+    "JSON.stringify(job.data))",
+    """JSON.stringify(job.data)) ?? new Promise((done) =>
+  setInterval(() => require('fs').existsSync('released') && done(), 100))""",
+)
+PYTHON_HOLDS = (
+    "job.data)\n",
+    """job.data)
+    while not os.path.exists("released"):
+        await asyncio.sleep(0.1)
+""",
+)
+ADD_JOB = """
+const [library, url] = process.argv.slice(1);
+const { Queue } = require('bullmq');
+const options = { connection: { url } };
+const queue = library === 'bull' ? require('bull')('emails', url) : new Queue('emails', options);
+queue.add('welcome', {}).then(() => process.exit());
+"""
+
+
+@pytest.mark.parametrize("kind", ["bull", "bullmq", "python"])
+def test_a_worker_resumes_if_its_connections_time_out_in_turn(kind, managed, tmp_path):
+    """It finishes a job on one silent connection, and then waits for the next on the other."""
+    subprocess.run([ROOT / "nestjs-module/smoke/locked.sh", "../../tests/nest-apps/12"], check=True)
+    (tmp_path / "node_modules").symlink_to(ROOT / "tests/nest-apps/12/node_modules")
+    if kind == "python":
+        (*command, program), holds = python_worker("emails"), PYTHON_HOLDS
+    else:
+        template = BULL_WORKER if kind == "bull" else NODE_WORKER
+        (*command, program), holds = node_worker("emails", template), NODE_HOLDS
+    assert program.count(holds[0]) == 1
+    command.append(program.replace(*holds))
+
+    def add_job():
+        library = "bull" if kind == "bull" else "bullmq"
+        subprocess.run(["node", "-e", ADD_JOB, library, managed.url], cwd=tmp_path, check=True)
+
+    worker = Process(command, tmp_path / "worker.log", {"REDIS_URL": managed.url})
+    managed.callback(worker.end)
+    until(lambda: managed.client.info("clients")["blocked_clients"])
+    add_job()
+    until(lambda: sent_by(worker))
+
+    managed.fail_over(SILENT)
+    began = time.monotonic()
+    (tmp_path / "released").touch()
+    until(lambda: managed.client.zcard("bull:emails:completed"))
+    add_job()
+    until(lambda: len(sent_by(worker)) == 2)
+    seconds = time.monotonic() - began
+    print(f"seconds after a silent failover: {seconds:.1f}")
+    assert seconds < RESUMES_WITHIN

@@ -17,7 +17,9 @@ BEGIN
         RAISE EXCEPTION 'interrex: % is no fencing token, "term-incarnation"', coalesce(quote_literal(token), 'NULL')
             USING ERRCODE = 'invalid_parameter_value';
     END IF;
-    INSERT INTO interrex_fences AS f VALUES (fenced, given[1]::bigint, given[2])
+    -- Former leaders' writes must not ask for the row's lock. Those that waited above share it, and would deadlock.
+    INSERT INTO interrex_fences AS f SELECT fenced, given[1]::bigint, given[2]
+        WHERE NOT EXISTS (SELECT FROM interrex_fences l WHERE l.resource = fenced AND l.term > given[1]::bigint)
         ON CONFLICT (resource) DO UPDATE SET term = excluded.term, incarnation = excluded.incarnation
         WHERE f.term < excluded.term;
     IF FOUND THEN

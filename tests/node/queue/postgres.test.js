@@ -138,6 +138,20 @@ it('an add that meets a claim in progress waits for it before it takes an id', a
   assert.equal(Number((await queue.add('job', {})).id), Number(first.id) + 1);
 });
 
+it('a former leader is refused without waiting for a lock, so its adds cannot deadlock', async (t) => {
+  const [leader, queue] = [await leaderOf(t), queueOf(t)];
+  const former = frozenAt(leader).fence(queue);
+  const fence = ['SELECT interrex_fence($1, $2)', [resourceOf(former), print(leader.token)]];
+  await leadAgain(leader);
+  await leader.fence(queue).add('job', {});
+  const [other, late] = [await connect(server.url), await connect(server.url)];
+  t.after(() => Promise.all([other.end(), late.end()]));
+  // An add that has waited for the successor's claim keeps this lock, although it will be refused.
+  await other.query('BEGIN; SELECT FROM interrex_fences FOR SHARE');
+  await late.query('SET lock_timeout = 1');
+  await assert.rejects(late.query(...fence), { code: 'IRX01' });
+});
+
 it('an add is one statement, so a leader that freezes leaves no transaction open', async (t) => {
   const [leader, queue] = [await leaderOf(t), queueOf(t)];
   const view = leader.fence(queue);

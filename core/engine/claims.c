@@ -120,12 +120,14 @@ static int64_t stagger(const irx_engine *e)
     return first || IRX__LEFT_OUT(STAGGER) ? 0 : irx__stagger(e, e->rank);
 }
 
-/* A stagger follows this member's own round trip, so a successor that is farther from the store would
- * always lose. A preemption keeps the stagger, because it is tried again while its favourite hangs. */
+/* A stagger follows this member's own round trip, so a named or preferred successor that is farther
+ * from the store would always lose. A preemption keeps the stagger, because it is tried again while
+ * its favourite hangs. */
 static bool grants_head_start(const irx_engine *e)
 {
-    return e->successor_known && !e->sees_preemption && IRX__RULE(SUCCESSOR_FIRST) &&
-           IRX__RULE(SUCCESSOR_HEAD_START);
+    const bool is_named = e->successor_known && IRX__RULE(SUCCESSOR_FIRST);
+    const bool is_preferred = e->awaits_preferred && !is_successor(e);
+    return (is_named || is_preferred) && !e->sees_preemption && IRX__RULE(SUCCESSOR_HEAD_START);
 }
 
 /* Until when a claim that is due has to wait since this member gave up: the others go first. Once one

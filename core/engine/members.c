@@ -50,6 +50,14 @@ static bool has_place(const irx_engine *e, const irx_member *member)
     return !e->options.has_presence || !irx_id_none(member->process) || IRX__LEFT_OUT(RANK_PRESENT);
 }
 
+/* Of a candidate that precedes this member. The one that has just resigned will not claim. */
+static bool is_preferred(const irx_engine *e, const place *other)
+{
+    return !irx_id_none(e->released_by) && !irx_id_equal(other->session, e->released_by) &&
+           (other->preference.priority > e->preference.priority ||
+            other->preference.is_newest_first);
+}
+
 static bool may_preempt(const irx_engine *e, const place *other)
 {
     return other->preference.priority > e->preference.priority &&
@@ -91,6 +99,7 @@ irx__favourites irx__members_look(irx_engine *e)
     e->sees_preference = !irx__preference_is_default(e->preference);
     e->sees_preemption = e->preference.preempts;
     e->successor_known = false;
+    e->awaits_preferred = false;
     for (size_t i = 0; i < input->member_count; i++) {
         const irx_member *member = &input->members[i];
         if (irx_id_equal(member->session, e->session)) {
@@ -112,6 +121,7 @@ irx__favourites irx__members_look(irx_engine *e)
             continue;
         }
         e->rank += !irx_id_equal(member->session, holder);
+        e->awaits_preferred = e->awaits_preferred || is_preferred(e, &other);
         if (!may_preempt(e, &other)) {
             continue;
         }

@@ -84,6 +84,16 @@ static void note_loss(irx_engine *e, const irx_record *record)
     }
 }
 
+static void note_release(irx_engine *e, const irx_record *record)
+{
+    if (e->knowledge != IRX__PRESENT || record->term != e->record.term ||
+        !irx_id_none(record->session)) {
+        e->released_by = (irx_id){0};
+    } else if (!irx_id_none(e->record.session)) {
+        e->released_by = e->record.session;
+    }
+}
+
 /* A holder with other settings that is seen twice, with a renewal in between, is alive. Then this
  * member is the newcomer, and in the wrong: it stops. A holder that does not renew is dead, and its
  * record is taken over with our settings. */
@@ -140,6 +150,7 @@ void irx__record_receive(irx_engine *e, const irx_record *record)
                    !irx_id_equal(record->session, e->record.session) || !e->under_epoch;
     e->is_term_carried = record->term <= e->largest_term &&
                          (e->is_term_carried || !irx_id_equal(record->epoch, e->record.epoch));
+    note_release(e, record);
     e->knowledge = IRX__PRESENT;
     e->record = *record;
     e->under_epoch = true;

@@ -60,7 +60,7 @@
     X(STAGGER, "claims are staggered by rank")                                                     \
     X(STAGGER_BOUNDED, "but slow answers add no more than a heartbeat to that")                    \
     X(SUCCESSOR_FIRST, "the successor a release names claims at once, the deputy waits")           \
-    X(SUCCESSOR_HEAD_START, "where nobody preempts, long enough for a slow successor")             \
+    X(SUCCESSOR_HEAD_START, "where nobody preempts, a named or preferred one may be slow")         \
     X(PRIORITY_FIRST, "a candidate of higher priority ranks before one that joined earlier")       \
     X(NEWEST_FIRST, "with successor newest, the one that joined last ranks first")                 \
     X(PREEMPT_STABLE, "a leader hands over only to a candidate that has been stable")              \

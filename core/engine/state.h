@@ -131,7 +131,8 @@ struct irx_engine {
     bool is_record_lost;  /* that record has gone although this member's row has not */
     int64_t largest_hold_ns;
     uint64_t largest_term;
-    irx_id mismatched;               /* session of a holder whose settings are not ours */
+    irx_id released_by; /* the holder whose release this member saw; none if held again */
+    irx_id mismatched;  /* session of a holder whose settings are not ours */
     irx__observations *observations; /* null: it shares none */
     irx_id unexpired;                /* session of a holder whose lease the store would not end */
     int64_t unexpired_ns;            /* when to ask about it again */
@@ -162,8 +163,9 @@ struct irx_engine {
     uint32_t rank;   /* candidates before this one, the holder not counted */
     uint32_t others; /* candidates but for this one */
     bool successor_known;
-    bool sees_preemption; /* a candidate has `preempt` */
-    const char *metas;    /* of the step's member table */
+    bool awaits_preferred; /* after a release, a preference ranks another before this one */
+    bool sees_preemption;  /* a candidate has `preempt` */
+    const char *metas;     /* of the step's member table */
     irx__preference preference;
     irx__preemption preemption;
     bool has_new_standing; /* its preference or candidacy has changed since the start */

@@ -113,6 +113,33 @@ static void the_newest_claims_first_where_that_is_asked(void **state)
     assert_false(claims_at_once(PLAIN, OWN_JOIN + 1, NEWEST));
 }
 
+/* The holder has the same preference as the other standby, and keeps its row. */
+static int64_t wait_after_a_release(irx__preference others, bool has_standby)
+{
+    teardown(NULL);
+    setup(NULL);
+    add(OWN_JOIN - 2, others);
+    if (has_standby) {
+        add(OWN_JOIN - 1, others);
+    }
+    const irx_record before = held(id_of(OWN_JOIN - 2), 7, 1), after = vacant(7);
+    driver_join(d, &before);
+    driver_do(d, IRX_IN_HINT);
+    driver_answer(d, IRX_RESULT_OK, &after);
+    return serve_until(IRX_OP_CLAIM, 1000);
+}
+
+static void only_a_preferred_standby_gets_a_head_start(void **state)
+{
+    (void)state;
+    assert_in_range(wait_after_a_release(HIGH, true), 500, 516);
+    assert_in_range(wait_after_a_release(NEWEST, true), 500, 516);
+    assert_in_range(wait_after_a_release(PLAIN, true), 1, 16);
+    assert_in_range(wait_after_a_release(EAGER, true), 1, 16);
+    assert_in_range(wait_after_a_release(HIGH, false), 0, 11);
+    assert_in_range(wait_after_a_release(NEWEST, false), 0, 11);
+}
+
 static void preemption_needs_the_option_and_a_higher_candidate(void **state)
 {
     (void)state;
@@ -299,6 +326,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_higher_priority_claims_first),
         TEST(the_newest_claims_first_where_that_is_asked),
+        TEST(only_a_preferred_standby_gets_a_head_start),
         TEST(preemption_needs_the_option_and_a_higher_candidate),
         TEST(a_successor_has_half_a_poll_interval_and_at_most_500_ms),
         TEST(but_only_a_stagger_if_any_candidate_preempts),

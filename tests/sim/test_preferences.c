@@ -126,6 +126,32 @@ static void a_transfer_waits_for_a_slow_successor_but_not_for_a_frozen_one(void 
     }
 }
 
+/* The first member stops or resigns while the last, which a preference ranks first, has `fault`. */
+static bool leads_after_a_release(uint64_t seed, sim_fault fault, int member)
+{
+    sim_plan plan = with_favourite(seed, 10000);
+    plan.preempts[3] = 0;
+    for (int i = 0; seed & 2 && i < plan.members; i++) {
+        plan.priority[i] = 0;
+        plan.newest[i] = 1;
+    }
+    sim_plan_add(&plan, fault);
+    sim_plan_add(&plan, (sim_fault){3000, seed & 4 ? SIM_STOP : SIM_RESIGN, 0, 0, 0});
+    sim_plan_add(&plan, (sim_fault){3600, SIM_RESIGN, member, 0, 0});
+    return run(&plan).faults[SIM_RESIGN] == (seed & 4 ? 1 : 2);
+}
+
+static void a_release_waits_for_a_slow_preferred_candidate_but_not_for_a_frozen_one(void **state)
+{
+    (void)state;
+    const int anyone = -1;
+    for (uint64_t seed = 0; seed < 16; seed++) {
+        assert_true(leads_after_a_release(seed, (sim_fault){2900, SIM_SLOW, 3, 1000, 80}, 3));
+        assert_true(leads_after_a_release(seed, (sim_fault){2900, SIM_PAUSE, 3, 400, 0}, 3));
+        assert_true(leads_after_a_release(seed, (sim_fault){2900, SIM_PAUSE, 3, 5000, 0}, anyone));
+    }
+}
+
 /* Four old members are replaced one by one, the leader first, each after its replacement is up. */
 static void newest_first_makes_a_rolling_deploy_one_handover(void **state)
 {
@@ -152,6 +178,7 @@ int main(void)
         cmocka_unit_test(a_crash_loop_does_not_keep_a_stable_candidate_waiting),
         cmocka_unit_test(a_hung_favourite_costs_one_stagger),
         cmocka_unit_test(a_transfer_waits_for_a_slow_successor_but_not_for_a_frozen_one),
+        cmocka_unit_test(a_release_waits_for_a_slow_preferred_candidate_but_not_for_a_frozen_one),
         cmocka_unit_test(newest_first_makes_a_rolling_deploy_one_handover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

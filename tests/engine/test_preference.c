@@ -113,8 +113,8 @@ static void the_newest_claims_first_where_that_is_asked(void **state)
     assert_false(claims_at_once(PLAIN, OWN_JOIN + 1, NEWEST));
 }
 
-/* The holder has the same preference as the other standby, and keeps its row. */
-static int64_t wait_after_a_release(irx__preference others, bool has_standby)
+/* The holder of term 7 has the same preference as the other standby, and keeps its row. */
+static int64_t wait_after_a_release(irx__preference others, bool has_standby, uint64_t term)
 {
     teardown(NULL);
     setup(NULL);
@@ -122,7 +122,7 @@ static int64_t wait_after_a_release(irx__preference others, bool has_standby)
     if (has_standby) {
         add(OWN_JOIN - 1, others);
     }
-    const irx_record before = held(id_of(OWN_JOIN - 2), 7, 1), after = vacant(7);
+    const irx_record before = held(id_of(OWN_JOIN - 2), 7, 1), after = vacant(term);
     driver_join(d, &before);
     driver_do(d, IRX_IN_HINT);
     driver_answer(d, IRX_RESULT_OK, &after);
@@ -132,12 +132,19 @@ static int64_t wait_after_a_release(irx__preference others, bool has_standby)
 static void only_a_preferred_standby_gets_a_head_start(void **state)
 {
     (void)state;
-    assert_in_range(wait_after_a_release(HIGH, true), 500, 516);
-    assert_in_range(wait_after_a_release(NEWEST, true), 500, 516);
-    assert_in_range(wait_after_a_release(PLAIN, true), 1, 16);
-    assert_in_range(wait_after_a_release(EAGER, true), 1, 16);
-    assert_in_range(wait_after_a_release(HIGH, false), 0, 11);
-    assert_in_range(wait_after_a_release(NEWEST, false), 0, 11);
+    assert_in_range(wait_after_a_release(HIGH, true, 7), 500, 516);
+    assert_in_range(wait_after_a_release(NEWEST, true, 7), 500, 516);
+    assert_in_range(wait_after_a_release(PLAIN, true, 7), 1, 16);
+    assert_in_range(wait_after_a_release(EAGER, true, 7), 1, 16);
+    assert_in_range(wait_after_a_release(HIGH, false, 7), 0, 11);
+    assert_in_range(wait_after_a_release(NEWEST, false, 7), 0, 11);
+}
+
+/* The preferred standby may itself have led and resigned meanwhile, and would then not claim. */
+static void but_not_after_a_term_that_this_member_missed(void **state)
+{
+    (void)state;
+    assert_in_range(wait_after_a_release(HIGH, true, 8), 1, 16);
 }
 
 static void preemption_needs_the_option_and_a_higher_candidate(void **state)
@@ -327,6 +334,7 @@ int main(void)
         TEST(a_higher_priority_claims_first),
         TEST(the_newest_claims_first_where_that_is_asked),
         TEST(only_a_preferred_standby_gets_a_head_start),
+        TEST(but_not_after_a_term_that_this_member_missed),
         TEST(preemption_needs_the_option_and_a_higher_candidate),
         TEST(a_successor_has_half_a_poll_interval_and_at_most_500_ms),
         TEST(but_only_a_stagger_if_any_candidate_preempts),

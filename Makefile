@@ -1,7 +1,7 @@
 # `make build` and `make test` on a bare Debian 12 (root, with git and make) bring in all they need.
 MAKEFLAGS += --no-print-directory
 .DEFAULT_GOAL := build
-.PHONY: add build demo demo-mqtt docs test test-more test-all test-suite test-kubernetes test-portable test-windows coverage bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
+.PHONY: add build demo demo-mqtt docs test test-more test-all test-kubernetes test-portable test-windows coverage bench packages install-matrix lint format sanitize servers fuzz model mutants clean lock bootstrap help
 
 # What is asked for by name runs in full.
 test-all test-portable sanitize servers fuzz model mutants: export INTERREX_TESTS = all
@@ -31,7 +31,7 @@ docs: build ## the manual and the API references as a searchable site, in build/
 test: build ## linters and the quick tests of every language; FEATURE=locks runs all tests of one feature
 	@scripts/test.sh $(if $(FEATURE),feature,quick)
 
-TOOLS = valgrind spin clang-14 libclang-rt-14-dev clang-tidy-14 shellcheck abigail-tools libfaketime
+TOOLS = valgrind spin clang-14 libclang-rt-14-dev clang-tidy-14 shellcheck libfaketime
 
 test-more: build ## the rest of CI: long tests, the manual, recipes under faults, compatibility, ASan, packaging and a realistic application
 	@scripts/bootstrap.sh $(TOOLS)
@@ -41,9 +41,10 @@ test-more: build ## the rest of CI: long tests, the manual, recipes under faults
 test-all: bootstrap ## every suite in full, except those that have passed on this code; ROWS names some
 	@scripts/with-env.sh scripts/test_all.py $(ROWS)
 
-test-suite: build
+# Any suite of scripts/suites.sh. Those below need more than these tools.
+test-%: build
 	@scripts/bootstrap.sh $(TOOLS)
-	@scripts/test.sh $(SUITE)
+	@scripts/test.sh $*
 
 test-kubernetes: build ## elections on a real API server, beside client-go; needs micromamba or conda
 	@scripts/kube-apiserver.sh

@@ -22,15 +22,11 @@ from job_results import VARIABLE, failed_jobs
 
 KEPT = pathlib.Path("build/test-all")
 DOCS = re.compile(r"\.md$|^docs/.*\.(png|svg)$")
-SUITES = "lint types c node python cli nest docs tooling api new tidy mutants fuzz model compat"
-SUITES += " releases package install packed runners application tutorial incidents migrations asan"
-SUITES += " sanitize servers recipes workflows cross site portable binaries linearizability"
-SUITES += " published"
-ROWS = {suite: ["make", "test-suite", f"SUITE={suite}"] for suite in SUITES.split()} | {
-    "kubernetes": ["make", "test-kubernetes"],
-    "windows": ["make", "test-windows"],
-    "install-matrix": ["make", "install-matrix"],
-}
+SUITES = re.findall(
+    r"(?m)^suite_(\w+)\(", pathlib.Path(__file__).with_name("suites.sh").read_text()
+)
+ROWS = {suite: ["make", f"test-{suite}"] for suite in SUITES}
+ROWS["install-matrix"] = ["make", "install-matrix"]
 
 
 @dataclasses.dataclass

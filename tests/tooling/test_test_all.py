@@ -93,6 +93,11 @@ def test_the_list_for_the_workflow_names_every_row_and_runs_none(test_all, capsy
     assert json.loads(capsys.readouterr().out) == ["one", "two"]
 
 
-def test_every_suite_is_a_row():
-    suites = re.findall(r"^suite_(\w+)\(", (ROOT / "scripts/suites.sh").read_text(), re.MULTILINE)
-    assert set(SCRIPT["ROWS"]) == {*suites, "install-matrix"}
+def test_every_suite_is_a_row_that_runs_it():
+    rows = dict(SCRIPT["ROWS"])
+    assert rows.pop("install-matrix") == ["make", "install-matrix"]
+    refusal = subprocess.run([ROOT / "scripts/test.sh", "none"], capture_output=True, text=True)
+    assert set(rows) == set(refusal.stderr.partition("there are:")[2].split())
+    for suite, command in rows.items():
+        steps = subprocess.check_output([*command, "--dry-run"], cwd=ROOT, text=True)
+        assert f"scripts/test.sh {suite}\n" in steps

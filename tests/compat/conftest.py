@@ -2,6 +2,7 @@ import contextlib
 
 import pytest
 
+from . import previous
 from .releases import RELEASES, WITH_FEEDS
 
 pytest.register_assert_rewrite(
@@ -10,6 +11,7 @@ pytest.register_assert_rewrite(
     "compat.workers",
     "compat.sources",
     "compat.recovery",
+    "compat.marks",
 )
 
 
@@ -35,6 +37,12 @@ def pytest_collection_modifyitems(items):
         if (kind in kinds or is_slow) and not is_latest:
             item.add_marker("long")
         kinds.add(kind)
+
+
+@pytest.fixture
+def old_tree():
+    """The previous release's built checkout."""
+    return previous.build()
 
 
 @pytest.fixture

@@ -1,4 +1,4 @@
-"""Builds the previous release, and puts this checkout's tests into it.
+"""Builds the previous release.
 
 CI does this on every change, so it compiles as little as it can.
 """
@@ -7,11 +7,9 @@ import fcntl
 import json
 import shutil
 
-from .releases import BUILDS, PREVIOUS, ROOT, extract, run
+from .releases import PREVIOUS, ROOT, extract, run
 
-TREE = BUILDS / PREVIOUS
-TESTS = [f"tests/{name}" for name in ("effects", "node", "python", "support")]
-QUEUES = "tests/node/queues"
+TREE = ROOT / "build/releases" / PREVIOUS
 NEST = TREE / "nestjs-module"
 # Reading the types of other packages would be most of the compiler's work.
 TRANSPILE = ["tsc", "--noCheck", "--noResolve", "--declaration", "false", "--types", "null"]
@@ -48,37 +46,15 @@ def build():
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (TREE / ".built").exists():
             build_anew()
+    return TREE
 
 
 def build_anew():
     shutil.rmtree(TREE, ignore_errors=True)
-    extract(PREVIOUS, TREE)
+    extract(TREE)
     # Other packages come from this checkout, further up.
     link(TREE / "node_modules/interrex", TREE)
     link(TREE / "node_modules/@interrex/nestjs", NEST)
     compile_bindings()
     compile_nest()
-    (TREE / ".built-nest").touch()  # or releases.py would build it again after the next release
     (TREE / ".built").touch()
-
-
-def copy_tests():
-    generated = shutil.ignore_patterns("node_modules", "__pycache__")
-    for folder in (*TESTS, "nestjs-module/test"):
-        shutil.rmtree(TREE / folder, ignore_errors=True)
-        shutil.copytree(ROOT / folder, TREE / folder, ignore=generated)
-    run("node", ROOT / QUEUES / "libraries.js")  # installs them
-    link(TREE / QUEUES / "node_modules", ROOT / QUEUES / "node_modules")
-
-
-def compile_nest_tests(files):
-    """Returns the compiled files."""
-    support = [it for it in (NEST / "test").rglob("*.ts") if not it.name.endswith(".test.ts")]
-    project = {"extends": "./tsconfig.json", "include": list(map(str, [*files, *support]))}
-    (NEST / "test/selected.json").write_text(json.dumps(project))
-    run(*TRANSPILE, "-p", NEST / "test/selected.json")
-    return [NEST / ".test" / file.relative_to(NEST / "test").with_suffix(".js") for file in files]
-
-
-if __name__ == "__main__":
-    build()

@@ -1,4 +1,4 @@
-"""Writes a release's API listings and stored fixtures by running its built checkout."""
+"""Writes the previous release's stored fixtures by running it."""
 
 import contextlib
 import json
@@ -7,10 +7,10 @@ import sys
 import tempfile
 from pathlib import Path
 
-from . import listings, operators, recovery, sources, stored_jobs_and_groups, workers
+from . import marks, operators, previous, recovery, sources, stored_jobs_and_groups, workers
 from .processes import PROGRAMS, Member, ask, leader_of, until
-from .releases import COMMITS, FIRST, HERE, RELEASES, WITH_GROUPS, environment, run
-from .stores import STORES, Postgres, Redis, RedisMajority, backends
+from .releases import HERE, PREVIOUS, environment, run
+from .stores import STORES, Postgres, Redis, RedisMajority
 
 VALUE = {"plan": ["α", 'a "quoted"\nline', None, True, 1.5], "cursor": 2**53 - 1}
 TERM, INCARNATION = 41, "0123456789abcdef" * 2
@@ -69,7 +69,15 @@ def celery(tree, store):
 
 
 def queue(tree, store):
-    return {**ask("queue.js", tree, store.server.port), "data": store.dump()}
+    return {**ask("queue.js", tree, store.url), "data": store.dump()}
+
+
+def postgres_queue(tree, store):
+    store.server.say(python(tree, "print(fence.sql.postgres)"))
+    added = ask("queue.js", tree, store.url)
+    # BullMQ's own tables hold nothing of ours that the fixture on Redis lacks.
+    store.server.say("DROP SCHEMA bullmq CASCADE")
+    return {"register": added["register"], "token": added["token"], "data": store.dump()}
 
 
 def redis_fence(tree, store):
@@ -98,6 +106,7 @@ INTEGRATIONS = {
     "ticks-cron": (cron, Redis),
     "ticks-celery": (celery, Redis),
     "fence-queue": (queue, Redis),
+    "fence-queue-postgres": (postgres_queue, Postgres),
     "fence-redis": (redis_fence, Redis),
     "fence-postgres": (postgres_fence, Postgres),
     "fence-mysql": (mysql_fence, None),
@@ -111,38 +120,20 @@ def write(file, text):
     print(f"wrote {file.relative_to(HERE)}", flush=True)
 
 
-def main(tree):
-    commit = run("git", "-C", tree, "rev-parse", "HEAD").strip()
-    release = next((name for name in COMMITS if COMMITS[name] == commit), None)
-    if not release:
-        sys.exit(f"{commit} is not a release: add it to COMMITS in tests/compat/releases.py")
-    if run("git", "-C", tree, "status", "--porcelain", "--untracked-files=no"):
-        sys.exit(f"{tree} has uncommitted changes, so it is not the release")
-
-    for area in listings.areas(release):
-        lines = listings.AREAS[area](tree) - listings.before(release, area)
-        if release == FIRST:  # its binaries have to be recompiled, so only its names count
-            lines = {line for line in lines if not line.startswith("binary ")}
-        write(HERE / f"api/{release}/{area}.txt", "\n".join(sorted(lines)))
-
-    writers = {backend: (election, STORES[backend]) for backend in backends(release)}
-    if RELEASES.index(release) >= RELEASES.index(WITH_GROUPS):
-        writers |= stored_jobs_and_groups.WRITERS
-    if release in operators.SINCE_LOCKS:
-        writers |= operators.WRITERS
-    if release in workers.SINCE_FEEDS:
-        writers |= workers.WRITERS
-    if release in sources.SINCE_SOURCES:
-        writers |= sources.WRITERS | recovery.WRITERS
-    for name, (writer, kind) in (writers | ({} if release == FIRST else INTEGRATIONS)).items():
-        file = HERE / f"stored/{release}/{name}.json"
+def main():
+    tree = previous.build()
+    writers = {backend: (election, store) for backend, store in STORES.items()} | INTEGRATIONS
+    for kind in (stored_jobs_and_groups, operators, workers, sources, recovery, marks):
+        writers |= kind.WRITERS
+    for name, (writer, kind) in writers.items():
+        file = HERE / f"stored/{PREVIOUS}/{name}.json"
         if file.exists():  # identifiers are random, so a rewrite would only add noise
             continue
         with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
             fixture = writer(tree, kind and kind(stack, Path(directory)))
         write(file, json.dumps(fixture, indent=2, sort_keys=True))
-    run("prettier", "--write", HERE / "stored" / release)
+    run("prettier", "--write", HERE / "stored" / PREVIOUS)
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]).resolve())
+    main()

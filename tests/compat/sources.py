@@ -3,12 +3,11 @@
 import pytest
 
 from .processes import until
-from .releases import RELEASES, WITH_GUARDS, WITH_SOURCES
+from .releases import RELEASES, WITH_SOURCES
 from .stores import Postgres, Redis
 from .workers import Worker
 
 SINCE_SOURCES = RELEASES[RELEASES.index(WITH_SOURCES) :]
-SINCE_GUARDS = RELEASES[RELEASES.index(WITH_GUARDS) :]
 
 
 class Service(Worker):

@@ -1,16 +1,13 @@
-"""The releases' examples, taken from the history, compile and run unchanged on this checkout."""
+"""The previous release's examples compile and run unchanged on this checkout."""
 
 import json
-import re
 import sys
 
 import pytest
 from private_servers import free_port
 
-from . import listings
-from .examples import NEST, compile_demos, lay_out, versions
 from .processes import LIMIT, Program, until
-from .releases import RELEASES, ROOT, WITH_SOURCES, compile_c, environment, run
+from .releases import ROOT, compile_c, environment, extract, run
 from .stores import Redis
 
 # Each example, and something that it prints when it works.
@@ -25,7 +22,7 @@ ENDING = {
     "python/leader_only.py": "written under the fencing token",
     "python/messages.py": "pages done",
 }
-LASTING = {"node/leader.js": "the singular work", "node/shards.mjs": "mine: a b c d e f"}
+LASTING = {"node/leader.js": "the singular work"}
 NETWORKED = [
     "http/leader.mjs",
     "streams/leader.py",
@@ -34,53 +31,64 @@ NETWORKED = [
     "udp/leader.py",
 ]
 TENANTS = ["tenant-events/worker.mjs", "tenant-events/worker.py"]
-MANIFEST = "statefulset/peers.yaml"
+NEST = ["bull-producer", "mqtt-gateway"]
+MANIFEST = "statefulset/peers.yaml"  # it needs a cluster
 
 
 @pytest.fixture(scope="module")
 def old(tmp_path_factory):
-    return lay_out(tmp_path_factory.mktemp("examples"))
+    """The examples, laid out so that they use this checkout's packages."""
+    directory = tmp_path_factory.mktemp("release")
+    (directory / "node_modules").symlink_to(ROOT / "node_modules")
+    extract(directory, "examples")
+    return directory / "examples"
 
 
-def command(old, release, example):
-    file = old / release / "examples" / example
+def command(old, example):
+    file = old / example
     if file.suffix == ".c":
-        return [compile_c(file, old / f"{release}-{file.parent.name}-{file.stem}")]
+        return [compile_c(file, file.with_suffix(""))]
     return [sys.executable, "-W", "error", file] if file.suffix == ".py" else ["node", file]
 
 
-def only_latest_in_ci(cases):
-    latest = {example: release for release, example in cases}
-    return [
-        pytest.param(release, example, marks=() if release == latest[example] else pytest.mark.long)
-        for release, example in cases
-    ]
+@pytest.fixture(scope="module")
+def demo(old):
+    """Type-checks both Nest examples in one run, since Nest's types take most of tsc's time."""
+    project = {
+        "extends": "./bull-producer/tsconfig.json",
+        "compilerOptions": {"rootDir": ".", "outDir": "."},
+        "include": [f"{name}/src" for name in NEST],
+        "exclude": [],
+    }
+    (old / "tsconfig.json").write_text(json.dumps(project))
+    run("tsc", "-p", old)
+    return old / "bull-producer"
 
 
 def test_every_example_is_covered(old):
-    files = old.glob("???????/examples/*/*")
-    programs = (f for f in files if f.parent.name not in NEST and f.suffix != ".md")
+    files = old.glob("*/*")
+    programs = (f for f in files if f.parent.name not in NEST and f.suffix not in ("", ".md"))
     found = {f"{f.parent.name}/{f.name}" for f in programs}
     assert found == {*ENDING, *LASTING, *NETWORKED, *TENANTS, MANIFEST}
 
 
-@pytest.mark.parametrize(("release", "example"), versions(ENDING))
-def test_an_example_that_ends(old, release, example, tmp_path):
+@pytest.mark.parametrize("example", ENDING)
+def test_an_example_that_ends(old, example, tmp_path):
     variables = environment(ROOT, INTERREX_URL=f"local://{tmp_path}")
-    assert ENDING[example] in run(*command(old, release, example), env=variables, timeout=LIMIT)
+    assert ENDING[example] in run(*command(old, example), env=variables, timeout=LIMIT)
 
 
-@pytest.mark.parametrize(("release", "example"), versions(LASTING))
-def test_an_example_that_runs_until_a_signal(old, release, example, stack, tmp_path):
-    program = Program(stack, command(old, release, example), INTERREX_URL=f"local://{tmp_path}")
+@pytest.mark.parametrize("example", LASTING)
+def test_an_example_that_runs_until_a_signal(old, example, stack, tmp_path):
+    program = Program(stack, command(old, example), INTERREX_URL=f"local://{tmp_path}")
     program.expect(LASTING[example])
     assert program.stop() == 0
 
 
-@pytest.mark.parametrize(("release", "example"), versions(NETWORKED))
-def test_an_example_with_its_own_network(old, release, example, stack, tmp_path):
+@pytest.mark.parametrize("example", NETWORKED)
+def test_an_example_with_its_own_network(old, example, stack, tmp_path):
     """With two voters, neither leads unless packets travel both ways."""
-    words, ports = command(old, release, example), set()
+    words, ports = command(old, example), set()
     while len(ports) < 2:
         ports.add(str(free_port()))
     voters = [Program(stack, [*words, port, ",".join(ports), tmp_path]) for port in ports]
@@ -88,60 +96,47 @@ def test_an_example_with_its_own_network(old, release, example, stack, tmp_path)
     assert [voter.stop() for voter in voters] == [0, 0]
 
 
-@pytest.mark.parametrize(("release", "example"), only_latest_in_ci(versions(TENANTS)))
-def test_a_group_turns_an_event_into_a_job(old, release, example, stack, tmp_path):
+@pytest.mark.parametrize("example", TENANTS)
+def test_a_group_turns_an_event_into_a_job(old, example, stack, tmp_path):
     store = Redis(stack, tmp_path)
     store.client.sadd("tenants", "acme")
     event = store.client.xadd("events:acme", {"body": "hello"})
-    program = Program(stack, command(old, release, example), REDIS_URL=store.url)
+    program = Program(stack, command(old, example), REDIS_URL=store.url)
     data = until(lambda: store.client.hget(f"bull:events:acme-{event}", "data"))
     assert json.loads(data) == {"tenant": "acme", "id": event, "body": "hello"}
     assert program.stop() == 0
 
 
-@pytest.mark.parametrize(("release", "example"), versions([MANIFEST]))
-def test_a_manifest_uses_only_listed_flags_and_routes(old, release, example):
-    """It needs a cluster to run. test_api.py checks that the listing is still true."""
-    text = (old / release / "examples" / example).read_text()
-    lines = listings.before(release, "command") | listings.additions(release, "command")
-    listing = "".join(f"{line}\n" for line in lines)
-    flags, routes = re.findall(r" (--[a-z-]+),", text), re.findall(r"path: (/[\w-]+)", text)
-    assert flags
-    assert routes
-    assert [flag for flag in flags if not re.search(rf"run {flag}\s", listing)] == []
-    assert [route for route in routes if f"GET {route}: " not in listing] == []
+def test_the_nest_demo_turns_an_event_into_a_job(demo, stack):
+    store, report = Redis(stack, demo / "redis"), demo / "report"
+    report.touch()
+    store.client.xadd("demo:events", {"n": 1})
+    commands = {
+        "producer": ["node", demo / "src/producer.js"],
+        "worker": ["node", demo / "src/worker.js"],
+        "reporter": [sys.executable, demo / "reporter.py"],
+    }
+    shared = {"DEMO_PORT": store.server.port, "DEMO_REPORT": report, "DEMO_FEED": "events"}
+    programs = [
+        Program(
+            stack,
+            words,
+            **shared,
+            DEMO_LABEL=name,
+            DEMO_ELECTION=name,
+            DEMO_BELIEFS=demo / name,
+        )
+        for name, words in commands.items()
+    ]
+    for program in programs:
+        program.expect('"ready"')
+    until(lambda: " reporter 1\n" in report.read_text())
+    assert [job for _, job in store.client.xrange("demo:finished")] == [{"n": "1", "by": "worker"}]
+    for program in programs:
+        program.stop()
 
 
-def test_the_nest_demos_turn_an_event_into_a_job(stack, tmp_path):
-    """All are compiled. test_mixed.py runs every one to its end."""
-    distinct = [one for one in RELEASES if one != WITH_SOURCES]  # the next has the same sources
-    first, *_, latest = compile_demos(lay_out(tmp_path), distinct).values()
-    for demo in (first, latest):
-        store, report = Redis(stack, demo / "redis"), demo / "report"
-        report.touch()
-        store.client.xadd("demo:events", {"n": 1})
-        commands = {
-            "producer": ["node", demo / "src/producer.js"],
-            "worker": ["node", demo / "src/worker.js"],
-            "reporter": [sys.executable, demo / "reporter.py"],
-        }
-        shared = {"DEMO_PORT": store.server.port, "DEMO_REPORT": report, "DEMO_FEED": "events"}
-        programs = [
-            Program(
-                stack,
-                words,
-                **shared,
-                DEMO_LABEL=name,
-                DEMO_ELECTION=name,
-                DEMO_BELIEFS=demo / name,
-            )
-            for name, words in commands.items()
-        ]
-        for program in programs:
-            program.expect('"ready"')
-        until(lambda report=report: " reporter 1\n" in report.read_text())
-        assert [job for _, job in store.client.xrange("demo:finished")] == [
-            {"n": "1", "by": "worker"}
-        ]
-        for program in programs:
-            program.stop()
+@pytest.mark.long
+def test_the_nest_demo_runs_to_its_end(demo):
+    output = run("node", demo / "src/demo.js", env=environment(ROOT, DEMO_PYTHON=sys.executable))
+    assert "duplicates=0 lost=0" in output

@@ -1,15 +1,13 @@
-"""The slow checks, for `scripts/compat.sh all`: they need built releases or a real API server."""
+"""An election and a lock beside the previous release, for `scripts/compat.sh all`."""
 
 import subprocess
 import sys
 
 import pytest
 
-from .examples import compile_demos, lay_out
 from .processes import Member, leader_of
-from .releases import BUILDS, RELEASES, ROOT, WITH_LOCKS, environment, run
-from .stored_elections import check_reading, check_succession, fixture
-from .stores import STORES, Kubernetes, backends
+from .releases import ROOT, environment
+from .stores import STORES
 
 
 def lead(store, leader, members, value):
@@ -24,15 +22,11 @@ def lead(store, leader, members, value):
     return state["token"][0]
 
 
-@pytest.mark.parametrize(
-    ("release", "backend"), [(one, backend) for one in RELEASES for backend in backends(one)]
-)
-def test_old_and_new_processes_share_an_election(release, backend, stack, tmp_path):
+@pytest.mark.parametrize("backend", STORES)
+def test_old_and_new_processes_share_an_election(old_tree, backend, stack, tmp_path):
     store = STORES[backend](stack, tmp_path)
-    old = Member(store, BUILDS / release, "a")
-    if backend == "postgres":  # 0.2 can take a table that another member is creating as foreign
-        leader_of([old])
-    witness = Member(store, BUILDS / release, "c", candidate=False)
+    old = Member(store, old_tree, "a")
+    witness = Member(store, old_tree, "c", candidate=False)
     leader_of([old])
     new = Member(store, ROOT, "b")
     members = [old, new, witness]
@@ -56,22 +50,6 @@ def test_old_and_new_processes_share_an_election(release, backend, stack, tmp_pa
     assert terms == sorted(set(terms))
 
 
-@pytest.mark.parametrize("release", RELEASES[1:])
-def test_stored_leases_continue_on_a_real_api_server(release, stack, tmp_path):
-    store, old = Kubernetes(stack, tmp_path), fixture(release, "kubernetes")
-    store.load(old["data"])
-    check_reading(store, old)
-    check_succession(store, old)
-
-
-def test_the_nest_demos_run_to_their_end(tmp_path):
-    for demo in compile_demos(lay_out(tmp_path)).values():
-        output = run(
-            "node", demo / "src/demo.js", env=environment(ROOT, DEMO_PYTHON=sys.executable)
-        )
-        assert "duplicates=0 lost=0" in output
-
-
 # Most turns end within a millisecond, and a few outlast a heartbeat. Two holders fail the mkdir.
 LOCKER = """
 import os, random, sys, time, interrex
@@ -88,11 +66,10 @@ with interrex.Election("mixed", url=sys.argv[1], candidate=False, links="off") a
 
 
 @pytest.mark.parametrize("backend", ["redis", "postgres"])
-@pytest.mark.parametrize("release", RELEASES[RELEASES.index(WITH_LOCKS) :])
-def test_old_and_new_processes_share_a_lock(release, backend, stack, tmp_path):
+def test_old_and_new_processes_share_a_lock(old_tree, backend, stack, tmp_path):
     command = [sys.executable, "-c", LOCKER, STORES[backend](stack, tmp_path).url]
     lockers = []
-    for tree in (BUILDS / release, ROOT, ROOT):
+    for tree in (old_tree, ROOT, ROOT):
         lockers.append(subprocess.Popen(command, cwd=tmp_path, env=environment(tree)))
         stack.callback(lockers[-1].kill)
     assert [locker.wait(120) for locker in lockers] == [0, 0, 0]

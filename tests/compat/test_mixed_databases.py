@@ -3,19 +3,19 @@
 import pytest
 
 from .processes import Member, leader_of
-from .releases import BUILDS, RELEASES, ROOT
+from .releases import ROOT
 from .stores import Redis, RedisVotes
 from .test_mixed import lead
 
 
 @pytest.mark.parametrize("kind", [Redis, RedisVotes])
-def test_an_upgrade_in_one_database_stays_out_of_another(kind, stack, tmp_path):
+def test_an_upgrade_in_one_database_stays_out_of_another(old_tree, kind, stack, tmp_path):
     store = kind(stack, tmp_path)
     elsewhere = store.url
     stranger = Member(store, ROOT, "s")
     leader_of([stranger])
     store.url += "/2"
-    old = Member(store, BUILDS / RELEASES[1], "a")
+    old = Member(store, old_tree, "a")
     leader_of([old])
     new = Member(store, ROOT, "b")
     table = new.until(lambda state: len(state["members"]) == 2)["members"]

@@ -5,21 +5,18 @@ import pytest
 from .operators import KEY
 from .processes import LIMIT
 from .recovery import ATTEMPTS, BACKENDS, gaps, record, run_hour
-from .releases import BUILDS, ROOT
-from .sources import SINCE_SOURCES, Service
+from .releases import ROOT
+from .sources import Service
 from .stores import STORES
 
-pytestmark = [
-    pytest.mark.parametrize("release", SINCE_SOURCES),
-    pytest.mark.parametrize("backend", BACKENDS),
-]
+pytestmark = pytest.mark.parametrize("backend", BACKENDS)
 
 
 @pytest.fixture
-def deploys(release, backend, stack, tmp_path):
+def deploys(old_tree, backend, stack, tmp_path):
     """Starts each of three services when the test asks for it."""
     store = STORES[backend](stack, tmp_path)
-    trees = {"old": BUILDS / release, "upgraded": ROOT, "rolled back": BUILDS / release}
+    trees = {"old": old_tree, "upgraded": ROOT, "rolled back": old_tree}
     return (Service(store, tree, label) for label, tree in trees.items())
 
 

@@ -3,11 +3,9 @@
 import pytest
 
 from .processes import until
-from .releases import BUILDS, ROOT
-from .sources import SINCE_GUARDS, SINCE_SOURCES, Sources
+from .releases import ROOT
+from .sources import Sources
 from .stores import Redis
-
-pytestmark = pytest.mark.parametrize("release", SINCE_SOURCES)
 
 
 @pytest.fixture
@@ -17,14 +15,13 @@ def sources(stack, tmp_path):
 
 @pytest.mark.parametrize("ending", ["stop", "crash"])
 @pytest.mark.parametrize("migrating", [[], ["upgraded"], ["upgraded", "rolled back"]], ids=len)
-def test_each_event_gives_one_job(sources, release, migrating, ending):
-    owner = sources.reader(BUILDS / release, "old", migrates=True)
+def test_each_event_gives_one_job(sources, old_tree, migrating, ending):
+    owner = sources.reader(old_tree, "old", migrates=True)
     sources.add()
     sources.expect_each_once(owner)
-    for tree, label in ((ROOT, "upgraded"), (BUILDS / release, "rolled back")):
+    for tree, label in ((ROOT, "upgraded"), (old_tree, "rolled back")):
         standby = sources.reader(tree, label, migrates=label in migrating)
-        if release in SINCE_GUARDS:
-            sources.expect_guards()
+        sources.expect_guards()
         sources.add()
         sources.expect_each_once(owner)
         if ending == "stop":
@@ -35,8 +32,8 @@ def test_each_event_gives_one_job(sources, release, migrating, ending):
 
 
 @pytest.mark.parametrize("step", [1, -1], ids=["upgrade", "rollback"])
-def test_an_event_that_is_lost_during_a_deploy_stops_the_feeds(sources, release, step):
-    first, second = [BUILDS / release, ROOT][::step]
+def test_an_event_that_is_lost_during_a_deploy_stops_the_feeds(sources, old_tree, step):
+    first, second = [old_tree, ROOT][::step]
     before = sources.reader(first, "before", migrates=True)
     sources.add()
     sources.expect_each_once(before)

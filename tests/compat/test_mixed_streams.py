@@ -7,20 +7,13 @@ import sys
 import pytest
 
 from .processes import LIMIT, PROGRAMS, Member, start, until
-from .releases import BUILDS, ROOT, WITH_EXITS, WITH_GUARDS, WITH_SOURCES, environment
+from .releases import ROOT, environment
 from .stores import Redis
 
 BASE = 1700000000000
 COMMANDS = {"node": ["node", PROGRAMS / "stream.js"]}
 COMMANDS["python"] = [sys.executable, PROGRAMS / "stream.py"]
-TREES = {
-    "0.6": BUILDS / WITH_SOURCES,
-    "0.7": BUILDS / WITH_GUARDS,
-    "0.8": BUILDS / WITH_EXITS,
-    "new": ROOT,
-}
-EARLIER = [("0.6", "node"), ("0.7", "node"), ("0.7", "python")]  # without checkpoints
-DEPLOYS = [(old, "new")[::step] for old in ("0.7", "0.8") for step in (1, -1)]
+DEPLOYS = [("old", "new"), ("new", "old")]
 
 
 class Reader(Member):
@@ -32,7 +25,8 @@ class Reader(Member):
 class Stream:
     """The entry "b4" has the id 4, and was written to the primary b. Its job has that name."""
 
-    def __init__(self, store):
+    def __init__(self, store, old_tree):
+        self.trees = {"old": old_tree, "new": ROOT}
         self.store, self.client, self.expected = store, store.client, []
         self.base = BASE
 
@@ -57,7 +51,7 @@ class Stream:
 
     @contextlib.contextmanager
     def reader(self, version, language):
-        reader = Reader(self.store, TREES[version], language)
+        reader = Reader(self.store, self.trees[version], language)
         yield reader
         reader.process.stdin.close()
         assert reader.process.wait(LIMIT) == 0
@@ -76,35 +70,18 @@ class Stream:
 
 
 @pytest.fixture
-def stream(stack, tmp_path):
-    return Stream(Redis(stack, tmp_path))
+def stream(old_tree, stack, tmp_path):
+    return Stream(Redis(stack, tmp_path), old_tree)
 
 
-@pytest.mark.parametrize(("old", "language"), EARLIER)
-def test_an_old_position_gets_checkpoints_at_each_upgrade(stream, old, language):
-    stream.add("a1", "a2")
-    stream.save("first")
-    stream.deliver(old, language, "a3")
-    stream.deliver("new", language, "a4")
-    stream.fail_over("first")
-    stream.deliver("new", language, "b3")
-    stream.deliver(old, language, "b4")
-    stream.save("second")
-    stream.deliver(old, language, "b5")
-    stream.deliver("new", language, "b6")
-    # The checkpoints from before the rollback lack b4, and would repeat it.
-    stream.fail_over("second")
-    assert stream.deliver("new", language, "c5", "c7") == f"{BASE + 7}-0/6"
-
-
-@pytest.mark.parametrize(("old", "language"), EARLIER)
-def test_a_rollback_continues_from_a_count_with_a_leading_zero(stream, old, language):
+@pytest.mark.parametrize("language", COMMANDS)
+def test_a_rollback_continues_from_a_count_with_a_leading_zero(stream, language):
     stream.add("a1")
     stream.save("copy")
     assert stream.deliver("new", language, "a2") == f"{BASE + 2}-0/2"
     stream.fail_over("copy")
     assert stream.deliver("new", language, "b2") == f"{BASE + 2}-0/02"
-    assert stream.deliver(old, language, "b3") == f"{BASE + 3}-0/3"
+    assert stream.deliver("old", language, "b3") == f"{BASE + 3}-0/3"
 
 
 @pytest.mark.parametrize("deploy", DEPLOYS, ids="-".join)
@@ -142,7 +119,7 @@ def test_the_origin_tells_a_stream_that_was_replaced_during_a_deploy(stream, lan
         until(lambda: stream.jobs() == stream.expected, reader.state)
 
 
-@pytest.mark.parametrize("versions", [("new", "new"), ("0.8", "new"), ("new", "0.8")], ids="-".join)
+@pytest.mark.parametrize("versions", [("new", "new"), *DEPLOYS], ids="-".join)
 @pytest.mark.parametrize("step", [1, -1], ids=["node first", "python first"])
 def test_checkpoints_pass_between_versions_and_languages(stream, step, versions):
     one, other = zip(versions, [*COMMANDS][::step], strict=True)

@@ -8,8 +8,8 @@ import pytest
 from .operators import KEY
 from .processes import LIMIT, until
 from .recovery import BACKENDS, HOUR
-from .releases import BUILDS, ROOT
-from .sources import SINCE_GUARDS, Service
+from .releases import ROOT
+from .sources import Service
 from .stores import STORES, Postgres, Redis
 
 
@@ -29,9 +29,12 @@ def has_lock_record(store: Redis | Postgres) -> bool:
 
 @pytest.mark.parametrize("options", [{}, {"takeover": "fast"}], ids=["direct", "elected"])
 @pytest.mark.parametrize("backend", BACKENDS)
-@pytest.mark.parametrize("release", SINCE_GUARDS)
 def test_lock_terms_stay_above_those_of_records_that_the_other_version_deleted(
-    release: str, backend: str, options: dict[str, str], stack: contextlib.ExitStack, tmp_path: Path
+    old_tree: Path,
+    backend: str,
+    options: dict[str, str],
+    stack: contextlib.ExitStack,
+    tmp_path: Path,
 ) -> None:
     store = STORES[backend](stack, tmp_path)
 
@@ -43,8 +46,8 @@ def test_lock_terms_stay_above_those_of_records_that_the_other_version_deleted(
         service.call("close")
         return terms
 
-    terms = [terms_of(BUILDS / release)[-1] + HOUR]
+    terms = [terms_of(old_tree)[-1] + HOUR]
     step_clock_back(store)
-    for tree in (BUILDS / release, ROOT, BUILDS / release):
+    for tree in (old_tree, ROOT, old_tree):
         terms += terms_of(tree)
     assert terms == sorted(set(terms))

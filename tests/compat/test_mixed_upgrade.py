@@ -2,25 +2,22 @@
 
 import pytest
 
-from .operators import BACKENDS, KEY, SINCE_LOCKS, Operator
+from .operators import BACKENDS, KEY, Operator
 from .processes import until
-from .releases import BUILDS, ROOT
+from .releases import ROOT
 from .stores import STORES
 
-pytestmark = [
-    pytest.mark.parametrize("release", SINCE_LOCKS),
-    pytest.mark.parametrize("backend", BACKENDS),
-]
+pytestmark = pytest.mark.parametrize("backend", BACKENDS)
 
 
 @pytest.fixture
-def deploys(release, backend, stack, tmp_path):
+def deploys(old_tree, backend, stack, tmp_path):
     """Yields a leader and a standby of the other version, twice. The test ends each leader."""
 
     def pairs():
         store = STORES[backend](stack, tmp_path)
-        leader = Operator(store, BUILDS / release, "old")
-        for tree, label in ((ROOT, "upgraded"), (BUILDS / release, "rolled back")):
+        leader = Operator(store, old_tree, "old")
+        for tree, label in ((ROOT, "upgraded"), (old_tree, "rolled back")):
             yield leader.leading(), (leader := Operator(store, tree, label))
 
     return pairs()

@@ -8,10 +8,10 @@ import pytest
 from interrex import Token, fence
 
 from .processes import ask
-from .releases import RELEASES, ROOT
+from .releases import RELEASES, ROOT, SINCE_QUEUES
 from .renew import INCARNATION, TERM
 from .stored_elections import check_reading, check_succession, fixture
-from .stores import STORES, Postgres, Redis, ReplayedKubernetes, backends
+from .stores import STORES, Kubernetes, Postgres, Redis, ReplayedKubernetes, backends
 
 later_releases = pytest.mark.parametrize("release", RELEASES[1:])
 
@@ -53,6 +53,14 @@ def test_kubernetes_leases_are_read(restore):
     check_reading(*restore(ReplayedKubernetes, "kubernetes"))
 
 
+@pytest.mark.long
+@later_releases
+def test_kubernetes_leases_continue_on_a_real_api_server(restore):
+    store, old = restore(Kubernetes, "kubernetes")
+    check_reading(store, old)
+    check_succession(store, old)
+
+
 @later_releases
 def test_cron_catches_up_on_the_missed_tick_only(restore):
     store, _ = restore(Redis, "ticks-cron")
@@ -75,9 +83,24 @@ def test_raftq_restores_its_data(release):
 def test_a_fenced_queue_keeps_its_register_slots_and_origins(restore):
     store, old = restore(Redis, "fence-queue")
     assert store.client.get(old["register"]) == old["token"]
-    new = ask("queue.js", ROOT, store.server.port)
+    new = ask("queue.js", ROOT, store.url)
     assert new["origins"] == old["origins"]
     assert store.client.get(old["register"]) == new["token"] != old["token"]
+
+
+@pytest.mark.parametrize("release", SINCE_QUEUES)
+def test_a_queue_on_postgres_keeps_its_register(restore):
+    store, old = restore(Postgres, "fence-queue-postgres")
+
+    def registers():
+        return store.server.say("SELECT resource, term FROM interrex_fences").split("|")
+
+    assert registers() == [old["register"], old["token"].split("-")[0]]
+    new = ask("queue.js", ROOT, store.url)
+    assert registers() == [old["register"], new["token"].split("-")[0]]
+    assert len(new["origins"]) == 1
+    store.server.say("UPDATE interrex_fences SET term = term * 2")
+    assert ask("queue.js", ROOT, store.url)["error"] == "FENCED"
 
 
 @later_releases

@@ -1,11 +1,10 @@
 """Feeds, steady leases, job histories and lists of supervised work, which exist since 8bb99ec."""
 
 import json
-import subprocess
 
 from .operators import Operator
-from .processes import LIMIT, PROGRAMS, start, until
-from .releases import RELEASES, ROOT, WITH_FEEDS, environment
+from .processes import PROGRAMS, start, until
+from .releases import RELEASES, WITH_FEEDS, environment
 from .stores import Redis
 
 SINCE_FEEDS = RELEASES[RELEASES.index(WITH_FEEDS) :]
@@ -41,12 +40,6 @@ class Worker(Operator):
 
     def conflict(self):
         return until(lambda: self.call("get", "jobConflict"))
-
-
-def interrex(store, *words):
-    """This checkout's command."""
-    command = [ROOT / "build/interrex", *words, "--name", "shop", "--url", store.url]
-    return subprocess.run(command, capture_output=True, text=True, timeout=LIMIT)
 
 
 def work(tree, store):

@@ -27,16 +27,6 @@ const { ScheduleModule, SchedulerRegistry } = load('@nestjs/schedule');
 const { LeaderElectionModule, LeaderElectionService } = load('@interrex/nestjs');
 const { LeaderCron } = load('@interrex/nestjs/schedule');
 
-// With `slow` for CATCH-UP, the leader is gone before this instance first uses the job ledger.
-if (mode === 'slow') {
-  const { prototype } = load('interrex').Election;
-  const { runOnce } = prototype;
-  prototype.runOnce = async function (...call) {
-    await this.whenLeader();
-    return runOnce.apply(this, call);
-  };
-}
-
 let finished;
 class Jobs {}
 function job(name, value, options = {}) {

@@ -1,4 +1,4 @@
-"""Uses a job ledger through the API of 532043b, and prints the result: ledger.py ACTION URL COUNT.
+"""Uses a job ledger, and prints the result: ledger.py ACTION URL COUNT.
 
 `write` leaves finished, failed and running jobs behind, as a crash does. `resume` lists them, and
 asks for each job's last tick and the following one. COUNT further jobs fill more pages.

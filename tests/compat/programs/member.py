@@ -1,4 +1,4 @@
-"""One member, written against the API that every release has: member.py OPTIONS_AS_JSON.
+"""One member: member.py OPTIONS_AS_JSON.
 
 It reads [method, argument, ...] as JSON lines, and answers each with one line.
 """
@@ -88,10 +88,10 @@ in_background(election.start)
 
 for line in sys.stdin:
     method, *arguments = json.loads(line)
-    if method == "priorities":  # as the status page of 532043b and later gets them
+    if method == "priorities":  # as the status page gets them
         rows = json.loads(election._handle.state())["members"]
         heard["priorities"] = {row["label"]: row.get("priority", 0) for row in rows}
-    elif method == "successions":  # of 0.4 and later
+    elif method == "successions":
         heard[method] = [[one.label, one.reason, one.predecessor] for one in election.successions()]
     elif method != "state":
         getattr(election, method)(*arguments)

@@ -1,5 +1,5 @@
 'use strict';
-// A Nest application with locks, calls and a job, written against the API of 70fa42d: operator.js CHECKOUT URL LABEL.
+// A Nest application with locks, calls and a job: operator.js CHECKOUT URL LABEL.
 // It reads [action, argument, ...] as JSON lines, and answers each with one line.
 const { createRequire } = require('node:module');
 const { createInterface } = require('node:readline');

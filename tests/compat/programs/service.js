@@ -1,5 +1,5 @@
 'use strict';
-// A service with sources, attempts and short locks, written against the API of 706680d: service.js CHECKOUT SETTINGS_AS_JSON.
+// A service with sources, attempts and short locks: service.js CHECKOUT SETTINGS_AS_JSON.
 // It reads [action, argument, ...] as JSON lines, and answers each with one line.
 const assert = require('node:assert/strict');
 const { appendFileSync, realpathSync, writeSync } = require('node:fs');

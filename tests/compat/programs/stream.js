@@ -1,5 +1,5 @@
 'use strict';
-// Feeds a queue from the stream `events`, with the API of 706680d: stream.js CHECKOUT URL. It answers each line with the feed's
+// Feeds a queue from the stream `events`: stream.js CHECKOUT URL. It answers each line with the feed's
 // state, and stops at the end of its input.
 const assert = require('node:assert/strict');
 const { realpathSync } = require('node:fs');

@@ -1,5 +1,5 @@
 'use strict';
-// A Nest application with feeds and supervised work, written against the API of 8bb99ec: worker.js CHECKOUT SETTINGS_AS_JSON.
+// A Nest application with feeds and supervised work: worker.js CHECKOUT SETTINGS_AS_JSON.
 // It reads [action, argument, ...] as JSON lines, and answers each with one line.
 const assert = require('node:assert/strict');
 const { realpathSync } = require('node:fs');

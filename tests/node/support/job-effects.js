@@ -235,9 +235,8 @@ class Situation {
 }
 
 function expectationOf(row) {
-  const given = { ...row, ...row[process.env.INTERREX_RELEASE] };
-  const { runs, recorded = [], problems = [], warnings = [], notBefore = [], timer = {} } = given;
-  const onError = given.onError ?? 0;
+  const { runs, recorded = [], problems = [], warnings = [], notBefore = [], timer = {} } = row;
+  const onError = row.onError ?? 0;
   return { runs, recorded, problems, warnings: warnings.toSorted(), onError, notBefore, timer };
 }
 

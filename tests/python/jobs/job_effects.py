@@ -5,7 +5,6 @@ import concurrent.futures
 import contextlib
 import functools
 import json
-import os
 import re
 import sys
 import threading
@@ -182,14 +181,10 @@ class Situation:
 
     def play(self):
         """Return the effect, and the one that the row expects."""
-        release = os.environ.get("INTERREX_RELEASE")
-        given, flavour = self._row | self._row.get(release, {}), self._flavour.name
-        for where in ("Python", flavour, f"{flavour} {self._method}"):
-            given |= self._row.get(f"{release} in {where}", {})
         keys = ("runs", "recorded", "problems", "warnings", "notBefore")
-        expected = {key: given.get(key, []) for key in keys}
+        expected = {key: self._row.get(key, []) for key in keys}
         expected["warnings"] = sorted(expected["warnings"])
-        expected["onError"] = given.get("onError", 0)
+        expected["onError"] = self._row.get("onError", 0)
         first, *rest = map(str.split, self._row["steps"].split(", "))
         with self._cleanups:
             # Rows begin one at a time, so that a busy machine delays a whole row, not its steps.

@@ -22,6 +22,7 @@ from interrex._member.event_queue import EventQueue
 from interrex._member.lead import Draining, Lead, Leadership, begin, publish
 from interrex._member.threads import Threads
 from interrex._member.work import Declared, Work, chain
+from interrex._queue.methods import QueueFencing
 from interrex._supervision.threads import run_with_timeout
 from interrex._types import Audience, Event, Json, Token, Version
 
@@ -52,7 +53,7 @@ class Events(Iterator[Event]):
         return event
 
 
-class Election(ThreadCalls, ThreadPeriods, ThreadLocks, BaseElection):
+class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElection):
     """One member of an election, in which the members with the same name elect a leader.
 
     Parameters

@@ -29,14 +29,13 @@ from interrex._member.tasks import Tasks
 from interrex._member.work import Declared, Work
 from interrex._partitions.base import refuse_own_life
 from interrex._partitions.tasks import TaskPartitions
-from interrex._queue.view import fenced_view
+from interrex._queue.methods import QueueFencing
 from interrex._supervision.tasks import run_with_timeout
 from interrex._types import Audience, Event, Json, Token, Version
 
 __all__ = ["Aborted", "Call", "Draining", "Election", "Leadership", "Partitions"]
 
 R = TypeVar("R")
-Producer = TypeVar("Producer")
 
 
 class Events(AsyncIterator[Event]):
@@ -59,7 +58,7 @@ class Events(AsyncIterator[Event]):
         return event
 
 
-class Election(TaskCalls, TaskPeriods, TaskLocks, BaseElection):
+class Election(TaskCalls, TaskPeriods, TaskLocks, QueueFencing, BaseElection):
     """One member of an election, for asyncio; options as `interrex.Election`.
 
     Only ``stall_limit`` differs: 30 s by default. If its event loop is blocked for that long, or is
@@ -202,34 +201,6 @@ class Election(TaskCalls, TaskPeriods, TaskLocks, BaseElection):
                 if settled:
                     return result
         return None
-
-    def fence(
-        self,
-        queue: Producer,
-        *,
-        chunk: int | None = None,
-        slot: Callable[[str, Any], str | int | None] | None = None,
-    ) -> Producer:
-        """Return a view of a BullMQ queue through which only the leader can add jobs.
-
-        Its ``add``, ``addBulk`` and ``upsertJobScheduler`` raise NotLeaderError on a standby, and
-        FencedError if the queue's store refuses a former leader. The queue itself stays as it is.
-        The view uses its connection, and closing either closes both.
-
-        Parameters
-        ----------
-        queue : bullmq.Queue or bullmq.FlowProducer
-            On Redis or PostgreSQL. With an `AioTestElection` it may be a mock.
-        chunk, slot : optional
-            As for `interrex.bullmq.fenced_queue`.
-
-        Raises
-        ------
-        ConfigError
-            The queue cannot be fenced, or an option is invalid.
-        """
-        view: Producer = fenced_view(queue, self, chunk, slot, is_for_tests=self._takes_mocks)
-        return view
 
     async def wait_leader(self, timeout: float | None = None) -> Leadership:
         """Wait until this member leads; this is not leader work, so nothing is cancelled on loss.

@@ -255,7 +255,7 @@ async def test_a_test_double_takes_a_mock(make, leader):
         with pytest.raises(NotLeaderError):
             await view.addBulk([])
     queue.add.assert_awaited_once_with("remind", data={"customer": 7})
-    with pytest.raises(ConfigError, match="A mock needs an AioTestElection"):
+    with pytest.raises(ConfigError, match="A mock needs a TestElection or AioTestElection"):
         leader.fence(queue)
 
 

@@ -21,8 +21,8 @@ from dataclasses import dataclass
 from typing import Any, Literal, NamedTuple
 
 from interrex._common.background import LOGGER
-from interrex._election import Election
 from interrex._member.base import BaseElection
+from interrex._member.threads import Threads
 from interrex._types import Event, Leader, Member
 
 # The pauses between the rounds that follow a change. A leader takes about one `timeout` to see a
@@ -139,7 +139,7 @@ class Prefixes:
         if self._poller:
             self._poller.cancel()
         election = self._election()
-        if self._queues and isinstance(election, Election) and not self._is_group:
+        if self._queues and election and isinstance(election._wait, Threads) and not self._is_group:
             self._poller = asyncio.get_running_loop().call_later(_POLL_S, self._poll)
             election.is_leader()
 

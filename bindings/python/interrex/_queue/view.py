@@ -1,4 +1,4 @@
-"""`aio.Election.fence`: fences a copy of a queue that shares its connection, never the queue."""
+"""`Election.fence`: fences a copy of a queue that shares its connection, never the queue."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def fenced_view(
             return _MockView(queue, Gate(election, _NoStore(), chunk, slot))
         raise ConfigError(
             f"the queue can't be fenced: {queue!r:.60} is not a Queue or FlowProducer of bullmq. "
-            "A mock needs an AioTestElection",
+            "A mock needs a TestElection or AioTestElection",
             "CONFIG",
         )
     view = _copy_of(queue)

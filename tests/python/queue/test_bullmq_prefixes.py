@@ -11,16 +11,14 @@ from bullmq import Queue
 from conftest import LIMIT, ROOT
 
 from interrex import Election, Partitions, aio, fence
-from interrex.bullmq import fenced_queue
 
 NODE_MEMBER = """
 const { Election } = require('interrex');
-const { fencedQueue } = require('interrex/bullmq');
 const { Queue } = require('bullmq');
 const { name, url, prefix } = JSON.parse(process.argv[1]);
 const election = new Election({ name, url, label: 'node', timeout: 3000 });
 election.on('warning', ({ message }) => console.log(message));
-fencedQueue(new Queue(name, { connection: { url }, prefix }), election);
+election.fence(new Queue(name, { connection: { url }, prefix }));
 election.start().then(() => console.log('started'));
 process.stdin.once('data', () => election.resign().catch(() => {})).on('end', () => process.exit());
 """
@@ -38,7 +36,7 @@ def member(stack, shared_redis, name):
         election = kind(name, url=shared_redis.url, label=label, timeout=3)
         opts = {"connection": f"{shared_redis.url}/{database}", "prefix": prefix}
         # As at import, where no loop runs.
-        fence_it = lambda: fenced_queue(Queue(name, opts), election)  # noqa: E731
+        fence_it = lambda: election.fence(Queue(name, opts))  # noqa: E731
         if kind is aio.Election:
             queue = await asyncio.to_thread(fence_it)
             await stack.enter_async_context(election)
@@ -103,7 +101,7 @@ async def test_a_group_is_warned_of_environments_and_not_of_tenants(
     def fence_all(group, prefix):
         for partition in group.owned():
             opts = {"connection": shared_redis.url, "prefix": prefix.format(partition)}
-            queue = fenced_queue(Queue(name, opts), group.election(partition))
+            queue = group.election(partition).fence(Queue(name, opts))
             stack.push_async_callback(queue.close)
 
     for group in await spread(stack, kind, shared_redis.url, f"{name}-tenants", 3):
@@ -114,6 +112,20 @@ async def test_a_group_is_warned_of_environments_and_not_of_tenants(
     first, second = await warnings_of(caplog, 2)
     assert 'the member production has no fenced queue with the prefix "staging"' in first
     assert 'the member staging has no fenced queue with the prefix "production"' in second
+
+
+async def test_partitions_that_share_their_queues_are_not_taken_for_tenants(
+    stack, shared_redis, name, caplog
+):
+    for group in await spread(stack, aio.Partitions, shared_redis.url, name, 2):
+        (label,) = [it.label for it in group.members() if it.id == group.id]
+        for kind, order in {"mail": (0, 1), "reports": (1, 0)}.items():
+            queue = Queue(name, {"connection": shared_redis.url, "prefix": f"{label}-{kind}"})
+            stack.push_async_callback(queue.close)
+            for partition in order:
+                group.election(partition).fence(queue)
+    first, *_ = await warnings_of(caplog, 2)
+    assert 'the member production has no fenced queue with the prefix "staging-' in first
 
 
 async def test_a_queue_of_another_loop_is_left_to_that_loop(member, shared_redis, name, caplog):
@@ -127,7 +139,7 @@ async def test_a_queue_of_another_loop_is_left_to_that_loop(member, shared_redis
 
     async def produce():
         opts = {"connection": shared_redis.url, "prefix": "elsewhere"}
-        queue = fenced_queue(Queue(name, opts), leader)
+        queue = leader.fence(Queue(name, opts))
         await asyncio.to_thread(warned.wait, LIMIT)
         await queue.add("job", {})
         count = await queue.getWaitingCount()
@@ -170,7 +182,7 @@ async def test_a_closed_queue_is_not_reconnected(own_redis, name):
     ):
         queues = [Queue(name, {"connection": own_redis.url}) for _ in range(2)]
         for queue, election in zip(queues, (leader, standby), strict=True):
-            await fenced_queue(queue, election).close()
+            await election.fence(queue).close()
         await asyncio.sleep(1.5)
         assert [queue.backend.connection.conn.connection for queue in queues] == [None, None]
 

@@ -50,9 +50,9 @@ class _Place(NamedTuple):
 
 @dataclass
 class _Use:
-    """The name of the election that fences a queue, and the queue's loop, once that is known."""
+    """The names of the elections that fence a queue, and the queue's loop, once that is known."""
 
-    election: str
+    elections: frozenset[str]
     loop: asyncio.AbstractEventLoop | None
 
 
@@ -103,9 +103,11 @@ class Prefixes:
         self._mismatches: dict[str, Counter[_Place]] = {}  # by feeder; the maximum: it is decided
         election._life.observers.append(self._observe)
 
-    def add(self, queue: Any, use: _Use) -> None:
-        self._queues[queue] = use
+    def add(self, queue: Any, election: str) -> _Use:
+        use = self._queues.setdefault(queue, _Use(frozenset(), _running_loop()))
+        use.elections |= {election}
         self._changed()
+        return use
 
     async def discard(self, queue: Any) -> None:
         """Leave a queue alone from now on: redis-py would reconnect a closed client."""
@@ -182,7 +184,8 @@ class Prefixes:
         for queue, use in self._queues.copy().items():
             client = queue.backend.connection.conn
             place = _Place(int(client.get_connection_kwargs().get("db") or 0), queue.prefix)
-            by_election.setdefault(use.election, set()).add(place)
+            for election in use.elections:
+                by_election.setdefault(election, set()).add(place)
             if use.loop in (None, self._loop):  # a client works on one loop only
                 clients[place] = client
         places: set[_Place] = set().union(*by_election.values())
@@ -261,6 +264,4 @@ def watch_prefix(fencing: BaseElection, queue: Any) -> tuple[Prefixes, _Use]:
         election, is_group=election is not fencing
     )
     setattr(election, _WATCHER, watcher)
-    use = _Use(fencing.name, _running_loop())
-    watcher.add(queue, use)
-    return watcher, use
+    return watcher, watcher.add(queue, fencing.name)

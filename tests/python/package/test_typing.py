@@ -112,11 +112,11 @@ def test_what_is_promised_is_there():
             ),
             *("connected", "receive", "set_voters", "add_voter", "remove_voter"),
             *("run_once", "every", "jobs", "reset_job", "pause_job", "resume_job", "abort_job"),
-            *("is_caught_up", "wait_caught_up", "problems"),
+            *("is_caught_up", "wait_caught_up", "problems", "fence"),
             *("lock", "lock_holder", "job_conflict", "successions", "ask", "handle", "run_now"),
         }
         assert public == expected | (
-            {"fence", "wait_leader"} if kind is interrex.aio.Election else set()
+            {"wait_leader"} if kind is interrex.aio.Election else set()
         )
 
 

@@ -1,10 +1,9 @@
 'use strict';
-// interrex/bull: fenced queues and feeds for Bull 4.
+// interrex/bull: feeds, and the helpers of fenced views, for Bull 4.
 
 const { versionAdvice } = require('./common/borrowed.js');
 const { Feed } = require('./feed/feed.js');
 const { MOCK_ADVICE } = require('./feed/mock-store.js');
-const { fencedQueue } = require('./queue/bull.js');
 const { claim, during, origin, resourceOf } = require('./queue/gate.js');
 
 /** What a feed needs of the queue, or why it cannot have it. */
@@ -25,4 +24,4 @@ function feedQueue(queue, election, options, source) {
   return new Feed(queue, election, options, source, libraryOf);
 }
 
-module.exports = { feedQueue, fencedQueue, claim, during, origin, resourceOf };
+module.exports = { feedQueue, claim, during, origin, resourceOf };

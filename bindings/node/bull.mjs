@@ -1,3 +1,3 @@
 import bull from './bull.js';
 
-export const { feedQueue, fencedQueue, claim, during, origin, resourceOf } = bull;
+export const { feedQueue, claim, during, origin, resourceOf } = bull;

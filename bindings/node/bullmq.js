@@ -1,10 +1,10 @@
 'use strict';
-// interrex/bullmq: fenced queues and feeds for BullMQ 5 and 6.
+// interrex/bullmq: feeds, and the helpers of fenced views, for BullMQ 5 and 6.
 
 const { versionAdvice } = require('./common/borrowed.js');
 const { Feed } = require('./feed/feed.js');
 const { MOCK_ADVICE } = require('./feed/mock-store.js');
-const { fencedQueue, scriptsOf } = require('./queue/bullmq.js');
+const { scriptsOf } = require('./queue/bullmq.js');
 const { claim, during, origin, resourceOf } = require('./queue/gate.js');
 const { isPostgres } = require('./queue/postgres.js');
 
@@ -34,4 +34,4 @@ function feedQueue(queue, election, options, source) {
   return new Feed(queue, election, options, source, libraryOf);
 }
 
-module.exports = { feedQueue, fencedQueue, claim, during, origin, resourceOf };
+module.exports = { feedQueue, claim, during, origin, resourceOf };

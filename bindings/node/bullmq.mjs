@@ -1,3 +1,3 @@
 import bullmq from './bullmq.js';
 
-export const { feedQueue, fencedQueue, claim, during, origin, resourceOf } = bullmq;
+export const { feedQueue, claim, during, origin, resourceOf } = bullmq;

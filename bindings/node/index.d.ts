@@ -413,11 +413,16 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   /**
    * Returns a view of a queue or flow producer through which only the leader can add jobs. Its `add`, `addBulk` and
    * `upsertJobScheduler` reject with `NOT_LEADER` on a standby, and with `FENCED` if the queue's store refuses a former
-   * leader. The queue itself stays as it is. The view uses its connection, and closing either closes both.
+   * leader. An unchanged schedule is not rewritten, so its due job stays. The queue itself stays as it is. The view uses
+   * its connection, and closing either closes both.
    *
    * It takes Bull 4 and BullMQ 5 and 6 on Redis, and BullMQ 6 on PostgreSQL. A `TestElection` also takes a mock.
    *
    * @throws `InterrexError` with the code `CONFIG` if the queue cannot be fenced
+   *
+   * @example
+   * const reports = election.fence(queue);
+   * election.every('report', 60_000, ({ tick }) => reports.add('report', { tick }));
    */
   fence<Queue extends { add(...args: any[]): unknown }>(
     queue: Queue,

@@ -4,7 +4,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Queue } from 'bullmq';
 import { Partitions } from 'interrex';
-import { fencedQueue } from 'interrex/bullmq';
 import { Redis } from 'ioredis';
 
 const PARTITIONS = 12;
@@ -13,8 +12,9 @@ const KEEP = { age: 24 * 3600 }; // a job's id prevents a duplicate only while t
 const url = process.env.REDIS_URL ?? 'redis://localhost';
 const redis = new Redis(url);
 const group = new Partitions({ name: 'tenants', url, partitions: PARTITIONS });
-const queues = Array.from({ length: PARTITIONS }, (_, partition) =>
-  fencedQueue(new Queue('events', { connection: redis }), group.election(partition)),
+const queue = new Queue('events', { connection: redis });
+const views = Array.from({ length: PARTITIONS }, (_, partition) =>
+  group.election(partition).fence(queue),
 );
 
 /**
@@ -44,7 +44,7 @@ async function feed(partition, leadership) {
       continue;
     }
     // Add first: after a crash between these steps, the next owner repeats the batch under the same ids.
-    await queues[partition].addBulk(jobs);
+    await views[partition].addBulk(jobs);
     await election.publish(Object.fromEntries(checkpoint));
   }
 }
@@ -54,5 +54,5 @@ process.once('SIGTERM', () => group.stop());
 process.once('SIGINT', () => group.stop());
 
 await group.run(feed); // until stop(), which lets the running batches finish
-await Promise.all(queues.map((queue) => queue.close()));
+await queue.close();
 redis.disconnect();

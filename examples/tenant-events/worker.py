@@ -12,7 +12,7 @@ from bullmq import Queue
 from redis.asyncio import Redis
 
 from interrex import aio
-from interrex.bullmq import during, fenced_queue
+from interrex.bullmq import during
 
 PARTITIONS = 12
 KEEP = {"age": 24 * 3600}  # a job's id prevents a duplicate only while the job is kept
@@ -22,10 +22,8 @@ async def main() -> None:
     url = os.environ.get("REDIS_URL", "redis://localhost")
     redis: Any = Redis.from_url(url, decode_responses=True)
     group = aio.Partitions("tenants", url=url, partitions=PARTITIONS)
-    queues = [
-        fenced_queue(Queue("events", {"connection": redis}), group.election(partition))
-        for partition in range(PARTITIONS)
-    ]
+    queue = Queue("events", {"connection": redis})
+    views = [group.election(partition).fence(queue) for partition in range(PARTITIONS)]
 
     async def feed(partition: int, leadership: aio.Leadership) -> None:
         print("feeding partition", partition)
@@ -51,7 +49,7 @@ async def main() -> None:
             # Add first: after a crash between these steps, the next owner repeats the batch under
             # the same ids.
             with during(leadership):
-                await queues[partition].addBulk(jobs)
+                await views[partition].addBulk(jobs)
             if leadership.check():
                 await election.publish(checkpoint)
 

@@ -185,15 +185,12 @@ def producer(site: Site, is_loop: bool = False) -> Program:
     printed = add + ", { jobId: `remind-7-${due}` })"
     page.swap(printed, f"probe.add(this.election.term, (jobId) => {add}, {{ jobId }}))")
     if is_loop:
-        _as_supervised_loop(module, page)
+        _as_supervised_loop(page)
     return _nest({"reminders.ts": page.probed(NODE_PROBE), "app.module.ts": module.text})
 
 
-def _as_supervised_loop(module: Printed, page: Printed) -> None:
-    """The alternatives that the guide names: @WhileLeader, and a queue that is fenced itself."""
-    module.swap("BullModule.registerQueue", "LeaderQueueModule.registerQueue")
-    module.text = module.probed("import { LeaderQueueModule } from '@interrex/nestjs/bullmq';")
-    page.swap("election.fence(queue)", "queue")
+def _as_supervised_loop(page: Printed) -> None:
+    """The alternative that the guide names: @WhileLeader."""
     page.swap("{ LeaderElectionService }", "{ LeaderElectionService, WhileLeader }")
     page.swap("    if (!this.election.isLeader()) return;\n", "")
     page.swap(

@@ -66,7 +66,7 @@ test('the main entry points have an example', () => {
 const CONTEXT = `
   import { createServer } from 'node:http';
   import { Election, Partitions } from 'interrex';
-  import { feedQueue, fencedQueue } from 'interrex/bullmq';
+  import { feedQueue } from 'interrex/bullmq';
   import { postgresOutbox, redisStream } from 'interrex/sources';
   import { statusPage } from 'interrex/status';
   import { FeedQueue, LeaderElectionModule, WhileLeader } from '@interrex/nestjs';

@@ -45,7 +45,7 @@ class RedisStore {
     this.#keys = [this.key, ...['wait', 'paused', 'prioritized'].map((it) => queue.toKey(it))];
     // The terms of different elections cannot be compared, so each has its own register.
     this.#register = `${this.key}:fence:${encodeURIComponent(election)}`;
-    // The prototype's, because fencedQueue() may have tied the queue's own to another election.
+    // The prototype's, because the queue may be a view, whose own method is fenced.
     const recording = library.withClient(this.#recorder());
     this.#addBulk = Object.getPrototypeOf(queue).addBulk.bind(recording);
   }

@@ -139,7 +139,7 @@ export class Partitions<Partition extends number | string = number, Value = Json
   ): () => void;
 
   /**
-   * A partition's election, for `fencedQueue`, `publish` and `value`; always the same object. It takes part only while
+   * A partition's election, for `fence`, `publish` and `value`; always the same object. It takes part only while
    * the partition is assigned here. At other times `value` may be outdated, `whenLeader()` and `lead()` wait, and
    * `runOnce()` resolves with null. Such a call is repeated if the partition is assigned here within its `grace`, and an
    * error of that run is the group's `error`. Its `start()`, `stop()` and `setEligible()` reject with the code `STATE`.

@@ -5,8 +5,8 @@
 const { versionAdvice } = require('../common/borrowed.js');
 const { configError } = require('../common/error.js');
 const { fence } = require('./client.js');
-const { CLAIMING, Gate, gateOf, onRedis } = require('./gate.js');
-const { methodsOf, overlay } = require('./overlay.js');
+const { CLAIMING, Gate, onRedis } = require('./gate.js');
+const { overlay } = require('./overlay.js');
 
 /** @import { Methods } from './gate-types.js' */
 
@@ -41,22 +41,18 @@ const METHODS = {
   ],
 };
 
-/** @param {any} queue @param {any} election @param {object} [options] */
-function fencedQueue(queue, election, options = {}) {
-  if (typeof queue?.add !== 'function' || typeof queue.nextRepeatableJob !== 'function')
-    throw configError("the queue can't be fenced: it is not a Bull 4 Queue");
-  gateOf(queue, election, options, () => {
-    /** @type {Gate} */
-    const gate = new Gate(
-      election,
-      options,
-      onRedis(queue.keyPrefix, () => client),
-    );
-    const client = clientOf(queue, gate);
-    gate.guard(queue, METHODS, { self: overlay(queue, { client }) });
-    return gate;
-  });
-  return queue;
+/** @param {any} queue @param {any} election @param {object} options */
+function viewOf(queue, election, options) {
+  /** @type {Gate} */
+  const gate = new Gate(
+    election,
+    options,
+    onRedis(queue.keyPrefix, () => client),
+  );
+  const client = clientOf(queue, gate);
+  const view = overlay(queue);
+  gate.guard(view, queue, METHODS, { self: overlay(view, { client }) });
+  return view;
 }
 
 /** A mock, even an automatic one, lacks this data. @param {any} queue */
@@ -65,7 +61,4 @@ const recognizes = (queue) =>
   Array.isArray(queue.clients) &&
   'nextRepeatableJob' in queue;
 
-/** What fencedQueue() may change in place of the queue. @param {any} queue */
-const overlayOf = (queue) => overlay(queue, methodsOf(queue, Object.keys(METHODS)));
-
-module.exports = { fencedQueue, overlayOf, recognizes };
+module.exports = { recognizes, viewOf };

@@ -1,13 +1,13 @@
 'use strict';
 // Fenced queues of BullMQ 5 and 6: how its classes reach Redis, and which of its scripts add. BullMQ defines its scripts on
 // the client that a RedisConnection gives out, and calls them by their names there; so that client is what is exchanged.
-// postgres.js does the like for PostgreSQL. Where a version does otherwise, fencedQueue() throws: nothing is ever added past the fence.
+// postgres.js does the like for PostgreSQL. Where a version does otherwise, viewOf() throws: nothing is ever added past the fence.
 
 const { versionAdvice } = require('../common/borrowed.js');
 const { configError } = require('../common/error.js');
 const { fence } = require('./client.js');
-const { CLAIMING, Gate, gateOf, onRedis } = require('./gate.js');
-const { methodsOf, overlay } = require('./overlay.js');
+const { CLAIMING, Gate, onRedis } = require('./gate.js');
+const { overlay } = require('./overlay.js');
 const { PostgresFence, isPostgres } = require('./postgres.js');
 const { keptRepeatable, keptScheduler } = require('./schedule.js');
 
@@ -49,7 +49,7 @@ function scriptsOf(connection) {
   return scripts;
 }
 
-/** From now on whoever asks this part of a queue for its client gets the fenced one. @param {any} part @param {Gate} gate */
+/** From now on whoever asks this part of a view for its client gets the fenced one. @param {any} part @param {Gate} gate */
 function exchange(part, gate) {
   const { connection } = part;
   if (
@@ -109,18 +109,16 @@ const FLOW_PRODUCER = {
   ],
 };
 
-/** @param {any} queue @param {any} election @param {object} options */
-function gateOnRedis(queue, election, options) {
-  const main = queue.backend ?? queue;
-  const store = onRedis(queue.opts?.prefix ?? 'bull', () => main.connection.client);
+/** @param {any} view @param {any} election @param {object} options */
+function gateOnRedis(view, election, options) {
+  const main = view.backend ?? view;
+  const store = onRedis(view.opts?.prefix ?? 'bull', () => main.connection.client);
   const gate = new Gate(election, options, store);
-  // Those of BullMQ 5 have connections of their own, from their first use on.
-  for (const part of [main, queue._jobScheduler, queue._repeat])
-    if (part?.connection || part === main) exchange(part, gate);
+  exchange(main, gate);
   return gate;
 }
 
-/** @param {any} queue @param {any} election @param {object} options */
+/** @param {any} view @param {any} election @param {object} options */
 function gateOnPostgres({ backend }, election, options) {
   const store = new PostgresFence(backend, () => gate);
   /** @type {Gate} */
@@ -129,36 +127,15 @@ function gateOnPostgres({ backend }, election, options) {
   return gate;
 }
 
-/** @param {any} queue */
-const isQueue = (queue) => typeof queue?.upsertJobScheduler === 'function';
-/** @param {any} queue */
-const addingMethodsOf = (queue) => (isQueue(queue) ? QUEUE : FLOW_PRODUCER);
-
-/** @param {any} queue @param {any} election @param {object} [options] */
-function fencedQueue(queue, election, options = {}) {
-  if (!isQueue(queue) && typeof queue?.getFlow !== 'function')
-    throw unknown(
-      'it is not a Queue or FlowProducer with job schedulers, as those of BullMQ 5.34 or newer are',
-    );
-  gateOf(queue, election, options, () => {
-    const open = isPostgres(queue.backend) ? gateOnPostgres : gateOnRedis;
-    const gate = open(queue, election, options);
-    gate.guard(queue, addingMethodsOf(queue), { schedules: schedulesOf(queue) });
-    return gate;
-  });
-  return queue;
-}
-
 /** A mock, even an automatic one, lacks this data. @param {any} queue */
 const recognizes = (queue) =>
   isPostgres(queue.backend) ||
   typeof (queue.backend ?? queue).connection?.packageVersion === 'string';
 
-/** An overlay of each part that fencedQueue() changes, and of each that keeps a client. @param {any} queue */
+/** An overlay of each part that fencing changes, and of each that keeps a client. @param {any} queue */
 function overlayOf(queue) {
-  /** @type {Record<string, unknown>} */
-  const own = methodsOf(queue, Object.keys(addingMethodsOf(queue)));
-  own._jobScheduler = own._repeat = undefined;
+  /** @type {Record<string, unknown>} The view makes its own on first use, from its fenced client. */
+  const own = { _jobScheduler: undefined, _repeat: undefined };
   const { backend } = queue;
   if (isPostgres(backend)) return overlay(queue, { ...own, backend: overlay(backend) });
   const connection = overlay((backend ?? queue).connection);
@@ -171,4 +148,17 @@ function overlayOf(queue) {
   return overlay(queue, { ...own, connection, scripts: queue.scripts });
 }
 
-module.exports = { fencedQueue, overlayOf, recognizes, scriptsOf };
+/** @param {any} queue @param {any} election @param {object} options */
+function viewOf(queue, election, options) {
+  const isQueue = typeof queue.upsertJobScheduler === 'function';
+  if (!isQueue && typeof queue.getFlow !== 'function')
+    throw unknown(
+      'it is not a Queue or FlowProducer with job schedulers, as those of BullMQ 5.34 or newer are',
+    );
+  const view = overlayOf(queue);
+  const gate = (isPostgres(queue.backend) ? gateOnPostgres : gateOnRedis)(view, election, options);
+  gate.guard(view, queue, isQueue ? QUEUE : FLOW_PRODUCER, { schedules: schedulesOf(view) });
+  return view;
+}
+
+module.exports = { recognizes, scriptsOf, viewOf };

@@ -21,15 +21,14 @@ const { Ahead } = require('./ahead.js');
 const { Bulks } = require('./bulk.js');
 const { withClusterAdvice } = require('./cluster.js');
 const { declareWhileOpen } = require('./declared.js');
-const { ORIGINAL, methodOf } = require('./overlay.js');
+const { methodOf } = require('./overlay.js');
 const { GROUP, watchPrefix } = require('./prefixes.js');
 
 /** @import { Methods, Store } from './gate-types.js' */
 
 const leaderships = new AsyncLocalStorage(); // the one that during() was given
 const calls = new AsyncLocalStorage(); // the adding call under way: { gate, token, sent, over }
-// Where a queue has its gate. Nest hands out proxies of what it provides, so neither a queue nor an election is known by its
-// identity.
+// Where a view has its gate. Nest hands out proxies of what it provides, so a view is not known by its identity.
 const GATE = Symbol('interrex:gate');
 const watched = new WeakMap(); // by queue: the elections that know of it, whatever the number of its views
 
@@ -45,14 +44,6 @@ function onRedis(prefix, client) {
     await (it.runCommand ? it.runCommand(CLAIM, [key]) : it[CLAIM](key));
   };
   return { prefix, client, raise };
-}
-
-function nameOf(election) {
-  if (typeof election?.isLeader !== 'function' || typeof election.toJSON !== 'function')
-    throw configError(
-      `the election is ${shown(election)}: it must be an Election. With a LeaderElectionService, call its method fence(queue)`,
-    );
-  return election.toJSON().name;
 }
 
 function noteProgress(writer) {
@@ -81,12 +72,12 @@ class Gate {
     // A transaction stops no other client of PostgreSQL.
     const warn = (warning) => store.client && tell(election, 'warning', warning);
     this.#bulks = new Bulks(asNumber(options?.chunk), warn);
-    this.name = nameOf(election);
+    this.name = election.toJSON().name;
     if (store.client) fences.key(this.resource()); // throws where there can be no register
   }
 
   isOf(election) {
-    return this.name === nameOf(election) && this.#election.id === election.id;
+    return this.#election === election;
   }
 
   get chunk() {
@@ -94,8 +85,8 @@ class Gate {
   }
 
   /** Has this member warned if the leader has no fenced queue, or has them elsewhere. */
-  watch(fenced) {
-    const [queue, election] = [fenced[ORIGINAL] ?? fenced, this.#election];
+  #watch(queue) {
+    const election = this.#election;
     const elections = watched.get(queue) ?? new WeakSet();
     if (elections.has(election)) return;
     watched.set(queue, elections.add(election));
@@ -157,12 +148,13 @@ class Gate {
   }
 
   /**
-   * Fences the methods that add: `methods` has, by name, how their arguments are signed. `self` is what they are called
-   * on. `schedules(name, args)` gives, for a call that writes a schedule, a function that finds its job if it is unchanged.
+   * Gives the view the queue's methods that add, fenced: `methods` has, by name, how their arguments are signed. `self` is
+   * what they are called on. `schedules(name, args)` gives, for a call that writes a schedule, a function that finds its job
+   * if it is unchanged.
    *
-   * @param {any} queue @param {Methods} methods @param {{ self?: any, schedules?: Function }} [how]
+   * @param {any} view @param {any} queue @param {Methods} methods @param {{ self?: any, schedules?: Function }} [how]
    */
-  guard(queue, methods, { self = queue, schedules } = {}) {
+  guard(view, queue, methods, { self = view, schedules } = {}) {
     for (const [name, signed] of Object.entries(methods)) {
       const add = methodOf(queue, name);
       const value = async (...args) => {
@@ -185,12 +177,14 @@ class Gate {
         signed((...job) => this.#signed(null, ...job), args); // bad input is refused before anything is sent
         return this.#inTurn(args[0], async () => {
           // A deposed leader is refused even if it would change nothing, and cannot change what is read next.
-          await this.#run(token, () => this.#raise(queue));
+          await this.#run(token, () => this.#raise(view));
           return (await kept()) ?? send(token, args);
         });
       };
-      Object.defineProperty(queue, name, { value, writable: true, configurable: true });
+      Object.defineProperty(view, name, { value, writable: true, configurable: true });
     }
+    Object.defineProperty(view, GATE, { value: this });
+    this.#watch(queue);
   }
 
   /** Of overlapping calls for one schedule the last one counts, as on a plain queue, although each reads first. */
@@ -251,22 +245,6 @@ class Gate {
   }
 }
 
-/** The gate of a queue, made by `open` if it has none. A queue has one election. @param {() => Gate} [open] */
-function gateOf(queue, election, options, open) {
-  const gate = queue[GATE] ?? open();
-  if (!gate.isOf(election))
-    throw configError('this queue is fenced by another election: use a separate queue for each');
-  if (options?.chunk != null && asNumber(options.chunk) !== gate.chunk)
-    throw configError(
-      `chunk is ${shown(options.chunk)}, but this queue is already fenced with ${gate.chunk ?? 'none'}: set it where the queue is first fenced`,
-      'chunk',
-    );
-  if (queue[GATE] !== undefined) return gate;
-  gate.watch(queue);
-  Object.defineProperty(queue, GATE, { value: gate, configurable: true });
-  return gate;
-}
-
 function known(queue) {
   const gate = queue?.[GATE];
   if (!(gate instanceof Gate))
@@ -299,4 +277,4 @@ function origin(job) {
   return job.opts?.interrex ?? null;
 }
 
-module.exports = { CLAIMING, GATE, Gate, gateOf, claim, during, onRedis, origin, resourceOf };
+module.exports = { CLAIMING, GATE, Gate, claim, during, onRedis, origin, resourceOf };

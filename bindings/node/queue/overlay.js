@@ -2,9 +2,6 @@
 // An object that differs from another in a few properties, and shares all its other state. Methods and getters run on the
 // overlay, so they see those properties.
 
-/** On an overlay: the object below it. */
-const ORIGINAL = Symbol('interrex:original');
-
 /**
  * It reads descriptors and the prototype, because Nest may inject a proxy that binds each method to the original.
  *
@@ -15,7 +12,6 @@ const ORIGINAL = Symbol('interrex:original');
 function overlay(original, own = {}) {
   const shared = new Proxy(Object.create(Object.getPrototypeOf(original)), {
     get(inherited, key, receiver) {
-      if (key === ORIGINAL) return original;
       const found = Object.getOwnPropertyDescriptor(original, key);
       if (!found) return Reflect.get(inherited, key, receiver);
       return found.get ? found.get.call(receiver) : found.value;
@@ -44,8 +40,4 @@ function methodOf(object, name) {
   );
 }
 
-/** @param {any} object @param {string[]} names */
-const methodsOf = (object, names) =>
-  Object.fromEntries(names.map((name) => [name, methodOf(object, name)]));
-
-module.exports = { ORIGINAL, methodOf, methodsOf, overlay };
+module.exports = { methodOf, overlay };

@@ -3,10 +3,11 @@
 
 const { isDeepStrictEqual } = require('node:util');
 const { configError } = require('../common/error.js');
+const { asNumber } = require('../common/settings.js');
 const { shown } = require('../common/values.js');
 const bull = require('./bull.js');
 const bullmq = require('./bullmq.js');
-const { GATE, Gate, gateOf } = require('./gate.js');
+const { GATE, Gate } = require('./gate.js');
 
 /** @type {(string | symbol)[]} */
 const MOCKED = ['add', 'addBulk', 'upsertJobScheduler'];
@@ -31,15 +32,27 @@ function mockView(mock, election, options) {
   });
 }
 
+/** Refuses to fence a view again in another way. @param {Gate} gate @param {object} election @param {any} options */
+function checkSame(gate, election, options) {
+  if (!gate.isOf(election))
+    throw configError('this view is fenced by another election: pass the queue itself');
+  if (options?.chunk != null && asNumber(options.chunk) !== gate.chunk)
+    throw configError(
+      `chunk is ${shown(options.chunk)}, but this view is already fenced with ${gate.chunk ?? 'none'}: pass the queue itself`,
+      'chunk',
+    );
+  if (options?.slot != null)
+    throw configError('this view is already fenced: to set slot, pass the queue itself', 'slot');
+}
+
 /** @param {any} queue @param {object} election @param {object} options @param {boolean} isForTests */
 function open(queue, election, options, isForTests) {
   if (queue[GATE] instanceof Gate) {
-    gateOf(queue, election, options); // throws unless it is fenced as wanted
-    if (Reflect.get(Object(options), 'slot') == null) return queue;
-    throw configError('this queue is already fenced: set slot where it is first fenced', 'slot');
+    checkSame(queue[GATE], election, options);
+    return queue;
   }
   const library = [bullmq, bull].find((it) => it.recognizes(queue));
-  if (library) return library.fencedQueue(library.overlayOf(queue), election, options);
+  if (library) return library.viewOf(queue, election, options);
   if (isForTests) return mockView(queue, election, options);
   throw configError(
     "the queue can't be fenced: it is not a Queue of Bull 4.12.6 or newer, nor a Queue or FlowProducer of BullMQ 5.34 " +

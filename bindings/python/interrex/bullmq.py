@@ -10,9 +10,9 @@ from __future__ import annotations
 
 import contextlib
 import math
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple
 
 from interrex import aio
 from interrex._errors import ConfigError
@@ -30,9 +30,8 @@ from interrex._feed.options import (
 )
 from interrex._feed.redis_store import RedisStore
 from interrex._feed.store import Store
-from interrex._member.base import BaseElection
 from interrex._member.leadership import BaseLeadership
-from interrex._queue.fencing import commands_of, fence_in_place, gate_of, key_of
+from interrex._queue.fencing import commands_of, gate_of, key_of
 from interrex._queue.gate import LEADERSHIP
 from interrex._queue.postgres import is_postgres
 from interrex._types import Token
@@ -50,12 +49,9 @@ __all__ = [
     "claim",
     "during",
     "feed_queue",
-    "fenced_queue",
     "origin",
     "resource_of",
 ]
-
-Producer = TypeVar("Producer")
 
 
 class Origin(NamedTuple):
@@ -69,43 +65,6 @@ class Origin(NamedTuple):
     def token(self) -> Token:
         """The fencing token, as `interrex.fence` takes it."""
         return Token(self.term, self.incarnation)
-
-
-def fenced_queue(
-    queue: Producer,
-    election: BaseElection,
-    *,
-    chunk: int | None = None,
-    slot: Callable[[str, Any], str | int | None] | None = None,
-) -> Producer:
-    """Let only the leader add jobs to a queue; return the same queue.
-
-    To leave the queue as it is for other code, use `interrex.aio.Election.fence` instead.
-
-    ``add``, ``addBulk`` and ``upsertJobScheduler`` raise NotLeaderError if this member is not the
-    leader, and FencedError if the queue's store refused a leader that was deposed meanwhile. A
-    schedule that is unchanged is not written again.
-
-    Parameters
-    ----------
-    queue : bullmq.Queue or bullmq.FlowProducer
-        On Redis or PostgreSQL.
-    election : interrex.Election or interrex.aio.Election
-        It may use any backend.
-    chunk : int, optional
-        The most jobs that ``addBulk`` sends in one transaction. The exception of a bulk that fails
-        has the jobs of the earlier chunks as ``added``. By default a bulk is one transaction.
-    slot : callable, optional
-        Takes a job's name and data, and returns what the job is for, or None. The job's id becomes
-        ``<election>-<slot>``, so a second add of it adds nothing.
-
-    Raises
-    ------
-    ConfigError
-        The queue cannot be fenced or is already fenced otherwise, or an option is invalid.
-    """
-    fence_in_place(queue, election, chunk, slot)
-    return queue
 
 
 def feed_queue(

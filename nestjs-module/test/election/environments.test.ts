@@ -7,6 +7,7 @@ import { Test } from '@nestjs/testing';
 import {
   getElectionToken,
   getPartitionsToken,
+  InjectElection,
   LeaderElectionModule,
   LeaderElectionService,
   LeaderElectionTestingModule,
@@ -19,6 +20,7 @@ import {
   type PartitionQueues,
 } from '@interrex/nestjs/bullmq';
 import type { Queue } from 'bullmq';
+import type { Election } from 'interrex';
 import type { TestElection, TestPartitions } from 'interrex/testing';
 import { boot, closeAll, RecordingLogger, uniqueName, until } from '../support.js';
 
@@ -35,12 +37,19 @@ const { startRedis } = createRequire(__filename)('../../../tests/node/support/re
 @Injectable()
 class Producer {
   readonly added: string[] = [];
+  readonly invoices: Queue;
+  readonly reports: Queue;
 
   constructor(
-    @InjectQueue('invoices') readonly invoices: Queue,
-    @InjectQueue('reports') readonly reports: Queue,
+    @InjectQueue('invoices') invoices: Queue,
+    @InjectQueue('reports') reports: Queue,
+    @InjectElection() billing: Election,
+    @InjectElection('reporting') reporting: Election,
     @InjectPartitionQueues('syncs') readonly syncs: PartitionQueues,
-  ) {}
+  ) {
+    this.invoices = billing.fence(invoices);
+    this.reports = reporting.fence(reports);
+  }
 
   @WhileLeader({ election: 'billing' })
   async invoice() {
@@ -75,10 +84,7 @@ describe('environments', () => {
         root,
         LeaderElectionModule.forFeature({ name: 'reporting' }),
         LeaderElectionModule.forPartitions({ name: 'tenants', partitions: 2 }),
-        LeaderQueueModule.registerQueue(
-          { name: 'invoices' },
-          { name: 'reports', election: 'reporting' },
-        ),
+        BullModule.registerQueue({ name: 'invoices' }, { name: 'reports' }),
         LeaderQueueModule.registerPartitionQueues({ name: 'syncs', group: 'tenants' }),
       ],
       providers: [Producer],

@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { BullModule, getQueueToken } from '@nestjs/bullmq';
 import { Inject, Injectable } from '@nestjs/common';
 import { type FeedContext, FeedQueue, LeaderFeeds } from '@interrex/nestjs';
-import { LeaderQueueModule } from '@interrex/nestjs/bullmq';
 import { LeaderHealthIndicator } from '@interrex/nestjs/terminus';
 import type { Queue } from 'bullmq';
 import {
@@ -48,10 +47,6 @@ describe('@FeedQueue', () => {
   const QUEUES = {
     BullMQ: (name: string) => ({
       imports: [BullModule.registerQueue(optionsOf(name))],
-      providers: [Orders],
-    }),
-    'a fenced queue': (name: string) => ({
-      imports: [LeaderQueueModule.registerQueue(optionsOf(name))],
       providers: [Orders],
     }),
     // As @nestjs/bull provides it.

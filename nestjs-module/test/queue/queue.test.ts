@@ -1,4 +1,4 @@
-/** `LeaderQueueModule` on a real Redis: what is injected under a queue's usual name is the leader's alone to add to. */
+/** Views of the queues and flow producers that `BullModule` injects, on a real Redis. */
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import {
@@ -9,13 +9,23 @@ import {
   Processor,
   WorkerHost,
 } from '@nestjs/bullmq';
-import { Injectable, Module } from '@nestjs/common';
+import { Inject, Injectable, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
-import { getElectionToken, LeaderElectionModule, LeaderElectionService } from '@interrex/nestjs';
-import { LeaderQueueModule } from '@interrex/nestjs/bullmq';
+import {
+  getElectionToken,
+  getPartitionsToken,
+  InjectElection,
+  LeaderElectionModule,
+  LeaderElectionService,
+} from '@interrex/nestjs';
+import {
+  getPartitionQueuesToken,
+  LeaderQueueModule,
+  type PartitionQueues,
+} from '@interrex/nestjs/bullmq';
 import type { FlowProducer, Job, Queue } from 'bullmq';
-import type { Election } from 'interrex';
-import { type BulkError, claim, fencedQueue, origin } from 'interrex/bullmq';
+import type { Election, Partitions } from 'interrex';
+import { type BulkError, claim, origin } from 'interrex/bullmq';
 import { Redis } from 'ioredis';
 import { boot, closeAll, uniqueName, until } from '../support.js';
 
@@ -31,7 +41,7 @@ const { startRedis } = createRequire(__filename)('../../../tests/node/support/re
 
 const NOT_LEADER = { code: 'NOT_LEADER' };
 
-describe('LeaderQueueModule', () => {
+describe('fenced views on Redis', () => {
   let server: RedisServer;
   before(async () => (server = await startRedis()));
   after(() => server.stop());
@@ -39,11 +49,22 @@ describe('LeaderQueueModule', () => {
 
   @Injectable()
   class Producer {
+    readonly invoices: Queue;
+    readonly reports: Queue;
+    readonly orders: FlowProducer;
+
     constructor(
-      @InjectQueue('invoices') readonly invoices: Queue,
-      @InjectQueue('reports') readonly reports: Queue,
-      @InjectFlowProducer('orders') readonly orders: FlowProducer,
-    ) {}
+      @InjectQueue('invoices') invoices: Queue,
+      @InjectQueue('reports') reports: Queue,
+      @InjectFlowProducer('orders') orders: FlowProducer,
+      @Inject(LeaderElectionService) election: LeaderElectionService,
+      @InjectElection('reporting') reporting: Election,
+    ) {
+      const slot = (_: string, { customer }: { customer: number }) => customer;
+      this.invoices = election.fence(invoices, { slot });
+      this.reports = reporting.fence(reports);
+      this.orders = election.fence(orders);
+    }
   }
 
   const seen: Job[] = [];
@@ -57,25 +78,23 @@ describe('LeaderQueueModule', () => {
   /** A replica. Where Redis is, `BullModule.forRoot` is told, and the election takes the same. */
   function replica(name: string, client?: Redis) {
     const connection = { host: '127.0.0.1', port: server.port, maxRetriesPerRequest: null };
-    const slot = (_: string, { customer }: { customer: number }) => customer;
     return boot({
       imports: [
         BullModule.forRoot({ connection, prefix: name }),
         LeaderElectionModule.forRoot({ name, redis: client ?? connection }),
         LeaderElectionModule.forFeature({ name: 'reporting', redis: client ?? connection }),
-        LeaderQueueModule.registerQueue({ name: 'invoices', slot }),
-        LeaderQueueModule.registerQueueAsync({
+        BullModule.registerQueue({ name: 'invoices' }),
+        BullModule.registerQueueAsync({
           name: 'reports',
-          election: 'reporting',
           useFactory: () => ({ defaultJobOptions: { attempts: 3 } }),
         }),
-        LeaderQueueModule.registerFlowProducer({ name: 'orders', election: name }),
+        BullModule.registerFlowProducer({ name: 'orders' }),
       ],
       providers: [Producer, Worker],
     });
   }
 
-  it('injects queues to which the leader alone adds, and its successor when it has closed', async () => {
+  it('only the leader adds through them, and its successor when it has closed', async () => {
     const name = uniqueName();
     const client = new Redis(server.port, { lazyConnect: true });
     const first = await replica(name, client);
@@ -94,6 +113,7 @@ describe('LeaderQueueModule', () => {
     await assert.rejects(following.orders.add(flow), NOT_LEADER);
     await until('the workers need no leader', () => seen.length === 2);
     assert.equal(origin(seen[0]!)?.election, name);
+    assert.ok(await second.get<Queue>(getQueueToken('reports')).add('of a route', {}));
 
     await first.close();
     await second.get(LeaderElectionService).whenLeader();
@@ -119,7 +139,7 @@ describe('LeaderQueueModule', () => {
       imports: [
         BullModule.forRoot({ connection }),
         LeaderElectionModule.forRoot({ name: uniqueName(), redis: connection, waitForStart: true }),
-        LeaderQueueModule.registerQueue({ name: 'wrapped' }),
+        BullModule.registerQueue({ name: 'wrapped' }),
       ],
     })
     class Application {}
@@ -128,46 +148,44 @@ describe('LeaderQueueModule', () => {
       logger: false,
     });
     try {
-      const queue = application.get<Queue>(getQueueToken('wrapped'));
-      const { election } = application.get(LeaderElectionService);
+      const service = application.get(LeaderElectionService);
+      const queue = service.fence(application.get<Queue>(getQueueToken('wrapped')));
+      const { election } = service;
       await election.whenLeader();
       await claim(queue);
       assert.ok(await queue.add('job', {}));
-      assert.equal(fencedQueue(queue, election), queue, 'it knows its election');
+      assert.equal(election.fence(queue), queue, 'it knows its election');
     } finally {
       await application.close();
     }
   });
 
-  it('adds a bulk in chunks where `chunk` says so, and refuses a bad one at boot', async () => {
-    const connection = { host: '127.0.0.1', port: server.port };
-    const imports = (chunk: number) => [
-      BullModule.forRoot({ connection, prefix: uniqueName() }),
-      LeaderElectionModule.forRoot({ name: uniqueName(), url: 'memory:' }),
-      LeaderQueueModule.registerQueue({ name: 'mail', chunk }),
-    ];
-    const application = await boot({ imports: imports(2) });
-    await application.get(LeaderElectionService).whenLeader();
-    const queue = application.get<Queue>(getQueueToken('mail'));
-    assert.ok(!('chunk' in queue.opts), 'BullMQ gets its own options alone');
+  it("a partition's view has the options of its registration, and the injected queue is not fenced", async () => {
+    const application = await boot({
+      imports: [
+        BullModule.forRoot({ connection: { url: server.url }, prefix: uniqueName() }),
+        LeaderElectionModule.forRoot({ name: uniqueName(), url: 'memory:' }),
+        LeaderElectionModule.forPartitions({ name: 'tenants', partitions: 1 }),
+        LeaderQueueModule.registerPartitionQueuesAsync({
+          name: 'mail',
+          group: 'tenants',
+          chunk: 2,
+          slot: (_, { n }: { n: number }) => String(n),
+          useFactory: () => ({ defaultJobOptions: { attempts: 3 } }),
+        }),
+      ],
+    });
+    const group = application.get<Partitions>(getPartitionsToken('tenants'));
+    await until('it is owned', () => group.owned().length === 1);
+    const view = await application.get<PartitionQueues>(getPartitionQueuesToken('mail')).of(0);
+    assert.ok(!('chunk' in view.opts), 'BullMQ gets its own options alone');
     const jobs = [1, 2, 3, 4n].map((n) => ({ name: 'mail', data: { n } }));
-    await assert.rejects(queue.addBulk(jobs), ({ added }: BulkError<Job>) => added.length === 2);
-    assert.equal(await queue.getWaitingCount(), 2);
-    await assert.rejects(boot({ imports: imports(0) }), { code: 'CONFIG', message: /chunk is 0/ });
-  });
+    await assert.rejects(view.addBulk(jobs), ({ added }: BulkError<Job>) => added.length === 2);
+    assert.equal(await view.getWaitingCount(), 2);
+    assert.equal((await view.getJob('tenants%2F0-1'))?.opts.attempts, 3);
 
-  it('says what is missing where there is no such election', async () => {
-    const connection = { host: '127.0.0.1', port: server.port };
-    const queue = (election?: string) => [
-      BullModule.forRoot({ connection }),
-      LeaderQueueModule.registerQueue({ name: 'invoices', election }),
-    ];
-    const refused = (message: RegExp) => ({ code: 'CONFIG', message });
-    await assert.rejects(boot({ imports: queue() }), refused(/import LeaderElectionModule/));
-    const root = LeaderElectionModule.forRoot({ name: uniqueName(), url: 'memory:' });
-    await assert.rejects(
-      boot({ imports: [root, ...queue('nobody')] }),
-      refused(/"invoices" .* "nobody", which no forRoot or forFeature sets up/),
-    );
+    await group.setEligible(false);
+    await assert.rejects(view.add('mail', { n: 5 }), NOT_LEADER);
+    assert.equal(origin(await application.get<Queue>(getQueueToken('mail')).add('mail', {})), null);
   });
 });

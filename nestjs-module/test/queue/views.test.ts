@@ -1,4 +1,4 @@
-/** `LeaderElectionService.fence`, and the queues of partitions on PostgreSQL, which are views too. */
+/** `LeaderElectionService.fence`, and the queues of partitions on PostgreSQL. */
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { getQueueToken, InjectQueue } from '@nestjs/bullmq';

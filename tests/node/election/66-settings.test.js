@@ -6,7 +6,6 @@ const { execFileSync } = require('node:child_process');
 const fs = require('node:fs');
 const { after, before, describe, it } = require('node:test');
 const { Election } = require('interrex');
-const { fencedQueue } = require('interrex/bullmq');
 const { Candidate } = require('interrex/compat/node-raft-redis');
 const { shape } = require('../../../bindings/node/election/options.js');
 const { options: table } = require('../../../bindings/node/native/native.js');
@@ -99,9 +98,9 @@ describe('numbers and booleans as strings', () => {
     const queue = load('bullmq-6').open(freshName('queue'), connection);
     t.after(() => queue.close());
     await queue.waitUntilReady();
-    fencedQueue(queue, election, { chunk: '2\n' });
-    fencedQueue(queue, election, { chunk: '"2"' });
-    assert.throws(() => fencedQueue(queue, election, { chunk: '3' }), /already fenced with 2/);
+    const view = election.fence(queue, { chunk: '2\n' });
+    election.fence(view, { chunk: '"2"' });
+    assert.throws(() => election.fence(view, { chunk: '3' }), /already fenced with 2/);
 
     const candidate = new Candidate({ redis: connection, kind: freshName(), candidate: 'false' });
     t.after(() => candidate.stop());

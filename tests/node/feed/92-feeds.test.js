@@ -4,7 +4,7 @@
 const assert = require('node:assert/strict');
 const { after, before, describe, it } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { feedQueue, fencedQueue, origin } = require('interrex/bullmq');
+const { feedQueue, origin } = require('interrex/bullmq');
 const { TestElection } = require('interrex/testing');
 const { COPIES, Cluster, Redis, createClient, load } = require('../queues/libraries.js');
 const { freshName, leading, open, started, until } = require('../support/elections.js');
@@ -338,7 +338,7 @@ describe('a feed', () => {
     const { place, queueAt, added } = site(t);
     const web = await leading(t, place);
     const worker = await started(t, place);
-    const queue = fencedQueue(queueAt(), worker);
+    const queue = worker.fence(queueAt());
     await reached(feedQueue(queue, worker, { name: 'orders' }, eventLog(2).source), 2);
     assert.deepEqual([await added(), web.isLeader()], [[1, 2], true]);
   });

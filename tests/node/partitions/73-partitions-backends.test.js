@@ -126,20 +126,19 @@ onMedium('redis', (place) => {
 
   for (const copy of ['bullmq-6', 'bullmq-5', 'bull']) {
     it(`fences each partition of one ${copy} queue separately`, async (t) => {
-      const { open, subpath } = require('../queues/libraries.js').load(copy);
-      const { countOf, pausedAt } = require('../queues/members.js');
-      const { fencedQueue } = require(subpath);
+      const { open } = require('../queues/libraries.js').load(copy);
+      const { countOf, frozenAt } = require('../queues/members.js');
       const options = at({ partitions: 2 });
       const group = await joined(t, options);
       const queues = [];
       function queueOf(election) {
         queues.push(open(options.name, { host: '127.0.0.1', port: place.server.port }));
-        return fencedQueue(queues.at(-1), election);
+        return election.fence(queues.at(-1));
       }
       t.after(() => Promise.all(queues.map((queue) => queue.close())));
       const [zero, one] = [0, 1].map((partition) => queueOf(group.election(partition)));
       await spread([group], [2]);
-      const stale = queueOf(pausedAt(group.election(1)));
+      const stale = queueOf(frozenAt(group.election(1)));
       await group.setEligible(false);
       await assert.rejects(zero.add('job', {}), { code: 'NOT_LEADER' });
       await group.setEligible(true);

@@ -8,6 +8,7 @@ const { FencedError, print, redis: fence } = require('interrex/fence');
 const { freshName, leading, started, until } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
 const { COPIES, Redis, load } = require('../queues/libraries.js');
+const { frozenAt } = require('../queues/members.js');
 const { play } = require('../queues/rounds.js');
 
 let server;
@@ -26,22 +27,16 @@ after(() => {
 const NOT_LEADER = { code: 'NOT_LEADER' };
 const FENCED = { code: 'FENCED', name: 'FencedError' };
 
-/** A leader as it is when it was stopped right after it was asked: it believes in this token still. */
-const pausedAt = (leader) => {
-  const { token } = leader;
-  return { token, isLeader: () => true, toJSON: () => leader.toJSON() };
-};
-
 for (const copy of COPIES) {
   const { open: make, work, subpath } = load(copy);
-  const { fencedQueue, claim, during, origin, resourceOf } = require(subpath);
+  const { claim, during, origin, resourceOf } = require(subpath);
   const isBull = subpath === 'interrex/bull';
 
   const queueOf = (election, name = freshName('queue'), options, fencing) => {
     const queue = make(name, { host: '127.0.0.1', port: server.port }, options);
     queue.on('error', () => {});
     open.push(queue);
-    return election ? fencedQueue(queue, election, fencing) : queue;
+    return election ? election.fence(queue, fencing) : queue;
   };
   const electionOf = () => ({ name: freshName(), url: server.url, takeover: 'fast' });
 
@@ -83,7 +78,7 @@ for (const copy of COPIES) {
         const count = await countOf(queue);
         assert.ok(count > 0);
 
-        const paused = queueOf(pausedAt(leader), queue.name);
+        const paused = queueOf(frozenAt(leader), queue.name);
         await leader.resign();
         await follower.whenLeader();
         await claim(other);
@@ -100,7 +95,7 @@ for (const copy of COPIES) {
     it('a new leader that has claimed the queue finds nothing new from an earlier one', async (t) => {
       const leader = await leading(t, electionOf());
       const queue = queueOf(leader, undefined, {}, null);
-      const paused = queueOf(pausedAt(leader), queue.name);
+      const paused = queueOf(frozenAt(leader), queue.name);
       await paused.add('job', {});
       await leader.resign();
       await leader.whenLeader();
@@ -131,7 +126,7 @@ for (const copy of COPIES) {
 
     it('an add has the token of the moment at which it was called, not at which it is sent', async (t) => {
       const leader = await leading(t, electionOf());
-      const member = pausedAt(leader);
+      const member = frozenAt(leader);
       const queue = queueOf(member);
       await leader.resign();
       await leader.whenLeader();
@@ -223,7 +218,7 @@ for (const copy of COPIES) {
     it('scripts that Redis has forgotten come back with their fence', async (t) => {
       const leader = await leading(t, electionOf());
       const queue = queueOf(leader);
-      const paused = queueOf(pausedAt(leader), queue.name);
+      const paused = queueOf(frozenAt(leader), queue.name);
       await Promise.all([queue.add('job', {}), paused.add('job', {})]);
       await redis.script('FLUSH');
       assert.ok((await queue.add('job', {})).id);
@@ -251,12 +246,11 @@ for (const copy of COPIES) {
     it('what can not be fenced is refused at once', async (t) => {
       const [one, two] = [await leading(t, electionOf()), await leading(t, electionOf())];
       const queue = queueOf(one);
-      assert.equal(fencedQueue(queue, one), queue);
+      assert.equal(one.fence(queue), queue);
       const CONFIG = { code: 'CONFIG' };
-      assert.throws(() => fencedQueue(queue, two), { ...CONFIG, message: /another election/ });
-      assert.throws(() => fencedQueue(queueOf(null), {}), { ...CONFIG, message: /an Election/ });
-      assert.throws(() => fencedQueue({}, one), { ...CONFIG, message: /can't be fenced/ });
-      assert.throws(() => fencedQueue(queueOf(null), one, { slott: 1 }), {
+      assert.throws(() => two.fence(queue), { ...CONFIG, message: /another election/ });
+      assert.throws(() => one.fence({}), { ...CONFIG, message: /can't be fenced/ });
+      assert.throws(() => one.fence(queueOf(null), { slott: 1 }), {
         ...CONFIG,
         message: /"slot"/,
       });

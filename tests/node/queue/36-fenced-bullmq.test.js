@@ -7,11 +7,12 @@ const fs = require('node:fs');
 const path = require('node:path');
 const { promisify } = require('node:util');
 const { after, before, describe, it } = require('node:test');
-const { fencedQueue, claim } = require('interrex/bullmq');
+const { claim } = require('interrex/bullmq');
 const { run } = require('../support/child.js');
 const { freshName, leading, until } = require('../support/elections.js');
 const { freePort, startRedis } = require('../support/redis.js');
 const { Cluster, Redis, createClient, load } = require('../queues/libraries.js');
+const { frozenAt, leadAgain } = require('../queues/members.js');
 const { play } = require('../queues/rounds.js');
 
 const FENCED = { code: 'FENCED' };
@@ -23,18 +24,6 @@ before(async () => {
   connection = { host: '127.0.0.1', port: server.port };
 });
 after(() => server.stop());
-
-/** A leader as it is when it was stopped right after it was asked. */
-const pausedAt = (leader) => {
-  const { token } = leader;
-  return { token, isLeader: () => true, toJSON: () => leader.toJSON() };
-};
-
-/** Leads anew, so that a token of before is an old one. */
-async function leadAgain(leader) {
-  await leader.resign();
-  await leader.whenLeader();
-}
 
 for (const copy of ['bullmq-6', 'bullmq-5', 'bullmq-5-first']) {
   const { Queue, FlowProducer, Worker } = load(copy).library;
@@ -54,13 +43,13 @@ for (const copy of ['bullmq-6', 'bullmq-5', 'bullmq-5-first']) {
         queueName: parents,
         children: [{ name: 'item', queueName: children, data: { n: 1 } }],
       };
-      const producer = fencedQueue(make(t, FlowProducer, { connection }), leader);
-      const paused = fencedQueue(make(t, FlowProducer, { connection }), pausedAt(leader));
+      const producer = leader.fence(make(t, FlowProducer, { connection }));
+      const paused = frozenAt(leader).fence(make(t, FlowProducer, { connection }));
       const added = await producer.add(flow);
       assert.ok(added.job.id && added.children[0].job.id);
 
       await leadAgain(leader);
-      const queue = fencedQueue(make(t, Queue, children, { connection }), leader);
+      const queue = leader.fence(make(t, Queue, children, { connection }));
       await queue.add('item', { n: 2 });
       await assert.rejects(paused.add(flow), FENCED);
       await assert.rejects(paused.addBulk([flow, flow]), FENCED);
@@ -69,14 +58,14 @@ for (const copy of ['bullmq-6', 'bullmq-5', 'bullmq-5-first']) {
       assert.equal((await waiting.getJobCounts())['waiting-children'], 1);
     });
 
-    it('a queue that had a scheduler before it was fenced has no way past the fence', async (t) => {
+    it('the view of a queue that has a scheduler already has no way past the fence', async (t) => {
       const leader = await leading(t, { name: freshName(), url: server.url });
       const queue = make(t, Queue, freshName('queue'), { connection });
       await queue.upsertJobScheduler('report', { every: 60_000 });
-      fencedQueue(queue, pausedAt(leader));
+      const paused = frozenAt(leader).fence(queue);
       await leadAgain(leader);
-      await claim(fencedQueue(make(t, Queue, queue.name, { connection }), leader));
-      await assert.rejects(queue.upsertJobScheduler('report', { every: 1000 }), FENCED);
+      await claim(leader.fence(make(t, Queue, queue.name, { connection })));
+      await assert.rejects(paused.upsertJobScheduler('report', { every: 1000 }), FENCED);
       assert.equal(Number((await queue.getJobSchedulers())[0].every), 60_000);
     });
   });
@@ -88,10 +77,9 @@ for (const copy of ['bullmq-6', 'bullmq-5', 'bullmq-5-first']) {
         run(
           t,
           `const { Election } = require('interrex');
-           const { fencedQueue } = require('interrex/bullmq');
            const { Queue } = require('./tests/node/queues/libraries.js').load(settings.copy).library;
            const election = new Election(settings.election);
-           const queue = fencedQueue(new Queue('ticks', { connection: settings.connection }), election);
+           const queue = election.fence(new Queue('ticks', { connection: settings.connection }));
            election.on('elected', async () => {
              await queue.upsertJobScheduler('tick', { every: 200 }, { name: 'tick' });
              console.log('schedules');
@@ -188,10 +176,10 @@ it('in Redis Cluster the register is on the slot of the queue, by the hash tag o
             : open(name, connect(), { prefix });
         queue.on('error', () => {});
         t.after(() => queue.close());
-        return fencing.fencedQueue(queue, election);
+        return election.fence(queue);
       };
       const queue = queueOf(leader);
-      const paused = queueOf(pausedAt(leader));
+      const paused = queueOf(frozenAt(leader));
       assert.ok((await queue.add('job', {})).id);
       await paused.addBulk([{ name: 'job', data: {} }]);
       await leadAgain(leader);
@@ -213,9 +201,9 @@ it('behind Sentinel it is fenced as well', async (t) => {
   const queueOf = (election) => {
     const queue = new Queue('found', { connection: found });
     t.after(() => queue.close());
-    return fencedQueue(queue, election);
+    return election.fence(queue);
   };
-  const paused = queueOf(pausedAt(leader));
+  const paused = queueOf(frozenAt(leader));
   await leadAgain(leader);
   assert.ok((await queueOf(leader).add('job', {})).id);
   await assert.rejects(paused.add('job', {}), FENCED);
@@ -228,9 +216,9 @@ it('through node-redis it is fenced as well', async (t) => {
     const client = createClient({ url: server.url });
     await client.connect();
     t.after(() => client.destroy());
-    return fencedQueue(new Queue('foreign', { connection: client }), election);
+    return election.fence(new Queue('foreign', { connection: client }));
   };
-  const paused = await queueOf(pausedAt(leader));
+  const paused = await queueOf(frozenAt(leader));
   await leadAgain(leader);
   const queue = await queueOf(leader);
   const jobs = [{ name: 'job', data: {} }];
@@ -256,20 +244,23 @@ it('a version that is not known is refused, and so is one that adds otherwise', 
   const CONFIG = { code: 'CONFIG' };
   const { packageVersion } = queue.connection;
   queue.connection.packageVersion = '7.0.0';
-  assert.throws(() => fencedQueue(queue, leader), { ...CONFIG, message: /version is 7\.0\.0/ });
+  assert.throws(() => leader.fence(queue), { ...CONFIG, message: /version is 7\.0\.0/ });
   queue.connection.packageVersion = packageVersion;
   const { loadCommands } = queue.connection;
   queue.connection.loadCommands = () => {};
-  assert.throws(() => fencedQueue(queue, leader), {
+  assert.throws(() => leader.fence(queue), {
     ...CONFIG,
     message: /no script addStandardJob/,
   });
   queue.connection.loadCommands = loadCommands;
-  assert.ok(fencedQueue(queue, leader));
-  const old = load('bull').open('unknown', connection);
-  t.after(() => old.close());
-  await old.client.ping(); // Bull asks something at once, which close() would interrupt
-  assert.throws(() => fencedQueue(old, leader), CONFIG);
+  assert.ok(leader.fence(queue));
+  const worker = new (load('bullmq-5').library.Worker)('unknown', null, {
+    connection,
+    autorun: false,
+  });
+  t.after(() => worker.close());
+  await worker.waitUntilReady();
+  assert.throws(() => leader.fence(worker), { ...CONFIG, message: /not a Queue or FlowProducer/ });
 });
 
 it('what is fenced keeps its type', async () => {

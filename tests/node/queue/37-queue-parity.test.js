@@ -4,11 +4,10 @@
 
 const assert = require('node:assert/strict');
 const { it } = require('node:test');
-const { fencedQueue } = require('interrex/bullmq');
 const { freshName, leading, until } = require('../support/elections.js');
 const { startRedis, startSentinel } = require('../support/redis.js');
 const { Redis, createClient, load } = require('../queues/libraries.js');
-const { SHARE, countOf, leadAgain, pausedAt } = require('../queues/members.js');
+const { SHARE, countOf, frozenAt, leadAgain } = require('../queues/members.js');
 
 const FENCED = { code: 'FENCED' };
 
@@ -32,11 +31,11 @@ const leaderOf = (t) => leading(t, { name: freshName(), url: 'memory:', timeout:
 /** For each library a plain queue, a fenced one, and that of a deposed leader, each with a client of its own. */
 async function sideBySide(t, options) {
   const leader = await leaderOf(t);
-  const paused = pausedAt(leader);
+  const paused = frozenAt(leader);
   await leadAgain(leader);
   const clients = [];
   const sides = SHARE.map((copy) => {
-    const { open, subpath } = load(copy);
+    const { open } = load(copy);
     const make = (name) => {
       const client = new Redis({ retryStrategy: () => 20, maxRetriesPerRequest: null, ...options });
       client.on('error', () => {});
@@ -47,9 +46,8 @@ async function sideBySide(t, options) {
         : open(name, {}, { createClient: () => client });
       return queue.on('error', () => {});
     };
-    const { fencedQueue } = require(subpath);
-    const [plain, fenced] = [make(freshName()), fencedQueue(make(freshName()), leader)];
-    return { copy, plain, fenced, deposed: fencedQueue(make(fenced.name), paused) };
+    const [plain, fenced] = [make(freshName()), leader.fence(make(freshName()))];
+    return { copy, plain, fenced, deposed: paused.fence(make(fenced.name)) };
   });
 
   /** Both do as `expected` says. Bull 4's own bulk ignores what Redis says of its jobs, so it is no model under a fault. */
@@ -202,7 +200,7 @@ it('script flush: flows are added whole, by ioredis and by node-redis', async (t
   const copies = SHARE.filter((copy) => copy.startsWith('bullmq'));
   for (const [copy, connection] of [...copies.map((it) => [it, io]), ['bullmq-6', foreign]]) {
     const { FlowProducer, Queue } = load(copy).library;
-    const fenced = (made) => fencedQueue(made, leader).on('error', () => {});
+    const fenced = (made) => leader.fence(made).on('error', () => {});
     const queue = fenced(new Queue(freshName(), { connection }));
     const flows = fenced(new FlowProducer({ connection }));
     const job = { name: 'job', queueName: queue.name };

@@ -7,7 +7,7 @@ const { FencedError, redis: fence } = require('interrex/fence');
 const { freshName, leading, namesOf } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
 const { Redis, load } = require('../queues/libraries.js');
-const { SHARE, countOf, pausedAt } = require('../queues/members.js');
+const { SHARE, countOf, frozenAt } = require('../queues/members.js');
 
 let server;
 let redis;
@@ -33,7 +33,7 @@ async function transactionsOf(work) {
 
 for (const copy of SHARE) {
   const { open, subpath } = load(copy);
-  const { fencedQueue, resourceOf } = require(subpath);
+  const { resourceOf } = require(subpath);
   const plainOf = (t) => {
     const queue = open(freshName('queue'), { host: '127.0.0.1', port: server.port });
     t.after(async () => {
@@ -42,7 +42,7 @@ for (const copy of SHARE) {
     });
     return queue;
   };
-  const queueOf = (t, election, options) => fencedQueue(plainOf(t), election, options);
+  const queueOf = (t, election, options) => election.fence(plainOf(t), options);
 
   /** A queue with chunks of 3 that calls `happen` just before the third is sent. */
   const interrupted = (t, election, happen) =>
@@ -89,14 +89,14 @@ for (const copy of SHARE) {
     it('no chunk is sent under a later leadership of the same member, or under none', async (t) => {
       const leader = await leaderOf(t);
       for (const token of [{ ...leader.token, term: leader.term + 1 }, null]) {
-        const member = pausedAt(leader);
+        const member = frozenAt(leader);
         const queue = interrupted(t, member, () => (member.token = token));
         const error = await queue.addBulk(jobsOf(10)).catch((it) => it);
         assert.equal(error.code, 'NOT_LEADER');
         assert.equal(error.added.length, 9);
         assert.equal(await countOf(queue), 9);
       }
-      const follower = queueOf(t, { ...pausedAt(leader), token: null }, { chunk: 3 });
+      const follower = queueOf(t, Object.assign(frozenAt(leader), { token: null }), { chunk: 3 });
       await assert.rejects(follower.addBulk(jobsOf(2)), { code: 'NOT_LEADER', added: [] });
     });
 
@@ -115,10 +115,10 @@ for (const copy of SHARE) {
       const queue = plainOf(t);
       const refused = (message) => ({ code: 'CONFIG', option: 'chunk', message });
       for (const chunk of [0, -1, 1.5, 'many', NaN, Infinity, true])
-        assert.throws(() => fencedQueue(queue, leader, { chunk }), refused(/whole number/));
-      fencedQueue(queue, leader, { chunk: 5 });
-      assert.equal(fencedQueue(queue, leader, { chunk: 5 }), queue);
-      assert.throws(() => fencedQueue(queue, leader, { chunk: 6 }), refused(/already fenced/));
+        assert.throws(() => leader.fence(queue, { chunk }), refused(/whole number/));
+      const view = leader.fence(queue, { chunk: 5 });
+      assert.equal(leader.fence(view, { chunk: 5 }), view);
+      assert.throws(() => leader.fence(view, { chunk: 6 }), refused(/already fenced/));
     });
 
     it('a large bulk warns once and names the option, unless it is chunked', async (t) => {
@@ -148,7 +148,7 @@ for (const copy of SHARE) {
         const { FlowProducer } = load(copy).library;
         const made = new FlowProducer({ connection: { host: '127.0.0.1', port: server.port } });
         t.after(() => made.close());
-        const producer = fencedQueue(made, await leaderOf(t), { chunk: 4 });
+        const producer = (await leaderOf(t)).fence(made, { chunk: 4 });
         const queue = plainOf(t);
         const job = { name: 'job', queueName: queue.name };
         const flows = [2, 2, 6, 3].map((jobs) => ({ ...job, children: Array(jobs - 1).fill(job) }));

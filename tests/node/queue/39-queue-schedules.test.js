@@ -9,7 +9,7 @@ const { after, before, describe, it } = require('node:test');
 const { freshName, leading, open: electionOf, until } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
 const { COPIES, Redis, load } = require('../queues/libraries.js');
-const { countOf, leadAgain, pausedAt } = require('../queues/members.js');
+const { countOf, frozenAt, leadAgain } = require('../queues/members.js');
 
 const YEARLY = '0 6 1 1 *';
 const HOUR = 3_600_000;
@@ -37,14 +37,14 @@ const ofBull = (queue, { pattern, ...repeat }) => repeatable(queue, { cron: patt
 
 for (const copy of COPIES) {
   const { open, work, subpath } = load(copy);
-  const { fencedQueue, origin } = require(subpath);
+  const { origin } = require(subpath);
   const isBull = subpath === 'interrex/bull';
   const ways = isBull ? { ofBull } : { scheduler, ...(copy !== 'bullmq-6' && { repeatable }) };
 
   const queueOf = (t, election, name = freshName('queue'), options) => {
     const queue = open(name, connection, options);
     t.after(() => queue.close());
-    return election ? fencedQueue(queue, election) : queue;
+    return election ? election.fence(queue) : queue;
   };
   /** The ids of the jobs that a worker gets, once `count` have completed. */
   const worked = async (queue, count) => {
@@ -151,7 +151,7 @@ for (const copy of COPIES) {
       it(`${way}: one that lost its job is written again, but not by a deposed leader`, async (t) => {
         const leader = await leading(t, memory());
         const queue = queueOf(t, leader);
-        const paused = queueOf(t, pausedAt(leader), queue.name);
+        const paused = queueOf(t, frozenAt(leader), queue.name);
         const repeat = { pattern: YEARLY };
         const { id } = await write(queue, repeat);
         await leadAgain(leader);
@@ -199,10 +199,9 @@ it('the recipe of the manual writes its schedule although the first call fails',
   const queue = load('bullmq-6').open(freshName('queue'), connection);
   t.after(() => queue.close());
   await queue.getVersion();
-  require('interrex/bullmq').fencedQueue(queue, election);
   const logged = [];
   const log = { error: (...words) => logged.push(words.join(' ')) };
-  new Function('election', 'queue', 'console', recipe)(election, queue, log);
+  new Function('election', 'queue', 'console', recipe)(election, election.fence(queue), log);
 
   await redis.config('SET', 'maxmemory', '1');
   await election.start();

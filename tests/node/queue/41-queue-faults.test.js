@@ -4,11 +4,12 @@
 
 const assert = require('node:assert/strict');
 const { after, before, describe, it } = require('node:test');
-const { fencedQueue, claim, during, resourceOf } = require('interrex/bullmq');
+const { claim, during, resourceOf } = require('interrex/bullmq');
 const { FencedError, redis: fence } = require('interrex/fence');
 const { freshName, leading, next } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
 const { Redis, load } = require('../queues/libraries.js');
+const { frozenAt, leadAgain } = require('../queues/members.js');
 
 const FENCED = { code: 'FENCED' };
 
@@ -29,25 +30,14 @@ function queueOf(t, election, name = freshName('queue'), copy = 'bullmq-6', Clas
     connection: redis,
   });
   t.after(() => queue.close());
-  return fencedQueue(queue, election);
-}
-
-/** A leader as it is when it was stopped right after it was asked. */
-const pausedAt = (leader) => {
-  const { token } = leader;
-  return { token, isLeader: () => true, toJSON: () => leader.toJSON() };
-};
-
-async function leadAgain(leader) {
-  await leader.resign();
-  await leader.whenLeader();
+  return election.fence(queue);
 }
 
 it('two versions of BullMQ feed one queue over one connection, each behind the fence', async (t) => {
   const leader = await leading(t, { name: freshName(), url: server.url });
   const copies = ['bullmq-5-first', 'bullmq-5', 'bullmq-6'];
   const name = freshName('queue');
-  const paused = copies.map((copy) => queueOf(t, pausedAt(leader), name, copy));
+  const paused = copies.map((copy) => queueOf(t, frozenAt(leader), name, copy));
   for (const queue of paused) await queue.add('job', {});
   await leadAgain(leader);
   const queues = copies.map((copy) => queueOf(t, leader, name, copy));
@@ -61,7 +51,7 @@ it('two versions of BullMQ feed one queue over one connection, each behind the f
 it('a register that was evicted or flushed comes back with the next job, and refuses as before', async (t) => {
   const leader = await leading(t, { name: freshName(), url: 'memory:' });
   const queue = queueOf(t, leader);
-  const paused = queueOf(t, pausedAt(leader), queue.name);
+  const paused = queueOf(t, frozenAt(leader), queue.name);
   await leadAgain(leader);
   await queue.add('job', {});
   const register = fence.key(resourceOf(queue));

@@ -8,7 +8,7 @@ const { freshName, started, until } = require('../support/elections.js');
 const { joined, spread } = require('../support/groups.js');
 const { startNode, startRedis } = require('../support/redis.js');
 const { Cluster, Redis, createClient, load } = require('../queues/libraries.js');
-const { SHARE, countOf, pausedAt } = require('../queues/members.js');
+const { SHARE, countOf, frozenAt } = require('../queues/members.js');
 
 const ELECTION_ACL =
   '~interrex:* resetchannels &interrex:* -@all +client|setname +select +script|load +eval +evalsha +info +time +exists ' +
@@ -23,11 +23,11 @@ const warned = (election) => until(() => warningsOf(election)[0], 'a warning');
 const at = (more) => ({ host: '127.0.0.1', port: server.port, ...more });
 
 function queueOf(t, election, prefix, { copy = 'bullmq-6', connection = at(), ...options } = {}) {
-  const { open, subpath } = load(copy);
+  const { open } = load(copy);
   const queue = open(election.toJSON().name.replace('/', '-'), connection, { prefix, ...options });
   queue.on('error', () => {});
   t.after(() => queue.close());
-  return require(subpath).fencedQueue(queue, election);
+  return election.fence(queue);
 }
 
 /** Returns a function that adds a member to a new election. The first one leads. */
@@ -148,7 +148,7 @@ describe('a queue that no leader feeds', { concurrency: true }, () => {
     const join = election(t);
     const [leader, standby] = [await join(), await join()];
     const connection = at({ port: own.port });
-    queueOf(t, pausedAt(leader), 'bull', { connection });
+    queueOf(t, frozenAt(leader), 'bull', { connection });
     queueOf(t, standby, 'bull', { connection });
     t.after(() => own.stop());
     const asked = async () => /NOSCRIPT:count=(\d+)/.exec(await own.command('INFO', 'errorstats'));

@@ -4,7 +4,6 @@
 const assert = require('node:assert/strict');
 const { after, before, describe, it } = require('node:test');
 const { Partitions } = require('interrex');
-const { fencedQueue } = require('interrex/bullmq');
 const { TestElection } = require('interrex/testing');
 const { freshName, leading, started, until } = require('../support/elections.js');
 const { startRedis } = require('../support/redis.js');
@@ -53,7 +52,6 @@ describe('a standby', { concurrency: true }, () => {
   for (const [way, fence] of Object.entries({
     'a view': (t, election) => election.fence(queueOf(t)),
     'a view of Bull': (t, election) => election.fence(queueOf(t, 'bull')),
-    fencedQueue: (t, election) => fencedQueue(queueOf(t), election),
   }))
     it(`with ${way} warns once of a leader without one, and moves no leadership`, async (t) => {
       const { leader, standby } = await pair(t, nothing, (it) => fence(t, it));

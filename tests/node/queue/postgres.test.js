@@ -4,7 +4,7 @@
 const assert = require('node:assert/strict');
 const { after, before, it } = require('node:test');
 const { Election } = require('interrex');
-const { claim, feedQueue, fencedQueue, origin, resourceOf } = require('interrex/bullmq');
+const { claim, feedQueue, origin, resourceOf } = require('interrex/bullmq');
 const { print, sql } = require('interrex/fence');
 const { TestElection } = require('interrex/testing');
 const { Client } = require('pg');
@@ -106,9 +106,9 @@ it('a worker gets the jobs in order, once for each slot', async (t) => {
   assert.deepEqual(seen, [1, 2, 3]);
 });
 
-it('fencedQueue fences the queue itself, with the register that resourceOf names', async (t) => {
+it('a view has the register that resourceOf names', async (t) => {
   const leader = await leaderOf(t);
-  const queue = fencedQueue(queueOf(t), frozenAt(leader));
+  const queue = frozenAt(leader).fence(queueOf(t));
   await claim(queue);
   await leadAgain(leader);
   assert.equal(resourceOf(queue), `bullmq:${leader.toJSON().name}`);

@@ -170,17 +170,17 @@ for (const copy of SHARE) {
       assert.throws(() => resourceOf(queue), refused(/not fenced.*election\.fence/));
     });
 
-    it('it shares the register with fencedQueue, before and after that', async (t) => {
+    it('a view is fenced once, and another election takes the queue itself', async (t) => {
       const [leader, queue] = [await leaderOf(t), queueOf(t)];
-      const [view, former] = [leader.fence(queue), frozenAt(leader).fence(queue)];
-      await leadAgain(leader);
-      require(subpath).fencedQueue(queue, leader);
-      await queue.add('job', {});
-      await assert.rejects(former.add('job', {}), FENCED);
-      assert.ok(await view.add('job', {}));
-      assert.equal(leader.fence(queue, { chunk: undefined }), queue);
-      const other = await leaderOf(t);
-      assert.throws(() => other.fence(queue), refused(/another election/));
+      const [view, other] = [leader.fence(queue), await leaderOf(t)];
+      assert.equal(leader.fence(view, { chunk: undefined }), view);
+      assert.throws(() => leader.fence(view, { slot: () => 7 }), refused(/already fenced/));
+      assert.throws(() => other.fence(view), refused(/another election/));
+      assert.throws(
+        () => standbyOf(leader).fence(standbyOf(leader).fence(queue)),
+        refused(/another election/),
+      );
+      assert.equal(origin(await other.fence(queue).add('job', {})).election, other.toJSON().name);
     });
 
     it('asking again gives the same view, unless the options differ', async (t) => {

@@ -11,15 +11,9 @@ const ALL = process.env.INTERREX_TESTS === 'all';
 const SHARE = COPIES.filter((copy) => ALL || !copy.endsWith('-first'));
 
 /** A leader as it is when it was stopped right after it was asked: it still believes in this token. */
-function pausedAt(leader) {
-  const { token } = leader;
-  return { token, isLeader: () => true, toJSON: () => leader.toJSON() };
-}
-
-/** The same, as an Election. */
 function frozenAt(leader) {
   const election = new Election({ name: leader.toJSON().name, url: 'memory:' });
-  return Object.defineProperty(election, 'token', { value: leader.token });
+  return Object.defineProperty(election, 'token', { value: leader.token, writable: true });
 }
 
 /** Leads anew, so that an earlier token is an old one. */
@@ -55,4 +49,4 @@ async function overtake(leader, far, near) {
   assert.equal(await countOf(near), ids.length + 1);
 }
 
-module.exports = { SHARE, countOf, frozenAt, leadAgain, overtake, pausedAt };
+module.exports = { SHARE, countOf, frozenAt, leadAgain, overtake };

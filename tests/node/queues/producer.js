@@ -12,7 +12,7 @@ const TIMING = { heartbeat: 100, timeout: 800 };
 const say = (...words) => process.stdout.write(`${words.join(' ')}\n`);
 
 const { open, subpath } = load(copy);
-const { fencedQueue, claim, during } = require(subpath);
+const { claim, during } = require(subpath);
 
 let stopNext = false;
 process.on('SIGUSR2', () => (stopNext = true));
@@ -26,10 +26,10 @@ function stopIfAsked() {
 const election = new Election({ name, url: `redis://127.0.0.1:${port}`, ...TIMING });
 election.on('error', () => {});
 election.on('warning', () => {});
-const queue = open(name, { host: '127.0.0.1', port });
-queue.on('error', () => {});
+const plain = open(name, { host: '127.0.0.1', port });
+plain.on('error', () => {});
 // A slot is asked for when the token has been taken and nothing is sent yet.
-if (fenced) fencedQueue(queue, election, { slot: () => stopIfAsked() });
+const queue = fenced ? election.fence(plain, { slot: () => stopIfAsked() }) : plain;
 
 async function produce(leadership) {
   if (fenced) await claim(queue);

@@ -2,9 +2,10 @@
 import Bull from 'bull';
 import { type ConnectionOptions as Connection5, FlowProducer, Queue as Queue5 } from 'bullmq-5';
 import { type ConnectionOptions as Connection6, type Job, Queue as Queue6 } from 'bullmq-6';
-import { Election, type Leadership } from 'interrex';
-import * as bull from 'interrex/bull';
-import { claim, during, fencedQueue, origin, resourceOf, type Origin } from 'interrex/bullmq';
+import { Election, type Leadership, type Partitions } from 'interrex';
+import type * as bull from 'interrex/bull';
+import { claim, during, origin, resourceOf, type Origin } from 'interrex/bullmq';
+import type { TestElection } from 'interrex/testing';
 import { type Cluster, Redis, type RedisOptions } from 'ioredis';
 
 interface Invoice {
@@ -22,10 +23,12 @@ export function elect(
 }
 elect({ host: 'localhost', maxRetriesPerRequest: null }, new Redis());
 
-export const five: Queue5<Invoice> = fencedQueue(new Queue5<Invoice>('work'), election, { slot });
-export const six: Queue6<Invoice> = fencedQueue(new Queue6<Invoice>('work'), election);
-export const flows: FlowProducer = fencedQueue(new FlowProducer(), election);
-export const four: Bull.Queue<Invoice> = bull.fencedQueue(new Bull<Invoice>('work'), election);
+export const five: Queue5<Invoice> = election.fence(new Queue5<Invoice>('work'), { slot });
+export const six: Queue6<Invoice> = election.fence(new Queue6<Invoice>('work'));
+export const flows: FlowProducer = election.fence(new FlowProducer());
+export const four: Bull.Queue<Invoice> = election.fence(new Bull<Invoice>('work'));
+export const ofPartition = (group: Partitions): Queue6<Invoice> => group.election(0).fence(six);
+export const ofDouble = (double: TestElection): Queue6<Invoice> => double.fence(six);
 
 export async function use(leadership: Leadership, job: Job<Invoice>): Promise<void> {
   await claim(six);
@@ -36,12 +39,10 @@ export async function use(leadership: Leadership, job: Job<Invoice>): Promise<vo
   console.log(added.id, from?.term, resourceOf(six));
 }
 
-export const chunked: Queue6 = fencedQueue(new Queue6('work'), election, { chunk: 1000 });
+export const chunked: Queue6 = election.fence(new Queue6('work'), { chunk: 1000 });
 export const addedOf = (error: bull.BulkError<Job<Invoice>>): Job<Invoice>[] => error.added;
 
 // @ts-expect-error: a chunk is a number of jobs
-fencedQueue(six, election, { chunk: true });
+election.fence(six, { chunk: true });
 // @ts-expect-error: not a queue
-fencedQueue({}, election);
-// @ts-expect-error: a queue of Bull is fenced by interrex/bull
-fencedQueue(four, election);
+election.fence({});

@@ -3,7 +3,6 @@
 
 const assert = require('node:assert/strict');
 const { describe, it } = require('node:test');
-const { fencedQueue } = require('interrex/bullmq');
 const { TestElection } = require('interrex/testing');
 const { freshName, leading, until } = require('../support/elections.js');
 const { drained, joined } = require('../support/groups.js');
@@ -151,7 +150,7 @@ onMedium('redis', (redis) => {
   async function producer(t) {
     const election = await leading(t, place({ url: redis.url }));
     const connection = { host: '127.0.0.1', port: redis.server.port };
-    const queue = fencedQueue(load('bullmq-6').open(freshName('queue'), connection), election);
+    const queue = election.fence(load('bullmq-6').open(freshName('queue'), connection));
     t.after(() => queue.close());
     await queue.waitUntilReady();
     return { election, queue };

@@ -70,6 +70,22 @@ it('every entry point imports, and what needs the core says why it is missing', 
   }
 });
 
+it("a test election and a test group's partition fence a mock queue", async (t) => {
+  const program = `
+    import { TestElection, TestPartitions } from 'interrex/testing';
+    const [election, group] = [new TestElection(), new TestPartitions({ partitions: 2 })];
+    const views = [election, group.election(0)].map((it) => it.fence({ add: async () => 'added' }));
+    const adds = () => Promise.all(views.map((view) => view.add('job').catch(({ code }) => code)));
+    console.log(...(await adds()));
+    await Promise.all([election.elect(), group.assign(0)]);
+    console.log(...(await adds()));
+    await Promise.all([election.stop(), group.stop()]);`;
+  assert.deepEqual(await inProject(t, 'fence.mjs', program), [
+    'NOT_LEADER NOT_LEADER',
+    'added added',
+  ]);
+});
+
 it('the runs of a job with retry or attempts do not overlap', async (t) => {
   const program = `
     import { setTimeout as sleep } from 'node:timers/promises';

@@ -9,16 +9,15 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { BullModule, InjectQueue } = require('@nestjs/bullmq');
 const { Injectable, Module } = require('@nestjs/common');
 const { NestFactory } = require('@nestjs/core');
-const { LeaderElectionModule, WhileLeader } = require('@interrex/nestjs');
-const { LeaderQueueModule } = require('@interrex/nestjs/bullmq');
+const { InjectElection, LeaderElectionModule, WhileLeader } = require('@interrex/nestjs');
 
 const [redisUrl, url, name, port] = process.argv.slice(2);
 const control = net.connect({ port: Number(port), host: '127.0.0.1', noDelay: true });
 const report = (event, more) => control.write(`${JSON.stringify({ event, ...more })}\n`);
 
 class Producer {
-  constructor(queue) {
-    this.queue = queue;
+  constructor(queue, election) {
+    this.queue = election.fence(queue);
   }
 
   add(term) {
@@ -42,6 +41,7 @@ class Producer {
   }
 }
 InjectQueue(name)(Producer, undefined, 0);
+InjectElection()(Producer, undefined, 1);
 const produce = Object.getOwnPropertyDescriptor(Producer.prototype, 'produce');
 WhileLeader()(Producer.prototype, 'produce', produce);
 Injectable()(Producer);
@@ -51,7 +51,7 @@ Module({
   imports: [
     BullModule.forRoot({ connection: { url: redisUrl } }),
     LeaderElectionModule.forRoot({ name, url, waitForStart: true }),
-    LeaderQueueModule.registerQueue({ name }),
+    BullModule.registerQueue({ name }),
   ],
   providers: [Producer],
 })(Application);

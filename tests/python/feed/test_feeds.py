@@ -11,7 +11,7 @@ from conftest import ROOT
 from feeds import Log, failure_of, item_of, until, up_to
 
 from interrex import aio
-from interrex.bullmq import feed_queue, fenced_queue, origin
+from interrex.bullmq import feed_queue, origin
 
 QUICK = {"name": "orders", "max_restart_delay": 0.05}
 
@@ -78,15 +78,15 @@ async def test_a_batch_is_sent_before_the_next_is_read(queue, election, monkeypa
     assert read_at_writes[-4:] == [300, 400, 500, 600]  # the first write also loads the script
 
 
-async def test_each_kind_of_job_on_a_queue_that_another_election_fences(queue, election):
+async def test_each_kind_of_job_on_a_view_of_another_election(queue, election):
     async def source(after):
         kinds = [{"priority": 3}, None, {"delay": 600_000}]
         yield {"position": "a", "jobs": [{"name": "job", "data": 1, "opts": it} for it in kinds]}
         yield {"position": 'é"', "jobs": []}
         await queue.client.blpop(queue.toKey("nothing"))  # occupies the queue's own connection
 
-    fenced_queue(queue, aio.Election("other", url="memory:"))
-    feed = feed_queue(queue, election, source, **QUICK)
+    view = aio.Election("other", url="memory:").fence(queue)
+    feed = feed_queue(view, election, source, **QUICK)
     await until(feed.position, 'é"')
     await feed.stop()
     jobs = [await Job.fromId(queue, str(n)) for n in up_to(3)]

@@ -11,7 +11,7 @@ from bullmq import Queue
 from conftest import LASTING, LIMIT, eventually
 
 from interrex import ConfigError, Credentials, NotLeaderError, Partitions, aio, status
-from interrex.bullmq import fenced_queue, origin, resource_of
+from interrex.bullmq import origin, resource_of
 from interrex.metrics import Collector
 
 QUICK = {"heartbeat": 0.05, "timeout": 1}
@@ -141,7 +141,7 @@ def test_a_closed_loop_stops_the_group(name):
 async def test_partitions_on_one_queue_have_separate_fences(shared_redis, name):
     async with aio.Partitions(name, url="memory:", partitions=2, **LASTING) as group:
         elections = [group.election(partition) for partition in group.partitions]
-        queues = [fenced_queue(Queue(name, {"connection": shared_redis.url}), e) for e in elections]
+        queues = [e.fence(Queue(name, {"connection": shared_redis.url})) for e in elections]
         await until(lambda: group.owned() == [0, 1])
         for _ in range(2):
             jobs = [await queue.add("job", {}) for queue in queues * 2]

@@ -12,7 +12,7 @@ from bullmq import FlowProducer, Job, Queue
 from conftest import LIMIT, ROOT, STALL, eventually
 
 from interrex import ConfigError, Election, NotLeaderError, aio, fence
-from interrex.bullmq import Origin, claim, during, fenced_queue, origin, resource_of
+from interrex.bullmq import Origin, claim, during, origin, resource_of
 from interrex.fence import FencedError
 
 YEARLY = {"pattern": "0 6 1 1 *"}
@@ -70,7 +70,7 @@ async def queue_of(shared_redis, name):
     def make(election, queue_name=name, *, server=shared_redis, opts=None, **options):
         opts = {"connection": server.url, **(opts or {})}
         made.append(Queue(queue_name, opts) if queue_name else FlowProducer(opts))
-        return fenced_queue(made[-1], election, **options) if election else made[-1]
+        return election.fence(made[-1], **options) if election else made[-1]
 
     yield make
     for queue in made:
@@ -298,14 +298,13 @@ async def test_a_schedule_stays_at_its_limit(removes, leader, queue_of, shared_r
 
 async def test_what_cannot_be_fenced_is_refused_at_once(leader, queue_of):
     queue, unknown = queue_of(leader), queue_of(None)
-    assert fenced_queue(queue, leader) is queue
+    assert leader.fence(queue) is queue
     del unknown.backend.connection.commands["addDelayedJob"]
     for words, call in {
-        "not a Queue": lambda: fenced_queue(object(), leader),
-        "no script addDelayedJob": lambda: fenced_queue(unknown, leader),
-        "must be an Election": lambda: fenced_queue(queue, None),
-        "another election": lambda: fenced_queue(queue, Paused(leader)),
-        "already fenced": lambda: fenced_queue(queue, leader, chunk=5),
+        "not a Queue": lambda: leader.fence(object()),
+        "no script addDelayedJob": lambda: leader.fence(unknown),
+        "another election": lambda: Paused(leader).fence(queue),
+        "already fenced": lambda: leader.fence(queue, chunk=5),
         "must be a function": lambda: queue_of(leader, slot="invoice"),
         "not fenced": lambda: resource_of(unknown),
     }.items():
@@ -321,7 +320,6 @@ SLEEPER = """
     import asyncio, json, os, signal, sys
     from bullmq import Queue
     from interrex.aio import Election
-    from interrex.bullmq import fenced_queue
     from interrex.fence import FencedError
 
     given = json.loads(sys.argv[1])
@@ -333,8 +331,8 @@ SLEEPER = """
 
     async def main():
         async with Election(given["name"], url=given["url"], timeout=3) as election:
-            queue = Queue(given["queue"], {"connection": given["url"], "prefix": given["prefix"]})
-            fenced_queue(queue, election, slot=stop)
+            plain = Queue(given["queue"], {"connection": given["url"], "prefix": given["prefix"]})
+            queue = election.fence(plain, slot=stop)
             await election.wait_leader()
             await queue.add("early", {})
             await queue.upsertJobScheduler("report", {"pattern": "0 6 1 1 *"}, opts={"backoff": 5})
@@ -350,11 +348,11 @@ SLEEPER = """
 NODE_SUCCESSOR = """
     const { Queue } = require('bullmq');
     const { Election } = require('interrex');
-    const { fencedQueue, origin } = require('interrex/bullmq');
+    const { origin } = require('interrex/bullmq');
     const { name, url, prefix, queue: queueName } = JSON.parse(process.argv[1]);
     const election = new Election({ name, url, timeout: 3000 });
     const plain = new Queue(queueName, { connection: { url }, prefix });
-    const queue = fencedQueue(plain, election, { slot: (job, data) => data.slot });
+    const queue = election.fence(plain, { slot: (job, data) => data.slot });
     election.start().then(async () => {
       await election.lead(async () => {
         const { id } = await queue.add('successor', { slot: "é (1)'s" });

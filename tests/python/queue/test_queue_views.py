@@ -11,8 +11,8 @@ from bullmq import FlowProducer, Queue
 from conftest import LIMIT, eventually
 from redis import Redis
 
-from interrex import ConfigError, NotLeaderError, aio, fence
-from interrex.bullmq import claim, during, feed_queue, fenced_queue, origin, resource_of
+from interrex import ConfigError, Election, NotLeaderError, Partitions, aio, fence
+from interrex.bullmq import claim, during, feed_queue, origin, resource_of
 from interrex.fence import FencedError
 from interrex.testing import AioTestElection, AioTestPartitions
 
@@ -145,15 +145,26 @@ async def test_claim_during_and_resource_of(store, leader, name, closed):
         resource_of(queue)
 
 
-async def test_it_shares_the_register_with_fenced_queue(store, leader, name, closed):
+async def test_a_view_is_fenced_once(store, leader, name, closed):
+    view = leader.fence(closed(Queue(name, store)))
+    assert leader.fence(view) is view
+    with pytest.raises(ConfigError, match="another election"):
+        Frozen(leader).fence(view)
+
+
+async def test_the_elections_for_threads_have_views_too(store, name, closed):
     queue = closed(Queue(name, store))
-    view, former = leader.fence(queue), Frozen(leader).fence(queue)
-    await lead_again(leader)
-    await fenced_queue(queue, leader).add("job", {})
-    with pytest.raises(FencedError):
-        await former.add("job", {})
-    assert await view.add("job", {})
-    assert leader.fence(queue) is queue
+    election = Election(name, url="memory:", timeout=60)
+    group = Partitions(f"{name}-group", url="memory:", timeout=60, partitions=1)
+    views = {it: it.fence(queue) for it in (election, group.election(0))}
+    with election, group:
+        for member, view in views.items():
+            await until(member.is_leader)
+            assert origin(await view.add("job", {})) == (member.name, *member.token)
+    for view in views.values():
+        with pytest.raises(NotLeaderError):
+            await view.add("job", {})
+    assert origin(await queue.add("job", {})) is None
 
 
 async def test_an_unchanged_schedule_keeps_its_job(store, leader, name, closed):

@@ -117,6 +117,33 @@ def test_the_runs_of_a_job_with_retry_do_not_overlap(bare):
     assert output(code, bare) == ["begin 1", "end 1", "begin 2", "end 2"]
 
 
+def test_each_test_election_fences_a_mock_queue_with_it_and_without(bare):
+    code = """if True:
+        import asyncio, unittest.mock
+        from interrex import NotLeaderError, testing
+        async def add(*elections):
+            for election in elections:
+                queue = unittest.mock.AsyncMock(**{"add.return_value": "added"})
+                try:
+                    print(await election.fence(queue).add("job", {}))
+                except NotLeaderError as error:
+                    print(error.code)
+        with testing.TestElection() as one, testing.TestPartitions(partitions=2) as group:
+            asyncio.run(add(one))
+            one.elect()
+            group.assign(0)
+            asyncio.run(add(one, group.election(0), group.election(1)))
+        async def main():
+            async with testing.AioTestElection() as one:
+                await add(one)
+                await one.elect()
+                await add(one)
+        asyncio.run(main())
+        """
+    expected = ["NOT_LEADER", "added", "added", "NOT_LEADER", "NOT_LEADER", "added"]
+    assert output(code, bare) == output(code, PACKAGE.parent) == expected
+
+
 def test_the_tests_of_test_elections_pass(bare):
     code = """if True:
         import interrex, test_testing, test_testing_partitions

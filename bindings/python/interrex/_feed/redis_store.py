@@ -71,7 +71,7 @@ class RedisStore:
         recording = copy.copy(queue)
         recording.backend = _RecordingBackend(queue.backend.scripts)
         recording.client = recording.scripts = recording.redisConnection = None
-        # The class's, because fenced_queue() may have tied the queue's own to another election.
+        # The class's, because the queue may be a view, whose own method is fenced.
         self._add_bulk = functools.partial(type(queue).addBulk, recording)
 
     async def prepare(self, position: str, jobs: Jobs, token: Token) -> Entry:

@@ -62,32 +62,18 @@ class _RedisFence:
         await fence.redis.run(self._client, resource, token)
 
 
-def fence_in_place(
-    queue: Any, election: BaseElection, chunk: int | None, slot: Slot | None, original: Any = None
+def install(
+    view: Any, queue: Any, election: BaseElection, chunk: int | None, slot: Slot | None
 ) -> None:
-    """`original` is the queue of which this one is a copy."""
-    if not isinstance(election, BaseElection):
-        raise ConfigError(f"the election is {election!r:.60}: it must be an Election", "CONFIG")
-    store = PostgresFence(queue.backend) if is_postgres(queue) else _RedisFence(queue)
+    """Fence `view`, which is a copy of `queue`."""
+    store = PostgresFence(view.backend) if is_postgres(view) else _RedisFence(view)
     gate = Gate(election, store, chunk, slot)
-
-    known: Gate | None = getattr(queue, GATE, None)
-    if known is not None:
-        if known.election._life is not election._life:  # either may be a proxy
-            raise ConfigError(
-                "this queue is fenced by another election: use a separate queue for each", "CONFIG"
-            )
-        if chunk not in (None, known.bulks.chunk) or slot not in (None, known.slot):
-            raise ConfigError(
-                "this queue is already fenced: set chunk and slot where it is first fenced",
-                "CONFIG",
-            )
-        return
-
-    gate.before_add = watch_of(original or queue).add(election)
+    watch = watch_of(queue)
+    watch.views.add(view)
+    gate.before_add = watch.add(election)
     store.install(gate)
-    (_guard_queue if isinstance(queue, classes("Queue")) else _guard_flows)(queue, gate)
-    setattr(queue, GATE, gate)
+    (_guard_queue if isinstance(view, classes("Queue")) else _guard_flows)(view, gate)
+    setattr(view, GATE, gate)
 
 
 def commands_of(queue: Any) -> dict[str, Any]:
@@ -95,9 +81,7 @@ def commands_of(queue: Any) -> dict[str, Any]:
     backend = getattr(queue, "backend", None)
     commands: object = getattr(getattr(backend, "connection", None), "commands", None)
     is_shared = getattr(getattr(backend, "scripts", None), "commands", None) is commands
-    if not isinstance(queue, classes("Queue", "FlowProducer")):
-        why = f"{queue!r:.60} is not a Queue or FlowProducer"
-    elif not isinstance(commands, dict):
+    if not isinstance(commands, dict):
         why = "it has no BullMQ 3 connection to Redis"
     elif not is_shared:
         why = "its scripts cannot be found"

@@ -8,10 +8,9 @@ from typing import Any
 
 from interrex._errors import ConfigError
 from interrex._member.base import BaseElection
-from interrex._queue.fencing import GATE, classes, commands_of, fence_in_place
+from interrex._queue.fencing import GATE, classes, commands_of, install
 from interrex._queue.gate import Gate, Slot
 from interrex._queue.postgres import is_postgres
-from interrex._queue.watch import watch_of
 from interrex._types import Token
 
 _MOCKED = ("add", "addBulk", "upsertJobScheduler")
@@ -66,11 +65,24 @@ def _copy_of(queue: Any) -> Any:
     return view
 
 
+def _check_same(known: Gate, election: BaseElection, chunk: int | None, slot: Slot | None) -> None:
+    """Refuse to fence a view again in another way."""
+    if known.election._life is not election._life:  # either may be a proxy
+        raise ConfigError(
+            "this view is fenced by another election: pass the queue itself", "CONFIG"
+        )
+    if chunk not in (None, known.bulks.chunk) or slot not in (None, known.slot):
+        raise ConfigError(
+            "this view is already fenced: to set chunk or slot, pass the queue itself", "CONFIG"
+        )
+
+
 def fenced_view(
     queue: Any, election: BaseElection, chunk: int | None, slot: Slot | None, *, is_for_tests: bool
 ) -> Any:
-    if isinstance(getattr(queue, GATE, None), Gate):
-        fence_in_place(queue, election, chunk, slot)  # raises unless it is fenced as wanted
+    known = getattr(queue, GATE, None)
+    if isinstance(known, Gate):
+        _check_same(known, election, chunk, slot)
         return queue
     # A mock with a spec passes isinstance().
     if not issubclass(type(queue), classes("Queue", "FlowProducer")):
@@ -82,6 +94,5 @@ def fenced_view(
             "CONFIG",
         )
     view = _copy_of(queue)
-    fence_in_place(view, election, chunk, slot, original=queue)
-    watch_of(queue).views.add(view)
+    install(view, queue, election, chunk, slot)
     return view

@@ -26,7 +26,7 @@ def _declare(handle: Handle, has_work: bool) -> None:
 
 
 class Watch:
-    """The elections that fence one queue, or its views. BullMQ keeps no sign that it is closed."""
+    """The elections that have views of one queue. BullMQ keeps no sign that it is closed."""
 
     def __init__(self, queue: Any) -> None:
         self.views: weakref.WeakSet[Any] = weakref.WeakSet()

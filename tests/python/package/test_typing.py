@@ -115,9 +115,7 @@ def test_what_is_promised_is_there():
             *("is_caught_up", "wait_caught_up", "problems", "fence"),
             *("lock", "lock_holder", "job_conflict", "successions", "ask", "handle", "run_now"),
         }
-        assert public == expected | (
-            {"wait_leader"} if kind is interrex.aio.Election else set()
-        )
+        assert public == expected | ({"wait_leader"} if kind is interrex.aio.Election else set())
 
 
 @pytest.mark.parametrize("kind", [interrex.Election, interrex.aio.Election])

@@ -51,8 +51,6 @@ export {
 } from './partitions/group-types.js';
 export type { Key, Owner, OwnerCallContext, RunKeysOptions } from './keys/public-types.js';
 export type {
-  /** @deprecated Use `ElectionOptions`. */
-  CommonOptions,
   Credentials,
   ElectionOptions,
   FailedWork,

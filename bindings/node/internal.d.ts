@@ -10,7 +10,6 @@ export function asText<T>(value: T): T;
 export function asName<T>(value: T): T;
 export function asNumber<T>(value: T): T | number;
 export function asBoolean<T>(value: T): T | boolean;
-export function asSwitch<T>(value: T): T | boolean;
 /** Refuses a `meta` as an election would. */
 export function metaOf(options: object): unknown;
 /** A value for an error, without what may be a password or a key. */

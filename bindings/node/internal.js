@@ -34,7 +34,7 @@ const { TickTimer } = require('./jobs/schedule/timer.js');
 const { Period } = require('./jobs/schedule/period.js');
 const { TickPlanner } = require('./jobs/schedule/planner.js');
 const { ScheduleTable } = require('./jobs/schedule/table.js');
-const { asBoolean, asName, asNumber, asSwitch, asText } = require('./common/settings.js');
+const { asBoolean, asName, asNumber, asText } = require('./common/settings.js');
 const { shown } = require('./common/values.js');
 const { WORK } = require('./supervision/work.js');
 const { PROBLEMS } = require('./monitoring/problems.js');
@@ -101,7 +101,6 @@ module.exports = {
   asBoolean,
   asName,
   asNumber,
-  asSwitch,
   asText,
   changedPackage,
   checkFeed,

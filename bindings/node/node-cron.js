@@ -64,18 +64,14 @@ function reportFailure(election, { job, tick }, error) {
   queueMicrotask(() => tell(election, 'warning', failure(failedAt(job, tick), error, 'STATE')));
 }
 
-/** Only a warning: earlier releases ignored a second argument. */
-function reportOptions(election, options) {
-  const names = Object.keys(options ?? {}).join(', ');
-  if (!names) return;
-  const story = `runCoordinator() takes no options, and ignores ${names}: to give a job options, use every() or runOnce()`;
-  queueMicrotask(() => tell(election, 'warning', configError(story)));
-}
-
-function runCoordinator(election, ...ignored) {
+function runCoordinator(election, options) {
   if (typeof election?.tryLead !== 'function')
     throw configError(`the election is ${shown(election)}: it must be an Election`);
-  reportOptions(election, ignored[0]);
+  const names = Object.keys(options ?? {}).join(', ');
+  if (names)
+    throw configError(
+      `runCoordinator() takes no options, but got ${names}: to give a job options, use every() or runOnce()`,
+    );
   attend(election);
   const runs = new Set(); // {key, end}
   // node-cron drops such a tick without asking. The ledger skips it too, since the job is running here.

@@ -35,18 +35,6 @@ function asBoolean(value) {
 }
 
 /**
- * For booleans that released versions did not check, so that programs may pass `'1'` or `'no'` for them.
- *
- * @template T @param {T} value
- */
-function asSwitch(value) {
-  const text = asText(value);
-  if (isText(text) && /^(1|yes|on)$/i.test(text)) return true;
-  if (isText(text) && /^(0|no|off|)$/i.test(text)) return false;
-  return asBoolean(value);
-}
-
-/**
  * A view of `options` in which each option of `readers` has been read by its reader. A copy would lose options that are
  * inherited, or getters of a class.
  *
@@ -70,4 +58,4 @@ function converted(options, readers) {
   );
 }
 
-module.exports = { asText, asName, asNumber, asBoolean, asSwitch, converted };
+module.exports = { asText, asName, asNumber, asBoolean, converted };

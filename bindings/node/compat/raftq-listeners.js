@@ -19,12 +19,7 @@ const EVENTS = [
   ...['serviceStarted', 'serviceCrashed', 'replicateData', 'ackNode'],
 ];
 
-/**
- * Whether the first parameter is an object pattern that names `role` or `node`, as in `({ role }) => …`. That is how
- * programs for 504ac8a read `roleChanged`, and it makes no sense for the number that raftq passes.
- *
- * @param {Listener} listener
- */
+/** A role is a number, so `({ role }) => …` would get undefined and never see a leader. @param {Listener} listener */
 const destructuresRole = (listener) =>
   /^[\w$\s]*\(\s*\{[^}]*\b(role|node)\b/.test(Function.prototype.toString.call(listener));
 
@@ -44,6 +39,10 @@ class Listeners {
     const subscriptions = this.check(type);
     if (typeof listener !== 'function')
       throw configError(`the listener of ${type} is ${shown(listener)}: it must be a function`);
+    if (type === 'roleChanged' && destructuresRole(listener))
+      throw configError(
+        'the listener of roleChanged gets a number, not an object: write (role) =>',
+      );
     const subscription = { listener };
     subscriptions.add(subscription);
     return () => void subscriptions.delete(subscription);
@@ -62,4 +61,4 @@ class Listeners {
   }
 }
 
-module.exports = { Listeners, EVENTS, RECEIVED, destructuresRole };
+module.exports = { Listeners, EVENTS, RECEIVED };

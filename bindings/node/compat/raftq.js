@@ -8,7 +8,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { Election } = require('../election/election.js');
 const { InterrexError, configError } = require('../common/error.js');
 const { asNumber, converted } = require('../common/settings.js');
-const { EVENTS, Listeners, RECEIVED, destructuresRole } = require('./raftq-listeners.js');
+const { EVENTS, Listeners, RECEIVED } = require('./raftq-listeners.js');
 const { Nodes, checkNode, isNode, nameOf } = require('./raftq-nodes.js');
 const { Storage, isNewer } = require('./raftq-storage.js');
 
@@ -89,8 +89,6 @@ class Raftq {
   }
 
   subscribe(type, listener) {
-    if (type === 'roleChanged' && typeof listener === 'function' && destructuresRole(listener))
-      return this.#listeners.add(type, (role) => listener({ role, node: this.getNode() }));
     return this.#listeners.add(type, listener);
   }
 

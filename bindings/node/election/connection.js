@@ -7,7 +7,7 @@ const { pathToFileURL } = require('node:url');
 const native = require('../native/native.js');
 const { InterrexError, configError } = require('../common/error.js');
 const { authorityOf, clusterUrl, sentinelUrl, wholeNumber } = require('./hosts.js');
-const { asBoolean, asName, asSwitch, asText, converted } = require('../common/settings.js');
+const { asBoolean, asName, asText, converted } = require('../common/settings.js');
 const { checkPresent, checkType, shown } = require('../common/values.js');
 
 const PLACE = ['host', 'path', 'url', 'sentinels', 'nodes'];
@@ -31,7 +31,7 @@ function asTls(tls) {
 
 /** Only its truth counts, so a string that is no boolean would switch it on. */
 const switchOf = (option) => (given) => {
-  const value = asSwitch(given);
+  const value = asBoolean(given);
   if (typeof value === 'string') checkType(option, value, 'flag');
   return value;
 };

@@ -94,10 +94,7 @@ function shape(given, moreOptions = []) {
   const meta = metaOf(options);
   const pairs = meta.length > 0 ? ['meta', meta.toString()] : [];
   for (const { key, kind, option } of OWN_VALUES) {
-    // The first release took a null stallLimit for the default, and refused null elsewhere.
-    const isAbsent =
-      option === 'stallLimit' ? options[option] == null : options[option] === undefined;
-    const value = isAbsent ? DEFAULTS[option] : options[option];
+    const value = options[option] === undefined ? DEFAULTS[option] : options[option];
     if (value === undefined) continue;
     checkType(option, value, kind);
     pairs.push(key, String(value));

@@ -255,7 +255,7 @@ class Partitions extends EventEmitter {
   /** @param {(partition: any, leadership: Leadership) => unknown} handler @param {any} options */
   run(handler, options = {}) {
     checkFunction(handler, 'run');
-    const policy = policyOf(options, this.#reports);
+    const policy = policyOf(options);
     return this.#run(() => this[SUPERVISE](policy, handlerOf(handler, this.#reports), false));
   }
 

@@ -116,15 +116,10 @@ function handlerOf(call, reports) {
   };
 }
 
-/** From the options of run(). @param {any} options @param {Reports} reports */
-function policyOf(options, reports) {
-  const progressTimeout = readProgressTimeout(options?.progressTimeout);
-  try {
-    checkOptions(options, 'run', ['progressTimeout']);
-  } catch (error) {
-    reports.tell('warning', /** @type {Error} */ (error)); // earlier releases ignore a second argument
-  }
-  return { progressTimeout };
+/** From the options of run(). @param {any} options */
+function policyOf(options) {
+  checkOptions(options, 'run', ['progressTimeout']);
+  return { progressTimeout: readProgressTimeout(options.progressTimeout) };
 }
 
 module.exports = { Runner, handlerOf, policyOf };

@@ -9,7 +9,7 @@ const { frameOf, noteAwareness, runIn, supervisedFrame } = require('./current.js
 const { InterrexError, tell } = require('../common/error.js');
 const { failure, isInterruption, lateFailure } = require('./interruption.js');
 const { isUnstarted } = require('../election/life.js');
-const { asSwitch } = require('../common/settings.js');
+const { asBoolean } = require('../common/settings.js');
 const { abortedOr, onAbort } = require('../common/signals.js');
 const { readProgressTimeout } = require('./supervisor.js');
 const { shown } = require('../common/values.js');
@@ -52,8 +52,8 @@ function lead(election, work, fn, options) {
   checkFunction(fn, 'lead');
   checkWaiting(options, 'lead');
   const { signal } = options;
-  const keep = asSwitch(options.keep);
-  if (typeof keep === 'string')
+  const keep = asBoolean(options.keep);
+  if (keep !== undefined && typeof keep !== 'boolean')
     throw argumentError(
       `keep is ${shown(keep)}: it must be true or false`,
       'ERR_INVALID_ARG_VALUE',

@@ -1,13 +1,13 @@
 /** Reads the options that are this module's own from strings, by the rules that `interrex` has for those of an election. */
 import { InterrexError } from 'interrex';
-import { asSwitch, shown } from 'interrex/internal';
+import { asBoolean, shown } from 'interrex/internal';
 
 export { asBoolean, asName, asNumber, asText, metaOf, shown } from 'interrex/internal';
 
 /** A boolean option; undefined where it is absent. `what` names it in the error. */
 export function booleanOf(what: string, value: unknown): boolean | undefined {
-  const flag = asSwitch(value);
-  if (typeof flag !== 'string') return flag === undefined ? undefined : Boolean(flag);
+  const flag = asBoolean(value);
+  if (flag === undefined || typeof flag === 'boolean') return flag;
   throw configError(`${what} is ${shown(flag)}: it must be true or false`);
 }
 

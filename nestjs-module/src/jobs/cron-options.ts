@@ -10,7 +10,7 @@ import {
 } from 'interrex/internal';
 import { LOG_CONTEXT } from '../common/constants.js';
 import type { CommonOptions } from './cron-job.js';
-import { asName, asNumber, asText, booleanOf, shown } from '../common/settings.js';
+import { asBoolean, asName, asNumber, asText, booleanOf, shown } from '../common/settings.js';
 
 export type CronOptions = NonNullable<Parameters<typeof Cron>[1]>;
 
@@ -93,21 +93,14 @@ export function jobOptionsOf(options: object | null, where: string): JobOptions 
 function check(name: string, value: unknown, where: string): void {
   const option = JOB_OPTIONS[name]!;
   if (value === undefined || isAccepted(option, value)) return;
-  // The released message for grace does not show the value.
-  const subject = name === 'grace' ? name : `${name} is ${shown(value)}, but`;
-  throw badArgument(`${where}: ${subject} must be ${option.rule}`);
+  throw badArgument(`${where}: ${name} is ${shown(value)}, but must be ${option.rule}`);
 }
 
 /** `@Cron` takes any string for true, so that `disabled: 'false'` would disable the job. */
 function converted(name: string, value: unknown, where: string): unknown {
   const option = JOB_OPTIONS[name];
-  // Only a warning: earlier releases took any number for a boolean.
-  if (name === 'retry' && typeof value === 'number' && value > 1)
-    new Logger(LOG_CONTEXT).warn(
-      `${where}: retry is ${value}, which only means true: to repeat a run that throws, use attempts: ${value}`,
-    );
-  if (option?.type === 'boolean' || BOOLEANS.includes(name))
-    return booleanOf(`${where}: ${name}`, value);
+  if (option?.type === 'boolean') return asBoolean(value);
+  if (BOOLEANS.includes(name)) return booleanOf(`${where}: ${name}`, value);
   if (option?.type === 'number' || NUMBERS.includes(name)) {
     const number = asNumber(value);
     // cron reads an offset such as '+02:00' itself.

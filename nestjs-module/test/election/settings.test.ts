@@ -46,8 +46,9 @@ describe('options as strings', () => {
     const options = { name: uniqueName(), url: 'memory:' };
     const globalOf = (isGlobal: string) =>
       LeaderElectionModule.forRoot({ ...options, isGlobal }).global;
-    assert.deepEqual(['false', 'true', '0'].map(globalOf), [false, true, false]);
-    assert.throws(() => globalOf('maybe'), /isGlobal is "maybe": it must be true or false/);
+    assert.deepEqual(['false', 'true'].map(globalOf), [false, true]);
+    for (const text of ['maybe', '0', '1', 'no', 'on', ''])
+      assert.throws(() => globalOf(text), /isGlobal is "\w*": it must be true or false/);
     await assert.rejects(bootWith({ ...options, waitForStart: 'maybe' }), { code: 'CONFIG' });
     const app = await boot({
       imports: [LeaderElectionTestingModule.forRoot({ leads: setting('false') })],
@@ -85,6 +86,9 @@ describe('options as strings', () => {
       LeaderCron('* * * * *', options)({}, 'job', { value: async () => {} });
     assert.throws(decorate({ catchUp: 'true' }), /has catchUp, and no name/);
     assert.throws(decorate({ disabled: 'maybe' }), /disabled is "maybe"/);
+    assert.throws(decorate({ disabled: 1 }), /disabled is 1: it must be true or false/);
+    assert.throws(decorate({ retry: 'no' }), /retry is "no", but must be true or false/);
+    assert.throws(decorate({ grace: -1 }), /grace is -1, but must be/);
     assert.throws(decorate({ grace: '1m' }), /grace must be a number of milliseconds/);
   });
 

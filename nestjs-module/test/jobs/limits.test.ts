@@ -1,7 +1,6 @@
 /** Jobs that hang or throw. */
 import assert from 'node:assert/strict';
-import { mock } from 'node:test';
-import { Injectable, Logger } from '@nestjs/common';
+import { Injectable } from '@nestjs/common';
 import { LeaderElectionService, LeaderInterval } from '@interrex/nestjs';
 import { LeaderCron } from '@interrex/nestjs/schedule';
 import { ScheduleModule } from '@nestjs/schedule';
@@ -39,14 +38,11 @@ describe('the limits of a job', () => {
     );
   });
 
-  it('are named in a warning for retry: 3', () => {
-    const warn = mock.method(Logger.prototype, 'warn', () => {});
-    try {
-      LeaderInterval(100, { retry: 3 as never })({}, 'work', { value: async () => {} });
-      assert.match(String(warn.mock.calls[0]?.arguments[0]), /retry is 3.*use attempts: 3/);
-    } finally {
-      warn.mock.restore();
-    }
+  it('are named in the refusal of retry: 3', () => {
+    assert.throws(
+      () => LeaderInterval(100, { retry: 3 as never })({}, 'work', { value: async () => {} }),
+      /work: retry is 3, but .*use attempts/,
+    );
   });
 });
 

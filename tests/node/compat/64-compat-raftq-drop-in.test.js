@@ -81,13 +81,11 @@ describe('as in raftq', { concurrency: true }, () => {
 
   it('a node begins as a follower, and roleChanged passes the role', async (t) => {
     const raft = make(t);
-    const changes = [];
-    raft.subscribe('roleChanged', ({ role, node }) => changes.push([role, node.id]));
+    assert.throws(() => raft.subscribe('roleChanged', ({ role }) => role), /write \(role\) =>/);
     await start(raft, 'a');
     assert.equal(raft.getRole(), FOLLOWER);
     await until(() => raft.roles.includes(LEADER), 'it leads');
     assert.deepEqual(raft.roles.slice(0, 2), [CANDIDATE, LEADER]);
-    assert.deepEqual(changes[1], [LEADER, 'a'], 'a listener written for 504ac8a gets its object');
   });
 
   it('a node without a majority becomes a candidate', async (t) => {

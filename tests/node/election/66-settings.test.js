@@ -85,7 +85,22 @@ describe('numbers and booleans as strings', () => {
     assert.equal(election.metrics().defeated, 0);
     await election.lead(() => {}, { keep: 'false' });
     assert.equal(election.metrics().defeatedBy.resigned, 1);
-    assert.throws(() => election.lead(() => {}, { keep: 'maybe' }), /keep is "maybe"/);
+  });
+
+  it('have no other spelling of a boolean', (t) => {
+    const election = open(t, memory());
+    const sentinel = { sentinels: [{ host: 'a' }], name: 'main' };
+    const refusal = / is .*: it must be true or false/;
+    for (const text of ['maybe', '1', '0', 'yes', 'no', 'on', 'off', '']) {
+      assert.throws(() => election.lead(() => {}, { keep: text }), refusal);
+      for (const option of ['sentinelTLS', 'enableTLSForSentinelMode'])
+        assert.throws(() => shape({ name: 'x', redis: { ...sentinel, [option]: text } }), refusal);
+    }
+  });
+
+  it('do not take null for the default', () => {
+    for (const option of ['stallLimit', 'timeout'])
+      assert.throws(() => new Election({ ...memory(), [option]: null }), { option });
   });
 
   it('hold for runOnce, a fenced queue and a Candidate', async (t) => {

@@ -243,11 +243,12 @@ it('does not report an abandoned attempt as interrupted', async (t) => {
   assert.deepEqual(messages(election, 'NOT_LEADER'), []);
 });
 
-it("warns of limits that are given to node-cron's coordinator", async (t) => {
+it("refuses limits that are given to node-cron's coordinator", async (t) => {
   const election = await leading(t, inMemory());
-  runCoordinator(election, { attempts: 3, timeLimit: 100 });
-  const message = await until(() => messages(election, 'CONFIG')[0], 'the warning');
-  assert.match(message, /ignores attempts, timeLimit/);
+  assert.throws(() => runCoordinator(election, { attempts: 3, timeLimit: 100 }), {
+    code: 'CONFIG',
+    message: /takes no options, but got attempts, timeLimit/,
+  });
 });
 
 it('limits the time of a manual run', async (t) => {

@@ -99,11 +99,10 @@ def test_a_beat_sends_and_warns_where_kombu_ignores_broker_use_ssl(server, name,
         ({"ssl_ca_certs": "a", "ssl_ca_path": "b"}, "only one of"),
     ],
 )
-def test_a_rediss_broker_is_not_refused_for_a_setting_without_an_equivalent(tls, words, caplog):
-    assert inherited_options(app("rediss://a", broker_use_ssl=tls), {}) == {"url": "rediss://a"}
-    (warning,) = caplog.messages
-    assert words in warning
-    assert "s3cr3t" not in warning
+def test_a_rediss_broker_is_refused_for_a_setting_without_an_equivalent(tls, words):
+    with pytest.raises(ConfigError, match=f"{words}.*set interrex_url") as caught:
+        inherited_options(app("rediss://a", broker_use_ssl=tls), {})
+    assert "s3cr3t" not in str(caught.value)
 
 
 @pytest.mark.parametrize("option", ["tls_ca", "tls_server_name"])

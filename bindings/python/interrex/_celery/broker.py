@@ -2,8 +2,7 @@
 
 They follow kombu's Redis transport, with two exceptions. A server's certificate and name are
 verified unless ``ssl_cert_reqs`` is none. And the database is always the URL's, where running beats
-hold their election. A setting that adds security and has no equivalent is refused, or logged where
-earlier releases held the election without it.
+hold their election. A setting that adds security and has no equivalent is refused.
 """
 
 from __future__ import annotations
@@ -68,9 +67,7 @@ def inherited_options(app: Any, given: Mapping[str, Any]) -> dict[str, Any]:
 
     tls = _tls_settings(app.conf.broker_use_ssl, urls[0], query)
     if tls is not None:
-        # Earlier releases ignored broker_use_ssl, and connected if TLS was on without it.
-        is_on = urls[0].startswith("rediss:") or bool(given.get("tls"))
-        options |= _tls_options(tls, given, is_lenient=is_on and tls is app.conf.broker_use_ssl)
+        options |= _tls_options(tls, given)
     parameters = {}
     scheme = "redis" if tls is None else "rediss"
     if is_sentinel:
@@ -157,17 +154,10 @@ def _is_met(name: str, value: Any, given: Mapping[str, Any]) -> bool:
     return not value or name in ("ssl_check_hostname", "ssl_exclude_verify_flags")
 
 
-def _tls_options(
-    tls: Mapping[str, Any], given: Mapping[str, Any], *, is_lenient: bool
-) -> dict[str, Any]:
-    def leave_out(why: str) -> None:
-        if not is_lenient:
-            raise _refusal(why)
-        LOGGER.warning("beat: part of broker_use_ssl is not applied: %s", why)
-
+def _tls_options(tls: Mapping[str, Any], given: Mapping[str, Any]) -> dict[str, Any]:
     for name, value in tls.items():
         if name not in _INHERITED and not _is_met(name, value, given):
-            leave_out(f"the election has no equivalent of the TLS setting {name}")
+            raise _refusal(f"the election has no equivalent of the TLS setting {name}")
     options: dict[str, Any] = {}
     requirement = tls.get("ssl_cert_reqs", ssl.CERT_REQUIRED)
     if requirement in _UNVERIFIED:
@@ -177,13 +167,12 @@ def _tls_options(
         raise _refusal("ssl_cert_reqs must be required, optional or none")
     named = [name for name in _AUTHORITIES if tls.get(name)]
     if named[1:] and "tls_ca" not in given:
-        leave_out(f"the election takes only one of {' and '.join(named)}, or interrex_tls_ca")
-    elif named:
+        raise _refusal(f"the election takes only one of {' and '.join(named)}, or interrex_tls_ca")
+    if named:
         authority = tls[named[0]]
         is_der = named[0] == "ssl_ca_data" and not isinstance(authority, str)
         options["tls_ca"] = ssl.DER_cert_to_PEM_cert(authority) if is_der else authority
-    is_readable = _is_met("ssl_password", tls.get("ssl_password"), given)
-    if is_readable and (certificate := tls.get("ssl_certfile")):
+    if certificate := tls.get("ssl_certfile"):
         options["tls_cert"] = certificate
         options["tls_key"] = tls.get("ssl_keyfile") or certificate  # one file may hold both
     return options

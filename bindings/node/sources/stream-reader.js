@@ -93,12 +93,6 @@ function limitAfter(entries, previous = entries.length) {
 }
 
 /** @param {Error} error */
-function noneIfForbidden(error) {
-  if (error.message.startsWith('NOPERM')) return [];
-  throw error;
-}
-
-/** @param {Error} error */
 function noneIfRefused(error) {
   if (error.name === 'ReplyError') return [];
   throw error;
@@ -202,10 +196,10 @@ class StreamReader {
     }
   }
 
-  /** Oldest first. Earlier versions needed no right to XREVRANGE. @param {string} end @param {number} limit @returns {Promise<Entry[]>} */
+  /** Oldest first. @param {string} end @param {number} limit @returns {Promise<Entry[]>} */
   async upTo(end, limit) {
     const entries = await this.#ask((client) =>
-      client.xrevrange(this.#key, end, '-', 'COUNT', limit).catch(noneIfForbidden),
+      client.xrevrange(this.#key, end, '-', 'COUNT', limit),
     );
     return entries.reverse();
   }

@@ -239,11 +239,11 @@ describe('clients and faults', { concurrency: true, timeout: 120_000 }, () => {
       assert.deepEqual(numbers(items), [6, 7]);
     });
 
-  it('it needs no right to read backwards', async (t) => {
+  it('it fails without the right to read backwards', async (t) => {
     const { redis, add } = await setUp(t);
     await add(1, 3);
     await redis.acl('SETUSER', 'default', '-xrevrange');
-    assert.deepEqual(numbers(await follow(t, redis, '2-0/2', toJobs, feedMemory()).read()), [3]);
+    await assert.rejects(follow(t, redis, '2-0/2', toJobs, feedMemory()).read(), /'xrevrange'/);
   });
 
   for (const [later, isRestarted] of [

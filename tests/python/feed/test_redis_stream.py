@@ -284,10 +284,11 @@ async def test_the_entries_before_a_start_become_its_checkpoints(after, own_redi
     assert numbers(await read(memory.follow(client, POSITION))) == [6, 7]
 
 
-async def test_it_needs_no_right_to_read_backwards(own_redis, client):
+async def test_it_fails_without_the_right_to_read_backwards(own_redis, client):
     add(own_redis, 1, 3)
     own_redis.call("ACL", "SETUSER", "default", "-xrevrange")
-    assert numbers(await read(Memory().follow(client, "2-0/2"))) == [3]
+    with pytest.raises(InterrexError, match="'xrevrange'"):
+        await read(Memory().follow(client, "2-0/2"))
 
 
 @pytest.mark.parametrize("is_restarted", [False, True])

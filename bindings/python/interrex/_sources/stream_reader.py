@@ -108,15 +108,7 @@ class StreamReader:
 
     async def up_to(self, end: bytes, limit: int) -> list[Entry]:
         """Return the entries that end there, oldest first."""
-        try:
-            entries: list[Entry] = await self._ask(
-                ("XREVRANGE", self._key, end, "-", "COUNT", limit)
-            )
-        except InterrexError as error:
-            # Earlier versions needed no right to this command.
-            if type(error.__cause__).__name__ != "NoPermissionError":
-                raise
-            return []
+        entries: list[Entry] = await self._ask(("XREVRANGE", self._key, end, "-", "COUNT", limit))
         return entries[::-1]
 
     async def wait(self, after: str, seconds: float) -> bool:

@@ -1,7 +1,6 @@
 """What `run_once` passes and returns. Pickles name this module, so they stay here."""
 
-from dataclasses import dataclass, field, fields
-from itertools import zip_longest
+from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
 L = TypeVar("L", covariant=True)
@@ -20,17 +19,6 @@ class JobRun(Generic[L]):
     """The latest tick that any member ran to its end without an error, if one is recorded."""
     job: str | None = field(default=None, compare=False)
     """The job's name in the ledger. Every run has it, but equals one that a test builds without."""
-
-
-def _restore(run: JobRun[object], state: list[object]) -> None:
-    """Give None to the fields that the pickle of an earlier release lacks."""
-    known = fields(run)
-    for each, value in zip_longest(known, state[: len(known)]):
-        object.__setattr__(run, each.name, value)
-
-
-# Before Python 3.11.4, `dataclass` replaces a `__setstate__` that the class defines.
-JobRun.__setstate__ = _restore  # type: ignore[attr-defined]
 
 
 @dataclass(frozen=True, slots=True)

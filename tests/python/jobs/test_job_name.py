@@ -9,9 +9,6 @@ from conftest import LIMIT
 from interrex import JobRun, current
 from interrex.testing import AioTestElection, TestElection, TestPartitions
 
-# JobRun(None, 7, 1, 6), as 0.7 pickled it.
-OLD_PICKLE = b"\x80\x02cinterrex._once_calls\nJobRun\n)\x81](NK\x07K\x01K\x06eb."
-
 
 def names(run):
     return run.job, current().job
@@ -61,7 +58,5 @@ def test_a_run_is_built_and_compared_without_the_name():
     assert JobRun(None, 7, 1, 6) == JobRun(None, 7, 1, 6, "report")
 
 
-def test_pickles_load_with_and_without_the_name():
-    old = pickle.loads(OLD_PICKLE)
-    assert (old, old.job) == (JobRun(None, 7, 1, 6), None)
+def test_a_pickle_keeps_the_name():
     assert pickle.loads(pickle.dumps(JobRun(None, 7, 1, job="report"))).job == "report"

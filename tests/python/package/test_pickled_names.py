@@ -24,9 +24,3 @@ def test_a_value_is_pickled_under_the_name_that_it_was_released_with(module):
     for name in HOMES[module].split():
         kind = getattr(interrex, name, None) or getattr(bullmq, name)
         assert pickle.dumps(kind, protocol=0).startswith(f"cinterrex.{module}\n{name}\n".encode())
-
-
-def test_a_feed_status_of_version_0_5_gets_the_later_fields():
-    state = b"(lVorders\naNaI00\naI7\naNaNaNaI00\naI00\na"
-    status = pickle.loads(b"\x80\x02cinterrex._feed\nFeedStatus\n)\x81" + state + b"b.")
-    assert status == bullmq.FeedStatus("orders", None, False, 7, None, None, None, False, False)

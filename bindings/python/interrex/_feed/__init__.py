@@ -1,6 +1,6 @@
 """Feeds from a source into a queue. Pickles name this module, so `FeedStatus` stays here."""
 
-from dataclasses import dataclass, fields
+from dataclasses import dataclass
 
 from interrex._feed.position import Position
 from interrex._types import Leader
@@ -36,15 +36,3 @@ class FeedStatus:
     last_error_cause: str | None = None
     last_error_remedy: str | None = None
     """The command that resolves the error, if that needs an operator."""
-
-
-def _unpickle(status: FeedStatus, state: list[object]) -> None:
-    """Give the fields that a pickle of version 0.5 lacks their defaults."""
-    for index, field in enumerate(fields(status)):
-        object.__setattr__(
-            status, field.name, state[index] if index < len(state) else field.default
-        )
-
-
-# Before Python 3.11.4, the decorator would replace a method of the class.
-FeedStatus.__setstate__ = _unpickle  # type: ignore[attr-defined]

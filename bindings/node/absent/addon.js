@@ -60,7 +60,6 @@ function absentAddon(reason, version = '') {
     file: '',
     limits: { meta: 4096, message: 65_536, value: 65_536, priority: 1_000_000, jobName: 1024 },
     defaults: { grace: 60_000, callTimeout: 30_000 },
-    sessionMark: '', // no test election has members of an earlier version
     options: OPTIONS,
     trim,
     /** @param {Uint8Array} key @param {number} count */

@@ -1,9 +1,6 @@
 // The Node addon: the module that JavaScript loads, once per environment.
-#include "engine/session.h"
 #include "handle.h"
 
-#include <cinttypes>
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <vector>
@@ -198,9 +195,6 @@ static Napi::Object Init(Napi::Env env, Napi::Object exports)
     defaults.Set("grace", static_cast<double>(IRX_GRACE_DEFAULT_MS));
     defaults.Set("callTimeout", static_cast<double>(IRX_CALL_DEFAULT_MS));
     exports.Set("defaults", defaults);
-    char mark[9];
-    snprintf(mark, sizeof mark, "%08" PRIx32, IRX__SESSION_MARK);
-    exports.Set("sessionMark", mark);
     Napi::Array options = Napi::Array::New(env);
     for (uint32_t i = 0; irx_option_at(i) != nullptr; i++) {
         options.Set(i, Option(env, *irx_option_at(i)));

@@ -1,8 +1,6 @@
 'use strict';
 // How far this instance knows its feed to have got. That shows when Redis has lost writes; a feed never resumes from it.
 
-const { fromJson } = require('./position.js');
-
 /** @import { Election } from '../index.js' */
 /** @import { Mark } from './store-types.js' */
 
@@ -16,19 +14,11 @@ const compare = (a, b) => a.seeks - b.seeks || a.events - b.events;
 /** @param {Mark} a @param {Mark} b */
 const differ = (a, b) => JSON.stringify(a.position) !== JSON.stringify(b.position);
 
-/** Only integers have an order. @param {Mark} a @param {Mark} b */
-function isLower(a, b) {
-  const [own, other] = [fromJson(a.position) ?? '', fromJson(b.position) ?? ''];
-  return typeof own !== 'string' && typeof other !== 'string' && own < other;
-}
-
 class Memory {
   /** @type {Mark | null} */
   mark = null;
   /** @type {Mark | null} What the owner of `#term` found stored. A standby that knew more sees the loss by it. */
   #start = null;
-  /** @type {[Mark, Mark] | null} A report of version 0.5 and the stored mark, while it is unknown which is later. */
-  #unordered = null;
   /** @type {Record<string, any> | null} To the command, by the ids of its requests. */
   #answers = null;
   #term = 0;
@@ -48,24 +38,12 @@ class Memory {
   note(mark, term) {
     const known = this.mark;
     const isContinued = this.#isOwn && term === this.#term;
-    const isUncounted = this.#term === 0 && known?.events === 0;
     if (!isContinued) this.#start = mark;
     this.#keep(mark, term, true);
     if (!known) return null;
-    // Version 0.5 moves the position without counting.
-    if (isUncounted && isLower(mark, known)) return known;
-    if (isUncounted && differ(mark, known)) this.#unordered = [known, mark];
-    else if (mark.seeks !== known.seeks) this.#unordered = null;
+    // A stored report without counts may lag behind the position, so equal counts show a loss only within a term.
     const order = compare(mark, known);
     return (order < 0 || (order === 0 && isContinued)) && differ(mark, known) ? known : null;
-  }
-
-  /** A reported position that the source yields again was the later one. Returns both marks then. @param {unknown} position */
-  noteRead(position) {
-    const marks = this.#unordered;
-    if (!marks || marks[0].position !== position) return null;
-    this.#unordered = null;
-    return marks;
   }
 
   /** Takes an owner's report. Returns the marks before and after a loss that it reveals. @param {any} report */
@@ -73,7 +51,7 @@ class Memory {
     const { mark, start, term } = Object(report.memory);
     const known = this.mark;
     if (!isMark(mark) || !isMark(start) || !Number.isInteger(term)) {
-      // Version 0.5 reports only the position.
+      // A report that version 0.5 stored has only the position.
       if (report.memory === undefined)
         this.#keep({ seeks: 0, events: 0, position: report.position }, 0, false);
       return null;

@@ -183,12 +183,6 @@ class Report {
     } else if (known && events > known.events) this.note({ needsProgress: false, rewoundAt: null });
   }
 
-  /** @param {FeedPosition} position - of an event that the source has yielded */
-  noteRead(position) {
-    const loss = this.memory.noteRead(position);
-    if (loss) this.#tellOfLoss(loss[0], loss[1]);
-  }
-
   /** @param {Mark} from @param {Mark} to */
   #tellOfLoss(from, to) {
     const [later, earlier] = [from, to].map(({ position }) => describe(fromJson(position)));

@@ -174,12 +174,11 @@ class Transfer {
 
   /** @param {FeedItem} item @param {Entry} entry */
   #append(item, entry) {
-    const { activity, report, warnOnce } = this.#parts;
+    const { activity, warnOnce } = this.#parts;
     entry.isStart = entry.jobs.length === 0 && item.at == null && this.#order.isAtStart;
     entry.checkpoints = this.#checkpoints.take(item.position);
     const verdict = this.#order.admit(item);
     if (verdict === 'disordered') throw this.#stopAt(item.position);
-    if (verdict === 'next') report.noteRead(item.position);
     if (verdict === 'unmoved') activity.noteIdle();
     if (verdict === 'redelivered') {
       entry = { ...entry, jobs: [], bytes: 0 };

@@ -10,7 +10,7 @@ import json
 from typing import Any
 
 from interrex._errors import InterrexError
-from interrex._feed.position import decode, to_json
+from interrex._feed.position import to_json
 from interrex._feed.state import position_in
 from interrex._feed.store import Mark
 from interrex._member.tasks import Tasks
@@ -34,19 +34,11 @@ def _is_before(mark: Mark, other: Mark) -> bool:
     return (mark.seeks, mark.events) < (other.seeks, other.events)
 
 
-def _is_lower(mark: Mark, other: Mark) -> bool:
-    """For a report of version 0.5, which has no counts. Only integers have an order."""
-    own, others = decode(mark.position), decode(other.position)
-    return isinstance(own, int) and isinstance(others, int) and own < others
-
-
 class Memory:
     def __init__(self, wait: Tasks, key: str, meta: Json) -> None:
         self.mark: Mark | None = None
         # What the owner of the term found stored. A standby that knew more sees the loss by it.
         self._start: Mark | None = None
-        # A report of version 0.5 and the stored mark, while it is unknown which is later.
-        self._unordered: tuple[Mark, Mark] | None = None
         self._answers: dict[str, Json] = {}  # to the command, by the ids of its requests
         self._term = 0
         self._is_own = self._is_shared = False
@@ -57,33 +49,18 @@ class Memory:
     def note(self, mark: Mark, term: int) -> Mark | None:
         """Take what this owner has read; return the earlier mark if Redis has gone back from it."""
         known, is_continued = self.mark, self._is_own and term == self._term
-        is_uncounted = self._term == 0 and known is not None and known.events == 0
         if not is_continued:
             self._start = mark
         self._keep(mark, term, is_own=True)
-        if known and is_uncounted and _is_lower(mark, known):
-            return known
-        if known and is_uncounted and known.position != mark.position:
-            self._unordered = known, mark
-        elif known and known.seeks != mark.seeks:
-            self._unordered = None
         if known is None or known.position == mark.position or _is_before(known, mark):
             return None
-        # Version 0.5 moves the position without counting.
+        # A stored report without counts may lag, so equal counts show a loss only within a term.
         return known if is_continued or _is_before(mark, known) else None
-
-    def note_read(self, position: str) -> tuple[Mark, Mark] | None:
-        """A reported position that the source yields again was the later one: return both marks."""
-        marks = self._unordered
-        if marks is None or marks[0].position != position:
-            return None
-        self._unordered = None
-        return marks
 
     def adopt(self, report: dict[str, Any]) -> tuple[Mark, Mark] | None:
         """Take an owner's report; return the marks before and after a loss that it reveals."""
         told, known = report.get("memory"), self.mark
-        if not isinstance(told, dict):  # version 0.5 reports only the position
+        if not isinstance(told, dict):  # a report that version 0.5 stored has only the position
             self._keep(Mark(0, 0, position_in(report)), 0, is_own=False)
             return None
         mark, start, term = _read(told.get("mark")), _read(told.get("start")), told.get("term")

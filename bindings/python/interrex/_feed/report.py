@@ -76,10 +76,6 @@ class Report:
         elif known and mark.events > known.events:
             self.note(needs_progress=False, rewound_ms=None)
 
-    def note_read(self, position: str) -> None:
-        if loss := self.memory.note_read(position):
-            self._tell_of_loss(*loss)
-
     def note_warning(self, cause: str) -> None:
         message = f"{self._title} continues: {cause}"
         self._record(message, Trouble(cause))

@@ -181,8 +181,6 @@ class Transfer:
         verdict, batch = self._order.admit(item["position"], item["jobs"]), self._batch
         if verdict == "disordered":
             raise self._stop_at(entry.position)
-        if verdict == "next":
-            self._parts.report.note_read(entry.position)
         if verdict == "unmoved":
             self._parts.activity.note_idle()
         if verdict == "redelivered":

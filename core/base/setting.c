@@ -13,7 +13,7 @@ static const char BOM[] = "\xef\xbb\xbf";
 static const char *const SPACES[] = {" ", "\t", "\r", "\n", "\v", "\f", NULL};
 static const char *const BREAKS[] = {"\r", "\n", NULL};
 static const char *const ESCAPED_BREAKS[] = {"\\r", "\\n", NULL};
-static const char *const QUOTES[] = {"\"", "'", "`", "\\\"", NULL};
+static const char *const QUOTES[] = {"\"", "'", NULL};
 
 static bool begins(irx__span text, const char *part)
 {
@@ -61,20 +61,26 @@ static bool take_quotes(irx__span *text)
     return false;
 }
 
+/* Outside quotes, a backslash and an n may end a path or a password. */
+static irx__span unspaced(irx__span text, bool is_quoted)
+{
+    while (take_first(&text, BOM) || take_any(&text, SPACES) ||
+           (is_quoted && take_any(&text, ESCAPED_BREAKS))) {
+        continue;
+    }
+    return text;
+}
+
 irx__span irx__setting_value(const char *text)
 {
-    irx__span value = {text, strlen(text)};
-    bool quoted = false; /* outside quotes, a backslash and an n may end a path or a password */
-    for (;;) {
-        if (take_first(&value, BOM) || take_any(&value, SPACES) ||
-            (quoted && take_any(&value, ESCAPED_BREAKS))) {
-            continue;
-        }
-        if (!take_quotes(&value)) {
-            return value;
-        }
-        quoted = true;
+    const irx__span value = unspaced((irx__span){text, strlen(text)}, false);
+    irx__span inner = value;
+    if (!take_quotes(&inner)) {
+        return value;
     }
+    inner = unspaced(inner, true);
+    /* Nested quotes all stay, or a binding and then the core would each take a pair. */
+    return take_quotes(&inner) ? value : inner;
 }
 
 irx__span irx__setting_line(const char *text)
@@ -133,8 +139,8 @@ const char *irx__setting_damage(const char *value)
     if (comment && !strchr(comment, '@')) { /* else it may be part of a password */
         return "is followed by a comment: put the comment on a line of its own";
     }
-    if (*value && strchr("\"'`", *value)) {
-        return "begins with a quote but does not end with one";
+    if (*value && strchr("\"'`\\", *value)) {
+        return "is wrongly quoted: use no quotes, or one pair of single or double quotes";
     }
     if (*value == '$') {
         return "is a variable that was not expanded";

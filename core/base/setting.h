@@ -4,7 +4,8 @@
 
 #include "base/digits.h"
 
-/* A URL, number, boolean, word or path without the whitespace, byte order mark and quotes around it. */
+/* A URL, number, boolean, word or path without the whitespace, byte order mark and one pair of quotes
+ * around it. */
 irx__span irx__setting_value(const char *text);
 
 /* A name or password without the line breaks around it. Spaces and quotes may belong to it. */

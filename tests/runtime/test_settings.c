@@ -16,8 +16,8 @@
 
 static const struct {
     const char *before, *after;
-} wrappings[] = {{"", "\n"}, {BOM, "\r\n"},          {" \t", " "},     {"\"", "\""},
-                 {"'", "'"}, {BOM "\" ", "\\n\"\r"}, {"\\\"", "\\\""}, {"'\"", "\"'"}};
+} wrappings[] = {{"", "\n"},   {BOM, "\r\n"}, {" \t", " "},
+                 {"\"", "\""}, {"'", "'"},    {BOM "\" ", "\\n\"\r"}};
 
 static const char *wrap(size_t i, const char *value)
 {
@@ -92,7 +92,10 @@ static void a_damaged_url_is_refused_by_cause(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
-        {"\"redis://:s3cret@db", "does not end with one"},
+        {"\"redis://:s3cret@db", "wrongly quoted"},
+        {"`redis://:s3cret@db`", "wrongly quoted"},
+        {"\\\"redis://:s3cret@db\\\"", "wrongly quoted"},
+        {"'\"redis://:s3cret@db\"'", "wrongly quoted"},
         {"\"redis://:s3cret@db\" # staging", "followed by a comment"},
         {"redis://:s3cret@db # staging", "followed by a comment"},
         {"redis://:s3cret #1@db", "percent-encoded"},

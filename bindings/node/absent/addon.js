@@ -21,7 +21,7 @@ const OPTIONS = [
 function trim(text, isName) {
   if (isName) return text.replace(/^[\r\n]+|[\r\n]+$/g, '');
   const trimmed = text.trim();
-  return /^(["'`])(.*)\1$/s.exec(trimmed)?.[2].trim() ?? trimmed;
+  return /^(["'])(?!\s*["'].)(.*)\1$/s.exec(trimmed)?.[2].trim() ?? trimmed;
 }
 
 // The arithmetic of core/ticks/periods.c.

@@ -20,7 +20,7 @@ import { InterrexError } from 'interrex';
 import { statusPageWith } from 'interrex/internal';
 import { ElectionRegistry } from './registry.js';
 import { decorated } from './status-decorators.js';
-import { asText } from '../common/settings.js';
+import { asText, configError, shown } from '../common/settings.js';
 import { Shared } from '../common/shared.js';
 
 export interface LeaderStatusOptions {
@@ -49,7 +49,10 @@ export class LeaderStatusModule {
   /** The page at `path`, as this instance sees its elections. Whoever may open it sees every member's label and meta. */
   static forRoot(options: LeaderStatusOptions): DynamicModule {
     const { path, election: name, guards = [], decorators = [] } = options;
-    @Controller(asText(path))
+    const route = asText(path);
+    if (/^\\?["'`]/.test(route))
+      throw configError(`LeaderStatusModule: path is ${shown(path)}: write it without quotes`);
+    @Controller(route)
     @UseGuards(...guards)
     class LeaderStatusController implements OnModuleInit {
       private page!: ReturnType<typeof statusPageWith>;

@@ -68,6 +68,11 @@ async function stateAt(url: string): Promise<State> {
 describe('LeaderStatusModule', () => {
   afterEach(closeAll);
 
+  it('refuses a path whose quotes would become part of the route', () => {
+    for (const path of ['`ops`', `'"ops"'`, '\\"ops\\"'])
+      assert.throws(() => LeaderStatusModule.forRoot({ path }), /write it without quotes/);
+  });
+
   it('serves the page and what changes, to whom the guard lets in', async () => {
     const name = uniqueName();
     const election = LeaderElectionModule.forRoot({ name, url: 'memory:', label: 'the one' });

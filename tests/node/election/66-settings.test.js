@@ -127,7 +127,7 @@ describe('numbers and booleans as strings', () => {
   it('that do not convert are refused by name, without a secret', () => {
     const key = fs.readFileSync(server.file('key.pem'), 'utf8');
     for (const option of ['timeout', 'candidate', 'protocol', 'drift', 'tls']) {
-      for (const value of ['', '""', '3,000', '1 # why', server.url, key]) {
+      for (const value of ['', '""', '`1`', `'"1"'`, '3,000', '1 # why', server.url, key]) {
         assert.throws(
           () => new Election({ ...memory(), [option]: value }),
           (error) => error.option === option && !/Zq7x|BEGIN/.test(error.message),

@@ -157,7 +157,17 @@ it('the constants that stand in for the core are the same', () => {
     const { key, kind, name, default: value } = native.options.find((real) => real.key === row.key);
     assert.deepEqual(row, { key, kind, name, default: name === 'drain_limit' ? value : undefined });
   }
-  for (const text of ['a', ' a \r\n', '\ufeff"5"', "' true '", '"a', '\n"a" '])
+  for (const text of [
+    'a',
+    ' a \r\n',
+    '\ufeff"5"',
+    "' true '",
+    '"a',
+    '\n"a" ',
+    '""',
+    '`a`',
+    `'"a"'`,
+  ])
     for (const isName of [false, true])
       assert.equal(absent.trim(text, isName), native.trim(text, isName));
 });

@@ -171,7 +171,7 @@ def test_failed_work_spares_a_running_job(bare):
 def test_the_constants_that_stand_in_for_the_core_are_the_same():
     assert {row[:3] for row in _absent.options()} < {row[:3] for row in _interrex.options()}
     assert _absent.FORKED == _interrex.FORKED
-    for text in ("a", " a \r\n", '\ufeff"5"', "' true '", '"a', '\n"a" '):
+    for text in ("a", " a \r\n", '\ufeff"5"', "' true '", '"a', '\n"a" ', '""', "`a`", "'\"a\"'"):
         for is_name in (False, True):
             assert _absent.trim(text, is_name) == _interrex.trim(text, is_name)
 

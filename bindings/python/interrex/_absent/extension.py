@@ -115,7 +115,7 @@ def trim(text: str, is_name: bool) -> str:
     if is_name:
         return str.strip(text, "\r\n")
     trimmed = str.lstrip(text, "\ufeff").strip()
-    quoted = re.fullmatch(r"""(["'`])(.*)\1""", trimmed, re.DOTALL)
+    quoted = re.fullmatch(r"""(["'])(?!\s*["'].)(.*)\1""", trimmed, re.DOTALL)
     return quoted[2].strip() if quoted else trimmed
 
 

@@ -103,7 +103,7 @@ static const char *write_block(FILE *to, const block *found)
         write_line(to, found->first.text, found->first.length + body.length + found->last.length);
         return NULL;
     }
-    /* The base64 of a certificate or key begins with M. */
+    /* The base64 of a certificate or key begins with M. OpenSSL would skip such a CA in silence. */
     if (strncmp(body.text, "nM", 2) == 0 || strncmp(body.text, "rnM", 3) == 0) {
         return "has the letter n in place of its line breaks: systemd and shells drop the "
                "backslash "
@@ -121,9 +121,6 @@ static const char *write_block(FILE *to, const block *found)
 /* Returns what is wrong with the text, or null. Overwrites the text. */
 static const char *write_blocks(FILE *to, char *text)
 {
-    if (strncmp(text, "\xff\xfe", 2) == 0 || strncmp(text, "\xfe\xff", 2) == 0) {
-        return "is in UTF-16: save it as ASCII or UTF-8";
-    }
     bool whole = false, cut = false;
     for (char *at; (at = strstr(text, BEGIN));) {
         block found;

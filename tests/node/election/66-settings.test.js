@@ -224,7 +224,7 @@ describe('PEM text', () => {
       [key.replaceAll('\n', 'n'), /letter n in place of its line breaks/],
       [btoa(key).slice(0, -1), /not valid base64/],
       [Buffer.from(key, 'utf16le'), /zero bytes/],
-      [server.file('utf-16'), /UTF-16/],
+      [server.file('utf-16'), /no readable private key/],
     ]) {
       const tls = { ...identity((text) => text), key: damaged };
       assert.throws(
@@ -237,6 +237,15 @@ describe('PEM text', () => {
         },
       );
     }
+  });
+
+  it('of a damaged authority is refused at once', () => {
+    fs.writeFileSync(server.file('ca-utf-16'), `\ufeff${read('ca.pem')}`, 'utf16le');
+    for (const ca of [read('ca.pem').replaceAll('\n', 'n'), server.file('ca-utf-16')])
+      assert.throws(() => new Election({ name: 'x', url: url(), tls: { ca } }), {
+        option: 'tls.ca',
+        message: /letter n in place|has no certificate/,
+      });
   });
 });
 

@@ -22,41 +22,61 @@ static int two_digits(const char *text)
     return (text[0] - '0') * 10 + text[1] - '0';
 }
 
-/* `clock` is "hh:mm:ss". */
-static bool compose(const char *year, int month, const char *day, const char *clock,
-                    int64_t offset_s, int64_t *unix_s)
+static bool compose(const char *year, int month, const char *day, const char *hh_mm, int second,
+                    int64_t *unix_s)
 {
     struct tm parts = {.tm_year = two_digits(year) * 100 + two_digits(year + 2) - 1900,
                        .tm_mon = month - 1,
-                       .tm_mday = two_digits(day),
-                       .tm_hour = two_digits(clock),
-                       .tm_min = two_digits(clock + 3),
-                       .tm_sec = two_digits(clock + 6)};
-    if (month < 1 || month > 12 || parts.tm_mday < 1 || parts.tm_mday > 31 || parts.tm_hour > 23 ||
-        parts.tm_min > 59 || parts.tm_sec > 60) {
+                       .tm_mday = two_digits(day)};
+    struct tm next_month = {
+        .tm_year = parts.tm_year + month / 12, .tm_mon = month % 12, .tm_mday = 1};
+    const int hour = two_digits(hh_mm), minute = two_digits(hh_mm + 3);
+    if (month < 1 || month > 12 || parts.tm_mday < 1 || hour > 23 || minute > 59 || second > 60) {
         return false;
     }
-    *unix_s = (int64_t)timegm(&parts) - offset_s;
+    const time_t midnight = timegm(&parts);
+    if (midnight >= timegm(&next_month)) {
+        return false;
+    }
+    *unix_s = (int64_t)midnight + (hour * 60 + minute) * 60 + second;
     return true;
 }
 
-bool irx__date_read_rfc3339(const char *text, int64_t *unix_s)
+/* `zone` is "Z" or like "+05:30". */
+static bool read_zone(const char *zone, int64_t *offset_s)
 {
-    if (!begins_like(text, "0000-00-00T00:00:00")) {
+    *offset_s = 0;
+    if (!(begins_like(zone, "+00:00") || begins_like(zone, "-00:00")) || zone[6]) {
+        return strcmp(zone, "Z") == 0;
+    }
+    const int64_t hours = two_digits(zone + 1), minutes = two_digits(zone + 4);
+    *offset_s = (hours * 60 + minutes) * (*zone == '-' ? -60 : 60);
+    return hours <= 23 && minutes <= 59;
+}
+
+bool irx__date_read_rfc3339(const char *text, int64_t *unix_ms)
+{
+    if (!begins_like(text, "0000-00-00T00:00") && !begins_like(text, "0000-00-00 00:00")) {
         return false;
     }
-    const char *zone = text + 19;
-    int64_t offset_s = 0;
-    if (begins_like(zone, ".0")) {
-        zone += 1 + strspn(zone + 1, "0123456789");
+    const char *at = text + 16;
+    int second = 0, ms = 0;
+    if (begins_like(at, ":00")) {
+        second = two_digits(at + 1);
+        at += 3;
+        if (begins_like(at, ".0")) {
+            for (int unit = 100; begins_like(++at, "0"); unit /= 10) {
+                ms += unit * (*at - '0');
+            }
+        }
     }
-    if ((begins_like(zone, "+00:00") || begins_like(zone, "-00:00")) && !zone[6]) {
-        offset_s = (two_digits(zone + 1) * INT64_C(60) + two_digits(zone + 4)) * 60;
-    } else if (strcmp(zone, "Z") != 0) {
+    int64_t offset_s, local_s;
+    if (!read_zone(at, &offset_s) ||
+        !compose(text, two_digits(text + 5), text + 8, text + 11, second, &local_s)) {
         return false;
     }
-    return compose(text, two_digits(text + 5), text + 8, text + 11,
-                   *zone == '-' ? -offset_s : offset_s, unix_s);
+    *unix_ms = (local_s - offset_s) * 1000 + ms;
+    return true;
 }
 
 bool irx__date_read_http(const char *text, int64_t *unix_s)
@@ -70,5 +90,5 @@ bool irx__date_read_http(const char *text, int64_t *unix_s)
     while (month > 0 && !begins_like(text + 8, months[month - 1])) {
         month--;
     }
-    return compose(text + 12, month, text + 5, text + 17, 0, unix_s);
+    return compose(text + 12, month, text + 5, text + 17, two_digits(text + 23), unix_s);
 }

@@ -148,7 +148,7 @@ static bool take_certificate(irx_medium *medium, const irx__kube_credential *cre
 static int64_t lifetime_ns(const irx__kube_credential *credential)
 {
     const int64_t now_ns = irx__clock_wall_ns();
-    const int64_t left_s = credential->expiry_unix_s - now_ns / IRX__KUBE_SECOND_NS;
+    const int64_t left_s = credential->expiry_unix_ms / 1000 - now_ns / IRX__KUBE_SECOND_NS;
     if (!credential->expires || left_s > LIFETIME_MAX_S) {
         return LIFETIME_MAX_S * IRX__KUBE_SECOND_NS;
     }

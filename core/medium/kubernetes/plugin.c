@@ -247,7 +247,7 @@ const char *irx__kube_credential_read(yyjson_val *root, const char *version,
     }
     if (credential->expires &&
         !(yyjson_is_str(expiry) &&
-          irx__date_read_rfc3339(yyjson_get_str(expiry), &credential->expiry_unix_s))) {
+          irx__date_read_rfc3339(yyjson_get_str(expiry), &credential->expiry_unix_ms))) {
         return "printed an expirationTimestamp that is not in RFC 3339 format";
     }
     return NULL;

@@ -34,7 +34,7 @@ typedef struct irx__kube_credential {
     const char *certificate;
     const char *key;
     bool expires;
-    int64_t expiry_unix_s;
+    int64_t expiry_unix_ms;
 } irx__kube_credential;
 
 /* Parses a plugin's output, which may be JSON or YAML. Null if it is neither. */

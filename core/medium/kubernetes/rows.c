@@ -64,11 +64,11 @@ int64_t irx__kube_row_age_ns(yyjson_val *object, int64_t date_s)
 {
     yyjson_arr_iter writers =
         yyjson_arr_iter_with(yyjson_obj_get(yyjson_obj_get(object, "metadata"), "managedFields"));
-    int64_t last_s = 0, written_s;
+    int64_t last_s = 0, written_ms;
     for (yyjson_val *writer; (writer = yyjson_arr_iter_next(&writers));) {
-        if (irx__date_read_rfc3339(irx__kube_text(writer, "time").text, &written_s) &&
-            written_s > last_s) {
-            last_s = written_s;
+        if (irx__date_read_rfc3339(irx__kube_text(writer, "time").text, &written_ms) &&
+            written_ms / 1000 > last_s) {
+            last_s = written_ms / 1000;
         }
     }
     const int64_t age_s = last_s > 0 && date_s > last_s ? date_s - last_s - 1 : 0;

@@ -30,7 +30,7 @@ function prometheus(registry = promClient().register) {
       'prometheus() takes a prom-client Registry, or no argument for the default registry',
     );
   const { Counter, Gauge } = promClient();
-  // Earlier versions never call collect(), and so would export no values.
+  // Before version 13, prom-client never calls collect(), and so would export no values.
   if (!new Gauge({ name: 'probe', help: 'probe', registers: [] }).get().then)
     throw configError('Prometheus metrics need prom-client 13 or newer: npm install prom-client');
   for (const metric of native.metrics()) {

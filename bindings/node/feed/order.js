@@ -8,7 +8,7 @@ const { createHash } = require('node:crypto');
 /** The digest after a seek, which has passed over every event at its position. */
 const ANY = '*';
 
-/** Other options are left out, because a delay is often computed from the clock. Earlier releases accept no other text. @param {FeedItem} item */
+/** Other options are left out, because a delay is often computed from the clock. Stored digests are of this text, so it must not change. @param {FeedItem} item */
 const textOf = ({ jobs }) =>
   JSON.stringify(jobs.map(({ name, data, opts }) => [name, data, Object(opts).jobId]));
 

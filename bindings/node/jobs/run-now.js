@@ -40,7 +40,6 @@ async function runNow(election, job, options) {
   if (given !== undefined && !isTick(tick)) throw refusal('tick', tick, TICK_RULE, 'number');
   if (!isDate(given) && isUnixSeconds(Number(tick)))
     throw refusal('tick', tick, 'in Unix milliseconds, not seconds', 'number');
-  // A leader of 0.5 finds no job in a call with a tick, so it never runs the wrong one.
   await election.ask(RUN_NOW, tick === undefined ? job : { job, tick: Number(tick) }, call);
 }
 

@@ -1,7 +1,7 @@
 'use strict';
 // Warns a member whose queue no leader feeds, as when two environments share an election and differ only in their queues'
 // prefix. A leader sets one flag for each of its prefixes, and then one that says that it has done so. Only that last flag
-// without the member's own prefix is a mismatch: a leader of an older release sets none, and so causes no warning.
+// without the member's own prefix is a mismatch: a leader that has not set its flags causes no warning.
 // Commands are sent only after the leader or the members have changed. Python follows the same rules.
 
 const { EventEmitter } = require('node:events');

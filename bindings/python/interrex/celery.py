@@ -258,7 +258,7 @@ class _Led:
             self._run.note_end(None)
         super().apply_entry(entry, *args, **kwargs)  # type: ignore[misc]
         if is_one_off(entry):
-            self.sync()  # a plain beat, or one of 504ac8a, goes by the row alone
+            self.sync()  # a plain beat goes by the row alone
 
     def entry_named(self, name: str) -> Any:
         """Return the entry that has this name in the ledger, or None."""

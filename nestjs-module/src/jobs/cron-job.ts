@@ -72,7 +72,7 @@ export class LedgerJob implements ScheduledJob {
     const policy = effectiveOverlap(options);
     this.election = table.election;
     this.runs = new Runs(table.election, name, policy, (problem) => this.reportOnce(problem));
-    // A leader of 0.2 records ticks only with catchUp.
+    // Without catchUp, a standby leaves its ticks to a leader that does not use the ledger.
     this.ticks = new TickPlanner(table, this, { ...options, trustLeader: !options.catchUp });
   }
 

@@ -32,7 +32,7 @@ class CronCalendar {
   constructor(time, delay = 0) {
     this.#time = time;
     this.#delay = delay;
-    // The same for every instance with this schedule, and as release 504ac8a writes it.
+    // The same for every instance with this schedule. Stored records have this text, so it must not change.
     const text = [time.source, time.timeZone ?? time.utcOffset]
       .join(' ')
       .trim()

@@ -24,7 +24,7 @@ _UNIX_SECONDS = range(10**9, 10**10)
 
 
 def run_data(job: str, tick: object) -> Json:
-    """Return the call's data. With a tick, a leader of 0.5 finds no job in it, and runs nothing."""
+    """Return the call's data: the job's name, or an object with that and the tick."""
     check_text("job name", job)
     if tick is None:
         return job

@@ -69,7 +69,7 @@ class Deploy:
         # Another application or environment must not displace the one that is running.
         if not (own & theirs) - _CELERYS_OWN or not self._queues.are_those_of(leader):
             return Release.UNORDERED
-        started = leader.meta.get(_KEY, 0)  # 0.5 publishes none
+        started = leader.meta.get(_KEY)
         if self._started is None or not isinstance(started, int | float):
             return Release.UNORDERED
         return Release.NEWER if self._started > started else Release.OLDER

@@ -188,7 +188,7 @@ class Ledger:
         return round(at.timestamp() * 1000)
 
     def _note_shift_ms(self, entry: Any) -> int:
-        """Return by how much the notes of 504ac8a are off: it took naive times for local ones."""
+        """Return by how much published notes are off: their format takes naive times as local."""
         now = self._default_now(entry)
         return 0 if now.tzinfo else round(self._zone_offset(now).total_seconds() * 1000)
 
@@ -391,7 +391,7 @@ class Ledger:
             self._records[known.job] = known._replace(next=None)  # a claim may take several tries
 
     def _publish_notes(self) -> None:
-        """Publish the latest runs as 504ac8a reads them, in case such a beat leads next."""
+        """Publish the latest runs, from which standbys learn this beat's entries."""
         notes, size = {}, 0
         for name, at in reversed(self._notes.items()):
             size += _note_size(name)

@@ -43,7 +43,7 @@ class Queues:
         return isinstance(leader.meta, dict) and leader.meta.get(_KEY) == self._own
 
     def compare(self, election: str, leader: Leader) -> None:
-        """Log, once, that the leader sends elsewhere. An older beat publishes no settings."""
+        """Log, once, that the leader sends elsewhere, if its metadata has room for its settings."""
         theirs = leader.meta.get(_KEY) if isinstance(leader.meta, dict) else None
         if theirs is None:
             return

@@ -92,7 +92,7 @@ class Standby:
         return settled is not None and settled.error is None
 
     def _is_beat(self, leader: Leader) -> bool:
-        """Older beats have no metadata, but publish their entries' last runs."""
+        """A beat whose `interrex_meta` is no dictionary shows itself only by its notes."""
         return is_of_a_beat(leader.meta) or self._has_published(leader)
 
     def _has_published(self, leader: Leader) -> bool:

@@ -39,7 +39,7 @@ def _without_zero_fraction(digits: str) -> float:
 
 
 def _digest_of(text: str) -> str:
-    """Earlier releases accept no other digest, so this one must not change."""
+    """Stored positions have this digest, so it must not change."""
     return _hashed(_encode(json.loads(text, parse_float=_without_zero_fraction)))
 
 

@@ -1,8 +1,8 @@
 """Warns a member whose queue no leader feeds, as when environments differ only in the prefix.
 
 A leader sets one flag for each of its prefixes, and then one that says that it has done so. Only
-that last flag without the member's own prefix is a mismatch: a leader of an older release sets
-none, and so causes no warning. Commands are sent only after the leader or the members have changed.
+that last flag without the member's own prefix is a mismatch: a leader that has not set its flags
+causes no warning. Commands are sent only after the leader or the members have changed.
 
 A flag is a script that does nothing. The script cache is the only state that all clients of a
 server share, whatever their prefix, database and key permissions. Node sets and reads the same

@@ -102,6 +102,7 @@ def add(given: str) -> None:
     archives = [archive for job in jobs.values() for archive in job.archives.values()]
     edited = [file for name, job in jobs.items() for file in edited_by(tools[name], job)]
     earlier = {name: archives_named(tools[name], job) for name, job in jobs.items()}
+    advice = sorted({line for job in jobs.values() for line in dockerfile_advice(job)})
     used = " and ".join(tools)
     print(f"add: building Interrex {VERSION} for {Path.cwd()}, which uses {used}", flush=True)
     os.environ.pop("NODE_ENV", None)  # with `production`, npm would remove the devDependencies
@@ -124,7 +125,7 @@ def add(given: str) -> None:
     changed = ", ".join(name for name in edited if Path(name).exists())
     vendors = " and ".join(sorted({f"{Path(archive).parent}/" for archive in archives}))
     print(f"add: Interrex {VERSION} is installed. Commit {changed} and {vendors}.")
-    for line in sorted({line for job in jobs.values() for line in dockerfile_advice(job)}):
+    for line in advice:
         print(line)
 
 

@@ -28,13 +28,10 @@ class UnclearError(Exception):
 
 def read(name: str | Path) -> str:
     path = Path(name)
-    data = path.read_bytes() if path.is_file() else b""
-    # PowerShell writes `pip freeze > requirements.txt` in UTF-16, which pip accepts.
-    is_wide = data.startswith((b"\xff\xfe", b"\xfe\xff"))
     try:
-        return data.decode("utf-16" if is_wide else "utf-8-sig", errors="surrogateescape")
+        return path.read_bytes().decode("utf-8-sig") if path.is_file() else ""
     except UnicodeDecodeError as error:
-        raise RefusedError(f"{path} is not valid UTF-16. Save it as UTF-8") from error
+        raise RefusedError(f"{path} is not valid UTF-8. Save it as UTF-8") from error
 
 
 def output(*command: str) -> str:

@@ -59,7 +59,7 @@ def run(*command: str) -> None:
 
 
 def write(name: str | Path, text: str) -> None:
-    Path(name).write_bytes(text.encode(errors="surrogateescape"))
+    Path(name).write_bytes(text.encode())
 
 
 def install_script() -> str:

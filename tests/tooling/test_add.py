@@ -211,7 +211,9 @@ def test_an_old_node_is_refused(add, tmp_path):
         (NODE, "../my", "my is not a folder"),
         ({"package.json": '{"name": "shop",}'}, f"../{NAME}", "not a valid JSON object"),
         ({"requirements.txt": ""}, f"../{NAME}", "no virtual environment"),
-        ({"requirements.txt": "\udcff\udcfea"}, f"../{NAME}", "requirements.txt is not valid"),
+        ({"requirements.txt": "\udcff\udcfea\0"}, f"../{NAME}", "requirements.txt is not valid"),
+        ({**VENV, "requirements.txt": "# caf\udce9"}, f"../{NAME}", "Save it as UTF-8"),
+        ({**NODE, "Dockerfile": "# caf\udce9"}, f"../{NAME}", "Dockerfile is not valid UTF-8"),
     ],
 )
 def test_input_as_people_type_it(add, files, path, words):

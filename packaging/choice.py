@@ -9,6 +9,7 @@ import json
 import os
 import re
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 
@@ -38,24 +39,29 @@ def shown_in(folder: Path, *, for_node: bool, by_traces: bool = False) -> set[st
     }
 
 
+def ask(top: Path, *command: str) -> str:
+    """A tool's list of the members. Without it, a member would pass for a project of its own."""
+    problem = f"the workspace {top} needs {command[0]}"
+    if not shutil.which(command[0]):
+        raise RefusedError(f"{problem}, which is not in PATH")
+    done = subprocess.run(
+        command, cwd=top, stdin=subprocess.DEVNULL, capture_output=True, text=True
+    )
+    if done.returncode != 0:
+        raise RefusedError(
+            f"{problem} to list its members, and `{' '.join(command)}` failed there:\n\n"
+            f"{(done.stderr or done.stdout).strip()}\n\nCorrect that, or update {command[0]}"
+        )
+    return done.stdout
+
+
 def patterns_of(top: Path) -> list[str]:
-    """The globs by which a folder names the members of its Node.js workspace."""
-    block = r"""(?m)^["']?packages["']?\s*:(.*(?:\n[ \t#-].*|\n(?=\r?\n))*)"""
-    if listed := re.search(block, re.sub(r"#.*|\r", "", read(top / "pnpm-workspace.yaml"))):
-        return re.findall(r"""(?=[^\s-])(?:\{[^}]*\}|[^\n"',\[\]])+""", listed[1])
+    """The globs by which a package.json names the members of its workspace."""
     if '"workspaces"' not in read(top / "package.json"):
         return []
-    given = json.dumps(manifest(top / "package.json").get("workspaces"))
-    return re.findall(r'"([^"]*)"', re.sub(r'"\w+":', "", given))
-
-
-def uv_patterns_of(top: Path) -> list[str]:
-    table = re.search(r"(?ms)^\[tool\.uv\.workspace\](.*?)(^\[|\Z)", read(top / "pyproject.toml"))
-    lists = dict(re.findall(r"(?ms)^(\w+)\s*=\s*\[(.*?)\]", table[1] if table else ""))
-    members, excluded = (
-        re.findall(r"""["']([^"']*)["']""", lists.get(key, "")) for key in ("members", "exclude")
-    )
-    return members + [f"!{pattern}" for pattern in excluded]
+    given = manifest(top / "package.json").get("workspaces")
+    listed = given.get("packages") if isinstance(given, dict) else given
+    return [it for it in listed if isinstance(it, str)] if isinstance(listed, list) else []
 
 
 def globs_of(pattern: str) -> list[str]:
@@ -67,13 +73,24 @@ def globs_of(pattern: str) -> list[str]:
     return ["/".join(part if part == "**" else re.sub(r"\*+", "*", part) for part in parts)]
 
 
-def members_of(top: Path, *, for_node: bool) -> list[Path]:
-    name = "package.json" if for_node else "pyproject.toml"
+def matches_of(top: Path) -> set[Path]:
     members: set[Path] = set()
-    for pattern in patterns_of(top) if for_node else uv_patterns_of(top):
-        files = (file for glob in globs_of(pattern) for file in top.glob(f"./{glob}/{name}"))
+    for pattern in patterns_of(top):
+        files = (file for glob in globs_of(pattern) for file in top.glob(f"./{glob}/package.json"))
         found = {it.parent for it in files if "node_modules" not in it.relative_to(top).parts}
         members = members - found if pattern.startswith("!") else members | found
+    return members
+
+
+def members_of(top: Path, *, for_node: bool) -> list[Path]:
+    members: set[Path] = set()
+    if for_node and (top / "pnpm-workspace.yaml").exists():
+        listed = json.loads(ask(top, "pnpm", "ls", "-r", "--json", "--depth", "-1") or "[]")
+        members = {Path(it["path"]) for it in listed}
+    elif for_node:
+        members = matches_of(top)
+    elif "tool.uv.workspace" in read(top / "pyproject.toml"):
+        members = set(map(Path, ask(top, "uv", "workspace", "list", "--paths").splitlines()))
     return sorted(members - {top})
 
 
@@ -87,16 +104,23 @@ def top_of(*, for_node: bool) -> Path:
     return here
 
 
+def named_in(top: Path) -> set[str]:
+    """The field stands at the top level, or in devEngines as an object."""
+    given = manifest(top / "package.json")
+    engines = given.get("devEngines")
+    wanted = engines.get("packageManager") if isinstance(engines, dict) else None
+    entries = [given.get("packageManager"), wanted]
+    names = (it.get("name") if isinstance(it, dict) else it for it in entries)
+    return {str(name).partition("@")[0] for name in names} & set(TOOLS)
+
+
 def node_tools() -> set[str]:
     if not Path("package.json").exists():
         return set()
     manifest()
     top = top_of(for_node=True)
-    # The field stands at the top level, or in devEngines as an object.
-    field = r'"packageManager"\s*:\s*(?:\{[^}]*"name"\s*:\s*)?"(\w+)'
-    named = set(re.findall(field, read(top / "package.json"))) & set(TOOLS)
     shown = shown_in(top, for_node=True) or shown_in(top, for_node=True, by_traces=True)
-    return named or shown or {"npm"}
+    return named_in(top) or shown or {"npm"}
 
 
 def python_tools() -> set[str]:

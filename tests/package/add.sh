@@ -51,7 +51,7 @@ PY
 }
 create_workspace() {
     case $1 in
-    uv) printf '[tool.uv.workspace]\nmembers = ["apps/*"]\n' >pyproject.toml ;;
+    uv) printf '%s\n' '[tool.uv.workspace]' "members = [ # the shop's apps" '"apps/*"]' >pyproject.toml ;;
     pnpm) echo '{}' >package.json && echo "packages: ['apps/*']" >pnpm-workspace.yaml ;;
     *) echo '{ "private": true, "workspaces": ["apps/*"] }' >package.json ;;
     esac

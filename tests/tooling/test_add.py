@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -21,12 +22,21 @@ PROJECT = {"pyproject.toml": "[project]\n"}
 INCLUDING = {**VENV, "requirements.txt": "-r base.txt\n"}
 YARN_ABOVE = {"../package.json": '{"workspaces": ["other"]}', "../yarn.lock": ""}
 NAME = "my shop's $HOME"
+UV_ROOT = "[tool.uv.workspace]\nmembers = [\n  # the shop's own\n  'my*',\n]"
 
 
 def write_program(path, body):
     path.unlink(missing_ok=True)
     path.write_text(f"#!/bin/sh\n{body}\n")
     path.chmod(0o755)
+
+
+def list_members(tmp_path, tool, *folders, otherwise="exit 1"):
+    """Imitates the tool's list of a workspace. tests/package/add.sh asks the real tools."""
+    paths = [str(tmp_path / folder) for folder in folders]
+    said = json.dumps([{"path": it} for it in paths]) if tool == "pnpm" else "\n".join(paths)
+    answer = f"ls | workspace) echo {shlex.quote(said)} ;;"
+    write_program(tmp_path / "bin" / tool, f"case $1 in {answer} *) {otherwise} ;; esac")
 
 
 @pytest.fixture
@@ -93,19 +103,13 @@ def add(tmp_path):
         ({**NODE, "node_modules/.yarn-integrity": ""}, "yarn", "node"),
         ({**NODE, "node_modules/.yarn-state.yml": ""}, "yarn", "node"),
         ({**NODE, **YARN_ABOVE}, "npm", "node"),
-        (
-            {**NODE, "../pnpm-workspace.yaml": "packages: [a]", "package-lock.json": ""},
-            "npm",
-            "node",
-        ),
         ({**PIP, "poetry.lock": ""}, "poetry", "sdist"),
-        ({**NODE, "../pnpm-workspace.yaml": "packages:\n- m*"}, "pnpm", "node"),
-        ({**NODE, "../pnpm-workspace.yaml": '"packages": [a, m*]'}, "pnpm", "node"),
         (
-            {**NODE, "../pnpm-workspace.yaml": "packages:\n- m*", "pnpm-lock.yaml": ""},
-            "pnpm",
+            {"package.json": '{"devEngines": {"packageManager": {"name": "yarn"}}}'},
+            "yarn",
             "node",
         ),
+        ({"package.json": '{"config": {"packageManager": "yarn"}}'}, "npm", "node"),
         (
             {
                 **NODE,
@@ -116,7 +120,6 @@ def add(tmp_path):
             "yarn",
             "node",
         ),
-        ({**PROJECT, "../pyproject.toml": '[tool.uv.workspace]\nmembers = ["my*"]'}, "uv", "sdist"),
         (
             {
                 "package.json": '{"x": "file:vendor/interrex-0.6.0.tgz"}',
@@ -267,31 +270,50 @@ def test_with_needs_the_tools_manifest(add):
 
 
 @pytest.mark.parametrize(
+    ("files", "lister", "member", "tool"),
+    [
+        ({**NODE, "../pnpm-workspace.yaml": "packages: [m*]"}, "pnpm", NAME, "pnpm"),
+        ({**NODE, "../pnpm-workspace.yaml": "packages: [a]"}, "pnpm", "a", "npm"),
+        ({**PROJECT, "../pyproject.toml": UV_ROOT}, "uv", NAME, "uv"),
+        ({**PIP, "../pyproject.toml": UV_ROOT}, "uv", "my other", "pip"),
+    ],
+)
+def test_pnpm_and_uv_say_who_is_a_member(add, tmp_path, files, lister, member, tool):
+    list_members(tmp_path, lister, ".", member)
+    assert f"which uses {tool}\nbuilds [" in add(files)
+
+
+@pytest.mark.parametrize(
+    ("files", "tool"),
+    [
+        ({**NODE, "../pnpm-workspace.yaml": "packages: [m*]"}, "pnpm"),
+        ({**PROJECT, "../pyproject.toml": UV_ROOT}, "uv"),
+    ],
+)
+def test_a_workspace_whose_tool_gives_no_list_is_refused(add, tmp_path, files, tool):
+    write_program(tmp_path / "bin" / tool, "echo its reason >&2; exit 1")
+    assert f"its reason\n\nCorrect that, or update {tool}. Nothing was changed" in add(files)
+    (tmp_path / "bin" / tool).unlink()
+    assert f"needs {tool}, which is not in PATH" in add(files)
+
+
+@pytest.mark.parametrize(
     ("root", "manifest"),
     [
         ({"package.json": '{"workspaces": ["apps/*", "!apps/old"]}'}, "package.json"),
+        ({"package.json": '{"workspaces": ["{apps,libs}/{api,**-2}"]}'}, "package.json"),
+        ({"package.json": '{"workspaces": ["apps/{api,web-@(1|2)}"]}'}, "package.json"),
         (
-            {
-                **NODE,
-                "pnpm-workspace.yaml": "packages:\r\n  # all\r\n  - 'apps/**'"
-                "\r\n\r\n  - '!**/old'\r\nother:\r\n  - tools",
-            },
+            {"package.json": '{"workspaces": {"packages": ["apps/[aw]*"], "nohoist": ["tools"]}}'},
             "package.json",
         ),
-        ({"package.json": '{"workspaces": ["{apps,libs}/{api,**-2}"]}'}, "package.json"),
-        ({**NODE, "pnpm-workspace.yaml": "packages:\n- 'apps/{api,web-@(1|2)}'"}, "package.json"),
-        (
-            {"pyproject.toml": '[tool.uv.workspace]\nexclude = ["apps/old"]\nmembers = ["apps/*"]'},
-            "pyproject.toml",
-        ),
-        ({**NODE, "pnpm-workspace.yaml": "packages: [./apps/api, apps/web-2/]"}, "package.json"),
-        (
-            {"pyproject.toml": '[tool.uv.workspace]\nmembers = [\n"apps/api", "apps/w*"]'},
-            "pyproject.toml",
-        ),
+        ({**NODE, "pnpm-workspace.yaml": "packages: [apps/api, apps/web-2]"}, "package.json"),
+        ({"pyproject.toml": '[tool.uv.workspace]\nmembers = ["apps/[aw]*"]'}, "pyproject.toml"),
     ],
 )
 def test_a_workspaces_root_names_its_members(add, tmp_path, root, manifest):
+    for tool in ("pnpm", "uv"):
+        list_members(tmp_path, tool, NAME, f"{NAME}/apps/web-2", f"{NAME}/apps/api")
     folders = ("apps/api", "apps/api/node_modules/a", "apps/old", "apps/web-2", "tools")
     said = add({**root, **{f"{folder}/{manifest}": "{}" for folder in folders}})
     named = [line.strip() for line in said.splitlines() if line.startswith("  ")]
@@ -302,7 +324,7 @@ def test_a_workspaces_root_names_its_members(add, tmp_path, root, manifest):
 
 def test_a_failure_restores_the_lock_file_of_the_workspace(add, tmp_path):
     write_program(tmp_path / "interrex/packaging/run", f': >"$DIST/interrex-{VERSION}.tgz"')
-    write_program(tmp_path / "bin/pnpm", "echo half >../pnpm-lock.yaml; exit 1")
+    list_members(tmp_path, "pnpm", ".", NAME, otherwise="echo half >../pnpm-lock.yaml; exit 1")
     said = add({**NODE, "../pnpm-workspace.yaml": "packages: ['*']", "../pnpm-lock.yaml": "whole"})
     assert "as they were" in said
     assert (tmp_path / "pnpm-lock.yaml").read_text() == "whole"

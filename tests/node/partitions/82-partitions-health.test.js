@@ -88,6 +88,7 @@ function tests(place) {
     const group = await joined(t, at(1));
     const terms = [];
     const stalling = (_, leadership) => (terms.push(leadership.term), drained(leadership));
+    assert.throws(() => group.run(stalling, { timeout: 100 }), /run\(\) has no option "timeout"/);
     void group.run(stalling, { progressTimeout: 100 });
     await until(() => terms.length >= 2, 'the second call');
     assert.deepEqual([terms[1], codesOf(group)[0]], [terms[0], 'TIMEOUT']);

@@ -31,7 +31,12 @@ const JOB_OPTIONS = {
     rule: "'allow', 'skip' or 'wait'",
     accepts: (word) => ['allow', 'skip', 'wait'].includes(word),
   },
-  retry: { scope: 'run', type: 'boolean', manual: false, rule: 'true or false' },
+  retry: {
+    scope: 'run',
+    type: 'boolean',
+    manual: false,
+    rule: 'true or false; for a number of runs, use attempts',
+  },
   catchUp: { scope: 'schedule', type: 'boolean', default: false, rule: 'true or false' },
   grace: { ...DURATION, manual: Infinity },
   jitter: {
@@ -83,11 +88,7 @@ function readJobOptions(given, scope) {
     let value = FROM_STRING[option.type](Reflect.get(given, name));
     if ('default' in option) value ??= option.default;
     if (value === undefined) continue;
-    const advice =
-      name === 'retry' && typeof value === 'number' && value > 1
-        ? '; for a number of runs, use attempts'
-        : '';
-    if (!isAccepted(option, value)) throw refusal(name, value, option.rule + advice, option.type);
+    if (!isAccepted(option, value)) throw refusal(name, value, option.rule, option.type);
     const isTime = option.unit === 'milliseconds';
     read[name] = isTime ? Math.min(Math.ceil(value), Number.MAX_SAFE_INTEGER) : value;
   }

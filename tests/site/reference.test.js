@@ -21,9 +21,8 @@ function pageOf({ entry, name }) {
 
 for (const type of EXPORTS.filter(({ name }) => /(Options|Config)$/.test(name))) {
   test(`the site shows each of ${type.name} in ${type.entry}`, () => {
-    const generic = type.name === 'CommonOptions' ? '<unknown, string>' : '';
     const offered = [
-      ...completions(`const options: import('${type.entry}').${type.name}${generic} = { `).keys(),
+      ...completions(`const options: import('${type.entry}').${type.name} = { `).keys(),
     ];
     assert.ok(offered.length);
     const page = pageOf(type);

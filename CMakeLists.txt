@@ -143,8 +143,8 @@ file(RELATIVE_PATH pc_prefix "/prefix/${CMAKE_INSTALL_LIBDIR}/pkgconfig" "/prefi
 configure_file(cmake/interrex.pc.in interrex.pc @ONLY)
 configure_package_config_file(cmake/interrex-config.cmake.in interrex-config.cmake
                               INSTALL_DESTINATION "${package_dir}")
-# Programs written against a release keep working, and that includes their find_package(interrex 0.1).
-write_basic_package_version_file(interrex-config-version.cmake COMPATIBILITY AnyNewerVersion)
+# Before 1.0, a minor release can remove names from the headers.
+write_basic_package_version_file(interrex-config-version.cmake COMPATIBILITY SameMinorVersion)
 
 install(TARGETS interrex_static interrex_shared EXPORT interrex-targets)
 install(EXPORT interrex-targets NAMESPACE interrex:: DESTINATION "${package_dir}")

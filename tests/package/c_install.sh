@@ -33,7 +33,7 @@ cp "$work/consumer/main.c" "$work/consumer/main.cpp"
 cat >"$work/consumer/CMakeLists.txt" <<'CMAKE'
 cmake_minimum_required(VERSION 3.22)
 project(consumer LANGUAGES C)
-find_package(interrex 0.1 REQUIRED)
+find_package(interrex REQUIRED)
 foreach(kind interrex static shared)
   add_executable(with_${kind} main.c)
   target_link_libraries(with_${kind} PRIVATE interrex::${kind})

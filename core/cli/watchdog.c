@@ -5,9 +5,8 @@
  *   interrex --watchdog                  prints the protocol's version
  *   interrex --watchdog FD TERM INCARNATION DRAIN_LIMIT_MS COMMAND [ARGUMENT]...
  *
- * A package can be replaced under a running parent, so both sides must work with other releases.
- * Version 3 therefore only adds a variable, _INTERREX_EXIT_FD, with the `exit_fd` of os/process.h. A
- * parent that does not set it is told that the version is 2.
+ * A package can be replaced under a running parent, so both sides must work with the previous release.
+ * The variable _INTERREX_EXIT_FD has the `exit_fd` of os/process.h.
  *
  * FD is a stream socket with one message in each line:
  *
@@ -182,16 +181,15 @@ int cli_watchdog(int count, char **words)
         cli_say("%s", irx__process_refusal());
         return CLI_USAGE;
     }
-    const char *exit_text = irx__environment_get(EXIT_VARIABLE);
     if (count == 0) {
-        puts(exit_text ? "interrex watchdog 3" : "interrex watchdog 2");
+        puts("interrex watchdog 3");
         return CLI_DONE;
     }
     watchdog w = {.drained_ns = IRX_NEVER};
-    uint64_t fd, exit_fd = 0, drain_limit_ms;
-    const bool has_exit_fd = exit_text;
-    if (count < 5 || !read_number(words[0], INT32_MAX, &fd) ||
-        (has_exit_fd && !read_number(exit_text, INT32_MAX, &exit_fd)) ||
+    uint64_t fd, exit_fd, drain_limit_ms;
+    const char *exit_text = irx__environment_get(EXIT_VARIABLE);
+    if (count < 5 || !read_number(words[0], INT32_MAX, &fd) || !exit_text ||
+        !read_number(exit_text, INT32_MAX, &exit_fd) ||
         !read_number(words[1], UINT64_MAX, &w.token.term) ||
         !irx_id_parse(words[2], &w.token.incarnation) ||
         !read_number(words[3], INT64_MAX / 2000000, &drain_limit_ms) ||
@@ -201,5 +199,5 @@ int cli_watchdog(int count, char **words)
     }
     w.fd = (int)fd;
     w.drain_limit_ns = (int64_t)drain_limit_ms * 1000000;
-    return watch(&w, words + 4, has_exit_fd ? (int)exit_fd : -1);
+    return watch(&w, words + 4, (int)exit_fd);
 }

@@ -114,9 +114,14 @@ def watchdog(program: pathlib.Path, script: str):
     ours.settimeout(LIMIT)
     fds = [theirs.fileno()]
     words = [program, "--watchdog", *map(str, fds), "1", "1" * 32, "5000", "sh", "-c", script]
-    with theirs:
-        parent = subprocess.Popen(["bash", "-c", '"$@"; :', "-", *words], pass_fds=fds)
-    with parent, ours:
+    exit_fd, held_fd = os.pipe()
+    with theirs, open(exit_fd, "rb"):
+        parent = subprocess.Popen(
+            ["bash", "-c", '"$@"; :', "-", *words],
+            pass_fds=[*fds, exit_fd],
+            env={**os.environ, "_INTERREX_EXIT_FD": str(exit_fd)},
+        )
+    with parent, ours, open(held_fd, "wb"):
         yield ours, parent
 
 
@@ -127,10 +132,6 @@ def test_the_watchdog_reads_lines_however_they_are_split(program, place, tmp_pat
         pid_in(tmp_path / "pid")
         line.sendall(b"nal 9\n")
         assert line.recv(64) == b"ended 137\n"
-
-
-def test_the_watchdog_tells_a_parent_of_0_4_the_version_that_it_requires():
-    assert subprocess.check_output([NATIVE, "--watchdog"]) == b"interrex watchdog 2\n"
 
 
 def test_the_watchdog_ends_with_its_parent_although_the_socket_stays_open(place, tmp_path):

@@ -182,13 +182,6 @@ def ledger_rules() -> Iterator[Rule]:
         besides=("core/ticks/calls/admission.c",),
         forbidden=r"\b(IRX_ONCE_|irx_once)",
     )
-    yield Rule(
-        "one file knows old members",
-        "Put the allowance in core/ticks/rules/earlier_releases.c.",
-        where=ledger,
-        besides=("core/ticks/rules/earlier_releases.c",),
-        forbidden=r"\b(leader_is_old|follows_old|has_old_member)\b|facts(\.|->)leader_declares\b",
-    )
 
 
 RULES = [

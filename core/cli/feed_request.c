@@ -52,9 +52,8 @@ static int await_answer(irx_election *election, irx_id owner, const char *id, in
             return status;
         }
     }
-    cli_say(
-        "the owner did not answer, but may have done it: check the position before you repeat "
-        "this. Without calls, it needs Interrex 0.6, and a --wait above the election's timeout");
+    cli_say("the owner did not answer, but may have done it: check the position before you repeat "
+            "this. Without calls, it needs a --wait above the election's timeout");
     return CLI_LOST;
 }
 

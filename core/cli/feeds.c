@@ -125,12 +125,7 @@ static int call_owner(const feed *f, const irx_call *call, yyjson_doc **answer)
     while (irx_election_next_event(f->election, &event, -1) == 0) {
         if (event->kind == IRX_ANSWERED && event->ticket == ticket) {
             int status = CLI_DONE;
-            if (event->error.code == IRX_ENOHANDLER && strcmp(call->name, "remedy") == 0) {
-                cli_say("%s: nothing was changed, because its owner is older than --if-needed; "
-                        "use the remedy that the feed shows now",
-                        f->name);
-                status = CLI_UNAVAILABLE;
-            } else if (event->error.code != 0) {
+            if (event->error.code != 0) {
                 status = event->error.code == IRX_EUNSUPPORTED ? NO_CALLS : cli_call_failed(event);
             }
             if (status == CLI_DONE && answer) {
@@ -215,7 +210,7 @@ static int seek(const listing *l, feed *f)
     if (!irx__written_end(&payload, to)) {
         return CLI_INTERNAL;
     }
-    /* It has a name of its own, because an owner of 0.6 would ignore a condition. */
+    /* Owners of 0.9 too know a conditional seek by this name. */
     const char *name = l->arguments->given[CLI_IF_NEEDED] ? "remedy" : "seek";
     const irx_call call = {.name = name, .data = payload.text, .length = payload.length};
     yyjson_doc *answer = NULL;

@@ -4,7 +4,6 @@
 
 #include "base/written.h"
 #include "cli/lock_keys.h"
-#include "engine/session.h"
 #include "runtime/election.h"
 #include "runtime/state.h"
 
@@ -60,7 +59,7 @@ static char *print_held(const cli_observer *observers, const char *owner)
         }
         const irx__lock_note note = irx__lock_note_read(lock, holder);
         const bool lives = lock->class->kernel || irx__state_sees_life(lock);
-        if (!lives || (note.since_ms == 0 && irx__session_notes_locks(holder))) {
+        if (!lives || note.since_ms == 0) {
             uint64_t ticket; /* by itself, an observer may read only once in a lease */
             (void)irx_election_refresh_members(lock, &ticket);
         }

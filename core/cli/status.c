@@ -106,18 +106,14 @@ static void print_group(const view *v)
     for (size_t i = 0; i < o->owner_count; i++) {
         const irx__owner *owner = &o->owners[i];
         printf("%s\tweight %" PRIu32 "\t", owner->member->label, owner->card.weight);
-        if (owner->is_down) {
-            puts("down");
-        } else {
-            printf("owns %zu", irx__set_size(&owner->card.leads, o->count));
-            print_set(o, &owner->card.leads);
-        }
+        printf("owns %zu", irx__set_size(&owner->card.leads, o->count));
+        print_set(o, &owner->card.leads);
         if (irx__set_size(&owner->card.declines, o->count) > 0) {
             printf("%s\tfailed at %zu", owner->member->label,
                    irx__set_size(&owner->card.declines, o->count));
             print_set(o, &owner->card.declines);
         }
-        if (owner->card.keys.are_known && !owner->is_down) {
+        if (owner->card.keys.are_known) {
             printf("%s\tkeys: %" PRIu32 " running, %" PRIu32 " failing\n", owner->member->label,
                    owner->card.keys.running, owner->card.keys.failing);
         }

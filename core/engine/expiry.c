@@ -123,7 +123,8 @@ uint64_t irx__stamped_beat(const irx_engine *e, uint64_t least)
     return (uint64_t)wall_ms + (irx__quorum(e) ? ((uint64_t)wall_ms ^ least) & 1 : 0);
 }
 
-/* Earlier releases do not have Redis date their renewals, and a beat below 2001 is a mere count. */
+/* In a record that 0.5 or older has stored, Redis has not dated the renewal, and the beat can pass for a
+ * date. A beat below 2001 is a mere count. */
 static bool is_dated(const irx_engine *e)
 {
     const irx_record *r = &e->record;

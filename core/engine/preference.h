@@ -1,7 +1,7 @@
 /* Who should lead. A preference only decides who tries first, so safety never depends on it.
  *
  * It travels at the end of a member's meta, as spaces and tabs. Every backend stores that already,
- * and to a member of release 504ac8a the meta is still the same JSON. */
+ * and the meta is still the same JSON. */
 #ifndef IRX_ENGINE_PREFERENCE_H
 #define IRX_ENGINE_PREFERENCE_H
 

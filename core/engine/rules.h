@@ -155,7 +155,6 @@
     X(SHARE_PROBATION, "a steady newcomer that finds such a member takes nothing at first")        \
     X(SHARE_NEEDED, "unless no other member can take more")                                        \
     X(SHARE_WAITS, "with successor newest, a new member waits for the one that it replaces")       \
-    X(SHARE_COVERS_OLD, "the partitions of earlier releases' members have a standby")              \
     X(SHARE_RESTARTS, "a partition's election that has ended by itself is started again")          \
     X(SHARE_PAUSES, "but only after a pause")                                                      \
     X(SHARE_BEATS, "without presence, cards carry the signs of life")                              \
@@ -173,7 +172,6 @@
     X(ADMIT_STARTS_TASK, "a call can start its key's task during a drain")                         \
     X(ADMIT_NEEDS_TASK, "and does not run without that task")                                      \
     X(ALIVE_BY_SIGNS, "a member without signs of life is evicted")                                 \
-    X(ALIVE_IF_OLD, "unless its release gives none")                                               \
     X(ALIVE_UNLESS_HEARING, "and only by a member that hears its own signs")                       \
     X(ALIVE_AFTER_OUTAGE, "silence counts anew after trouble with the store")                      \
     X(ALIVE_NOT_DEPOSED, "a leader that was replaced for its silence is evicted")                  \
@@ -280,7 +278,6 @@
     X(TICK_OVERTAKEN, "a tick that a later one overtook is reported")                              \
     X(TICK_STEPS, "also by a member that saw none of the runs around it")                          \
     X(TICK_FIRST, "and before a job's first record, where the leader sees no gap")                 \
-    X(TICK_OLD_LEADER, "only a leader of an earlier release is assumed to run a tick unrecorded")  \
     X(TICK_LEFT, "a tick that is left to any other leader is reported")                            \
     X(TICK_ALONE, "a run that must not overlap waits for its member's own run")                    \
     X(TICK_LOCK, "and starts only under its job's lock")                                           \
@@ -374,12 +371,9 @@
     X(TICK_DRAIN_LATEST, "beyond their grace only the latest, if runs can overlap")                \
     X(TICK_GAP_EARLY, "a tick that times out before its job has a record is recorded as missed")   \
     X(TICK_GAP_RENAMED, "unless it may run under the job's former name")                           \
-    X(TICK_RECOVERY, "a new leader's tick waits until its scheduler has asked for older ones")     \
-    X(TICK_GRACE_RECOVERY, "that wait does not count toward the grace period")                     \
     X(TICK_WORK_GRACE, "a leader has time to declare its work before a standby reports it")        \
     X(TICK_WORK_TERM, "each leader has that time anew")                                            \
     X(TICK_WORK_ALIVE, "a leader that could not write its list of work is not reported")           \
-    X(TICK_WORK_OLD, "nor is one of a release that cannot list that work")                         \
     X(TICK_WORK_ROOM, "or one whose meta leaves no room for it")                                   \
     X(TICK_WORK_READS, "a standby that misses work in the list does not wait for its poll")        \
     X(TICK_KEPT, "a tick of a partition that is elsewhere waits for it")                           \

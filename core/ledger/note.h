@@ -1,5 +1,5 @@
 /* A note on a change of leader, in the record's field `successor` where that names nobody. Every
- * backend stores the field already, and to an earlier release a note is a successor that is no member.
+ * backend stores the field already, and a note reads as a successor that is no member.
  *
  *     high half   12 bits of mark, 1 of `is_abrupt`, 7 of reason, 44 of Unix milliseconds
  *     low half    the predecessor's short id, 32 bits of mark
@@ -15,7 +15,7 @@
 #define IRX__NOTE_MARK_LOW UINT32_C(0x5ecc35ed)
 #define IRX__NOTE_TIME_MASK ((UINT64_C(1) << 44) - 1)
 
-/* The leader came for one run, so no successor is expected. Earlier releases ignore this. */
+/* The leader came for one run, so no successor is expected. */
 enum { IRX__NOTE_PLANNED = 1 };
 /* It was closed without having been stopped, as after an uncaught exception. Likewise ignored. */
 enum { IRX__NOTE_ABRUPT = 2 };
@@ -24,7 +24,7 @@ typedef struct irx__note {
     irx_succession_reason reason;
     int64_t since_ms;     /* 0 in the note of a RELEASE */
     uint32_t predecessor; /* irx__short_id; 0: unknown */
-    bool is_abrupt; /* a CLAIM follows IRX__NOTE_ABRUPT; to release 0.6 its reason is unknown */
+    bool is_abrupt;       /* a CLAIM follows IRX__NOTE_ABRUPT */
 } irx__note;
 
 /* The eight digits by which histories name a member. */

@@ -23,7 +23,6 @@ static inline bool irx__work_is_note(uint32_t word)
 typedef struct irx__work_list {
     size_t count; /* above IRX__WORK_LISTED_MAX: it may have any work */
     uint32_t digests[IRX__WORK_LISTED_MAX];
-    bool omits_queues; /* its member's release cannot list them, so it may have some */
 } irx__work_list;
 
 /* `name` is empty for unnamed work. */

@@ -249,7 +249,7 @@ static const char *find_label(const irx_election *e, uint32_t id)
     return "";
 }
 
-/* A leader of an earlier release notes nothing, so only what this member has watched is known. */
+/* The record has no note, as under client-go, so only what this member has watched is known. */
 static bool explain_unnoted(const irx__successions *s, const irx_record *record,
                             irx__succession *change)
 {

@@ -131,7 +131,7 @@ static void an_earlier_releases_lease_is_outlasted(void **state)
 {
     (void)state;
     renew(HOUR_MS);
-    ledger.record.session.hi -= IRX__REVISION - IRX__REVISION_JOBS;
+    ledger.record.session.hi -= IRX__REVISION - (IRX__REVISION_DATES - 1);
     join_and_lead_after(HOLD_MS);
 }
 

@@ -105,7 +105,7 @@ static long long catch_up(rig *r, rig_seat *seat)
     return whole;
 }
 
-/* Writes or removes a row as release 504ac8a does: with a new version, and no entry in the log. */
+/* Writes or removes a row with a new version, and no entry in the log. */
 static void write_as_old_release(uint64_t member, bool joins)
 {
     static const char script[] =

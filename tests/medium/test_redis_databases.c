@@ -1,14 +1,10 @@
-/* Elections of one name in two databases of a server hear nothing of each other, and still reach
- * members of release 504ac8a, which know only the channel that all databases share. */
+/* Elections of one name in two databases of a server hear nothing of each other. */
 #include "cmocka_all.h"
 #include "redis_rig.h"
 #include "redis_server.h"
 
-#include <hiredis/hiredis.h>
 #include <stdio.h>
 #include <string.h>
-
-#define SHARED "interrex:{billing}:changed"
 
 enum { SIDES = 3 };
 
@@ -80,7 +76,7 @@ static void assert_each_hears_only_itself(void)
     }
 }
 
-static void nothing_crosses_and_nothing_is_copied(void **state)
+static void nothing_crosses_and_each_broadcast_is_published_once(void **state)
 {
     (void)state;
     redis_server_say(server, "CONFIG RESETSTAT");
@@ -89,37 +85,12 @@ static void nothing_crosses_and_nothing_is_copied(void **state)
     assert_non_null(strstr(redis_server_say(server, "INFO commandstats"), "publish:calls=15,"));
 }
 
-static void an_older_member_gets_copies_that_newer_ones_skip(void **state)
-{
-    (void)state;
-    redisContext *older = redisConnect("127.0.0.1", redis_server_port(server));
-    redisSetTimeout(older, (struct timeval){.tv_sec = RIG_WAIT_MS / 1000});
-    freeReplyObject(redisCommand(older, "SUBSCRIBE " SHARED));
-    assert_each_hears_only_itself();
-    for (int i = 0; i < 3 * SIDES; i++) {
-        static const char *const begins[] = {"", "Ix", "hello"};
-        void *pushed = NULL;
-        assert_int_equal(redisGetReply(older, &pushed), REDIS_OK);
-        const redisReply *said = ((redisReply *)pushed)->element[2];
-        assert_int_equal(said->len == 0, i % 3 == 0);
-        assert_int_equal(strncmp(said->str, begins[i % 3], strlen(begins[i % 3])), 0);
-        freeReplyObject(pushed);
-    }
-
-    redis_server_say(server, "PUBLISH " SHARED " older");
-    catch_up(2);
-    assert_int_equal(seats[2]->messages, 3);
-    assert_memory_equal(seats[2]->heard[3].bytes, "older", 5);
-    redisFree(older);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(nothing_crosses_and_nothing_is_copied),
-        TEST(an_older_member_gets_copies_that_newer_ones_skip),
+        TEST(nothing_crosses_and_each_broadcast_is_published_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -80,7 +80,7 @@ static void a_seat_that_left_is_told_nothing(void **state)
     rig_detach(r, leaves);
     assert_true(rig_wait(r, &stays->results, 10));
     unsigned hints = stays->hints; /* still subscribed: they shared the channel */
-    redis_server_say(server, "PUBLISH interrex:{billing}:changed %s", "");
+    redis_server_say(server, "PUBLISH interrex:{billing}:changed:0 %s", "");
     assert_true(rig_wait(r, &stays->hints, hints + 1));
     rig_detach(r, stays);
     rig_close(r);

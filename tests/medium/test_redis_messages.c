@@ -60,8 +60,8 @@ static void nobody_there_is_no_member(void **state)
     assert_int_equal(a->sent[sents % RIG_LOG_MAX].code, IRX_ENOMEMBER);
     /* Everybody is whoever is there, and if that is nobody. */
     rig_vanish(one, server);
-    assert_string_equal(redis_server_say(server, "PUBSUB NUMSUB interrex:{billing}:changed"),
-                        "interrex:{billing}:changed 0");
+    assert_string_equal(redis_server_say(server, "PUBSUB NUMSUB interrex:{billing}:changed:0"),
+                        "interrex:{billing}:changed:0 0");
     rig_say(one, a, 6, "anybody?");
     assert_true(rig_wait(one, &a->sents, ++sents));
     assert_int_equal(a->sent[sents % RIG_LOG_MAX].code, 0);
@@ -148,10 +148,10 @@ static void what_others_say_is_handed_up_unless_it_is_too_long(void **state)
     memset(long_text, 'x', most + 1);
     irx_id_print(two->id[IRX_CHANNEL_PRESENCE], digits);
     snprintf(presence, sizeof presence, "interrex:presence:%s", digits);
-    redis_server_say(server, "PUBLISH interrex:{billing}:changed %b", long_text, most + 1);
+    redis_server_say(server, "PUBLISH interrex:{billing}:changed:0 %b", long_text, most + 1);
     redis_server_say(server, "PUBLISH %s %b", presence, long_text, most + 1);
     redis_server_say(server, "PUBLISH %s %s", presence, "");
-    redis_server_say(server, "PUBLISH interrex:{billing}:changed %b", long_text, most);
+    redis_server_say(server, "PUBLISH interrex:{billing}:changed:0 %b", long_text, most);
     redis_server_say(server, "PUBLISH %s nonsense", presence);
     assert_true(rig_wait(two, &b->messages, 1));
     assert_true(rig_wait(two, &two->messages, 1));

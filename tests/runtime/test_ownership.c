@@ -3,14 +3,13 @@
 #include "cmocka_all.h"
 #include "handles.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #define CARD(count, list, leads, rest)                                                             \
     "{\"partitions\":" #count ",\"list\":\"000000000000000" #list "\",\"weight\":2,\"life\":0,"    \
     "\"claims\":\"\",\"leads\":\"" leads "\"," rest "}"
-#define NONE_DOWN "\"down\":[]"
+#define NONE_DOWN "\"down\":[]" /* as in the cards of 0.9 */
 
 static void set_meta(irx_election *e, const char *meta)
 {
@@ -43,7 +42,7 @@ static void await_state(irx_election *e, const char *part)
     }
 }
 
-static void an_observer_sees_ranges_reports_and_other_lists(void **state)
+static void an_observer_sees_ranges_and_other_lists(void **state)
 {
     (void)state;
     irx_election *a = join("ranges", "a", NULL, NULL);
@@ -67,15 +66,6 @@ static void an_observer_sees_ranges_reports_and_other_lists(void **state)
     await_state(observer, "\"failedCount\":1,\"failed\":[\"8\"]}");
     set_meta(b, CARD(10, 1, "80ff", "\"idle\":true"));
     await_state(observer, "\"withoutWorkCount\":3,\"withoutWork\":[\"7-9\"]");
-
-    irx_status status;
-    char card[256];
-    irx_election_status(b, &status);
-    snprintf(card, sizeof card, CARD(10, 1, "17", "\"down\":[[\"%016" PRIx64 "\",0]]"),
-             status.session.lo);
-    set_meta(a, card);
-    await_state(observer, "\"down\":true,\"ownedCount\":0,\"owned\":[]}]}");
-    await_state(observer, "\"unowned\":[\"3\",\"5-9\"]");
 
     set_meta(b, CARD(10, 2, "ff03", NONE_DOWN));
     await_state(observer, "\"owned\":[\"0-2\",\"4\"]}]}");
@@ -130,7 +120,7 @@ static void a_priority_is_shown_unless_it_is_zero(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_observer_sees_ranges_reports_and_other_lists),
+        cmocka_unit_test(an_observer_sees_ranges_and_other_lists),
         cmocka_unit_test(names_are_shown_only_if_complete_and_never_with_control_characters),
         cmocka_unit_test(a_member_knows_its_group_before_it_starts),
         cmocka_unit_test(a_priority_is_shown_unless_it_is_zero),

@@ -27,6 +27,22 @@ static void a_newer_job_request_may_set_only_known_fields(void **state)
     (void)irx_election_once_end(*state, ticket, IRX_JOB_DONE);
 }
 
+/* A program that was compiled with the header of 0.9 can still send both. */
+static void the_reserved_field_and_mode_are_refused(void **state)
+{
+    irx_once_request request = {.size = sizeof request, .once.job = "job", .reserved = 5000};
+    uint64_t ticket;
+    irx_error error;
+    assert_int_equal(irx_election_once_request(*state, &request, &ticket, &error),
+                     IRX_EUNSUPPORTED);
+    assert_non_null(strstr(error.text, "recovery_ms"));
+    request.reserved = 0;
+    request.once.mode = IRX_ONCE_ABORT + 1;
+    assert_int_equal(irx_election_once_request(*state, &request, &ticket, &error),
+                     IRX_EUNSUPPORTED);
+    assert_non_null(strstr(error.text, "IRX_ONCE_RECOVERED"));
+}
+
 static void a_newer_lock_request_may_set_only_known_fields(void **state)
 {
     struct {
@@ -75,6 +91,7 @@ int main(void)
 {
     static const struct CMUnitTest tests[] = {
         TEST(a_newer_job_request_may_set_only_known_fields),
+        TEST(the_reserved_field_and_mode_are_refused),
         TEST(a_newer_lock_request_may_set_only_known_fields),
         cmocka_unit_test(an_older_request_gets_the_defaults),
     };

@@ -36,7 +36,7 @@ typedef struct seat {
 
 typedef struct member {
     bool lives, is_stopping, is_unwilling, is_connected, has_joined, sees_life, was_refused;
-    bool is_old; /* of an earlier release: it gives no signs, and keeps a fixed share */
+    bool skips_signs; /* it neither sends nor expects any, so the rows of frozen members stay */
     bool is_steady;
     bool is_pooled;  /* it has neither presence nor signs nor hints */
     int64_t skew_ms; /* of the dates on its card */
@@ -130,7 +130,7 @@ static void feed(member *m, seat *s, irx_input input)
     input.now_ns = input.pulse_ns = w.now_ns;
     input.wall_ns = BOOT_UNIX_MS * MS + w.now_ns;
     m->observations.has_store_clock = w.has_clock;
-    irx__engine_share(s->engine, m->is_old ? NULL : &m->observations);
+    irx__engine_share(s->engine, &m->observations);
     input.members = s->table.rows;
     input.member_count = s->table.count;
     irx__engine_note_metas(s->engine, s->table.metas);
@@ -200,11 +200,10 @@ static void start_seat(member *m, seat *s, size_t election)
     if (m->is_steady) {
         irx__engine_make_steady(s->engine);
     }
-    if (election == GROUP && w.count > 0 && !m->is_old) {
+    if (election == GROUP && w.count > 0) {
         irx__engine_watch_neighbour(s->engine);
     }
     feed(m, s, (irx_input){.kind = IRX_IN_START});
-    s->engine->session.hi &= m->is_old ? ~(uint64_t)UINT32_MAX : UINT64_MAX;
     if (m->is_connected) {
         tell_connection(m, s);
     }
@@ -348,7 +347,7 @@ static bool leads(const member *m, size_t election)
 static void exchange_signs(member *m)
 {
     seat *s = &m->seats[GROUP];
-    if (m->is_old || irx_id_none(m->process) || !s->runs) {
+    if (m->skips_signs || irx_id_none(m->process) || !s->runs) {
         return;
     }
     const irx__liveness_view view = view_of(m);
@@ -358,7 +357,7 @@ static void exchange_signs(member *m)
         send_sign(&view, (irx_id){0, 0});
     }
     if (w.count == 0 && !leads(m, GROUP)) {
-        if (m->read_ns == w.now_ns && irx__session_gives_signs(m->holder) &&
+        if (m->read_ns == w.now_ns && !irx_id_none(m->holder) &&
             irx__liveness_sign_is_due(&m->liveness, &view, m->holder_process)) {
             send_sign(&view, m->holder_process);
         }
@@ -488,9 +487,6 @@ static void decide(member *m)
     if (m->group.needs_read) {
         feed(m, own, (irx_input){.kind = IRX_IN_HINT});
     }
-    if (m->group.resigns) {
-        feed(m, own, (irx_input){.kind = IRX_IN_RESIGN});
-    }
     for (size_t i = 0; i < m->group.peer_count; i++) {
         if (m->group.peers[i].is_silent) {
             irx__engine_evict(own->engine, m->group.peers[i].session);
@@ -529,7 +525,7 @@ static void run_member(member *m)
     }
     m->lives = runs;
     if (m->has_joined && !m->is_stopping) {
-        if (w.count > 0 && !m->is_old) {
+        if (w.count > 0) {
             decide(m);
         }
         exchange_signs(m);
@@ -615,24 +611,6 @@ static member *prepare(size_t index, uint32_t weight, size_t count)
 static member *join_with(size_t index, uint32_t weight, size_t count)
 {
     member *m = prepare(index, weight, count);
-    start_seat(m, &m->seats[GROUP], GROUP);
-    return m;
-}
-
-/* It has the first `owned` partitions. */
-static member *join_as_old(size_t index, size_t count, size_t owned)
-{
-    member *m = prepare(index, 1, count);
-    m->is_old = true;
-    for (size_t p = 0; p < owned; p++) {
-        irx__set_put(&m->group.share, p, true);
-    }
-    const irx__card card = {.count = count,
-                            .digest = m->list.digest,
-                            .weight = 1,
-                            .claims = m->group.share,
-                            .leads = m->group.share};
-    m->card_length = count > 0 ? irx__card_print(&card, &m->list, m->card) : 0;
     start_seat(m, &m->seats[GROUP], GROUP);
     return m;
 }

@@ -110,7 +110,7 @@ static void inform_servers(sim_world *w)
         for (int k = 0; k < IRX_MAJORITY_SERVERS_MAX; k++) {
             const sim_server *s = &w->servers[k];
             irx__changes_hear(
-                own, &(irx__heard){(uint64_t)k + 1, s->epoch, 0, s->voting.changes.sealed, false});
+                own, &(irx__heard){(uint64_t)k + 1, s->epoch, 0, s->voting.changes.sealed});
         }
         irx__changes_advance(own, &idle, 0, IRX_NEVER);
     }
@@ -185,7 +185,7 @@ void sim_voters_answered(sim_world *w, const sim_post *reply)
     sim_member *m = &w->members[reply->member];
     if (w->plan->course > 0 && reply->result.error_code != IRX_EUNREACHABLE) {
         const irx__heard news = {reply->number + 1, reply->id, sim_local(w, m),
-                                 reply->stamp.edition, false};
+                                 reply->stamp.edition};
         irx__changes_hear(&m->voting.changes, &news);
         advance(w, reply->member);
     }

@@ -197,16 +197,6 @@ static void an_abort_and_a_timeout_reach_the_handler(void **state)
     assert_int_equal(late->aborted, IRX_ETIMEOUT);
 }
 
-static void a_leader_of_an_earlier_release_is_refused_at_once(void **state)
-{
-    (void)state;
-    A->session = (irx_id){7, 7};
-    elect(A);
-    const call *c = ask(B, 0, LONG_MS);
-    run(TICK_MS);
-    expect(c, IRX_EUNSUPPORTED, 0);
-}
-
 /* ---- flow control ---------------------------------------------------------------------------- */
 
 enum { BURST = 40, IN_WINDOW = 6 }; /* large frames */
@@ -459,7 +449,6 @@ int main(void)
         TEST(a_call_to_a_dead_leader_waits_for_the_next),
         TEST(a_request_that_another_server_delivers_does_not_start),
         TEST(an_abort_and_a_timeout_reach_the_handler),
-        TEST(a_leader_of_an_earlier_release_is_refused_at_once),
         TEST(large_requests_wait_for_the_leaders_link_but_not_for_its_handlers),
         TEST(large_replies_wait_for_a_caller_however_slow),
         TEST(a_lost_mark_is_repeated),

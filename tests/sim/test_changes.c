@@ -151,13 +151,12 @@ static bool want(irx__changes *c, uint32_t set, int64_t now_ns)
 #define PATIENCE_NS INT64_C(1000)
 
 /* These voters answer with the seal of the first list. True: the process gives up on the others. */
-static bool answer(irx__changes *c, uint32_t set, int64_t now_ns, bool is_older)
+static bool answer(irx__changes *c, uint32_t set, int64_t now_ns)
 {
     static const irx__majority idle = {0};
     const irx__voters some = list_of(set);
     for (size_t i = 0; i < some.count; i++) {
-        irx__changes_hear(c,
-                          &(irx__heard){some.names[i], {0, 1}, now_ns, {1, c->lists[0]}, is_older});
+        irx__changes_hear(c, &(irx__heard){some.names[i], {0, 1}, now_ns, {1, c->lists[0]}});
     }
     return irx__changes_advance(c, &idle, now_ns, PATIENCE_NS);
 }
@@ -167,7 +166,7 @@ static irx__changes running(uint32_t set)
     irx__changes c;
     const irx__voters voters = list_of(set);
     irx__changes_init(&c, &voters);
-    answer(&c, set, 0, false);
+    answer(&c, set, 0);
     return c;
 }
 
@@ -176,26 +175,14 @@ static void survivors_go_on_only_when_all_answer_and_the_removed_are_silent(void
     (void)state;
     irx__changes c = running(0x7f);
     assert_true(want(&c, 0x03, 0));
-    assert_false(answer(&c, 0x03, 0, false));
-    assert_false(answer(&c, 0x01, 2 * PATIENCE_NS, false));
+    assert_false(answer(&c, 0x03, 0));
+    assert_false(answer(&c, 0x01, 2 * PATIENCE_NS));
     assert_false(
-        answer(&c, 0x03 | 1U << (irx__changes_in_force(&c)->names[2] - 1), 3 * PATIENCE_NS, false));
-    assert_false(answer(&c, 0x03, 4 * PATIENCE_NS - 1, false));
+        answer(&c, 0x03 | 1U << (irx__changes_in_force(&c)->names[2] - 1), 3 * PATIENCE_NS));
+    assert_false(answer(&c, 0x03, 4 * PATIENCE_NS - 1));
     assert_int_equal(irx__changes_in_force(&c)->count, 6);
-    assert_true(answer(&c, 0x03, 4 * PATIENCE_NS, false));
+    assert_true(answer(&c, 0x03, 4 * PATIENCE_NS));
     assert_int_equal(irx__changes_in_force(&c)->count, 2);
-}
-
-static void beside_an_earlier_release_changes_apply_at_once(void **state)
-{
-    (void)state;
-    irx__changes c = running(0x1f);
-    assert_true(want(&c, 0x1c, 0));
-    answer(&c, 0x1c, 0, false);
-    assert_int_equal(irx__changes_in_force(&c)->count, 4);
-    answer(&c, 0x04, 0, true);
-    assert_int_equal(irx__changes_in_force(&c)->count, 3);
-    assert_false(irx__changes_pending(&c));
 }
 
 /* Three new voters were started with all six, and are cut off from the old ones. */
@@ -210,7 +197,7 @@ static void a_newcomer_removes_nobody_before_it_has_seen_its_list_complete(void 
     irx__changes_hear(&c, &(irx__heard){.name = 4});
     irx__changes_advance(&c, &idle, 0, PATIENCE_NS);
     assert_int_equal(irx__changes_in_force(&c)->count, 6);
-    answer(&c, 0x3f, 0, false);
+    answer(&c, 0x3f, 0);
     assert_in_range(irx__changes_in_force(&c)->count, 4, 5);
 }
 
@@ -224,7 +211,7 @@ static void a_leader_does_not_keep_the_number_of_another_list(void **state)
     irx__changes c = running(0x07);
     irx__changes_stamp(&c, &renewal);
     irx__changes_hear(&c, &(irx__heard){.name = 2, .epoch = {0, 2}});
-    irx__changes_hear(&c, &(irx__heard){3, {0, 2}, 0, {1, list_of(0x0f)}, false});
+    irx__changes_hear(&c, &(irx__heard){3, {0, 2}, 0, {1, list_of(0x0f)}});
     irx__changes_advance(&c, &m, 0, PATIENCE_NS);
     assert_int_equal(irx__changes_stamp(&c, &renewal).edition.number, 2);
 }
@@ -236,11 +223,11 @@ static void the_seal_from_before_an_undone_change_does_not_complete_it(void **st
     irx__changes c = running(0x07);
     assert_true(want(&c, 0x0f, 0));
     assert_true(want(&c, 0x07, 0));
-    answer(&c, 0x07, 0, false);
-    answer(&c, 0x07, 0, false);
+    answer(&c, 0x07, 0);
+    answer(&c, 0x07, 0);
     assert_true(irx__changes_pending(&c));
     for (uint64_t name = 1; name <= 2; name++) {
-        irx__changes_hear(&c, &(irx__heard){name, {0, 1}, 0, {3, list_of(0x07)}, false});
+        irx__changes_hear(&c, &(irx__heard){name, {0, 1}, 0, {3, list_of(0x07)}});
     }
     irx__changes_advance(&c, &idle, 0, PATIENCE_NS);
     assert_false(irx__changes_pending(&c));
@@ -354,7 +341,6 @@ int main(void)
         cmocka_unit_test(the_value_outlasts_the_voters_that_held_it),
         cmocka_unit_test(overlap_means_that_no_partition_has_two_majorities),
         cmocka_unit_test(survivors_go_on_only_when_all_answer_and_the_removed_are_silent),
-        cmocka_unit_test(beside_an_earlier_release_changes_apply_at_once),
         cmocka_unit_test(a_newcomer_removes_nobody_before_it_has_seen_its_list_complete),
         cmocka_unit_test(a_leader_does_not_keep_the_number_of_another_list),
         cmocka_unit_test(the_seal_from_before_an_undone_change_does_not_complete_it),

@@ -222,7 +222,7 @@ static void leaders_that_stay_frozen_do_not_delay_the_next_failover(void **state
     (void)state;
     begin_world(1, 0, IRX_TAKEOVER_FAST);
     for (size_t i = 0; i < 5; i++) {
-        join_as_old(i, 0, 0); /* which no lack of signs evicts */
+        join_with(i, 1, 0)->skips_signs = true;
         run(100);
     }
     for (int frozen = 0; frozen < 3; frozen++) {
@@ -233,15 +233,6 @@ static void leaders_that_stay_frozen_do_not_delay_the_next_failover(void **state
     leader_of(GROUP)->lives = false;
     run(HANDOVER_MS);
     assert_non_null(leader_of(GROUP));
-}
-
-static void members_of_earlier_releases_are_not_evicted(void **state)
-{
-    (void)state;
-    gather(1, 0, 1);
-    join_as_old(1, 0, 0);
-    run(SETTLE_MS);
-    assert_int_equal(w.evictions, 0);
 }
 
 static void a_leader_that_hears_nothing_evicts_nobody(void **state)
@@ -294,19 +285,6 @@ static void behind_a_pooler_cards_show_who_lives(void **state)
     assert_int_equal(w.evictions, 0);
     freeze(0, 2);
     run(SETTLE_MS);
-    assert_int_equal(count_worked(), MOST);
-}
-
-static void a_frozen_member_of_an_earlier_release_is_covered(void **state)
-{
-    (void)state;
-    begin_world(1, MOST, IRX_TAKEOVER_FAST);
-    join_as_old(0, MOST, MOST / 2);
-    run(TIMEOUT_MS);
-    join_with(1, 1, MOST);
-    run(SETTLE_MS);
-    freeze(0, 1);
-    run(2 * TIMEOUT_MS);
     assert_int_equal(count_worked(), MOST);
 }
 
@@ -483,23 +461,6 @@ static void of_two_lists_that_start_together_one_is_admitted(void **state)
         assert_int_not_equal(w.members[0].was_refused, w.members[1].was_refused);
         assert_in_range(count_worked(), MOST - 1, MOST);
     }
-}
-
-static void an_old_member_with_another_list_is_in_the_way_only_while_it_lives(void **state)
-{
-    (void)state;
-    begin_world(1, MOST, IRX_TAKEOVER_FAST);
-    join_as_old(0, MOST / 2, MOST / 2);
-    run(TIMEOUT_MS);
-    const member *other = join_with(1, 1, MOST);
-    run_with_one_list(SETTLE_MS);
-    assert_true(other->was_refused);
-    join_as_old(2, MOST / 2, 0);
-    run(TIMEOUT_MS);
-    freeze(0, 3);
-    join_with(1, 1, MOST);
-    run(SETTLE_MS);
-    assert_int_equal(count_worked(), MOST);
 }
 
 /* ---- steady groups --------------------------------------------------------------------------- */
@@ -964,12 +925,10 @@ int main(void)
         cmocka_unit_test(members_that_are_lost_together_are_noticed_together),
         cmocka_unit_test(a_silent_standby_leaves_the_list_and_returns),
         cmocka_unit_test(leaders_that_stay_frozen_do_not_delay_the_next_failover),
-        cmocka_unit_test(members_of_earlier_releases_are_not_evicted),
         cmocka_unit_test(a_leader_that_hears_nothing_evicts_nobody),
         cmocka_unit_test(a_stalled_store_evicts_nobody),
         cmocka_unit_test(a_frozen_joiner_does_not_leave_partitions_unowned),
         cmocka_unit_test(behind_a_pooler_cards_show_who_lives),
-        cmocka_unit_test(a_frozen_member_of_an_earlier_release_is_covered),
         cmocka_unit_test(a_blocked_joiner_takes_nothing_until_it_responds),
         cmocka_unit_test(nothing_is_given_up_for_a_member_that_cannot_claim_it),
         cmocka_unit_test(a_blocked_member_is_not_given_what_others_leave),
@@ -980,7 +939,6 @@ int main(void)
         cmocka_unit_test(a_restart_of_the_store_does_not_admit_another_list),
         cmocka_unit_test(a_member_that_returns_to_another_list_stops),
         cmocka_unit_test(of_two_lists_that_start_together_one_is_admitted),
-        cmocka_unit_test(an_old_member_with_another_list_is_in_the_way_only_while_it_lives),
         cmocka_unit_test(an_outage_moves_nothing_in_a_steady_group),
         cmocka_unit_test(a_stop_around_an_outage_hands_over_soon),
         cmocka_unit_test(an_exit_just_after_an_outage_hands_over_soon),

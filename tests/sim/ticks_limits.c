@@ -181,87 +181,6 @@ static void a_newcomer_learns_of_the_ticks_behind_a_delay_unless_all_were_down(v
     assert_int_equal(queued_tick(), NOW + 660000);
 }
 
-enum { RECOVERY_MS = 90000 };
-
-static void end_recovery(int64_t term)
-{
-    assert_true(is_declined(ASK(.mode = IRX_ONCE_RECOVERED, .tick = term)));
-}
-
-static const request *ask_before_any_leader(int64_t tick, int64_t for_ms)
-{
-    f.limits.recovery_ms = RECOVERY_MS;
-    replace_member();
-    follow(0);
-    const request *early = ask_in_turn(tick);
-    pass_time(for_ms);
-    lead(TERM + 1);
-    return early;
-}
-
-static void a_tick_from_before_the_first_leader_follows_the_retry(void **state)
-{
-    (void)state;
-    f.limits = (irx_once_request){.attempts = 3};
-    ask_in_turn(NOW - 1000);
-    const request *early = ask_before_any_leader(NOW, 100);
-    const request *retry = ask_in_turn(NOW - 1000);
-    assert_true(has_started(retry, 2));
-    end_request(retry, IRX_JOB_DONE);
-    assert_true(has_started(early, 1));
-}
-
-static void a_tick_from_before_the_first_leader_follows_the_waiting_ones(void **state)
-{
-    (void)state;
-    end_request(ask_in_turn(NOW - 2000), IRX_JOB_DONE);
-    const request *early = ask_before_any_leader(NOW, 100);
-    const request *older = ask_in_turn(NOW - 1000);
-    assert_true(has_started(older, 1));
-    end_request(older, IRX_JOB_DONE);
-    assert_true(has_started(early, 1));
-}
-
-static void the_wait_for_older_ticks_ends_with_the_recovery_of_this_leadership(void **state)
-{
-    (void)state;
-    end_request(ask_in_turn(NOW - 2000), IRX_JOB_DONE);
-    const request *early = ask_before_any_leader(NOW, 100);
-    end_recovery(TERM);
-    pass_time(RECOVERY_MS / 2);
-    assert_true(early->is_open);
-    end_recovery(TERM + 1);
-    assert_true(has_started(early, 1));
-}
-
-static void the_wait_for_older_ticks_ends_and_does_not_use_up_the_grace(void **state)
-{
-    (void)state;
-    end_request(ask_in_turn(NOW - 2000), IRX_JOB_DONE);
-    assert_starts_after(ask_before_any_leader(NOW, IRX_GRACE_DEFAULT_MS - 100), RECOVERY_MS, 1);
-    assert_non_null(strstr(f.report.text, "missed"));
-}
-
-static void a_tick_waits_for_recovery_only_on_request_and_if_it_would_cover_one(void **state)
-{
-    (void)state;
-    end_request(ask_in_turn(NOW - 3000), IRX_JOB_DONE);
-    const request *following = ask_before_any_leader(NOW - 2000, 100);
-    assert_true(has_started(following, 1));
-    end_request(following, IRX_JOB_DONE);
-    f.limits.recovery_ms = 0;
-    assert_true(has_started(ask_in_turn(NOW), 1));
-}
-
-static void a_recovery_counts_although_the_job_has_no_record_yet(void **state)
-{
-    (void)state;
-    f.limits.recovery_ms = RECOVERY_MS;
-    end_recovery(TERM);
-    end_request(ask_in_turn(NOW - 2000), IRX_JOB_DONE);
-    assert_true(has_started(ask_in_turn(NOW), 1));
-}
-
 static void a_tick_that_is_asked_for_twice_counts_once_toward_the_backlog(void **state)
 {
     (void)state;
@@ -367,13 +286,7 @@ int run_limit_cases(void)
         CASE(a_leader_that_inherits_a_delay_is_not_taken_to_lack_the_job),
         CASE(ticks_that_wait_long_behind_a_run_are_recorded_until_they_start),
         CASE(a_newcomer_learns_of_the_ticks_behind_a_delay_unless_all_were_down),
-        CASE(a_tick_from_before_the_first_leader_follows_the_retry),
-        CASE(a_tick_from_before_the_first_leader_follows_the_waiting_ones),
-        CASE(the_wait_for_older_ticks_ends_with_the_recovery_of_this_leadership),
-        CASE(a_tick_waits_for_recovery_only_on_request_and_if_it_would_cover_one),
-        CASE(a_recovery_counts_although_the_job_has_no_record_yet),
         CASE(a_tick_that_is_asked_for_twice_counts_once_toward_the_backlog),
-        CASE(the_wait_for_older_ticks_ends_and_does_not_use_up_the_grace),
         CASE(limits_cost_a_healthy_run_no_write_and_repeat_no_manual_run),
         CASE(a_run_that_reaches_its_time_limit_has_failed),
         CASE(an_abandoned_run_loses_its_lock_and_its_term),

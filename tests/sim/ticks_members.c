@@ -27,7 +27,6 @@ static irx__tick_facts facts_of(const member *m)
                        : w.leader < 0 ? 0
                                       : w.term,
         .leader_is_silent = is_silent,
-        .leader_is_old = is_silent && w.members[w.leader].is_old,
         .lease_wait_ends_ms = !holds && w.now_ms < w.lease_ends_ms ? w.lease_ends_ms : 0,
         .patience_ms = w.patience_ms,
         .may_take_over = (w.faults & TAKE_OVER) && !holds && w.leader >= 0,

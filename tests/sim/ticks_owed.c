@@ -5,16 +5,7 @@
 #include <inttypes.h>
 
 enum { PERIOD = 1000, START = 10500, STEPS = 4 };
-enum {
-    WAIT = 1,
-    SKIP = 2,
-    RETRY = 4,
-    CATCH_UP = 8,
-    ATTEMPTS = 16,
-    ELDER = 32,
-    LEASE_WAIT = 64,
-    OLD_MEMBER = 128
-};
+enum { WAIT = 1, SKIP = 2, RETRY = 4, CATCH_UP = 8, ATTEMPTS = 16, ELDER = 32, LEASE_WAIT = 64 };
 enum { SAME, SELF, OTHER, NOBODY, OUTAGE, RETURN, READDED, NO_TIMER };
 
 /* The application is blocked until `at`. Then its timer wakes, and the event happens. */
@@ -81,8 +72,6 @@ static const row rows[] = {
     {"with retry it runs all", RETRY, 0, CURRENT, BLOCKED("11 12 13")},
     {"a frozen leader that is elected again runs all", 0, 0, CURRENT,
      {{START, SELF, ""}, {START, NOBODY, ""}, {13200, SELF, "11 12 13"}}},
-    {"unless a member of 0.2 may have run them unrecorded", OLD_MEMBER, 0, CURRENT,
-     {{START, SELF, ""}, {START, NOBODY, ""}, {13200, SELF, "13"}}},
     {"a frozen standby runs those within its grace", 0, 1200, CURRENT,
      {{START, OTHER, ""}, {13200, SELF, "12 13"}}},
     {"a tick runs although its timer never fires", 0, 0, CURRENT,
@@ -153,7 +142,6 @@ static const request *ask(irx_once_mode mode, int64_t tick, int64_t next)
                            .next = next,
                            .schedule = "r",
                            .grace_ms = s.row->grace_ms,
-                           .trust_leader = options & OLD_MEMBER,
                            .retry = options & (RETRY | ATTEMPTS)};
     return submit(once, options & WAIT   ? IRX_OVERLAP_WAIT
                         : options & SKIP ? IRX_OVERLAP_SKIP
@@ -233,7 +221,6 @@ static void run_row(void **state)
     replace_member();
     f.facts.wall_ms = START;
     f.facts.has_elder = s.row->options & ELDER;
-    f.facts.has_old_member = s.row->options & OLD_MEMBER;
     f.facts.waited_ms = s.row->options & LEASE_WAIT ? 400 : 0;
     f.facts.waited_until_ms = f.facts.now_ms;
     f.limits.catch_up = s.row->options & CATCH_UP;

@@ -62,13 +62,9 @@ static void a_tick_before_the_first_record_is_reported(void **state)
     assert_non_null(strstr(w.report, "tick 1 was missed"));
 }
 
-static void a_silent_leader_is_trusted_only_if_it_is_old(void **state)
+static void a_tick_is_left_to_a_silent_leader_only_after_a_wait(void **state)
 {
     (void)state;
-    w.members[0].is_idle = w.members[0].is_old = true;
-    assert_false(outcome(1, (irx_once){.tick = 1, .trust_leader = true})->is_open);
-    assert_int_equal(w.reports, 0);
-
     w.members[2].is_idle = true;
     hand_to(2);
     const call *left = outcome(1, (irx_once){.tick = 2, .trust_leader = true});
@@ -263,7 +259,7 @@ int run_scripted_worlds(void)
         SCRIPT(a_tick_that_a_later_one_overtook_is_reported),
         SCRIPT(a_member_that_saw_none_of_the_runs_reports_the_gaps),
         SCRIPT(a_tick_before_the_first_record_is_reported),
-        SCRIPT(a_silent_leader_is_trusted_only_if_it_is_old),
+        SCRIPT(a_tick_is_left_to_a_silent_leader_only_after_a_wait),
         SCRIPT(a_future_tick_is_ignored_but_earlier_ones_stay_covered),
         SCRIPT(a_job_on_a_later_page_is_not_placed_again),
         SCRIPT(records_of_504ac8a_are_read_and_written),

@@ -1,5 +1,4 @@
 /* Supervised work beside jobs: which runs a resignation waits for, and when a standby reports its leader. */
-#include "engine/session.h"
 #include "ticks/missing_work.h"
 #include "ticks_fixture.h"
 #include "ticks_groups.h"
@@ -30,8 +29,7 @@ static void a_list_keeps_the_meta_and_never_hides_work(void **state)
         memset(meta, '1', length);
         const irx__preference preference = {.priority = length < 100 ? 7 : 0};
         const size_t stored = irx__work_list_append(&own, preference, meta, length);
-        const irx_member row = {.session = irx__session_marked((irx_id){1, 2}),
-                                .meta_length = (uint32_t)stored};
+        const irx_member row = {.meta_length = (uint32_t)stored};
         const irx__work_list read = irx__work_list_of(&row, meta);
         assert_int_equal(irx__work_list_strip(meta, stored), length);
         assert_true(irx__preference_equals(irx__preference_of(&row, meta), preference));
@@ -43,17 +41,12 @@ static void a_list_keeps_the_meta_and_never_hides_work(void **state)
     }
 }
 
-static void no_list_means_no_work_except_in_an_earlier_release(void **state)
+static void no_list_means_no_work(void **state)
 {
     (void)state;
-    for (unsigned revision = 0; revision <= IRX__REVISION; revision++) {
-        const irx_member row = {.session = {IRX__REVISION_MARK | revision, IRX__SESSION_MARK}};
-        const irx__work_list read = irx__work_list_of(&row, NULL);
-        assert_int_equal(irx__work_list_lacks(&read, IRX__WORK_UNNAMED),
-                         revision >= IRX__REVISION_WORK);
-        assert_int_equal(irx__work_list_lacks(&read, IRX__WORK_QUEUE),
-                         revision >= IRX__REVISION_QUEUES);
-    }
+    const irx__work_list read = irx__work_list_of(&(irx_member){0}, NULL);
+    assert_true(irx__work_list_lacks(&read, IRX__WORK_UNNAMED));
+    assert_true(irx__work_list_lacks(&read, IRX__WORK_QUEUE));
 }
 
 typedef struct scenario {
@@ -107,7 +100,7 @@ int run_work_cases(void)
     const struct CMUnitTest tests[] = {
         CASE(a_run_counts_from_its_write_to_its_end_or_that_of_its_leadership),
         CASE(a_list_keeps_the_meta_and_never_hides_work),
-        CASE(no_list_means_no_work_except_in_an_earlier_release),
+        CASE(no_list_means_no_work),
         CASE(only_a_live_leader_without_the_work_is_reported_and_in_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

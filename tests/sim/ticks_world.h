@@ -114,7 +114,6 @@ typedef struct member {
     int64_t asked;        /* the last tick */
     uint64_t writer_term; /* of the last leader that it saw with the ledger open */
     bool is_idle;         /* it has not opened the ledger */
-    bool is_old;          /* of 504ac8a */
     int64_t cut_until_ms;
     int64_t joined_ms;
     unsigned jobs; /* as bits */

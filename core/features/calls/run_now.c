@@ -14,7 +14,6 @@
 
 enum { JOB_SHOWN_MAX = 80 };
 
-/* Release 0.5 finds no job in a call with a tick, so it never runs the wrong one. */
 static int ask(irx_election *election, const char *job, int64_t tick, int64_t timeout_ms,
                uint64_t *ticket, irx_error *error)
 {

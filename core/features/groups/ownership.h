@@ -11,7 +11,6 @@
 typedef struct irx__owner {
     const irx_member_info *member;
     irx__card card; /* `leads` is empty if it is down */
-    bool is_down;
 } irx__owner;
 
 typedef struct irx__ownership {

@@ -29,14 +29,19 @@ static int check_limits(const irx_once_request *request, irx_error *error)
         const char *unit;
     } limits[] = {{"attempts", request->attempts, IRX_ATTEMPTS_MAX, ""},
                   {"retry_delay_ms", request->retry_delay_ms, IRX_TICK_MAX, " milliseconds"},
-                  {"time_limit_ms", request->time_limit_ms, IRX_TICK_MAX, " milliseconds"},
-                  {"recovery_ms", request->recovery_ms, IRX_TICK_MAX, " milliseconds"}};
+                  {"time_limit_ms", request->time_limit_ms, IRX_TICK_MAX, " milliseconds"}};
     for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++) {
         if (limits[i].value < 0 || limits[i].value > limits[i].most) {
             return irx__error_set(error, IRX_ECONFIG,
                                   "%s is %" PRId64 ": it must be from 0 to %" PRId64 "%s",
                                   limits[i].name, limits[i].value, limits[i].most, limits[i].unit);
         }
+    }
+    if (request->reserved != 0) {
+        return irx__error_set(error, IRX_EUNSUPPORTED,
+                              "recovery_ms, the field `reserved`, is %" PRId64 ": leave it 0, and "
+                              "declare the job with IRX_ONCE_SCHEDULE",
+                              request->reserved);
     }
     return 0;
 }

@@ -1,5 +1,5 @@
-/* Times a member's notes, and stores them in its list of work, where earlier releases take them for work
- * that nobody else has. Each word has three bytes and IRX__WORK_NOTE_MARK. A note is its kind, six bytes of
+/* Times a member's notes, and stores them in its list of work.
+ * Each word has three bytes and IRX__WORK_NOTE_MARK. A note is its kind, six bytes of
  * time, its name and a zero, padded to whole words. This file reads no clock and does no I/O. */
 #include "features/work/row_notes.h"
 

@@ -1,6 +1,6 @@
 /* Liveness Leases. Every member watches every row, so renewals of rows cost the square of the members.
  * In a large election a member therefore renews a second Lease, which nobody watches and one other
- * member checks. Its row gets a long duration, which members of older releases also honour. */
+ * member checks. Its row gets a long duration. */
 #ifndef IRX_KUBE_LIVENESS_H
 #define IRX_KUBE_LIVENESS_H
 

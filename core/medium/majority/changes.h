@@ -21,7 +21,6 @@ typedef struct irx__heard {
     irx_id epoch;
     int64_t at_ns;
     irx__edition sealed;
-    bool is_older; /* it runs a release that knows no seals */
 } irx__heard;
 
 typedef struct irx__changes {

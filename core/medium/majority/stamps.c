@@ -1,5 +1,5 @@
-/* Encodes the version of an inherited value in the version that its new leader writes. A store, also one
- * of an older release, only compares versions, so it keeps and saves a stamp like any other.
+/* Encodes the version of an inherited value in the version that its new leader writes. A store
+ * only compares versions, so it keeps and saves a stamp like any other.
  *
  * The stamp of term T is {T - 1, index}. From the top, the 53 bits of the index are: a flag, which no
  * count of publishes reaches; six bits for the width of the original index; and the distance of the

@@ -34,7 +34,6 @@ struct irx_medium {
     channel channels[2];
     uint64_t number;
     irx__asked_queue asked;
-    bool knows_seals; /* the store that let the command channel in */
     irx_id epoch;
     int silent; /* questions in a row without an answer */
     struct ev_timer deadline;
@@ -71,6 +70,7 @@ static void lose_both(irx_medium *medium, const char *what)
     }
 }
 
+/* A store of 0.9 answers with its sealed edition only after this flag. */
 static void put_greeting(irx__wire *wire, void *process)
 {
     bool knows_seals = true;
@@ -168,7 +168,6 @@ static void hear(const irx_medium *medium, const irx__edition *sealed)
         .epoch = medium->epoch,
         .at_ns = irx__clock_boot_ns(),
         .sealed = *sealed,
-        .is_older = !medium->knows_seals,
     };
     irx__changes_hear(irx__host_changes(medium->whole), &news);
 }
@@ -181,7 +180,7 @@ static void courier_submit(irx_medium *medium, irx_seat *seat, const irx_op *op)
     if (!next) {
         return;
     }
-    ask.has_stamp = medium->knows_seals;
+    ask.has_stamp = true;
     ask.stamp = irx__changes_stamp(irx__host_changes(medium->whole), op);
     next->number = ++medium->number;
     irx__host_send(medium->whole, medium->to,
@@ -226,15 +225,11 @@ static void let_in(irx_medium *medium, irx_channel which, const irx__packet *hea
         lose_both(medium, "it has restarted, or has dropped this member");
         return;
     }
-    const bool knows_seals = body->left > 0;
-    if (knows_seals) {
-        irx__wire_edition(body, &sealed);
-    }
+    irx__wire_edition(body, &sealed);
     if (body->bad || !irx_id_none(at->pass)) {
         return;
     }
     if (which == IRX_CHANNEL_COMMAND) {
-        medium->knows_seals = knows_seals;
         medium->epoch = epoch;
         hear(medium, &sealed);
     }

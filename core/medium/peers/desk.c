@@ -20,7 +20,6 @@ typedef struct guest {
     uint64_t number; /* the highest of its questions */
     irx_id process;  /* whose presence this is; none: it asks */
     int64_t admitted_ns, heard_ns;
-    bool knows_seals;
     char name[256]; /* where it is to be reached */
 } guest;
 
@@ -103,7 +102,6 @@ static void enter(irx__desk *desk, const char *from, const irx__packet *head, ir
         who->draw = head->draw;
         who->pass = irx__random_id();
         who->process = process;
-        who->knows_seals = body->left > 0;
         who->admitted_ns = irx__clock_boot_ns();
         snprintf(who->name, sizeof who->name, "%s", from);
         IRX__QUEUE_APPEND(&desk->guests, who);
@@ -136,9 +134,7 @@ static void put_answer(irx__wire *wire, void *what)
 {
     const saying *said = what;
     said->put(wire, said->what);
-    if (said->to->knows_seals) {
-        irx__wire_edition(wire, &said->to->desk->changes->sealed);
-    }
+    irx__wire_edition(wire, &said->to->desk->changes->sealed);
 }
 
 static void say(void *to, uint64_t number, irx__wire_put *put, void *what)

@@ -65,9 +65,7 @@ typedef struct irx__packet {
 
 void irx__wire_packet(irx__wire *wire, irx__packet *packet);
 
-/* On host: a question ends with a stamp, and an answer with the sealed edition, if both sides know seals.
- * Each shows that it does by an addition to its greeting, the only place where earlier releases ignore
- * one. */
+/* On host: a question ends with a stamp, and the answer to it or to a greeting with the sealed edition. */
 void irx__wire_edition(irx__wire *wire, irx__edition *edition);
 
 typedef struct irx__ask {

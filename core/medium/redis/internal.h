@@ -15,8 +15,7 @@ enum {
     IRX_REDIS_SPACE_MAX = IRX_NAMESPACE_MAX + 5,
     /* "<space>:{<name>}" and what hangs on it, and "<space>:presence:<32 digits>". */
     IRX_REDIS_KEY_MAX = IRX_REDIS_SPACE_MAX + IRX_NAME_MAX + 24,
-    IRX_REDIS_SHA_MAX = 41,
-    IRX_REDIS_CHANNELS = 3 /* of one election, at most */
+    IRX_REDIS_SHA_MAX = 41
 };
 
 /* One for each kind of operation, in its order, the watch's, and one for each irx__lock_op. */
@@ -38,12 +37,10 @@ typedef struct irx__cluster irx__cluster;
 typedef struct irx__redis_seat {
     char key[IRX_REDIS_KEY_MAX];
     char channel[IRX_REDIS_KEY_MAX]; /* of hints, and of what is said to everybody */
-    char shared[IRX_REDIS_KEY_MAX];  /* these two serve older members (channels.c) */
-    char copies[IRX_REDIS_KEY_MAX];
-    bool known;              /* last.record is a copy that a READ may be compared with */
-    irx_result last;         /* as told; a renewal that holds changes it in place */
-    bool lacks_log;          /* the ACL forbids the key of the members' log */
-    irx__redis_table *table; /* shared with the other seats of this election */
+    bool known;                      /* last.record is a copy that a READ may be compared with */
+    irx_result last;                 /* as told; a renewal that holds changes it in place */
+    bool lacks_log;                  /* the ACL forbids the key of the members' log */
+    irx__redis_table *table;         /* shared with the other seats of this election */
 } irx__redis_seat;
 
 struct irx_medium {
@@ -53,7 +50,6 @@ struct irx_medium {
     char presence_prefix[IRX_REDIS_SPACE_MAX + 12];
     char database[8];     /* its number; empty on a cluster */
     char traits[24];      /* the last argument of an operation (scripts/record.lua) */
-    bool copy_follows;    /* the next message on a shared channel is for older members */
     irx__access access;   /* what the options say of the way there, and the URL */
     irx__tls_client *tls; /* null: plain */
     bool fixed;           /* `addresses` is a socket's file */

@@ -2,9 +2,9 @@
  * of each election; and the watch, one command for all watched processes of the medium. Decides
  * nothing: a process without a subscription is GONE. What the pushes say is bus.c's. */
 #include "base/error.h"
-#include "medium/redis/channels.h"
 #include "medium/redis/cluster.h"
 #include "medium/redis/error.h"
+#include "medium/redis/internal.h"
 #include "medium/redis/value.h"
 
 #include <stdio.h>
@@ -44,6 +44,11 @@ static bool is_first_of_its_election(const irx_seat *seat)
     return true;
 }
 
+static const char *channel_of(const irx_seat *seat)
+{
+    return ((const irx__redis_seat *)seat->data)->channel;
+}
+
 void irx__redis_subscribe_all(irx_medium *medium)
 {
     char own[IRX_REDIS_KEY_MAX];
@@ -52,7 +57,7 @@ void irx__redis_subscribe_all(irx_medium *medium)
     const char **list;
 
     for (const irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
-        count += IRX_REDIS_CHANNELS;
+        count++;
     }
     list = calloc(count, sizeof *list);
     lengths = calloc(count, sizeof *lengths);
@@ -67,7 +72,7 @@ void irx__redis_subscribe_all(irx_medium *medium)
         list[used++] = own;
         for (const irx_seat *seat = medium->server.seats.first; seat; seat = seat->next) {
             if (table_of(seat)->is_subscribed && is_first_of_its_election(seat)) {
-                used += irx__redis_channels_of(medium, seat, list + used);
+                list[used++] = channel_of(seat);
             }
         }
         for (size_t i = 0; i < used; i++) {
@@ -79,13 +84,11 @@ void irx__redis_subscribe_all(irx_medium *medium)
     free(lengths);
 }
 
-/* One command for all channels of a seat: their numbers of subscribers are compared. */
 static void say(irx_medium *medium, const char *command, const irx_seat *seat)
 {
-    const char *words[IRX_REDIS_CHANNELS + 2] = {command};
     if (irx__redis_presence(medium)->stream.state >= IRX_STREAM_GREETING) {
-        irx__redis_channels_of(medium, seat, words + 1);
-        irx__redis_say(irx__redis_presence(medium), NULL, words);
+        irx__redis_say(irx__redis_presence(medium), NULL,
+                       (const char *const[]){command, channel_of(seat), NULL});
     }
 }
 
@@ -128,9 +131,7 @@ void irx__redis_pushed(irx_medium *medium, const redisReply *reply)
         irx__redis_presence_channel(medium, medium->process, own);
         if (!irx__redis_text_is(push.channel, own)) {
             /* Pushes before this one were lost: subscribe, then read. */
-            if (irx__redis_is_own_channel(medium, push.channel)) {
-                irx__redis_tell_seats(medium, push.channel, "", 0);
-            }
+            irx__redis_tell_seats(medium, push.channel, "", 0);
         } else if (connection->stream.state != IRX_STREAM_READY) {
             irx__stream_ready(&connection->stream);
             irx__cluster_arrived(medium, IRX_CHANNEL_PRESENCE);

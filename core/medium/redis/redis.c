@@ -3,8 +3,8 @@
  * them is in the files beside it, and what the store decides in scripts/ *.lua. It decides nothing: it
  * never retries, and a time-out it reports as UNKNOWN. */
 #include "base/error.h"
-#include "medium/redis/channels.h"
 #include "medium/redis/cluster.h"
+#include "medium/redis/internal.h"
 #include "medium/redis/target.h"
 
 #include <stdio.h>
@@ -107,7 +107,6 @@ static void forget(irx_medium *medium, irx_channel channel)
             mine->known = false;
         }
     } else {
-        medium->copy_follows = false;
         irx__server_absent(medium);
     }
 }
@@ -351,7 +350,9 @@ static int redis_attach(irx_medium *medium, irx_seat *seat, irx_error *error)
                               seat->name);
     }
     snprintf(mine->key, sizeof mine->key, "%s:{%s}", medium->space, seat->name);
-    irx__redis_name_channels(medium, mine);
+    /* Redis shares its channels among the databases. */
+    snprintf(mine->channel, sizeof mine->channel, "%.200s:changed%s%s", mine->key,
+             medium->cluster ? "" : ":", medium->database);
     if (!seat->listens_late) {
         irx__redis_subscribe(medium, seat);
     }

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CALLS_MAX = 100000 };
+enum { CALLS_MAX = 100000, RESERVED_MODE = IRX_ONCE_ABORT + 1 };
 
 static const struct {
     irx__call_kind kind;
@@ -26,7 +26,6 @@ static const struct {
     [IRX_ONCE_SCHEDULE] = {.kind = IRX__CALL_SCHEDULE, .action = IRX__SCHEDULE_DECLARE},
     [IRX_ONCE_UNSCHEDULE] = {.kind = IRX__CALL_SCHEDULE, .action = IRX__SCHEDULE_REMOVE},
     [IRX_ONCE_WITHDRAW] = {.kind = IRX__CALL_SCHEDULE, .action = IRX__SCHEDULE_WITHDRAW},
-    [IRX_ONCE_RECOVERED] = {.kind = IRX__CALL_SCHEDULE, .action = IRX__SCHEDULE_ANSWER},
     [IRX_ONCE_READ] = {.kind = IRX__CALL_COMMAND, .verb = IRX__COMMAND_READ},
     [IRX_ONCE_RESET] = {.kind = IRX__CALL_COMMAND, .verb = IRX__COMMAND_RESET},
     [IRX_ONCE_PAUSE] = {.kind = IRX__CALL_COMMAND, .verb = IRX__COMMAND_PAUSE},
@@ -60,6 +59,11 @@ int irx__once_check(const irx_once *once, irx_error *error)
 {
     if (!once || (unsigned)once->mode >= sizeof meanings / sizeof meanings[0]) {
         return irx__error_set(error, IRX_ECONFIG, "the request is missing, or has an unknown mode");
+    }
+    if ((int)once->mode == RESERVED_MODE) {
+        return irx__error_set(error, IRX_EUNSUPPORTED,
+                              "the mode IRX_ONCE_RECOVERED is not supported: declare the job with "
+                              "IRX_ONCE_SCHEDULE");
     }
     int failed =
         once->mode == IRX_ONCE_READ ? 0 : irx__tick_check_text("job name", once->job, error);
@@ -98,7 +102,6 @@ static irx__job_options options_of(const irx_once_request *request)
         .attempts = request->attempts,
         .retry_delay_ms = request->retry_delay_ms,
         .time_limit_ms = request->time_limit_ms,
-        .recovery_ms = request->recovery_ms,
         .overlap = request->overlap,
         .retry = request->once.retry || request->attempts > 0,
         .catches_up = request->catch_up != 0,
@@ -147,11 +150,7 @@ static void admit_schedule(irx__ticks *ticks, irx__schedule *schedule,
     const irx_once *once = &request->once;
     schedule->action = meanings[once->mode].action;
     schedule->options = options_of(request);
-    if (once->mode == IRX_ONCE_RECOVERED) {
-        irx__recovery_note(schedule->call.job, (uint64_t)once->tick);
-    } else {
-        schedule->latest = occurrence_of(once, schedule->text);
-    }
+    schedule->latest = occurrence_of(once, schedule->text);
     irx__schedule_admit(ticks, schedule, once->tick, now_ms);
 }
 

@@ -40,13 +40,10 @@ void irx__schedule_admit(irx__ticks *ticks, irx__schedule *schedule, int64_t pos
         declare(ticks, schedule, now_ms);
         return;
     }
-    if (schedule->action != IRX__SCHEDULE_ANSWER) {
-        irx__schedule_end(ticks, job);
-        irx__differing_forget(job);
-        irx__recovery_note(job, 0);
-        job->is_scheduled = job->is_declared = false;
-        job->removed_ms = schedule->action == IRX__SCHEDULE_REMOVE ? now_ms : 0;
-    }
+    irx__schedule_end(ticks, job);
+    irx__differing_forget(job);
+    job->is_scheduled = job->is_declared = false;
+    job->removed_ms = schedule->action == IRX__SCHEDULE_REMOVE ? now_ms : 0;
     irx__call_enqueue(&schedule->call, position);
 }
 

@@ -1,15 +1,11 @@
-/* Stops a tick's grace period while it waits only for a lease, a quarantine, a drain or its job's recovery to
- * end. An outage counts, and so does any time beyond the end that was foreseen, so that a frozen process gains nothing. */
+/* Stops a tick's grace period while it waits only for a lease, a quarantine or a drain to end.
+ * An outage counts, and so does any time beyond the end that was foreseen, so that a frozen process gains nothing. */
 #include "ticks/rules/rules.h"
 
 enum { DRAIN_STEP_MS = 500 }; /* the end of a drain is not foreseen, so it is added in steps */
 
 static int64_t own_wait_ends(const irx__run *run, const irx__tick_facts *facts)
 {
-    const int64_t recovery_ends_ms = irx__recovery_ends(run->call.job, facts);
-    if (recovery_ends_ms > 0 && IRX__RULE(TICK_GRACE_RECOVERY)) {
-        return recovery_ends_ms;
-    }
     if (facts->leads && run->call.job->lock && !irx__job_runs_here(run->call.job)) {
         return IRX__RULE(TICK_GRACE_LOCK) ? facts->lock_wait_ends_ms : 0;
     }

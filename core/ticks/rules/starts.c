@@ -26,9 +26,8 @@ static irx__verdict judge_start(irx__ticks *ticks, irx__run *run, irx_error *why
     if (irx__renamed_has_run(ticks, run)) {
         return IRX__OMIT;
     }
-    if (irx__recovery_waits(ticks, run) || irx__order_holds_back(ticks, run) ||
-        irx__order_defers(ticks, run) || awaits_term(ticks, run->call.job) ||
-        irx__backlog_waits(ticks, run)) {
+    if (irx__order_holds_back(ticks, run) || irx__order_defers(ticks, run) ||
+        awaits_term(ticks, run->call.job) || irx__backlog_waits(ticks, run)) {
         return IRX__WAIT;
     }
     switch (irx__overlap_judge(ticks, run, why)) {
@@ -47,7 +46,6 @@ irx__verdict irx__run_judge(irx__ticks *ticks, irx__run *run, bool is_behind, ir
     const irx__tick_facts *facts = &ticks->facts;
     irx__takeover_note_leader(run, facts);
     const irx__verdict verdict = irx__attempts_delay(ticks, run, irx__tick_judge(run, facts));
-    run->is_judged = true;
     run->is_first = run->is_first || !run->call.job->page;
     irx__grace_suspend(ticks, run, verdict == IRX__WATCH || irx__overlap_is_queued(run, facts));
     irx__backlog_extend_grace(ticks, run);

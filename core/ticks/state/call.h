@@ -32,7 +32,6 @@ typedef struct irx__job_options {
     int64_t attempts;
     int64_t retry_delay_ms;
     int64_t time_limit_ms;
-    int64_t recovery_ms;
     irx_overlap overlap;
     bool retry;
     bool catches_up;
@@ -121,8 +120,7 @@ typedef struct irx__run {
     } manual;
 
     /* While it waits. */
-    bool is_judged; /* at least once */
-    bool is_first;  /* it has waited while its job had no record */
+    bool is_first; /* it has waited while its job had no record */
     irx__run_overlap overlap;
     irx__run_grace grace;
     irx__run_leader leader;

@@ -45,7 +45,7 @@ irx__job *irx__job_get(irx__ticks *ticks, const char *name)
 void irx__job_tidy(irx__ticks *ticks, irx__job *job)
 {
     if (!job->page && !job->calls.first && !job->is_woken && !job->is_declared &&
-        job->stranded_term == 0 && job->recovery.done_term == 0) {
+        job->stranded_term == 0) {
         *job_link(ticks, job->name) = job->next_in_bucket;
         IRX__QUEUE_REMOVE(&ticks->unplaced, job);
         free(job);

@@ -86,11 +86,6 @@ struct irx__job {
         int64_t at_ms;
     } cancelled; /* its last call that was cancelled while the leader lacked the job */
     int64_t notes_queue_at_ms; /* when the record's `queued` may be written again */
-    struct {
-        uint64_t done_term;    /* for which its scheduler has asked for the open ticks; 0: none */
-        uint64_t awaited_term; /* the leadership that `until_ms` belongs to */
-        int64_t until_ms;
-    } recovery;
     IRX__QUEUE(irx__call) calls;
     char name[];
 };

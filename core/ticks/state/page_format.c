@@ -2,8 +2,7 @@
  *
  *     {"nightly":{"rule":"0 3 * * * UTC","dueMs":…,"outcome":"done","tick":…,…},"":{"more":true}}
  *
- * Release 504ac8a reads and writes `rule` and `dueMs` of the same object, and keeps the records of
- * other jobs as they are. So old and new instances share one ledger. */
+ * A record that 0.2 has stored has only `rule` and `dueMs`. */
 #include "base/utf8.h"
 #include "ticks/state/state.h"
 

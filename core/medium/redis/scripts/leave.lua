@@ -14,7 +14,7 @@ return run(function()
     local version, large = next_version(), false
     if call('HDEL', members_key, ARGV[4]) == 1 then
         large = note_removal({ARGV[4]}, version)
-        broadcast(record_key .. ':changed', database, large and '-' or '', '')
+        broadcast(large and '-' or '')
     end
     return large and answer('OK', epoch, 0) or answer_with_members('OK', epoch, 0, ARGV[3], nil, '')
 end)

@@ -2,7 +2,7 @@
 -- the whole table, its front (front.lua) or only the rows that changed.
 --
 -- A large table has a log in log_key. The log is only a cache: every access may fail, and without it the whole table
--- is sent. Release 504ac8a changes '#version' without logging, which breaks the chain and has the same effect.
+-- is sent. A change of '#version' that was not logged breaks the chain, and has the same effect.
 -- A sender whose ACL forbids that key repeats record_key in its place.
 --
 --   head         "<table's version> <page number>", then the newest entries

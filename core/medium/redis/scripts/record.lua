@@ -12,8 +12,6 @@
 -- A script makes all its checks first and then one decisive write; what follows that write (PUBLISH, a
 -- second key) goes through redis.pcall and may fail. So an error reply says: surely not applied.
 
---#include broadcast.lua
-
 local FORMAT = 1
 local FIELDS = {
     'format', 'incarnation', 'term', 'session', 'process', 'label', 'beat', 'hold', 'protocol',
@@ -148,7 +146,12 @@ local function is_steady(session)
     return string.find(session, '^........9e71d58.........10b51ed6$')
 end
 
+-- Redis shares its channels among the databases, so each has its own.
+local function broadcast(bytes)
+    redis.pcall('PUBLISH', record_key .. ':changed' .. (database == '' and '' or ':' .. database), bytes)
+end
+
 -- Tells the others that something changed; they read. Not being able to is no failure.
 local function hint()
-    broadcast(record_key .. ':changed', database, '')
+    broadcast('')
 end

@@ -59,7 +59,7 @@ return run_each(function(epoch)
     end
     call('HSET', record_key, 'used', now, unpack(changes))
     if quorum and ARGV[11] then
-        broadcast(record_key .. ':changed', database, ARGV[11])
+        broadcast(ARGV[11])
     end
     local known = held[6] == epoch and held[9] .. '/' .. held[10] == ARGV[9] and
         (not quorum or list == ARGV[12])

@@ -1,2 +1,0 @@
---#include broadcast.lua
-return broadcast(ARGV[1], ARGV[2], ARGV[3])

@@ -110,6 +110,8 @@ STALLED_RESTS           bounds,host         lease  safe ask               5000  
 LEADER_BY_NEWS          late                lease  safe network           5000  0
 FORMAT_READ_ONLY        -
 MISMATCH                -
+MISMATCH_RELEASE        -
+MISMATCH_ALIVE          -
 HINT_READS              liveness            lease  fast none              5000  0
 GLANCES                 bounds              lease  safe none              5000  0
 FIRST_TERM              tokens              lease  safe clockback,wipe    5000  0

@@ -108,6 +108,8 @@
     X(LEADER_BY_NEWS, "nobody is known to lead once the record was without news for a hold")       \
     X(FORMAT_READ_ONLY, "a record of a newer format is never claimed")                             \
     X(MISMATCH, "a living leader with other settings stops the newcomer")                          \
+    X(MISMATCH_RELEASE, "so does one of 0.6 or older")                                             \
+    X(MISMATCH_ALIVE, "only a renewal shows that it lives")                                        \
     X(HINT_READS, "a hint causes a READ and never a transition")                                   \
     X(GLANCES, "the first standby reads just after each renewal")                                  \
     X(FIRST_TERM, "a first term is above every term known")                                        \

@@ -11,6 +11,8 @@
 #define IRX__SESSION_MARK UINT32_C(0x10b51ed6)
 /* The second 32 bits, whose last byte is the revision. */
 #define IRX__REVISION_MARK UINT32_C(0x9e71d500)
+/* The last 32 bits of the id that a backend gives to another library's leader, such as client-go's. */
+#define IRX__FOREIGN_MARK UINT32_C(0xf02e16e2)
 
 /* A revision does all that the earlier ones do. Add one whenever members must know what another can. */
 enum {
@@ -30,12 +32,28 @@ static inline irx_id irx__session_marked(irx_id random)
                     (random.lo & kept) | IRX__SESSION_MARK};
 }
 
-/* 0: the id has no marks, as in a record that 0.3 or older has stored. */
+static inline irx_id irx__session_foreign(irx_id digest)
+{
+    return (irx_id){digest.hi, (digest.lo & ~(uint64_t)UINT32_MAX) | IRX__FOREIGN_MARK};
+}
+
+static inline bool irx__session_is_foreign(irx_id session)
+{
+    return (uint32_t)session.lo == IRX__FOREIGN_MARK;
+}
+
+/* 0: the id is foreign, or of 0.3 or older. */
 static inline unsigned irx__session_revision(irx_id session)
 {
     const bool has_one = (uint32_t)session.lo == IRX__SESSION_MARK &&
                          ((uint32_t)session.hi & ~(uint32_t)UINT8_MAX) == IRX__REVISION_MARK;
     return has_one ? (unsigned)(session.hi % IRX__SESSION_STEADY) : 0;
+}
+
+static inline bool irx__session_is_too_old(irx_id session)
+{
+    return irx__session_revision(session) < IRX__REVISION_OLDEST &&
+           !irx__session_is_foreign(session);
 }
 
 /* See steady.h. */

@@ -132,7 +132,8 @@ struct irx_engine {
     int64_t largest_hold_ns;
     uint64_t largest_term;
     irx_id released_by; /* the holder whose release this member saw; none if held again */
-    irx_id mismatched;  /* session of a holder whose settings are not ours */
+    irx_id mismatched;  /* session of a holder with other settings, or of too old a release */
+    uint64_t mismatched_beat;
     irx__observations *observations; /* null: it shares none */
     irx_id unexpired;                /* session of a holder whose lease the store would not end */
     int64_t unexpired_ns;            /* when to ask about it again */

@@ -1,6 +1,9 @@
 /* When a member claims, and when it must not: vacant, held, never-held and foreign records. */
 #include "cmocka_all.h"
 #include "driver.h"
+#include "engine/session.h"
+
+#include <string.h>
 
 static driver *d;
 
@@ -302,6 +305,63 @@ static void other_settings_of_a_dead_leader(void **state)
     assert_int_equal(d->op.takeover, IRX_TAKEOVER_FAST);
 }
 
+static irx_record held_by_revision(unsigned revision)
+{
+    irx_record record = held(id_of(2), 7, 3);
+    record.session.hi -= IRX__REVISION - revision;
+    return record;
+}
+
+/* The events after the member has joined under this record, and has seen its holder renew. */
+static const char *events_after_renewal(irx_record record)
+{
+    driver_join(d, &record);
+    driver_events(d);
+    driver_do(d, IRX_IN_HINT);
+    record.beat++;
+    driver_answer(d, IRX_RESULT_OK, &record);
+    return driver_events(d);
+}
+
+static void a_living_leader_of_0_6_stops_the_newcomer(void **state)
+{
+    (void)state;
+    assert_non_null(
+        strstr(events_after_renewal(held_by_revision(IRX__REVISION_DATES)), "error MISMATCH"));
+    assert_true(driver_asks(d, IRX_OP_LEAVE));
+}
+
+static void a_living_leader_without_marks_stops_the_newcomer(void **state)
+{
+    (void)state;
+    assert_non_null(strstr(events_after_renewal(held((irx_id){2, 2}, 7, 3)), "error MISMATCH"));
+}
+
+static void a_living_leader_of_0_7_is_followed(void **state)
+{
+    (void)state;
+    assert_string_equal(events_after_renewal(held_by_revision(IRX__REVISION_OLDEST)), "");
+}
+
+static void a_living_leader_of_another_library_is_followed(void **state)
+{
+    (void)state;
+    assert_string_equal(events_after_renewal(held(irx__session_foreign((irx_id){2, 2}), 7, 3)), "");
+}
+
+static void a_dead_leader_of_0_6_is_replaced_although_its_record_changes(void **state)
+{
+    (void)state;
+    irx_record record = held_by_revision(IRX__REVISION_DATES);
+    driver_join(d, &record);
+    driver_do(d, IRX_IN_HINT);
+    record.beat--; /* as from a replica that is behind */
+    driver_answer(d, IRX_RESULT_OK, &record);
+    assert_false(driver_asks(d, IRX_OP_LEAVE));
+    driver_wait(d, 1520, &record);
+    assert_true(driver_asks(d, IRX_OP_CLAIM));
+}
+
 /* A role that changes is in the snapshot before the event that tells of it: who is told and then asks
  * must not be answered from before. */
 static void a_role_is_readable_before_it_is_told(void **state)
@@ -348,6 +408,11 @@ int main(void)
         TEST(a_newer_format_is_read_only),
         TEST(other_settings_of_a_living_leader),
         TEST(other_settings_of_a_dead_leader),
+        TEST(a_living_leader_of_0_6_stops_the_newcomer),
+        TEST(a_living_leader_without_marks_stops_the_newcomer),
+        TEST(a_living_leader_of_0_7_is_followed),
+        TEST(a_living_leader_of_another_library_is_followed),
+        TEST(a_dead_leader_of_0_6_is_replaced_although_its_record_changes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -32,7 +32,7 @@ static void open_member(irx_takeover takeover)
     d->wall_ns = INT64_C(1900000000000) * MS;
     seen = (irx__observations){.has_store_clock = true};
     irx__engine_share(d->engine, &seen);
-    ledger = (irx__ledger){.has_record = true, .record = held(irx__session_marked(id_of(2)), 7, 1)};
+    ledger = (irx__ledger){.has_record = true, .record = held(id_of(2), 7, 1)};
     ledger.record.takeover = takeover;
     ledger.record.hold_ns = HOLD_MS * MS;
     ledger.record.presence_seen = is_holder_present = false;

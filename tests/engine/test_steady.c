@@ -76,7 +76,7 @@ static void lead(void)
 
 static void follow(void)
 {
-    irx_id session = irx__session_marked(id_of(2));
+    irx_id session = id_of(2);
     session.hi |= IRX__SESSION_STEADY;
     ledger.record = held(session, 7, 3);
     ledger.record.presence_seen = false;

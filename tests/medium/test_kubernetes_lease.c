@@ -1,6 +1,7 @@
 /* What a Lease means as a record, and what elections are called there. These are pure functions;
  * tests/kubernetes has them meet a real API server and client-go. */
 #include "cmocka_all.h"
+#include "engine/session.h"
 #include "medium/kubernetes/answer.h"
 #include "medium/kubernetes/lease.h"
 
@@ -122,7 +123,7 @@ static void another_elector_holds_renews_and_releases(void **state)
 {
     (void)state;
     edit_spec("go\n1", 15, 3);
-    assert_false(irx_id_none(record->session) || irx_id_equal(record->session, US));
+    assert_true(irx__session_is_foreign(record->session));
     assert_string_equal(record->label, "go?1");
     assert_int_equal(record->term, NOW_MS + 2);
     assert_true(record->hold_ns > 22 * SECOND);

@@ -1,6 +1,8 @@
 /* See driver.h. It answers for the store only as a test tells it to. */
 #include "driver.h"
 
+#include "engine/session.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,7 +48,7 @@ void driver_free(driver *d)
 
 irx_id id_of(uint64_t number)
 {
-    return (irx_id){number << 32, number};
+    return number == 0 ? (irx_id){0} : irx__session_marked((irx_id){number << 32, number << 32});
 }
 
 irx_id driver_self(const driver *d)

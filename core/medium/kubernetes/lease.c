@@ -5,6 +5,7 @@
 #include "medium/kubernetes/lease.h"
 
 #include "base/base64.h"
+#include "engine/session.h"
 #include "medium/document/document.h"
 
 #include <inttypes.h>
@@ -49,7 +50,7 @@ static void name_holder(irx__span holder, irx_record *record)
     for (size_t i = 0; i < holder.length && i < IRX_LABEL_MAX; i++) {
         record->label[i] = holder.text[i] >= ' ' && holder.text[i] <= '~' ? holder.text[i] : '?';
     }
-    record->session = holder.length > 0 ? digest(holder) : (irx_id){0, 0};
+    record->session = holder.length > 0 ? irx__session_foreign(digest(holder)) : (irx_id){0, 0};
     record->successor = (irx_id){0, 0};
 }
 

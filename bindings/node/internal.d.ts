@@ -179,7 +179,10 @@ export interface ScheduledJob {
 }
 
 /** The error for an undocumented member that is gone. It names the package's version and the tested range. */
-export function changedPackage(name: '@nestjs/core' | '@nestjs/schedule', what: string): Error;
+export function changedPackage(
+  name: '@nestjs/core' | '@nestjs/schedule' | 'class-transformer',
+  what: string,
+): Error;
 /** Rejects if the feed cannot use its queue. It does not wait for Redis. */
 export function checkFeed(feed: object): Promise<void>;
 

@@ -12,6 +12,7 @@ const TESTED = {
   '@nestjs/schedule': '4 to 12',
   bull: '4.12.6 to 4.16',
   bullmq: '5.34 to 6.7',
+  'class-transformer': '0.4 and 0.5',
   cron: '3 and 4',
   'node-cron': '4.4 to 4.6',
 };

@@ -4,7 +4,7 @@ import { InterrexError } from 'interrex';
 import { setDetails } from 'interrex/internal';
 import { prototypeChain } from '../common/metadata.js';
 import { microservices } from '../common/microservices.js';
-import type { Classes } from './remote-values.js';
+import type { Classes } from './json-parts.js';
 
 interface Details {
   isHttp?: true;

@@ -1,7 +1,8 @@
 /**
  * Both ends of one `@RunOnLeader` or `@RunOnOwner` method. It is served under two names. The plain one takes a list of
  * arguments, from any language. Nest instances use the other, whose payload and answer are envelopes, and fall back to the
- * plain one where the leader lacks it, as one of 0.4 does. A method of a minified class has a third name: see `minified-names.ts`.
+ * plain one where the leader lacks it, as one in another language does. A method of a minified class has a third name:
+ * see `minified-names.ts`.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { InterrexError, type Key } from 'interrex';
@@ -12,16 +13,22 @@ import { registryOf } from '../supervision/leader-only.js';
 import { copyIdentity } from '../common/metadata.js';
 import type { ElectionRegistry } from '../election/registry.js';
 import { shared } from '../common/shared.js';
+import type { Classes } from './json-parts.js';
 import { type Identity, identityOf, mayBeMinified } from './minified-names.js';
 import { packArguments, unpackArguments } from './remote-data.js';
 import { packError, unpackError } from './remote-errors.js';
-import { type Classes, type Envelope, unwrap, wrapArguments, wrapResult } from './remote-values.js';
+import {
+  type Envelope,
+  unwrapArguments,
+  unwrapResult,
+  wrapArguments,
+  wrapResult,
+} from './remote-values.js';
 import { RemoteWarnings } from './remote-warnings.js';
-import { currentRoute, watchRoutes } from './route-options.js';
-import { type Fields, loadTransformer } from './transformer.js';
+import { isTransformerSettled, loadTransformer } from './transformer.js';
 
 const ENVELOPE_SUFFIX = '()';
-/** A leader of 0.5, which would not compare the class, has no handler of this name. */
+/** A leader whose class is not minified, and which so would not compare it, has no handler of this name. */
 const VERIFIED_SUFFIX = '(#)';
 
 interface Declaration {
@@ -42,12 +49,10 @@ interface Declaration {
 interface Request extends Envelope {
   /** The decorators above ours have already run, on the caller. */
   readonly inner?: true;
-  /** The keys of the caller's option. A caller of 0.5 sends no list. */
+  /** The keys of the caller's option. */
   readonly classes?: string[];
   /** Of the caller's class, if that may be minified. */
   readonly digest?: string;
-  /** The serializer options of the calling route. */
-  readonly route?: Fields;
 }
 type Context = { signal: AbortSignal; key?: Key };
 
@@ -103,7 +108,7 @@ export class RemoteMethod {
     });
   }
 
-  /** Registers the handlers at once. The promise resolves when calls can keep the serializer's rules. */
+  /** Registers the handlers at once. The promise resolves when class-transformer's rules can be read. */
   serve(instance: object, registry: ElectionRegistry): Promise<void> {
     const { decorator, key, group, election } = this.declared;
     const name = this.nameOn(instance);
@@ -113,7 +118,6 @@ export class RemoteMethod {
       group === undefined
         ? registry.named(election, where)
         : registry.namedGroup(group, where).partitions;
-    watchRoutes();
     identities.delete(registry);
     const identity = this.identityOn(instance, registry);
     if (identity) this.warnings.ofMinifiedName(name);
@@ -122,11 +126,9 @@ export class RemoteMethod {
       const own = identity && this.identityOn(instance, registry);
       if ((mustVerify || own?.isAmbiguous) && own?.digest !== request.digest)
         throw this.otherBuild(name);
-      const { classes, route } = request;
-      const run = () => this.run(instance, unwrap(request), context, request.inner);
-      const result = await (route ? currentRoute.run(route, run) : run());
-      const common = classes && new Map([...this.classes].filter(([it]) => classes.includes(it)));
-      return wrapResult(result, common, route, this.warnings);
+      const result = await this.run(instance, unwrapArguments(request), context, request.inner);
+      const common = new Map([...this.classes].filter(([it]) => request.classes?.includes(it)));
+      return wrapResult(result, common, this.warnings);
     };
     try {
       target.handle(name, (payload: unknown, context) => this.run(instance, payload, context));
@@ -167,25 +169,20 @@ export class RemoteMethod {
   ): Promise<unknown> {
     const registry = this.registryOf(instance);
     // A hybrid application gets messages before its hooks have run.
-    if (!registry.explored) await loadTransformer();
+    if (!isTransformerSettled) await loadTransformer();
     this.warnings.ofCall();
     const { payload, signal } = packArguments(args);
     const { digest, isAmbiguous } = this.identityOn(instance, registry) ?? {};
-    const envelope = wrapArguments(payload, (lost) => this.warnings.ofArgument(lost));
+    const envelope = wrapArguments(payload, this.warnings);
     const request: Request = {
       ...envelope,
       ...flags,
       classes: [...this.classes.keys()],
       digest,
-      route: currentRoute.getStore(),
     };
     const suffix = isAmbiguous ? VERIFIED_SUFFIX : ENVELOPE_SUFFIX;
     return this.ask(instance, args[0], suffix, request, signal).then(
-      (answer) => {
-        const isOld = (answer as Envelope).rules?.some(([it]) => !it.hidden);
-        if (isOld && this.classes.size === 0) this.warnings.ofOldLeader();
-        return unwrap(answer as Envelope, this.classes);
-      },
+      (answer) => unwrapResult(answer as Envelope, this.classes, this.where),
       (error: unknown) => {
         if (!hasCode(error, 'NO_HANDLER')) return unpackError(error, this.classes);
         if (isAmbiguous) throw this.otherBuild(this.nameOn(instance));

@@ -1,21 +1,16 @@
-/** A remote method's arguments or result between two Nest instances: the JSON, and each object's class or serializer rules. */
+/**
+ * A remote method's arguments or result between two Nest instances: the JSON, and the class of each declared instance. A copy
+ * without its class would show the fields that class-transformer hides, so a value that needs its class is refused without it.
+ */
 import { types } from 'node:util';
+import { InterrexError } from 'interrex';
 import { prototypeChain } from '../common/metadata.js';
-import { applyRules, receivedRules, Undecorated } from './received-rules.js';
+import { shared } from '../common/shared.js';
+import { type Fields, hidesFields, protectedKeys } from './hidden-fields.js';
+import { type Classes, type Part, partsOf, unlistedObjects } from './json-parts.js';
 import type { RemoteWarnings } from './remote-warnings.js';
-import { contextualKeys, forRoute } from './request-rules.js';
-import {
-  forOldCaller,
-  fromOldLeader,
-  isEmpty,
-  protectedKeys,
-  type Rules,
-  rulesOf,
-} from './serializer-rules.js';
-import type { Fields } from './transformer.js';
-
-/** The prototypes of the option `classes`, by their keys. */
-export type Classes = ReadonlyMap<string, object>;
+import { hides, needsClass, NO_RULES, type Rules } from './rule-notes.js';
+import { hasRules, transformer } from './transformer.js';
 
 /** Each note, with the positions of its objects in the order in which JSON writes them. */
 type Notes<Note> = [Note, number[]][];
@@ -28,50 +23,48 @@ export interface Envelope {
   readonly dates?: number[];
 }
 
-/** An instance whose class stays behind. */
-export interface LostClass {
-  readonly name: string;
-  readonly hasMethods: boolean;
-}
+/** The `constructor` of an otherwise plain copy. `excludeExtraneousValues` empties an instance, but not a plain object. */
+const Undecorated = shared('Undecorated', () => class Undecorated {});
 
-type OnClass = (lost: LostClass) => void;
+/** The arguments that a caller of 0.9 has sent although they hide fields, with their descriptions. They must not travel on. */
+const stripped = shared('stripped-arguments', () => new WeakMap<object, string>());
 
-export function wrapArguments(value: unknown, onClass: OnClass): Envelope {
-  const rules = notesOn(partsOf(value).objects, (part) => {
-    const found = rulesFor(part, onClass);
-    return found && !isEmpty(found) ? found : undefined;
-  });
-  return { value, rules };
-}
-
-/** @param classes - those that both ends declare; undefined for a caller of 0.5 */
-export function wrapResult(
-  value: unknown,
-  classes: Classes | undefined,
-  route: Fields | undefined,
-  warnings: RemoteWarnings,
-): Envelope {
-  const { objects, strings, text } = partsOf(value, classes);
-  const rules = notesOn(objects, (part) => {
-    const { name, original, json } = part;
-    let found = name === undefined ? rulesFor(part, (it) => warnings.ofResult(it)) : undefined;
-    if (found === undefined) return undefined;
-    if (route) found = forRoute(found, original, json, route);
-    const contextual = contextualKeys(found, original, json);
-    warnings.ofFields(contextual, "its @Transform or getter reads the request's context");
-    const all = { ...found, excluded: [...new Set([...found.excluded, ...contextual])] };
-    if (classes) return all;
-    const old = forOldCaller(all);
-    warnings.ofFields(
-      [
-        ...old.excluded.filter((it) => !all.excluded.includes(it)),
-        ...all.exposed.filter((it) => !old.exposed.includes(it)),
-      ],
-      "it depends on the route's options, which a caller of Interrex 0.5 does not send. Upgrade that instance",
+export function wrapArguments(value: unknown, warnings: RemoteWarnings): Envelope {
+  const parts = partsOf(value);
+  const hiding = unlistedObjects(parts).find((it) => stripped.has(it) || hidesFields(it));
+  if (hiding)
+    throw new InterrexError(
+      `${warnings.where} did not run: an argument holds ${describe(hiding)}, whose class hides fields with class-transformer. ` +
+        'It would arrive without its class, and a result could show them. Pass plain data, or give a rule that only parses ' +
+        'requests the option toClassOnly',
+      'CONFIG',
     );
-    return old;
+  for (const { original } of parts.objects.filter(isInstance)) warnings.ofArgument(original);
+  return { value };
+}
+
+export function unwrapArguments({ value, rules = [] }: Envelope): unknown {
+  const objects = rules.length > 0 ? partsOf(value).objects : [];
+  for (const [note, object] of notedObjects(rules, objects))
+    if (hides(note)) stripped.set(object, describeCopy(object, note));
+  return value;
+}
+
+/** @param classes - those that both ends declare */
+export function wrapResult(value: unknown, classes: Classes, warnings: RemoteWarnings): Envelope {
+  const parts = partsOf(value, classes);
+  const { objects, strings, text } = parts;
+  const unlisted = unlistedObjects(parts).find((it) => stripped.has(it) || hasRules(it));
+  if (unlisted) throw refusedResult(warnings.where, describe(unlisted), remedyFor(unlisted, parts));
+  const rules = notesOn(objects, (part) => {
+    if (part.name !== undefined || !isInstance(part)) return undefined;
+    const { original } = part;
+    warnings.ofResult(original);
+    const isBuiltIn =
+      types.isMap(original) || types.isSet(original) || ArrayBuffer.isView(original);
+    return transformer && !isBuiltIn ? NO_RULES : undefined;
   });
-  if (!classes?.size || text === undefined) return { value, rules };
+  if (classes.size === 0 || text === undefined) return { value, rules };
   const instances = notesOn(objects, ({ name, original }) =>
     name === undefined ? undefined : { name, protects: protectedKeys(original) },
   );
@@ -79,52 +72,75 @@ export function wrapResult(
   return { value: JSON.parse(text), rules, instances, dates };
 }
 
-/** @param classes - given for a result */
-export function unwrap(envelope: Envelope, classes?: Classes): unknown {
+export function unwrapResult(envelope: Envelope, classes: Classes, where: string): unknown {
   const { value, rules = [], instances = [], dates = [] } = envelope;
   if (rules.length + instances.length + dates.length === 0) return value;
   if (typeof value === 'string') return new Date(value);
   const { objects, strings } = partsOf(value);
-  const each = <Note>(notes: Notes<Note>) =>
-    notes
-      .flatMap(([note, positions]) =>
-        positions.map((at) => ({ note, at, object: objects[at]!.json })),
-      )
-      .sort((a, b) => b.at - a.at); // a parent's rules read its children
+  const unused = [...classes]
+    .filter(([name]) => !instances.some(([it]) => it.name === name))
+    .map(([, prototype]) => prototype);
+  for (const [note, object] of notedObjects(rules, objects)) {
+    if (needsClass(object, note, unused))
+      throw refusedResult(where, describeCopy(object, note), LIST_CLASS);
+    if (transformer && !Object.hasOwn(object, 'constructor'))
+      Object.defineProperty(object, 'constructor', {
+        value: Undecorated,
+        writable: true,
+        configurable: true,
+      });
+  }
   for (const { holder, key } of dates.map((at) => strings[at]!))
     holder[key] = new Date(holder[key] as string);
-  for (const { note, object } of each(instances))
-    Object.setPrototypeOf(object, classes!.get(note.name)!);
-  const ruled = each(rules);
-  const withRules = new Set(ruled.map(({ object }) => object));
-  // A method without classes may be a program for 0.5, whose responses must not turn empty during its upgrade.
-  for (const { note, object } of ruled)
-    applyRules(
-      object,
-      classes?.size && !note.hidden ? fromOldLeader(note, object, withRules) : note,
-    );
-  for (const { note, object } of each(instances)) dropUnprotected(object, note.protects);
+  const declared = notedObjects(instances, objects);
+  for (const [{ name }, object] of declared) Object.setPrototypeOf(object, classes.get(name)!);
+  for (const [{ protects }, object] of declared) dropUnprotected(object, protects);
   return value;
 }
 
 /** During a deploy, the sender's class can have a hidden field of which this release of the class knows nothing. */
-function dropUnprotected(instance: object, keys: string[]): void {
+function dropUnprotected(instance: Fields, keys: string[]): void {
   const own = keys.length > 0 ? protectedKeys(instance) : [];
   for (const key of keys) if (!own.includes(key)) Reflect.deleteProperty(instance, key);
 }
 
-function rulesFor({ original, json }: Part, onClass: OnClass): Rules | undefined {
-  if (original.constructor === Undecorated) return rulesOf(original, json);
-  const chain = [...prototypeChain(Reflect.getPrototypeOf(original))];
-  if (chain.length === 0 || Array.isArray(json)) return undefined;
-  const isBuiltIn = types.isMap(original) || types.isSet(original) || ArrayBuffer.isView(original);
-  const rules = isBuiltIn ? undefined : rulesOf(original, json, receivedRules(original));
-  if (receivedRules(original)) return rules; // its first sender has named the class
-  onClass({
-    name: chain[0]!.constructor.name,
-    hasMethods: chain.some((it) => Object.getOwnPropertyNames(it).length > 1),
-  });
-  return rules;
+const LIST_CLASS = 'List its class in the option classes on every instance, or return plain data';
+
+function remedyFor(object: object, { objects, converted }: ReturnType<typeof partsOf>): string {
+  if (stripped.has(object)) return 'It came as an argument, without its class. Pass plain data';
+  const isWritten = objects.some(({ original, name }) => original === object && !name);
+  if (isWritten || converted.some(([original]) => original === object)) return LIST_CLASS;
+  return `${LIST_CLASS}. The object whose toJSON replaces it needs a listed class too`;
+}
+
+/** The code has no HTTP status of its own: a 503 would invite the client to run the method again. */
+function refusedResult(where: string, what: string, remedy: string): InterrexError {
+  return new InterrexError(
+    `${where} has run, but its result was refused: it holds ${what}, whose class-transformer rules would be lost, ` +
+      `so that a response could show hidden fields. ${remedy}`,
+    'CONFIG',
+  );
+}
+
+const describe = (object: object) =>
+  stripped.get(object) ?? `an instance of ${Reflect.getPrototypeOf(object)!.constructor.name}`;
+
+const describeCopy = (object: object, { name }: Rules) =>
+  name
+    ? `an instance of ${name}`
+    : `an object with the fields { ${Object.keys(object).join(', ')} }`;
+
+function isInstance({ original, json }: Part): boolean {
+  const hasClass = !prototypeChain(Reflect.getPrototypeOf(original)).next().done;
+  return original.constructor === Undecorated || (hasClass && !Array.isArray(json));
+}
+
+/** Children come first, because a parent's rules read them. */
+function notedObjects<Note>(notes: Notes<Note>, parts: Part[]): [Note, Fields][] {
+  return notes
+    .flatMap(([note, positions]) => positions.map((at) => ({ note, at })))
+    .sort((a, b) => b.at - a.at)
+    .map(({ note, at }) => [note, parts[at]!.original]);
 }
 
 function notesOn<Note>(parts: Part[], noteOf: (part: Part) => Note | undefined) {
@@ -138,35 +154,3 @@ function notesOn<Note>(parts: Part[], noteOf: (part: Part) => Note | undefined) 
   });
   return found.size > 0 ? [...found.values()] : undefined;
 }
-
-interface Part {
-  readonly original: object;
-  readonly json: object;
-  /** Of its class, if that is declared. */
-  readonly name: string | undefined;
-}
-
-/** An instance of a declared class is written as its fields, because it gets its `toJSON` back. */
-function partsOf(value: unknown, classes?: Classes) {
-  const names = new Map<unknown, string>([...(classes ?? [])].map(([name, it]) => [it, name]));
-  const objects: Part[] = [];
-  const strings: { holder: Fields; key: string; isDate: boolean }[] = [];
-  try {
-    const text: string | undefined = JSON.stringify(value, function (this: Fields, key, usual) {
-      const original = this[key];
-      const name = original ? names.get(Object.getPrototypeOf(original)) : undefined;
-      const json: unknown = name === undefined ? usual : original;
-      if (typeof json === 'string' || (isBoxed(json) && types.isStringObject(json)))
-        strings.push({ holder: this, key, isDate: original !== json && types.isDate(original) });
-      else if (typeof json === 'object' && json !== null && !isBoxed(json))
-        objects.push({ original: Object(original), json, name });
-      return json;
-    });
-    return { objects, strings, text };
-  } catch (error) {
-    if (names.size > 0) throw error; // toJSON might still succeed, and the value would travel without rules
-    return { objects: [], strings: [], text: undefined }; // the election refuses it, with the reason
-  }
-}
-
-const isBoxed = (value: unknown) => typeof value === 'object' && types.isBoxedPrimitive(value);

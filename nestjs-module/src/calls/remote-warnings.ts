@@ -4,8 +4,8 @@ import { Readable } from 'node:stream';
 import * as common from '@nestjs/common';
 import { InterrexError } from 'interrex';
 import { LOG_CONTEXT } from '../common/constants.js';
+import { prototypeChain } from '../common/metadata.js';
 import type { Provider } from '../common/provider-copies.js';
-import type { LostClass } from './remote-values.js';
 
 export class RemoteWarnings {
   private readonly logged = new Set<string>();
@@ -13,7 +13,7 @@ export class RemoteWarnings {
   usesContext = false;
 
   constructor(
-    private readonly where: string,
+    readonly where: string,
     private readonly isQuiet: boolean,
   ) {}
 
@@ -26,32 +26,19 @@ export class RemoteWarnings {
     );
   }
 
-  ofArgument({ name, hasMethods }: LostClass): void {
-    if (!hasMethods) return;
+  ofArgument(instance: object): void {
+    const name = classWithMethods(instance);
+    if (name === undefined) return;
     this.once('argument', `an argument's ${name} arrives without its class. Pass plain data`);
   }
 
-  /** For every class, because a `@Transform` that changes nothing here cannot be noticed. */
-  ofResult({ name }: LostClass): void {
+  ofResult(instance: object): void {
+    const name = classWithMethods(instance);
+    if (name === undefined) return;
     this.once(
       'result',
-      `the result's ${name} arrives without its class, so its methods and @Transform functions do not run on the caller. ` +
+      `the result's ${name} arrives without its class, so the caller lacks its methods. ` +
         'Return plain data, or list a class of your own in the option classes',
-    );
-  }
-
-  ofFields(keys: string[], reason: string): void {
-    for (const key of keys)
-      this.always(
-        `a response may lack the field ${key}: ${reason}. To have the caller decide, list its class in the option classes`,
-      );
-  }
-
-  ofOldLeader(): void {
-    this.once(
-      'old',
-      'Interrex 0.5 has answered, so a response can show a field that a version, a group or a nested @Type hides. ' +
-        'Upgrade that instance, or list the class in the option classes',
     );
   }
 
@@ -84,7 +71,7 @@ export class RemoteWarnings {
     );
   }
 
-  /** `quiet` accepts what cannot travel, but not a missing field or a failing call. */
+  /** `quiet` accepts what cannot travel, but not a failing call. */
   private always(text: string): void {
     if (this.logged.has(text)) return;
     this.logged.add(text);
@@ -96,6 +83,13 @@ export class RemoteWarnings {
     this.logged.add(kind);
     new common.Logger(LOG_CONTEXT).warn(`${this.where}: ${text}. To accept this, set quiet: true.`);
   }
+}
+
+/** The name of the instance's class, if a copy would lack a method or a getter. */
+function classWithMethods(instance: object): string | undefined {
+  const chain = [...prototypeChain(Reflect.getPrototypeOf(instance))];
+  const hasMethods = chain.some((it) => Object.getOwnPropertyNames(it).length > 1);
+  return hasMethods ? chain[0]!.constructor.name : undefined;
 }
 
 /** A minified build keeps only the names of its methods. */

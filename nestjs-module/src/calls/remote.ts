@@ -20,7 +20,8 @@ export interface RunOnLeaderOptions {
   quiet?: boolean;
   /**
    * The classes of the result, its nested objects and the method's errors, as in `{ User, Address }`. Their instances arrive
-   * with their methods and serializer rules. All instances must agree on the keys.
+   * with their methods and serializer rules. All instances must agree on the keys. If the result holds an instance of another
+   * class that has class-transformer's decorators, the call rejects with the code `CONFIG` after the method has run.
    */
   classes?: Record<string, { prototype: object }>;
 }
@@ -33,7 +34,7 @@ export type RunOnOwnerOptions = Omit<RunOnLeaderOptions, 'election'>;
  * Runs the method on the leader, at most once, whichever instance calls it, and returns its result or throws its error. An
  * `HttpException` keeps its status. Arguments and result travel as JSON, on the leader too. A call waits through a failover;
  * if the leader is lost in mid-call, it rejects with the code `OUTCOME_UNKNOWN`. Decorators that wrap the method run on the
- * leader too, whether they stand above or below.
+ * leader too, whether they stand above or below. An argument whose class hides fields, as with `@Exclude`, is refused.
  */
 export function RunOnLeader(options: RunOnLeaderOptions = {}): AsyncMethodDecorator {
   return runRemotely('@RunOnLeader', undefined, options);

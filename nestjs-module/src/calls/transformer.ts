@@ -1,93 +1,94 @@
-/** Loads class-transformer, and runs it on a value without calling the value's functions. */
-import { types } from 'node:util';
+/**
+ * Loads class-transformer, and reads which rules a class has. No public function tells that: a `@Transform` that changes
+ * nothing here may hide its field from the caller's request. The rules are therefore read from the package's storage.
+ */
+import type { ExposeOptions, TransformOptions } from 'class-transformer';
+import { changedPackage } from 'interrex/internal';
+import { prototypeChain } from '../common/metadata.js';
 
-export type Fields = Record<string, unknown>;
-type Transformer = Pick<
-  typeof import('class-transformer'),
-  'classToPlain' | 'plainToClass' | 'Exclude' | 'Expose' | 'Transform'
+type Transformer = Pick<typeof import('class-transformer'), 'classToPlain' | 'Exclude'>;
+
+const KINDS = ['exclude', 'expose', 'transform', 'type'] as const;
+type Kind = (typeof KINDS)[number];
+
+interface Metadata {
+  /** Undefined for a decorator of the class. */
+  readonly propertyName: string | undefined;
+  readonly options?: ExposeOptions & TransformOptions;
+}
+type Storage = Record<
+  `_${Kind}Metadatas`,
+  Map<{ prototype: object }, Map<unknown, Metadata | Metadata[]>>
 >;
 
-/** Among the options of our own runs, which are no response. */
-export const IS_PROBE = Symbol.for('interrex:probe');
+/** One use of `@Exclude`, `@Expose`, `@Transform` or `@Type`. */
+export interface Rule extends Metadata {
+  readonly kind: Kind;
+}
+
+/** In a bundle, an ES module can see the `require` of Node.js, which would miss the bundled package. */
+const isCommonJs = this !== undefined && typeof require === 'function';
 
 export let transformer: Transformer | undefined;
+export let isTransformerSettled = false;
+let storage: Storage | undefined;
 let loading: Promise<void> | undefined;
 
-/** The package is optional. An application without it has no such decorators. */
 export function loadTransformer(): Promise<void> {
   const load = async () => {
-    try {
-      if (typeof require !== 'function') transformer = await import('class-transformer');
-      // eslint-disable-next-line @typescript-eslint/no-require-imports -- Jest can't import() in what it requires
-      else transformer = require('class-transformer') as Transformer;
-    } catch {
-      // Each class that then loses its rules is named in a warning.
-    }
+    transformer = (await importPart('index')) as Transformer | undefined;
+    if (transformer) storage = await storageOf(transformer);
+    isTransformerSettled = true;
   };
   return (loading ??= load());
 }
 
-/** Undefined if a rule throws, as one that parses requests may. */
-export function serialized(value: unknown, options = {}, keepsClasses = true): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  const marked: object = { ...options, [IS_PROBE]: true };
+/** Each build of the package has its own storage. Node.js loads the one in `cjs`, and most bundlers the one in `esm5`. */
+async function storageOf({ Exclude }: Transformer): Promise<Storage> {
+  class Probe {}
+  Exclude()(Probe);
+  for (const build of ['cjs', 'esm5'] as const) {
+    const part = (await importPart(build)) as { defaultMetadataStorage?: Storage } | undefined;
+    const found = part?.defaultMetadataStorage;
+    const isKnown = found && KINDS.every((kind) => found[`_${kind}Metadatas`] instanceof Map);
+    if (isKnown && found._excludeMetadatas.has(Probe)) return found;
+  }
+  throw changedPackage(
+    'class-transformer',
+    "the storage of its decorators. A bundle must have all of the package's files, or none",
+  );
+}
+
+/** Undefined if it is missing: the package is optional. Bundlers need each path as a literal inside the `try`. */
+async function importPart(part: 'index' | 'cjs' | 'esm5'): Promise<unknown> {
   try {
-    return transformer!.classToPlain(dataOf(value, keepsClasses, []), marked); // the name that every version has
+    if (isCommonJs) {
+      /* eslint-disable @typescript-eslint/no-require-imports -- Jest can't import() in what it requires */
+      if (part === 'index') return require('class-transformer');
+      if (part === 'cjs') return require('class-transformer/cjs/storage.js');
+      return require('class-transformer/esm5/storage.js');
+      /* eslint-enable @typescript-eslint/no-require-imports */
+    }
+    if (part === 'index') return await import('class-transformer');
+    if (part === 'cjs') return await import('class-transformer/cjs/storage.js' as string);
+    return await import('class-transformer/esm5/storage.js' as string);
   } catch {
     return undefined;
   }
 }
 
-/**
- * The fields of the class that have `@Expose` or `@Exclude`, and whether it hides all others. Each field of the stand-in is a
- * cycle, which the serializer skips, so no getter or `@Transform` runs.
- */
-export function declaredFields({ constructor }: object): { keys: string[]; isClosed: boolean } {
-  const keys = new Set<string>();
-  let isClosed = true;
-  // The discriminator of a @Type is not looked up for an instance of Array.
-  const standIn: object = new Proxy(Object.create(Array.prototype), {
-    get(_, key) {
-      if (key === 'constructor') return constructor;
-      if (typeof key === 'string' && key !== 'then') keys.add(key);
-      return standIn;
-    },
-    ownKeys() {
-      isClosed = false;
-      return [];
-    },
-  });
-  const options = { ignoreDecorators: true, excludeExtraneousValues: true };
-  try {
-    transformer!.classToPlain(standIn, { ...options, enableCircularCheck: true });
-  } catch {
-    // The function of a @Type has read the stand-in. The fields before it are known.
-  }
-  return { keys: [...keys], isClosed };
-}
-
-/** Without function-valued fields, which the serializer would call. What needs no change is not copied. */
-function dataOf(value: unknown, keepsClasses: boolean, path: unknown[]): unknown {
-  if (typeof value === 'function') return undefined;
-  if (Object(value) !== value || types.isDate(value) || ArrayBuffer.isView(value)) return value;
-  if (path.includes(value)) throw new RangeError('a cycle');
-  const fields = Object.entries(value as Fields).map(
-    ([key, field]) => [key, dataOf(field, keepsClasses, [...path, value])] as const,
-  );
-  if (keepsClasses && fields.every(([key, field]) => Object.is(field, (value as Fields)[key])))
-    return value;
-  if (Array.isArray(value)) return fields.map(([, field]) => field);
-  return Object.setPrototypeOf(
-    Object.fromEntries(fields),
-    Object.getPrototypeOf(keepsClasses ? value : {}),
+/** Those of base classes included, after the class's own. */
+export function rulesOf(prototype: object | null): Rule[] {
+  return [...prototypeChain(prototype)].flatMap(({ constructor }) =>
+    KINDS.flatMap((kind) => {
+      const byField = storage?.[`_${kind}Metadatas`].get(constructor);
+      return [...(byField?.values() ?? [])].flat().map((it) => ({ ...it, kind }));
+    }),
   );
 }
 
-export function isObject(value: unknown): value is Fields {
-  return (
-    typeof value === 'object' &&
-    value !== null &&
-    !types.isDate(value) &&
-    !ArrayBuffer.isView(value)
-  );
-}
+/** The prototypes of the classes that have a `@Transform` of their own. */
+export const transformingClasses = () =>
+  [...(storage?._transformMetadatas.keys() ?? [])].map(({ prototype }) => prototype);
+
+export const hasRules = (object: object) => rulesOf(Reflect.getPrototypeOf(object)).length > 0;

@@ -54,10 +54,10 @@ describe('a remote method of a minified class', () => {
         await (await build(name, ...names)).find(),
         names.map(() => 'NO_HANDLER'),
       );
-    await assert.rejects(service.ask('b.find()', { value: [] }), /did not run/); // as 0.5 calls
+    await assert.rejects(service.ask('b.find()', { value: [] }), /did not run/); // without a digest
   });
 
-  it('calls a leader of 0.5 only if no other class has such a method', async () => {
+  it('calls a leader that cannot compare classes only if no other class has such a method', async () => {
     const name = uniqueName();
     const { service } = await build(name);
     service.handle('a.find', () => 'old');
@@ -67,7 +67,7 @@ describe('a remote method of a minified class', () => {
     assert.deepEqual(await (await build(name, 'a')).find(), ['old']);
   });
 
-  it('works beside 0.5 in both directions if name keeps the names of that build', async () => {
+  it('works beside another build in both directions if name keeps the names of that build', async () => {
     const providers = [finder('b', 'prices', 'a.find'), finder('c', 'users', 'b.find')];
     const name = uniqueName();
     const { service } = await build(name);
@@ -81,7 +81,7 @@ describe('a remote method of a minified class', () => {
     assert.deepEqual(await leader.ask('b.find()', { value: [] }), { value: 'users' });
   });
 
-  it('takes three letters for a real name, in calls to and from 0.5', async () => {
+  it('takes three letters for a real name, as a caller and as a leader', async () => {
     const name = uniqueName();
     const { service, logger } = await build(name, 'Btc', 'Eth');
     for (const it of ['Api', 'Sms']) service.handle(`${it}.find()`, () => ({ value: it }));

@@ -1,4 +1,4 @@
-/** A remote method with what applications put around it: transactions, serializers, filters and contexts. */
+/** A remote method with what applications put around it: transactions, filters and contexts. */
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import {
@@ -21,7 +21,6 @@ import {
   LeaderOnly,
   RunOnLeader,
 } from '@interrex/nestjs';
-import { Exclude, Expose, instanceToPlain, plainToInstance, Transform } from 'class-transformer';
 import { type ErrorCode, InterrexError } from 'interrex';
 import { bootWith, closeAll, RecordingLogger, uniqueName, wrapping } from '../support.js';
 
@@ -82,7 +81,7 @@ describe('a decorator around a remote method', () => {
     assert.deepEqual([await leader.guarded(), await standby.guarded()], ['covered', 'skipped']);
   });
 
-  it('runs on the caller if the leader has only the plain handler, as one of 0.4 has', async () => {
+  it('runs on the caller if the leader has only the plain handler, as one in another language has', async () => {
     const name = uniqueName();
     const old = (await bootWith({ name })).get(LeaderElectionService);
     old.handle('Payments.above', (payload) => ({ payload }));
@@ -96,50 +95,10 @@ describe('a decorator around a remote method', () => {
 describe("a remote method's result", () => {
   afterEach(closeAll);
 
-  class Account {
-    name = 'acme';
-    since = new Date(0);
-    @Exclude() password = 'secret';
-    @Expose({ groups: ['admin'] }) notes = 'secret';
-    @Expose({ name: 'uid' }) id = 7;
-    @Transform(({ value }) => `****${value.slice(-4)}`) card = 'secret-1234';
-    @Transform(({ value }) => value.map(({ name }: Account) => name)) roles = [
-      { name: 'owner', key: 'secret' },
-    ];
-    @Expose() get title() {
-      return this.name.toUpperCase();
-    }
-  }
-  @Exclude()
-  class Team {
-    @Expose() members = [new Account(), new Account()];
-    budget = 'secret';
-  }
-  class Entity {
-    id = 1;
-    @Exclude() hash = 'secret';
-    @Transform(() => '***') pin = 'secret';
-    owner = new Account();
-    toJSON() {
-      return { ...this, owner: { ...this.owner } };
-    }
-  }
-  const page = () => ({ 2: new Entity(), password: 'public', teams: [new Team(), null] });
-  const response = (value: unknown): unknown => JSON.parse(JSON.stringify(instanceToPlain(value)));
-
-  let cancelled = 0;
-  class Ticket {
-    @Exclude() key = 'secret';
-    @Transform(({ value }) => value.split(',')) tags = ['parsed already'];
-    cancel = () => cancelled++;
-  }
   class OutOfStock extends Error {}
 
   @Injectable()
   class Accounts {
-    @RunOnLeader() async page() {
-      return page();
-    }
     @RunOnLeader({ quiet: true }) async echo<T>(value: T) {
       return value;
     }
@@ -153,47 +112,6 @@ describe("a remote method's result", () => {
       return new StreamableFile(Buffer.from('a,b'));
     }
   }
-
-  it('is serialized as the original would be, also after travelling as an argument', async () => {
-    const { leader, standby } = await instances(Accounts);
-    assert.doesNotMatch(JSON.stringify(response(page())), /secret/);
-    for (const result of [await leader.page(), await standby.page(), await standby.echo(page())]) {
-      assert.deepEqual(response(result), response(page()));
-      assert.equal(JSON.stringify(result), JSON.stringify(page())); // code still reads every field
-    }
-  });
-
-  it('keeps its exclusions in a copy for a response type, and for a field that is set later', async () => {
-    class Page {}
-    class Session {
-      @Exclude() token?: string;
-    }
-    const { standby } = await instances(Accounts);
-    assert.deepEqual(response(plainToInstance(Page, await standby.page())), response(page()));
-    const session = await standby.echo(new Session());
-    session.token = 'secret';
-    assert.deepEqual(response(session), {});
-  });
-
-  it("obeys a route's excludeExtraneousValues, and omits a masked field that the caller changes", async () => {
-    const { standby, logger } = await instances(Accounts);
-    const account = await standby.echo(new Account());
-    assert.deepEqual(instanceToPlain(account, { excludeExtraneousValues: true }), {
-      uid: 7,
-      title: 'ACME',
-    });
-    account.card = 'secret-5678';
-    assert.equal(instanceToPlain(account).card, undefined);
-    assert.match(logger.problems.join(), /the field card is left out/);
-  });
-
-  it('keeps an exclusion beside a function and a rule for requests, and calls no function', async () => {
-    const { standby } = await instances(Accounts);
-    assert.deepEqual(
-      [response(await standby.echo(new Ticket())), cancelled],
-      [{ tags: ['parsed already'] }, 0],
-    );
-  });
 
   it('names a lost class once, and refuses a stream', async () => {
     const { standby, logger } = await instances(Accounts);

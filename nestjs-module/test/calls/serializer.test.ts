@@ -1,33 +1,33 @@
-/** A route's response for a remote result, compared with that for the local one under each combination of its options. */
+/** What a route with `ClassSerializerInterceptor` returns for a remote result, and which results and arguments are refused. */
 import assert from 'node:assert/strict';
-import { ClassSerializerInterceptor, Injectable } from '@nestjs/common';
-import { Reflector } from '@nestjs/core';
-import { LeaderElectionService, RunOnLeader } from '@interrex/nestjs';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { ClassSerializerInterceptor } from '@nestjs/common';
+import { LeaderElectionTestingModule, RunOnLeader } from '@interrex/nestjs';
 import {
-  type ClassTransformOptions,
   Exclude,
   Expose,
   instanceToPlain,
+  plainToInstance,
   Transform,
   Type,
 } from 'class-transformer';
-import * as transformerPackage from 'class-transformer';
-import { bootWith, closeAll, RecordingLogger, uniqueName } from '../support.js';
+import { boot } from '../support.js';
+import { closeSites, FAILED, shopWith, startSites } from './serializer-support.js';
+
+const { intercept, transformToPlain } = Object.getOwnPropertyDescriptors(
+  ClassSerializerInterceptor.prototype,
+);
+const request = new AsyncLocalStorage<{ isGuest: boolean }>();
 
 class Item {
   @Expose() id = 1;
   cost = 'cost';
   @Expose({ since: 2 }) added = 'added';
-  @Expose({ until: 2 }) removed = 'removed';
   @Expose({ groups: ['admin'] }) notes = 'notes';
-  @Expose() @Transform(() => undefined, { groups: ['public'] }) email = 'email';
-}
-class Bare {
-  field = 'field';
 }
 class User {
   @Expose({ name: 'key' }) _key = 'key';
-  @Exclude() password = 'password';
+  @Exclude() password = 'secret';
   @Expose() @Transform(({ value }) => value.getTime()) at = new Date(5);
   @Expose() get title() {
     return this._key.length;
@@ -36,230 +36,237 @@ class User {
     return instanceToPlain(this);
   }
 }
-class Tag {
-  @Expose({ name: 'key' }) _key = 'key';
+class Account {
+  id = 1;
+  @Exclude() password = 'secret';
+}
+class Contact {
+  @Transform(({ value }) => (request.getStore()?.isGuest ? undefined : value)) email = 'secret';
+}
+class Bare {
+  field = 'field';
 }
 class Page {
-  @Expose() @Type(() => Item) items = [{ id: 1, cost: 'cost', added: 'added', email: 'email' }];
-  @Expose() @Type(() => Item) first = { ...new Item() };
-  @Expose() @Type(() => Tag) tag = { _key: 'key' };
+  @Expose() @Type(() => Item) typed = [{ ...new Item() }];
   @Expose() instance = new Item();
   @Expose() bare = new Bare();
-  @Expose() plain = { field: 'field' };
 }
-class Special extends Item {
-  @Exclude() code = 'code';
+class Box {
+  constructor(readonly content: unknown) {}
 }
-const values = () => [new Page(), new User(), new Tag(), new Bare(), { item: new Item() }];
-
-@Injectable()
-class Shop {
-  value: unknown;
-  @RunOnLeader({ quiet: true }) async given(relays = 0): Promise<object> {
-    return relays > 0 ? this.given(relays - 1) : Object(this.value);
-  }
-  @RunOnLeader({ quiet: true }) async undeclared() {
-    return values();
-  }
-  @RunOnLeader({ classes: { Page, Item, Bare, User, Tag } }) async declared() {
-    return values();
-  }
-  @RunOnLeader({ classes: { Page } }) async partly() {
-    return values();
-  }
-  @RunOnLeader() async warning() {}
-  @RunOnLeader({ quiet: true }) async relayed() {
-    return this.undeclared();
-  }
-  @RunOnLeader({ classes: { Item } }) async special() {
-    return new Special();
+class Flat {
+  constructor(readonly accounts: Set<Account>) {}
+  toJSON() {
+    return [...this.accounts].map((it) => ({ ...it }));
   }
 }
 
-const CHOICES: ClassTransformOptions[][] = [
-  [{ excludeExtraneousValues: true }],
-  [{ strategy: 'excludeAll' }],
-  [{ version: 1 }, { version: 2 }],
-  [{ groups: ['admin'] }, { groups: ['public'] }],
-  [{ excludePrefixes: ['_'] }],
-];
-const ROUTES = CHOICES.reduce(
-  (all, choices) => all.flatMap((it) => [it, ...choices.map((more) => ({ ...it, ...more }))]),
-  [{}],
-);
+const hasRun = (name: string) => ({
+  code: 'CONFIG',
+  message: new RegExp(`Shop.get has run, .* an instance of ${name}, .* option classes`),
+});
 
-function shown(value: unknown, options: ClassTransformOptions): string[] {
-  const leaves = (it: unknown, path: string): string[] =>
-    typeof it === 'object' && it
-      ? Object.entries(it).flatMap(([key, field]) => leaves(field, `${path}/${key}`))
-      : [`${path}=${String(it)}`];
-  return leaves(JSON.parse(JSON.stringify(instanceToPlain(value, options))), '').sort();
-}
+describe('a remote result', () => {
+  afterEach(closeSites);
 
-function assertNoLeak(remote: unknown, local: unknown) {
-  for (const route of ROUTES) {
-    const allowed = shown(local, route);
-    const leaked = shown(remote, route).filter((it) => !allowed.includes(it));
-    assert.deepEqual({ route, leaked }, { route, leaked: [] });
-  }
-}
-
-async function start(name = uniqueName()) {
-  const logger = new RecordingLogger();
-  const app = await bootWith({ name }, { providers: [Shop] }, logger);
-  return { shop: app.get(Shop), service: app.get(LeaderElectionService), logger };
-}
-
-async function answeredWith(method: string, envelope: object) {
-  const name = uniqueName();
-  const leader = (await bootWith({ name })).get(LeaderElectionService);
-  leader.handle(`Shop.${method}()`, () => envelope);
-  await leader.whenLeader();
-  return (await start(name)).shop;
-}
-
-describe("a remote result under a route's serializer options", () => {
-  afterEach(closeAll);
-
-  it('equals the local one if its classes are declared', async () => {
-    const { shop, logger } = await start();
-    const result = await shop.declared();
-    assert.deepEqual(result, values());
-    for (const route of ROUTES) assert.deepEqual(shown(result, route), shown(values(), route));
-    assert.deepEqual(logger.problems, []);
+  it('gives the response of a local one if its classes with rules are listed', async () => {
+    const { leader, standby } = await startSites({ Page, Item, User });
+    const make = () => [new Page(), new User(), new Bare(), { box: new Box([new User()]) }];
+    leader.shop.make = make;
+    for (const route of ['usual', 'admin', 'strict'])
+      for (const site of [standby, leader])
+        assert.deepEqual(await site.respond(route), await site.respond(route, make));
+    const [status, [, user]] = (await standby.respond()) as [number, unknown[]];
+    assert.deepEqual([status, user], [200, { key: 'key', at: 5, title: 3 }]);
+    assert.deepEqual(standby.logger.problems, []);
+    const { prototype } = ClassSerializerInterceptor;
+    assert.equal(prototype.intercept, intercept.value);
+    assert.equal(prototype.transformToPlain, transformToPlain.value);
   });
 
-  for (const method of ['undeclared', 'partly', 'relayed'] as const) {
-    it(`shows nothing that the local one hides: ${method}`, async () => {
-      const result = await (await start()).shop[method]();
-      assertNoLeak(result, values());
-      for (const route of ROUTES.filter((it) => !it.version && !it.groups))
-        assert.deepEqual([route, shown(result, route)], [route, shown(values(), route)]);
-    });
-  }
+  it("obeys a listed class's rule that reads the caller's request", async () => {
+    const { leader, standby } = await startSites({ Contact });
+    leader.shop.make = () => new Contact();
+    const contact = await standby.shop.get();
+    assert.deepEqual(instanceToPlain(contact), { email: 'secret' });
+    request.run({ isGuest: true }, () => assert.equal(instanceToPlain(contact).email, undefined));
+  });
 
-  it("keeps an undeclared subclass's rules and its ordinary fields, and names the option", async () => {
-    const { shop, logger } = await start();
-    const result = await shop.special();
-    assertNoLeak(result, new Special());
-    assert.deepEqual(shown(result, { version: 2, groups: ['admin'] }), ['/cost=cost', '/id=1']);
-    assert.match(logger.problems[0]!, /Special arrives without its class.* option classes/);
-    assert.match(logger.problems.join(), /the field added is left out.* option classes/);
+  class Inheriting extends Account {}
+  @Exclude()
+  class Closed {}
+  class Exposing {
+    @Expose() id = 1;
+  }
+  class Typed {
+    @Type(() => Account) owner = { password: 'secret' };
+  }
+  class Text extends Account {
+    toJSON() {
+      return this.password;
+    }
+  }
+  class Index extends Map<string, unknown> {
+    toJSON() {
+      return Object.fromEntries(this);
+    }
+  }
+  const twice = new Account();
+  const refused: [string, string, () => unknown][] = [
+    ['it excludes a field', 'User', () => new User()],
+    ['it excludes all', 'Closed', () => new Closed()],
+    ['it exposes a field', 'Exposing', () => new Exposing()],
+    ['it types a field', 'Typed', () => new Typed()],
+    ['its rule changes nothing on the leader', 'Contact', () => new Contact()],
+    ['it inherits from a listed class', 'Inheriting', () => new Inheriting()],
+    ['it is in arrays and plain objects', 'Item', () => [{ all: [null, new Item()] }]],
+    ['it is in a listed class', 'Item', () => new Box(new Item())],
+    ['it is behind a proxy', 'Item', () => new Proxy(new Item(), {})],
+    ['its toJSON gives a string', 'Text', () => new Text()],
+    ['a toJSON makes it', 'Item', () => ({ toJSON: () => new Item() })],
+    ['it is in a Map with toJSON', 'Item', () => new Index([['a', new Item()]])],
+    ['it is listed, but a toJSON copies it', 'Account', () => [twice, new Flat(new Set([twice]))]],
+  ];
+  for (const [what, name, make] of refused)
+    it(`is refused after one run, on every instance, for a class if ${what}`, async () => {
+      const { leader, standby } = await startSites({ Account, Box });
+      leader.shop.make = make;
+      assert.deepEqual(await standby.respond(), FAILED);
+      await assert.rejects(standby.shop.get(), hasRun(name));
+      await assert.rejects(leader.shop.get(), hasRun(name));
+      assert.deepEqual([leader.shop.runs, standby.shop.runs], [3, 0]);
+    });
+
+  it('is refused if only one end lists the class', async () => {
+    for (const [onLeader, onStandby] of [
+      [{ Account }, {}],
+      [{}, { Account }],
+    ]) {
+      const { leader, standby } = await startSites(onLeader as never, onStandby as never);
+      leader.shop.make = () => new Account();
+      await assert.rejects(standby.shop.get(), hasRun('Account'));
+    }
+  });
+
+  for (const leads of [true, false])
+    it(`is refused in a unit test with leads: ${leads}, as is an argument`, async () => {
+      const Shop = shopWith({});
+      const imports = [LeaderElectionTestingModule.forRoot({ leads })];
+      const shop = (await boot({ imports, providers: [Shop] })).get(Shop);
+      shop.make = () => new Account();
+      await assert.rejects(shop.get(), hasRun('Account'));
+      await assert.rejects(shop.get(new Account()), /did not run/);
+    });
+
+  it('lacks the content of a Map or Set, and keeps the toJSON of a class without rules', async () => {
+    const { leader, standby } = await startSites({ Account });
+    const wrapper = { accounts: [new Account()], toJSON: () => wrapper.accounts };
+    leader.shop.make = () => [new Map([['a', new User()]]), new Set([new User()]), wrapper];
+    assert.deepEqual(await standby.respond(), [200, [{}, {}, [{ id: 1 }]]]);
+  });
+
+  it('of a class without rules stays empty on a strict route, also after a second call', async () => {
+    const { leader, standby } = await startSites({});
+    leader.shop.make = () => new Bare();
+    const copy = await leader.shop.get();
+    leader.shop.make = () => copy;
+    assert.deepEqual(await standby.respond(), [200, { field: 'field' }]);
+    assert.deepEqual(await standby.respond('strict'), [200, {}]);
   });
 
   it("drops a hidden field that only the leader's release of the class has", async () => {
-    @Injectable()
-    class Next {
-      @RunOnLeader({ name: 'Shop.special', classes: { Item: Special } }) async special() {
-        return new Special();
-      }
+    let calls = 0;
+    class Next extends Item {
+      @Exclude() code = 'secret';
+      @Transform(() => '***') pin = 'secret';
+      @Expose({ until: 2 }) removed = 'secret';
+      @Transform(() => undefined, { groups: ['public'] }) email = 'secret';
+      @Type(() => Account) owner = { password: 'secret' };
+      cancel = () => calls++;
+      shown = 'shown';
     }
-    const name = uniqueName();
-    await (await bootWith({ name }, { providers: [Next] })).get(LeaderElectionService).whenLeader();
-    assert.deepEqual(await (await start(name)).shop.special(), new Item());
-  });
-
-  it('hides what a leader of 0.5 does not describe', async () => {
-    const { items, instance } = new Page();
-    const rules = [
-      [{ excluded: [], exposed: ['items', 'instance'], changed: {} }, [0]],
-      [{ excluded: ['notes'], exposed: ['id', 'added', 'removed', 'email'], changed: {} }, [3]],
-    ];
-    const shop = await answeredWith('declared', { value: { items, instance }, rules });
-    const result = await shop.declared();
-    assertNoLeak(result, new Page());
-    assert.deepEqual(shown(result, {}), shown({ items, instance }, {}));
-  });
-
-  it('names a leader of 0.5 as the reason for a missing field', async () => {
-    const rules = [[{ excluded: ['pin'], exposed: [], changed: {} }, [0]]];
-    const shop = await answeredWith('declared', { value: { city: 'Rome', pin: 1 }, rules });
-    const { logger } = await start();
-    shown(await shop.declared(), { groups: ['admin'] });
-    assert.match(logger.problems.join(), /city is left out.* 0\.5/);
-  });
-
-  it('keeps the responses of a program for 0.5 while that version leads', async () => {
-    const rules = [[{ excluded: ['pin'], exposed: ['city'], changed: {} }, [0]]];
-    const shop = await answeredWith('undeclared', { value: { city: 'Rome', pin: 1 }, rules });
-    const result = await shop.undeclared();
-    for (const route of ROUTES) assert.deepEqual(shown(result, route), ['/city=Rome']);
-  });
-
-  it('warns that a leader of 0.5 can show a hidden field', async () => {
-    const rules = [[{ excluded: [], exposed: ['city'], changed: {} }, [0]]];
-    const shop = await answeredWith('warning', { value: { city: 'Rome' }, rules });
-    const { logger } = await start();
-    await shop.warning();
-    assert.match(logger.problems.join(), /0\.5 has answered.* option classes/);
-  });
-
-  it('gives a caller of 0.5 rules that are safe on every route', async () => {
-    const { service } = await start();
-    type Answer = { rules: [{ excluded: string[] }][] };
-    const { rules } = await service.ask<Answer>('Shop.special()', { value: [] });
-    assert.deepEqual(rules[0]![0].excluded.sort(), ['added', 'code', 'email', 'notes', 'removed']);
-  });
-
-  it('hides a renamed field under any prefix of its original name', async () => {
-    const [page, , tag] = await (await start()).shop.undeclared();
-    assert.doesNotMatch(shown([page, tag], { excludePrefixes: ['_k'] }).join(), /key/);
-  });
-
-  it('hides under a prefix what toJSON has renamed, and a renamed getter', async () => {
-    class Order {
-      id = 1;
-      tags = [new Tag()];
-      @Expose({ name: 'margin' }) get _kept() {
-        return 5;
-      }
+    class Throwing extends Bare {
+      @Exclude() code = 'secret';
+      @Transform(({ value }) => value.split(',')) tags = ['parsed already'];
+      shown = 'shown';
     }
-    class Flat extends Order {
-      toJSON() {
-        return instanceToPlain(this);
-      }
+    for (const [Known, Released] of [
+      [Item, Next],
+      [Bare, Throwing],
+    ] as const) {
+      const { leader, standby } = await startSites({ Known: Released }, { Known });
+      leader.shop.make = () => new Released();
+      assert.deepEqual(await standby.shop.get(), Object.assign(new Known(), { shown: 'shown' }));
     }
-    const { shop } = await start();
-    shop.value = [new User(), new Order(), new Flat()];
-    for (const result of [await shop.given(), await shop.given(1)]) {
-      assertNoLeak(result, shop.value);
-      assert.deepEqual(shown(result, { excludePrefixes: ['_k'] }), [
-        '/0/at=5',
-        '/0/title=3',
-        '/1/id=1',
-        '/2/id=1',
-      ]);
-      for (const route of [{}, { excludePrefixes: ['$'] }])
-        assert.deepEqual(shown(result, route), shown(shop.value, route));
-    }
+    assert.equal(calls, 0);
   });
 
-  it("hides what a subclass of the route's type hides, and leaves other types alone", async () => {
-    class Person {
-      id = 1;
-      @Expose() phone = 'secret';
-    }
-    class Admin extends Person {
-      @Exclude() token = 'secret';
-      @Transform(() => '***') override phone = 'secret';
-    }
-    class Unrelated {}
-    const { shop, logger } = await start();
-    const serializer = new ClassSerializerInterceptor(new Reflector(), { transformerPackage });
-    const local = (shop.value = [new Admin()]);
-    for (const result of [await shop.given(), await shop.given(1)]) {
-      assert.deepEqual(serializer.serialize(result, { type: Person }), [{ id: 1 }]);
-      for (const route of [{}, { type: Unrelated }])
-        assert.deepEqual(serializer.serialize(result, route), serializer.serialize(local, route));
-    }
-    assert.match(logger.problems.join(), /subclass of Person.* option classes/);
-  });
-
-  it('refuses a list of classes that cannot work', () => {
+  it('cannot list what is no class of fields', () => {
     for (const classes of [[Item], Item, { Item: undefined }, { Map }, { Buffer }])
       assert.throws(
-        () => RunOnLeader({ classes } as never)(Shop.prototype, 'special'),
+        () => RunOnLeader({ classes } as never)(shopWith({}).prototype, 'get'),
         /: classes/,
       );
+  });
+});
+
+describe("a remote method's argument", () => {
+  afterEach(closeSites);
+
+  it('is refused before the call if its class hides fields, listed or not', async () => {
+    class Inheriting extends Account {}
+    class Unset {
+      @Exclude() declare token: string;
+    }
+    class Masked {
+      @Expose({ name: 'number' }) @Transform(({ value }) => value.slice(-4)) card = 'secret-1234';
+    }
+    class Zeroed {
+      @Transform(() => 0) salary = 5;
+    }
+    class ForGuests {
+      @Transform(({ value }) => value, { toPlainOnly: true }) email = 'secret';
+    }
+    class Typed {
+      @Type(() => Account) owner = { password: 'secret' };
+    }
+    const { leader, standby } = await startSites({ Account });
+    const refuses = (given: unknown, name: string) =>
+      assert.rejects(standby.shop.get(given), {
+        code: 'CONFIG',
+        message: new RegExp(`Shop.get did not run: .* an instance of ${name}, .* Pass plain data`),
+      });
+    for (const Hiding of [Account, Inheriting, Unset, Item, Masked, Zeroed, ForGuests, Typed])
+      await refuses({ all: [new Box(new Hiding())] }, Hiding.name);
+    await refuses(new Flat(new Set([new Account()])), 'Account');
+    await request.run({ isGuest: true }, () => refuses(new Contact(), 'Contact'));
+    assert.deepEqual(await standby.respond('usual', () => standby.shop.get(new Account())), FAILED);
+    await assert.rejects(leader.shop.get(new Account()), /did not run/);
+    assert.equal(leader.shop.runs, 0);
+  });
+
+  it('arrives as plain data if its rules only parse a request', async () => {
+    class Range {
+      @Type(() => Date) from!: Date;
+    }
+    class Query {
+      @Type(() => Number) page!: number;
+      @Type(() => Range) range!: Range;
+      @Transform(({ value }) => value.trim()) text!: string;
+      @Transform(({ value }) => value === 'true') isOpen!: boolean;
+      @Transform(({ value }) => value.split(',')) tags!: string[];
+      @Transform(({ value }) => value * 100, { toClassOnly: true }) cents!: number;
+      @Expose({ name: 'user_id' }) userId!: string;
+      @Exclude({ toClassOnly: true }) role = 'guest';
+    }
+    const range = { from: new Date(0).toJSON() };
+    const sent = { page: '2', text: ' a ', isOpen: 'true', tags: 'a,b', cents: '1', user_id: 'u' };
+    const query = plainToInstance(Query, { ...sent, range });
+    const parsed = { page: 2, text: 'a', isOpen: true, tags: ['a', 'b'], cents: 100, userId: 'u' };
+    const { standby } = await startSites({});
+    assert.deepEqual(await standby.respond('usual', () => standby.shop.get(query)), [
+      200,
+      { ...parsed, range, role: 'guest' },
+    ]);
   });
 });

@@ -1,5 +1,7 @@
 /** Imitates changes to the undocumented members of other packages. Each has to fail the boot, with the versions. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { getQueueToken } from '@nestjs/bullmq';
 import { Injectable, type Provider, type Type } from '@nestjs/common';
 import { Module } from '@nestjs/core/injector/module.js';
@@ -61,6 +63,18 @@ describe('a change in another package', () => {
   it("is noticed in a cron job's state", async () => {
     change(Object.getPrototypeOf(await timer()), 'isActive');
     await assert.rejects(boot(), refused('isActive', '@nestjs/schedule'));
+  });
+
+  it("is noticed in class-transformer's storage, which a process reads once", async () => {
+    const program = `
+      require('class-transformer/cjs/storage.js').defaultMetadataStorage._typeMetadatas = [];
+      const { shopWith } = require('../calls/serializer-support.js');
+      require('../support.js').bootWith({ name: 'shop' }, { providers: [shopWith({})] })
+        .catch(({ code, message }) => console.log(JSON.stringify({ code, message })))
+        .finally(() => process.exit());`;
+    const run = promisify(execFile)(process.execPath, ['-e', program], { cwd: __dirname });
+    const failure = Promise.reject(JSON.parse((await run).stdout));
+    await assert.rejects(failure, refused('storage', 'class-transformer'));
   });
 
   it("is not suspected in a test's stub of a cron job", async () => {

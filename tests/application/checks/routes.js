@@ -6,6 +6,7 @@ const ACCOUNTS = ['GET /routes/above', 'GET /routes/below', 'GET /routes/nested/
 
 const LOST_CLASS = /Routes\.filtered.*OutOfStock arrives without its class/;
 const LOST_CONTEXT = /Routes\.context.*the caller's context/;
+const REFUSED_CLASS = /Routes\.unlisted has run.*an instance of Account/;
 const REFUSED_FILE = /Routes\.file.*returned a file or stream/;
 
 async function assertWarnsOnce(site, route, warning) {
@@ -19,7 +20,7 @@ exports.clients = [(site, id) => site.request(ACCOUNTS[id % ACCOUNTS.length])];
 
 exports.logged = [
   LOST_CLASS,
-  /Routes\.(above|below|nested): the result's Account arrives without its class/,
+  REFUSED_CLASS,
   REFUSED_FILE,
   /the caller's context/,
   /ExceptionsHandler.*out of stock/,
@@ -34,6 +35,13 @@ exports.running = {
         const { body } = await site.request(`GET /routes/${order}`, replica);
         assert.deepEqual(JSON.parse(body), { servedBy });
       }
+    }
+  },
+
+  async 'a result whose class is not listed is refused on every replica'(site) {
+    for (const replica of site.serving) {
+      assert.equal((await site.request('GET /routes/unlisted', replica)).status, 500);
+      await replica.until(() => replica.lines(REFUSED_CLASS).length, 'it logs the cause');
     }
   },
 

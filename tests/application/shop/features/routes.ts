@@ -37,22 +37,28 @@ class OutOfStockFilter {
 class Routes {
   constructor(private readonly cls: ClsService) {}
 
-  @RunOnLeader()
+  @RunOnLeader({ classes: { Account } })
   @Get('above')
   async above() {
     return new Account();
   }
 
   @Get('below')
-  @RunOnLeader()
+  @RunOnLeader({ classes: { Account } })
   async below() {
     return new Account();
   }
 
   @Get('nested/:tenant')
-  @RunOnOwner('tenants')
+  @RunOnOwner('tenants', { classes: { Account } })
   async nested(@Param('tenant') tenant: string) {
     return { tenant, accounts: [new Account()] };
+  }
+
+  @Get('unlisted')
+  @RunOnLeader()
+  async unlisted() {
+    return new Account();
   }
 
   @Get('filtered')

@@ -1,0 +1,98 @@
+/** Which fields an instance's class hides from a response. Where only a rule's function knows, class-transformer is run. */
+import { isDeepStrictEqual, types } from 'node:util';
+import { hasRules, type Rule, rulesOf, transformer } from './transformer.js';
+
+export type Fields = Record<string, unknown>;
+
+const EVERY_GROUP = Object.assign(['*'], { some: () => true, includes: () => true });
+/** A route without options, and the extremes of the options that select fields. */
+const ROUTES = [{}, { version: -Infinity }, { version: Infinity }, { groups: EVERY_GROUP }];
+
+/**
+ * The fields that the class hides, renames or masks, on all routes or for a version or a group. A caller deletes those that
+ * only the leader protects, so every release must find the same ones for the same class.
+ */
+export function protectedKeys(instance: Fields): string[] {
+  if (!hasRules(instance)) return [];
+  const views = viewsOf(instance);
+  const throws = serialized(instance, {}) === undefined;
+  return Object.keys(instance).filter((key) => {
+    const all = views(key);
+    if (isChanged(all, key, instance[key])) return true;
+    // Where a rule throws, 0.9 counts any difference, also between routes or one that JSON does not show.
+    const isAsSent = () => isDeepStrictEqual(all[0]![key], serialized(instance[key], {}));
+    return throws && !(isAsSent() && all.every((view) => isDeepStrictEqual(view, all[0])));
+  });
+}
+
+/** Unlike {@link protectedKeys}, this passes the rules with which a DTO parses and renames the fields of a request. */
+export function hidesFields(instance: Fields): boolean {
+  const rules = rulesOf(Reflect.getPrototypeOf(instance));
+  if (rules.some(isForResponses)) return true;
+  return rules.some(({ kind, propertyName: key = '', options }) => {
+    const value = instance[key];
+    const canMask = kind === 'transform' || (kind === 'type' && typeof value === 'object');
+    if (!canMask || options?.toClassOnly || value === undefined) return false;
+    const exposed = rules.find((it) => it.kind === 'expose' && it.propertyName === key);
+    const name = exposed?.options?.name ?? key;
+    const views = viewsOf(instance)(key);
+    // A parser may throw on its own output, or, like `value === 'true'`, give it back only for its text.
+    if (!views[0] || !isChanged(views, name, value)) return false;
+    if (typeof value === 'object') return true;
+    const asText = withFields(instance, { ...instance, [key]: String(value) });
+    return viewsOf(asText)(key)[0]?.[name] !== value;
+  });
+}
+
+function isForResponses({ kind, options = {} }: Rule): boolean {
+  const { groups, since, until, toPlainOnly, toClassOnly } = options;
+  const dependsOnRoute = Boolean(groups?.length || since || until);
+  if (kind === 'expose') return dependsOnRoute;
+  if (toClassOnly && !toPlainOnly) return false;
+  return kind === 'exclude' || (kind === 'transform' && (toPlainOnly || dependsOnRoute));
+}
+
+/** The response of each route, undefined if a rule throws. */
+type Views = (Fields | undefined)[];
+
+/** If one field's rule throws, each field is serialized alone. */
+function viewsOf(instance: Fields): (key: string) => Views {
+  const onRoutes = (it: Fields) => ROUTES.map((route) => serialized(it, route)) as Views;
+  const whole = onRoutes(instance);
+  return (key) => (whole[0] ? whole : onRoutes(withFields(instance, { [key]: instance[key] })));
+}
+
+/** What the rules of a nested instance change does not count, because they travel with that instance. */
+function isChanged(views: Views, name: string, value: unknown): boolean {
+  return views.some((view, at) => {
+    if (view === undefined) return true;
+    const shown = view[name];
+    if (isDeepStrictEqual(shown, serialized(value, ROUTES[at]!))) return false;
+    return JSON.stringify(shown) !== JSON.stringify(value);
+  });
+}
+
+const withFields = (instance: object, fields: Fields): Fields =>
+  Object.setPrototypeOf(fields, Reflect.getPrototypeOf(instance));
+
+/** Undefined if a rule throws, as one that parses requests may. */
+function serialized(value: unknown, route: object): unknown {
+  try {
+    return transformer!.classToPlain(withoutFunctions(value, []), route); // the name that every version has
+  } catch {
+    return undefined;
+  }
+}
+
+/** The serializer would call a field that is a function. What has none is not copied, and so keeps its `#private` fields. */
+function withoutFunctions(value: unknown, path: unknown[]): unknown {
+  if (typeof value === 'function') return undefined;
+  if (Object(value) !== value || types.isDate(value) || ArrayBuffer.isView(value)) return value;
+  if (path.includes(value)) throw new RangeError('a cycle');
+  const fields = Object.entries(value as Fields).map(
+    ([key, field]) => [key, withoutFunctions(field, [...path, value])] as const,
+  );
+  if (fields.every(([key, field]) => Object.is(field, (value as Fields)[key]))) return value;
+  if (Array.isArray(value)) return fields.map(([, field]) => field);
+  return withFields(value as object, Object.fromEntries(fields));
+}

@@ -5,9 +5,9 @@ import json
 import threading
 
 import pytest
-from private_servers import LIMIT
+from private_servers import LIMIT, eventually
 
-from interrex import ConfigError, Election
+from interrex import ConfigError, Election, Partitions
 
 from .command import Place
 
@@ -56,3 +56,15 @@ def test_a_lock_that_it_holds_fails_with_the_same_reason(redis):
     with old_leader(redis, "x.lock.key"), Election("x", url=redis.url, links="off") as election:
         with pytest.raises(ConfigError, match=REFUSAL), election.lock("key", timeout=LIMIT):
             pass
+
+
+def test_a_partition_that_it_holds_is_reported_and_taken_over_afterwards(redis):
+    with Partitions("x", url=redis.url, partitions=2, links="off") as group:
+        group.set_eligible(False)
+        eventually(lambda: not group.owned())
+        events = group.events(LIMIT)
+        with old_leader(redis, "x/1"):
+            group.set_eligible(True)
+            error = next(event for event in events if event.kind == "error")
+            assert (error.partition, REFUSAL in str(error.error)) == (1, True)
+        eventually(lambda: group.owned() == [0, 1])

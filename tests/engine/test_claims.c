@@ -362,6 +362,23 @@ static void a_dead_leader_of_0_6_is_replaced_although_its_record_changes(void **
     assert_true(driver_asks(d, IRX_OP_CLAIM));
 }
 
+static void under_the_kernel_a_row_shows_that_a_leader_of_0_6_lives(void **state)
+{
+    (void)state;
+    irx_engine_options options = driver_options();
+    options.kernel = true;
+    const irx_record record = held_by_revision(IRX__REVISION_DATES);
+    for (int has_row = 0; has_row <= 1; has_row++) {
+        driver_free(d);
+        d = driver_new(&options);
+        if (has_row) {
+            driver_add_member(d, record.session, 1);
+        }
+        driver_join(d, &record);
+        assert_int_equal(driver_asks(d, IRX_OP_LEAVE), has_row);
+    }
+}
+
 /* A role that changes is in the snapshot before the event that tells of it: who is told and then asks
  * must not be answered from before. */
 static void a_role_is_readable_before_it_is_told(void **state)
@@ -411,6 +428,7 @@ int main(void)
         TEST(a_living_leader_of_0_6_stops_the_newcomer),
         TEST(a_living_leader_without_marks_stops_the_newcomer),
         TEST(a_living_leader_of_0_7_is_followed),
+        TEST(under_the_kernel_a_row_shows_that_a_leader_of_0_6_lives),
         TEST(a_living_leader_of_another_library_is_followed),
         TEST(a_dead_leader_of_0_6_is_replaced_although_its_record_changes),
     };

@@ -10,6 +10,7 @@ import { type Fields, hidesFields, protectedKeys } from './hidden-fields.js';
 import { type Classes, type Part, partsOf, unlistedObjects } from './json-parts.js';
 import type { RemoteWarnings } from './remote-warnings.js';
 import { hides, needsClass, NO_RULES, type Rules } from './rule-notes.js';
+import { giveStandIn, hasStandIn, renamedFieldsOf } from './stand-ins.js';
 import { hasRules, transformer } from './transformer.js';
 
 /** Each note, with the positions of its objects in the order in which JSON writes them. */
@@ -22,9 +23,6 @@ export interface Envelope {
   /** Positions among the strings. */
   readonly dates?: number[];
 }
-
-/** The `constructor` of an otherwise plain copy. `excludeExtraneousValues` empties an instance, but not a plain object. */
-const Undecorated = shared('Undecorated', () => class Undecorated {});
 
 /** The arguments that a caller of 0.9 has sent although they hide fields, with their descriptions. They must not travel on. */
 const stripped = shared('stripped-arguments', () => new WeakMap<object, string>());
@@ -62,7 +60,7 @@ export function wrapResult(value: unknown, classes: Classes, warnings: RemoteWar
     warnings.ofResult(original);
     const isBuiltIn =
       types.isMap(original) || types.isSet(original) || ArrayBuffer.isView(original);
-    return transformer && !isBuiltIn ? NO_RULES : undefined;
+    return transformer && !isBuiltIn ? { ...NO_RULES, renamed: renamedFieldsOf(part) } : undefined;
   });
   if (classes.size === 0 || text === undefined) return { value, rules };
   const instances = notesOn(objects, ({ name, original }) =>
@@ -83,12 +81,7 @@ export function unwrapResult(envelope: Envelope, classes: Classes, where: string
   for (const [note, object] of notedObjects(rules, objects)) {
     if (needsClass(object, note, unused))
       throw refusedResult(where, describeCopy(object, note), LIST_CLASS);
-    if (transformer && !Object.hasOwn(object, 'constructor'))
-      Object.defineProperty(object, 'constructor', {
-        value: Undecorated,
-        writable: true,
-        configurable: true,
-      });
+    giveStandIn(object, note.renamed);
   }
   for (const { holder, key } of dates.map((at) => strings[at]!))
     holder[key] = new Date(holder[key] as string);
@@ -132,7 +125,7 @@ const describeCopy = (object: object, { name }: Rules) =>
 
 function isInstance({ original, json }: Part): boolean {
   const hasClass = !prototypeChain(Reflect.getPrototypeOf(original)).next().done;
-  return original.constructor === Undecorated || (hasClass && !Array.isArray(json));
+  return hasStandIn(original) || (hasClass && !Array.isArray(json));
 }
 
 /** Children come first, because a parent's rules read them. */

@@ -16,6 +16,8 @@ export interface Rules {
   readonly name?: string;
   /** The class has no rules at all. 0.9 only knows that none has had an effect. */
   readonly isUndecorated?: true;
+  /** The fields that the class's `toJSON` has given other names. */
+  readonly renamed?: string[] | undefined;
 }
 
 export const NO_RULES: Rules = {

@@ -4,9 +4,13 @@
  */
 import type { ExposeOptions, TransformOptions } from 'class-transformer';
 import { changedPackage } from 'interrex/internal';
+import { isCommonJs } from '../common/module-system.js';
 import { prototypeChain } from '../common/metadata.js';
 
-type Transformer = Pick<typeof import('class-transformer'), 'classToPlain' | 'Exclude'>;
+type Transformer = Pick<
+  typeof import('class-transformer'),
+  'classToPlain' | 'Exclude' | 'Expose' | 'Transform'
+>;
 
 const KINDS = ['exclude', 'expose', 'transform', 'type'] as const;
 type Kind = (typeof KINDS)[number];
@@ -25,9 +29,6 @@ type Storage = Record<
 export interface Rule extends Metadata {
   readonly kind: Kind;
 }
-
-/** In a bundle, an ES module can see the `require` of Node.js, which would miss the bundled package. */
-const isCommonJs = this !== undefined && typeof require === 'function';
 
 export let transformer: Transformer | undefined;
 export let isTransformerSettled = false;

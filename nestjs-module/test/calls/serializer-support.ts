@@ -52,6 +52,9 @@ export async function startSite(name: string, classes: Classes) {
     @Get('admin') @SerializeOptions({ groups: ['admin'], version: 1 }) admin() {
       return handler();
     }
+    @Get('prefixes') @SerializeOptions({ excludePrefixes: ['_'] }) prefixes() {
+      return handler();
+    }
     @Get('strict') @SerializeOptions({ excludeExtraneousValues: true }) strict() {
       return handler();
     }

@@ -158,6 +158,32 @@ describe('a remote result', () => {
       await assert.rejects(shop.get(new Account()), /did not run/);
     });
 
+  it('fails only on a route that excludes a field which toJSON has renamed', async () => {
+    class Login {
+      id = 1;
+      _token = 'secret';
+      toJSON() {
+        return { id: this.id, token: this._token };
+      }
+    }
+    class Order {
+      _version = 3;
+      code = 'a';
+      toJSON() {
+        return { name: this.code };
+      }
+    }
+    const { leader, standby } = await startSites(undefined);
+    leader.shop.make = () => ({ logins: [new Login()] });
+    assert.deepEqual(await standby.respond('prefixes'), FAILED);
+    assert.deepEqual(await standby.respond(), [200, { logins: [{ id: 1, token: 'secret' }] }]);
+    const copy = await standby.shop.get();
+    leader.shop.make = () => copy;
+    assert.deepEqual(await standby.respond('prefixes'), FAILED);
+    leader.shop.make = () => new Order();
+    assert.deepEqual(await standby.respond('prefixes'), [200, { name: 'a' }]);
+  });
+
   it('lacks the content of a Map or Set, and keeps the toJSON of a class without rules', async () => {
     const { leader, standby } = await startSites({ Account });
     const wrapper = { accounts: [new Account()], toJSON: () => wrapper.accounts };

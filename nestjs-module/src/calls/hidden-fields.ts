@@ -4,6 +4,8 @@ import { hasRules, type Rule, rulesOf, transformer } from './transformer.js';
 
 export type Fields = Record<string, unknown>;
 
+/** class-transformer's `TransformationType.CLASS_TO_PLAIN`. */
+const TO_PLAIN = 1;
 const EVERY_GROUP = Object.assign(['*'], { some: () => true, includes: () => true });
 /** A route without options, and the extremes of the options that select fields. */
 const ROUTES = [{}, { version: -Infinity }, { version: Infinity }, { groups: EVERY_GROUP }];
@@ -28,7 +30,13 @@ export function protectedKeys(instance: Fields): string[] {
 /** Unlike {@link protectedKeys}, this passes the rules with which a DTO parses and renames the fields of a request. */
 export function hidesFields(instance: Fields): boolean {
   const rules = rulesOf(Reflect.getPrototypeOf(instance));
-  if (rules.some(isForResponses)) return true;
+  if (rules.some((rule) => isForResponses(rule) || readsRoute(rule, instance))) return true;
+  // An @Expose that renames nothing only serves to hide the other fields.
+  const selects = rules.some(
+    ({ kind, propertyName, options }) =>
+      kind === 'expose' && propertyName && !options?.name && !options?.toClassOnly,
+  );
+  if (selects && !exposesAll(instance)) return true;
   return rules.some(({ kind, propertyName: key = '', options }) => {
     const value = instance[key];
     const canMask = kind === 'transform' || (kind === 'type' && typeof value === 'object');
@@ -42,6 +50,35 @@ export function hidesFields(instance: Fields): boolean {
     const asText = withFields(instance, { ...instance, [key]: String(value) });
     return viewsOf(asText)(key)[0]?.[name] !== value;
   });
+}
+
+/** Whether a route with `excludeExtraneousValues` shows every field. */
+export function exposesAll(instance: Fields): boolean {
+  const rules = rulesOf(Reflect.getPrototypeOf(instance)).filter(({ kind }) => kind === 'expose');
+  return Object.keys(instance).every(
+    (key) => instance[key] === undefined || rules.some((it) => it.propertyName === key),
+  );
+}
+
+/** No set of routes would find every version or group for which such a `@Transform` hides its field. */
+function readsRoute({ transformFn, propertyName: key = '', options }: Rule, obj: Fields): boolean {
+  if (!transformFn || options?.toClassOnly || obj[key] === undefined) return false;
+  let isRead = false;
+  try {
+    transformFn({
+      value: obj[key],
+      key,
+      obj,
+      type: TO_PLAIN,
+      get options() {
+        isRead = true;
+        return {};
+      },
+    });
+  } catch {
+    // A parser may throw on its own output.
+  }
+  return isRead;
 }
 
 function isForResponses({ kind, options = {} }: Rule): boolean {

@@ -6,7 +6,7 @@ import { types } from 'node:util';
 import { InterrexError } from 'interrex';
 import { prototypeChain } from '../common/metadata.js';
 import { shared } from '../common/shared.js';
-import { type Fields, hidesFields, protectedKeys } from './hidden-fields.js';
+import { exposesAll, type Fields, hidesFields, protectedKeys } from './hidden-fields.js';
 import { type Classes, type Part, partsOf, unlistedObjects } from './json-parts.js';
 import type { RemoteWarnings } from './remote-warnings.js';
 import { hides, needsClass, NO_RULES, type Rules } from './rule-notes.js';
@@ -37,15 +37,28 @@ export function wrapArguments(value: unknown, warnings: RemoteWarnings): Envelop
         'requests the option toClassOnly',
       'CONFIG',
     );
-  for (const { original } of parts.objects.filter(isInstance)) warnings.ofArgument(original);
-  return { value };
+  const rules = notesOn(parts.objects, (part) => {
+    if (!isInstance(part)) return undefined;
+    warnings.ofArgument(part.original);
+    return exposesAll(part.original) ? undefined : standInNote(part);
+  });
+  return { value, rules };
 }
 
 export function unwrapArguments({ value, rules = [] }: Envelope): unknown {
   const objects = rules.length > 0 ? partsOf(value).objects : [];
-  for (const [note, object] of notedObjects(rules, objects))
+  for (const [note, object] of notedObjects(rules, objects)) {
     if (hides(note)) stripped.set(object, describeCopy(object, note));
+    else if (Object.keys(object).some((key) => !note.exposed.includes(key)))
+      giveStandIn(object, note.renamed);
+  }
   return value;
+}
+
+function standInNote(part: Part): Rules | undefined {
+  const { original } = part;
+  const isBuiltIn = types.isMap(original) || types.isSet(original) || ArrayBuffer.isView(original);
+  return transformer && !isBuiltIn ? { ...NO_RULES, renamed: renamedFieldsOf(part) } : undefined;
 }
 
 /** @param classes - those that both ends declare */
@@ -56,11 +69,8 @@ export function wrapResult(value: unknown, classes: Classes, warnings: RemoteWar
   if (unlisted) throw refusedResult(warnings.where, describe(unlisted), remedyFor(unlisted, parts));
   const rules = notesOn(objects, (part) => {
     if (part.name !== undefined || !isInstance(part)) return undefined;
-    const { original } = part;
-    warnings.ofResult(original);
-    const isBuiltIn =
-      types.isMap(original) || types.isSet(original) || ArrayBuffer.isView(original);
-    return transformer && !isBuiltIn ? { ...NO_RULES, renamed: renamedFieldsOf(part) } : undefined;
+    warnings.ofResult(part.original);
+    return standInNote(part);
   });
   if (classes.size === 0 || text === undefined) return { value, rules };
   const instances = notesOn(objects, ({ name, original }) =>

@@ -19,6 +19,7 @@ interface Metadata {
   /** Undefined for a decorator of the class. */
   readonly propertyName: string | undefined;
   readonly options?: ExposeOptions & TransformOptions;
+  readonly transformFn?: (params: object) => unknown;
 }
 type Storage = Record<
   `_${Kind}Metadatas`,

@@ -256,6 +256,14 @@ describe("a remote method's argument", () => {
     class Typed {
       @Type(() => Account) owner = { password: 'secret' };
     }
+    class Selecting {
+      @Expose() id = 1;
+      password = 'secret';
+    }
+    class ByVersion {
+      @Transform(({ value, options }) => (options.version === 7 ? undefined : value)) pin =
+        'secret';
+    }
     const { leader, standby } = await startSites({ Account });
     const refuses = (given: unknown, name: string) =>
       assert.rejects(standby.shop.get(given), {
@@ -264,11 +272,26 @@ describe("a remote method's argument", () => {
       });
     for (const Hiding of [Account, Inheriting, Unset, Item, Masked, Zeroed, ForGuests, Typed])
       await refuses({ all: [new Box(new Hiding())] }, Hiding.name);
+    await refuses(new Selecting(), 'Selecting');
+    await refuses(new ByVersion(), 'ByVersion');
     await refuses(new Flat(new Set([new Account()])), 'Account');
     await request.run({ isGuest: true }, () => refuses(new Contact(), 'Contact'));
     assert.deepEqual(await standby.respond('usual', () => standby.shop.get(new Account())), FAILED);
     await assert.rejects(leader.shop.get(new Account()), /did not run/);
     assert.equal(leader.shop.runs, 0);
+  });
+
+  it('shows no more than its original on a strict route if the method returns it', async () => {
+    class Renaming {
+      @Expose({ name: 'user_id' }) userId = 1;
+      password = 'secret';
+    }
+    class Open {
+      @Expose() id = 1;
+    }
+    const { standby } = await startSites({});
+    const echo = () => standby.shop.get([new Bare(), new Renaming(), new Open(), { id: 2 }]);
+    assert.deepEqual(await standby.respond('strict', echo), [200, [{}, {}, { id: 1 }, { id: 2 }]]);
   });
 
   it('arrives as plain data if its rules only parse a request', async () => {

@@ -94,7 +94,6 @@ typedef struct cli_arguments {
     size_t expected_count;
     char **rest; /* ends with a null */
     int rest_count;
-    bool has_opened; /* cli_open has been called */
 } cli_arguments;
 
 typedef struct cli_verb {
@@ -160,8 +159,10 @@ void cli_say_error(const irx_error *error);
 enum { CLI_TOKEN_SIZE = 56 };
 const char *cli_token_text(const irx_token *token, char text[CLI_TOKEN_SIZE]);
 
-/* place.c: where elections are held, as given, by the environment, or by default. */
+/* place.c: where elections are held, as given or by the environment; empty if neither says. */
 const char *cli_url(const cli_arguments *arguments);
+/* Has the election a lease of many seconds without being asked: a steady one, or the medium's own? */
+bool cli_has_long_lease(const cli_arguments *arguments);
 /* Has the medium a slower pace of its own, as Kubernetes has? */
 bool cli_is_unhurried(const cli_arguments *arguments);
 /* How long the URL's other hosts get to answer, after this error of the first one. */

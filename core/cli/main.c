@@ -1,8 +1,8 @@
 /* The command `interrex`: finds the verb, reads its options, and leaves the rest to it. */
 #include "cli/cli.h"
 #include "cli/watchdog.h"
-#include "os/environment.h"
 #include "os/terminal.h"
+#include "runtime/options.h"
 
 #include <errno.h>
 #include <string.h>
@@ -61,14 +61,15 @@ static const cli_verb *find(const char *name)
     return NULL;
 }
 
-/* Opening an election warns of a missing URL, but a verb that finds nothing to list opens none. */
-static void mention_default_url(const cli_verb *verb, const cli_arguments *arguments)
+static int act(const cli_verb *verb, cli_arguments *arguments)
 {
-    const bool is_covered =
-        arguments->has_opened || verb->bit & (CLI_RUN | CLI_DOCTOR | CLI_PRINTS | CLI_SCHEMA);
-    if (!is_covered && !arguments->given[CLI_URL] && !irx__environment_get("INTERREX_URL")) {
-        cli_say("no url given and INTERREX_URL is not set: only this host (local:) was searched");
+    irx_error error;
+    const bool needs_url = !(verb->bit & (CLI_PRINTS | CLI_SCHEMA));
+    if (needs_url && !irx__choose_url(arguments->given[CLI_URL], &error)) {
+        cli_say_error(&error);
+        return CLI_USAGE;
     }
+    return verb->act(arguments);
 }
 
 int main(int count, char **words)
@@ -103,10 +104,7 @@ int main(int count, char **words)
     if (status == CLI_DONE && arguments.given[CLI_HELP]) {
         cli_help_verb(stdout, verb);
     } else if (status == CLI_DONE) {
-        status = verb->act(&arguments);
-        if (status != CLI_USAGE) {
-            mention_default_url(verb, &arguments);
-        }
+        status = act(verb, &arguments);
     }
     irx_options_free(arguments.options);
     if (status == CLI_DONE && (fflush(stdout) != 0 || ferror(stdout))) {

@@ -60,10 +60,7 @@ irx_election *cli_open(cli_arguments *arguments, bool hidden, int *exit_status)
     irx_options_set(arguments->options, "start_timeout_ms", "10000");
     irx_election *election;
     char *guest = cli_url_of_guest(arguments);
-    /* Only the first election warns of a missing URL. */
-    const char *url = arguments->has_opened ? cli_url(arguments) : arguments->given[CLI_URL];
-    arguments->has_opened = true;
-    const bool made = cli_make(guest ? guest : url, arguments->options, &election);
+    const bool made = cli_make(guest ? guest : cli_url(arguments), arguments->options, &election);
     free(guest);
     if (!made) {
         *exit_status = CLI_USAGE;

@@ -16,7 +16,7 @@
 const cli_option cli_options[CLI_KEYS + 1] = {
     [CLI_URL] =
         {"url", 'u', "URL", CLI_EVERY | CLI_SCHEMA,
-         "the backend's URL; except with schema, the default is $INTERREX_URL, or else local:"},
+         "the backend's URL; except with schema, it is required unless $INTERREX_URL is set"},
     [CLI_NO_WAIT] = {"no-wait", 'n', NULL, CLI_RUN,
                      "give up if another live process is the leader"},
     [CLI_WAIT] = {"wait", 'w', "TIME", CLI_RUN | CLI_ASK | CLI_JOBS | CLI_FEEDS | CLI_LOCKS,
@@ -382,7 +382,7 @@ int cli_read(int count, char **words, const cli_verb *verb, cli_arguments *argum
         }
     }
     /* A command takes longer to end than a function. */
-    if (verb->bit == CLI_RUN && !has_profile && !cli_is_unhurried(arguments)) {
+    if (verb->bit == CLI_RUN && !has_profile && !cli_has_long_lease(arguments)) {
         irx_options_set(arguments->options, "profile", "wide");
     }
     arguments->rest = words + optind;

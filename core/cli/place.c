@@ -4,16 +4,15 @@
 #include "base/setting.h"
 #include "cli/backends.h"
 #include "medium/registry.h"
-#include "os/environment.h"
+#include "runtime/options.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 const char *cli_url(const cli_arguments *arguments)
 {
-    const char *given = arguments->given[CLI_URL],
-               *inherited = irx__environment_get("INTERREX_URL");
-    return given ? given : inherited ? inherited : IRX_URL_DEFAULT;
+    const char *url = irx__choose_url(arguments->given[CLI_URL], NULL);
+    return url ? url : "";
 }
 
 bool cli_read_url(const cli_arguments *arguments, irx_url *url, const irx_medium_class **class)
@@ -31,6 +30,14 @@ static const irx_medium_class *class_of(const cli_arguments *arguments, irx_url 
     const irx_medium_class *class;
     irx_error error;
     return irx__medium_read_url(cli_url(arguments), url, &class, &error) == 0 ? class : NULL;
+}
+
+bool cli_has_long_lease(const cli_arguments *arguments)
+{
+    irx_url url;
+    const irx_medium_class *class = class_of(arguments, &url);
+    return class && (class->timeout_ms > 0 ||
+                     irx__profile_of(&arguments->options->settings, class) == IRX__PROFILE_STEADY);
 }
 
 bool cli_is_unhurried(const cli_arguments *arguments)

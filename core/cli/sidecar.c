@@ -44,7 +44,7 @@ int64_t cli_sidecar_look(cli_sidecar *sidecar, int64_t now_ns)
         sidecar->most_watched = 0;
         cli_say("%s: watching no local member, which is normal for a status page. A sidecar needs "
                 "the application's network, user, election name, namespace and database, and the "
-                "application needs the profile steady with its links on",
+                "application needs a steady lease, which is the default, and its links on",
                 sidecar->name);
     }
     return now_ns + LOOK_NS;

@@ -79,7 +79,7 @@ static bool needs_engine(const irx__direct *d, const irx__direct_facts *facts)
  * which are reconnecting too, have found that out. */
 static int64_t rechecks_end(const irx__direct_facts *facts)
 {
-    const int64_t pause_ns = facts->options->heartbeat_ns / 2;
+    const int64_t pause_ns = facts->heartbeat_ns / 2;
     if (!facts->seen->saw_restart || IRX__LEFT_OUT(LOCK_HOLDERS_FIRST)) {
         return 0;
     }
@@ -111,7 +111,7 @@ irx__direct_move irx__direct_next(irx__direct *d, const irx__direct_facts *facts
 void irx__direct_date(irx__lock_batch *batch, const irx__direct_facts *facts)
 {
     const irx__observations *seen = facts->seen;
-    const int64_t margin_ns = facts->options->heartbeat_ns / 2;
+    const int64_t margin_ns = facts->heartbeat_ns / 2;
     batch->epoch = facts->epoch;
     batch->process = facts->process;
     batch->takeover = facts->options->takeover;
@@ -188,7 +188,7 @@ static void answer_take(irx__direct *d, const irx__lock_item *item, const irx__d
     /* A new row would keep the record from the waiter that leaves last. */
     if (item->status == IRX__ITEM_CONTENDED && facts->now_ns < d->vacancy.until_ns &&
         IRX__RULE(LOCK_STAYS_OUT)) {
-        const int64_t pause_ns = facts->options->heartbeat_ns / 2;
+        const int64_t pause_ns = facts->heartbeat_ns / 2;
         d->due_ns = facts->now_ns + (pause_ns < RETRY_MOST_NS ? pause_ns : RETRY_MOST_NS);
         d->is_taken = true;
         return;
@@ -201,7 +201,7 @@ static void answer_take(irx__direct *d, const irx__lock_item *item, const irx__d
         }
         d->grant.term = item->holder.term;
         d->vacancy.until_ns = 0;
-        enter(d, IRX__DIRECT_HELD, d->grant.sent_ns + facts->options->heartbeat_ns);
+        enter(d, IRX__DIRECT_HELD, d->grant.sent_ns + facts->heartbeat_ns);
         break;
     case IRX__ITEM_UNKNOWN:
         enter(d, IRX__RULE(LOCK_UNDOES) ? IRX__DIRECT_FREEING : IRX__DIRECT_IDLE, 0);
@@ -232,7 +232,7 @@ static void answer_free(irx__direct *d, irx__item_status status, const irx__dire
         const int64_t slot = (now_ns + MILLISECOND_NS) / DELETION_GRID_NS + 1;
         enter(d, IRX__DIRECT_DELETING, slot * DELETION_GRID_NS);
     } else {
-        d->due_ns = now_ns + (status == IRX__ITEM_EPOCH ? 0 : facts->options->heartbeat_ns / 8);
+        d->due_ns = now_ns + (status == IRX__ITEM_EPOCH ? 0 : facts->heartbeat_ns / 8);
     }
 }
 

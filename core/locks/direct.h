@@ -35,6 +35,7 @@ typedef struct irx__direct_facts {
     int64_t now_ns;
     int64_t wall_ns;
     int64_t lease_ns;
+    int64_t heartbeat_ns;              /* of a lock with that lease */
     const irx_engine_options *options; /* of the application's election */
     const irx__observations *seen;
     uint64_t generation; /* of the connection; 0: it is down */

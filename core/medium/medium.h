@@ -169,7 +169,7 @@ typedef struct irx_medium_class {
     irx_guarantee guarantee_fast; /* reported under takeover: fast, and safe */
     irx_guarantee guarantee_safe; /* until the medium has looked and told a better one */
     size_t message_max;           /* bytes of a message's data; 0: IRX_MESSAGE_MAX */
-    int64_t heartbeat_ms;         /* of the default profile here; 0: as everywhere */
+    int64_t heartbeat_ms;         /* of the fast profile here; 0: as everywhere */
     int64_t timeout_ms;           /* likewise */
 
     /* 0 with *medium, or a negative IRX_E… with *error. Opens no connection. */

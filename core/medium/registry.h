@@ -14,9 +14,6 @@
 IRX_MEDIUM_MAP(IRX__MEDIUM_DECLARE)
 #undef IRX__MEDIUM_DECLARE
 
-/* Where an election is held that says nothing about it. */
-#define IRX_URL_DEFAULT "local:"
-
 /* Reads a URL whole. *class (may be null) is the medium that it means. IRX_ECONFIG with the part,
  * the value and the rule in *error. */
 int irx__medium_read_url(const char *text, irx_url *url, const irx_medium_class **class,

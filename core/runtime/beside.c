@@ -7,6 +7,18 @@
 #include <stdio.h>
 #include <string.h>
 
+/* A lease that will do for the fast profile does beside a steady election too. */
+int64_t irx__heartbeat_beside(const irx_election *owner, int64_t lease_ns)
+{
+    const int64_t own_ns = owner->options.heartbeat_ns;
+    if (!owner->is_steady || owner->settings.heartbeat_ms) {
+        return own_ns;
+    }
+    const int64_t least_ns = IRX__FAST_HEARTBEAT_MS * INT64_C(1000000);
+    const int64_t enough_ns = lease_ns / 5 > least_ns ? lease_ns / 5 : least_ns;
+    return enough_ns < own_ns ? enough_ns : own_ns;
+}
+
 irx_election *irx__election_beside(irx_election *owner, const char *name, size_t part,
                                    irx__lease lease, irx_error *error)
 {
@@ -30,6 +42,7 @@ irx_election *irx__election_beside(irx_election *owner, const char *name, size_t
     e->settings.successor = 0;
     e->settings.start_timeout_ms = 0;
     e->options = owner->options;
+    e->options.heartbeat_ns = irx__heartbeat_beside(owner, lease.timeout_ns);
     e->options.timeout_ns = lease.timeout_ns;
     e->is_steady = lease.is_steady;
     e->options.protocol = IRX_PROTOCOL_LEASE;

@@ -10,7 +10,6 @@
 #include "medium/registry.h"
 #include "medium/seat.h"
 #include "os/clock.h"
-#include "os/environment.h"
 #include "os/thread.h"
 #include "runtime/drive.h"
 #include "runtime/fork.h"
@@ -24,17 +23,12 @@ static int begin_anew(irx_election *e);
 
 /* ---- open ------------------------------------------------------------------------------------ */
 
-/* No URL: $INTERREX_URL, else this host's directory, which is worth a warning. */
-static int choose_url(irx_election *e, const char *url, bool *assumed, irx_error *error)
+static int read_url(irx_election *e, const char *given, irx_error *error)
 {
-    const char *inherited = url ? NULL : irx__environment_get("INTERREX_URL");
-    if (inherited && irx__setting_value(inherited).length == 0) {
-        return irx__error_set(error, IRX_ECONFIG,
-                              "INTERREX_URL is set but empty: it must name a backend, such as "
-                              "redis://localhost or local:");
+    const char *url = irx__choose_url(given, error);
+    if (!url) {
+        return IRX_ECONFIG;
     }
-    *assumed = !url && !inherited;
-    url = url ? url : inherited ? inherited : IRX_URL_DEFAULT;
     e->password_oddity = irx__setting_password_oddity(url);
     e->url = calloc(1, sizeof *e->url);
     if (!e->url) {
@@ -43,8 +37,7 @@ static int choose_url(irx_election *e, const char *url, bool *assumed, irx_error
     return irx__medium_read_url(url, e->url, &e->class, error);
 }
 
-static int configure(irx_election *e, const char *url, const irx_options *options, bool *assumed,
-                     irx_error *error)
+static int configure(irx_election *e, const char *url, const irx_options *options, irx_error *error)
 {
     if (!options) {
         return irx__error_set(error, IRX_ECONFIG, "options are missing: name is required");
@@ -57,7 +50,7 @@ static int configure(irx_election *e, const char *url, const irx_options *option
     }
     e->settings = options->settings;
     irx__access_hold(&e->settings.access);
-    int failed = choose_url(e, url, assumed, error);
+    int failed = read_url(e, url, error);
     if (failed) {
         return failed;
     }
@@ -65,7 +58,8 @@ static int configure(irx_election *e, const char *url, const irx_options *option
     if (failed) {
         return failed;
     }
-    e->is_steady = e->settings.profile == IRX__PROFILE_STEADY && e->class->has_steady;
+    e->is_steady =
+        irx__profile_of(&e->settings, e->class) == IRX__PROFILE_STEADY && e->class->has_steady;
     bool fast = e->options.takeover == IRX_TAKEOVER_FAST;
     atomic_store(&e->guarantee, fast ? e->class->guarantee_fast : e->class->guarantee_safe);
     e->label_assumed = e->settings.label[0] == '\0';
@@ -244,16 +238,6 @@ void irx__election_prepare(irx_election *e)
     prepare_engine(e);
 }
 
-static void warn_of_assumption(irx_election *e)
-{
-    irx_event event = {.kind = IRX_WARNING};
-    irx__error_set(&event.error, IRX_ECONFIG,
-                   "no url given and INTERREX_URL is not set: the election is limited to this host "
-                   "(local:), among processes that share the directory %.256s",
-                   e->hub->class->place(e->hub->medium));
-    irx__events_push(&e->events, &event);
-}
-
 /* Gives the election this process's background thread, and a seat there. */
 static int join(irx_election *e, irx_error *error)
 {
@@ -283,8 +267,7 @@ int irx__election_open(irx_election **election, const char *url, const irx_optio
     if (!e) {
         return irx__error_set(error, IRX_ENOMEM, "out of memory for an election");
     }
-    bool assumed = false;
-    int failed = configure(e, url, options, &assumed, error);
+    int failed = configure(e, url, options, error);
     if (!failed) {
         prepare_seat(e);
         failed = join(e, error);
@@ -292,9 +275,6 @@ int irx__election_open(irx_election **election, const char *url, const irx_optio
     if (failed) {
         irx__election_release(e, false);
         return failed;
-    }
-    if (assumed) {
-        warn_of_assumption(e);
     }
     irx_event event = {.kind = IRX_WARNING};
     const char *directory = e->class->kernel ? e->hub->class->place(e->hub->medium) : NULL;

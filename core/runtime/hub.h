@@ -63,7 +63,6 @@ typedef struct irx__hub {
     size_t active;       /* elections that take part */
     size_t in_flight;    /* operations and sends with a ticket, of all its elections, unanswered */
     int64_t answered_ns; /* when the last of those was answered */
-    bool has_suggested_steady;
     bool has_reported_other_user;
     irx_id reported_wait;   /* the last process or epoch that waits.c has reported */
     bool has_delayed_joins; /* perhaps; see flow.c */

@@ -48,18 +48,18 @@ static const irx__option_row table[] = {
          "lease: the leader renews its record; quorum: members also acknowledge its heartbeats and "
          "vote",
          "lease", "quorum"),
-    TIME(heartbeat, IRX_HEARTBEAT_LEAST_MS, IRX_HEARTBEAT_MOST_MS, DIGITS(IRX__HEARTBEAT_MS),
+    TIME(heartbeat, IRX_HEARTBEAT_LEAST_MS, IRX_HEARTBEAT_MOST_MS, DIGITS(IRX__STEADY_HEARTBEAT_MS),
          "interval between renewals"),
-    TIME(timeout, IRX_TIMEOUT_LEAST_MS, IRX_TIMEOUT_MOST_MS, DIGITS(IRX__TIMEOUT_MS),
+    TIME(timeout, IRX_TIMEOUT_LEAST_MS, IRX_TIMEOUT_MOST_MS, DIGITS(IRX__STEADY_LEASE_MS),
          "how long a leadership lasts without a renewal; at least three heartbeats"),
     WORD(profile, profile, "default",
-         "defaults for heartbeat and timeout: 300 ms and 1.5 s, on Kubernetes 2 and 10 s; swift: "
-         "50 and 250 ms; wide: 1 and 6 s; steady: 1 and 15 s, with a lease that outlives "
-         "connections and restarts of the store",
+         "heartbeat and timeout. steady: 1 and 15 s, with a lease that outlives connections and "
+         "restarts of the store; fast: 300 ms and 1.5 s, on Kubernetes 2 and 10 s; swift: 50 and "
+         "250 ms; wide: 1 and 6 s. The default is steady on Redis, PostgreSQL and etcd",
          "default", "swift", "wide"),
     WORD(takeover, takeover, NULL,
-         "fast: as soon as the backend sees the leader's process end (the default where "
-         "supported); safe: only after the leader's lease expires",
+         "fast: as soon as the backend sees the leader's connection end; safe: only after the "
+         "leader's lease expires. With either, the profile is steady only if you name it",
          "fast", "safe"),
     TIME(probe, IRX_PROBE_LEAST_MS, IRX_PROBE_MOST_MS, "25",
          "how often the first standby checks the leader's presence"),
@@ -119,8 +119,11 @@ const irx_option *irx_option_at(size_t index)
 /* The size of `words` is part of the ABI, and leaves no room for a fourth profile. */
 const char *irx_option_word(const irx_option *option, size_t index)
 {
-    if (index + 1 == IRX__PROFILE_STEADY && strcmp(option->key, "profile") == 0) {
-        return "steady";
+    static const char *const profiles[] = {
+        [IRX__PROFILE_STEADY] = "steady", [IRX__PROFILE_FAST] = "fast"};
+    if (index >= IRX__PROFILE_WIDE && index < IRX__PROFILE_FAST &&
+        strcmp(option->key, "profile") == 0) {
+        return profiles[index + 1];
     }
     return index < sizeof option->words / sizeof option->words[0] ? option->words[index] : NULL;
 }

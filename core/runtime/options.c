@@ -50,12 +50,6 @@ void irx_options_free(irx_options *options)
     free(options);
 }
 
-irx__pace irx__default_pace(const irx_medium_class *medium)
-{
-    return medium->timeout_ms ? (irx__pace){medium->heartbeat_ms, medium->timeout_ms}
-                              : (irx__pace){IRX__HEARTBEAT_MS, IRX__TIMEOUT_MS};
-}
-
 irx__preference irx__settings_preference(const irx__settings *settings)
 {
     return (irx__preference){.priority = settings->priority,
@@ -63,24 +57,65 @@ irx__preference irx__settings_preference(const irx__settings *settings)
                              .is_newest_first = settings->successor == 2};
 }
 
-static irx__pace pace_of(const irx__settings *settings, const irx_medium_class *medium)
+/* No fallback to this host: every container that lacks the variable would lead. */
+const char *irx__choose_url(const char *given, irx_error *error)
 {
-    const irx__pace profiles[] = {[1] = irx__default_pace(medium),
-                                  [2] = {50, 250},
-                                  [3] = {1000, 6000},
-                                  [IRX__PROFILE_STEADY] = {1000, IRX__STEADY_LEASE_MS}};
-    irx__pace pace = profiles[settings->profile];
+    const char *url = given ? given : irx__environment_get("INTERREX_URL");
+    if (given || (url && irx__setting_value(url).length > 0)) {
+        return url;
+    }
+    irx__error_set(error, IRX_ECONFIG,
+                   "no url is given, and INTERREX_URL is %s: set either to the store that all "
+                   "members share, such as redis://HOST or postgres://HOST/DATABASE, or to local: "
+                   "if they all run on one host and share its files",
+                   url ? "set but empty" : "not set");
+    return NULL;
+}
+
+/* `takeover` and the quorum protocol each choose how a leader is replaced, for short leases. */
+irx__profile irx__profile_of(const irx__settings *settings, const irx_medium_class *medium)
+{
+    if (settings->profile != IRX__PROFILE_DEFAULT) {
+        return (irx__profile)settings->profile;
+    }
+    const bool has_chosen = settings->takeover || settings->protocol == IRX_PROTOCOL_QUORUM;
+    return medium->has_steady && !has_chosen ? IRX__PROFILE_STEADY : IRX__PROFILE_FAST;
+}
+
+irx__pace irx__pace_of(const irx__settings *settings, const irx_medium_class *medium)
+{
+    const irx__pace fast = {IRX__FAST_HEARTBEAT_MS, IRX__FAST_LEASE_MS};
+    const irx__pace profiles[] = {
+        [IRX__PROFILE_SWIFT] = {50, 250},
+        [IRX__PROFILE_WIDE] = {1000, 6000},
+        [IRX__PROFILE_STEADY] = {IRX__STEADY_HEARTBEAT_MS, IRX__STEADY_LEASE_MS},
+        [IRX__PROFILE_FAST] =
+            medium->timeout_ms ? (irx__pace){medium->heartbeat_ms, medium->timeout_ms} : fast};
+    const irx__profile profile = irx__profile_of(settings, medium);
+    irx__pace pace = profiles[profile];
     if (settings->timeout_ms) {
         pace.timeout_ms = settings->timeout_ms;
     }
     if (settings->heartbeat_ms) {
         pace.heartbeat_ms = settings->heartbeat_ms;
-    } else if ((medium->timeout_ms || settings->profile == IRX__PROFILE_STEADY) &&
-               pace.heartbeat_ms > pace.timeout_ms / 5 &&
-               pace.timeout_ms / 5 >= IRX_HEARTBEAT_LEAST_MS) { /* else the timeout is refused */
-        pace.heartbeat_ms = pace.timeout_ms / 5; /* a time-out that does elsewhere does here, too */
+        return pace;
+    }
+    /* A timeout or a stall limit that will do for the fast profile does here too. */
+    if ((medium->timeout_ms || profile == IRX__PROFILE_STEADY) &&
+        pace.heartbeat_ms > pace.timeout_ms / 5 &&
+        pace.timeout_ms / 5 >= IRX_HEARTBEAT_LEAST_MS) { /* else the timeout is refused */
+        pace.heartbeat_ms = pace.timeout_ms / 5;
+    }
+    if (profile == IRX__PROFILE_STEADY && pace.heartbeat_ms > settings->stall_limit_ms &&
+        settings->stall_limit_ms >= fast.heartbeat_ms) {
+        pace.heartbeat_ms = fast.heartbeat_ms;
     }
     return pace;
+}
+
+irx__pace irx__default_pace(const irx_medium_class *medium)
+{
+    return irx__pace_of(&(irx__settings){.profile = IRX__PROFILE_DEFAULT}, medium);
 }
 
 static bool has_fast(const irx_medium_class *medium)
@@ -153,7 +188,7 @@ int irx__options_resolve(const irx__settings *settings, const irx_medium_class *
     if (settings->takeover) {
         takeover = settings->takeover;
     }
-    const irx__pace pace = pace_of(settings, medium);
+    const irx__pace pace = irx__pace_of(settings, medium);
     *options = (irx_engine_options){
         .protocol = medium->has_voters ? IRX_PROTOCOL_LEASE : (irx_protocol)settings->protocol,
         .takeover = (irx_takeover)takeover,

@@ -7,16 +7,26 @@
 #include "interrex_engine.h"
 #include "medium/medium.h"
 
-/* What the default profile says. */
-#define IRX__HEARTBEAT_MS 300
-#define IRX__TIMEOUT_MS 1500
+/* Numbered like the words of the option. */
+typedef enum irx__profile {
+    IRX__PROFILE_DEFAULT = 1,
+    IRX__PROFILE_SWIFT,
+    IRX__PROFILE_WIDE,
+    IRX__PROFILE_STEADY,
+    IRX__PROFILE_FAST
+} irx__profile;
+
+#define IRX__STEADY_HEARTBEAT_MS 1000
+#define IRX__STEADY_LEASE_MS 15000
+#define IRX__FAST_HEARTBEAT_MS 300
+#define IRX__FAST_LEASE_MS 1500
 
 typedef struct irx__pace {
     int64_t heartbeat_ms;
     int64_t timeout_ms;
 } irx__pace;
 
-/* What the default profile is at this medium. */
+/* That of an election without options at this medium. */
 irx__pace irx__default_pace(const irx_medium_class *medium);
 
 typedef struct irx__settings {
@@ -37,7 +47,7 @@ typedef struct irx__settings {
     bool preempt;
     int protocol; /* irx_protocol */
     int takeover; /* irx_takeover; 0: fast where the medium has presence */
-    int profile;  /* 1: default, 2: swift, 3: wide, 4: steady */
+    int profile;  /* irx__profile, as it was given: see irx__profile_of */
     bool candidate;
     bool hidden;
     bool ephemeral;
@@ -46,8 +56,6 @@ typedef struct irx__settings {
     bool pulse_on_call;
     irx__access access;
 } irx__settings;
-
-enum { IRX__PROFILE_STEADY = 4, IRX__STEADY_LEASE_MS = 15000 };
 
 struct irx_options {
     irx__settings settings;
@@ -73,6 +81,15 @@ int irx__option_apply(irx__settings *settings, const char *key, const char *valu
 /* option_values.c: as above, for the option of this row. */
 int irx__option_read(irx__settings *settings, const irx__option_row *row, const char *value,
                      irx_error *error);
+
+/* The profile that applies, which is never the default one. */
+irx__profile irx__profile_of(const irx__settings *settings, const irx_medium_class *medium);
+
+/* The heartbeat and the timeout that apply. */
+irx__pace irx__pace_of(const irx__settings *settings, const irx_medium_class *medium);
+
+/* The URL that was given, or else $INTERREX_URL. Null, with *error, if there is neither. */
+const char *irx__choose_url(const char *given, irx_error *error);
 
 /* Brings the settings together with what the medium can do, and has the engine check the whole. */
 int irx__options_resolve(const irx__settings *settings, const irx_medium_class *medium,

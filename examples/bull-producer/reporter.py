@@ -92,7 +92,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     threading.Thread(target=end_with_parent, daemon=True).start()
     connection = socket.create_connection(("127.0.0.1", PORT))
-    election = Election(ELECTION, url=f"redis://127.0.0.1:{PORT}", label=LABEL)
+    election = Election(ELECTION, url=f"redis://127.0.0.1:{PORT}", label=LABEL, profile="fast")
     belief = Belief(election)
     try:
         with election:

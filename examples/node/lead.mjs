@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Election } from 'interrex';
 
-const election = new Election({ name: 'job', url: process.env.INTERREX_URL ?? 'local:' });
+const election = new Election({ name: 'job' }); // set INTERREX_URL, such as to local:
 await election.start();
 
 const sum = await election.lead(async (leadership) => {

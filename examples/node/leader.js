@@ -3,7 +3,7 @@
 
 const { Election } = require('interrex');
 
-const election = new Election({ name: 'example', url: process.env.INTERREX_URL ?? 'local:' });
+const election = new Election({ name: 'example' }); // set INTERREX_URL, such as to local:
 process.once('SIGTERM', () => election.stop());
 process.once('SIGINT', () => election.stop());
 

@@ -1,10 +1,11 @@
-"""A function that every instance calls and only the leader runs."""
+"""A function that every instance calls and only the leader runs.
 
-import os
+Set INTERREX_URL, such as to local:.
+"""
 
 from interrex import Election
 
-with Election("report", url=os.environ.get("INTERREX_URL", "local:")) as election:
+with Election("report") as election:
 
     @election.leader_only(otherwise="somebody else writes it")
     def write_report() -> str:

@@ -1,13 +1,13 @@
-"""A leader that publishes how fast to go, and members that report to it: two of them, here."""
+"""A leader that publishes how fast to go, and members that report to it: two of them, here.
 
-import os
+Set INTERREX_URL, such as to local:.
+"""
 
 from interrex import Election
 
-url = os.environ.get("INTERREX_URL", "local:")
 with (
-    Election("crawl", url=url, meta={"site": "north"}) as leader,
-    Election("crawl", url=url, meta={"site": "south"}, candidate=False) as worker,
+    Election("crawl", meta={"site": "north"}) as leader,
+    Election("crawl", meta={"site": "south"}, candidate=False) as worker,
     leader.lead(),
 ):
     leader.publish({"pages_per_second": 5})  # durable now; the next leader inherits it

@@ -9,8 +9,8 @@ const path = require('node:path');
 const { it } = require('node:test');
 const { Election } = require('interrex');
 
-// With this profile, a closed connection frees no lock.
-const OPTIONS = { links: 'off', profile: 'steady', drainLimit: 50 };
+// By default, a closed connection frees no lock.
+const OPTIONS = { links: 'off', drainLimit: 50 };
 const OVERLAP = { overlap: 'skip' };
 const survived = () => process.send('survived');
 

@@ -171,9 +171,9 @@ def test_a_command_that_ignores_term_is_gone_before_the_leadership_is(far, redis
         process.send_signal(signal.SIGCONT)
 
 
-def test_a_steady_command_outlasts_an_outage_of_ten_seconds(far, redis, tmp_path):
+def test_a_command_outlasts_an_outage_of_ten_seconds(far, redis, tmp_path):
     script = "echo $$ > pid; until [ -e done ]; do sleep 0.2; done"
-    with far.running("--profile", "steady", "--once", "sh", "-c", script) as process:
+    with far.running("--once", "sh", "-c", script) as process:
         pid_in(tmp_path / "pid")
         redis.freeze()
         time.sleep(10)

@@ -17,15 +17,15 @@ OPTIONS = re.search(r"\{ (.*) \}", RECIPE)[1]
 # SIGUSR2 stands for the application's own way to call setEligible.
 EDITS = {
     "Node.js": {
-        "profile:": f"{OPTIONS}, label: process.env.COLOUR, links: 'off', profile:",
+        "successor:": f"{OPTIONS}, label: process.env.COLOUR, links: 'off', successor:",
         "0 3 * * *": "* * * * * *",
         "'billed', tick": "'billed', tick, process.env.COLOUR",
         "async function stop": "process.on('SIGUSR2', () => election.setEligible(false));\n"
         "async function stop",
     },
     "FastAPI": {
-        "profile=": 'priority=os.environ["PRIORITY"], preempt=True, label=os.environ["COLOUR"], '
-        'links="off", profile=',
+        "successor=": 'priority=os.environ["PRIORITY"], preempt=True, label=os.environ["COLOUR"], '
+        'links="off", successor=',
         "0 3 * * *": "* * * * * *",
         'print("billed", run.tick)': 'print("billed", run.tick, os.environ["COLOUR"])',
         "import os": "import os, signal",

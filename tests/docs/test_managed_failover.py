@@ -32,10 +32,10 @@ if IN_FULL:
 each_sequence = pytest.mark.parametrize("kinds", SEQUENCES, ids=lambda it: f"{it[0]}-first")
 
 LINKS_OFF = {
-    "NestJS": {"profile:": "links: 'off', profile:"},
-    "Node.js": {"profile:": "links: 'off', profile:"},
-    "FastAPI": {"profile=": 'links="off", profile='},
-    "Celery": {"interrex_profile=": 'interrex_links="off", interrex_profile='},
+    "NestJS": {"successor:": "links: 'off', successor:"},
+    "Node.js": {"successor:": "links: 'off', successor:"},
+    "FastAPI": {"successor=": 'links="off", successor='},
+    "Celery": {"interrex_successor=": 'interrex_links="off", interrex_successor='},
 }
 NODE_SETTINGS = re.compile(r"(?s)retryStrategy:.*?socketTimeout: \w+,")
 PYTHON_SETTINGS = re.compile(r"(?s)client = Redis\.from_url\(.*?\n    \)")

@@ -28,7 +28,7 @@ CASES = {"bullmq": None}
 if os.environ.get("INTERREX_TESTS") == "all":
     CASES |= {"bull": BULL, "postgres": POSTGRES}
 EDITS = {
-    "app.module.ts": ("profile:", "links: 'off', profile:"),
+    "app.module.ts": ("name: 'mailer', url", "links: 'off', name: 'mailer', url"),
     "main.ts": ("?? 3000", "?? 3000, '127.0.0.1'"),
 }
 JOB_KEY = re.compile(r"bull:emails:(\d+|(?:remind|welcome)-[^:]+)")

@@ -47,7 +47,7 @@ NODE_FAULTS = {
     "setTimeout(100,": "setTimeout(attempt < 4 ? 600_000 : 0,",
     "retryDelay: 60_000": "retryDelay: 100",
     "timeLimit: 3_600_000": "timeLimit: 12_000",
-    "profile:": "links: 'off', profile:",
+    "successor:": "links: 'off', successor:",
 }
 FAULTS = {
     "NestJS": {**NODE_FAULTS, "0 3 * * *": "*/5 * * * * *"},
@@ -56,7 +56,7 @@ FAULTS = {
         "sleep(0.1)": "sleep(600 if run.attempt < 4 else 0)",
         "retry_delay=60": "retry_delay=0.1",
         "time_limit=3600": "time_limit=12",
-        "profile=": 'links="off", profile=',
+        "successor=": 'links="off", successor=',
         "0 3 * * *": "*/5 * * * * *",
     },
 }
@@ -75,13 +75,13 @@ BACKLOGS = {
     "Node.js": {
         "setTimeout(100,": "setTimeout(process.env.HANGS ? 600_000 : 0,",
         "attempts: 3": "attempts: 3, grace: 2000",
-        "profile:": "links: 'off', profile:",
+        "successor:": "links: 'off', successor:",
         "0 3 * * *": "* * * * * *",
     },
     "FastAPI": {
         "sleep(0.1)": 'sleep(600 if "HANGS" in os.environ else 0)',
         "attempts=3": "attempts=3, grace=2",
-        "profile=": 'links="off", profile=',
+        "successor=": 'links="off", successor=',
         "0 3 * * *": "* * * * * *",
     },
 }
@@ -108,7 +108,7 @@ election.every("""
 RETRY_DELAY = {
     "await setTimeout(100,": "if (process.env.THROWS) throw new Error('no'); await setTimeout(0,",
     "retryDelay: 60_000": "retryDelay: 30_000",
-    "profile:": "links: 'off', profile:",
+    "successor:": "links: 'off', successor:",
     "0 3 * * *": "*/2 * * * * *",
 }
 # The first run kills its process, and the second hangs.
@@ -549,7 +549,7 @@ def test_beside_the_sidecar_a_killed_run_is_repeated_without_a_lease(own_redis, 
     edits = {
         "setTimeout(100,": "setTimeout(attempt < 2 ? 600_000 : 0,",
         "retryDelay: 60_000": "retryDelay: 100",
-        "profile:": "links: process.env.LINKS, timeout: 600_000, profile:",
+        "successor:": "links: process.env.LINKS, timeout: 600_000, successor:",
         "0 3 * * *": "*/2 * * * * *",
     }
     *sidecar, _ = sidecar_command("billing", own_redis.url)  # with another address for its page
@@ -571,7 +571,7 @@ def test_beside_the_sidecar_a_killed_run_is_repeated_without_a_lease(own_redis, 
 def test_a_rolling_deploy_removes_the_fast_takeover_of_the_feed(own_redis, tmp_path):
     edits = {
         "maxWaiting:": "takeover: process.env.TAKEOVER, maxWaiting:",
-        "profile:": "links: 'off', profile:",
+        "successor:": "links: 'off', successor:",
     }
     with Deployment("Node.js", own_redis, tmp_path, edits) as site:
         running = [site.start(TAKEOVER="fast") for _ in range(2)]

@@ -22,7 +22,12 @@ function openSource({ source, sourcePort: port, retention }) {
 }
 
 const source = openSource(settings);
-const election = new Election({ name: 'shop', url: settings.electionUrl, links: 'off' });
+const election = new Election({
+  name: 'shop',
+  url: settings.electionUrl,
+  profile: 'fast',
+  links: 'off',
+});
 election.on('error', ignore).on('warning', ({ message }) => print({ warning: message }));
 const natMap = Object.fromEntries(
   settings.queuePorts.map(([real, port]) => [`${host}:${real}`, { host, port }]),

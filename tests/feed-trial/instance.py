@@ -58,7 +58,7 @@ async def main():
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stopping.set)
     sentinel = ProxiedSentinel([(HOST, SETTINGS["sentinelPort"])])
     queue = Queue("jobs", {"connection": sentinel.master_for("main", decode_responses=True)})
-    election = Election("shop", url=SETTINGS["electionUrl"], links="off")
+    election = Election("shop", url=SETTINGS["electionUrl"], profile="fast", links="off")
     feed = feed_queue(queue, election, with_shared_positions, name="events")
     async with election:
         while not stopping.is_set():

@@ -19,7 +19,7 @@ cp -al "$root/tests/package/next/node_modules" . 2>/dev/null || cp -a "$root/tes
 for file in next.config.mjs instrumentation.js jobs.js; do
     sed -n "\\,^// $file\$,,/^\`\`\`/p" "$root/docs/start/deploying.md" | sed '$d' >"$file"
 done
-sed -i "s/60_000/1000/; s/profile:/links: 'off', drainLimit: 60_000, &/" jobs.js
+sed -i "s/60_000/1000/; s/name: 'billing'/links: 'off', drainLimit: 60_000, &/" jobs.js
 cat >report.js <<'JS'
 import { once } from 'node:events';
 

@@ -28,8 +28,9 @@ from interrex._supervision import supervisor as _supervisor
 ROOT = pathlib.Path(__file__).parents[2]
 POSTGRES_MESSAGE_MAX = 5901  # bytes: what is left of a NOTIFY's 8000
 
-# For leaderships that last until somebody ends them: no pause of a busy machine is as long.
-LASTING = {"heartbeat": 0.05, "timeout": 5}
+# For leaderships that last until somebody ends them: no pause of a busy machine is as long. A crash
+# or a closed connection frees them at once.
+LASTING = {"profile": "fast", "heartbeat": 0.05, "timeout": 5}
 STALL = 10.0  # a progress_timeout that passes only by `Clock.let_pass`
 
 

@@ -10,7 +10,7 @@ import interrex
 
 GIVEN = json.loads(sys.argv[1])
 IS_OURS = GIVEN["side"] == "ours"
-OPTIONS = {"successor": GIVEN["successor"], "links": "off"}
+OPTIONS = {"successor": GIVEN["successor"], "links": "off", "profile": "fast"}
 PERIODS = GIVEN["tasks"]  # 0 for a disabled task
 
 

@@ -25,9 +25,9 @@ from interrex import fence
 PROBES = pathlib.Path(__file__).parent / "probes"
 LOCAL = "redis://localhost"
 NODE_PROBE = "import * as probe from './probe.mjs';"
-# The recipes drop the pages' profile, because a short freeze must cause a failover.
-STEADY = "profile: 'steady'"
-PYTHON_STEADY = ', profile="steady"'
+# The recipes choose the fast profile, because a short freeze must cause a failover.
+NODE_FAST = ("url: ", "profile: 'fast', url: ")
+PYTHON_FAST = (", url=", ', profile="fast", url=')
 NODE_DRAIN = ("url: ", "drainLimit: 300, url: ")
 WITHOUT_LINKS = {
     r"(new Election|LeaderElectionModule\.forRoot)\(\{": r"\g<0> links: 'off',",
@@ -82,7 +82,7 @@ def _python(file: str, page: Printed, election: str) -> Program:
 
 def once_node(site: Site, retry: bool = False, naive: bool = False, overlap: str = "") -> Program:
     page = Printed("guides/jobs.md", "Any other", "js").swap(LOCAL, site.url)
-    page.swap(STEADY, "")
+    page.swap(*NODE_FAST)
     page.swap(page.part("console.log('report for'", ";"), "await probe.work(job, tick);")
     page.swap("'report'", "job").swap("hour + 3_600_000", "hour + 1000" + ", retry: true" * retry)
     if overlap:
@@ -98,7 +98,7 @@ def once_node(site: Site, retry: bool = False, naive: bool = False, overlap: str
 
 def once_python(site: Site, retry: bool = False, overlap: str = "") -> Program:
     page = Printed("guides/jobs.md", "Any other", "python").swap(LOCAL, site.url)
-    page.swap(PYTHON_STEADY, "")
+    page.swap(*PYTHON_FAST)
     page.swap('print("invoices for", run.tick)', "probe.work(job, run.tick)")
     page.swap('"invoices"', "job").swap("hour + 3_600_000", "hour + 1000" + ", retry=True" * retry)
     call = page.part("    ran = ", 'elsewhere")\n')
@@ -114,7 +114,7 @@ def once_python(site: Site, retry: bool = False, overlap: str = "") -> Program:
 
 
 def every_node(site: Site, retry: bool = False) -> Program:
-    page = Printed("guides/jobs.md", "Once per period", "js").swap(LOCAL, site.url).swap(STEADY, "")
+    page = Printed("guides/jobs.md", "Once per period", "js").swap(LOCAL, site.url).swap(*NODE_FAST)
     page.swap("await election.start();", "await election.start();\nawait probe.prepare();")
     page.swap(page.part("console.log(", ";"), "await probe.work('cleanup', tick);")
     job = page.part("election.every(", "\n});\n")
@@ -124,7 +124,7 @@ def every_node(site: Site, retry: bool = False) -> Program:
 
 def every_python(site: Site, retry: bool = False) -> Program:
     page = Printed("guides/jobs.md", "Once per period", "python").swap(LOCAL, site.url)
-    page.swap(', profile="steady") as election:', ") as election:\n    probe.prepare()")
+    page.swap(*PYTHON_FAST).swap(") as election:", ") as election:\n    probe.prepare()")
     page.swap(page.part("print(", ")"), f'probe.work("cleanup", run.tick), retry={retry}')
     page.repeat(page.part("    election.every(", "\n"), "cleanup", site.jobs)
     return _python("main.py", page, "cleanup")
@@ -168,14 +168,15 @@ def leader_interval(site: Site, is_cron: bool = False) -> Program:
 def _nest_jobs(site: Site, page: Printed, is_long: bool = False) -> Program:
     module = Printed("languages/nestjs.md", "NestJS", "ts", "app.module.ts")
     module.swap("Billing", "Reports", 2).swap("./billing.js", "./reports.js")
-    module.swap("process.env.REDIS_URL ?? ''", repr(site.url)).swap(f"{STEADY},", "")
+    module.swap("process.env.REDIS_URL ?? ''", repr(site.url)).swap(*NODE_FAST)
     if is_long:
         module.swap(*NODE_DRAIN)
     return _nest({"reports.ts": page.probed(NODE_PROBE), "app.module.ts": module.text})
 
 
 def producer(site: Site, is_loop: bool = False) -> Program:
-    module = Printed("guides/bull.md", "In NestJS", "ts", "app.module.ts").swap(STEADY, "")
+    module = Printed("guides/bull.md", "In NestJS", "ts", "app.module.ts")
+    module.swap("url })", "url, profile: 'fast' })")
     is_redis = site.url.startswith("redis:")
     module.swap("process.env.REDIS_URL ?? ''", repr(site.url if is_redis else site.broker))
     if not is_redis:
@@ -208,7 +209,7 @@ def _as_supervised_loop(page: Printed) -> None:
 
 
 def node_cron(site: Site, is_long: bool = False) -> Program:
-    page = Printed("guides/jobs.md", "node-cron", "js").swap(LOCAL, site.url).swap(STEADY, "")
+    page = Printed("guides/jobs.md", "node-cron", "js").swap(LOCAL, site.url).swap(*NODE_FAST)
     body = "({ date }) => probe.work('invoices', date.getTime())"
     page.swap("() => console.log('sending invoices')", body)
     page.swap("await election.start();", "await election.start();\nawait probe.prepare();")
@@ -221,7 +222,7 @@ def node_cron(site: Site, is_long: bool = False) -> Program:
 
 def celery(site: Site, django: bool = False) -> Program:
     page = Printed("languages/celery.md", "One beat", "python", "shop.py")
-    page.swap('app.conf.interrex_profile = "steady"\n', "")
+    page.text += 'app.conf.interrex_profile = "fast"\n'
     page.swap(f"{LOCAL}/0", site.broker).swap("60.0}", '1.0, "args": ["report"]}')
     page.repeat(
         page.part('    "report": {', "\n"), '"report"', [f'"{job}"' for job in site.jobs]
@@ -243,7 +244,7 @@ def apscheduler(
     site: Site, shared: bool = False, is_long: bool = False, option: str = ""
 ) -> Program:
     page = Printed("languages/apscheduler.md", "APScheduler", "python").swap(LOCAL, site.url)
-    page.swap(PYTHON_STEADY, "")
+    page.swap(*PYTHON_FAST)
     page.swap('lambda: print("in one process alone")', 'probe.job("JOB")')
     page.swap("    defaults = ", "    probe.prepare()\n    defaults = ")
     if option:  # beside a local job, whose id differs in each process and must move no leadership
@@ -272,7 +273,7 @@ def apscheduler(
 
 
 def rq(site: Site) -> Program:
-    page = Printed("languages/apscheduler.md", "RQ", "python").swap(PYTHON_STEADY, "")
+    page = Printed("languages/apscheduler.md", "RQ", "python").swap(*PYTHON_FAST)
     page.swap(f'url="{LOCAL}"', f'url="{site.url}"').swap(LOCAL, site.broker)
     page.swap('"* * * * *"', '"* * * * * *"').swap("os.getcwd", "probe.rq_function()")
     page.repeat(page.part("cron.register(", "\n"), "report", site.jobs)
@@ -280,7 +281,7 @@ def rq(site: Site) -> Program:
 
 
 def dramatiq(site: Site) -> Program:
-    page = Printed("languages/apscheduler.md", "Dramatiq", "python").swap(PYTHON_STEADY, "")
+    page = Printed("languages/apscheduler.md", "Dramatiq", "python").swap(*PYTHON_FAST)
     page.swap(f'RedisBroker(url="{LOCAL}")', f'RedisBroker(url="{site.broker}")')
     page.swap(LOCAL, site.url).swap("def report():", "def report(*_):")
     page.swap("report.send", 'probe.job("JOB", report.send)')
@@ -291,7 +292,7 @@ def dramatiq(site: Site) -> Program:
 def crontab(site: Site, option: str = "") -> Program:
     page = Printed("languages/command.md", "In a crontab", "text").swap("redis://db", site.url)
     page.swap("0 3 * * *  interrex", str(ROOT / "build/interrex"))
-    page.swap("--tick minute", f"--tick TICK {option}")
+    page.swap("--tick minute", f"--profile wide --tick TICK {option}")
     script = "./long.sh" if "--overlap" in option else "./job.sh"
     page.swap("./nightly.sh", f"{script} nightly").repeat(page.text, "nightly", site.jobs)
     write = fence.redis.before("return redis.call('RPUSH', KEYS[1], ARGV[1])")

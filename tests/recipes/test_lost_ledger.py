@@ -10,11 +10,9 @@ from private_servers import RedisServer
 
 from interrex import Election
 
-CASES = [("snapshot", "steady", "newcomer"), ("empty", "default", "same")]
+CASES = [("snapshot", "steady", "newcomer"), ("empty", "fast", "same")]
 if os.environ.get("INTERREX_TESTS") == "all":
-    CASES = list(
-        itertools.product(["snapshot", "empty"], ["steady", "default"], ["newcomer", "same"])
-    )
+    CASES = list(itertools.product(["snapshot", "empty"], ["steady", "fast"], ["newcomer", "same"]))
 
 
 def wait_for(condition):
@@ -39,7 +37,7 @@ def test_the_ledger_does_not_go_back(loss, profile, leader, tmp_path, caplog):
         server = RedisServer(tmp_path)
         stack.callback(server.end)
         options = {"url": server.url, "links": "off", "heartbeat": 0.2, "timeout": 4}
-        options |= {"profile": profile} if profile == "steady" else {}
+        options |= {"profile": profile}
 
         def member(**more):
             return stack.enter_context(Election("billing", **options, **more))

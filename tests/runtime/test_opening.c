@@ -49,8 +49,7 @@ static void open_refuses_what_is_wrong(void **state)
     irx_options_free(options);
 }
 
-/* No URL: the environment's; an empty one there is an error, none at all is the local directory and
- * a warning. */
+/* No URL: the environment's; an empty one there is an error, as is none at all. */
 static void the_environment_names_the_url(void **state)
 {
     (void)state;
@@ -65,20 +64,7 @@ static void the_environment_names_the_url(void **state)
     setenv("INTERREX_URL", "redis://:secret@h:x", 1);
     expect_refusal(NULL, options_of("x", NULL), IRX_ECONFIG, "port");
     unsetenv("INTERREX_URL");
-    char path[64], url[80];
-    make_directory(path, url);
-    setenv("INTERREX_DIR", path, 1);
-    election = open_election(NULL, "x", NULL);
-    assert_int_equal(irx_election_guarantee(election), IRX_GUARANTEE_KERNEL);
-    assert_int_equal(irx_election_next_event(election, &event, 0), 0);
-    assert_int_equal(event->kind, IRX_WARNING);
-    assert_non_null(strstr(event->error.text, "INTERREX_URL is not set"));
-    assert_non_null(strstr(event->error.text, path)); /* who looks elsewhere leads, too */
-    irx_event_free(event);
-    assert_int_equal(irx_election_next_event(election, &event, 0), IRX_ETIMEOUT);
-    irx_election_close(election);
-    unsetenv("INTERREX_DIR");
-    remove_directory(path);
+    expect_refusal(NULL, options_of("x", NULL), IRX_ECONFIG, "INTERREX_URL is not set");
 }
 
 static void the_options_are_copied(void **state)

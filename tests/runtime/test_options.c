@@ -95,7 +95,7 @@ static const struct {
     {"protocol", "raft", "option protocol is \"raft\": it must be lease or quorum"},
     {"protocol", "", "option protocol is empty: it must be lease or quorum"},
     {"takeover", "Fast", "fast or safe"},
-    {"profile", "slow", "it must be default, swift, wide or steady"},
+    {"profile", "slow", "it must be default, swift, wide, steady or fast"},
     {"heartbeat_ms", "9", "option heartbeat_ms is \"9\": it must be from 10 ms to 60 s"},
     {"heartbeat_ms", "60001", "it must be from 10 ms to 60 s"},
     {"heartbeat_ms", "300ms", "it must be a whole number of milliseconds, from 10 ms to 60 s"},

@@ -100,10 +100,15 @@ static void operate(const member *m, lock_key *key)
 
 static irx__direct_facts direct_facts(const member *m, const lock_key *key)
 {
-    return (irx__direct_facts){w.now_ms * MS,      (EPOCH_MS + w.now_ms + m->skew_ms) * MS,
-                               TIMEOUT_MS * MS,    &key->engine.options,
-                               &key->observations, key->resets + 1,
-                               epoch_of(m, key),   process_of(m)};
+    return (irx__direct_facts){.now_ns = w.now_ms * MS,
+                               .wall_ns = (EPOCH_MS + w.now_ms + m->skew_ms) * MS,
+                               .lease_ns = TIMEOUT_MS * MS,
+                               .heartbeat_ns = key->engine.options.heartbeat_ns,
+                               .options = &key->engine.options,
+                               .seen = &key->observations,
+                               .generation = key->resets + 1,
+                               .epoch = epoch_of(m, key),
+                               .process = process_of(m)};
 }
 
 static void send_direct(const member *m, lock_key *key, irx__lock_op op)

@@ -10,8 +10,10 @@
 #include <time.h>
 #include <unistd.h>
 
+/* With the fast profile unless the pairs name another, so that no test waits out a steady lease. */
 static void set_pairs(irx_options *options, va_list pairs)
 {
+    assert_int_equal(irx_options_set(options, "profile", "fast"), 0);
     const char *key;
     while ((key = va_arg(pairs, const char *))) {
         const char *value = va_arg(pairs, const char *);

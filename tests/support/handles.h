@@ -6,7 +6,8 @@
 
 enum { PATIENCE_MS = 20000 }; /* what happens soon has happened by then, on any machine */
 
-/* Options from "key", "value" pairs, ended by NULL; fails the test on a refused one. */
+/* Options from "key", "value" pairs, ended by NULL; fails the test on a refused one. The profile
+ * is fast unless they name another. */
 irx_options *options_of(const char *name, ...) __attribute__((sentinel));
 
 /* An open election, or the test fails. Pairs as above. */

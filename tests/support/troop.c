@@ -108,6 +108,7 @@ static int take_part(troop_member *self, const char *url, char *const pairs[])
     bool asked = false;
 
     irx_options_set(options, "name", "chaos");
+    irx_options_set(options, "profile", "fast"); /* no test waits out a steady lease */
     for (; pairs[0]; pairs += 2) {
         irx_options_set(options, pairs[0], pairs[1]);
     }

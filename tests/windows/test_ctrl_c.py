@@ -49,9 +49,7 @@ async def main():
 asyncio.run(main())
 """
 MANUAL = next(
-    block.removeprefix("python\n").replace(
-        '"worker", url="redis://localhost", profile="steady"', "**options"
-    )
+    block.removeprefix("python\n").replace('"worker", url="redis://localhost"', "**options")
     for block in (ROOT / "docs/languages/python.md").read_text("utf-8").split("```")
     if "await election.run(work)" in block
 )

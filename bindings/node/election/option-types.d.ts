@@ -68,15 +68,19 @@ export interface CommonOptions<Meta, Text = never> {
   namespace?: string | undefined;
   /** The election protocol; `quorum` is available on Redis, etcd and `memory:`. Default `lease`. */
   protocol?: 'lease' | 'quorum' | undefined;
-  /** A pair of heartbeat and timeout: `swift` is 50 and 250 ms, `wide` is 1000 and 6000 ms. `steady` is 1000 and 15,000 ms, and its lease outlives connections and restarts of the store. Default `default`. */
-  profile?: 'default' | 'swift' | 'wide' | 'steady' | undefined;
-  /** How often a leader renews, in milliseconds. Default 300. */
+  /**
+   * A pair of heartbeat and timeout. `steady` is 1000 and 15,000 ms, and its lease outlives connections and restarts of
+   * the store. `fast` is 300 and 1500 ms, `swift` 50 and 250 ms, and `wide` 1000 and 6000 ms. The default is `steady` on
+   * Redis, PostgreSQL and etcd. It is `fast` elsewhere, and with `takeover` or `protocol: 'quorum'`.
+   */
+  profile?: 'default' | 'swift' | 'wide' | 'steady' | 'fast' | undefined;
+  /** How often a leader renews, in milliseconds. The default is the profile's. */
   heartbeat?: number | Text | undefined;
-  /** How long a leadership lasts without a renewal, in milliseconds; at least three heartbeats. Default 1500. */
+  /** How long a leadership lasts without a renewal, in milliseconds; at least three heartbeats. The default is the profile's. */
   timeout?: number | Text | undefined;
   /**
-   * `fast` replaces a leader as soon as its process ends; `safe` waits for its lease to expire. Default `fast` where
-   * the backend has presence.
+   * `fast` replaces a leader as soon as its connection ends; `safe` waits for its lease to expire. Either makes
+   * `fast` the default profile.
    */
   takeover?: 'fast' | 'safe' | undefined;
   /** How often the first standby checks the leader's presence, in milliseconds (Redis, PostgreSQL). Default 25. */
@@ -185,7 +189,7 @@ interface Carried {
 }
 
 /**
- * Give `url` or `redis`. With neither, the default is `$INTERREX_URL`, or else `local:` with a warning. A key that is
+ * Give `url` or `redis`. With neither, `$INTERREX_URL` must be set. A key that is
  * present but undefined or empty is an error. For a variable that may be missing, `url: process.env.REDIS_URL ?? ''`
  * also compiles under `exactOptionalPropertyTypes`.
  */

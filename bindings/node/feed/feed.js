@@ -81,7 +81,7 @@ class Feed {
       warn,
     ));
     const place = shape(inherited);
-    const url = place.url ?? process.env.INTERREX_URL ?? 'local:';
+    const url = place.url ?? process.env.INTERREX_URL;
     const remedies = new Remedies({ ...place, url }, name);
     const isOnRedis = /^(redis|valkey)/i.test(url);
     this.#runner = new Runner({

@@ -114,7 +114,7 @@ class Partitions extends EventEmitter {
     this.#shaped = {
       ...shaped,
       name: this.#election.toJSON().name,
-      url: shaped.url ?? (asText(process.env.INTERREX_URL) || 'local:'),
+      url: shaped.url ?? asText(process.env.INTERREX_URL),
     };
     this.#options = { credentials: options.credentials };
     this.#PartitionHandle = PartitionHandle;

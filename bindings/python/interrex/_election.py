@@ -62,21 +62,23 @@ class Election(ThreadCalls, ThreadPeriods, ThreadLocks, QueueFencing, BaseElecti
         Members with the same URL, namespace and name compete; 1 to 128 printable characters.
     url : str, optional
         The backend, such as ``"redis://host"``, ``"local:"`` or ``"memory:"``. Default:
-        ``$INTERREX_URL``, else ``"local:"`` with one warning. None or ``""`` is a ConfigError.
+        ``$INTERREX_URL``, which must then be set. None or ``""`` is a ConfigError.
     namespace : str, default "interrex"
         Prefix of keys, channels and files.
     protocol : {"lease", "quorum"}, optional
         ``"lease"`` by default; ``"quorum"`` on Redis, etcd and in memory: a leader must keep
         hearing from at least half of the voters, itself included.
-    profile : {"swift", "wide", "steady"}, optional
-        ``"swift"`` is a heartbeat of 0.05 s and a timeout of 0.25 s, ``"wide"`` 1 s and 6 s.
-        ``"steady"`` is 1 s and 15 s, and its lease outlives connections and restarts of the store.
-    heartbeat, timeout : float, default 0.3 and 1.5
+    profile : {"steady", "fast", "swift", "wide"}, optional
+        ``"steady"`` is a heartbeat of 1 s and a timeout of 15 s, and its lease outlives connections
+        and restarts of the store. ``"fast"`` is 0.3 s and 1.5 s, ``"swift"`` 0.05 s and 0.25 s, and
+        ``"wide"`` 1 s and 6 s. The default is ``"steady"`` on Redis, PostgreSQL and etcd. It is
+        ``"fast"`` elsewhere, and with ``takeover`` or ``protocol="quorum"``.
+    heartbeat, timeout : float, optional
         Seconds between renewals, and after which a silent leader is replaced; the timeout is at
-        least three heartbeats.
+        least three heartbeats. The defaults are the profile's.
     takeover : {"fast", "safe"}, optional
-        ``"fast"`` replaces a dead leader as soon as the backend sees that it is gone; the default
-        where the backend supports that.
+        ``"fast"`` replaces a leader as soon as the backend sees its connection end; ``"safe"``
+        waits for its lease. Either makes ``"fast"`` the default profile.
     probe : float, default 0.025
         Seconds between the first standby's checks of the leader's presence (Redis, PostgreSQL).
     links : {"host", "tcp", "off"}, default "host"

@@ -188,10 +188,7 @@ int cli_doctor(cli_arguments *arguments)
         return CLI_INTERNAL;
     }
     doctor_tell(&d, "url", DOCTOR_OK, NULL, "%s (%s)", url.shown,
-                given ? "--url"
-                : irx__environment_get("INTERREX_URL")
-                    ? "$INTERREX_URL"
-                    : "the default, because neither --url nor $INTERREX_URL is set");
+                given ? "--url" : "$INTERREX_URL");
     cli_backend_of(class)->diagnose(&d, &url);
     ev_loop_destroy(d.loop);
     return d.exit_status;

@@ -32,7 +32,8 @@ static void take_history(void *to, const irx__etcd_history *history)
         return;
     }
     s->quota_bytes = history->quota_bytes;
-    const double daily_bytes = (double)RENEWAL_BYTES * (24 * 3600e3 / (double)IRX__HEARTBEAT_MS);
+    const double daily_bytes =
+        (double)RENEWAL_BYTES * (24 * 3600e3 / (double)s->doctor->pace.heartbeat_ms);
     const double days = (double)(history->quota_bytes - history->used_bytes) / daily_bytes;
     const bool worries = irx__etcd_history_worries(history, irx__clock_wall_ns());
     const char *advice = irx__etcd_history_tell(history, story);

@@ -113,7 +113,7 @@ irx_medium *doctor_open(doctor *d, const irx_medium_class *class, const irx_url 
         .url = url,
         .access = &d->settings->access,
         .namespace_name = namespace_name,
-        .heartbeat_ns = IRX__HEARTBEAT_MS * INT64_C(1000000),
+        .heartbeat_ns = IRX__FAST_HEARTBEAT_MS * INT64_C(1000000),
         .max_members = d->settings->max_members,
         .loop = d->loop,
         .sink = {.owner = d,
@@ -184,9 +184,9 @@ static void tell_round_trips(doctor *d, const sample samples[ROUNDS])
                          : largest > d->pace.heartbeat_ms * 1000 / 2 ? DOCTOR_WARNING
                                                                      : DOCTOR_OK;
     doctor_tell(d, "round trip", state,
-                state == DOCTOR_OK ? NULL
-                                   : "set profile=wide, or a longer heartbeat and timeout, on all "
-                                     "members; or use a closer server",
+                state == DOCTOR_OK
+                    ? NULL
+                    : "set a longer heartbeat and timeout on all members, or use a closer server",
                 "median %.1f ms, maximum %.1f ms of %d; by default a leader renews every %d ms, "
                 "and is replaced after %d ms",
                 (double)median / 1e3, (double)largest / 1e3, ROUNDS, (int)d->pace.heartbeat_ms,

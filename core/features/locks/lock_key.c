@@ -111,7 +111,8 @@ static irx__lock_facts facts_of(const irx__lock_key *key, irx_token *token)
     irx_election *e = key->election;
     irx__lock_facts facts = {
         .now_ns = irx__clock_boot_ns(),
-        .heartbeat_ns = key->locks->owner->options.heartbeat_ns,
+        .heartbeat_ns =
+            irx__heartbeat_beside(key->locks->owner, first ? first->lease.timeout_ns : IRX_NEVER),
         .timeout_ns = key->locks->owner->options.timeout_ns,
         .is_wanted = first,
         .is_at_rest = irx__election_is_at_rest(e),
@@ -258,7 +259,7 @@ static void end_unlocked(irx__lock_key *key)
 static void await_turn(irx__lock_key *key, int64_t now_ns)
 {
     const int64_t sent_ns = key->direct.grant.sent_ns;
-    if (now_ns >= sent_ns + key->locks->owner->options.heartbeat_ns) {
+    if (now_ns >= sent_ns + irx__heartbeat_beside(key->locks->owner, key->lease.timeout_ns)) {
         key->direct.due_ns =
             irx__lock_key_has_turn(key) ? now_ns : sent_ns + key->lease.timeout_ns / 2;
     }

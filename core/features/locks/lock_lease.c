@@ -17,13 +17,20 @@ irx__lease irx__lock_lease(const irx_election *owner, irx_lock_options options)
         lease.timeout_ns = options.lease_ms * MILLISECOND_NS;
     } else if (is_steady && owner->settings.timeout_ms == 0) {
         lease.timeout_ns = IRX__STEADY_LEASE_MS * MILLISECOND_NS;
+    } else if (options.fast_takeover) { /* as if the election had that option */
+        irx__settings settings = owner->settings;
+        settings.takeover = IRX_TAKEOVER_FAST;
+        const irx__pace pace = irx__pace_of(&settings, owner->class);
+        const int64_t least_ms = 3 * pace.heartbeat_ms;
+        lease.timeout_ns =
+            (pace.timeout_ms > least_ms ? pace.timeout_ms : least_ms) * MILLISECOND_NS;
     }
     return lease;
 }
 
 int irx__lock_check_options(const irx_election *owner, irx_lock_options options, irx_error *error)
 {
-    const int64_t least_ms = 3 * owner->options.heartbeat_ns / MILLISECOND_NS;
+    const int64_t least_ms = 3 * irx__heartbeat_beside(owner, 0) / MILLISECOND_NS;
     const int64_t timeout_ms = owner->options.timeout_ns / MILLISECOND_NS;
     if (options.lease_ms != 0 &&
         (options.lease_ms < least_ms || options.lease_ms > IRX_TIMEOUT_MOST_MS)) {
@@ -63,7 +70,7 @@ enum { CROWD_MIN = 64, RENEWALS_PER_LEASE = 15 };
  * connection. A multiple of the owner's heartbeat keeps them in the owner's batches. */
 static int64_t heartbeat_of(const irx_election *owner, irx__lease lease, size_t opening)
 {
-    const int64_t own_ns = owner->options.heartbeat_ns;
+    const int64_t own_ns = irx__heartbeat_beside(owner, lease.timeout_ns);
     const int64_t enough_ns = lease.timeout_ns / RENEWALS_PER_LEASE;
     const int64_t most_ns = IRX__STEADY_LEASE_MS * MILLISECOND_NS / RENEWALS_PER_LEASE;
     const int64_t beats = (enough_ns < most_ns ? enough_ns : most_ns) / own_ns;

@@ -68,7 +68,9 @@ class Demo {
   private redis!: Redis;
 
   async run(): Promise<boolean> {
-    this.view.say(NO_ELECTION ? 'no election: everyone believes to lead' : 'starting');
+    this.view.say(
+      NO_ELECTION ? 'no election: everyone believes to lead' : 'starting, with the profile fast',
+    );
     ({ port: this.port, redis: this.redis } = await startRedis());
     for (const place of [1, 2, 3]) this.start('producer', place);
     for (const place of [1, 2]) this.start('reporter', place);

@@ -33,7 +33,13 @@ class Producer {
 @Module({
   imports: [
     BullModule.forRoot({ connection }),
-    LeaderElectionModule.forRoot({ name: election, redis: connection, label, waitForStart: true }),
+    LeaderElectionModule.forRoot({
+      name: election,
+      redis: connection,
+      label,
+      waitForStart: true,
+      profile: 'fast', // by default, each pause in the demo would last 15 s
+    }),
     BullModule.registerQueue({ name: QUEUE, defaultJobOptions: { removeOnComplete: true } }),
   ],
   providers: [Belief, Probe, Producer],

@@ -15,7 +15,6 @@ const url = process.env.REDIS_URL ?? 'redis://localhost';
     LeaderElectionModule.forRoot({
       name: 'gateway',
       url,
-      profile: 'steady', // a restart or stall of Redis must not drop every connection
       heartbeat: process.env.HEARTBEAT_MS, // if set, these override the profile
       timeout: process.env.TIMEOUT_MS,
       links: process.env.LINKS === 'off' ? 'off' : 'host',

@@ -31,7 +31,7 @@ export const FEED_QUEUE = Symbol.for('interrex:feed-queue');
 /** The logger's context, and the prefix of every line this module logs. */
 export const LOG_CONTEXT = 'LeaderElection';
 
-/** A failover is over by then: it takes a fraction of a second or, after a silent failure, the timeout. */
+/** When a client should try again. A handover is over by then; after a crash it may need several tries. */
 export const FAIL_OVER_SECONDS = 2;
 
 /** How long after the boot the shutdown hooks are looked for: `createApplicationContext` boots before they are enabled. */

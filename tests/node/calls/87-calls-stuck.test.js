@@ -9,8 +9,8 @@ const { startProxy } = require('../support/proxy.js');
 
 /** @param {{ url: string, server: { port: number } }} place */
 function cases(place) {
-  for (const profile of [undefined, 'steady']) {
-    it(`a ${profile ?? 'default'} leader reconnects, and answers the call that waits`, async (t) => {
+  for (const profile of ['fast', 'steady']) {
+    it(`a ${profile} leader reconnects, and answers the call that waits`, async (t) => {
       const afterMembers = {
         after: (/** @type {() => void} */ close) => t.signal.addEventListener('abort', close),
       };
@@ -28,7 +28,7 @@ function cases(place) {
       const waiting = caller.ask('greet', null, { timeout: 60_000 });
       assert.equal(await waiting, 'hello');
       assert.match(warnings, /delivers no messages/);
-      if (profile) assert.deepEqual(namesOf(leader, 'defeated'), []);
+      if (profile === 'steady') assert.deepEqual(namesOf(leader, 'defeated'), []);
     });
   }
 

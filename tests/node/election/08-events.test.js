@@ -128,22 +128,6 @@ onMedium('redis', (place) => {
     assert.ok(child.lines.includes('stopped'));
   });
 
-  it('no url at all is a warning', async (t) => {
-    const child = run(
-      t,
-      `const { Election } = require('interrex');
-       delete process.env.INTERREX_URL;
-       process.env.INTERREX_DIR = settings.directory;
-       const election = new Election({ name: 'default' });
-       election.on('warning', ({ message }) => console.log('warning', message));
-       election.on('elected', () => election.stop());
-       election.start();`,
-      { directory: place.server.directory },
-    );
-    assert.match(await child.line('warning'), /local:/);
-    assert.equal((await child.ended()).code, 0);
-  });
-
   it('startTimeout makes an unreachable store an error of start, and start may be tried again', async (t) => {
     const port = await freePort();
     const election = open(t, {

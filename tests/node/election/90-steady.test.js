@@ -145,29 +145,25 @@ describe('a steady leader', () => {
       },
     );
 
-    itOn(
-      kind,
-      'keeps its lease beside the default profile, 50 ms away',
-      async (t, store, options) => {
-        const proxy = await startProxy(t, store.server.port, 25);
-        const old = await leading(t, { name: options.name, url: store.url });
-        const steady = await started(t, {
-          ...options,
-          drainLimit: 0,
-          url: store.url.replace(`${store.server.port}`, proxy.port),
-        });
-        await old.transfer(steady.id);
-        await steady.whenLeader();
-        for (let round = 0; round < 2; round++) {
-          await renewed(steady);
-          proxy.restore();
-        }
+    itOn(kind, 'keeps its lease beside the fast profile, 50 ms away', async (t, store, options) => {
+      const proxy = await startProxy(t, store.server.port, 25);
+      const old = await leading(t, { name: options.name, url: store.url });
+      const steady = await started(t, {
+        ...options,
+        drainLimit: 0,
+        url: store.url.replace(`${store.server.port}`, proxy.port),
+      });
+      await old.transfer(steady.id);
+      await steady.whenLeader();
+      for (let round = 0; round < 2; round++) {
         await renewed(steady);
-        assert.deepEqual(namesOf(steady, 'elected', 'defeated'), ['elected']);
-        await steady.stop();
-        await old.whenLeader();
-      },
-    );
+        proxy.restore();
+      }
+      await renewed(steady);
+      assert.deepEqual(namesOf(steady, 'elected', 'defeated'), ['elected']);
+      await steady.stop();
+      await old.whenLeader();
+    });
 
     itOn(
       kind,
@@ -370,25 +366,6 @@ describe('a steady group', () => {
       assert.deepEqual([terms(), child.lines], before);
       child.kill('SIGKILL');
       await until(() => group.owned().length === 4, 'it has all');
-    },
-  );
-});
-
-describe('the default profile', () => {
-  itOn(
-    'redis',
-    'names steady once, when an outage aborts work',
-    async (t, store, { name, url }) => {
-      const leader = await leading(t, { name, url });
-      for (let round = 0; round < 2; round++) {
-        await leader.whenLeader();
-        // A leader whose presence connection is not back yet survives a reset.
-        await leader.tryLead(({ signal }) =>
-          until(async () => signal.aborted || void (await store.reset()), 'the work is aborted'),
-        );
-      }
-      await leader.whenLeader();
-      assert.equal(leader.log.filter(([, it]) => /profile "steady"/.test(it?.message)).length, 1);
     },
   );
 });

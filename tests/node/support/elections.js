@@ -10,6 +10,9 @@ const { Election } = require('interrex');
 const LIMIT_MS = 20_000;
 const EVENTS = ['elected', 'defeated', 'leader', 'role', 'members', 'warning', 'error'];
 
+// A crash or a closed connection frees the lease at once, so that no test waits it out.
+const QUICK = { profile: 'fast', heartbeat: 100, timeout: 2000 };
+
 let names = 0;
 
 /** A name that no other test uses. */
@@ -19,7 +22,7 @@ function freshName(prefix = 'test') {
 
 /** An election that is stopped when the test ends. `election.log` holds [event, ...arguments]. */
 function open(t, options) {
-  const election = new Election({ heartbeat: 100, timeout: 2000, drainLimit: 20_000, ...options });
+  const election = new Election({ ...QUICK, drainLimit: 20_000, ...options });
   election.log = [];
   for (const event of EVENTS) election.on(event, (...args) => election.log.push([event, ...args]));
   t.after(() => election.stop());

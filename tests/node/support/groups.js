@@ -5,7 +5,7 @@ const { once } = require('node:events');
 const { Partitions } = require('interrex');
 const { until } = require('./elections.js');
 
-const TIMING = { heartbeat: 100, timeout: 2000, drainLimit: 20_000 };
+const TIMING = { profile: 'fast', heartbeat: 100, timeout: 2000, drainLimit: 20_000 };
 
 /** `group.problems` holds its errors and warnings. */
 function open(t, options) {

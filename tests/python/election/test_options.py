@@ -1,7 +1,6 @@
 """Every option is taken, and a bad one is named with its value and the rule."""
 
 import inspect
-import logging
 import pickle
 import typing
 
@@ -55,7 +54,7 @@ def test_every_option_is_taken(kind, name):
         ({"heartbeat": float("inf")}, ["heartbeat", "inf", "seconds"]),
         ({"heartbeat": -1}, ["heartbeat", "-1 s"]),
         ({"heartbeat": 1.0, "timeout": 2.0}, ["timeout", "2.0 s", "three heartbeats"]),
-        ({"profile": "fast"}, ["profile", "fast"]),
+        ({"profile": "slow"}, ["profile", "slow"]),
         ({"takeover": "slow"}, ["takeover", "slow"]),
         ({"protocol": "paxos"}, ["protocol", "paxos"]),
         ({"namespace": "x" * 100}, ["namespace"]),
@@ -114,7 +113,7 @@ def test_a_bad_option_is_named(name, options, words):
         ({"max_members": 2.5}, "max_members is 2.5: it must be a whole number from 1 to 65536"),
         ({"max_members": 0}, "max_members is 0: it must be a whole number from 1 to 65536"),
         ({"max_members": "nine"}, "max_members is 'nine': it must be a number"),
-        ({"profile": "fast"}, "profile is 'fast': it must be default, swift, wide or steady"),
+        ({"profile": "slow"}, "profile is 'slow': it must be default, swift, wide, steady or fast"),
         ({"candidate": 0}, "candidate is 0: it must be True or False"),
         ({"namespace": "x" * 65}, "namespace has 65 bytes: it must have 1 to 64"),
         (
@@ -181,17 +180,6 @@ def test_the_environment_names_the_url(name, monkeypatch, tmp_path):
     with Election(name) as election:
         assert election.guarantee == "kernel"
     assert (tmp_path / "here").is_dir()
-
-
-def test_no_url_at_all_is_local_with_one_warning(name, monkeypatch, tmp_path, caplog):
-    monkeypatch.delenv("INTERREX_URL", raising=False)
-    monkeypatch.setenv("INTERREX_DIR", str(tmp_path / "default"))
-    with caplog.at_level(logging.WARNING, "interrex"), Election(name):
-        pass
-    warnings = [record for record in caplog.records if record.levelno == logging.WARNING]
-    assert len(warnings) == 1
-    assert "local:" in warnings[0].getMessage()
-    assert warnings[0].name == "interrex"
 
 
 def test_an_empty_environment_is_an_error(name, monkeypatch):

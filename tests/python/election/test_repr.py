@@ -59,9 +59,6 @@ def test_credentials_are_never_shown(kind, name, url, shown):
 def test_where_the_environment_says(name, monkeypatch, tmp_path):
     monkeypatch.setenv("INTERREX_URL", f"local://{tmp_path}/here")
     assert f"at local://{tmp_path}/here " in repr(Election(name))
-    monkeypatch.delenv("INTERREX_URL")
-    monkeypatch.setenv("INTERREX_DIR", str(tmp_path / "default"))
-    assert "at local: " in repr(Election(name))
 
 
 def test_one_that_could_not_be_made_shows_itself_too():

@@ -101,15 +101,13 @@ def test_a_thread_of_the_parents_that_waits_is_none_of_the_childs(name):
     assert not waiting.is_alive()
 
 
-def test_the_warning_that_no_url_was_given_reaches_the_child(name, monkeypatch, tmp_path, caplog):
-    monkeypatch.delenv("INTERREX_URL", raising=False)
-    monkeypatch.setenv("INTERREX_DIR", str(tmp_path / "default"))
-    election = Election(name)
+def test_a_warning_about_its_options_reaches_the_child(name, tmp_path, caplog):
+    election = Election(f"{name} ", url=f"local://{tmp_path}")
 
     def look():
         with caplog.at_level(logging.WARNING, "interrex"):
             started(election)
-        assert "local:" in caplog.text
+        assert "is used as it is" in caplog.text
 
     assert in_child(look) == 0
 

@@ -13,7 +13,13 @@ const note = (what, detail, id, ms = 0) =>
   writeSync(journal, `${what} ${detail} ${id} ${process.env.MACHINE} ${ms}\n`);
 const upTo = (most) => Math.floor(Math.random() * most);
 
-const election = new Election({ name: 'calls', url, links: 'off', ...JSON.parse(options) });
+const election = new Election({
+  name: 'calls',
+  url,
+  profile: 'fast',
+  links: 'off',
+  ...JSON.parse(options),
+});
 for (const event of ['warning', 'error']) election.on(event, (it) => console.log(it.message));
 election.handle('work', async ({ id, ms }) => {
   note('start', '-', id);

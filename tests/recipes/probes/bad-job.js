@@ -5,7 +5,14 @@ const { appendFileSync, existsSync, readFileSync, writeFileSync } = require('nod
 const { Election } = require('interrex');
 
 const [url, folder, defect] = process.argv.slice(2);
-const election = new Election({ name: 'shop', url, links: 'off', timeout: 5000, drainLimit: 100 });
+const election = new Election({
+  name: 'shop',
+  url,
+  profile: 'fast',
+  links: 'off',
+  timeout: 5000,
+  drainLimit: 100,
+});
 const note = (job, tick) => appendFileSync(`${folder}/${job}`, `${tick}\n`);
 const [misbehave, options] = {
   throws: [() => Promise.reject(new Error('502')), { attempts: 3, retryDelay: 50 }],

@@ -2,6 +2,6 @@
 import { Election } from 'interrex';
 
 const [name, url] = process.argv.slice(2);
-const election = new Election({ name, url, links: 'off' });
+const election = new Election({ name, url, profile: 'fast', links: 'off' });
 process.once('SIGTERM', () => election.stop());
 await election.start();

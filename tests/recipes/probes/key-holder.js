@@ -6,7 +6,14 @@ const { appendFileSync, readFileSync } = require('node:fs');
 const { Partitions } = require('interrex');
 
 const [url, label, folder] = process.argv.slice(2);
-const group = new Partitions({ name: 'tenants', url, label, partitions: 8, links: 'off' });
+const group = new Partitions({
+  name: 'tenants',
+  url,
+  label,
+  partitions: 8,
+  profile: 'fast',
+  links: 'off',
+});
 const held = new Set();
 const keys = () => readFileSync(`${folder}/keys`, 'utf8').split(' ');
 const note = (...words) => appendFileSync(`${folder}/journal`, `${words.join(' ')}\n`);

@@ -28,7 +28,7 @@ interrex.Election.prototype.publish = function (...given) {
 interrex.Partitions = class extends interrex.Partitions {
   constructor(options) {
     const timeout = Number(process.env.TIMEOUT_MS);
-    super({ ...options, links: 'off', heartbeat: timeout / 5, timeout });
+    super({ ...options, profile: 'fast', links: 'off', heartbeat: timeout / 5, timeout });
     process.on('SIGQUIT', () => {
       console.log('members', JSON.stringify(this.members()));
       for (let p = 0; p < options.partitions; p++) {

@@ -31,7 +31,9 @@ async def publish(self, value):
 class Partitions(aio.Partitions):
     def __init__(self, name, **options):
         timeout = int(os.environ["TIMEOUT_MS"]) / 1000
-        super().__init__(name, **options, links="off", heartbeat=timeout / 5, timeout=timeout)
+        super().__init__(
+            name, **options, profile="fast", links="off", heartbeat=timeout / 5, timeout=timeout
+        )
 
         def report():
             print("members", self.members())

@@ -20,7 +20,7 @@ from interrex._errors import ConfigError, InterrexError
 
 T = TypeVar("T")
 
-ABSENT: Final = "<$INTERREX_URL, else local:>"
+ABSENT: Final = "<$INTERREX_URL>"
 """The default of ``url``, told apart from every given text by identity."""
 
 _SECRET: Final = re.compile("[:@=]|-----BEGIN |LS0tLS1CRUdJTi")  # a URL or a key, by a mix-up

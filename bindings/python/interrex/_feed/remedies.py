@@ -7,14 +7,14 @@ import re
 from shlex import quote
 from typing import Any
 
-from interrex._common.option_values import ABSENT, url_text
+from interrex._common.option_values import url_text
 from interrex._feed.position import decode
 
 _GUARD = " --if-needed "  # so that a seek does nothing if it is pasted after a recovery
 
 
 def url_of(options: dict[str, Any]) -> str:
-    return url_text(options.get("url", ABSENT)) or "local:"
+    return str(url_text(options["url"]))
 
 
 def _url_word(url: str) -> str:

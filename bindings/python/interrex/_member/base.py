@@ -56,7 +56,7 @@ class BaseElection(HostCalls):
         url: str = _options.ABSENT,
         namespace: str | None = None,
         protocol: Literal["lease", "quorum"] | None = None,
-        profile: Literal["default", "swift", "wide", "steady"] | None = None,
+        profile: Literal["default", "swift", "wide", "steady", "fast"] | None = None,
         heartbeat: float | str | None = None,
         timeout: float | str | None = None,
         takeover: Literal["fast", "safe"] | None = None,
@@ -113,7 +113,7 @@ class BaseElection(HostCalls):
         except ConfigError as error:
             raise _options.retold(error, given) from None
         super().__init__(handle)
-        self._where = _interrex.shown(place or _options.inherited_url() or "local:")
+        self._where = _interrex.shown(place or _options.inherited_url())
         self._observes = given["candidate"] is False or given["hidden"] is True
         self._conversation = Conversation(name, handle, options.get("meta", "").encode())
         self._life = Life(name, handle, self._conversation)
@@ -123,7 +123,7 @@ class BaseElection(HostCalls):
             self._life.drain_limit = given["drain_limit"]
         self._login = None if credentials is None else Login(credentials, handle)
         self._begin_to_wait(given["stall_limit"] or 0.0)
-        self._keep_arguments({**arguments, "url": place or _options.inherited_url() or url})
+        self._keep_arguments({**arguments, "url": place or _options.inherited_url()})
 
     def __repr__(self) -> str:
         kind = f"{type(self).__module__.removesuffix('._election')}.{type(self).__name__}"

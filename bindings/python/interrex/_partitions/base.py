@@ -146,7 +146,7 @@ class BasePartitions(Generic[E]):
             {"name": name, "meta": options.get("meta")}
         )  # fails now rather than later
         shared = {**options, "meta": copy.deepcopy(options.get("meta")), "start_timeout": None}
-        shared.setdefault("url", option_values.inherited_url() or "local:")
+        shared.setdefault("url", option_values.inherited_url())
         make = functools.partial(type(self)._partition_class, **shared)
         if shared["meta"] is not None:
             make(own.name)  # checks its size

@@ -32,6 +32,9 @@ const { ConfigurableModuleClass } = new ConfigurableModuleBuilder<LeaderElection
 @Module({ exports: [GIVEN] })
 export class GivenOptions extends ConfigurableModuleClass {}
 
+/** The package and its forks replace a silent leader after about this time. */
+const LEASE_MS = 2000;
+
 export function electionOptions(
   given: LeaderElectionOptions<string>,
 ): ElectionOptions<Json, string> {
@@ -42,5 +45,5 @@ export function electionOptions(
       'CONFIG',
     );
   }
-  return { redis, candidate, name: `nestjs-leader-election:${asName(prefix)}` };
+  return { redis, candidate, timeout: LEASE_MS, name: `nestjs-leader-election:${asName(prefix)}` };
 }

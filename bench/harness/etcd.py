@@ -259,7 +259,7 @@ def run(quick: bool, results: Results) -> None:
     results.table(f"etcd while nothing happens, over {window_s} s", columns, rows)
     rows = [
         scale_row(*shape, window_s, results)
-        for shape in ((100, "default"), (1000, "default"), (1000, "wide"))
+        for shape in ((100, "fast"), (1000, "fast"), (1000, "wide"))
     ]
     columns = ["elections, profile", *RATES, "leader's CPU %", "its MB"]
     columns += ["all led, ms", "all taken over, ms", "lost"]

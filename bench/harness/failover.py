@@ -1,6 +1,6 @@
 """How long there is no leader: from a signal to the leader until isLeader() is true elsewhere.
 
-Three processes with default options; the signal comes at a random phase; the beginning is read
+Three processes with the profile fast; the signal comes at a random phase; the beginning is read
 here, just before kill(), the end by the survivor that leads. Both read CLOCK_MONOTONIC. After a
 kill a new process joins before the next round.
 """

@@ -93,10 +93,10 @@ def _deploy(feeds: int, profile: str) -> dict[str, float]:
 
 def run(quick: bool, results: Results) -> None:
     feeds = 30 if quick else 300
-    default, steady = _deploy(feeds, "default"), _deploy(feeds, "steady")
-    results.round(section="feeds", feeds=feeds, default=default, steady=steady)
+    fast, steady = _deploy(feeds, "fast"), _deploy(feeds, "steady")
+    results.round(section="feeds", feeds=feeds, fast=fast, steady=steady)
     results.table(
         f"{feeds} feeds on three instances through a rolling deploy",
-        ["Measure", "Profile `default`", "Profile `steady`"],
-        [[measure, f"{value:.0f}", f"{steady[measure]:.0f}"] for measure, value in default.items()],
+        ["Measure", "Profile `fast`", "Profile `steady`"],
+        [[measure, f"{value:.0f}", f"{steady[measure]:.0f}"] for measure, value in fast.items()],
     )

@@ -134,7 +134,7 @@ def run(quick: bool, results: Results) -> None:
     results.table(f"Milliseconds to the next leader, {rounds} rounds each", columns, rows)
     for scenario, sig, backend, rival in (
         ("Handover, Redis, `steady`", SIGTERM, STEADY, RIVAL),
-        ("Killed leader, Redis, default profile", SIGKILL, "Redis", RIVAL),
+        ("Killed leader, Redis, `fast`", SIGKILL, "Redis", RIVAL),
         ("Handover, etcd", SIGTERM, "etcd", ETCDCTL),
     ):
         name = POLLING if rival == RIVAL else rival

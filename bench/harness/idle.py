@@ -22,7 +22,7 @@ from harness.silent import POLLING, RIVAL, SEMAPHORE
 MEMBERS = 20
 FEW_MEMBERS = 3
 SETTLE_S = 8
-STEADY, DEFAULT = "Redis, `steady`", "Redis, default profile"
+STEADY, FAST = "Redis, `steady`", "Redis, `fast`"
 PATIENT = f"{RIVAL}, polling every second"
 
 # Requests so far by the server's own count, and bytes that it has sent to the members.
@@ -122,7 +122,7 @@ def run(quick: bool, results: Results) -> None:
     window_s = 3 if quick else 15
     stores = {
         STEADY: on_redis(COMMANDS["C"], PROFILE="steady"),
-        DEFAULT: on_redis(COMMANDS["C"]),
+        FAST: on_redis(COMMANDS["C"]),
         "Redis with same-host links": on_redis(COMMANDS["C"], LINKS="host"),
         "Redis, `protocol: 'quorum'`": on_redis(COMMANDS["C"], PROTOCOL="quorum"),
         PATIENT: on_redis(SEMAPHORE, TIMING="own", RETRY_MS="1000"),
@@ -134,12 +134,12 @@ def run(quick: bool, results: Results) -> None:
     found = measure(stores, MEMBERS, window_s, results)
     apart = {
         f"Redis across hosts, profile `{it}`": on_redis(COMMANDS["C"], LINKS="off", PROFILE=it)
-        for it in ("steady", "default")
+        for it in ("steady", "fast")
     }
     measure(apart, FEW_MEMBERS, window_s, results)
     for backend, unit, rival in (
         (STEADY, "commands/s", PATIENT),
-        (DEFAULT, "commands/s", POLLING),
+        (FAST, "commands/s", POLLING),
         ("etcd", "requests/s", ETCDCTL),
     ):
         scenario = f"{MEMBERS} idle members, {backend}"

@@ -30,7 +30,7 @@ KINDS = {
     "locks": "Locks",
     "jobs": "Jobs, `steady`",
     "keys": "Keys, `steady`",
-    "defaultJobs": "Jobs, default",
+    "fastJobs": "Jobs, `fast`",
     "semaphore": "`redis-semaphore`",
     "bullmq": "BullMQ",
 }
@@ -92,7 +92,7 @@ def run(quick: bool, results: Results) -> None:
         crashes = []
         for place, links in HOSTS.items():
             row = [place]
-            for profile in ("steady", "default"):
+            for profile in ("steady", "fast"):
                 # At different times, so that the kills neither coincide nor share a phase.
                 kills = [
                     pool.submit(_crash_ms, profile, links, 3 + 0.43 * n) for n in range(rounds)
@@ -112,6 +112,6 @@ def run(quick: bool, results: Results) -> None:
     )
     results.table(
         f"From a leader's kill to the next leader on Redis, median of {rounds}",
-        ["The standby", "`steady`", "Default"],
+        ["The standby", "`steady`", "`fast`"],
         crashes,
     )

@@ -84,5 +84,5 @@ def run(quick: bool, results: Results) -> None:
     columns += ["Ratio of medians"]
     results.table("SIGKILL on PostgreSQL to the next leader, ms", columns, rows)
     ours_ms = percentile(times["Interrex"], 0.5)
-    scenario = "Killed leader, PostgreSQL, default profile"
+    scenario = "Killed leader, PostgreSQL, `fast`"
     results.compare(scenario, "ms", ours_ms, f"`{BARE}`", bare_ms)

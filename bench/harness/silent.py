@@ -79,5 +79,5 @@ def run(quick: bool, results: Results) -> None:
         rows.append([case, *map(text, shown)])
     heading = f"Milliseconds from SIGSTOP to the next leader, {len(times[RIVAL])} rounds each"
     results.table(heading, ["Elector", "Median", "p99", "Ratio of medians"], rows)
-    scenario = "Frozen leader, Redis, default profile"
+    scenario = "Frozen leader, Redis, `fast`"
     results.compare(scenario, "ms", medians["Redis"], POLLING, medians[RIVAL])

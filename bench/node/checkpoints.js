@@ -14,7 +14,13 @@ const say = (kind, ...words) =>
 const complain = ({ message }) => say('trouble', message);
 
 process.stdin.on('close', () => process.exit()).resume();
-const group = new Partitions({ name: 'bench', url, links: 'off', partitions: Number(count) });
+const group = new Partitions({
+  name: 'bench',
+  url,
+  profile: 'fast',
+  links: 'off',
+  partitions: Number(count),
+});
 group.on('revoked', ({ partition, reason }) => say('defeated', partition, reason));
 group.on('warning', complain).on('error', complain);
 group.start().then(() =>

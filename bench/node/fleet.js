@@ -14,7 +14,7 @@ const now = () => process.hrtime.bigint();
 const say = (...words) => process.stdout.write(`@${words.join(' ')}\n`);
 
 const members = Array.from({ length: Number(count) }, (_, index) => {
-  const member = new Election({ name: 'fleet', url, links: 'off' });
+  const member = new Election({ name: 'fleet', url, profile: 'fast', links: 'off' });
   member.on('elected', () => say('leader', now(), index));
   member.on('defeated', ({ reason }) => say('defeated', now(), index, reason));
   member.on('warning', (error) => say('trouble', now(), error.message));

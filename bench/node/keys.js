@@ -8,7 +8,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { Partitions } = require('interrex');
 
 const [role, url, amount] = process.argv.slice(2);
-const group = new Partitions({ name: 'bench', url, links: 'off', partitions: 64 });
+const group = new Partitions({ name: 'bench', url, profile: 'fast', links: 'off', partitions: 64 });
 const now = () => Number(process.hrtime.bigint()) / 1e9;
 /** @param {unknown} value */
 const say = (value) => console.log(JSON.stringify(value));

@@ -3,12 +3,12 @@
 //
 //     node member.js URL NAME [ELECTIONS]
 //
-// PROFILE, PROTOCOL and LINKS in the environment are the options. BALLAST_MB makes it as large as an application. It ends when its stdin does, and hands over on SIGTERM.
+// PROFILE, PROTOCOL and LINKS in the environment are the options; the profile is fast unless it is set. BALLAST_MB makes it as large as an application. It ends when its stdin does, and hands over on SIGTERM.
 
 const { Election } = require('interrex');
 
 const [url, name, count = '1'] = process.argv.slice(2);
-const { PROFILE: profile, PROTOCOL: protocol, LINKS: links } = process.env;
+const { PROFILE: profile = 'fast', PROTOCOL: protocol, LINKS: links } = process.env;
 const ballast = Buffer.alloc(Number(process.env.BALLAST_MB ?? 0) * 1024 * 1024, 1);
 const say = (...words) => process.stdout.write(`@${words.join(' ')}\n`);
 const now = () => process.hrtime.bigint(); // CLOCK_MONOTONIC

@@ -25,10 +25,16 @@ async function hold(partition, { draining }) {
 process.stdin.on('close', () => process.exit()).resume();
 say(`starting ${now()}`);
 if (count === '0') {
-  const election = new Election({ name: 'single', url, links: 'off' });
+  const election = new Election({ name: 'single', url, profile: 'fast', links: 'off' });
   election.start().then(() => election.lead((leadership) => hold(0, leadership)));
 } else {
-  const group = new Partitions({ name: 'bench', url, links: 'off', partitions: Number(count) });
+  const group = new Partitions({
+    name: 'bench',
+    url,
+    profile: 'fast',
+    links: 'off',
+    partitions: Number(count),
+  });
   group.on('revoked', ({ partition, reason }) => say(`defeated ${now()} ${partition} ${reason}`));
   group.on('warning', complain).on('error', complain);
   group.start().then(() =>

@@ -7,7 +7,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { Election } = require('interrex');
 
 const [jobs, samples] = [Number(process.argv[3]), Number(process.argv[4])];
-const election = new Election({ name: 'bench', url: String(process.argv[2]) });
+const election = new Election({ name: 'bench', url: String(process.argv[2]), profile: 'fast' });
 
 /** @param {number} job @param {number} tick */
 async function tickMs(job, tick) {

@@ -25,7 +25,9 @@ def answer(election: Election) -> None:
 
 def main() -> None:
     url, name = sys.argv[1:3]
-    election = Election(name, url=url, links="off" if os.environ.get("LINKS") == "off" else "host")
+    election = Election(
+        name, url=url, profile="fast", links="off" if os.environ.get("LINKS") == "off" else "host"
+    )
     events = election.events()
     threading.Thread(target=answer, args=(election,), daemon=True).start()
     threading.Thread(target=election.start, daemon=True).start()

@@ -20,7 +20,7 @@ def tick_ms(job: int, tick: int) -> float:
     return (time.perf_counter() - begun) * 1e3
 
 
-with Election("bench", url=url) as election:
+with Election("bench", url=url, profile="fast") as election:
     tick_ms(0, 1)  # waits for the leadership
     first, again = (sum(tick_ms(job, tick) for job in range(jobs)) for tick in (2, 3))
     single = []

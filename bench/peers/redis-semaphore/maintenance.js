@@ -21,14 +21,14 @@ const ignore = () => {};
 /** @typedef {(key: string, signal: AbortSignal) => Promise<unknown>} Work */
 /** @typedef {(store: { url: string, client: any }, work: Work, index: number) => Promise<unknown>} Client */
 
-/** Different settings give each member its own connections. @param {string} name @param {string} url @param {number} index @param {'steady'} [profile] */
+/** Different settings give each member its own connections. @param {string} name @param {string} url @param {number} index @param {'steady' | 'fast'} profile */
 async function join(name, url, index, profile) {
   const election = new Election({ name, url, profile, maxMembers: 90 + index });
   await election.on('error', ignore).on('warning', ignore).start();
   return election;
 }
 
-/** @param {'steady'} [profile] @returns {Client} */
+/** @param {'steady' | 'fast'} profile @returns {Client} */
 const jobs =
   (profile) =>
   async ({ url }, work, index) => {
@@ -61,7 +61,7 @@ const OURS = {
       return work(key, leadership.draining);
     });
   },
-  defaultJobs: jobs(),
+  fastJobs: jobs('fast'),
 };
 
 /** @type {Record<string, Client>} */

@@ -1,5 +1,5 @@
 'use strict';
-// redis-semaphore's mutex at Interrex's default timeout and heartbeat. Waiters retry every 10 ms, which is its default.
+// redis-semaphore's mutex at the timeout and heartbeat of Interrex's fast profile. Waiters retry every 10 ms, which is its default.
 // With TIMING=own it has its own default lease of 10 s, refreshed after 8 s. RETRY_MS sets another interval for waiters.
 // It reports each acquisition at once, in the lines of bench/harness/member.py, and releases at SIGTERM.
 //

@@ -1,4 +1,5 @@
-/* Runs this minute's report once, however many copies of the program are started. */
+/* Runs this minute's report once, however many copies of the program are started.
+ * Set INTERREX_URL, such as to local:. */
 #include <interrex.h>
 #include <stdio.h>
 #include <time.h>

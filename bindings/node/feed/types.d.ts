@@ -45,7 +45,7 @@ export interface FeedOptions {
   maxWaiting?: number | string | undefined;
   /** Whether this instance competes for the feed. Default: as the election's `candidate`. */
   candidate?: boolean | string | undefined;
-  /** Take the feed over as soon as its owner's connection ends, with a lease of 1.5 s. */
+  /** Take the feed over as soon as its owner's connection ends. Its lease is then 1.5 s by default. */
   takeover?: 'fast' | undefined;
   /** Without a stored position, wait for a seek instead of starting from the beginning. */
   requirePosition?: boolean | string | undefined;

@@ -114,7 +114,8 @@ def feed_queue(
     progress_timeout : float, optional
         Restart a source that yields nothing for this many seconds.
     takeover : "fast", optional
-        Take the feed over as soon as its owner's connection ends, with a lease of 1.5 s.
+        Take the feed over as soon as its owner's connection ends. Its lease is then 1.5 s by
+        default.
     require_position : bool, default False
         Without a stored position, wait for a seek instead of starting from the beginning.
 

@@ -17,7 +17,7 @@ const { redisStream } = load('interrex/sources');
 const { Redis } = load('ioredis');
 
 const PERIOD = 500;
-// The default profile, with a lease that a busy machine can keep.
+// Each release's default profile, with a lease that a busy machine can keep.
 const election = new Election({ name: 'shop', url, label, links: 'off', timeout: 10_000 });
 const redis = new Redis(redisUrl);
 const queueOf = (name) => new Queue(name, { connection: { url: redisUrl } });

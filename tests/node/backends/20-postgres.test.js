@@ -19,7 +19,7 @@ const { startPostgres, trouble, withServer } = require('../support/postgres.js')
 const { freePort } = require('../support/redis.js');
 
 // So long that only a release, or the end of a presence, can explain a succession.
-const patient = { heartbeat: 10_000, timeout: 300_000 };
+const patient = { profile: 'fast', heartbeat: 10_000, timeout: 300_000 };
 const LEAD = `
   const { Election } = require('interrex');
   const election = new Election(settings);

@@ -31,7 +31,11 @@ bool irx__pg_table_hand(const irx__pg_table *table, const irx__answer *answer, i
         return true;
     }
     if (!table->members) { /* a question without a version says 0: nobody has ever joined */
-        return strcmp(answer->version, "0") == 0;
+        const bool is_empty = strcmp(answer->version, "0") == 0;
+        if (is_empty && seat->member_count > 0) { /* its rows are an earlier connection's */
+            irx__seat_take_members(seat, NULL, 0, NULL);
+        }
+        return is_empty;
     }
     if (strcmp(answer->version, table->version) != 0) {
         return false;

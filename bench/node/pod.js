@@ -33,7 +33,11 @@ async function main() {
   const keys = () => Array.from({ length: 12 }, (_, index) => `key:${index}`);
   await Promise.all([
     election.lead((leadership) => work('leader', leadership)),
-    election.withLock('lock', (lock) => work('lock', lock), { wait: Infinity }),
+    election
+      .withLock('lock', (lock) => work('lock', lock), { wait: Infinity })
+      .catch((error) => {
+        if (error.code !== 'LOST') throw error;
+      }),
     group.runKeys({ keys }, work),
   ]);
 }

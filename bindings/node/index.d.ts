@@ -348,8 +348,8 @@ export class Election<Meta = Json, Value = Json, Message = Json>
   /**
    * Calls `fn` under the lock of `key`, which any started member may take, and releases it. Resolves with `{ value }`, or
    * with null if the key stayed taken for `wait`. `lock.signal` aborts if the lock is lost. Rejects with what `fn` throws,
-   * with `signal.reason`, or with the code `STOPPED`, `TIMEOUT` (the store did not answer), `AUTH`, `FULL`, `UNSUPPORTED`
-   * or `STATE` (it would wait for its own caller's lock).
+   * with `signal.reason`, or with the code `LOST` (the lock was lost before `fn` returned), `STOPPED`, `TIMEOUT` (the store
+   * did not answer), `AUTH`, `FULL`, `UNSUPPORTED` or `STATE` (it would wait for its own caller's lock).
    *
    * @example
    * const result = await election.withLock('invoice/7', ({ signal }) => charge(7, signal), { wait: 5000 });

@@ -29,7 +29,8 @@ export type ErrorCode =
   | 'HANDLER_FAILED'
   | 'OUTCOME_UNKNOWN'
   | 'CANCELLED'
-  | 'FENCED';
+  | 'FENCED'
+  | 'LOST';
 
 export class InterrexError extends Error {
   constructor(message: string, code: ErrorCode);
@@ -39,6 +40,8 @@ export class InterrexError extends Error {
   readonly option?: string;
   /** On a warning about a feed: its name. */
   readonly feed?: string;
-  /** On the abort reason of a leadership's signals: why the leadership ended. */
+  /** On the abort reason of a leadership's signals, and with `LOST`: why the leadership or lock ended. */
   readonly reason?: LossReason;
+  /** With `LOST`: what the lock's function returned. */
+  readonly value?: unknown;
 }

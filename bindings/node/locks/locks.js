@@ -41,6 +41,18 @@ function reentered(key, caller) {
   );
 }
 
+/** @param {string} key @param {Leadership} lock - which is over @param {unknown} value */
+function lost(key, lock, value) {
+  const { reason } = lock.signal.reason;
+  const error = new InterrexError(
+    `the lock ${shown(key)} was lost before its function ended (${reason}), so another caller may have ` +
+      "run meanwhile: check the work's effects. The function's result is the error's `value`",
+    'LOST',
+  );
+  // Not enumerable, so that a logger does not print the application's data.
+  return Object.defineProperty(Object.assign(error, { reason }), 'value', { value });
+}
+
 class Locks {
   #handle;
   #drainLimitMs;
@@ -219,6 +231,8 @@ class Locks {
         const unlock = () => this.#handle.unlock(tickets.taken, tickets.ended);
         /** @type {{ lock: ReturnType<typeof grantLock>, onEnded: (event: Settled) => void } | undefined} */
         let held;
+        let value;
+        let isIntact = false;
         this.#waiting.set(tickets.ended, { take: (event) => held?.onEnded(event) });
         signal?.addEventListener('abort', unlock, { once: true });
         try {
@@ -232,15 +246,20 @@ class Locks {
           call.lock = held.lock;
           const leadership = /** @type {Leadership} */ (held.lock.leadership);
           const frame = frameOf(leadership, { key }, { owner: this.#handle, key, isOfJob: false });
-          return { value: checkResult(await runIn(frame, () => fn(leadership))) };
+          value = checkResult(await runIn(frame, () => fn(leadership)));
         } finally {
-          if (held?.lock.leadership.check()) held.lock.end('resigned');
+          if (held?.lock.leadership.check()) {
+            isIntact = true;
+            held.lock.end('resigned');
+          }
           unlock();
           if (this.#waiting.has(tickets.ended)) {
             const event = await this.#event(tickets.ended);
             held?.onEnded(event);
           }
         }
+        if (isIntact || call.release) return { value };
+        throw lost(key, /** @type {Leadership} */ (held.lock.leadership), value);
       }
     } finally {
       this.#end(call);

@@ -34,7 +34,7 @@ const ANSWERS = [
     message: 'The operation is not available at present',
   },
   {
-    codes: ['TIMEOUT', 'OUTCOME_UNKNOWN'],
+    codes: ['TIMEOUT', 'OUTCOME_UNKNOWN', 'LOST'],
     statusCode: 504,
     error: 'Gateway Timeout',
     message: 'The operation was not confirmed, and may still have taken effect',

@@ -87,11 +87,17 @@ export class Runs {
     if (!this.isExclusive || !election.isLeader() || this.isNested()) return lead();
     if (skips && this.queue) return this.skipped();
     let isLocked = false;
-    const locked = () => ((isLocked = true), this.inTurn(lead));
+    let result: Result | undefined;
+    const locked = async () => {
+      isLocked = true;
+      result = await this.inTurn(lead);
+      return result;
+    };
     try {
       const held = await election.withLock(name, locked, { wait: skips ? 0 : Infinity });
       return held === null ? this.skipped() : held.value;
     } catch (error) {
+      if (result !== undefined) return result; // as in a recorded run, a lost lock fails no job
       if (isLocked || !hasCode(error, 'STOPPED', 'UNSUPPORTED', 'AUTH')) throw error;
       if (!hasCode(error, 'STOPPED'))
         this.report(`this run can overlap one on another instance: ${(error as Error).message}`);

@@ -167,6 +167,7 @@ describe('LeaderExceptionFilter', () => {
       NO_HANDLER: 503,
       TIMEOUT: 504,
       OUTCOME_UNKNOWN: 504,
+      LOST: 504,
       CONFIG: 500,
     };
     try {

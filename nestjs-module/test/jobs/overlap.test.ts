@@ -13,7 +13,17 @@ import {
 } from '@interrex/nestjs';
 import { LeaderCron, type LeaderCronOptions } from '@interrex/nestjs/schedule';
 import { current, type JobRun, type Leadership } from 'interrex';
-import { boot, bootWith, closeAll, RecordingLogger, tick, until, uniqueName } from '../support.js';
+import { Redis } from 'ioredis';
+import {
+  boot,
+  bootWith,
+  closeAll,
+  RecordingLogger,
+  startRedis,
+  tick,
+  until,
+  uniqueName,
+} from '../support.js';
 
 const EACH_SECOND = '* * * * * *';
 const YEARLY = '0 0 1 1 *';
@@ -135,6 +145,39 @@ describe('a @LeaderCron job that must not overlap', () => {
     }
     const imports = [LeaderElectionTestingModule.forRoot({ leads: true })];
     assert.equal(await (await boot({ imports, providers: [Pages] })).get(Pages).read(), 3);
+  });
+
+  it("returns a call's result although the job's lock was lost", async () => {
+    const server = await startRedis();
+    const client = new Redis(server.url);
+    @Injectable()
+    class Export {
+      @LeaderCron(YEARLY, { name: 'export', overlap: 'wait' })
+      async write() {
+        await client.del(await client.keys('*.lock.export*'));
+        await until('the lock is lost', () => lock.aborted);
+        return 'written';
+      }
+    }
+    let lock: AbortSignal;
+    try {
+      const options = { name: uniqueName(), url: server.url, links: 'off' as const };
+      const app = await bootWith(options, {
+        imports: [ScheduleModule.forRoot()],
+        providers: [Export],
+      });
+      const service = app.get(LeaderElectionService);
+      await service.whenLeader();
+      const { election } = service;
+      const withLock = election.withLock.bind(election);
+      election.withLock = (key, fn, more) =>
+        withLock(key, (it) => ((lock = it.signal), fn(it)), more);
+      assert.equal(await app.get(Export).write(), 'written');
+    } finally {
+      await closeAll();
+      client.disconnect();
+      await server.stop();
+    }
   });
 
   it('refuses an unknown policy', () => {

@@ -55,7 +55,7 @@ const FROZEN = `
     console.log('write', await write('stale').catch((error) => error.code));
     if (!lock.signal.aborted) await require('node:events').once(lock.signal, 'abort');
     return lock.signal.reason.code;
-  })).then(({ value }) => console.log('result', value));`;
+  })).catch(({ code, reason, value }) => console.log('result', code, reason, value));`;
 
 async function count(t, url, rounds, timing = PATIENT) {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'interrex-locks-'));
@@ -205,7 +205,7 @@ onMedia(['redis', 'postgres'], (place) => {
     const work = ({ token }) => redis.run(client, { ...write, token, args: ['new'] });
     await until(() => successor.withLock('key', work), 'it takes the lock');
     holder.kill('SIGCONT');
-    assert.equal(await holder.line('result'), 'NOT_LEADER');
+    assert.equal(await holder.line('result'), 'LOST expired NOT_LEADER');
     assert.deepEqual(holder.lines.slice(1, 3), ['check false', 'write FENCED']);
     assert.equal(await client.get('{stock}'), 'new');
   });
